@@ -1,3 +1,3 @@
-//! What the benchmark program and the `phases` benchmark share.
+//! Code shared by the benchmark program and the `phases` benchmark.
 
 pub mod section;

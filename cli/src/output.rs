@@ -216,7 +216,7 @@ fn fields(value: &Value) -> String {
     lines.collect::<Vec<_>>().join("\n")
 }
 
-/// True for what does not fit a line.
+/// Returns `true` if the value does not fit on one line.
 fn is_nested(value: &Value) -> bool {
     match value {
         Value::Array(items) => items.iter().any(|item| item.is_object() || item.is_array()),

@@ -336,7 +336,7 @@ fn half_restored(data_dir: &Path) -> anyhow::Result<()> {
     Ok(fs::write(data_dir.join("node.json"), node)?)
 }
 
-/// Makes node 7 of backups.
+/// Creates node 7 of backups.
 fn restore(
     system: &System,
     backups: &[&str],

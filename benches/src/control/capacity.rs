@@ -31,7 +31,7 @@ const CHANGES: usize = 10;
 /// Time for a process to start, or to catch up.
 const DEADLINE: Duration = Duration::from_secs(120);
 
-/// Rows of the result table: what was measured, and the figure.
+/// Rows of the result table: label and value.
 type Rows = Vec<(&'static str, String)>;
 
 /// Populates one node with one edge, restarts both and publishes the results. Fails if a loading

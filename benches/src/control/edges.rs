@@ -37,7 +37,7 @@ struct Row {
     edge_kib: f64,
     /// Time until the last edge is in sync, after all connect at once with empty caches.
     first_connect_s: f64,
-    /// The same with caches that are one change behind.
+    /// The same scenario with caches that are one change behind.
     reconnect_s: f64,
 }
 

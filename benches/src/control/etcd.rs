@@ -251,7 +251,7 @@ struct KeyValue {
 struct StatusResponse {
     #[prost(message, optional, tag = "1")]
     header: Option<ResponseHeader>,
-    /// Member id of the leader; 0 while there is none.
+    /// Member ID of the leader; 0 while there is none.
     #[prost(uint64, tag = "4")]
     leader: u64,
 }

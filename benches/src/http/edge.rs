@@ -36,7 +36,7 @@ pub(crate) struct Edge {
     pub plain: Target,
     /// An API with an API key, a rate limit and a policy for headers.
     pub with_policies: Target,
-    /// The same over TLS.
+    /// The same target over TLS.
     pub encrypted: Target,
     /// Stopped when dropped.
     _system: System,
@@ -48,7 +48,7 @@ impl Edge {
         Self::start_with(tidegate, upstream, &[])
     }
 
-    /// The same with counters in the Redis at an address.
+    /// Starts the edge with its counters in the Redis at the given address.
     pub(crate) fn start_with_redis(
         tidegate: &str,
         upstream: SocketAddr,

@@ -173,7 +173,8 @@ fn word_after<'a>(text: &'a str, marker: &str) -> anyhow::Result<&'a str> {
 }
 
 fn latency(text: &str, percentile: &str) -> anyhow::Result<f64> {
-    // The same figure may stand in the table of deviations above; the distribution has lines of its own.
+    // The same figure may appear in the table of deviations above; the distribution has lines of
+    // its own.
     let line = text
         .lines()
         .map(str::trim_start)

@@ -227,7 +227,7 @@ fn consumed(text: &str) -> anyhow::Result<Rate> {
 
 /// Opens a connection, completes one request and leaves it idle.
 fn connection(servers: &str) -> anyhow::Result<TcpStream> {
-    /// Metadata, version 4, correlation id 1, no client id, no topics, none to be created.
+    /// Metadata, version 4, correlation ID 1, no client ID, no topics, none to be created.
     const METADATA: [u8; 19] = [
         0, 0, 0, 15, 0, 3, 0, 4, 0, 0, 0, 1, 0xff, 0xff, 0, 0, 0, 0, 0,
     ];

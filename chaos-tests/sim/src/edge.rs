@@ -19,7 +19,7 @@ use crate::{
     world::World,
 };
 
-/// What survives a restart of an edge.
+/// Edge state that survives a restart.
 #[derive(Debug, Clone, Default)]
 struct Disk {
     stored: Option<Preparation>,
@@ -120,7 +120,7 @@ impl Edge {
         let trust = TrustedKeyset::establish(&pin, &disk.keysets).ok();
         let held = disk.stored.map(|stored| stored.view);
         let position = held.as_ref().map(|held| held.manifest().position());
-        // What was active before is served again at once.
+        // Serve the previously active configuration immediately.
         let is_active = position.is_some() && position == *self.active.lock();
         EdgeSession::new(
             Boot {

@@ -214,7 +214,7 @@ impl fmt::Debug for Scheduler {
 }
 
 impl Scheduler {
-    /// Makes a scheduler without processes.
+    /// Creates a scheduler without processes.
     #[must_use]
     pub fn new(seed: u64) -> Self {
         tidegate_storage::set_abort_hook(exit_current);
@@ -228,7 +228,7 @@ impl Scheduler {
         }
     }
 
-    /// Makes a process without tasks.
+    /// Creates a process without tasks.
     #[must_use]
     pub fn host(&self, name: &str) -> Arc<Host> {
         Arc::new_cyclic(|this| Host {

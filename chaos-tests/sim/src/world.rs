@@ -59,9 +59,9 @@ pub struct Inner {
     pub byzantine: ByzantineNodes,
     /// Violations and counters.
     pub verdict: Arc<Verdict>,
-    /// What edges must run.
+    /// Model of the configuration that edges must run.
     pub model: Model,
-    /// What clients did to registers.
+    /// History of client operations on registers.
     pub history: History,
     /// Replies that clients received.
     pub replies: Replies,
@@ -92,9 +92,9 @@ struct Machine {
 /// How a node goes down.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Crash {
-    /// SIGKILL: what was written stays in the memory of the machine.
+    /// SIGKILL: written data survives in the page cache.
     Kill,
-    /// The machine loses power, and with it what was never synced.
+    /// Power loss: unsynced data is lost.
     PowerCut,
 }
 
@@ -319,7 +319,7 @@ impl World {
         host.is_some_and(|host| host.is_dead())
     }
 
-    /// Ids of all machines.
+    /// IDs of all machines.
     #[must_use]
     pub fn machines(&self) -> Vec<Address> {
         self.machines.lock().keys().copied().collect()

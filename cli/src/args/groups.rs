@@ -26,7 +26,7 @@ const GROUPS: &[(&str, &[&str])] = &[
     ("Local", &["dev", "login", "whoami", "logout", "completion"]),
 ];
 
-/// Makes the template for clap's help.
+/// Creates the template for clap's help.
 pub(super) fn template() -> String {
     let commands = super::command::Command::augment_subcommands(Command::new("tidegate"));
     let styles = Styles::default();

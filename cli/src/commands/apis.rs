@@ -1,4 +1,4 @@
-//! APIs as a kind, `start` and `stop`.
+//! The API resource kind, and the `start` and `stop` commands.
 
 use serde_json::{Value, json};
 use tidegate_model::{ExportInfo, document};

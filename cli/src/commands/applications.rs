@@ -1,4 +1,4 @@
-//! `app create|list|delete`, and applications as a kind.
+//! `app create|list|delete`, and the application resource kind.
 
 use serde_json::Value;
 use tidegate_model::{ApplicationDocument, export_application};

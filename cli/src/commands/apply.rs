@@ -63,7 +63,7 @@ pub(super) async fn apply(global: &Global, args: ApplyArgs) -> Result<(), Failur
     Ok(())
 }
 
-/// Runs a dry run, asks to confirm its deletions, and restricts pruning to those.
+/// Runs a dry run, prompts to confirm its deletions, and restricts pruning to those.
 async fn with_deletions_approved(
     global: &Global,
     request: ApplyRequest,

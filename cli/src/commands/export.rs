@@ -36,7 +36,7 @@ pub(super) async fn run(global: &Global, args: ExportArgs) -> Result<(), Failure
     }
 }
 
-/// Returns the text of one definition. That of a draft carries its etag.
+/// Returns the text of one definition. A draft includes its etag.
 pub(super) async fn definition(
     global: &Global,
     what: ResourceRef,

@@ -235,7 +235,7 @@ mod tests {
 
     use super::*;
 
-    /// Paths of what keeps a definition with these members from being deployed.
+    /// Returns the paths of the deployment blockers in a definition with these fields.
     fn reasons(members: &Value) -> Vec<String> {
         let mut document = json!({
             "name": "a", "type": "proxy", "gravitee": "4.0.0", "apiVersion": "1",

@@ -1,4 +1,4 @@
-//! `get`, `describe` and `delete` for every kind.
+//! `get` and `describe` for every kind.
 
 use serde_json::Value;
 

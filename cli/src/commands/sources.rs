@@ -15,7 +15,8 @@ const FILES_MAX: usize = 1_000;
 /// Maximum directory depth.
 const DEPTH_MAX: usize = 16;
 
-/// Reads every named source; directories give their .json, .yaml and .yml files in name order.
+/// Reads every named source; directories contribute their .json, .yaml and .yml files in name
+/// order.
 pub(super) fn read_all(args: &FilesArgs) -> Result<Vec<SourceDocument>, Failure> {
     let mut documents = Vec::new();
     for source in args.files.iter().chain(&args.more) {

@@ -98,7 +98,7 @@ fn every_node_knows_the_health_of_the_endpoints_of_an_edge() -> anyhow::Result<(
         assert_eq!(group["status"], "WAITING", "{edge}");
         assert!(group["lastError"].is_string(), "{edge}");
     }
-    // Lists ask no edge.
+    // Listing queries no edge.
     assert_eq!(system.json(&["edges"])?[0].get("endpoints"), None);
     system.kill("edge-1")?;
     let gone = system.json(&["edges", "describe", "edge-1"])?;

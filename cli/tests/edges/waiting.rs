@@ -1,4 +1,4 @@
-//! What `--wait` reports, and which edges it waits for.
+//! Tests of the output of `--wait`, and of which edges it waits for.
 
 use nix::sys::signal::Signal;
 use tidegate_testkit::{System, TEST_TIMEOUT, eventually};

@@ -54,7 +54,7 @@ impl join_service_server::JoinService for JoinService {
     }
 }
 
-/// Maps an error to the same status that the admin services give for it.
+/// Maps an error to the same status that the admin services return for it.
 fn status(error: JoinError) -> Status {
     match error {
         JoinError::Auth(error) => error.status(),

@@ -1,9 +1,11 @@
-//! The operator API, `tidegate.admin.v1`: one folder per noun, and what they share.
+//! The operator API, `tidegate.admin.v1`: one module per resource, plus shared helpers.
 //!
-//! A read runs on a consistent view after a read-index round. A write is decided on what the leader has applied and
-//! proposed with the revisions it relied on; when one of them moved it is decided again.
+//! A read runs on a consistent snapshot after a read-index round. A write is prepared from the
+//! leader's applied state and proposed with the revisions it read; if one of them has changed, it
+//! is prepared again.
 //!
-//! [`routes`] builds all services, including the gRPC front of joining. The crate opens no port and reads no settings.
+//! [`routes()`] builds all services, including the gRPC join service. The crate opens no port and
+//! reads no settings.
 
 mod apis;
 mod applications;

@@ -64,8 +64,8 @@ impl fmt::Debug for AdminParts {
     }
 }
 
-/// Returns all services, to be mounted behind [`tidegate_control_auth::GateLayer`]. Response streams run as tasks of
-/// `calls`.
+/// Returns all services, to be mounted behind [`tidegate_control_auth::AuthLayer`]. Response
+/// streams run as tasks of `calls`.
 pub fn routes(parts: AdminParts, calls: &Tasks) -> Routes {
     let store = Store::new(parts.consensus);
     let mint = Mint::new(Arc::clone(&parts.cluster.key));

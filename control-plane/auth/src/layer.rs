@@ -1,7 +1,8 @@
-//! The layer in front of every service of the gRPC port: load limit, deadline, identity, permission.
+//! The layer in front of every gRPC service: concurrency limit, deadline, authentication and
+//! authorisation.
 //!
-//! A call that passes carries an [`crate::Identity`] or, of an edge, an [`crate::EdgeIdentity`] (unless its method is
-//! public) and a [`Deadline`] in its extensions. Denied by default: a method without a rule is refused.
+//! An admitted call carries a [`Deadline`] in its extensions and, unless its method is public, a
+//! [`crate::Identity`] or a [`crate::EdgeIdentity`]. A method without a rule is denied.
 
 use std::{
     future::Future,

@@ -1,7 +1,7 @@
 //! Authentication, authorisation and key material of the control plane.
 //!
-//! - [`AuthLayer`] stands in front of every gRPC service. It authenticates operators by bearer token and edges by
-//!   certificate, and applies one rule per method. A method without a rule is denied.
+//! - [`AuthLayer`] wraps every gRPC service. It authenticates operators by bearer token and edges
+//!   by certificate, and applies one rule per method. A method without a rule is denied.
 //! - [`keys`] holds the cluster's private keys, and [`tls`] this node's certificates.
 //! - [`join`] admits new edges and nodes, and renews the certificates of edges.
 //!

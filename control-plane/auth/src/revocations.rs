@@ -22,7 +22,7 @@ use crate::{AuthError, Authenticator, EdgeIdentity, tls::Tls};
 pub struct EdgeAccess {
     authenticator: Authenticator,
     tls: Tls,
-    /// Changes when any identity is revoked; the state says which.
+    /// Changes when any identity is revoked; the state records which.
     revocations: watch::Receiver<u64>,
 }
 

@@ -7,7 +7,7 @@ use crate::node_registry::Incarnation;
 /// A member of the cluster, as others reach it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Member {
-    /// Node id, never reused.
+    /// Node ID, never reused.
     pub id: u64,
     /// `host:port` of the raft port.
     pub raft_address: String,
@@ -87,7 +87,7 @@ impl Timing {
 /// Settings of one node.
 #[derive(Debug, Clone)]
 pub struct Options {
-    /// Id of this node in the cluster.
+    /// ID of this node in the cluster.
     pub node_id: u64,
     /// Generated with the data directory. Distinguishes a wiped node from its former self.
     pub incarnation: Incarnation,

@@ -39,14 +39,14 @@ const BATCH_BYTES_MAX: usize = 4 << 20;
 /// space in vain.
 const NO_SPACE_DELAY: Duration = Duration::from_secs(300);
 
-/// What a batch of entries changed, in the order of the log.
+/// The changes of a batch of entries, in log order.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct AppliedBatch {
     /// Log index of the last entry of the batch.
     pub index: u64,
     /// The changes. Empty for a reset or if nothing changed.
     pub events: Vec<Event>,
-    /// True when the whole state was replaced: what was derived from it must be rebuilt.
+    /// `true` if the whole state was replaced, so derived data must be rebuilt.
     pub reset: bool,
 }
 

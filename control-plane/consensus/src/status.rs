@@ -22,11 +22,11 @@ const DEPOSED_GRACE: Duration = Duration::from_millis(100);
 pub struct Status {
     /// This node.
     pub node_id: u64,
-    /// The leader it knows of.
+    /// The last known leader.
     pub leader_id: Option<u64>,
     /// Current term.
     pub term: u64,
-    /// True if this node leads, as far as it knows.
+    /// `true` if this node considers itself the leader.
     pub is_leader: bool,
     /// Index of the newest log entry.
     pub last_log: u64,
@@ -36,7 +36,7 @@ pub struct Status {
     pub applied: u64,
     /// All members, voters and learners.
     pub members: Vec<Member>,
-    /// Ids of the voters among them.
+    /// IDs of the voters among them.
     pub voters: BTreeSet<u64>,
     /// True during a joint configuration: a voter change is in progress or was interrupted.
     pub is_joint: bool,

@@ -67,7 +67,7 @@ pub(crate) fn mark(log_id: &LogId) -> Result<LogPosition, postcard::Error> {
     })
 }
 
-/// Ids of the voters of a membership.
+/// IDs of the voters of a membership.
 pub(crate) fn voters(membership: &StoredMembership) -> BTreeSet<u64> {
     membership.membership().voter_ids().collect()
 }

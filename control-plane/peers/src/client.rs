@@ -69,7 +69,7 @@ impl Peers {
         }
     }
 
-    /// Returns the ids of all members but this node.
+    /// Returns the IDs of all members but this node.
     pub fn other_members(&self) -> Vec<u64> {
         let members = self.local.consensus.status().members.into_iter();
         let ids = members.map(|member| member.id);

@@ -1,7 +1,8 @@
-//! What the nodes of the control plane exchange outside the Raft log.
+//! Communication between control-plane nodes outside the Raft log.
 //!
-//! [`NodeContext`] describes this node. [`Peers`] keeps the mutual-TLS channels to the others, on which the edge registry, the
-//! quota owners and the admin services send their own requests. The crate does not know those requests.
+//! [`NodeContext`] describes this node. [`Peers`] keeps the mutual-TLS channels to the others, on
+//! which the edge registry, the quota owners and the admin services send their own requests. The
+//! crate does not know those requests.
 
 mod client;
 mod context;

@@ -111,7 +111,7 @@ impl MarkWriter {
         later
     }
 
-    /// Tells the shards which marks are durable and sends the resulting grants. `over_capacity`
+    /// Notifies the shards which marks are durable and sends the resulting grants. `over_capacity`
     /// holds sorted positions in `reservations`.
     fn reserved(&mut self, reservations: &[Reservation], over_capacity: &[u64]) {
         self.over_capacity += over_capacity.len();

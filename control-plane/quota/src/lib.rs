@@ -3,7 +3,7 @@
 //!
 //! - `stream` passes reports from edges to `owned_shards`, and grants go back through
 //!   `grant_senders`.
-//! - `high_water` writes reservations through consensus and tells `owned_shards` when they are
+//! - `high_water` writes reservations through consensus and notifies `owned_shards` when they are
 //!   durable.
 //! - `ownership` follows the replicated owner list and opens or closes shards.
 //! - `shard_assignment` maintains that list while this node is the leader.

@@ -31,7 +31,7 @@ const INTERVAL: Duration = Duration::from_secs(1);
 /// Timeout for the quorum to respond. Callers with a choice of nodes should avoid a slower one.
 const QUORUM_TIMEOUT: Duration = Duration::from_secs(2);
 /// Maximum time that start-up waits for other nodes. The caller that started this node may need to
-/// go on and start them.
+/// start them.
 const START_MAX: Duration = Duration::from_secs(30);
 
 /// Creates the health service and keeps it updated until `drain`.

@@ -15,7 +15,7 @@ pub struct Applied {
     pub writes: Vec<Write>,
     /// The reply to the proposer.
     pub reply: Reply,
-    /// What changed, in order; empty unless the reply is a first `Done`.
+    /// The resulting events, in order; empty unless the reply is a first `Done`.
     pub events: Vec<Event>,
 }
 

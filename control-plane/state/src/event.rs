@@ -1,4 +1,4 @@
-//! What a transaction changed, for watchers and for views.
+//! The change events of a transaction, for watchers and views.
 
 use bytes::Bytes;
 use prost::Message;
@@ -12,19 +12,19 @@ pub struct Event {
     pub revision: u64,
     /// Time of the transaction, milliseconds since the Unix epoch.
     pub time_ms: u64,
-    /// Who made the change.
+    /// The caller that made the change.
     pub actor: String,
-    /// Kind of what changed.
+    /// Kind of the changed resource.
     pub kind: ResourceKind,
     /// Its environment; empty for kinds that have none.
     pub environment: String,
-    /// Its id, as in [`Precondition`](crate::Precondition).
+    /// Its ID, as in [`Precondition`](crate::Precondition).
     pub id: String,
     /// Its name; empty for kinds that have none.
     pub name: String,
     /// True when it no longer exists.
     pub deleted: bool,
-    /// What it means for views; only on events of kind `Live`. Not stored.
+    /// The effect on views; only on events of kind `Live`. Not stored.
     pub live: Option<LiveChange>,
     /// A new manifest; only on events of kind `Manifest`. Not stored.
     pub published: Option<PublishedView>,
@@ -37,7 +37,7 @@ pub struct LiveChange {
     pub environment: String,
     /// Object kind, such as "api" or "subscription".
     pub kind: String,
-    /// Id of the object.
+    /// ID of the object.
     pub id: String,
     /// Hash of the object, or `None` when it leaves all views.
     pub object_hash: Option<Hash>,

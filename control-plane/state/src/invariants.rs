@@ -58,7 +58,7 @@ fn check_quotas(state: &MemoryState) {
     }
 }
 
-/// What a state must hold, collected from its resources.
+/// The expected content of a state, rebuilt from its resources.
 struct Rebuild<'a> {
     environment: &'a str,
     indexes: &'a mut BTreeMap<Bytes, Bytes>,

@@ -1,4 +1,4 @@
-//! The bytes of every stored key.
+//! The encoding of every stored key.
 //!
 //! | Table | Key |
 //! |---|---|
@@ -11,52 +11,54 @@
 //! | Idempotency | `1`, key: the record; `2`, log index, u64 big-endian: the key |
 //! | Live | environment, `0`, object kind, `0`, id |
 //!
-//! Marks of quotas are watermarks in [`Table::Meta`], behind a name and a `0`: `quota-mark`: counter (16), window, u64 big-endian;
-//! `quota-end`, which orders them: end, u64 big-endian, counter, window; `quota-count`: tenant, u64 big-endian.
+//! Marks of quotas are watermarks in [`Table::Meta`], behind a name and a `0`: `quota-mark`:
+//! counter (16), window, u64 big-endian; `quota-end`, which orders them: end, u64 big-endian,
+//! counter, window; `quota-count`: tenant, u64 big-endian.
 //!
-//! Environments and ids hold no control characters (the rules refuse them), so a zero byte ends each of them.
+//! Environments and ids hold no control characters (the rules reject them), so a zero byte
+//! terminates each of them.
 
 use bytes::{BufMut as _, Bytes, BytesMut};
 
 use crate::{Hash, ResourceKind, Table};
 
-/// A lookup by something other than the id. The number is the first byte of its keys.
+/// A lookup by something other than the ID. The number is the first byte of its keys.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[repr(u8)]
 pub enum Index {
-    /// API name → API id.
+    /// API name → API ID.
     ApiName = 1,
-    /// Plan id → API id.
+    /// Plan ID → API ID.
     PlanId = 2,
-    /// Listener claim → API id.
+    /// Listener claim → API ID.
     Claim = 3,
-    /// Application name → application id.
+    /// Application name → application ID.
     ApplicationName = 4,
-    /// OAuth client id → application id.
+    /// OAuth client ID → application ID.
     ClientId = 5,
-    /// (API id, subscription id) → nothing.
+    /// (API ID, subscription ID) → nothing.
     SubscriptionByApi = 6,
-    /// (Application id, subscription id) → nothing.
+    /// (Application ID, subscription ID) → nothing.
     SubscriptionByApplication = 7,
-    /// (Hash of an API key, subscription id) → nothing.
+    /// (Hash of an API key, subscription ID) → nothing.
     KeyHash = 8,
-    /// Id of an API key → subscription id.
+    /// ID of an API key → subscription ID.
     KeyId = 9,
-    /// BLAKE3 of a token's secret, lower-case hexadecimal → token id. No environment.
+    /// BLAKE3 of a token's secret, lower-case hexadecimal → token ID. No environment.
     TokenSecret = 10,
-    /// Name of an asset behind its kind → asset id.
+    /// Name of an asset behind its kind → asset ID.
     AssetName = 11,
-    /// Alias of an asset behind its kind → asset id.
+    /// Alias of an asset behind its kind → asset ID.
     AssetAlias = 12,
-    /// (Shared policy group id, id of an API whose draft uses it) → nothing.
+    /// (Shared policy group ID, ID of an API whose draft uses it) → nothing.
     AssetUse = 13,
-    /// (Shared policy group id, id of an API that is deployed with it) → nothing.
+    /// (Shared policy group ID, ID of an API that is deployed with it) → nothing.
     AssetLiveUse = 14,
     /// Object kind and ID of an externally fetched value → nothing.
     Feed = 15,
-    /// `<kind>/<name>` of a document → document id.
+    /// `<kind>/<name>` of a document → document ID.
     DocumentName = 16,
-    /// `<kind>/<secondary key>` of a document → document id.
+    /// `<kind>/<secondary key>` of a document → document ID.
     DocumentKey = 17,
 }
 
@@ -106,7 +108,7 @@ pub fn resource_prefix(kind: ResourceKind, environment: &str) -> Bytes {
     join(&[kind_byte(kind)], &[environment.as_bytes(), b""])
 }
 
-/// Where the envelope of a resource is, or `None` when no such id can exist.
+/// Where the envelope of a resource is, or `None` when no such ID can exist.
 pub fn locate(kind: ResourceKind, environment: &str, id: &str) -> Option<(Table, Bytes)> {
     match kind {
         ResourceKind::Deployment => {
@@ -141,17 +143,17 @@ pub fn locate(kind: ResourceKind, environment: &str, id: &str) -> Option<(Table,
     }
 }
 
-/// Key of a keyset version; the id is its big-endian decimal, padded so that versions order.
+/// Key of a keyset version; the ID is its big-endian decimal, padded so that versions order.
 pub(crate) fn keyset_id(version: u64) -> String {
     format!("{version:020}")
 }
 
-/// Id of an authority: its number, padded so that authorities order.
+/// ID of an authority: its number, padded so that authorities order.
 pub fn authority_id(number: u64) -> String {
     format!("{number:020}")
 }
 
-/// Id of a node's record: its number, padded so that numbers order.
+/// ID of a node's record: its number, padded so that numbers order.
 pub fn node_id(number: u64) -> String {
     format!("{number:020}")
 }
@@ -253,7 +255,7 @@ pub fn live_prefix(environment: &str) -> Bytes {
     join(&[], &[environment.as_bytes(), b""])
 }
 
-/// Views and manifests carry their environment in the id.
+/// Views and manifests carry their environment in the ID.
 pub(crate) const fn has_environment(kind: ResourceKind) -> bool {
     match kind {
         ResourceKind::Api

@@ -1,12 +1,13 @@
-//! The replicated rules of the control plane: what a transaction is and how each one applies.
+//! The control plane's replicated state machine: transactions and how each is applied.
 //!
-//! Everything here is pure and deterministic: no clock, randomness, floats or hash-map order. Ids, times and
-//! signatures come inside the [`Txn`]; the same log gives the same bytes on every node and in every release of the
-//! same feature level. Validation of definitions happens before a transaction is proposed, never here.
+//! Everything here is pure and deterministic: no clock, randomness, floats or hash-map order. IDs,
+//! times and signatures are carried in the [`Txn`]; the same log produces the same bytes on every
+//! node and in every release of the same feature level. Validation of definitions happens before a
+//! transaction is proposed, never here.
 //!
-//! - [`Txn`], [`Op`]: the commands, as they stand in the log.
-//! - [`apply`]: one command on one state, giving [`Write`]s, a [`Reply`] and [`Event`]s.
-//! - [`query`]: typed reads; [`key`]: the bytes of every stored key.
+//! - [`Txn`], [`Op`]: the commands, as stored in the log.
+//! - [`apply()`]: applies one command to a state, producing [`Write`]s, a [`Reply`] and [`Event`]s.
+//! - [`query`]: typed reads; [`key`]: the encoding of every stored key.
 //! - [`Collection`]: the named resources of one kind.
 
 #![warn(missing_docs)]

@@ -16,7 +16,7 @@ pub struct MemoryState {
 }
 
 impl MemoryState {
-    /// Makes an empty state.
+    /// Creates an empty state.
     pub fn new() -> MemoryState {
         MemoryState::default()
     }

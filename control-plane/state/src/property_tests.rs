@@ -90,7 +90,7 @@ fn deploy() -> impl Strategy<Value = Op> {
     )
 }
 
-/// Groups and dictionaries; ids of both kinds are alike, so that a mix-up shows.
+/// Groups and dictionaries; IDs of both kinds are alike, so that a mix-up shows.
 fn asset_op() -> impl Strategy<Value = Op> {
     let kind = || (1..4_i32, name("group"));
     prop_oneof![

@@ -8,7 +8,7 @@ pub struct QuotaOwnersRecord {
     /// 1 for the first owners; grows by one with every change.
     #[prost(uint64, tag = "1")]
     pub epoch: u64,
-    /// The owners, by node id.
+    /// The owners, by node ID.
     #[prost(message, repeated, tag = "2")]
     pub owners: Vec<QuotaOwner>,
 }
@@ -16,7 +16,7 @@ pub struct QuotaOwnersRecord {
 /// One process run of a node that owns counters. Only that process knows what it granted.
 #[derive(Clone, Copy, PartialEq, Eq, prost::Message)]
 pub struct QuotaOwner {
-    /// Id of the node.
+    /// ID of the node.
     #[prost(uint64, tag = "1")]
     pub node_id: u64,
     /// Random ID chosen at process start; never 0.
@@ -42,7 +42,7 @@ pub struct QuotaMark {
     /// When the window opens, milliseconds since the Unix epoch by the clock of the owner that opened it.
     #[prost(uint64, tag = "5")]
     pub opens_ms: u64,
-    /// When it ends, likewise.
+    /// End of the window, in the same unit.
     #[prost(uint64, tag = "6")]
     pub ends_ms: u64,
     /// The part of the tenant that uses the counter.
@@ -59,7 +59,7 @@ pub struct QuotaHandover {
     /// Epoch in which it was closed. Only the owner of the next epoch may continue the accounts.
     #[prost(uint64, tag = "1")]
     pub epoch: u64,
-    /// The number under which edges know the window.
+    /// The window number used by edges.
     #[prost(uint64, tag = "2")]
     pub number: u64,
     /// Maximum tokens in the window.

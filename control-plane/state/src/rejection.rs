@@ -8,11 +8,11 @@ pub mod code {
     pub const NOT_FOUND: &str = "NOT_FOUND";
     /// Another resource of the kind has the name.
     pub const NAME_TAKEN: &str = "NAME_TAKEN";
-    /// Another API has a plan with the id.
+    /// Another API has a plan with the ID.
     pub const PLAN_ID_TAKEN: &str = "PLAN_ID_TAKEN";
     /// Another API has the listener claim.
     pub const CLAIM_TAKEN: &str = "CLAIM_TAKEN";
-    /// Another application has the client id.
+    /// Another application has the client ID.
     pub const CLIENT_ID_TAKEN: &str = "CLIENT_ID_TAKEN";
     /// Another subscription has the key.
     pub const KEY_TAKEN: &str = "KEY_TAKEN";
@@ -40,7 +40,7 @@ pub mod code {
     pub const REVOKED: &str = "REVOKED";
     /// A removed node cannot become a member again.
     pub const NODE_REMOVED: &str = "NODE_REMOVED";
-    /// Another node has the id.
+    /// Another node has the ID.
     pub const NODE_TAKEN: &str = "NODE_TAKEN";
     /// The quota owner epoch is stale.
     pub const EPOCH_OVER: &str = "EPOCH_OVER";

@@ -26,7 +26,7 @@ pub enum Reply {
         kind: ResourceKind,
         /// Its environment.
         environment: String,
-        /// Its id.
+        /// Its ID.
         id: String,
         /// Revision the proposer had seen; 0 for none.
         expected: u64,

@@ -13,11 +13,11 @@ pub enum Table {
     Resource,
     /// Content-addressed bytes and their reference counts.
     Object,
-    /// Lookups by something other than the id, and uniqueness.
+    /// Lookups by something other than the ID, and uniqueness.
     Index,
     /// Deployment history.
     Deployment,
-    /// What changed, by revision.
+    /// Change events, by revision.
     Event,
     /// Results of recent transactions by idempotency key.
     Idempotency,
@@ -70,7 +70,7 @@ pub enum ReadError {
     Corrupt {
         /// Table that was read.
         table: Table,
-        /// What is wrong with the value.
+        /// Why the value is invalid.
         detail: String,
     },
 }

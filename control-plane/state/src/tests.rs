@@ -665,7 +665,7 @@ fn key_is_shared_only_within_application() {
     assert_eq!(holders(), ["s1", "s2"]);
 }
 
-/// Counts what is read.
+/// Counts reads.
 pub(crate) struct Counting<R> {
     base: R,
     pub(crate) entries: Cell<usize>,

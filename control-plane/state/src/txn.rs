@@ -1,4 +1,4 @@
-//! Transactions: what clients propose and the log stores.
+//! Transactions: the commands that clients propose and the log stores.
 
 use bytes::Bytes;
 use prost::Message;
@@ -44,8 +44,8 @@ pub struct Precondition {
     pub kind: ResourceKind,
     /// Its environment; ignored for kinds that have none.
     pub environment: String,
-    /// Its id; `<api>/<number>` for a deployment, `<kind>/<id>` for a live object, an asset
-    /// and a feed, empty for claims, the cluster and the owners of quotas.
+    /// Its ID; `<api>/<number>` for a deployment, `<kind>/<id>` for a live object, an asset and a
+    /// feed, empty for claims, the cluster and the owners of quotas.
     pub id: String,
     /// Revision it must have; 0 when it must not exist.
     pub revision: u64,
@@ -69,9 +69,9 @@ pub enum ResourceKind {
     /// transactions in old logs rely on it: the rules now detect overlapping listeners, so claims
     /// can be written concurrently.
     Claims = 6,
-    /// A view; its id carries the environment.
+    /// A view; its ID carries the environment.
     View = 7,
-    /// The newest manifest of a view; its id carries the environment.
+    /// The newest manifest of a view; its ID carries the environment.
     Manifest = 8,
     /// One keyset version; has no environment.
     Keyset = 9,
@@ -93,9 +93,9 @@ pub enum ResourceKind {
     SigningKey = 17,
     /// A control-plane node; has no environment.
     Node = 20,
-    /// The nodes that own counters of quotas; has no environment and no id.
+    /// The nodes that own counters of quotas; has no environment and no ID.
     QuotaOwners = 21,
-    /// A resource of a [`Documents`](crate::Documents) collection. Its id is `<kind>/<id>`.
+    /// A resource of a [`Documents`](crate::Documents) collection. Its ID is `<kind>/<id>`.
     Document = 22,
 }
 

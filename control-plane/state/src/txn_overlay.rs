@@ -117,7 +117,7 @@ impl<'a> TxnOverlay<'a> {
         self.events.push(event);
     }
 
-    /// Makes an event without recording it.
+    /// Creates an event without recording it.
     pub(crate) fn event(
         &self,
         kind: ResourceKind,

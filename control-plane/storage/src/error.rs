@@ -25,7 +25,7 @@ pub enum Error {
     Corrupt {
         /// The thing that was read, for example "raft snapshot".
         what: &'static str,
-        /// What about it is wrong.
+        /// Description of the problem.
         detail: String,
     },
 

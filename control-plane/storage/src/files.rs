@@ -40,7 +40,7 @@ pub(crate) trait Files: Debug + Send + Sync {
 pub(crate) trait NewFile: Send + Sync {
     fn write(&mut self, bytes: &[u8]) -> io::Result<()>;
 
-    /// Makes durable what was written.
+    /// Flushes written data to disk.
     fn sync(&mut self) -> io::Result<()>;
 }
 

@@ -4,17 +4,17 @@ use bytes::Bytes;
 
 use crate::Error;
 
-/// A position in the Raft log: an index, and the consensus protocol's own id of that entry.
+/// A position in the Raft log: an index, and the consensus protocol's own ID of that entry.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct LogPosition {
     /// Index of the entry.
     pub index: u64,
-    /// The encoded log id; opaque here.
+    /// The encoded log ID; opaque here.
     pub id: Bytes,
 }
 
 impl LogPosition {
-    /// Eight bytes of big-endian index, then the id.
+    /// Eight bytes of big-endian index, then the ID.
     pub(crate) fn encode(&self) -> Vec<u8> {
         [&self.index.to_be_bytes(), self.id.as_ref()].concat()
     }

@@ -11,7 +11,7 @@ pub type FreeBytes = Arc<dyn Fn() -> io::Result<u64> + Send + Sync>;
 pub struct Storage {
     /// The Raft log.
     pub log: LogStore,
-    /// What the log was opened with.
+    /// The limits that the log was opened with.
     pub limits: LogLimits,
     /// The replicated tables.
     pub state: StateDb,

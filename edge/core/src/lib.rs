@@ -1,5 +1,6 @@
-//! What the data planes of an edge share, whatever protocol they serve: compiling plans, flows and endpoints, health checks,
-//! discovery, the services of policies, listener certificates and the access log.
+//! Protocol-independent code shared by the data planes of an edge: compiling plans, flows and
+//! endpoints, health checks, discovery, the services of policies, listener certificates and the
+//! access log.
 //!
 //! [`data_plane::DataPlane`] is the interface through which the gateway runs each of them.
 

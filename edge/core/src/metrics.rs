@@ -21,7 +21,7 @@ pub trait PerApiCounters: Default {
 pub struct PerApi<C>(Mutex<BTreeMap<String, Arc<C>>>);
 
 impl<C: PerApiCounters> PerApi<C> {
-    /// Returns the counters of an API. `is_live` says which APIs still exist; when the table is
+    /// Returns the counters of an API. `is_live` reports which APIs still exist; when the table is
     /// full, the others are evicted unless they have connections.
     pub fn of(&self, id: &str, is_live: impl Fn(&str) -> bool) -> Arc<C> {
         let mut apis = self.0.lock();

@@ -9,7 +9,7 @@ use rustls::{
 };
 use tidegate_edge_transport::tls::{CertificateResolver, ClientVerifier, PinnedCertificates};
 
-/// Makes a TLS configuration for each kind of listener, and keeps it up to date.
+/// Builds a TLS configuration for each kind of listener, and keeps it up to date.
 #[derive(Debug)]
 pub struct ListenerTls {
     material: TlsMaterial,
@@ -25,11 +25,11 @@ pub struct TlsMaterial {
     pub resolver: Arc<CertificateResolver>,
     /// Verifies client certificates against the configured authorities, if there are any.
     pub authorities: Option<Arc<dyn ClientCertVerifier>>,
-    /// Whether clients are asked for a certificate.
+    /// Whether the handshake requests a client certificate.
     pub requests_client_certificate: bool,
 }
 
-/// What differs between the listeners of different protocols.
+/// The protocol-specific TLS settings of a listener.
 #[derive(Debug, Clone, Copy)]
 pub struct TlsProfile {
     /// The protocols offered by ALPN, the preferred one first.

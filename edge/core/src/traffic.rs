@@ -34,7 +34,7 @@ struct Shard {
     micros: AtomicU64,
 }
 
-/// What was counted so far.
+/// The counts so far.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Counts {
     /// Counts in the order of [`OUTCOMES`].

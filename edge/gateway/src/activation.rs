@@ -75,7 +75,7 @@ impl Compiled {
         }
     }
 
-    /// Compiles `snapshot` for every data plane, and returns what they reject.
+    /// Compiles `snapshot` for every data plane, and returns their rejections.
     fn compile(&mut self, snapshot: &ConfigSnapshot, node: &NodeInfo) -> Vec<ObjectRejection> {
         self.pinned = pinned_certificates(&snapshot.subscriptions).collect();
         self.subscriptions = snapshot.subscriptions.len();

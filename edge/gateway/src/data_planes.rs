@@ -1,4 +1,5 @@
-//! Runs all data planes together, with what they share: certificates, the access log and the endpoint watch.
+//! Runs all data planes together, with their shared parts: certificates, the access log and the
+//! endpoint watch.
 
 use std::{io, sync::Arc, time::Duration};
 

@@ -1,4 +1,4 @@
-//! Makes the data planes from the settings. No other module knows which ones there are.
+//! Builds the data planes from the settings. No other module knows which ones there are.
 
 use std::sync::Arc;
 
@@ -14,7 +14,7 @@ use crate::{
     query_handlers::QuerySources,
 };
 
-/// Returns the data planes of an edge, and the state of theirs that queries of the control plane read.
+/// Returns the data planes of an edge, and the state that control-plane queries read.
 pub(crate) fn data_planes(config: &Config) -> (DataPlanes, QuerySources) {
     let (live, sessions) = (Arc::<LiveConfig>::default(), KafkaSessions::default());
     let planes = DataPlanes::new(vec![
@@ -79,7 +79,7 @@ fn listener(config: &Config, server: &Server) -> ListenerSettings {
     }
 }
 
-/// Returns what policies may use, with a limiter and compute threads of its own.
+/// Returns the settings of the policy services, with a new limiter and compute threads.
 pub(crate) fn service_settings(config: &Config) -> ServiceSettings {
     ServiceSettings {
         outbound: config.outbound.clone(),

@@ -33,7 +33,7 @@ const TLS: TlsProfile = TlsProfile {
 /// The settings of the HTTP data plane.
 #[derive(Debug)]
 pub struct HttpSettings {
-    /// The clear-text listener.
+    /// The plaintext listener.
     pub http: ListenerSettings,
     /// The TLS listener, if there is one.
     pub https: Option<ListenerSettings>,

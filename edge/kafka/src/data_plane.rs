@@ -148,7 +148,7 @@ struct StagedKafka {
 
 impl StagedConfig for StagedKafka {
     fn compile(&mut self, snapshot: &ConfigSnapshot, node: &NodeInfo) -> Vec<ObjectRejection> {
-        // Always against the active routes: they say which API holds a contested name or port.
+        // Always against the active routes: they record which API holds a contested name or port.
         let (routes, rejected) = compile(snapshot, &self.live, node, &self.front);
         self.routes = Arc::new(routes);
         rejected

@@ -144,7 +144,7 @@ pub struct KafkaParts {
     pub access_log: Option<AccessLog>,
     /// The edge.
     pub node: NodeInfo,
-    /// What policies may use.
+    /// Settings of the policy services.
     pub settings: ServiceSettings,
     /// Limits.
     pub limits: KafkaLimits,
@@ -299,7 +299,7 @@ impl KafkaEdge {
     }
 }
 
-/// What other threads need the accepting thread to do for plain-text ports.
+/// Requests from other threads to the accepting thread, for plaintext ports.
 struct PortRequests {
     opened: mpsc::Receiver<OpenedPort>,
     discoveries: mpsc::Receiver<DiscoveryRequest>,

@@ -12,7 +12,8 @@ use crate::{cluster::BrokerDiscovery, ports::Ports, routes::KafkaRoutes};
 pub struct KafkaLive {
     routes: ArcSwap<KafkaRoutes>,
     changed: watch::Sender<()>,
-    /// What compilations need to find port conflicts. Set when an edge with plain-text ports starts.
+    /// State that compilations need to find port conflicts. Set when an edge with plain-text ports
+    /// starts.
     pub(crate) plain: OnceLock<(Arc<Ports>, BrokerDiscovery)>,
 }
 

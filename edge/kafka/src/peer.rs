@@ -8,7 +8,7 @@ use tidegate_policy::{KafkaClient, TlsInfo};
 /// The other end of a connection from a client.
 #[derive(Clone, Debug)]
 pub(crate) struct Peer {
-    /// The id of the connection in logs.
+    /// The ID of the connection in logs.
     pub(crate) id: Text,
     pub(crate) remote: SocketAddr,
     pub(crate) local: SocketAddr,

@@ -80,7 +80,7 @@ impl PortClaims {
         }
     }
 
-    /// Returns the port of `api`, then those of its brokers with their ids.
+    /// Returns the port of `api`, then those of its brokers with their IDs.
     fn ports(&self, api: &KafkaApi) -> Vec<(u16, Option<i32>)> {
         let Some(default_port) = self.default_port else {
             return Vec::new();

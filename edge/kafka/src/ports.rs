@@ -158,7 +158,7 @@ impl Ports {
         }
     }
 
-    /// Returns the ids of the brokers that each API has or wants a port for.
+    /// Returns the IDs of the brokers that each API has or wants a port for.
     pub(crate) fn brokers(&self) -> HashMap<ApiId, BTreeSet<i32>> {
         let mut brokers = HashMap::<_, BTreeSet<_>>::new();
         for target in self.ports.lock().keys() {

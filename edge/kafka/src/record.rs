@@ -24,7 +24,7 @@ const NAME_CHARS_MAX: usize = 256;
 /// Denials of one connection that are remembered.
 const DENIALS_MAX: usize = 100;
 
-/// Requests that change what a cluster has.
+/// Administrative requests, which modify a cluster.
 const ADMINISTRATIVE: &[ApiKey] = &[
     ApiKey::CREATE_TOPICS,
     ApiKey::DELETE_TOPICS,
@@ -134,7 +134,7 @@ impl Denials {
     }
 }
 
-/// Whether a request changes what a cluster has.
+/// Whether a request is administrative.
 pub(crate) fn is_administrative(key: ApiKey) -> bool {
     ADMINISTRATIVE.contains(&key)
 }

@@ -67,7 +67,7 @@ pub struct KafkaRoutes {
 /// A native Kafka API as connections use it.
 #[derive(Clone, Debug)]
 pub struct KafkaApi {
-    /// Id of the API.
+    /// ID of the API.
     pub id: ApiId,
     /// Its name.
     pub name: Arc<str>,
@@ -84,7 +84,7 @@ pub struct KafkaApi {
     access_config: Arc<AccessConfig>,
     /// Its accepted subscriptions.
     subscriptions: Arc<ApiSubscriptions>,
-    /// Who may connect.
+    /// The access rules.
     pub(crate) access: Arc<Access>,
     /// Its policies.
     pub(crate) steps: Arc<Steps>,
@@ -92,7 +92,7 @@ pub struct KafkaApi {
     pub(crate) cluster: Arc<Cluster>,
     /// Its plans as JSON, for comparison with other versions.
     plans: Arc<Json>,
-    /// What it was compiled from.
+    /// The object that it was compiled from.
     object: Arc<ApiObject>,
 }
 
@@ -129,7 +129,7 @@ impl KafkaRoutes {
         parsed.find_map(|ParsedName { host, node }| Some((self.hosts.get(host)?, node)))
     }
 
-    /// The API of an id.
+    /// The API of an ID.
     #[must_use]
     pub fn api(&self, id: &str) -> Option<&Arc<KafkaApi>> {
         self.apis.get(id)
@@ -268,7 +268,7 @@ fn subscriptions(
     Arc::new(ApiSubscriptions::new(sources).0)
 }
 
-/// What all APIs of one configuration are compiled with.
+/// Inputs shared by the compilation of all APIs of one configuration.
 struct CompileInputs<'a> {
     node: &'a NodeInfo,
     front: &'a AdvertisedListeners,

@@ -25,21 +25,21 @@ struct Sessions {
 /// A client whose requests are served.
 #[derive(Debug)]
 pub struct KafkaSession {
-    /// The id of the connection in logs.
+    /// The ID of the connection in logs.
     pub id: String,
     /// The API.
     pub api: ApiId,
-    /// Id of the broker it is connected to; `None` for one that the edge chose.
+    /// ID of the broker it is connected to; `None` for one that the edge chose.
     pub node: Option<i32>,
     /// Address of the client.
     pub remote: SocketAddr,
-    /// Who the client is.
+    /// The client's principal.
     pub principal: String,
     /// The SASL mechanism it authenticated with; `None` without SASL.
     pub mechanism: Option<&'static str>,
-    /// Id of its plan.
+    /// ID of its plan.
     pub plan: Option<String>,
-    /// Id of its application.
+    /// ID of its application.
     pub application: Option<String>,
     /// ID of the API key it authenticated with.
     pub key: Option<String>,

@@ -1,4 +1,4 @@
-//! The policies of an API, and what they decide about one connection.
+//! The policies of an API, and their decisions for one connection.
 
 use std::{collections::BTreeMap, sync::Arc};
 
@@ -29,7 +29,7 @@ pub(crate) struct Steps {
 /// Steps by phase, flow after flow.
 type Phases = [Vec<Chain>; PHASES.len()];
 
-/// What the steps decided about one connection.
+/// The decisions of the steps for one connection.
 #[derive(Debug, Default)]
 pub(crate) struct ConnectionPolicy {
     pub(crate) client: rewrite::ClientPolicy,

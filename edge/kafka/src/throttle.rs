@@ -1,6 +1,7 @@
 //! Quota debt, shared by all connections of an edge that count against one key.
 //!
-//! Muting only the connection that exceeded a quota would let its client go on at once on another one.
+//! Muting only the connection that exceeded a quota would let its client continue immediately on
+//! another one.
 
 use std::{collections::HashMap, sync::Arc, time::Duration};
 

@@ -154,7 +154,7 @@ impl Produced {
         })
     }
 
-    /// Hashes the name or id of a topic.
+    /// Hashes the name or ID of a topic.
     fn hash(&self, topic: &Struct) -> u64 {
         match topic.by_meaning(Meaning::Topic) {
             Some(Value::Text(name)) => self.0.hasher().hash_one(name.as_bytes()),

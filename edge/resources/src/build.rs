@@ -21,7 +21,7 @@ use crate::redis_cache::RedisCache;
 pub struct BuildError {
     /// Path in the definition.
     pub path: String,
-    /// What is wrong.
+    /// Description of the problem.
     pub reason: String,
 }
 

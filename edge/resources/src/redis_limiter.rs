@@ -40,9 +40,10 @@ const LENGTH_MS_MAX: u64 = 100 * 366 * 86_400_000;
 /// Maximum clock skew between Redis and the edge at which clients get Redis's reset time.
 const CLOCK_SKEW_MS_MAX: u64 = 1000;
 
-/// Takes limit, weight, length of a new window and how many windows a charge may fill for each key, 0 if it is none; returns
-/// whether the request may go on, the counter, the time the window has left, and its end by the clock of Redis (0 before Redis 7).
-/// What is charged beyond the limit fills the windows that follow: the key then stands for the last of them.
+/// Takes limit, weight, length of a new window and how many windows a charge may fill for each key,
+/// 0 if it is none; returns whether the request may proceed, the counter, the time the window has
+/// left, and its end by the clock of Redis (0 before Redis 7). What is charged beyond the limit
+/// fills the windows that follow: the key then stands for the last of them.
 const SCRIPT: &str = r"
 local results = {}
 for at, key in ipairs(KEYS) do

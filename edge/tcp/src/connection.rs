@@ -25,10 +25,10 @@ use crate::{
     target::{ConnectError, Target},
 };
 
-/// What connections of one listener share.
+/// State shared by the connections of one listener.
 #[derive(Debug)]
 pub(crate) struct Server {
-    /// Id that `servers` of a TCP listener may name.
+    /// ID that `servers` of a TCP listener may name.
     pub(crate) id: Box<str>,
     pub(crate) tls: Arc<ArcSwap<ServerConfig>>,
     /// Load balancers that send PROXY protocol headers.

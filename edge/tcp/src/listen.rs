@@ -55,7 +55,7 @@ impl Default for TcpLimits {
 /// One listener.
 #[derive(Debug)]
 pub struct TcpListenerConfig {
-    /// Id that `servers` of TCP listeners may name.
+    /// ID that `servers` of TCP listeners may name.
     pub id: String,
     /// Where to listen; port 0 takes a free one.
     pub address: SocketAddr,
@@ -65,7 +65,7 @@ pub struct TcpListenerConfig {
     pub balancers: Option<TrustedProxies>,
 }
 
-/// What the TCP side of an edge is made of.
+/// The settings and dependencies of the TCP data plane.
 #[derive(Debug)]
 pub struct TcpParts {
     /// Where to listen.
@@ -76,7 +76,7 @@ pub struct TcpParts {
     pub metrics: TcpMetrics,
     /// The access log, if enabled.
     pub access_log: Option<AccessLog>,
-    /// Id of the edge, for the log.
+    /// ID of the edge, for the log.
     pub edge_id: String,
     /// Limits.
     pub limits: TcpLimits,
@@ -161,7 +161,7 @@ impl TcpEdge {
         })
     }
 
-    /// The listeners' ids and where they listen.
+    /// The listeners' IDs and where they listen.
     #[must_use]
     pub fn addresses(&self) -> &[(String, SocketAddr)] {
         &self.addresses

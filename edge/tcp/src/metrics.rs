@@ -116,7 +116,7 @@ impl TcpApiCounters {
 }
 
 impl TcpMetrics {
-    /// Makes a set with everything at 0.
+    /// Creates a set with everything at 0.
     #[must_use]
     pub fn new() -> Self {
         Self::default()

@@ -25,7 +25,7 @@ use crate::{
 pub struct Routes {
     apis: BTreeMap<String, Arc<TcpApi>>,
     hosts: HashMap<Box<str>, Vec<HostBinding>, RandomState>,
-    /// What expressions may have read.
+    /// The shared objects that expressions may have read.
     shared: SharedObjects,
 }
 
@@ -40,14 +40,14 @@ struct HostBinding {
 /// A TCP API as connections use it.
 #[derive(Debug)]
 pub struct TcpApi {
-    /// Id of the API.
+    /// ID of the API.
     pub id: ApiId,
     /// Its name.
     pub name: Arc<str>,
     pub(crate) group: Group,
     /// Cancelled when the API is undeployed; shared with its next version.
     pub(crate) retired: CancellationToken,
-    /// What it was compiled from.
+    /// The object that it was compiled from.
     object: Arc<ApiObject>,
 }
 
@@ -65,7 +65,7 @@ impl Routes {
         bound.iter().find(is_here).map(|bound| &bound.api)
     }
 
-    /// The API of an id.
+    /// The API of an ID.
     #[must_use]
     pub fn api(&self, id: &str) -> Option<&Arc<TcpApi>> {
         self.apis.get(id)

@@ -33,7 +33,7 @@ pub fn api(id: &str, path: &str, targets: &[&str]) -> Value {
     })
 }
 
-/// A published key-less plan with the id `open`.
+/// A published key-less plan with the ID `open`.
 pub fn keyless_plan() -> Value {
     json!({"id": "open", "name": "open", "status": "published", "security": {"type": "key-less"}})
 }

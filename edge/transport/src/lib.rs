@@ -1,8 +1,9 @@
-//! The network layer of an edge: sockets, TLS, the PROXY protocol, and HTTP/1.1 and HTTP/2 on the wire, as a server
-//! ([`server`], [`bind`]) and as a client ([`upstream`]).
+//! The network layer of an edge: sockets, TLS, the PROXY protocol, and HTTP/1.1 and HTTP/2 on the
+//! wire, as a server ([`server`], [`bind`]) and as a client ([`upstream`]).
 //!
-//! Nothing here knows APIs, routes or plans. Both HTTP sides are in one crate because they share the HTTP/1 codec and its
-//! buffers, and because a [`body::Body`] streams from one side to the other without boxing.
+//! Nothing here depends on APIs, routes or plans. Both HTTP sides are in one crate because they
+//! share the HTTP/1 codec and its buffers, and because a [`body::Body`] streams from one side to
+//! the other without boxing.
 
 pub mod bind;
 pub mod body;

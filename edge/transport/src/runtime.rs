@@ -17,10 +17,10 @@ impl<F: Future<Output: 'static> + 'static> hyper::rt::Executor<F> for LocalExecu
 /// created on demand.
 pub const BLOCKING_THREADS_MAX: usize = 64;
 
-/// Makes the runtime of a thread that serves requests.
+/// Builds the runtime of a worker thread.
 ///
 /// # Errors
-/// The operating system refuses the runtime's resources.
+/// The operating system cannot allocate the runtime's resources.
 pub fn runtime() -> io::Result<tokio::runtime::LocalRuntime> {
     tokio::runtime::Builder::new_current_thread()
         .enable_all()

@@ -1,8 +1,9 @@
 //! Coarse deadlines of one worker thread: arming one is two stores, and expiry is a flag.
 //!
-//! A thread has one ticker task. Every [`TICK`] it walks the registered deadlines and wakes the tasks whose time has
-//! come, so a deadline is never early by more than a scheduling delay and never late by more than two ticks. This
-//! replaces a runtime timer per request, which costs a locked insertion and removal in the runtime's wheel.
+//! A thread has one ticker task. Every `TICK` it walks the registered deadlines and wakes the tasks
+//! whose time has come, so a deadline is never early by more than a scheduling delay and never late
+//! by more than two ticks. This replaces a runtime timer per request, which costs a locked
+//! insertion and removal in the runtime's wheel.
 
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;

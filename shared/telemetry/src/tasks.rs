@@ -25,13 +25,13 @@ pub struct Tasks {
 }
 
 impl Tasks {
-    /// Makes an empty set.
+    /// Creates an empty set.
     #[must_use]
     pub fn new() -> Self {
         Self::default()
     }
 
-    /// Starts `future` as a member of the set, until it ends or the set is stopped.
+    /// Starts `future` as a member of the set, until it finishes or the set is stopped.
     ///
     /// The future is dropped at its next await point when the set stops. `None` means it was
     /// cancelled or panicked; a panic is logged with the task's name.

@@ -1,5 +1,6 @@
-//! Starts a Kafka cluster to try things with: `cargo run -p tidegate-testkit --example kafka -- 3 7 1001`.
-//! The arguments are node ids. It runs until its standard input ends (Ctrl-D) or it is interrupted.
+//! Starts a Kafka cluster to try things with: `cargo run -p tidegate-testkit --example kafka -- 3 7
+//! 1001`. The arguments are node IDs. It runs until its standard input ends (Ctrl-D) or it is
+//! interrupted.
 
 use std::io::{self, Write as _};
 

@@ -135,7 +135,7 @@ impl Server {
         self.port
     }
 
-    /// Its process id.
+    /// Its process ID.
     #[must_use]
     pub fn pid(&self) -> u32 {
         self.child.id()

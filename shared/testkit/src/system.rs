@@ -55,7 +55,7 @@ impl CommandOutput {
 impl System {
     /// Starts a system in a directory of its own and waits until all of it is ready.
     ///
-    /// `program` is the `tidegate` binary; the other programs lie beside it.
+    /// `program` is the `tidegate` binary; the other programs are in the same directory.
     ///
     /// # Errors
     /// Fails if it does not become ready.
@@ -271,7 +271,7 @@ impl System {
         })
     }
 
-    /// The process id of a process of the system.
+    /// The process ID of a process of the system.
     ///
     /// # Errors
     /// Fails if it does not run.

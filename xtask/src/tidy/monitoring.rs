@@ -7,11 +7,11 @@ use serde_json::Value;
 
 const DASHBOARD: &str = "deploy/grafana/tidegate.json";
 const ALERTS: &str = "deploy/prometheus/tidegate.yaml";
-/// Where the names of all metrics stand.
+/// The file that defines all metric names.
 const NAMES: &str = "shared/telemetry/src/names.rs";
 /// Where alerts are explained.
 const PAGE: &str = "docs/installation.md";
-/// What the text format adds to the names of counters and histograms.
+/// The suffixes that the text format adds to the names of counters and histograms.
 const SUFFIXES: &[&str] = &["_total", "_bucket", "_sum", "_count"];
 
 pub(super) fn check(root: &Path) -> anyhow::Result<Vec<String>> {

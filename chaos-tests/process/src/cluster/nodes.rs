@@ -15,7 +15,7 @@ impl Cluster {
     /// A control-plane node.
     ///
     /// # Errors
-    /// Fails if there is none with that id.
+    /// Fails if there is none with that ID.
     pub fn node(&mut self, id: u64) -> anyhow::Result<&mut Process> {
         let node = self.nodes.get_mut(&id);
         node.with_context(|| format!("there is no node {id}"))

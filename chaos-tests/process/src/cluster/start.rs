@@ -45,7 +45,7 @@ pub struct Cluster {
     pub nodes: BTreeMap<u64, Process>,
     /// Edges, in order.
     pub edges: Vec<Edge>,
-    /// What edges forward to.
+    /// The upstream that edges forward to.
     pub upstream: Upstream,
     pub(super) timeline: Arc<Timeline>,
     /// The nodes that clients use.

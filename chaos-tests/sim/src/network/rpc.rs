@@ -58,7 +58,7 @@ pub struct Wire {
     pub from: Address,
     /// The links.
     pub network: Network,
-    /// The other ends.
+    /// The peer endpoints.
     pub endpoints: Endpoints,
 }
 

@@ -20,13 +20,13 @@ pub const RESERVE_BYTES: u64 = 1 << 20;
 /// A running node.
 #[derive(Debug, Clone)]
 pub struct Node {
-    /// Its address, which is its id.
+    /// Its address, which is its ID.
     pub id: Address,
     /// Its process.
     pub host: Arc<Host>,
     /// Its consensus handle.
     pub consensus: Consensus,
-    /// What it publishes to edges.
+    /// The views that it publishes to edges.
     pub views: Arc<Views>,
 }
 

@@ -26,7 +26,7 @@ use crate::{
     world::World,
 };
 
-/// What an edge sends.
+/// A message from an edge to a node.
 pub type ToNode = EdgeMessage;
 
 /// A node's message, with metadata for the checker.

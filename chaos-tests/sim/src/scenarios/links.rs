@@ -25,7 +25,7 @@ pub(super) const PARTITIONS: Scenario = Scenario {
     },
 };
 
-/// What a leader decides after others have replaced it must not be written.
+/// A deposed leader's decisions must not be written.
 pub(super) const DEPOSED_LEADER: Scenario = Scenario {
     name: "deposed-leader",
     description: "a leader that is cut off decides on writes while others lead, and comes back",
@@ -56,7 +56,7 @@ pub(super) const ONE_WAY: Scenario = Scenario {
     },
 };
 
-/// Edges that reach some nodes only keep what they have and get the rest from those.
+/// Edges that reach only some nodes keep their configuration and get updates from those nodes.
 pub(super) const REGION_CUT_OFF: Scenario = Scenario {
     name: "region-cut-off",
     description: "the leader cannot reach one region, others can",

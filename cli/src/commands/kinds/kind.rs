@@ -1,4 +1,4 @@
-//! What the command line knows about one kind of resource.
+//! Description of one resource kind, and its client calls.
 
 use std::fmt::Debug;
 
@@ -15,7 +15,7 @@ use crate::{
 /// One row of the table of kinds.
 #[derive(Debug)]
 pub(crate) struct Kind {
-    /// Its name, which is also the server's.
+    /// Kind name, the same as on the server.
     pub name: &'static str,
     pub aliases: &'static [&'static str],
     /// Columns of `get KIND`.
@@ -65,7 +65,7 @@ pub(crate) trait KindClient: Debug + Sync {
     /// Returns all resources, each with its `id` and, if it has one, its `name`.
     async fn list(&self, global: &Global) -> Result<Vec<Value>, Failure>;
 
-    /// Returns the resource with an id or name, or an array where names are not unique.
+    /// Returns the resource with an ID or name, or an array where names are not unique.
     async fn get(&self, global: &Global, name: String) -> Result<Value, Failure>;
 
     /// Returns a resource with everything that belongs to it.

@@ -29,7 +29,7 @@ const ABSENT_AFTER: Duration = Duration::from_secs(10);
 #[derive(Debug, Clone)]
 pub(super) struct Target {
     environment: String,
-    /// Object kind and id.
+    /// Object kind and ID.
     object: (&'static str, String),
     record: DeploymentRecord,
     entitlement: Entitlement,

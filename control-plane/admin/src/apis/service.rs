@@ -1,4 +1,5 @@
-//! The `ApiService` handlers. They map calls to decisions and reads; the rules are in the files beside this one.
+//! The `ApiService` handlers. They map calls to reads and writes; the rules are in the sibling
+//! modules.
 
 use std::{sync::Arc, time::Duration};
 

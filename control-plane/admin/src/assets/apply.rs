@@ -184,7 +184,8 @@ fn record_of(asset: &Asset, canonical: &Value) -> Result<AssetRecord, AdminError
     })
 }
 
-/// Returns the shared policy group that a document has become: APIs of the same request may name it.
+/// Returns the shared policy group of an applied document, which APIs of the same request may refer
+/// to.
 pub(crate) fn group_of(applied: Applied<AssetKind>) -> Option<NewGroup> {
     let Prepared {
         record, definition, ..

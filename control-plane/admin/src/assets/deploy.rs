@@ -50,7 +50,7 @@ fn undeployable(kind: AssetKind, violations: Vec<Violation>) -> AdminError {
     AdminError::precondition_with("ASSET_NOT_DEPLOYABLE", subject, violations)
 }
 
-/// The operation that publishes an asset under its next number.
+/// Returns the operation that deploys an asset under its next number.
 pub(super) fn deployment(
     state: &dyn StateReader,
     environment: &str,

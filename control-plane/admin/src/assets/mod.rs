@@ -1,4 +1,4 @@
-//! Assets: what the APIs of an environment share. They are resources with a deployment history.
+//! Assets: resources shared by the APIs of an environment, each with a deployment history.
 
 mod apply;
 mod deploy;

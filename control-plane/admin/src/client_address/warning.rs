@@ -25,7 +25,8 @@ pub(crate) struct ClientAddressUse {
 }
 
 impl ClientAddressUse {
-    /// Examines the live object of this kind and id. For an API that includes the shared policy groups it runs.
+    /// Examines the live object of this kind and ID. For an API that includes the shared policy
+    /// groups it runs.
     pub(crate) fn find(
         state: &dyn StateReader,
         environment: &str,

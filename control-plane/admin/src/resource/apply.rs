@@ -1,4 +1,4 @@
-//! What `apply` decides for one document of any kind.
+//! Prepares the write that `apply` makes for one document of any kind.
 
 use tidegate_model::Notice;
 use tidegate_proto::admin::v1::{ApplyResult, apply_result::Outcome};
@@ -10,7 +10,7 @@ use crate::{
     apis::{DeployOutcome, render_notice, unified_diff},
 };
 
-/// What a document becomes.
+/// Outcome of applying a document.
 pub(crate) struct Applied<K: Declarative> {
     pub result: ApplyResult,
     pub prepared: Prepared<K>,

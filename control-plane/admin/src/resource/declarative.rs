@@ -43,7 +43,7 @@ pub(crate) struct Prepared<K: Declarative> {
 pub(crate) trait Declarative: Kind {
     /// A document as it was read from a file.
     type Document;
-    /// What validation has parsed, for later steps.
+    /// The parsed definition, which validation passes to later steps.
     type Definition;
 
     /// Whether several documents of one request may describe the same resource.
@@ -62,7 +62,8 @@ pub(crate) trait Declarative: Kind {
         Ok(stored)
     }
 
-    /// Validates a document that replaces `stored`, whose parsed document is `before`. New ids derive from `seed`.
+    /// Validates a document that replaces `stored`, whose parsed document is `before`. New IDs
+    /// derive from `seed`.
     fn prepare(
         self,
         request: Request<'_>,
@@ -84,7 +85,7 @@ pub(crate) trait Declarative: Kind {
     }
 }
 
-/// Returns the resource with the id of a document, or with its name if it has no id.
+/// Returns the resource with the ID of a document, or with its name if it has no ID.
 pub(crate) fn by_id_or_name<K: Kind>(
     request: Request<'_>,
     kind: K,
@@ -99,7 +100,7 @@ pub(crate) fn by_id_or_name<K: Kind>(
         .get(request.state, request.environment, id)?)
 }
 
-/// Rejects a document whose name belongs to a resource with another id.
+/// Rejects a document whose name belongs to a resource with another ID.
 pub(crate) fn check_name_is_free<K: Kind>(
     request: Request<'_>,
     kind: K,

@@ -8,7 +8,7 @@ use tidegate_state::{Collection, NamedRecord as _, StateReader};
 
 use crate::{AdminError, PreparedWrite, etag};
 
-/// What is stored for each resource of a kind.
+/// The stored record of a kind.
 pub(crate) type Record<K> = <<K as Kind>::Collection as Collection>::Record;
 
 /// The names, the storage and the write hooks of a kind.
@@ -29,7 +29,7 @@ pub(crate) trait Kind: Copy + Send + Sync + 'static {
     /// Returns the canonical JSON document of a record. Kinds without one have no diff and no manager, and are never pruned.
     fn document(self, record: &Record<Self>) -> Option<&Bytes>;
 
-    /// Runs after the put was added to `decision`. May add to the decision, or reject it.
+    /// Runs after the put was added to the prepared write. May add to the write, or reject it.
     fn on_put(
         self,
         _state: &dyn StateReader,
@@ -41,7 +41,7 @@ pub(crate) trait Kind: Copy + Send + Sync + 'static {
         Ok(())
     }
 
-    /// Runs before the deletion is added to `decision`. May add to the decision, or reject it.
+    /// Runs before the deletion is added to the prepared write. May add to the write, or reject it.
     fn on_delete(
         self,
         _state: &dyn StateReader,

@@ -1,8 +1,8 @@
-//! What the services do alike for every kind of named resource: lookup, etags, paged lists, put, delete, `apply` and
-//! export. What is particular to a kind is in its hooks: [`Kind`] and [`Declarative`].
+//! Operations common to every kind of named resource: lookup, etags, paged lists, put, delete,
+//! `apply` and export. Kind-specific behaviour is in the hooks: [`Kind`] and [`Declarative`].
 //!
-//! Applications and assets implement both traits. A new kind implements only [`PlainHooks`](plain::PlainHooks), and is
-//! listed in [`registry`].
+//! Applications and assets implement both traits. A new kind implements only
+//! [`PlainHooks`](plain::PlainHooks), and is listed in [`registry`].
 
 mod apply;
 pub(crate) mod calls;

@@ -8,11 +8,12 @@ use tidegate_state::{DocumentRecord, Documents, StateReader};
 use super::{Declarative, Header, Kind, Prepared, Request};
 use crate::{AdminError, PreparedWrite, apis::to_bytes, mint};
 
-/// What is particular to one plain kind.
+/// The hooks of one plain kind.
 ///
-/// Hooks run before the write is proposed, and again after a conflict. Whatever a hook reads and depends on, it adds to the
-/// decision with [`require_revision`](super::require_revision). To refer to a resource whose deletion checks for references,
-/// [`put`](super::put) it unchanged: a deletion that was decided before then conflicts, and is decided again.
+/// Hooks run before the write is proposed, and again after a conflict. Whatever a hook reads and
+/// depends on, it adds to the decision with [`require_revision`](super::require_revision). To refer
+/// to a resource whose deletion checks for references, [`put`](super::put) it unchanged: a deletion
+/// that was decided before then conflicts, and is decided again.
 pub(crate) trait PlainHooks: Sync {
     /// Returns its names and validation.
     fn definition(&self) -> &'static PlainKind;
@@ -59,7 +60,8 @@ pub(crate) trait PlainHooks: Sync {
 pub(crate) struct Plain(pub &'static dyn PlainHooks);
 
 impl Plain {
-    /// Builds the record of a valid canonical document, and writes the id and the name into the document.
+    /// Builds the record of a valid canonical document, and writes the ID and the name into the
+    /// document.
     pub(crate) fn record(
         self,
         id: &str,

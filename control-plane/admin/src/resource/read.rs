@@ -27,7 +27,7 @@ impl<K: Kind> AssetRef<K> {
     }
 }
 
-/// Returns a resource by id, else by secondary key if the kind allows that, else by name.
+/// Returns a resource by ID, else by secondary key if the kind allows that, else by name.
 pub(crate) fn find<K: Kind>(
     state: &dyn StateReader,
     environment: &str,
@@ -48,7 +48,7 @@ pub(crate) fn find<K: Kind>(
     found.ok_or_else(|| AdminError::not_found(kind.name(), name))
 }
 
-/// Returns one page of resources, ordered by id.
+/// Returns one page of resources, ordered by ID.
 pub(crate) fn list<K: Kind>(
     state: &dyn StateReader,
     environment: &str,

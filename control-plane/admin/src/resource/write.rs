@@ -1,11 +1,12 @@
-//! Decisions that create, replace and delete the resources of a kind.
+//! Prepares the writes that create, replace and delete the resources of a kind.
 
 use tidegate_state::{Collection as _, NamedRecord as _, Resource, StateReader, level, query};
 
 use super::{AssetRef, Kind, Record};
 use crate::{AdminError, PreparedWrite, lookup};
 
-/// Decides to create a resource. Its id must derive from the idempotency key: it then exists only if this call was done.
+/// Prepares the creation of a resource. Its ID must derive from the idempotency key, so that it
+/// exists only if this call was already executed.
 pub(crate) fn create<K: Kind>(
     state: &dyn StateReader,
     environment: &str,
@@ -21,7 +22,8 @@ pub(crate) fn create<K: Kind>(
     Ok(decision)
 }
 
-/// Decides to replace a resource with what `edit` makes of it, if `if_match` is empty or its etag. The response is its id.
+/// Prepares to replace a resource with the result of `edit`, if `if_match` is empty or its etag.
+/// The response is its ID.
 pub(crate) fn update<K: Kind>(
     state: &dyn StateReader,
     named: &AssetRef<K>,
@@ -42,7 +44,7 @@ pub(crate) fn update<K: Kind>(
     Ok(write)
 }
 
-/// Adds to a decision that `record` replaces `stored`, or is created.
+/// Adds to a write the creation of `record`, or its replacement of `stored`.
 pub(crate) fn put<K: Kind>(
     state: &dyn StateReader,
     write: &mut PreparedWrite,
@@ -62,7 +64,7 @@ pub(crate) fn put<K: Kind>(
     kind.on_put(state, write, environment, before, record)
 }
 
-/// Adds the deletion of a resource to a decision.
+/// Adds the deletion of a resource to a write.
 pub(crate) fn delete<K: Kind>(
     state: &dyn StateReader,
     decision: &mut PreparedWrite,

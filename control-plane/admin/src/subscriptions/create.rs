@@ -35,7 +35,7 @@ pub(super) struct NewSubscription {
     is_custom_key: bool,
     /// Whether to accept it immediately, even if the plan has manual validation.
     is_accepted: bool,
-    /// Scoped idempotency key, from which ids are derived.
+    /// Scoped idempotency key, from which IDs are derived.
     pub seed: String,
     /// Location in the request, for errors; empty if the request has only this subscription.
     location: String,
@@ -65,7 +65,7 @@ impl NewSubscription {
         }
     }
 
-    /// Id of the subscription.
+    /// ID of the subscription.
     pub(super) fn id(&self) -> String {
         mint::resource_id("subscription", &self.seed)
     }
@@ -102,7 +102,7 @@ pub(super) enum Origin {
     Imported,
 }
 
-/// Ids of subscriptions that existed before, by position in the request.
+/// IDs of subscriptions that existed before, by position in the request.
 pub(super) type Existing = BTreeMap<usize, String>;
 
 /// Prepares creating all of `requested`, or none if one is rejected. Subscriptions created by an
@@ -150,7 +150,7 @@ struct Creation<'a> {
     applications: BTreeMap<String, Resource<ApplicationRecord>>,
     /// Subscriptions that have a custom key, by key hash.
     holders: BTreeMap<String, Vec<SubscriptionRecord>>,
-    /// Subscriptions to write, by ids of application and plan.
+    /// Subscriptions to write, by IDs of application and plan.
     changed: BTreeMap<String, BTreeMap<String, Changed>>,
     existing: Existing,
 }
@@ -239,7 +239,7 @@ impl Creation<'_> {
         for api in self.apis.values() {
             write.require_revision(ResourceKind::Api, environment, &api.id, api.revision);
         }
-        // By id, because a request may name an application in several ways.
+        // By ID, because a request may name an application in several ways.
         let applications = self.applications.into_values();
         let applications = applications.map(|found| (found.value.id.clone(), found));
         for (id, found) in applications.collect::<BTreeMap<_, _>>() {

@@ -30,7 +30,7 @@ pub(super) struct Names<'a> {
 #[derive(Default)]
 struct ApiNames {
     name: String,
-    /// By plan id.
+    /// By plan ID.
     plans: BTreeMap<String, String>,
 }
 

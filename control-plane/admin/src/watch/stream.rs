@@ -24,7 +24,7 @@ use crate::{
 const PAGE: usize = 256;
 /// Interval of bookmarks, which report progress when there are no events.
 const BOOKMARK_INTERVAL: Duration = Duration::from_secs(5);
-/// Kinds a client may ask for, beside the plain kinds.
+/// Kinds that a client can watch, besides the plain kinds.
 const KINDS: &[&str] = &[
     "api",
     "application",
@@ -130,7 +130,8 @@ async fn catch_up(
     }
 }
 
-/// Returns the kind and the id as watchers know them. In the state, the ids of assets and documents start with their kind.
+/// Returns the kind and ID shown to watchers. In the state, the IDs of assets and documents start
+/// with their kind.
 fn kind_and_id(event: &Event) -> (&str, &str) {
     match (event.kind, event.id.split_once('/')) {
         (ResourceKind::Asset | ResourceKind::Document, Some(named)) => named,

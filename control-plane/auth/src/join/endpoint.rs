@@ -82,7 +82,7 @@ impl JoinEndpoint {
         })
     }
 
-    /// Admits a node and returns its id and the cluster's secrets.
+    /// Admits a node and returns its ID and the cluster's secrets.
     ///
     /// # Errors
     /// Fails if the request or the token is invalid, or if the node cannot be recorded.
@@ -134,8 +134,7 @@ impl JoinEndpoint {
             identity,
             Err(RenewalError::Auth(AuthError::IdentityUnknown))
         ) {
-            // The edge may just have joined through another node. Otherwise it must be told to join
-            // again.
+            // The edge may just have joined through another node. Otherwise it must join again.
             self.consensus.read_index(TIMEOUT).await?;
             identity = identify();
         }

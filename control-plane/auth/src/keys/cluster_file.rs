@@ -46,7 +46,7 @@ pub enum ClusterFileError {
 pub struct ClusterFile {
     /// Derives secrets. Its signatures are never revealed, and it never changes.
     pub key: Arc<dyn Signer>,
-    /// CAs at the time the file was read, oldest first; see [`newer`].
+    /// CAs at the time the file was read, oldest first; see `newer`.
     pub authorities: Vec<AuthorityRecord>,
     text: String,
 }

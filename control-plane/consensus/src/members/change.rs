@@ -53,7 +53,7 @@ pub(crate) fn alive(metrics: &RaftMetrics<TypeConfig>, within: Duration) -> BTre
     alive.map(|(id, _)| *id).chain([metrics.id]).collect()
 }
 
-/// Makes a change on this node, if it leads and the change is safe.
+/// Applies a change on this node, if it is the leader and the change is safe.
 pub(crate) async fn change_local(
     raft: &Raft<TypeConfig, StateMachine>,
     tasks: &Tasks,

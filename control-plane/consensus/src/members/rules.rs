@@ -27,7 +27,7 @@ pub enum MemberChange {
     Replace {
         /// The voter that leaves.
         old: u64,
-        /// The learner that takes its place.
+        /// The learner that replaces it.
         new: u64,
     },
     /// Completes an interrupted change.
@@ -98,7 +98,7 @@ pub(crate) enum ChangeRejection {
         voters: usize,
         /// A majority of them.
         needed: usize,
-        /// Those that are not alive.
+        /// The members that are not alive.
         dead: Vec<u64>,
     },
 }

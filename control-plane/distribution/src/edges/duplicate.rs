@@ -1,6 +1,6 @@
 //! Detects processes that share the identity of one edge, as after a data directory was copied.
 //!
-//! A restart also shows two boot ids, but the old one never appears again after the new one.
+//! A restart also shows two boot IDs, but the old one never appears again after the new one.
 
 use std::collections::VecDeque;
 
@@ -35,7 +35,7 @@ impl BootHistory {
 /// Returns when a duplicate was last seen, given the entries that two nodes have for one edge; 0 for never.
 pub(super) fn seen_ms(one: &PeerEdge, other: &PeerEdge) -> u64 {
     let known = one.duplicate_seen_ms.max(other.duplicate_seen_ms);
-    // Nodes of older releases report no boot id.
+    // Nodes of older releases report no boot ID.
     let differ =
         one.boot_id != other.boot_id && !one.boot_id.is_empty() && !other.boot_id.is_empty();
     // The stream of a crashed process may still be open, but it is silent.

@@ -103,7 +103,7 @@ async fn run(
 }
 
 /// Finds the edges that are gone and, if this node is the leader, proposes to prune those gone long
-/// enough. The state machine has the final say.
+/// enough. The state machine makes the final decision.
 async fn prune(
     consensus: &Consensus,
     edges: &EdgeDirectory,

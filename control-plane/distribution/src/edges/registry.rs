@@ -146,7 +146,8 @@ impl Registry {
         (session, replaced)
     }
 
-    /// Lists an edge whose `Hello` was rejected. A connected edge of the same id stays listed as it is.
+    /// Lists an edge whose `Hello` was rejected. A connected edge of the same ID stays listed as it
+    /// is.
     pub(super) fn reject(&mut self, rejected: PeerEdge, reason: String, now_ms: u64) {
         let edge = &mut self.entry_or_new(&rejected.edge_id).edge;
         if edge.connected {

@@ -12,7 +12,7 @@ use tokio::{
 /// isolated.
 pub type IsolatedSince = watch::Receiver<Option<Instant>>;
 
-/// How long a node may be isolated before its edges are asked to leave. Relays use the same.
+/// How long a node may be isolated before its edges are drained. Relays use the same.
 const ISOLATION_MAX: Duration = Duration::from_secs(30);
 
 /// Resolves when an edge that connects now has been on an isolated node for long enough.

@@ -175,7 +175,7 @@ fn build_all(snapshot: &StateView) -> Result<(u64, ViewTrees), BuildError> {
         }
     }
     let mut trees = ViewTrees::default();
-    // Views are sorted by id, which begins with the environment.
+    // Views are sorted by ID, which begins with the environment.
     for records in records.chunk_by(|one, next| one.environment == next.environment) {
         for (record, view) in records.iter().zip(build_views(snapshot, records)?) {
             trees.add(record.view_id.clone(), view);

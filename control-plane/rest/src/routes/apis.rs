@@ -154,7 +154,7 @@ impl Api {
     }
 }
 
-/// Reads an API by id or name.
+/// Reads an API by ID or name.
 pub(super) async fn find(caller: &Caller, api: &str) -> Result<proto::Api, Problem> {
     let request = GetApiRequest {
         environment: caller.environment.clone(),

@@ -1,4 +1,4 @@
-//! The identity of this node: its id and data directory, and its record in the replicated state.
+//! The identity of this node: its ID and data directory, and its record in the replicated state.
 
 mod file;
 mod leadership;

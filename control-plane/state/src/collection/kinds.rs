@@ -66,7 +66,7 @@ impl NamedRecord for DocumentRecord {
     }
 }
 
-/// The applications. Their secondary key is the OAuth client id.
+/// The applications. Their secondary key is the OAuth client ID.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Applications;
 

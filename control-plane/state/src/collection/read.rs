@@ -1,4 +1,4 @@
-//! What a collection is, and how it is read.
+//! The collection traits, and their reads.
 
 use crate::{
     Op, Page, Precondition, ReadError, Resource, StateReader, Table,
@@ -6,14 +6,15 @@ use crate::{
     query::{self, Record},
 };
 
-/// A record with an id, a name and secondary keys. Each is unique in its collection and environment.
+/// A record with an ID, a name and secondary keys. Each is unique in its collection and
+/// environment.
 pub trait NamedRecord: Record + Clone + PartialEq {
-    /// Index from names to ids.
+    /// Index from names to IDs.
     const NAME_INDEX: Index;
-    /// Index from secondary keys to ids.
+    /// Index from secondary keys to IDs.
     const KEY_INDEX: Index;
 
-    /// Returns the id, which never changes.
+    /// Returns the ID, which never changes.
     fn id(&self) -> &str;
 
     /// Returns the name.
@@ -25,7 +26,7 @@ pub trait NamedRecord: Record + Clone + PartialEq {
 
 /// The stored resources of one kind.
 pub trait Collection: Copy {
-    /// What is stored for each resource.
+    /// The stored record type.
     type Record: NamedRecord;
 
     /// Returns the name of the kind, as watchers see it.
@@ -37,7 +38,8 @@ pub trait Collection: Copy {
     /// Returns the operation that deletes a resource.
     fn delete_op(self, environment: &str, id: &str) -> Op;
 
-    /// Returns an id, name or key as it is stored. Kinds that share a record type are kept apart by a prefix.
+    /// Returns an ID, name or key as it is stored. Kinds that share a record type are kept apart by
+    /// a prefix.
     fn qualify(self, text: &str) -> String {
         format!("{}/{text}", self.kind_name())
     }
@@ -57,7 +59,7 @@ pub trait Collection: Copy {
         }
     }
 
-    /// Reads a resource by id.
+    /// Reads a resource by ID.
     ///
     /// # Errors
     /// When the state cannot be read.
@@ -96,7 +98,7 @@ pub trait Collection: Copy {
         indexed(self, reader, Self::Record::KEY_INDEX, environment, key)
     }
 
-    /// Lists resources in the order of their ids, after the id `after`.
+    /// Lists resources in the order of their IDs, after the ID `after`.
     ///
     /// # Errors
     /// When the state cannot be read.
@@ -113,7 +115,7 @@ pub trait Collection: Copy {
             .map(|_, bytes| query::decode_resource(Table::Resource, bytes))
     }
 
-    /// Lists names with their ids, without reading any record.
+    /// Lists names with their IDs, without reading any record.
     ///
     /// # Errors
     /// When the state cannot be read.
@@ -129,7 +131,7 @@ pub trait Collection: Copy {
         query::index_entries(reader, &prefix, after, limit)
     }
 
-    /// Lists the secondary keys that start with `prefix`, without it, and their ids.
+    /// Lists the secondary keys that start with `prefix`, without it, and their IDs.
     ///
     /// Keys such as `api/<API id>/<page id>` make this a one-to-many lookup.
     ///

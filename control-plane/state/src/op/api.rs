@@ -38,7 +38,7 @@ pub struct DeleteApi {
     /// Environment of the API.
     #[prost(string, tag = "1")]
     pub environment: String,
-    /// Id of the API.
+    /// ID of the API.
     #[prost(string, tag = "2")]
     pub id: String,
 }

@@ -9,7 +9,7 @@ use crate::{
     txn_overlay::TxnOverlay,
 };
 
-/// Writes an application. Name and client id are unique in the environment.
+/// Writes an application. Name and client ID are unique in the environment.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
 pub struct PutApplication {
     /// Environment of the application.
@@ -26,7 +26,7 @@ pub struct DeleteApplication {
     /// Environment of the application.
     #[prost(string, tag = "1")]
     pub environment: String,
-    /// Id of the application.
+    /// ID of the application.
     #[prost(string, tag = "2")]
     pub id: String,
 }

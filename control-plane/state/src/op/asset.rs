@@ -1,4 +1,5 @@
-//! Assets: what the APIs of an environment share. Draft and deployment are separate, as with APIs.
+//! Assets: resources shared by the APIs of an environment. Draft and deployment are separate, as
+//! with APIs.
 
 use bytes::Bytes;
 
@@ -36,7 +37,7 @@ pub struct DeleteAsset {
     /// Kind of the asset.
     #[prost(enumeration = "AssetKind", tag = "2")]
     pub kind: i32,
-    /// Id of the asset.
+    /// ID of the asset.
     #[prost(string, tag = "3")]
     pub id: String,
 }
@@ -50,7 +51,7 @@ pub struct DeployAsset {
     /// Kind of the asset.
     #[prost(enumeration = "AssetKind", tag = "2")]
     pub kind: i32,
-    /// Id of the asset.
+    /// ID of the asset.
     #[prost(string, tag = "3")]
     pub id: String,
     /// Must be the asset's last number plus one; it is also embedded in `object`.
@@ -79,7 +80,7 @@ pub struct WithdrawAsset {
     /// Kind of the asset.
     #[prost(enumeration = "AssetKind", tag = "2")]
     pub kind: i32,
-    /// Id of the asset.
+    /// ID of the asset.
     #[prost(string, tag = "3")]
     pub id: String,
 }

@@ -31,7 +31,7 @@ pub struct PutSigningKey {
     /// The key.
     #[prost(message, required, tag = "1")]
     pub record: SigningKeyRecord,
-    /// Ids of keys that no keyset needs any more; unknown ones are ignored.
+    /// IDs of keys that no keyset needs any more; unknown ones are ignored.
     #[prost(string, repeated, tag = "2")]
     pub removed_ids: Vec<String>,
 }

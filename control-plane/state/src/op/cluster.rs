@@ -14,7 +14,7 @@ const KEYSET_BYTES_MAX: usize = 64 * 1024;
 /// Names the cluster at bootstrap, or raises its epoch. The feature level is kept.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
 pub struct PutCluster {
-    /// Id; never changes.
+    /// ID; never changes.
     #[prost(string, tag = "1")]
     pub cluster_id: String,
     /// Trust domain of manifests; never changes.

@@ -1,4 +1,4 @@
-//! Deployments: what of an API is live, and its history.
+//! Deployments: the live version of an API, and its history.
 
 use bytes::Bytes;
 
@@ -25,7 +25,7 @@ pub struct Deploy {
     /// Environment of the API.
     #[prost(string, tag = "1")]
     pub environment: String,
-    /// Id of the API.
+    /// ID of the API.
     #[prost(string, tag = "2")]
     pub api_id: String,
     /// Must be the API's last number plus one; it is also embedded in `object`.
@@ -49,7 +49,7 @@ pub struct Deploy {
     /// Sharding tags of each published plan.
     #[prost(message, repeated, tag = "9")]
     pub plan_tags: Vec<TagSet>,
-    /// Ids of the shared policy groups it runs, each once; all must be deployed.
+    /// IDs of the shared policy groups it runs, each once; all must be deployed.
     #[prost(string, repeated, tag = "10")]
     pub groups: Vec<String>,
     /// Whether properties are fetched for it from elsewhere.
@@ -63,7 +63,7 @@ pub struct SetApiState {
     /// Environment of the API.
     #[prost(string, tag = "1")]
     pub environment: String,
-    /// Id of the API.
+    /// ID of the API.
     #[prost(string, tag = "2")]
     pub api_id: String,
     /// The new state.

@@ -51,7 +51,7 @@ pub enum Op {
     /// Removes a token.
     #[prost(message, tag = "9")]
     DeleteToken(DeleteToken),
-    /// Makes an environment.
+    /// Creates an environment.
     #[prost(message, tag = "10")]
     PutEnvironment(PutEnvironment),
     /// Adds a keyset version.
@@ -60,7 +60,7 @@ pub enum Op {
     /// Names the cluster, or raises its epoch.
     #[prost(message, tag = "12")]
     PutCluster(PutCluster),
-    /// Makes a view.
+    /// Registers a view.
     #[prost(message, tag = "13")]
     RegisterView(RegisterView),
     /// Publishes a manifest of a view.
@@ -84,7 +84,7 @@ pub enum Op {
     /// Publishes an asset under a new number.
     #[prost(message, tag = "20")]
     DeployAsset(DeployAsset),
-    /// Takes an asset out of all views.
+    /// Removes an asset from all views.
     #[prost(message, tag = "21")]
     WithdrawAsset(WithdrawAsset),
     /// Records the result of a fetch.

@@ -10,13 +10,15 @@ use crate::{
     txn_overlay::TxnOverlay,
 };
 
-/// Most secondary keys of one document. Each costs a read and a write while the log is applied.
+/// Maximum number of secondary keys of one document. Each costs a read and a write while the log is
+/// applied.
 const KEYS_MAX: usize = 1024;
 
-/// A resource of a [`Documents`] collection. The proposer derives id, name and keys from the content.
+/// A resource of a [`Documents`] collection. The proposer derives ID, name and keys from the
+/// content.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
 pub struct DocumentRecord {
-    /// Id, unique in its kind.
+    /// ID, unique in its kind.
     #[prost(string, tag = "1")]
     pub id: String,
     /// Name, unique in its kind.
@@ -56,7 +58,7 @@ pub struct DeleteDocument {
     /// Name of its kind.
     #[prost(string, tag = "2")]
     pub kind: String,
-    /// Id of the document.
+    /// ID of the document.
     #[prost(string, tag = "3")]
     pub id: String,
 }
@@ -89,7 +91,7 @@ fn collection<'a>(
         draft.require_environment(environment)?;
     }
     check_id("kind", kind)?;
-    // A slash separates the kind from the id in stored keys.
+    // A slash separates the kind from the ID in stored keys.
     if kind.contains('/') {
         return Err(reject(code::INVALID, "kind", "expected no \"/\""));
     }

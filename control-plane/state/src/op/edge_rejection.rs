@@ -22,13 +22,13 @@ pub struct RecordRejection {
     /// Environment of the API.
     #[prost(string, tag = "1")]
     pub environment: String,
-    /// Id of the API.
+    /// ID of the API.
     #[prost(string, tag = "2")]
     pub api_id: String,
     /// Deployment number; 0 for the newest.
     #[prost(uint64, tag = "3")]
     pub number: u64,
-    /// Id of the edge.
+    /// ID of the edge.
     #[prost(string, tag = "4")]
     pub edge_id: String,
     /// Hash of the rejected object, 32 bytes.

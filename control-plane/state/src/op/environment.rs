@@ -13,10 +13,10 @@ const PEPPER_BYTES_MIN: usize = 32;
 /// Longest pepper, in bytes.
 const PEPPER_BYTES_MAX: usize = 1024;
 
-/// Makes an environment. Writing it again with the same pepper is allowed and keeps it.
+/// Creates an environment. Writing it again with the same pepper is allowed and keeps it.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
 pub struct PutEnvironment {
-    /// Id of the environment.
+    /// ID of the environment.
     #[prost(string, tag = "1")]
     pub id: String,
     /// HMAC key under which API keys are hashed; at least 32 bytes, never changes.
@@ -28,7 +28,7 @@ pub(super) fn put(overlay: &mut TxnOverlay<'_>, op: &PutEnvironment) -> Result<(
     let PutEnvironment { id, api_key_pepper } = op;
     check_id("id", id)?;
     if id.contains('/') {
-        // View ids are "<environment>/<tags>".
+        // View IDs are "<environment>/<tags>".
         return Err(reject(code::INVALID, "id", "expected no \"/\""));
     }
     if !(PEPPER_BYTES_MIN..=PEPPER_BYTES_MAX).contains(&api_key_pepper.len()) {

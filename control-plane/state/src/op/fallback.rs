@@ -19,7 +19,7 @@ pub struct PutFallback {
     /// Kind of the live object.
     #[prost(string, tag = "2")]
     pub kind: String,
-    /// Id of the live object.
+    /// ID of the live object.
     #[prost(string, tag = "3")]
     pub id: String,
     /// The older version as edges receive it.

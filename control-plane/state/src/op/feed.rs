@@ -22,10 +22,10 @@ pub struct PutFeed {
     /// Environment of the owner.
     #[prost(string, tag = "1")]
     pub environment: String,
-    /// Object kind of what was fetched: `dictionary` or `properties`.
+    /// Object kind of the fetched values: `dictionary` or `properties`.
     #[prost(string, tag = "2")]
     pub kind: String,
-    /// Id of the dictionary or API.
+    /// ID of the dictionary or API.
     #[prost(string, tag = "3")]
     pub id: String,
     /// The outcome; its `object_hash` is ignored.

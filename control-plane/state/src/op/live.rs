@@ -39,7 +39,7 @@ pub(super) fn set(
     Ok(())
 }
 
-/// Takes an object out of all views, if it is live.
+/// Removes an object from all views, if it is live.
 pub(super) fn clear(
     overlay: &mut TxnOverlay<'_>,
     environment: &str,

@@ -30,7 +30,7 @@ pub struct PutQuotaOwners {
     /// Must be the last epoch plus one.
     #[prost(uint64, tag = "1")]
     pub epoch: u64,
-    /// The owners, by node id, each once; may be empty.
+    /// The owners, by node ID, each once; may be empty.
     #[prost(message, repeated, tag = "2")]
     pub owners: Vec<QuotaOwner>,
 }

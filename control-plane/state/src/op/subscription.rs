@@ -110,7 +110,8 @@ impl AsState for &mut TxnOverlay<'_> {
     }
 }
 
-/// Visits all subscriptions that an index lists under `owner`, by id; the visit may remove the visited one.
+/// Visits all subscriptions that an index lists under `owner`, by ID; the visit may remove the
+/// visited one.
 pub(super) fn for_each<D: AsState>(
     mut overlay: D,
     list: Index,

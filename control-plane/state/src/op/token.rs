@@ -18,7 +18,7 @@ pub struct PutToken {
 /// Removes a token.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
 pub struct DeleteToken {
-    /// Id of the token.
+    /// ID of the token.
     #[prost(string, tag = "1")]
     pub id: String,
 }

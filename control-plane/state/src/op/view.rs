@@ -10,12 +10,12 @@ use crate::{
     txn_overlay::{TxnOverlay, stored_hash},
 };
 
-/// Longest view id, in bytes: 64 tags of 64 characters and the environment.
+/// Longest view ID, in bytes: 64 tags of 64 characters and the environment.
 const VIEW_ID_BYTES_MAX: usize = 8192;
-/// Largest manifest, in bytes. View ids and names make up most of it.
+/// Largest manifest, in bytes. View IDs and names make up most of it.
 const MANIFEST_BYTES_MAX: usize = 64 * 1024;
 
-/// Makes a view, so that manifests of it are published. Registering it again is allowed.
+/// Registers a view, so that manifests of it are published. Registering it again is allowed.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
 pub struct RegisterView {
     /// Environment of the view.
@@ -35,7 +35,7 @@ pub struct RegisterView {
 /// Removes a view that no edge follows any more, with its manifest.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
 pub struct UnregisterView {
-    /// Id of the view.
+    /// ID of the view.
     #[prost(string, tag = "1")]
     pub view_id: String,
 }
@@ -43,7 +43,7 @@ pub struct UnregisterView {
 /// Publishes a signed manifest. Its position must be above the last one of the view.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
 pub struct PublishView {
-    /// Id of the view.
+    /// ID of the view.
     #[prost(string, tag = "1")]
     pub view_id: String,
     /// Log index whose content the manifest describes; below that of this transaction.

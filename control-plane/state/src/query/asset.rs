@@ -1,4 +1,4 @@
-//! Queries for assets and fetched values.
+//! Queries for assets and dynamic values.
 
 use super::{Page, Resource, page::page_of, resource};
 use crate::{
@@ -23,7 +23,7 @@ pub fn users_of_asset(
     Ok(page.map(|api_id, _| Ok(api_id.to_owned()))?.items)
 }
 
-/// Reads what was fetched for a dictionary (`dictionary`) or an API (`properties`).
+/// Reads the dynamic values for a dictionary (`dictionary`) or an API (`properties`).
 ///
 /// # Errors
 /// When the state cannot be read.
@@ -36,7 +36,7 @@ pub fn feed(
     resource(reader, environment, &format!("{kind}/{id}"))
 }
 
-/// Lists what is fetched from elsewhere, as `<object kind>/<id>`.
+/// Lists the dynamic values, as `<object kind>/<id>`.
 ///
 /// # Errors
 /// When the state cannot be read.

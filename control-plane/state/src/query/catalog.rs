@@ -1,4 +1,4 @@
-//! Reads of what people manage: environments, APIs, subscriptions, tokens.
+//! Queries for operator-managed resources: environments, APIs, subscriptions and tokens.
 
 use bytes::Bytes;
 
@@ -28,7 +28,7 @@ pub fn environment(
     resource(reader, "", id)
 }
 
-/// Lists environments by id.
+/// Lists environments by ID.
 ///
 /// # Errors
 /// When the state cannot be read.
@@ -76,7 +76,7 @@ pub fn api_of_plan(
     by_index(reader, Index::PlanId, environment, plan_id)
 }
 
-/// Lists drafts by API id.
+/// Lists drafts by API ID.
 ///
 /// # Errors
 /// When the state cannot be read.
@@ -89,7 +89,7 @@ pub fn apis(
     resources(reader, environment, after, limit)
 }
 
-/// Lists the names of APIs with their ids, without reading any draft.
+/// Lists the names of APIs with their IDs, without reading any draft.
 ///
 /// # Errors
 /// When the state cannot be read.
@@ -111,7 +111,7 @@ pub fn claims_revision(reader: &dyn StateReader, environment: &str) -> Result<u6
     Ok(resource::<()>(reader, environment, "")?.map_or(0, |claims| claims.revision))
 }
 
-/// Reads the id of the API that has a listener claim.
+/// Reads the ID of the API that has a listener claim.
 ///
 /// # Errors
 /// When the state cannot be read.
@@ -152,7 +152,7 @@ pub fn subscription(
     resource(reader, environment, id)
 }
 
-/// Reads the subscription that has an API key, by the id of the key.
+/// Reads the subscription that has an API key, by the ID of the key.
 ///
 /// # Errors
 /// When the state cannot be read.
@@ -177,8 +177,8 @@ pub fn subscription_by_key_hash(
     Ok(first.items.into_iter().next())
 }
 
-/// Lists the subscriptions that have an API key by id, by the hash of the key. They are of one application, and at most
-/// one of them is an open one of the same API.
+/// Lists the subscriptions that have an API key by ID, by the hash of the key. They are of one
+/// application, and at most one of them is an open one of the same API.
 ///
 /// # Errors
 /// When the state cannot be read.
@@ -192,7 +192,7 @@ pub fn subscriptions_of_key(
     members(reader, Index::KeyHash, environment, key_hash, after, limit)
 }
 
-/// Lists subscriptions by id.
+/// Lists subscriptions by ID.
 ///
 /// # Errors
 /// When the state cannot be read.
@@ -205,7 +205,7 @@ pub fn subscriptions(
     resources(reader, environment, after, limit)
 }
 
-/// Lists the subscriptions of an API by id.
+/// Lists the subscriptions of an API by ID.
 ///
 /// # Errors
 /// When the state cannot be read.
@@ -226,7 +226,7 @@ pub fn subscriptions_of_api(
     )
 }
 
-/// Lists the subscriptions of an application by id.
+/// Lists the subscriptions of an application by ID.
 ///
 /// # Errors
 /// When the state cannot be read.
@@ -241,7 +241,8 @@ pub fn subscriptions_of_application(
     members(reader, index, environment, application_id, after, limit)
 }
 
-/// Reads the subscriptions of an application to an API, sorted by id. The cost depends on the shorter one of their two lists.
+/// Reads the subscriptions of an application to an API, sorted by ID. The cost depends on the
+/// shorter one of their two lists.
 ///
 /// # Errors
 /// When the state cannot be read.
@@ -301,7 +302,7 @@ pub fn token_by_secret_hash(
     by_index(reader, Index::TokenSecret, "", &value)
 }
 
-/// Lists tokens by id.
+/// Lists tokens by ID.
 ///
 /// # Errors
 /// When the state cannot be read.

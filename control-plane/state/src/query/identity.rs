@@ -14,7 +14,7 @@ pub fn identity(
     resource(reader, "", id)
 }
 
-/// Lists identities by id, revoked ones too.
+/// Lists identities by ID, revoked ones too.
 ///
 /// # Errors
 /// When the state cannot be read.

@@ -1,4 +1,4 @@
-//! Typed reads. Lists are bounded: they give one page, at most [`PAGE_MAX`] entries.
+//! Typed reads. Lists are bounded: they return one page, at most [`PAGE_MAX`] entries.
 
 mod asset;
 mod catalog;

@@ -12,7 +12,7 @@ pub const PAGE_MAX: usize = 1000;
 pub struct Page<T> {
     /// The entries.
     pub items: Vec<T>,
-    /// What to pass as `after` for the next page; `None` on the last one.
+    /// The cursor to pass as `after` for the next page; `None` on the last one.
     pub next: Option<String>,
 }
 

@@ -1,4 +1,4 @@
-//! Reads of what edges get: deployments, objects, views, manifests, keysets, the cluster.
+//! Queries for published state: deployments, objects, views, manifests, keysets and the cluster.
 
 use bytes::Bytes;
 
@@ -13,7 +13,7 @@ use crate::{
 pub struct LiveObject {
     /// Object kind, such as "api" or "subscription".
     pub kind: String,
-    /// Id of the object.
+    /// ID of the object.
     pub id: String,
     /// Log index of the last change.
     pub revision: u64,
@@ -109,7 +109,7 @@ pub fn live(
     }
 }
 
-/// Lists live objects of an environment by kind and id. Pass [`Page::next`] back as `after`.
+/// Lists live objects of an environment by kind and ID. Pass [`Page::next`] back as `after`.
 ///
 /// # Errors
 /// When the state cannot be read.
@@ -153,7 +153,7 @@ pub fn view(
     resource(reader, "", view_id)
 }
 
-/// Lists views of all environments by id.
+/// Lists views of all environments by ID.
 ///
 /// # Errors
 /// When the state cannot be read.
@@ -215,7 +215,7 @@ pub fn node(reader: &dyn StateReader, id: u64) -> Result<Option<Resource<NodeRec
     resource(reader, "", &key::node_id(id))
 }
 
-/// Reads the records of all nodes there ever were, by id; at most [`PAGE_MAX`](super::PAGE_MAX).
+/// Reads the records of all nodes there ever were, by ID; at most [`PAGE_MAX`].
 ///
 /// # Errors
 /// When the state cannot be read.

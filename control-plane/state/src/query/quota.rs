@@ -17,7 +17,7 @@ pub fn quota_owners(reader: &dyn StateReader) -> Result<QuotaOwnersRecord, ReadE
 
 /// Lists marks by counter and window, after `after`; at most [`PAGE_MAX`]. The last page is empty.
 ///
-/// Windows that have ended are among them for a while.
+/// Expired windows remain listed for a while.
 ///
 /// # Errors
 /// When the state cannot be read.

@@ -22,7 +22,7 @@ pub struct Resource<T> {
     pub created_ms: u64,
     /// Time of the last change, milliseconds since the Unix epoch.
     pub updated_ms: u64,
-    /// Who made the last change.
+    /// The caller that made the last change.
     pub actor: String,
     /// The record.
     pub value: T,
@@ -46,7 +46,7 @@ pub fn resource<T: Record>(
     }
 }
 
-/// Lists resources of a kind by id, after the id `after`.
+/// Lists resources of a kind by ID, after the ID `after`.
 ///
 /// # Errors
 /// When the state cannot be read.
@@ -73,7 +73,8 @@ pub(super) fn by_index<T: Record>(
     }
 }
 
-/// Lists the entries of a unique index below `prefix`: the rest of each key, and the id that it maps to.
+/// Lists the entries of a unique index below `prefix`: the rest of each key, and the ID that it
+/// maps to.
 pub(crate) fn index_entries(
     reader: &dyn StateReader,
     prefix: &Bytes,
@@ -97,7 +98,7 @@ pub(super) fn members(
         .map(|id, _| listed(reader, environment, id))
 }
 
-/// Reads a subscription whose id comes from an index.
+/// Reads a subscription whose ID comes from an index.
 pub(super) fn listed(
     reader: &dyn StateReader,
     environment: &str,

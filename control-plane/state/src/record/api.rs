@@ -5,7 +5,7 @@ use bytes::Bytes;
 /// The draft of an API.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
 pub struct ApiRecord {
-    /// Id of the API.
+    /// ID of the API.
     #[prost(string, tag = "1")]
     pub id: String,
     /// Name, unique in the environment.
@@ -25,13 +25,13 @@ pub struct ApiRecord {
     /// environment that it is a prefix of.
     #[prost(string, repeated, tag = "6")]
     pub claims: Vec<String>,
-    /// Ids of all plans, each unique in the environment.
+    /// IDs of all plans, each unique in the environment.
     #[prost(string, repeated, tag = "7")]
     pub plan_ids: Vec<String>,
     /// Sharding tags of the draft.
     #[prost(string, repeated, tag = "8")]
     pub tags: Vec<String>,
-    /// Ids of the shared policy groups that steps of the draft name and that exist, each once.
+    /// IDs of the shared policy groups that steps of the draft name and that exist, each once.
     #[prost(string, repeated, tag = "9")]
     pub groups: Vec<String>,
     /// IDs of the shared policy groups it is deployed with. Maintained by the state machine.
@@ -44,7 +44,7 @@ pub struct ApiRecord {
     /// [`level::CLOSED_PLANS`](crate::level::CLOSED_PLANS).
     #[prost(bytes = "bytes", repeated, tag = "12")]
     pub removed_closed_plans: Vec<Bytes>,
-    /// Ids of the closed plans of the draft that only a rollback has closed. Needs the same level.
+    /// IDs of the closed plans of the draft that only a rollback has closed. Needs the same level.
     #[prost(string, repeated, tag = "13")]
     pub rolled_back_plan_ids: Vec<String>,
 }
@@ -52,7 +52,7 @@ pub struct ApiRecord {
 /// One entry of the deployment history.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
 pub struct DeploymentRecord {
-    /// Id of the API, or the [`owner`](AssetKind::owner) that stands for an asset.
+    /// ID of the API, or the [`owner`](AssetKind::owner) that identifies an asset.
     #[prost(string, tag = "1")]
     pub api_id: String,
     /// 1 for the first deployment of the API; grows by one.
@@ -64,7 +64,7 @@ pub struct DeploymentRecord {
     /// Longer message.
     #[prost(string, tag = "4")]
     pub message: String,
-    /// Who deployed.
+    /// The caller that deployed it.
     #[prost(string, tag = "5")]
     pub author: String,
     /// When, milliseconds since the Unix epoch.
@@ -93,7 +93,7 @@ pub struct DeploymentRecord {
 /// An edge's rejection of a deployed object.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
 pub struct EdgeRejection {
-    /// Id of the edge.
+    /// ID of the edge.
     #[prost(string, tag = "1")]
     pub edge_id: String,
     /// Hash of the rejected object.

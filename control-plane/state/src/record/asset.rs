@@ -49,7 +49,7 @@ pub struct AssetRecord {
     /// An [`AssetKind`].
     #[prost(enumeration = "AssetKind", tag = "1")]
     pub kind: i32,
-    /// Id, unique among those of its kind.
+    /// ID, unique among those of its kind.
     #[prost(string, tag = "2")]
     pub id: String,
     /// Name, unique among those of its kind.

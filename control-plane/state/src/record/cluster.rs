@@ -5,7 +5,7 @@ use bytes::Bytes;
 /// An environment: a space of names, claims and views.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
 pub struct EnvironmentRecord {
-    /// Id of the environment.
+    /// ID of the environment.
     #[prost(string, tag = "1")]
     pub id: String,
     /// HMAC key under which API keys are hashed. Secret; never changes.
@@ -16,7 +16,7 @@ pub struct EnvironmentRecord {
 /// Identity, epoch and feature level of the cluster.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
 pub struct ClusterRecord {
-    /// Id, fixed at bootstrap.
+    /// ID, fixed at bootstrap.
     #[prost(string, tag = "1")]
     pub cluster_id: String,
     /// Trust domain of manifests, fixed at bootstrap.
@@ -33,7 +33,7 @@ pub struct ClusterRecord {
 /// A current or former control-plane node.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
 pub struct NodeRecord {
-    /// Its id in consensus; never used by another node.
+    /// Its ID in consensus; never used by another node.
     #[prost(uint64, tag = "1")]
     pub id: u64,
     /// 16 random bytes generated with its data directory. A node with this ID and another

@@ -2,7 +2,7 @@
 
 use bytes::Bytes;
 
-/// What the bearer of a token may do.
+/// The permissions of a bearer token.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, prost::Enumeration)]
 #[repr(i32)]
 pub enum Role {
@@ -21,7 +21,7 @@ pub enum Role {
 /// A bearer token without its secret.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
 pub struct TokenRecord {
-    /// Id of the token.
+    /// ID of the token.
     #[prost(string, tag = "1")]
     pub id: String,
     /// Human-readable name.
@@ -111,10 +111,10 @@ pub struct AuthorityRecord {
     pub trusted_until_ms: Option<u64>,
 }
 
-/// A key that signs manifests, by the id it has in keysets.
+/// A key that signs manifests, by the ID it has in keysets.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
 pub struct SigningKeyRecord {
-    /// Id of the key.
+    /// ID of the key.
     #[prost(string, tag = "1")]
     pub id: String,
     /// How nodes locate or unseal the private key.

@@ -1,4 +1,5 @@
-//! What is stored, as protobuf messages. Field numbers are never reused; unknown fields are tolerated.
+//! The stored records, as protobuf messages. Field numbers are never reused; unknown fields are
+//! tolerated.
 
 mod api;
 mod asset;

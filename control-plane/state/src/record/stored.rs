@@ -14,7 +14,7 @@ pub struct Stored {
     /// Time of the last change, milliseconds since the Unix epoch.
     #[prost(uint64, tag = "3")]
     pub updated_ms: u64,
-    /// Who made the last change.
+    /// The caller that made the last change.
     #[prost(string, tag = "4")]
     pub actor: String,
     /// The encoded record.

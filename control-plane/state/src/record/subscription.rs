@@ -7,7 +7,7 @@ use bytes::Bytes;
 /// A consumer of APIs.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
 pub struct ApplicationRecord {
-    /// Id of the application.
+    /// ID of the application.
     #[prost(string, tag = "1")]
     pub id: String,
     /// Name, unique in the environment.
@@ -16,7 +16,7 @@ pub struct ApplicationRecord {
     /// Human-readable description.
     #[prost(string, tag = "3")]
     pub description: String,
-    /// OAuth client id, unique in the environment; empty when unset.
+    /// OAuth client ID, unique in the environment; empty when unset.
     #[prost(string, tag = "4")]
     pub client_id: String,
     /// PEM certificate for mutual TLS; empty when unset.
@@ -59,16 +59,16 @@ impl SubscriptionStatus {
 /// The right of one application to use one plan.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
 pub struct SubscriptionRecord {
-    /// Id of the subscription.
+    /// ID of the subscription.
     #[prost(string, tag = "1")]
     pub id: String,
-    /// Id of the API.
+    /// ID of the API.
     #[prost(string, tag = "2")]
     pub api_id: String,
-    /// Id of the plan.
+    /// ID of the plan.
     #[prost(string, tag = "3")]
     pub plan_id: String,
-    /// Id of the application.
+    /// ID of the application.
     #[prost(string, tag = "4")]
     pub application_id: String,
     /// A [`SubscriptionStatus`].
@@ -106,7 +106,7 @@ impl SubscriptionRecord {
 /// An API key without its secret.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
 pub struct KeyRecord {
-    /// Id of the key, unique in the environment; not secret.
+    /// ID of the key, unique in the environment; not secret.
     #[prost(string, tag = "1")]
     pub id: String,
     /// 64 hexadecimal digits of HMAC-SHA256(pepper, key), unique in the environment.

@@ -48,7 +48,7 @@ pub struct ManifestRecord {
 /// A live object, with the data that decides which views contain it.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
 pub struct LiveRecord {
-    /// API the object belongs to; its own id for an API, empty for what belongs to the environment.
+    /// API the object belongs to; its own ID for an API, empty for environment-level objects.
     #[prost(string, tag = "1")]
     pub api_id: String,
     /// Hash of the object; its bytes are in [`Table::Object`](crate::Table::Object).
@@ -63,7 +63,7 @@ pub struct LiveRecord {
     /// Sharding tags of each deployed plan.
     #[prost(message, repeated, tag = "5")]
     pub plan_tags: Vec<TagSet>,
-    /// True for what belongs to the environment rather than to an API: it is in every view.
+    /// `true` for an environment-level object, which is in every view.
     #[prost(bool, tag = "6")]
     pub is_everywhere: bool,
 }

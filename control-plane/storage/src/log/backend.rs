@@ -18,7 +18,7 @@ pub enum LogChange<'a> {
     },
     /// Replaces the vote.
     Vote(&'a Bytes),
-    /// Replaces the newest committed log id.
+    /// Replaces the newest committed log ID.
     Committed(&'a Bytes),
     /// Removes every entry from this index on.
     Truncate(u64),
@@ -26,16 +26,16 @@ pub enum LogChange<'a> {
     Purge(&'a LogPosition),
 }
 
-/// What a log holds when it is opened.
+/// The content of a log when it is opened.
 #[derive(Debug, Clone, Default)]
 pub struct LogContent {
-    /// What was purged last.
+    /// Position of the last purged entry.
     pub purged: Option<LogPosition>,
     /// Indexes of the stored entries.
     pub entries: Option<RangeInclusive<u64>>,
     /// The vote.
     pub vote: Option<Bytes>,
-    /// The newest committed log id.
+    /// The newest committed log ID.
     pub committed: Option<Bytes>,
 }
 

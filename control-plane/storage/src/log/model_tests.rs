@@ -26,7 +26,7 @@ fn step() -> impl Strategy<Value = Step> {
     ]
 }
 
-/// What the log must contain: entries from `start` on.
+/// The expected content of the log: entries from `start` on.
 #[derive(Default)]
 struct Model {
     start: u64,

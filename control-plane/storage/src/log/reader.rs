@@ -99,7 +99,7 @@ impl LogReader {
             .pop())
     }
 
-    /// Index of the newest entry, or of what was purged last where none is left; 0 for a new log.
+    /// Index of the newest entry, or of the last purged one if none is left; 0 for a new log.
     ///
     /// # Errors
     /// When the log cannot be read.
@@ -109,7 +109,7 @@ impl LogReader {
         Ok(last.unwrap_or_else(purged))
     }
 
-    /// What was purged last.
+    /// Returns the position of the last purged entry.
     #[must_use]
     pub fn purged(&self) -> Option<LogPosition> {
         self.shared.tail.read().purged().cloned()

@@ -1,4 +1,4 @@
-//! The log in RocksDB: entries by big-endian index, and what else Raft must remember.
+//! The log in RocksDB: entries by big-endian index, and Raft's other persistent state.
 
 use std::{ops::Range, path::Path, sync::Arc};
 

@@ -27,7 +27,7 @@ use crate::{Error, LogPosition};
 /// Runs on the writer thread after the write it belongs to is durable; it must not block.
 pub type Completion = Box<dyn FnOnce() + Send>;
 
-/// What the owner, the readers and the writer thread share.
+/// State shared by the owner, the readers and the writer thread.
 pub(super) struct Shared {
     pub(super) backend: Box<dyn LogBackend>,
     pub(super) tail: RwLock<Tail>,

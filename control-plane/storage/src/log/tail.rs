@@ -1,5 +1,5 @@
-//! The newest entries of the log in memory: those not yet written, and a bounded number of
-//! written ones so that replication and apply rarely touch the disk. Pure; knows no database.
+//! The newest entries of the log in memory: those not yet written, and a bounded number of written
+//! ones so that replication and apply rarely touch the disk. Does no I/O.
 
 use std::{
     collections::VecDeque,

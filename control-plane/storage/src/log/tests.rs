@@ -115,7 +115,7 @@ fn a_committed_hint_is_seen_at_once_and_written_with_the_next_entries() {
 fn reports_size_on_disk() {
     let directory = TempDir::new().unwrap();
     let mut log = open(directory.path());
-    // Nothing that a database could make smaller.
+    // Incompressible data.
     let noise = |index: u64| {
         let mut entry = vec![0; 1024];
         let mut hasher = blake3::Hasher::new();

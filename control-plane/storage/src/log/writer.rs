@@ -16,7 +16,7 @@ use bytes::Bytes;
 use super::{Completion, backend::LogChange, store::Shared};
 use crate::{Error, LogPosition, durable};
 
-/// Commands one batch takes at most; the rest waits for the next fsync.
+/// Maximum number of commands in one batch; the rest waits for the next fsync.
 const BATCH_LEN_MAX: usize = 1024;
 /// Entry bytes at which a batch is closed, so that one fsync stays in the milliseconds.
 const BATCH_BYTES_MAX: usize = 16 << 20;
@@ -132,7 +132,7 @@ impl LogWriter {
         }
     }
 
-    /// Takes everything that waits, within the limits of one batch.
+    /// Collects the queued commands, within the limits of one batch.
     fn gather(&self, first: Command) -> Vec<Command> {
         let mut bytes = first.entry_bytes();
         let mut group = vec![first];

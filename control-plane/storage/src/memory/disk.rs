@@ -62,7 +62,7 @@ impl Default for MemoryDisk {
 }
 
 impl MemoryDisk {
-    /// Makes an empty disk.
+    /// Creates an empty disk.
     #[must_use]
     pub fn new() -> Self {
         let health = Arc::new(Health::default());

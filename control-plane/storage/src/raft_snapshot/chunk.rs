@@ -34,7 +34,7 @@ impl SnapshotChunk {
     }
 }
 
-/// What a snapshot covers.
+/// Metadata of a snapshot.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Header {
     pub(super) applied: Option<LogPosition>,

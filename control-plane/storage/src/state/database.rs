@@ -12,7 +12,7 @@ use super::{
 };
 use crate::{Error, LogPosition};
 
-/// What applying a run of log entries changes, committed as one.
+/// The changes of a run of log entries, committed atomically.
 #[derive(Debug, Clone, Copy)]
 pub struct Commit<'a> {
     /// Changes of the tables, in order; a later one for the same key wins.

@@ -7,15 +7,15 @@ use tidegate_state::Table;
 
 use crate::durable;
 
-/// Family of what Raft itself needs; not part of any digest.
+/// Column family of Raft's own state; not part of any digest.
 pub(super) const RAFT: &str = "raft";
 /// Key in [`RAFT`] of the last applied position.
 pub(super) const APPLIED: &[u8] = b"applied";
 /// Key in [`RAFT`] of the membership.
 pub(super) const MEMBERSHIP: &[u8] = b"membership";
 
-/// Decoded blocks kept in memory, shared by all tables: enough for a hundred thousand APIs with a million subscriptions. Only
-/// what is read takes room.
+/// Decoded blocks kept in memory, shared by all tables: enough for a hundred thousand APIs with a
+/// million subscriptions. Only blocks that are read use memory.
 const BLOCK_CACHE_BYTES: usize = 512 << 20;
 /// Unflushed writes of all tables together.
 const MEMTABLE_BYTES_MAX: usize = 128 << 20;

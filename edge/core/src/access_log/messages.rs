@@ -8,7 +8,7 @@ use serde::Serialize;
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub struct ExchangeLog {
-    /// What the client sent.
+    /// The request as the client sent it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub entrypoint_request: Option<LoggedMessage>,
     /// The request sent to the endpoint.

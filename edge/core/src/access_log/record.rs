@@ -35,13 +35,13 @@ pub struct AccessRecord {
     /// Kind of API: `HTTP_PROXY` or `TCP_PROXY`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub api_type: Option<&'static str>,
-    /// Plan id, once a plan was chosen.
+    /// Plan ID, once a plan was chosen.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub plan_id: Option<Arc<str>>,
-    /// Application id; `1` for an anonymous client.
+    /// Application ID; `1` for an anonymous client.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub application_id: Option<Arc<str>>,
-    /// Subscription id; the client's address for a keyless plan.
+    /// Subscription ID; the client's address for a keyless plan.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub subscription_id: Option<Arc<str>>,
     /// The internal client identifier.

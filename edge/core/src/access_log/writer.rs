@@ -1,4 +1,4 @@
-//! The writer thread: takes records off the queue and appends lines.
+//! The writer thread: dequeues records and appends lines.
 
 use std::{
     fs::{self, File, OpenOptions},

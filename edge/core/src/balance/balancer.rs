@@ -48,7 +48,7 @@ enum Kind {
 }
 
 impl Balancer {
-    /// Makes a balancer over as many endpoints as there are weights; a weight of 0 counts as 1.
+    /// Creates a balancer over as many endpoints as there are weights; a weight of 0 counts as 1.
     ///
     /// `seed` makes the cycles of [`Algorithm::WeightedRandom`] differ between edges.
     #[must_use]

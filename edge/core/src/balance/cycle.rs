@@ -1,4 +1,4 @@
-//! Closed forms of the weighted orders, so that a shared counter is all the state they need.
+//! Closed forms of the weighted orders, so that their only state is a shared counter.
 
 /// Weighted round-robin order: each round picks once every endpoint that has weight left.
 #[derive(Debug)]

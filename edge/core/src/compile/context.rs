@@ -1,4 +1,4 @@
-//! One API while it is compiled.
+//! The compilation context of one API.
 
 use std::sync::Arc;
 
@@ -72,7 +72,8 @@ impl<'a> ApiContext<'a> {
         self.api.plans.iter().any(|plan| is_served(plan, self.node))
     }
 
-    /// Builds the resources of the API, and returns them with all else that expressions and policies see of it.
+    /// Builds the resources of the API, and returns them with the API metadata that expressions and
+    /// policies read.
     ///
     /// # Errors
     /// A resource is invalid.

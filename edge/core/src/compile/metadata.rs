@@ -1,4 +1,4 @@
-//! What expressions, policies and logs know of an API.
+//! The API metadata that expressions, policies and logs read.
 
 use std::sync::Arc;
 

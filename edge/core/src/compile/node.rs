@@ -77,5 +77,5 @@ impl ServerIds {
     }
 }
 
-/// The servers of an edge: ids that `servers` of a listener may name.
+/// The servers of an edge: IDs that `servers` of a listener may name.
 pub const SERVER_IDS: [&str; 2] = ["http", "https"];

@@ -25,7 +25,7 @@ pub struct ObjectRejection {
 pub struct ApiRejection {
     /// Path in the definition.
     pub path: String,
-    /// What is wrong.
+    /// Description of the problem.
     pub message: String,
 }
 

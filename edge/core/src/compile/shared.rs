@@ -132,7 +132,7 @@ impl Shared {
         }
     }
 
-    /// The same with flows of the organisation that tell `recorder` what they do.
+    /// Returns a copy whose organisation flows are instrumented with `recorder`.
     ///
     /// # Errors
     /// A flow of the organisation is invalid.

@@ -20,7 +20,7 @@ pub trait Listeners: Debug {
     fn drain(self: Box<Self>) -> bool;
 }
 
-/// What all data planes of an edge share while they run.
+/// Runtime state shared by all data planes of an edge.
 #[derive(Debug)]
 pub struct StartContext<'a> {
     /// The edge.
@@ -36,7 +36,7 @@ pub struct StartContext<'a> {
 /// The settings of one listener.
 #[derive(Debug, Clone)]
 pub struct ListenerSettings {
-    /// The id by which `servers` in a definition refers to it.
+    /// The ID by which `servers` in a definition refers to it.
     pub id: String,
     /// The address to bind; port 0 takes a free port.
     pub address: SocketAddr,

@@ -20,7 +20,8 @@ pub trait DataPlane: Debug + Send + Sync {
 
     /// Starts a new configuration from the active one.
     ///
-    /// `tags_changed` says that the active one was compiled for other sharding tags, so it may have other plans.
+    /// `tags_changed` means that the active one was compiled for other sharding tags, so it may
+    /// have other plans.
     fn stage(&self, tags_changed: bool) -> Box<dyn StagedConfig>;
 
     /// Binds the listeners and serves on threads of its own. Returns `None` if no listener is configured.
@@ -45,7 +46,7 @@ pub trait DataPlane: Debug + Send + Sync {
         0
     }
 
-    /// Returns what the technical port serves at `/_node/<name>`, if anything.
+    /// Returns the status that the technical port serves at `/_node/<name>`, if any.
     fn status(&self) -> Option<serde_json::Value> {
         None
     }
@@ -53,10 +54,12 @@ pub trait DataPlane: Debug + Send + Sync {
 
 /// The next configuration of one data plane. Clients see none of it before it is activated; dropping it discards it.
 pub trait StagedConfig: Send {
-    /// Compiles the APIs of its protocol in `snapshot`, ignores all others, and returns what it rejects. May block.
+    /// Compiles the APIs of its protocol in `snapshot`, ignores all others, and returns the
+    /// rejections. May block.
     ///
-    /// An invalid object is rejected alone, and its previous version stays. The gateway calls this again with fallback
-    /// versions in place of rejected objects; each call replaces the result of the one before.
+    /// An invalid object is rejected alone, and its previous version stays. The gateway calls this
+    /// again with fallback versions in place of rejected objects; each call replaces the result of
+    /// the one before.
     fn compile(&mut self, snapshot: &ConfigSnapshot, node: &NodeInfo) -> Vec<ObjectRejection>;
 
     /// Whether a version of the API `id` is known to be in the compiled configuration.

@@ -98,7 +98,7 @@ struct SourceHealth {
     cause: String,
 }
 
-/// What an update changed.
+/// The changes of one update.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Change {
     /// Endpoints that are new.

@@ -14,7 +14,7 @@ pub enum BuildError {
     Target {
         /// Path in the definition.
         path: String,
-        /// What is wrong.
+        /// The underlying error.
         #[source]
         source: TargetError,
     },

@@ -44,7 +44,8 @@ impl<B: EndpointFactory> CompiledGroup<B> {
         }
     }
 
-    /// Returns the next available endpoint. One of the definition is borrowed, which spares workers a shared reference count.
+    /// Returns the next available endpoint. A static endpoint is borrowed, which saves workers a
+    /// shared reference count.
     pub fn next(&self, random: &mut impl RngCore) -> Option<Cow<'_, Arc<B::Endpoint>>> {
         match &self.members {
             Membership::Fixed(tiers) => tiers.next(random).map(Cow::Borrowed),

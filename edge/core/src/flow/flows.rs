@@ -39,7 +39,7 @@ pub struct Flows {
 }
 
 impl Flows {
-    /// Makes a chain of enabled flows, in order.
+    /// Creates a chain of enabled flows, in order.
     #[must_use]
     pub fn new(flows: Vec<CompiledFlow>, mode: FlowMode) -> Self {
         let conditions = flows.iter().filter_map(|flow| flow.condition.as_ref());

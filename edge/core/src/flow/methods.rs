@@ -12,7 +12,7 @@ pub enum Methods {
     All,
     /// Some of them.
     Listed {
-        /// Those that are listed by their names.
+        /// The methods that are listed by name.
         named: Box<[Method]>,
         /// Whether all non-standard methods match too.
         has_other: bool,

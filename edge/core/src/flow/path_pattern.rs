@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use tidegate_pattern::{Pattern, PatternError};
 
-/// What a `:name` segment matches, as a character class.
+/// The character class that a `:name` segment matches.
 const PARAMETER_CLASS: &str = r"[a-zA-Z0-9\-._~%!$&'()* +,;=:@|]+";
 
 /// Prefix of generated capture-group names; the segment index follows. A literal segment is

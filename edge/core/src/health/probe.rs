@@ -11,8 +11,8 @@ pub trait HealthCheck: Any + Debug + Send + Sync {
     /// one.
     fn is_equivalent(&self, other: &dyn HealthCheck) -> bool;
 
-    /// Runs one probe, over its own connections or those of `pools`; an error says why the endpoint
-    /// is unhealthy. Dropping the future cancels the probe.
+    /// Runs one probe, over its own connections or those of `pools`; an error describes why the
+    /// endpoint is unhealthy. Dropping the future cancels the probe.
     fn probe<'a>(&'a self, pools: &'a UpstreamPools) -> ProbeFuture<'a>;
 }
 

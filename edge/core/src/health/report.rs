@@ -61,7 +61,7 @@ impl CheckedEndpoint {
 /// The health of one checked endpoint.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct EndpointReport {
-    /// Id of its API.
+    /// ID of its API.
     pub api: String,
     /// Its group.
     pub group: String,

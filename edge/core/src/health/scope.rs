@@ -1,4 +1,4 @@
-//! What an assertion sees: `#response`.
+//! The scope of an assertion: `#response`.
 
 use std::borrow::Cow;
 

@@ -56,7 +56,7 @@ pub struct EndpointHealth {
     status: AtomicU8,
     /// Equal results in a row since the status changed.
     streak: AtomicU32,
-    /// When the status became what it is, Unix milliseconds; 0 before the first check.
+    /// Time of the last status change, in Unix milliseconds; 0 before the first check.
     pub(super) since_ms: AtomicU64,
     /// Error message of the last failed check.
     pub(super) last_error: Mutex<String>,

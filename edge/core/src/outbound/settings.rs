@@ -1,4 +1,4 @@
-//! The settings from which each thread makes the services of its policies.
+//! The settings from which each thread builds its policy services.
 
 use std::{collections::BTreeMap, rc::Rc, sync::Arc};
 
@@ -12,10 +12,10 @@ use super::{
 };
 use crate::clock::SystemAmbient;
 
-/// What the services of policies are made from. Clones share the limiter and the compute threads.
+/// Settings of the policy services. Clones share the limiter and the compute threads.
 #[derive(Debug, Clone)]
 pub struct ServiceSettings {
-    /// What calls made by policies may reach.
+    /// Restrictions on the outbound calls of policies.
     pub outbound: OutboundSettings,
     /// Settings that policies read by name, such as keys of token issuers.
     pub policy_settings: Secret<Arc<BTreeMap<String, String>>>,
@@ -54,7 +54,7 @@ impl ServiceSettings {
     }
 }
 
-/// What calls made by policies may reach.
+/// Restrictions on the outbound calls of policies.
 #[derive(Clone, Debug)]
 pub struct OutboundSettings {
     /// Addresses that may be called. Requests can influence where policies call, so by default

@@ -31,7 +31,7 @@ impl fmt::Debug for WorkerLane {
 }
 
 impl WorkerLane {
-    /// Makes the lane of one of `workers` workers.
+    /// Creates the lane of one of `workers` workers.
     pub fn new(settings: ServiceSettings, workers: usize) -> Self {
         Self {
             settings,

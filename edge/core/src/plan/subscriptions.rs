@@ -66,7 +66,7 @@ impl SubscriptionEntry {
 /// A rejected subscription.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct SubscriptionRejection {
-    /// Id of the subscription.
+    /// ID of the subscription.
     pub subscription: String,
     /// Path within the object.
     pub path: String,
@@ -128,7 +128,7 @@ impl ApiSubscriptions {
                 .all(|(existing, new)| Arc::ptr_eq(existing, new) || existing == new)
     }
 
-    /// The subscription of a key under a plan, if `now_ms` lies between its dates.
+    /// Returns the subscription of a key under a plan, if it is valid at `now_ms`.
     #[must_use]
     pub fn find_by_key(
         &self,
@@ -149,7 +149,7 @@ impl ApiSubscriptions {
         Some(&key.id)
     }
 
-    /// The subscription of a client id under a plan, if `now_ms` lies between its dates.
+    /// Returns the subscription of a client ID under a plan, if it is valid at `now_ms`.
     #[must_use]
     pub fn find_by_client(
         &self,
@@ -173,7 +173,7 @@ impl ApiSubscriptions {
         !plans.any(|of_plan| of_plan.contains_key(&fingerprint))
     }
 
-    /// The subscription of a certificate under a plan, if `now_ms` lies between its dates.
+    /// Returns the subscription of a certificate under a plan, if it is valid at `now_ms`.
     #[must_use]
     pub fn find_by_certificate(
         &self,
@@ -203,7 +203,7 @@ fn insert<K: Hash + Eq>(index: &mut ByPlan<K>, key: K, entry: &SubscriptionEntry
     }
 }
 
-/// Subscriptions by the id of their API.
+/// Subscriptions by the ID of their API.
 pub type SubscriptionsByApi<'s> = HashMap<&'s str, Vec<Arc<SubscriptionObject>>, RandomState>;
 
 /// Groups subscriptions by API, in one pass.

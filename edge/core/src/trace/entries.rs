@@ -15,7 +15,7 @@ pub struct FlowTrace {
     pub reason: Option<&'static str>,
 }
 
-/// What one step did.
+/// The trace of one step.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct StepTrace {
     /// Whether it ran on the request or on the response.
@@ -31,15 +31,15 @@ pub struct StepTrace {
     pub name: String,
     /// Result of its condition, or the evaluation error; `None` without one.
     pub condition: Option<Result<bool, String>>,
-    /// How it ended.
+    /// The outcome of the step.
     pub outcome: StepOutcome,
     /// Time it took, steps inside of it included.
     pub duration: Duration,
-    /// What it changed.
+    /// The changes that the step made.
     pub changes: Vec<Change>,
 }
 
-/// How a step ended.
+/// The outcome of a step.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum StepOutcome {
     /// It was still running when the request finished.
@@ -50,20 +50,20 @@ pub enum StepOutcome {
     Skipped,
     /// It produced the response itself.
     Responded,
-    /// It ended the request with an error.
+    /// The step failed the request with an error.
     Failed(FailureTrace),
 }
 
 /// A change that a step made.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Change {
-    /// What kind of thing, such as `request.header`.
+    /// The changed part, such as `request.header`.
     pub part: &'static str,
     /// Its name if there are several of the kind.
     pub name: String,
-    /// What it was, if it was there.
+    /// The previous value, if any.
     pub before: Option<String>,
-    /// What it is, if it is there.
+    /// The new value, if any.
     pub after: Option<String>,
 }
 

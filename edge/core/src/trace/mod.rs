@@ -1,6 +1,6 @@
-//! Records what the plans, flows and steps of an API do while one request is traced.
+//! Records the plans, flows and steps that run for one traced request.
 //!
-//! The recording parts are compiled into the traced API only: the requests of clients never meet them.
+//! The instrumentation is compiled into the traced API only, so client requests never run it.
 
 mod change;
 mod entries;

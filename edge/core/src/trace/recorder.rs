@@ -16,7 +16,7 @@ pub struct Recorder {
     record: Mutex<Record>,
 }
 
-/// Everything that was recorded of one request.
+/// The recorded trace of one request.
 #[derive(Debug, Default)]
 pub struct Record {
     /// Skipped plans, by ID, with the reason.
@@ -62,7 +62,7 @@ impl Recorder {
         }
     }
 
-    /// Takes what was recorded.
+    /// Takes the recorded trace.
     pub fn take(&self) -> Record {
         std::mem::take(&mut self.record.lock())
     }

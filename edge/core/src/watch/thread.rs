@@ -41,10 +41,10 @@ pub struct EndpointWatcher {
 }
 
 impl EndpointWatcher {
-    /// Starts to watch the endpoints of the active configuration of each of `watched`.
+    /// Starts watching the endpoints of the active configuration of each of `watched`.
     ///
     /// # Errors
-    /// Fails if the thread or its runtime cannot be made.
+    /// Fails if the thread or its runtime cannot be created.
     pub fn start(watched: Vec<Arc<dyn WatchSource>>) -> io::Result<Self> {
         let stop = CancellationToken::new();
         let stopped = stop.clone();
@@ -117,7 +117,7 @@ impl WatchState {
     }
 }
 
-/// What tasks share.
+/// State shared by the watch tasks.
 struct Shared {
     /// Separate from the pools of requests, which may be busy.
     pools: UpstreamPools,

@@ -6,8 +6,8 @@
 //! block*  = the last one: the signed manifest
 //! context = "tidegate/cache/v1" | header | u64 block number | u8 kind
 //! ```
-//! A block moved to another place, record or slot does not open; a missing one shows at the next.
-//! All integers are big-endian.
+//! A block moved to another place, record or slot fails to decrypt; a missing one is detected at
+//! the next. All integers are big-endian.
 
 use std::io::{self, Read};
 

@@ -181,7 +181,7 @@ pub(crate) fn read_sealed<M: Message + Default>(
     M::decode(plain.as_slice()).map_err(|_bad| SealedFileError::Malformed)
 }
 
-/// The file name is authenticated, so that one file cannot stand in for another.
+/// The file name is authenticated, so that one file cannot be substituted for another.
 fn context(path: &Path) -> Vec<u8> {
     let name = path
         .file_name()

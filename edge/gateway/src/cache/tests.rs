@@ -416,7 +416,7 @@ fn crash_during_any_write_boots_active_or_newer() {
             "{booted:?} after {operations} operations"
         );
 
-        // And it can go on from there.
+        // It can continue from there.
         run(
             &view_signer,
             directory.path(),

@@ -6,9 +6,11 @@ use tidegate_sync::edge::Preparation;
 
 use super::{error::StoreError, store::Cache};
 
-/// What a write changes. A write supersedes a pending one of the same part, so at most one per part is kept.
+/// The part of the cache that a write changes. A write supersedes a pending one of the same part,
+/// so at most one per part is kept.
 ///
-/// Retries run in this order: a view is useless without its keys, and the floor must not get ahead of it.
+/// Retries run in this order: a view is useless without its keys, and the minimum revision must not
+/// get ahead of it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Part {
     Keysets,

@@ -205,7 +205,7 @@ pub(crate) struct RawConfig {
 }
 
 impl RawConfig {
-    /// Takes from `other` what is not set here.
+    /// Fills unset values from `other`.
     pub(crate) fn or(self, other: Self) -> Self {
         Self {
             data_dir: self.data_dir.or(other.data_dir),

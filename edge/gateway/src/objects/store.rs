@@ -1,4 +1,4 @@
-//! The decoded objects of the newest view, and what runs in place of rejected ones.
+//! The decoded objects of the newest view, and the fallbacks for rejected ones.
 
 use std::{collections::BTreeMap, fmt, mem, sync::Arc};
 
@@ -149,7 +149,7 @@ impl Objects {
         })
     }
 
-    /// Decodes what changed.
+    /// Decodes the changed objects.
     fn apply_changes(
         &mut self,
         changes: Vec<TreeChange>,

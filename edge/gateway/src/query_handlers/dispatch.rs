@@ -35,7 +35,7 @@ pub(crate) struct QueryHandlers {
 }
 
 impl QueryHandlers {
-    /// Tells about the configuration that is active when it is asked.
+    /// Creates handlers that report on the configuration active at query time.
     pub(crate) fn new(
         activation: &Arc<Activation>,
         state: &Arc<NodeState>,

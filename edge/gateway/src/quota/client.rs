@@ -22,7 +22,7 @@ use crate::{config::is_control_url, membership::Credentials};
 const POLL_MS: u64 = 50;
 /// Poll interval when there are no counters.
 const IDLE_POLL_MS: u64 = 500;
-/// How long all owners may be unreachable before this edge asks any node for the current owners.
+/// How long all owners may be unreachable before this edge queries any node for the current owners.
 const REDISCOVER_AFTER: Duration = Duration::from_secs(3);
 /// Maximum number of owners; matches the control plane's limit.
 const OWNERS_MAX: usize = 64;

@@ -14,7 +14,7 @@ use tidegate_quota::{CounterId, shard::Shard};
 /// How long requests may wait for the first connection to an owner.
 const CONNECT_GRACE_MS: u64 = 1000;
 
-/// Who owns the counters.
+/// The owners of the counters.
 #[derive(Debug, Default)]
 pub(super) enum Ownership {
     /// No node has announced the owners since this edge started.
@@ -51,7 +51,7 @@ impl Owners {
         self.health.get(&self.of(counter)?)
     }
 
-    /// All owners with their ids.
+    /// All owners with their IDs.
     pub(super) fn all(&self) -> impl Iterator<Item = (u64, &Arc<OwnerHealth>)> {
         self.health.iter().map(|(node, health)| (*node, health))
     }

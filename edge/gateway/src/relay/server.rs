@@ -1,4 +1,4 @@
-//! Accepts the streams of edges that follow through this one.
+//! Accepts the streams of relayed edges.
 
 use std::{io, net::SocketAddr, sync::Arc, time::Duration};
 

@@ -1,8 +1,8 @@
-//! Settings as the process takes them from its environment.
+//! Tests of the settings that the process reads from its environment.
 
 use std::process::Command;
 
-/// What `--check-config` prints with these variables and flags, and nothing else set.
+/// Returns the output of `--check-config` with these variables and flags, and nothing else set.
 fn settings(variables: &[(&str, &str)], flags: &[&str]) -> String {
     let output = Command::new(env!("CARGO_BIN_EXE_tidegate-edge"))
         .env_clear()

@@ -18,7 +18,7 @@ use tokio::{
 const CLIENTS: usize = 16;
 const ROUNDS: usize = 12;
 
-/// How an endpoint behaves, and what its clients get.
+/// The behaviour of an endpoint, and the expected client response.
 #[derive(Debug, Clone, Copy)]
 struct Endpoint {
     name: &'static str,
@@ -29,7 +29,7 @@ struct Endpoint {
     body: &'static str,
 }
 
-/// What an endpoint does after its response.
+/// The behaviour of an endpoint after its response.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Then {
     /// Waits for the next request.

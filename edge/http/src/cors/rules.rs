@@ -20,7 +20,7 @@ use super::origins::Origins;
 /// Error key of a preflight request that is not allowed, for response templates.
 const PREFLIGHT_FAILED: &str = "CORS_PREFLIGHT_FAILED";
 
-/// Stands for every origin, method or header.
+/// Matches every origin, method or header.
 pub(super) const ANY: &str = "*";
 
 /// Plan and application ID of a request that skips plan selection.

@@ -11,7 +11,7 @@ use tidegate_edge_transport::upstream::{AddressRule, TargetPath, UpstreamTarget,
 
 use super::{blueprint::HttpEndpointFactory, compiled::CompiledEndpoint};
 
-/// What a name stands for; endpoints win over groups.
+/// The target of a name; endpoints take precedence over groups.
 #[derive(Debug)]
 pub(super) enum Named {
     Endpoint(Arc<CompiledEndpoint>),

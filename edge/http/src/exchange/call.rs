@@ -252,7 +252,7 @@ async fn respond<'s>(
 
 fn respond_with_mock(response: &mut ExchangeResponse, mock: &MockResponse) {
     response.status = mock.status;
-    // What request steps put on the response stays, as with a real endpoint.
+    // Response headers set by request steps are kept, as with a real endpoint.
     for (name, value) in &mock.headers {
         response.headers.insert(name.clone(), value.clone());
     }

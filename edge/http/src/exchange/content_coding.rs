@@ -30,8 +30,8 @@ const EXPANSION: usize = 8;
 /// Decodes a buffered request body.
 ///
 /// # Errors
-/// The body cannot be decoded. The failure says why, and lists the supported codings (RFC 9110
-/// §15.5.16).
+/// The body cannot be decoded. The failure gives the reason, and lists the supported codings (RFC
+/// 9110 §15.5.16).
 pub(super) async fn decode_request(
     request: &mut ExchangeRequest,
     bytes_max: u64,

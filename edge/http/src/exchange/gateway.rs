@@ -45,8 +45,8 @@ pub struct Gateway {
     pub(super) context: Context,
 }
 
-/// What phases use beyond the exchange. Each worker has its own copies, so that counting references
-/// to them touches no memory of another worker.
+/// Services that phases use besides the exchange. Each worker has its own copies, so that counting
+/// references to them touches no memory of another worker.
 #[derive(Debug)]
 pub(super) struct Context {
     pub(super) services: Services,
@@ -64,7 +64,7 @@ pub(super) struct Arrival {
 }
 
 impl Gateway {
-    /// Makes the gateway of one worker; call it on the worker's thread.
+    /// Creates the gateway of one worker; call it on the worker's thread.
     #[must_use]
     pub fn new(parts: GatewayParts<'_>) -> Self {
         parts.metrics.watch_runtime();

@@ -1,4 +1,4 @@
-//! What the request handler of a worker is made from.
+//! The settings and dependencies of a worker's request handler.
 
 use std::{sync::Arc, time::Duration};
 
@@ -15,7 +15,7 @@ pub struct GatewaySettings {
     pub content_bytes_max: u64,
     /// Which forwarded headers are trusted and sent.
     pub forwarding: Forwarding,
-    /// What policies may use.
+    /// Settings of the policy services.
     pub services: ServiceSettings,
 }
 

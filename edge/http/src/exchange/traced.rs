@@ -30,7 +30,7 @@ pub(crate) struct TraceOutcome {
     pub(crate) called: Option<(String, Duration)>,
     /// The messages on both sides.
     pub(crate) log: ExchangeLog,
-    /// What policies hide in logs.
+    /// The log masks that policies have set.
     pub(crate) masks: Vec<Arc<dyn LogMask>>,
     /// From the request's arrival to the end of the response.
     pub(crate) duration: Duration,

@@ -11,7 +11,7 @@ use crate::{forwarded_headers::EndpointIds, request_id::RequestIds};
 static REQUEST_ID: HeaderName = HeaderName::from_static("x-gravitee-request-id");
 static TRANSACTION_ID: HeaderName = HeaderName::from_static("x-gravitee-transaction-id");
 
-/// Longest transaction id taken over from a client.
+/// Longest transaction ID taken over from a client.
 const TRANSACTION_ID_BYTES_MAX: usize = 256;
 
 /// The IDs of one request, sent as headers on both the request and the response.
@@ -38,7 +38,7 @@ impl TransactionIds {
         }
     }
 
-    /// Returns the request id and the transaction id as expressions see them.
+    /// Returns the request ID and the transaction ID as expressions see them.
     #[inline]
     pub(super) fn to_texts(&self) -> (Text, Text) {
         let text = |id: &HeaderValue| id.to_str().map_or(Text::constant(""), Text::from);

@@ -36,7 +36,7 @@ pub struct Metrics {
 }
 
 impl Metrics {
-    /// Makes an empty set.
+    /// Creates an empty set.
     #[must_use]
     pub fn new() -> Self {
         Self::default()
@@ -125,8 +125,8 @@ impl WorkerMetrics {
 
     /// Returns the counters of an API. Cache the result: the lookup takes a lock.
     ///
-    /// `is_live` says which APIs still exist; the counters of the others are evicted when the table
-    /// is full.
+    /// `is_live` reports which APIs still exist; the counters of the others are evicted when the
+    /// table is full.
     #[must_use]
     pub fn api(&self, id: &ApiId, is_live: impl Fn(&str) -> bool) -> Arc<ApiCounters> {
         self.counters(id.as_str(), is_live)

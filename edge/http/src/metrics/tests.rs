@@ -1,4 +1,4 @@
-//! What a scrape shows.
+//! Tests of the metrics in a scrape.
 
 use std::{io, time::Duration};
 

@@ -29,7 +29,7 @@ pub struct TrafficMetrics {
 type Series<const LABELS: usize> = BTreeMap<[String; LABELS], Counts>;
 
 impl TrafficMetrics {
-    /// Makes a collector of what `live` holds.
+    /// Creates a collector for the configuration in `live`.
     #[must_use]
     pub fn new(live: Arc<LiveConfig>) -> Self {
         Self { live }

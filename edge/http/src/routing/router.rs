@@ -14,7 +14,7 @@ const HOST_BYTES_MAX: usize = 261;
 pub struct Match<'r> {
     /// Acceptor path, ending in `/`: the context path of the request.
     pub context_path: &'r str,
-    /// What the acceptor was registered for (an index chosen by the caller).
+    /// Caller-chosen index of the acceptor's target.
     pub target: u32,
 }
 

@@ -33,7 +33,7 @@ pub struct BoundAcceptor<'a> {
     pub path: &'a str,
     /// Servers it is bound to; empty means all.
     pub servers: &'a [String],
-    /// What it leads to.
+    /// The routing target.
     pub target: u32,
 }
 

@@ -30,7 +30,7 @@ pub struct Trace {
 /// The security chain's decision about one plan.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct PlanTrace {
-    /// Id of the plan.
+    /// ID of the plan.
     pub id: String,
     /// Its name.
     pub name: String,
@@ -47,9 +47,9 @@ pub struct EndpointTrace {
     pub url: String,
     /// Time to the response head of that.
     pub duration: Duration,
-    /// What was sent.
+    /// The request that was sent.
     pub request: TracedMessage,
-    /// What came back, if anything did.
+    /// The response, if any.
     pub response: Option<TracedMessage>,
     /// Every endpoint that was called.
     pub attempts: Vec<EndpointAttempts>,

@@ -1,4 +1,5 @@
-//! Definitions as files, in every spelling they come in: read, checked, compiled and served, each as it is written.
+//! Definitions as files, in every document format: read, checked, compiled and served, each as it
+//! is written.
 //!
 //! Hosts `backend-1` and `backend-2` stand for upstreams of the test.
 
@@ -47,7 +48,7 @@ fn serve(text: &str, upstreams: &[&Upstream]) -> Edge {
     Edge::serving(vec![definition(text, upstreams)])
 }
 
-/// The value of a field in what an echo received.
+/// Returns the value of a header that an echo upstream received.
 fn received<'a>(response: &'a TestResponse, name: &str) -> Option<&'a str> {
     response.body.lines().find_map(|line| {
         let (known, value) = line.split_once(": ")?;

@@ -113,7 +113,7 @@ impl Edge {
         edge
     }
 
-    /// What a scrape of the metrics would get.
+    /// Returns the output of a metrics scrape.
     pub fn scrape(&self) -> String {
         let mut registry = Registry::default();
         registry.register_collector(Box::new(self.metrics.clone()));
@@ -137,7 +137,7 @@ impl Edge {
         }
     }
 
-    /// Makes another configuration active.
+    /// Activates another configuration.
     pub fn swap(&self, configuration: &ConfigSnapshot) -> Swapped {
         let previous = self.live.load();
         let Compilation { snapshot, rejected } =

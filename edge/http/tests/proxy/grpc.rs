@@ -62,7 +62,7 @@ fn a_service_that_no_api_has_is_not_found() {
 
 #[test]
 fn proxies_grpc_responses_statuses_and_streams() {
-    // Stopped outside: it blocks, and the client has to go on to end its stream.
+    // Stopped outside: it blocks, and the client has to keep running to finish its stream.
     let _edge = run(async {
         let (address, reporter) = server().await;
         let edge = Edge::serving(vec![api("a", "/", &[&format!("grpc://{address}")])]);

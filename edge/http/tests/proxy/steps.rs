@@ -1,4 +1,4 @@
-//! What steps see of an exchange, and what becomes of conditions that fail.
+//! Tests of the exchange as steps see it, and of conditions that fail.
 
 use std::{sync::mpsc, time::Duration};
 

@@ -13,7 +13,7 @@ use std::{
 
 use tidegate_testkit::HANG_TIMEOUT;
 
-/// What an upstream received.
+/// A request that an upstream received.
 #[derive(Debug, Clone)]
 pub struct Received {
     pub head: String,

@@ -8,7 +8,7 @@ use tidegate_model::KeyObject;
 use tidegate_sasl::accounts::{Accounts, KeyAccount};
 use tracing::warn;
 
-/// What SCRAM needs of the keys of an API.
+/// The SCRAM credentials derived from the keys of an API.
 #[derive(Debug, Default)]
 pub(super) struct ApiAccounts(HashMap<Box<str>, Entry, RandomState>);
 

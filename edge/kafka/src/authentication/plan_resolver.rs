@@ -34,7 +34,7 @@ const LIFETIME_MS_MIN: u64 = 5_000;
 /// An authenticated client.
 #[derive(Debug)]
 pub(crate) struct AuthenticatedClient {
-    /// What expressions see of the connection.
+    /// The connection as expressions see it.
     pub(crate) connection: Arc<KafkaConnection>,
     /// Its name in lists, access-log records and expressions; never a credential.
     pub(crate) principal: Text,

@@ -116,7 +116,7 @@ pub(super) fn token(client: &str, expires_ms: u64) -> String {
     token_with(client, expires_ms, &json!({}))
 }
 
-/// The same with more claims.
+/// Returns a token with additional claims.
 fn token_with(client: &str, expires_ms: u64, more: &Value) -> String {
     let part = |value: Value| URL_SAFE_NO_PAD.encode(value.to_string());
     let mut claims = json!({"sub": "ada", "client_id": client, "exp": expires_ms / 1000});
@@ -293,7 +293,7 @@ pub(super) fn keys() -> Vec<Security> {
     vec![Security::ApiKey(ApiKeyLocation::default())]
 }
 
-/// The user that the key of the tests stands for.
+/// The user name derived from the test key.
 pub(super) fn user() -> String {
     tidegate_sasl::accounts::user_and_password(KEY).0
 }
@@ -628,7 +628,7 @@ async fn rejects_other_requests_during_sasl() {
 #[tokio::test]
 async fn rejects_unsupported_handshake_version() {
     let mut gateway = Gateway::new(keys());
-    // Kind 17, version 9, number 5, no client id.
+    // Kind 17, version 9, number 5, no client ID.
     let newer = Frame::unchanged(Bytes::from_static(&[0, 17, 0, 9, 0, 0, 0, 5, 255, 255]));
     let AuthStep::Rejected { response, .. } = gateway.take(&newer).await else {
         panic!("a version that does not exist");

@@ -196,7 +196,7 @@ impl Brokers {
         all
     }
 
-    /// The brokers that are known, by id.
+    /// The brokers that are known, by ID.
     pub(super) fn nodes(&self) -> Vec<i32> {
         self.nodes.keys().copied().collect()
     }

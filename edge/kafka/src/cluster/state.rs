@@ -167,7 +167,7 @@ impl Cluster {
         self.topics.lock().get(id).cloned()
     }
 
-    /// Remembers the id of a topic.
+    /// Remembers the ID of a topic.
     pub(crate) fn learn_topic(&self, id: [u8; 16], name: &Text) {
         let mut topics = self.topics.lock();
         if topics.get(&id) == Some(name) {
@@ -190,7 +190,7 @@ impl Cluster {
         self.brokers.lock().learn(node, host, port);
     }
 
-    /// The brokers that are known, by id.
+    /// The brokers that are known, by ID.
     pub(crate) fn nodes(&self) -> Vec<i32> {
         self.brokers.lock().nodes()
     }

@@ -50,7 +50,7 @@ impl Ambient for Clock {
     }
 }
 
-/// What is known at deployment: one property.
+/// The deployment-time scope: one property.
 #[derive(Debug, Default)]
 struct Deployment(Clock);
 

@@ -47,7 +47,7 @@ pub(super) const CLOSE_TIMEOUT: Duration = Duration::from_secs(2);
 /// Range of the random delay before closing on a client that would reconnect at once.
 const REJECT_DELAY_MS: std::ops::Range<u64> = 100..1000;
 
-/// What the connections of one thread share.
+/// State shared by the connections of one thread.
 #[derive(Debug)]
 pub(crate) struct Server {
     pub(crate) worker: Worker,

@@ -18,7 +18,7 @@ use tokio::{
 };
 
 /// A broker, by default alone in its cluster. It handles the edge's metadata requests itself, and
-/// hands client connections to the test.
+/// passes client connections to the test.
 pub(crate) struct Broker {
     pub(crate) address: SocketAddr,
     pub(crate) about: Arc<Mutex<BrokerMetadata>>,
@@ -184,7 +184,7 @@ pub(crate) fn metadata(version: i16, address: SocketAddr) -> Struct {
     metadata_of(version, &[(7, address)])
 }
 
-/// The same with some brokers.
+/// Returns a metadata response with the given brokers.
 pub(crate) fn metadata_of(version: i16, brokers: &[(i64, SocketAddr)]) -> Struct {
     let layout = layout(Direction::Response, ApiKey::METADATA, version).unwrap();
     let mut body = Struct::blank(layout);

@@ -64,7 +64,7 @@ pub(crate) fn rejections(definitions: &[Value], advertised: &AdvertisedListeners
     rejected.collect()
 }
 
-/// What an edge gets. Every API may name every group by its id.
+/// Builds the snapshot that an edge receives. Every API may name every group by its ID.
 fn snapshot(definitions: &[Value], shared: SharedObjects) -> ConfigSnapshot {
     let groups = shared.groups.iter();
     let groups: BTreeMap<_, _> = groups
@@ -174,17 +174,17 @@ impl Edge {
         edge
     }
 
-    /// Replaces what is served.
+    /// Replaces the served APIs.
     pub(crate) fn deploy(&self, definitions: &[Value]) {
         self.deploy_with(definitions, SharedObjects::default());
     }
 
-    /// The same with what APIs share.
+    /// Replaces the served APIs and their shared assets.
     pub(crate) fn deploy_with(&self, definitions: &[Value], shared: SharedObjects) {
         assert_eq!(self.try_deploy(definitions, shared), [""; 0]);
     }
 
-    /// Activates what is accepted; returns the ids and messages of rejections.
+    /// Activates what is accepted; returns the IDs and messages of rejections.
     pub(crate) fn try_deploy(&self, definitions: &[Value], shared: SharedObjects) -> Vec<String> {
         let snapshot = snapshot(definitions, shared);
         let (routes, rejected) = compile(&snapshot, &self.live, &node(), &self.advertised);

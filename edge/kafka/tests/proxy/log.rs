@@ -125,7 +125,7 @@ async fn counted(edge: &Edge, topic: &str, to: &str, bytes: usize) {
     until(|| has(edge, &line)).await;
 }
 
-/// Clients since Kafka 4 name topics by their ids alone.
+/// Clients since Kafka 4 name topics by their IDs alone.
 #[tokio::test]
 async fn counts_records_by_topic_when_enabled() {
     let mut broker = Broker::start().await;

@@ -54,7 +54,7 @@ async fn advertises_versions_to_old_and_new_clients() {
     assert_eq!(advertised(&mut client, &keys).await, expected);
 }
 
-/// Most libraries ask once, before anything else.
+/// Most libraries send `ApiVersions` once, before anything else.
 #[tokio::test]
 async fn anonymous_clients_get_policy_filtered_versions() {
     let broker = Broker::start().await;

@@ -17,7 +17,7 @@ use crate::{
     BRIGHT, Rig, TEST_TIMEOUT, api, health::every_second, round_trip, unused_address, upstream,
 };
 
-/// Instances by id.
+/// Instances by ID.
 type Instances = Vec<(&'static str, SocketAddr)>;
 
 /// Serves `/v1/health/service/…`: immediately the first time, and then on each change.

@@ -148,7 +148,7 @@ impl Rig {
         Self::behind(None, definitions)
     }
 
-    /// The same behind load balancers that use the PROXY protocol.
+    /// Starts an edge behind load balancers that use the PROXY protocol.
     fn behind(balancers: Option<&str>, definitions: Vec<Value>) -> Self {
         let Identity {
             certificate,
@@ -196,7 +196,7 @@ impl Rig {
         rig
     }
 
-    /// Makes another configuration active.
+    /// Activates another configuration.
     fn swap(&self, definitions: Vec<Value>) {
         let (routes, rejected) = compiled(definitions, &self.live.load());
         assert_eq!(rejected, Vec::<String>::new());

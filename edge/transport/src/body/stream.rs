@@ -38,7 +38,7 @@ pub enum Body {
 }
 
 impl Body {
-    /// Makes a body of `content`; an empty one is [`Body::Empty`].
+    /// Creates a body of `content`; an empty one is [`Body::Empty`].
     pub fn full(content: impl Into<Bytes>) -> Body {
         let content = content.into();
         if content.is_empty() {
@@ -48,7 +48,7 @@ impl Body {
         }
     }
 
-    /// Makes a body of `content` and the trailers that it was read with.
+    /// Creates a body of `content` and the trailers that it was read with.
     pub fn with_trailers(content: Bytes, trailers: Option<HeaderMap>) -> Body {
         match trailers {
             None => Body::full(content),

@@ -20,7 +20,7 @@ pub(super) fn is_token(bytes: &[u8]) -> bool {
     !bytes.is_empty() && bytes.iter().all(|byte| TOKEN[usize::from(*byte)])
 }
 
-/// How many bytes at the front of `bytes` may stand in a token.
+/// Returns the number of leading bytes that are valid in a token.
 pub(super) fn token_length(bytes: &[u8]) -> usize {
     let is_allowed = |byte: u8| TOKEN[usize::from(byte)];
     length_by_words(bytes, first_other_than_letter, is_allowed)
@@ -32,8 +32,8 @@ pub(super) fn usual_name_length(bytes: &[u8]) -> usize {
     length_by_words(bytes, first_other_than_letter, is_allowed)
 }
 
-/// How many bytes at the front of `bytes` may stand in a field value: all but control characters other than tab
-/// (RFC 9110 §5.5).
+/// Returns the number of leading bytes that are valid in a field value: all but control characters
+/// other than tab (RFC 9110 §5.5).
 pub(super) fn field_value_length(bytes: &[u8]) -> usize {
     let is_allowed = |byte: u8| matches!(byte, b'\t' | b' '..=b'~' | 0x80..);
     length_by_words(bytes, first_control, is_allowed)

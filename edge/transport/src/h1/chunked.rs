@@ -21,14 +21,14 @@ const TRAILER_BYTES_MAX: usize = 16 * 1024;
 /// Maximum number of trailer fields.
 const TRAILER_FIELDS_MAX: usize = 64;
 
-/// What a decoder found at the front of its input.
+/// The result of one decoding step.
 #[derive(Debug)]
 pub enum Decoded {
     /// Content, taken from the input without a copy.
     Data(Bytes),
     /// The trailer fields; only the end follows.
     Trailers(HeaderMap),
-    /// The body is complete. What is left of the input belongs to the next message.
+    /// The body is complete. The remaining input belongs to the next message.
     End,
     /// More input is needed.
     NeedMore,
@@ -62,7 +62,7 @@ impl ChunkDecoder {
         matches!(self.state, State::Done)
     }
 
-    /// Takes the next piece off the front of `input`.
+    /// Decodes the next piece from the front of `input`.
     ///
     /// # Errors
     /// [`ChunkError`]; the connection cannot be used any more.

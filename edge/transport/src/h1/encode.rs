@@ -8,7 +8,7 @@ use super::Framing;
 use super::response::has_no_body;
 use crate::message::RequestParts;
 
-/// What a server adds to a response head for this hop.
+/// The hop-by-hop framing that a server adds to a response head.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct ResponseFraming {
     pub(crate) framing: Framing,
@@ -95,7 +95,7 @@ pub(crate) fn upgrade_head(headers: &Headers, out: &mut Vec<u8>) {
     out.extend_from_slice(b"\r\n");
 }
 
-/// What a client adds to a request head for this hop.
+/// The hop-by-hop framing that a client adds to a request head.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct RequestFraming {
     pub(crate) framing: Framing,

@@ -266,7 +266,7 @@ impl Connection {
     }
 }
 
-/// Removes hop-by-hop fields from headers that did not come through [`parse_fields`].
+/// Removes hop-by-hop fields from headers that did not come through `parse_fields`.
 pub fn strip_hop_by_hop(headers: &mut HeaderMap) {
     let names: Vec<_> = headers
         .keys()

@@ -1,4 +1,4 @@
-//! Where a body ends: decodes what is received and frames what is sent.
+//! Body framing: decodes received bodies and frames sent ones.
 
 use bytes::{Bytes, BytesMut};
 use http_body::{Frame, SizeHint};
@@ -43,7 +43,7 @@ impl BodyDecoder {
         matches!(self, BodyDecoder::Done)
     }
 
-    /// Takes the next piece off the front of `input`.
+    /// Decodes the next piece from the front of `input`.
     pub(crate) fn decode(&mut self, input: &mut BytesMut) -> Result<Decoded, ChunkError> {
         match self {
             BodyDecoder::Done => Ok(Decoded::End),
@@ -110,7 +110,7 @@ impl BodyEncoder {
         }
     }
 
-    /// Whether the peer has, or will have with what is queued, the whole body.
+    /// Whether the whole body has been sent or queued.
     pub(crate) fn is_finished(&self) -> bool {
         self.finished
     }
@@ -156,7 +156,7 @@ impl BodyEncoder {
         Ok(())
     }
 
-    /// Queues what ends the body.
+    /// Queues the body terminator.
     pub(crate) fn finish(&mut self, out: &mut WriteBuffer) -> Result<(), LengthMismatch> {
         if self.finished {
             return Ok(());

@@ -101,7 +101,7 @@ impl WriteBuffer {
         self.middle.is_empty() && self.front.len() < GATHER_BYTES
     }
 
-    /// Drops what is queued.
+    /// Drops the queued data.
     pub(crate) fn clear(&mut self) {
         recycle(&mut self.front);
         recycle(&mut self.back);

@@ -25,7 +25,7 @@ pub struct RequestHead {
     /// The authority of an absolute-form target has become the `Host` field. Besides the end-to-end
     /// fields, `Connection: upgrade` and `Upgrade` are present if the client requests a WebSocket.
     pub parts: Box<RequestParts>,
-    /// Where the body ends.
+    /// The body framing.
     pub framing: Framing,
     /// Whether the connection may carry another request.
     pub keep_alive: bool,

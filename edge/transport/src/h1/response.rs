@@ -18,7 +18,7 @@ pub struct ResponseHead {
     pub version: Version,
     /// The end-to-end fields; `Connection` and `Upgrade` only with status 101.
     pub headers: Headers,
-    /// Where the body ends.
+    /// The body framing.
     pub framing: Framing,
     /// Whether the connection may carry another request.
     pub keep_alive: bool,

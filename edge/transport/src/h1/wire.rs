@@ -59,7 +59,7 @@ impl Wire {
         out.poll_write(&mut self.io.borrow_mut(), cx)
     }
 
-    /// Hands the queued bytes to the worker's batch, on a thread that [`has_batches`].
+    /// Passes the queued bytes to the worker's batch, on a thread that [`has_batches`].
     ///
     /// The task is not woken if the stream accepts all of them. Otherwise it is, and must continue
     /// with [`Wire::poll_write`], which it may also call earlier. Nothing is written to a wire that

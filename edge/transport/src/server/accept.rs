@@ -40,7 +40,7 @@ const ACCEPT_PAUSE: Duration = Duration::from_millis(50);
 /// How often a draining worker checks whether its connections have closed.
 const DRAIN_POLL: Duration = Duration::from_millis(20);
 
-/// What the connections of one worker share.
+/// State shared by the connections of one worker.
 pub(crate) struct Worker<H> {
     pub(super) handler: H,
     pub(super) limits: Limits,

@@ -214,7 +214,7 @@ impl ClientConnection {
         }
     }
 
-    /// Takes the stream and what was read of it apart for another protocol. The exchange must be over.
+    /// Returns the stream and its buffered input, for another protocol. The exchange must be over.
     pub(super) fn into_parts(self: Rc<Self>) -> Option<(Io, BytesMut)> {
         let connection = Rc::into_inner(self)?;
         Some((

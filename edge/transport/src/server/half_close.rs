@@ -25,7 +25,7 @@ const PAUSE_MAX_AFTER_EARLY_FIN: Duration = Duration::from_secs(60);
 /// abandoned a stream.
 const PAUSE_MAX_AFTER_LATE_FIN: Duration = Duration::from_secs(2);
 
-/// What a connection waits for while it watches its client.
+/// The event that a connection waits for while it watches its client.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Awaiting {
     ResponseHead,

@@ -37,7 +37,7 @@ const LINGER_MAX: Duration = Duration::from_secs(30);
 /// Maximum bytes read and discarded in a lingering close.
 const LINGER_BYTES_MAX: usize = 8 * 1024 * 1024;
 
-/// What the serving task keeps between requests.
+/// State that the serving task keeps between requests.
 pub(super) struct Session {
     pub(super) connection: Rc<ClientConnection>,
     pub(super) deadline: Deadline,
@@ -45,7 +45,7 @@ pub(super) struct Session {
     requests: u64,
 }
 
-/// How serving HTTP/1 ended.
+/// The outcome of serving HTTP/1.
 pub(super) enum ServeOutcome {
     Closed,
     /// The client speaks HTTP/2 by prior knowledge; nothing of it was consumed.
@@ -61,7 +61,7 @@ enum ReadOutcome {
     Unflushed,
 }
 
-/// Serves a connection until it ends.
+/// Serves a connection until it closes.
 pub(super) async fn serve<H: Handler>(
     worker: &Worker<H>,
     connection: Rc<ClientConnection>,
@@ -108,7 +108,7 @@ pub(super) async fn serve<H: Handler>(
     }
 }
 
-/// What follows a response.
+/// The next action after a response.
 enum Next {
     /// The next request.
     Request,
@@ -122,7 +122,7 @@ enum Next {
 }
 
 impl Session {
-    /// What waits to be written to the client.
+    /// Returns the output that is queued for the client.
     pub(super) fn out(&self) -> RefMut<'_, WriteBuffer> {
         self.connection.wire.out.borrow_mut()
     }
@@ -198,7 +198,7 @@ impl Session {
         }
     }
 
-    /// Takes a complete head off the front of what was read.
+    /// Parses a complete head from the front of the read buffer.
     fn take_head(
         &mut self,
         input: &mut bytes::BytesMut,

@@ -1,6 +1,7 @@
-//! The downstream side: accepts connections, speaks HTTP/1.1 and HTTP/2 with clients, and calls a [`Handler`].
+//! The downstream side: accepts connections, speaks HTTP/1.1 and HTTP/2 with clients, and calls a
+//! [`Handler`].
 //!
-//! Nothing here knows APIs, routes or policies.
+//! Nothing here depends on APIs, routes or policies.
 
 mod accept;
 mod connection;

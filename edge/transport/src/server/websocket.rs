@@ -19,7 +19,8 @@ use crate::h1::strip_hop_by_hop;
 use crate::message::Response;
 use crate::upstream::UpgradedIo;
 
-/// What a server appends to a client's key to show that it speaks the protocol (RFC 6455 §1.3).
+/// The GUID that a server appends to a client's key to show that it speaks the protocol (RFC 6455
+/// §1.3).
 const ACCEPT_SUFFIX: &str = "258EAFA5-E914-47DA-95CA-C5AB0DC85B11";
 
 /// A client's request for a WebSocket over its stream.
@@ -45,7 +46,7 @@ impl Handshake {
         })
     }
 
-    /// Sets what HTTP/2 leaves out of the handshake.
+    /// Sets the handshake headers that HTTP/2 omits.
     pub(super) fn write(&self, headers: &mut HeaderMap) {
         headers.insert(CONNECTION, HeaderValue::from_static("upgrade"));
         headers.insert(UPGRADE, HeaderValue::from_static("websocket"));

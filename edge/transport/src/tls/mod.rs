@@ -1,4 +1,5 @@
-//! TLS towards clients: which certificate they are shown, which of theirs are accepted, and what a handshake established.
+//! Downstream TLS: server certificate selection, client certificate verification, and the details
+//! of an established session.
 
 mod certificate_resolver;
 mod client_verifier;

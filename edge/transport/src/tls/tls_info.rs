@@ -64,7 +64,7 @@ impl TlsInfo {
     }
 }
 
-/// What expressions see of the TLS session of a client with a certificate.
+/// Returns the TLS session of a client with a certificate, as expressions see it.
 #[must_use]
 pub fn ssl(info: &PolicyTlsInfo) -> Option<Value> {
     let certificate = info.client_certificates.first()?;

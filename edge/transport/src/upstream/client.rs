@@ -59,12 +59,14 @@ impl std::fmt::Debug for UpstreamPools {
 }
 
 impl UpstreamPools {
-    /// Makes the pools of one of `workers` workers, which share the connections that a target allows.
+    /// Creates the pools of one of `workers` workers, which share the connections that a target
+    /// allows.
     pub fn new(workers: usize) -> UpstreamPools {
         Self::with_metrics(workers, 0, Arc::default())
     }
 
-    /// Makes the pools of the worker with index `worker`, and counts their connections in `metrics`.
+    /// Creates the pools of the worker with index `worker`, and counts their connections in
+    /// `metrics`.
     pub fn with_metrics(workers: usize, worker: usize, metrics: Arc<PoolMetrics>) -> UpstreamPools {
         Self::make(workers, worker, false, metrics)
     }
@@ -120,7 +122,7 @@ impl UpstreamPools {
         self.send_parts(target, &mut parts, body).await
     }
 
-    /// As [`UpstreamPools::send`], of a head that stays where it is; it may be empty afterwards.
+    /// Like [`UpstreamPools::send`], but borrows the head, which may be empty afterwards.
     ///
     /// # Errors
     /// As [`UpstreamPools::send`].

@@ -32,7 +32,7 @@ const RESPONSE_LIMITS: HeadLimits = HeadLimits {
 /// Maximum interim responses before the final one.
 const INTERIM_MAX: usize = 16;
 
-/// An exchange that ended without a response.
+/// An exchange that failed without a response.
 struct Failure {
     error: UpstreamError,
     /// No response byte was received: the upstream may not have seen the request.

@@ -184,7 +184,7 @@ impl Pool {
         Ok(self.adopt(connected.io, slot))
     }
 
-    /// Makes a new connection one of the pool.
+    /// Adds a new connection to the pool.
     pub(super) fn adopt(self: &Rc<Self>, io: Io, slot: ConnectionPermit) -> LeasedConnection {
         let connection = Box::new(Connection {
             wire: Wire::new(io),
@@ -251,7 +251,7 @@ impl Pool {
         self.limit.waiting() > self.waiting.get()
     }
 
-    /// Hands a free connection to a waiter, or closes it to free a permit for another worker.
+    /// Passes a free connection to a waiter, or closes it to free a permit for another worker.
     #[cold]
     fn hand_off(self: &Rc<Self>, connection: Box<Connection>) {
         let is_surplus = self.waiting.get() == 0 || self.held.get() > self.share;
@@ -291,7 +291,7 @@ impl Pool {
     }
 }
 
-/// What a waiter receives.
+/// The value that a waiter receives.
 enum Freed {
     Connection(LeasedConnection),
     Permit(ConnectionPermit),

@@ -172,7 +172,7 @@ impl ClientTls {
     }
 }
 
-/// The options with what the files hold now; `None` if that is the same as before.
+/// Returns the options with the current content of the files; `None` if it is unchanged.
 fn renewed(
     before: &TlsOptions,
     protocols: Protocols,

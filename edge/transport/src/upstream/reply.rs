@@ -1,4 +1,4 @@
-//! What an upstream responds with.
+//! The response of an upstream.
 
 use bytes::Bytes;
 

@@ -93,7 +93,7 @@ impl Resolver {
         }
     }
 
-    /// The addresses to try, beginning with the one whose turn it is.
+    /// Returns the addresses to try, rotated round-robin.
     ///
     /// # Errors
     /// The name cannot be resolved.

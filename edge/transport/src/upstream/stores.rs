@@ -15,7 +15,7 @@ pub enum TlsStoreError {
     Store {
         /// Path in the definition.
         path: String,
-        /// What is wrong.
+        /// The underlying error.
         #[source]
         source: StoreError,
     },

@@ -131,7 +131,7 @@ pub struct UpstreamTarget {
     limit: Arc<ConnectionLimit>,
 }
 
-/// What a handshake needs.
+/// The TLS parameters of a handshake.
 pub(crate) struct TargetTls {
     pub(crate) client: Arc<ClientTls>,
     pub(crate) server_name: ServerName<'static>,

@@ -19,7 +19,7 @@ pub(super) type Protocols = &'static [&'static [u8]];
 /// TLS settings of a target.
 #[derive(Clone, Default, PartialEq, Eq, Hash)]
 pub struct TlsOptions {
-    /// What of the upstream's certificate is checked.
+    /// How the upstream's certificate is verified.
     pub verification: Verification,
     /// Trusted roots; `None` trusts the system's.
     pub roots: Option<Vec<CertificateDer<'static>>>,
@@ -33,7 +33,7 @@ pub struct TlsOptions {
     pub files: Option<StoreFiles>,
 }
 
-/// What of an upstream's certificate is checked.
+/// How an upstream's certificate is verified.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub enum Verification {
     /// Chain, validity and host name.

@@ -27,7 +27,7 @@ pub enum FileError {
     /// An I/O error.
     #[error("cannot {action} {}", path.display())]
     Io {
-        /// What was tried.
+        /// The attempted operation.
         action: &'static str,
         /// The file.
         path: PathBuf,
@@ -40,7 +40,7 @@ pub enum FileError {
     Corrupt {
         /// The file.
         path: PathBuf,
-        /// What is wrong.
+        /// Description of the problem.
         detail: &'static str,
     },
     /// A chunk is in none of the files.
@@ -230,7 +230,7 @@ impl BackupFile {
         &self.index
     }
 
-    /// Ids of the chunks that are in this file.
+    /// IDs of the chunks that are in this file.
     pub fn chunk_ids(&self) -> impl Iterator<Item = &Hash> {
         self.chunks.keys()
     }

@@ -14,7 +14,7 @@ const FORMAT: u32 = 1;
 /// Maximum chunks: the largest state split into the smallest chunks.
 const CHUNKS_MAX: usize = 1_000_000;
 
-/// What a backup holds and where it is from.
+/// The content and origin of a backup.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Index {
     /// Cluster it is of.
@@ -29,9 +29,9 @@ pub struct Index {
     pub created_ms: u64,
     /// Digest of the whole state, as replicas compare it.
     pub digest: Hash,
-    /// Lowest id that no node of the cluster ever had.
+    /// Lowest ID that no node of the cluster ever had.
     pub next_node_id: u64,
-    /// Ids of all chunks, in order.
+    /// IDs of all chunks, in order.
     pub chunks: Vec<Hash>,
     /// Signed keysets of the cluster from the first on, encoded.
     pub keysets: Vec<Bytes>,

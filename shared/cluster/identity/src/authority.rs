@@ -65,7 +65,7 @@ pub struct Successor {
     pub cross_certificate: CertificateDer<'static>,
 }
 
-/// Makes the certificate of the first authority of a cluster.
+/// Creates the certificate of the first authority of a cluster.
 ///
 /// # Errors
 /// When the key cannot sign.
@@ -80,7 +80,7 @@ pub fn first_authority(
 }
 
 impl<K: SigningKey> Authority<K> {
-    /// Takes an authority's certificate and its key.
+    /// Creates a CA from its certificate and key.
     ///
     /// # Errors
     /// When the certificate is malformed.

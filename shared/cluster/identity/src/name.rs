@@ -31,10 +31,11 @@ impl PeerKind {
     }
 }
 
-/// An edge or a node of one cluster. Its text form is a SPIFFE id: `spiffe://<cluster>/edge/<name>`.
+/// An edge or a node of one cluster. Its text form is a SPIFFE ID:
+/// `spiffe://<cluster>/edge/<name>`.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub struct Peer {
-    /// Trust domain: the id of the cluster.
+    /// Trust domain: the ID of the cluster.
     pub cluster: String,
     /// Its kind.
     pub kind: PeerKind,
@@ -48,7 +49,7 @@ pub struct Peer {
 pub struct InvalidName;
 
 impl Peer {
-    /// As the replicated state knows it: `edge/<name>` or `node/<number>`.
+    /// Returns the ID used in the replicated state: `edge/<name>` or `node/<number>`.
     #[must_use]
     pub fn id(&self) -> String {
         format!("{}/{}", self.kind.as_str(), self.name)
@@ -84,7 +85,8 @@ impl FromStr for Peer {
     }
 }
 
-/// True for 1 to 128 letters, digits, `.`, `_` and `-`: what a SPIFFE id may hold between two slashes.
+/// True for 1 to 128 letters, digits, `.`, `_` and `-`: what a SPIFFE ID may hold between two
+/// slashes.
 #[must_use]
 pub fn is_edge_name(name: &str) -> bool {
     let is_allowed = |b: u8| b.is_ascii_alphanumeric() || matches!(b, b'.' | b'_' | b'-');

@@ -104,8 +104,8 @@ pub struct Grant {
 }
 
 impl Grant {
-    /// Returns the grant that tells any edge that an operator has reset a counter. No account has
-    /// the number 0, so older edges ignore it.
+    /// Returns the grant that notifies any edge that an operator has reset a counter. No account
+    /// has the number 0, so older edges ignore it.
     #[must_use]
     pub fn reset(counter: CounterId) -> Self {
         Self {

@@ -15,7 +15,7 @@ const KEY_ID_DIGITS: usize = 8;
 /// The API and property that a value is bound to.
 #[derive(Debug, Clone, Copy)]
 pub struct PropertyRef<'a> {
-    /// Id of the API.
+    /// ID of the API.
     pub api: &'a str,
     /// Key of the property.
     pub property: &'a str,

@@ -30,7 +30,7 @@ pub const NACK_ITEMS_MAX: usize = 131_072;
 pub const NACK_NAMED_MAX: usize = 1024;
 /// Characters kept of any text a peer sends for display.
 pub const TEXT_CHARS_MAX: usize = 512;
-/// Characters of an edge id.
+/// Characters of an edge ID.
 pub const EDGE_ID_CHARS_MAX: usize = 128;
 /// Entries of a map a peer sends (addresses, alarms).
 pub const MAP_ENTRIES_MAX: usize = 32;

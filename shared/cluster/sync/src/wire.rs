@@ -16,7 +16,7 @@ pub fn manifest_to_wire(signed: &SignedManifest) -> proto::SignedManifest {
     }
 }
 
-/// Takes a manifest out of a message; nothing is verified yet.
+/// Extracts a manifest from a message; nothing is verified yet.
 #[must_use]
 pub fn manifest_from_wire(message: proto::SignedManifest) -> SignedManifest {
     SignedManifest {
@@ -62,7 +62,7 @@ pub fn keyset_to_wire(signed: &SignedKeyset) -> proto::SignedKeyset {
     }
 }
 
-/// Takes a keyset out of a message; nothing is verified yet.
+/// Extracts a keyset from a message; nothing is verified yet.
 #[must_use]
 pub fn keyset_from_wire(message: proto::SignedKeyset) -> SignedKeyset {
     let signatures = message

@@ -1,4 +1,4 @@
-//! What changed between two versions of a view.
+//! The differences between two versions of a view.
 
 use crate::{
     Leaf, ViewTree,
@@ -15,7 +15,7 @@ pub enum TreeChange {
     Remove {
         /// Object kind.
         kind: Box<str>,
-        /// Id of the object.
+        /// ID of the object.
         id: Box<str>,
     },
 }

@@ -22,10 +22,10 @@ const PATH: u8 = 0x02;
 
 /// Longest object kind, in bytes.
 const KIND_BYTES_MAX: usize = 64;
-/// Longest object id, in bytes.
+/// Longest object ID, in bytes.
 const ID_BYTES_MAX: usize = 1024;
 
-/// An object kind or id that cannot be part of a view.
+/// An object kind or ID that cannot be part of a view.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("object kind or id is empty, too long, or has control characters")]
 pub struct ObjectKeyError;

@@ -34,7 +34,7 @@ pub struct Keyset {
     pub root_threshold: u32,
     /// Keys that sign manifests.
     pub online_keys: Vec<OnlineKey>,
-    /// Ids of online keys that are not to be trusted any more.
+    /// IDs of online keys that are not to be trusted any more.
     pub revoked: Vec<String>,
 }
 

@@ -46,9 +46,9 @@ pub struct Manifest {
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("malformed {what}: {detail}")]
 pub struct Malformed {
-    /// What was decoded.
+    /// The item that was being decoded.
     pub what: &'static str,
-    /// What is wrong.
+    /// Description of the problem.
     pub detail: String,
 }
 
@@ -107,7 +107,7 @@ pub enum VerifyError {
     /// Larger than a limit.
     #[error("{what} is larger than allowed")]
     TooLarge {
-        /// What is too large.
+        /// The item that is too large.
         what: &'static str,
     },
     /// No signature of the named key over these bytes.
@@ -160,7 +160,7 @@ pub enum VerifyError {
         /// Epoch of the keyset.
         announced: u64,
     },
-    /// Older than what is held.
+    /// Older than the current version.
     #[error("epoch {epoch}, revision {revision} is older than what is held")]
     Rollback {
         /// Epoch of the manifest.

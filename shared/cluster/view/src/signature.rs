@@ -78,7 +78,7 @@ impl FileSigner {
         Ok(document.as_ref().to_vec().into())
     }
 
-    /// Takes a private key as [`FileSigner::generate`] makes it.
+    /// Loads a private key in the format of [`FileSigner::generate`].
     ///
     /// # Errors
     /// When the bytes are no such key.

@@ -116,7 +116,7 @@ impl VerifiedView {
         self.tree.object(kind, id)
     }
 
-    /// Visits all objects as kind, id and bytes, in the order of their paths.
+    /// Visits all objects as kind, ID and bytes, in the order of their paths.
     pub fn iter(&self) -> impl Iterator<Item = (&str, &str, &Bytes)> + '_ {
         self.tree.objects()
     }

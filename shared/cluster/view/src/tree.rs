@@ -26,7 +26,7 @@ pub struct ViewTree {
 pub struct Leaf {
     /// Object kind, such as "api".
     pub kind: Box<str>,
-    /// Id of the object.
+    /// ID of the object.
     pub id: Box<str>,
     /// Hash of its bytes.
     pub object_hash: Hash,
@@ -39,7 +39,7 @@ pub struct Leaf {
 pub struct LeafRef {
     /// Object kind, such as "api".
     pub kind: Box<str>,
-    /// Id of the object.
+    /// ID of the object.
     pub id: Box<str>,
     /// Hash of its bytes.
     pub object_hash: Hash,
@@ -57,7 +57,7 @@ pub enum Child {
 }
 
 impl ViewTree {
-    /// Makes the empty view.
+    /// Creates the empty view.
     pub fn new() -> ViewTree {
         ViewTree::default()
     }
@@ -226,7 +226,7 @@ pub(crate) struct Branch {
 #[derive(Debug)]
 pub(crate) struct Entry {
     pub(crate) path: Hash,
-    /// Kind, then id: one allocation for both.
+    /// Kind, then ID: one allocation for both.
     names: Box<str>,
     kind_len: usize,
     pub(crate) object_hash: Hash,

@@ -24,7 +24,7 @@ pub enum WalkError {
     /// The children do not match the hash in the parent.
     #[error("a tree node does not match its hash")]
     WrongHash,
-    /// A leaf lies where its key does not belong.
+    /// A leaf is at a position that does not match its key.
     #[error("a leaf is at the wrong path")]
     Misplaced,
     /// A node that a tree of this shape cannot have.
@@ -43,7 +43,7 @@ pub enum WalkError {
 pub struct Difference {
     /// Objects to fetch and put.
     pub puts: Vec<LeafRef>,
-    /// Objects to remove, as kind and id.
+    /// Objects to remove, as kind and ID.
     pub removals: Vec<(Box<str>, Box<str>)>,
 }
 
@@ -85,11 +85,11 @@ impl DiffWalk {
         self.pending.is_empty()
     }
 
-    /// Takes the children of one node.
+    /// Accepts the children of one node.
     ///
     /// # Errors
-    /// When the node was not wanted, is not the one the parent announced, or cannot be part of a view. The walk is
-    /// unchanged then.
+    /// When the node was not wanted, is not the one the parent announced, or cannot be part of a
+    /// view. The walk is unchanged then.
     pub fn accept(&mut self, path: &[u8], children: &[Child; 16]) -> Result<(), WalkError> {
         let expected = *self.pending.get(path).ok_or(WalkError::NotWanted)?;
         check_node(path, children, &expected)?;

@@ -1,6 +1,7 @@
-//! What errors look like on the wire, written and read in one place, and the transport of the sync stream.
+//! The wire format of errors, written and read in one place, and the transport of the sync stream.
 //!
-//! Messages of the sync stream are converted in `tidegate-sync`, next to the state machines that alone use them.
+//! Messages of the sync stream are converted in `tidegate-sync`, next to the state machines that
+//! alone use them.
 
 #![warn(missing_docs)]
 

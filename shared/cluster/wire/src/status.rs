@@ -121,27 +121,28 @@ pub struct Conflict {
     pub current: String,
     /// Etag the change was based on.
     pub yours: String,
-    /// Readable changes from what is stored to what was sent.
+    /// Readable changes from the stored to the submitted document.
     pub changes: Vec<String>,
 }
 
-/// Makes a status with `google.rpc.ErrorInfo`: `key` is its reason, stable and in upper snake case.
+/// Creates a status with `google.rpc.ErrorInfo`: `key` is its reason, stable and in upper snake
+/// case.
 pub fn error(kind: ErrorKind, key: &str, message: &str) -> Status {
     let details = ErrorDetails::with_error_info(key, DOMAIN, HashMap::new());
     Status::with_error_details(grpc_code(kind), message, details)
 }
 
-/// Makes INVALID_ARGUMENT with one `google.rpc.BadRequest` field violation per violation.
+/// Creates INVALID_ARGUMENT with one `google.rpc.BadRequest` field violation per violation.
 pub fn invalid(key: &str, message: &str, violations: &[Violation]) -> Status {
     with_violations(ErrorKind::InvalidArgument, key, message, violations)
 }
 
-/// Makes FAILED_PRECONDITION with one `google.rpc.BadRequest` field violation per violation.
+/// Creates FAILED_PRECONDITION with one `google.rpc.BadRequest` field violation per violation.
 pub fn failed_precondition(key: &str, message: &str, violations: &[Violation]) -> Status {
     with_violations(ErrorKind::FailedPrecondition, key, message, violations)
 }
 
-/// Makes INVALID_ARGUMENT for a document that broke rules.
+/// Creates INVALID_ARGUMENT for a document that broke rules.
 pub fn violations_status(violations: &[Violation]) -> Status {
     let message = match violations {
         [only] => only.to_string(),

@@ -6,7 +6,7 @@ use tidegate_model::{
 };
 use tidegate_pattern::Pattern;
 
-/// What a `:name` segment matches (as in Gravitee APIM 4.6).
+/// The pattern that a `:name` segment matches (as in Gravitee APIM 4.6).
 const PARAMETER: &str = r"[a-zA-Z0-9\-._~%!$&'()* +,;=:@|]+";
 /// The wildcard origin.
 const ANY: &str = "*";

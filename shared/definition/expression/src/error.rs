@@ -84,7 +84,7 @@ pub enum EvalErrorKind {
     Unsupported {
         /// The name or format, truncated.
         text: String,
-        /// What is supported.
+        /// The supported alternatives.
         expected: &'static str,
     },
     /// Division by zero, or a result outside of 64 bits.

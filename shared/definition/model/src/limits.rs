@@ -3,7 +3,7 @@
 
 /// Names, in characters.
 pub(crate) const NAME: usize = 512;
-/// Short texts: versions, ids, hosts, headers, methods.
+/// Short texts: versions, IDs, hosts, headers, methods.
 pub(crate) const SHORT_TEXT: usize = 1024;
 /// URLs, paths, patterns.
 pub(crate) const URL: usize = 8 * 1024;

@@ -327,7 +327,7 @@ impl<'a> JsonCursor<'a> {
         }
     }
 
-    /// The integer `name`, which must be in `range`.
+    /// Reads the integer field `name`, which must be in `range`.
     pub(crate) fn integer(&self, name: &str, range: RangeInclusive<i64>, default: i64) -> i64 {
         let (min, max) = range.into_inner();
         let Some(field) = self.field(name) else {
@@ -348,7 +348,7 @@ impl<'a> JsonCursor<'a> {
         }
     }
 
-    /// The natural number `name`, which must be in `range`.
+    /// Reads the unsigned field `name`, which must be in `range`.
     pub(crate) fn unsigned(&self, name: &str, range: RangeInclusive<u32>, default: u32) -> u32 {
         let (min, max) = range.into_inner();
         let number = self.integer(name, min.into()..=max.into(), default.into());

@@ -12,14 +12,14 @@ pub struct Violation {
     pub path: String,
     /// The offending value, shortened; empty when there is none to show. Never a secret.
     pub value: String,
-    /// What was expected instead.
+    /// The expected value.
     pub expected: String,
     /// The document and, where known, the line: `api.yaml:12`. May be empty.
     pub source: String,
 }
 
 impl Violation {
-    /// Makes a violation about a value at a path.
+    /// Creates a violation about a value at a path.
     pub fn new(
         path: impl Into<String>,
         value: impl fmt::Display,

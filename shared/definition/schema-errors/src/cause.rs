@@ -7,11 +7,11 @@ use crate::explain::list;
 pub struct Cause {
     /// JSON pointer of the value; for a missing field, of its object.
     pub pointer: String,
-    /// What is wrong with it.
+    /// The problem with the value.
     pub problem: Problem,
 }
 
-/// What is wrong with a value. The value itself is never a part of it.
+/// The problem with a value. The value itself is never a part of it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Problem {
     /// It has none of these types.
@@ -25,7 +25,7 @@ pub enum Problem {
 }
 
 impl Problem {
-    /// Returns what is allowed, written to follow "expected".
+    /// Returns the allowed values, phrased to follow "expected".
     #[must_use]
     pub fn expected(&self) -> String {
         match self {

@@ -1,4 +1,4 @@
-//! What a single keyword expects.
+//! Describes the values that a single keyword expects.
 
 use jsonschema::{
     ValidationError,

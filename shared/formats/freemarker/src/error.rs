@@ -6,9 +6,9 @@
 pub struct SyntaxError {
     /// Line of the template, counted from 1.
     pub line: usize,
-    /// What the template has there.
+    /// The text found in the template.
     pub found: String,
-    /// What is allowed there.
+    /// Description of the expected syntax.
     pub expected: String,
 }
 

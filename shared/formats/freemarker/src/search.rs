@@ -11,7 +11,7 @@ use tidegate_pattern::{Pattern, PatternMatch};
 use crate::RenderError;
 use crate::objects::{Special, object};
 
-/// What a built-in searches for.
+/// The search argument of a built-in.
 #[derive(Debug)]
 pub(crate) struct Search {
     source: Text,

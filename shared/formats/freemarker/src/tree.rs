@@ -83,7 +83,7 @@ pub(crate) enum Expression {
     Binary(Operator, Box<Expression>, Box<Expression>),
 }
 
-/// What the second operand of a range means: `a..b`, `a..<b` or `a..*b`.
+/// The meaning of the second operand of a range: `a..b`, `a..<b` or `a..*b`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum RangeEnd {
     Inclusive,

@@ -29,7 +29,7 @@ struct Child {
 #[derive(Debug)]
 enum Keys {
     Literal(String),
-    /// Those of the listed keys that exist.
+    /// The listed keys that exist.
     Existing(Vec<String>),
     /// All existing keys.
     Star,

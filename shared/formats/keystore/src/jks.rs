@@ -21,7 +21,8 @@ const MAGIC: u32 = 0xFEED_FEED;
 const VERSION: u32 = 2;
 const KEY_ENTRY: u32 = 1;
 const CERTIFICATE_ENTRY: u32 = 2;
-/// What Java mixes into the digest of a store, so that it is not the plain digest of anything else.
+/// The salt that Java mixes into the digest of a store, so that it is not the plain digest of
+/// anything else.
 const WHITENER: &[u8] = b"Mighty Aphrodite";
 /// 1.3.6.1.4.1.42.2.17.1.1, the algorithm of the key protector.
 const KEY_PROTECTOR: &[u8] = &[0x2b, 0x06, 0x01, 0x04, 0x01, 0x2a, 0x02, 0x11, 0x01, 0x01];

@@ -63,7 +63,7 @@ pub(super) struct Search<'r, 't> {
     text: &'t str,
     /// Where the next attempt starts; `None` when the search is over.
     next: Option<usize>,
-    /// Where the match before ended.
+    /// End of the previous match.
     last_end: Option<usize>,
     started: Instant,
 }

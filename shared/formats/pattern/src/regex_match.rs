@@ -38,7 +38,8 @@ impl<'t> PatternMatch<'t> {
         start..end
     }
 
-    /// What a group matched; group 0 is the whole match. `None` if it has no part in the match, or does not exist.
+    /// Returns the text that a group matched; group 0 is the whole match. `None` if it has no part
+    /// in the match, or does not exist.
     #[must_use]
     pub fn group(&self, position: usize) -> Option<&'t str> {
         let (start, end) = self.groups.get(position).copied().flatten()?;

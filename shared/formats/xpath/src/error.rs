@@ -8,7 +8,7 @@ use thiserror::Error;
 pub struct CompileError {
     /// The construct, such as `xsl:template` or `@select of xsl:value-of`; `stylesheet` for the whole.
     pub location: String,
-    /// What is wrong.
+    /// Description of the problem.
     pub reason: String,
 }
 

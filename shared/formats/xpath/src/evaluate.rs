@@ -36,7 +36,7 @@ pub trait Environment {
     /// # Errors
     /// The key is undefined, or building its index fails.
     fn key(&self, name: &str, value: &str, context: &Context) -> TransformResult<Vec<NodeRef>>;
-    /// The signs of a decimal format; `None` for the default one.
+    /// Returns the symbols of a decimal format; `None` selects the default one.
     ///
     /// # Errors
     /// The decimal format is undefined.
@@ -308,7 +308,7 @@ fn filtered(
     Ok(nodes)
 }
 
-/// The nodes of a step's axis that its test takes, in the order of the axis.
+/// Returns the nodes on a step's axis that pass its node test, in axis order.
 ///
 /// # Errors
 /// A limit is exceeded.

@@ -1,4 +1,4 @@
-//! Numbers as text: plain, or by a pattern (`format-number`, XSLT 1.0 §12.3).
+//! Number formatting: plain, or by pattern (`format-number`, XSLT 1.0 §12.3).
 
 /// Maximum number of digits in a pattern.
 const DIGITS_MAX: usize = 100;

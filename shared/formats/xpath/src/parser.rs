@@ -8,7 +8,7 @@ use crate::{Axis, Expr, NodeTest, Operator, Path, Step};
 /// Maximum nesting depth of an expression.
 const DEPTH_MAX: usize = 60;
 
-/// The declarations in scope where an expression stands, the innermost last.
+/// The declarations in scope at an expression, the innermost last.
 pub type Namespaces = [Declaration];
 
 /// Compiles an expression.

@@ -34,7 +34,7 @@ pub enum DocumentError {
     Malformed {
         /// Byte offset in the document.
         position: u64,
-        /// What is wrong.
+        /// Description of the problem.
         found: String,
     },
     /// It is well-formed but violates the schema.

@@ -30,7 +30,7 @@ pub(crate) struct Particle {
     pub(crate) term: Term,
 }
 
-/// What is repeated.
+/// The repeated term of a particle.
 #[derive(Clone, Debug)]
 pub(crate) enum Term {
     Element(ElementId),
@@ -52,7 +52,7 @@ impl Particle {
     }
 }
 
-/// What one element may be.
+/// A term that matches one element.
 #[derive(Clone, Debug)]
 pub(crate) enum Leaf {
     Element(ElementId),
@@ -260,7 +260,7 @@ impl Program {
         }
     }
 
-    /// What could follow, for messages.
+    /// Describes the elements that could follow, for error messages.
     pub(crate) fn expected(&self, states: &StateSet, schema: &Schema) -> String {
         let mut names: Vec<String> = Vec::new();
         for (step, _) in &states.states {

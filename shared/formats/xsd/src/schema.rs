@@ -163,7 +163,8 @@ impl Schema {
         &self.elements[id.0]
     }
 
-    /// The simple type of an id that is one; `anySimpleType` for one that is not, which the compiler rules out.
+    /// The simple type of an ID that is one; `anySimpleType` for one that is not, which the
+    /// compiler rules out.
     pub(crate) fn simple(&self, id: TypeId) -> &Simple {
         match self.kind(id) {
             Type::Simple(simple) => simple,

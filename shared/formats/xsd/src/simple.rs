@@ -24,7 +24,7 @@ pub(crate) enum Variety {
     Union(Box<[TypeId]>),
 }
 
-/// What one step of derivation adds.
+/// The facets that one derivation step adds.
 #[derive(Debug, Default)]
 pub(crate) struct Facets {
     pub(crate) white_space: Option<WhiteSpace>,

@@ -25,7 +25,8 @@ pub struct FetchHead {
     pub bytes: usize,
     /// How long the broker throttles the client, in milliseconds.
     pub throttle_ms: i32,
-    /// The name of the only topic; `None` if there are several, or if topics have ids instead of names.
+    /// The name of the only topic; `None` if there are several, or if topics have IDs instead of
+    /// names.
     pub topic: Option<Text>,
     /// The bytes before the throttle time, and those between it and the name.
     others: [Bytes; 2],
@@ -62,7 +63,8 @@ impl FetchHead {
             others,
             is_flexible: layout.is_flexible,
         };
-        // Versions with addresses have topic ids instead of names, so the cursor stands where the head ends.
+        // Versions with addresses have topic IDs instead of names, so the cursor is at the end of
+        // the head.
         let cursor = layout.fields.iter().any(has_addresses).then_some(cursor);
         Ok((head, cursor))
     }

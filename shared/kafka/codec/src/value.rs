@@ -185,7 +185,7 @@ impl Value {
         }
     }
 
-    /// The id, if it is one and not the zero that stands for none.
+    /// The ID, if it is one and not the zero that stands for none.
     #[must_use]
     pub fn as_id(&self) -> Option<[u8; 16]> {
         match self {

@@ -31,7 +31,7 @@ pub(crate) struct Inbound<'a> {
     pub(crate) naming: NameContext,
     /// Whether topic IDs that are still unknown are rejected rather than looked up.
     pub(crate) is_last_try: bool,
-    /// Ids of topics that have to be looked up first.
+    /// IDs of topics that have to be looked up first.
     pub(crate) unresolved: Vec<[u8; 16]>,
     /// Whether the request has been modified.
     pub(crate) is_changed: bool,

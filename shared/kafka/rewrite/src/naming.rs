@@ -67,7 +67,7 @@ pub(crate) fn is_consumer_protocol(body: &Struct) -> Option<bool> {
     body.text("ProtocolType").map(|kind| kind == "consumer")
 }
 
-/// Whether a structure names anything, by its name or its id, however deep.
+/// Whether a structure names anything, by its name or its ID, however deep.
 pub(crate) fn has_names(layout: &Layout) -> bool {
     mentions_any(layout, NAMES) || layout.mentions(Meaning::TopicId)
 }

@@ -91,7 +91,7 @@ impl Outbound<'_> {
         true
     }
 
-    /// Remembers which topic has which id.
+    /// Remembers which topic has which ID.
     fn learn_topic_id(&self, body: &Struct) {
         let id = body.by_meaning(Meaning::TopicId).and_then(Value::as_id);
         if let (Some(id), Some(Value::Text(name))) = (id, body.by_meaning(Meaning::Topic)) {

@@ -8,12 +8,12 @@ use tidegate_policy::KafkaRecords;
 
 use crate::{naming::NameContext, sessions::ShareSession};
 
-/// What to do with a request.
+/// The action for a request.
 #[derive(Debug)]
 pub enum RequestAction {
     /// Forward it to the broker.
     Forward {
-        /// What to send.
+        /// The frame to send.
         frame: Frame,
         /// State for [`Rewriter::response`](crate::Rewriter::response).
         pending: PendingRequest,
@@ -32,7 +32,7 @@ pub enum RequestAction {
     Close(FatalRequestError),
 }
 
-/// What to do with a response.
+/// The action for a response.
 #[derive(Debug)]
 pub enum ResponseAction {
     /// Forward it to the client.
@@ -64,7 +64,7 @@ pub struct PendingRequest {
     pub(crate) rejected: Option<Bytes>,
     /// How to interpret the names in the response; `None` if the request was not inspected.
     pub(crate) naming: Option<NameContext>,
-    /// Whether the request asked for topic auto-creation, and that was turned off.
+    /// Whether the request enabled topic auto-creation, and that was turned off.
     pub(crate) is_auto_create_blocked: bool,
     /// The share session that starts if the broker accepts the request.
     pub(crate) new_share_session: Option<ShareSession>,

@@ -15,7 +15,7 @@ use crate::{PendingRequest, rejections::Rejections};
 /// The latest sessions started on one connection.
 #[derive(Debug, Default)]
 pub(crate) struct Sessions {
-    /// The id of the fetch session; 0 is none.
+    /// The ID of the fetch session; 0 is none.
     fetch: i64,
     share: Option<ShareSession>,
 }

@@ -18,7 +18,7 @@ use crate::scram::{self, Hash, ITERATIONS, Keys};
 /// Used in place of the API ID of a sealed value; no API has this ID.
 const SEALED_FOR: &str = "\u{1}scram";
 
-/// The user and password that an API key stands for.
+/// Returns the user name and password derived from an API key.
 #[must_use]
 pub fn user_and_password(key: &str) -> (String, &str) {
     match key.split_once(':') {
@@ -85,7 +85,7 @@ impl Accounts {
         }
     }
 
-    /// Derives and seals what SCRAM needs of `key`, whose hash names it. Takes milliseconds.
+    /// Derives and seals the SCRAM credentials of `key`, whose hash names it. Takes milliseconds.
     ///
     /// # Errors
     /// See [`SealingKey::seal`].

@@ -28,8 +28,8 @@ pub trait Interceptor: Send + Sync + fmt::Debug {
 
 /// The inner call that an interceptor wraps.
 pub trait Invocation {
-    /// Calls what is inside and leaves the response's head in the exchange; its body streams to the client
-    /// unless [`Invocation::read_response`] takes it.
+    /// Calls the inner interceptors and the endpoint, and leaves the response's head in the
+    /// exchange; its body streams to the client unless [`Invocation::read_response`] takes it.
     fn call<'a>(
         &'a mut self,
         exchange: &'a mut Exchange,

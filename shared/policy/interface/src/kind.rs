@@ -1,4 +1,4 @@
-//! What a policy implements, and its form with the configuration type erased.
+//! The trait that a policy implements, and its form with the configuration type erased.
 
 use std::fmt;
 use std::future::Future;
@@ -90,7 +90,7 @@ pub trait PolicyKind: Send + Sync + 'static {
     }
 }
 
-/// What a configuration is compiled for.
+/// The context in which a configuration is compiled.
 #[derive(Clone, Copy, Debug)]
 pub struct CompileContext<'a> {
     /// Phase of the step.

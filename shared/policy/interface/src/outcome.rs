@@ -4,7 +4,7 @@ use bytes::Bytes;
 use http::{HeaderMap, HeaderName, HeaderValue, StatusCode};
 use tidegate_expression::{Text, Value};
 
-/// What happens after a step.
+/// The outcome of a step.
 #[derive(Debug)]
 #[must_use]
 pub enum Outcome {

@@ -73,7 +73,7 @@ pub trait OAuth2Provider: Send + Sync + fmt::Debug {
         services: &'a Services,
     ) -> BoxFuture<'a, Result<serde_json::Value, ResourceError>>;
 
-    /// What separates scopes in the payload's `scope`.
+    /// Returns the separator of scopes in the payload's `scope`.
     fn scope_separator(&self) -> &str {
         " "
     }

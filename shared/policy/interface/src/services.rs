@@ -1,4 +1,4 @@
-//! What policies may use beyond the exchange.
+//! The services that policies may use besides the exchange.
 
 use std::collections::BTreeMap;
 use std::fmt;

@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-/// A native Kafka API: what differs from test to test.
+/// A native Kafka API, with the settings that vary between tests.
 #[derive(Debug, Clone)]
 pub struct NativeApi<'a> {
     /// Its name, which is its host, too.
@@ -17,9 +17,9 @@ pub struct NativeApi<'a> {
     pub plan: &'a str,
     /// Policies for all that clients do, with their configurations.
     pub interact: Vec<(&'a str, Value)>,
-    /// Policies for what clients write.
+    /// Policies for produced records.
     pub publish: Vec<(&'a str, Value)>,
-    /// Policies for what clients read.
+    /// Policies for consumed records.
     pub subscribe: Vec<(&'a str, Value)>,
 }
 

@@ -134,7 +134,7 @@ impl Drop for Broker {
 
 /// Sends `ApiVersions`, to which a broker responds once it has joined its cluster.
 fn probe(address: SocketAddr) -> anyhow::Result<()> {
-    /// A frame of 10 bytes: API key 18, version 0, correlation id 1, no client id.
+    /// A frame of 10 bytes: API key 18, version 0, correlation ID 1, no client ID.
     const API_VERSIONS: [u8; 14] = [0, 0, 0, 10, 0, 18, 0, 0, 0, 0, 0, 1, 0xff, 0xff];
     let mut stream = TcpStream::connect_timeout(&address, RESPONSE_TIMEOUT)?;
     stream.set_read_timeout(Some(RESPONSE_TIMEOUT))?;

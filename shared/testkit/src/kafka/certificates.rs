@@ -7,7 +7,7 @@ use rcgen::{
     KeyPair,
 };
 
-/// What brokers and clients trust.
+/// The CA that brokers and clients trust.
 pub(super) const AUTHORITY: &str = "ca.pem";
 /// One certificate for all brokers, after its key.
 pub(super) const BROKERS: &str = "brokers.pem";

@@ -155,7 +155,7 @@ impl Kafka {
         self.tool_on(&self.bootstrap(Listener::Plaintext), class, arguments)
     }
 
-    /// The same on other servers, such as a gateway.
+    /// Like [`Kafka::tool`], but on other servers, such as a gateway.
     ///
     /// # Errors
     /// As [`Kafka::tool`].

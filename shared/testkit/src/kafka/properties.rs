@@ -6,7 +6,7 @@ use super::{Listener, USERS, certificates};
 
 const CONTROLLER_PORT: u16 = 9096;
 
-/// What all brokers have: few threads and partitions, quick elections and rebalances.
+/// Settings of all brokers: few threads and partitions, quick elections and rebalances.
 const COMMON: &str = "\
 process.roles=broker,controller
 controller.listener.names=CONTROLLER

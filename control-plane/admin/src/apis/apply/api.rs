@@ -201,7 +201,7 @@ impl<'a> Batch<'a> {
     }
 
     /// Adds the changes that reach edges: a deployment if requested and there is something new, and
-    /// a start or stop if the document asks for one.
+    /// a start or stop if the document requests one.
     fn add_deployment(
         &mut self,
         draft: &CheckedDraft,

@@ -1,4 +1,4 @@
-//! Decides the operations for all documents of one apply request.
+//! Prepares the operations for all documents of one apply request.
 
 use std::{
     cell::OnceCell,
@@ -95,7 +95,7 @@ pub(super) struct Batch<'a> {
     /// Claims of the preceding documents.
     pub(super) claims: Vec<ListenerClaim>,
     pub(super) groups: Vec<NewGroup>,
-    /// Kind and id of the resources that documents describe, other than APIs.
+    /// Kind and ID of the non-API resources that the request's documents describe.
     pub(super) described: BTreeSet<(&'static str, String)>,
     pub(super) pending: Vec<Pending>,
     pub(super) names: BTreeSet<String>,

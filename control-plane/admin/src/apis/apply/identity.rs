@@ -63,7 +63,7 @@ impl Batch<'_> {
         Ok(Ok(query::api(self.state, environment, id)?))
     }
 
-    /// The API whose draft has this cross id.
+    /// The API whose draft has this cross ID.
     fn by_cross_id(&self, cross_id: &str) -> Result<Option<Resource<ApiRecord>>, AdminError> {
         let environment = &self.parsed.environment;
         let ids = match self.cross_ids.get() {

@@ -134,7 +134,7 @@ impl Batch<'_> {
         Ok(pruned)
     }
 
-    /// Reports that a resource is pruned, and returns the decision that deletes it.
+    /// Reports that a resource is pruned, and returns the write that deletes it.
     pub(super) fn prune<K: Kind>(
         &mut self,
         state: &dyn StateReader,

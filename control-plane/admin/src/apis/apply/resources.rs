@@ -1,4 +1,5 @@
-//! Documents of the kinds that [`resource::apply`] decides: applications, assets and plain kinds.
+//! Documents of the kinds that [`resource::apply()`] prepares: applications, assets and plain
+//! kinds.
 
 use tidegate_model::{
     Violation,
@@ -12,7 +13,7 @@ use crate::{
     resource::{self, Applied, Declarative, Kind as _, Request, plain::Plain, plain_kinds},
 };
 
-/// A valid document of a plain kind that is not decided yet.
+/// A valid document of a plain kind that is not prepared yet.
 pub(super) struct Pending {
     index: usize,
     source: String,
@@ -21,7 +22,7 @@ pub(super) struct Pending {
 }
 
 impl ParsedApply {
-    /// Decides the document at `index` on `state`.
+    /// Prepares the document at `index` on `state`.
     fn apply<K: Declarative>(
         &self,
         state: &dyn StateReader,
@@ -44,7 +45,7 @@ impl ParsedApply {
 }
 
 impl Batch<'_> {
-    /// Decides one document. Returns `None` after recording its violations.
+    /// Prepares one document. Returns `None` after recording its violations.
     pub(super) fn add_resource<K: Declarative>(
         &mut self,
         index: usize,
@@ -76,7 +77,8 @@ impl Batch<'_> {
 
     /// Stores and prunes plain kinds. `stored` is the state before the request.
     ///
-    /// Each step is decided on the state that the earlier ones leave, so hooks see the other resources of the request.
+    /// Each step is prepared on the state that the earlier ones leave, so hooks see the other
+    /// resources of the request.
     pub(super) fn add_plain(&mut self, stored: &dyn StateReader) -> Result<(), AdminError> {
         let parsed = self.parsed;
         let pending = std::mem::take(&mut self.pending);

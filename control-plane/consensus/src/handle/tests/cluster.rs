@@ -73,7 +73,7 @@ impl Cluster {
         }
     }
 
-    /// Starts an empty node under a new id; it is no member yet.
+    /// Starts an empty node under a new ID; it is no member yet.
     pub(super) async fn add(&mut self, id: u64) {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap().to_string();

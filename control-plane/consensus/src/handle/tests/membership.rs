@@ -125,7 +125,7 @@ async fn adds_replaces_and_removes_through_any_node() {
     );
     write(cluster.node(4), "after").await;
 
-    // After a restart, any peer that it contacts tells it of its eviction.
+    // After a restart, any peer that it contacts notifies it of its eviction.
     cluster.stop(old).await;
     cluster.restart(old).await;
     let consensus = &cluster.node(old).consensus;

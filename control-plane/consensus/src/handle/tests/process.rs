@@ -121,7 +121,7 @@ async fn child_whose_consensus_task_dies() {
     };
     let node = lone_node(Path::new(&directory)).await;
     write(&node, "before").await;
-    // Stops the core task without telling the supervisor.
+    // Stops the core task without notifying the supervisor.
     node.consensus.shared.raft.shutdown().await.unwrap();
     tokio::time::sleep(Duration::from_secs(1)).await;
     process::exit(0);

@@ -1,4 +1,4 @@
-//! Catching up from snapshots, with damaged files and full disks.
+//! Catching up from snapshots, with corrupt files and full disks.
 
 use std::{collections::BTreeSet, path::PathBuf, sync::Arc, time::Duration};
 

@@ -27,7 +27,7 @@ impl Edge {
         Self::start_with(directory, control, &[]).await
     }
 
-    /// The same with further settings.
+    /// Starts an edge with additional settings.
     pub(crate) async fn start_with(
         directory: &Path,
         control: SocketAddr,

@@ -56,7 +56,7 @@ pub(crate) struct Node {
     issued: Arc<AtomicUsize>,
 }
 
-/// What the test and the streams share.
+/// State shared by the test and the streams.
 #[derive(Clone)]
 pub(crate) struct Shared {
     view_signer: Arc<Mutex<ViewSigner>>,
@@ -69,7 +69,7 @@ impl Node {
         Self::start_ahead(view_signer, directory, time::Duration::ZERO).await
     }
 
-    /// The same, by a clock that is ahead when certificates for edges are made.
+    /// Starts a node whose clock is ahead when it issues edge certificates.
     pub(crate) async fn start_ahead(
         view_signer: ViewSigner,
         directory: &Path,

@@ -24,7 +24,7 @@ use tonic::{Request, Response, Status, Streaming};
 
 type Outbox = mpsc::Sender<Result<NodeMessage, Status>>;
 
-/// What all streams share.
+/// The counter state shared by all streams.
 #[derive(Clone)]
 pub(crate) struct CounterOwner {
     url: String,

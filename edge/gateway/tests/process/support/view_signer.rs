@@ -61,7 +61,7 @@ impl ViewSigner {
         self.put_api_with(id, path, upstream, &serde_json::json!({}))
     }
 
-    /// The same with HTTP options of its endpoint.
+    /// Adds an API with the given HTTP options on its endpoint.
     pub(crate) fn put_api_with(
         &mut self,
         id: &str,
@@ -72,7 +72,7 @@ impl ViewSigner {
         self.put(id, path, upstream, http, &serde_json::json!([]))
     }
 
-    /// The same with flows.
+    /// Adds an API with flows.
     pub(crate) fn put_api_in(
         &mut self,
         id: &str,

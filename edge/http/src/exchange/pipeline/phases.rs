@@ -71,7 +71,7 @@ pub(in crate::exchange) struct RequestPipeline<'s> {
 }
 
 impl<'s> RequestPipeline<'s> {
-    /// Pre-platform: ids, the client's address, and the request as policies see it.
+    /// Pre-platform: IDs, the client's address, and the request as policies see it.
     #[inline]
     pub(in crate::exchange) fn begin(
         gateway: &Gateway,

@@ -32,7 +32,7 @@ struct Contents {
     token: String,
     version: u64,
     slices: BTreeMap<String, Value>,
-    /// What happened at which version.
+    /// The events, by resource version.
     events: Vec<(u64, Value)>,
     /// Watches can begin at this version or later.
     oldest: u64,
@@ -142,7 +142,7 @@ impl Cluster {
         self.change(|contents| contents.generation += 1);
     }
 
-    /// Forgets what happened, as a server does after some minutes, and breaks all watches off.
+    /// Discards the event history, as a server does after some minutes, and aborts all watches.
     fn compact(&self) {
         self.change(|contents| {
             contents.version += 1;
@@ -196,7 +196,7 @@ fn respond(shared: &(Mutex<Contents>, Condvar), head: &str, wire: &mut dyn Wire)
     write_response(wire, "200 OK", "", &list.to_string())
 }
 
-/// Sends what happens from a version on, until the watch is broken off.
+/// Streams events from a version on, until the watch is aborted.
 fn watch(contents: &Mutex<Contents>, changed: &Condvar, head: &str, wire: &mut dyn Wire) {
     assert_eq!(parameter(head, "allowWatchBookmarks"), Some("true"));
     let mut known: u64 = parameter(head, "resourceVersion").unwrap().parse().unwrap();

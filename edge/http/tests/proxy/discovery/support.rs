@@ -30,7 +30,7 @@ pub(super) fn endpoints_metric(source: &str, count: usize) -> String {
     format!("tidegate_edge_discovery_endpoints{{{labels}}} {count}")
 }
 
-/// Returns the metrics line that says whether the source is responding.
+/// Returns the metrics line that reports whether the source is responding.
 pub(super) fn current_metric(source: &str, value: u8) -> String {
     let labels = format!("api=\"a\",group=\"default\",source=\"{source}\"");
     format!("tidegate_edge_discovery_current{{{labels}}} {value}")

@@ -1,4 +1,4 @@
-//! The truth table of the protocol: bytes a client or an endpoint may send, and what the other side
+//! Protocol conformance tables: bytes a client or an endpoint may send, and what the other side
 //! gets. Every row runs against a whole edge.
 
 mod endpoints;

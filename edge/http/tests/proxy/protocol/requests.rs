@@ -1,4 +1,4 @@
-//! What reaches the endpoint of what a client sends (RFC 9110, 9112).
+//! Tests of how client requests are forwarded to the endpoint (RFC 9110, 9112).
 
 use tidegate_edge_testkit::definition::api;
 

@@ -116,7 +116,7 @@ fn an_extended_connect_opens_a_websocket_of_the_endpoint() {
         let mut echoed = [0; FRAME.len()];
         stream.read_exact(&mut echoed).await.unwrap();
         assert_eq!(echoed, FRAME);
-        // The end of one side reaches the other, and the connection goes on.
+        // A half-close reaches the other side, and the connection stays open.
         stream.shutdown().await.unwrap();
         assert_eq!(stream.read(&mut echoed).await.unwrap(), 0);
         let again = open(&mut sender, "websocket").await;

@@ -70,7 +70,7 @@ impl Pump<'_> {
         }
     }
 
-    /// The client's name of a topic of the broker; `None` for an unknown topic id.
+    /// The client's name of a topic of the broker; `None` for an unknown topic ID.
     fn client_topic_name(&self, topic: &Struct) -> Option<Text> {
         let rewriter = self.rewriter.borrow();
         match topic.by_meaning(Meaning::Topic) {

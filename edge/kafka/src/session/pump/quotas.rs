@@ -9,7 +9,7 @@ use super::run::Pump;
 use crate::{session::CloseReason, throttle::Throttle};
 
 impl Pump<'_> {
-    /// Whether [`Pump::charge`] would wait. What is buffered should be sent first then.
+    /// Whether [`Pump::charge`] would wait. If so, buffered data should be flushed first.
     pub(super) fn is_throttled(&self, measure: KafkaMeasure) -> bool {
         self.quotas(measure)
             .any(|(_, throttle)| throttle.is_active())

@@ -44,7 +44,7 @@ const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 /// Fraction of a broker session after which the edge re-authenticates, as clients do (KIP-368).
 const RENEW_AFTER: f64 = 0.85;
 
-/// What both directions of a connection share.
+/// State shared by both directions of a connection.
 #[derive(Debug)]
 pub(in crate::session) struct Pump<'s> {
     pub(super) server: &'s Server,

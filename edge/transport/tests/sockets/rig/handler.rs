@@ -20,12 +20,12 @@ use tidegate_edge_transport::{
     upstream::{TargetOptions, UpstreamPools, UpstreamTarget, UpstreamVersion},
 };
 
-/// What the handler does with a request.
+/// The behaviour of the test handler.
 #[derive(Clone, Copy)]
 pub(crate) enum Behaviour {
     /// Sends the request's body back.
     Echo,
-    /// The same, hiding its length.
+    /// Echoes the body without declaring its length.
     EchoUnknownLength,
     /// Sends its head, then `first`, then the request's body.
     EchoAfterHead,

@@ -16,7 +16,7 @@ pub(crate) struct Script {
 }
 
 impl Script {
-    /// What the first connection sent.
+    /// Returns the bytes that the first connection sent.
     pub(crate) async fn seen(mut self) -> String {
         String::from_utf8(self.requests.recv().await.unwrap()).unwrap()
     }

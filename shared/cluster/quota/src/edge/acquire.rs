@@ -1,7 +1,5 @@
 //! The parameters and results of a request for tokens.
 
-#[cfg(doc)]
-use super::tokens::Tokens;
 use crate::TenantId;
 use crate::mode::{Mode, Unreachable};
 use crate::time::poll_interval_ms;
@@ -61,25 +59,26 @@ pub struct RateLimitStatus {
     pub reset_ms: u64,
 }
 
-/// Result of [`LeasedTokens::try_acquire`].
+/// Result of [`LeasedTokens::try_acquire`](super::LeasedTokens::try_acquire).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum FastPathResult {
     /// The request may proceed.
     Allowed(RateLimitStatus),
     /// The limit is reached.
     Denied(RateLimitStatus),
-    /// The request must go to [`LeasedTokens::acquire`].
+    /// The request must go to [`LeasedTokens::acquire`](super::LeasedTokens::acquire).
     Undecided,
 }
 
-/// Result of [`LeasedTokens::acquire`].
+/// Result of [`LeasedTokens::acquire`](super::LeasedTokens::acquire).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum QuotaDecision {
     /// The request may proceed.
     Allowed(RateLimitStatus),
     /// The limit is reached.
     Denied(RateLimitStatus),
-    /// Retry when [`LeasedTokens::granted`] returns true for the counter, or at `until_ms`.
+    /// Retry when [`LeasedTokens::apply_grant`](super::LeasedTokens::apply_grant) returns true for
+    /// the counter, or at `until_ms`.
     Wait {
         /// Latest time to retry.
         until_ms: u64,

@@ -20,7 +20,7 @@ pub enum Mode {
     },
 }
 
-/// What an edge does when no owner responds and it has no leased tokens.
+/// The behaviour of an edge when no owner responds and it has no leased tokens.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Unreachable {
     /// Denies requests, so that the limit holds.

@@ -10,8 +10,9 @@
 //! L is the limit, N the number of edges, λ the requests per second at *other* edges, D the merge
 //! interval, d the message delay, and T a quarter of the window, but at most a second: the time
 //! after which edges return surplus tokens. In addition, each owner change without a handover may
-//! cost half a minute of usage, at most L / 8 tokens, in windows longer than [`SOFT_MS`], and a
-//! pause of [`QUIET_MS`](crate::time::QUIET_MS) in shorter ones.
+//! cost half a minute of usage, at most L / 8 tokens, in windows longer than
+//! [`SOFT_MS`](crate::time::SOFT_MS), and a pause of [`QUIET_MS`](crate::time::QUIET_MS) in shorter
+//! ones.
 //!
 //! Windows up to [`RATE_MS`](crate::time::RATE_MS) keep their limit in the long run: one may admit
 //! what earlier ones left unused.
@@ -30,8 +31,5 @@
 mod bounds;
 #[cfg(test)]
 mod tests;
-
-#[cfg(doc)]
-use crate::time::SOFT_MS;
 
 pub use bounds::{InvalidMode, Mode, Traffic, Unreachable};

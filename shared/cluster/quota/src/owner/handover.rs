@@ -11,7 +11,7 @@ use crate::{CounterId, EdgeId};
 /// State of a window as its previous owner left it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Handover {
-    /// The number under which edges know the window.
+    /// The window number used by edges.
     pub number: u64,
     /// Maximum tokens in the window, from the latest report.
     pub limit: u64,

@@ -1,7 +1,5 @@
 //! The inputs and effects of the owner's state machine.
 
-#[cfg(doc)]
-use super::state::ShardState;
 use crate::{CounterId, EdgeId, Grant, GroupId, Report, TenantId};
 
 /// The epoch in which a node acquired a shard.
@@ -18,7 +16,8 @@ pub struct OwnerEpoch {
 
 /// Replicated upper bound on the tokens that an owner may have granted in a window longer than
 /// [`SOFT_MS`](crate::time::SOFT_MS). There is one row per counter and window, in which the highest
-/// `up_to` wins, unless it comes from [`ShardState::hand_over`] or [`ShardState::zero_marks`].
+/// `up_to` wins, unless it comes from [`ShardState::hand_over`](super::ShardState::hand_over) or
+/// [`ShardState::zero_marks`](super::ShardState::zero_marks).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct HighWaterMark {
     /// The counter.
@@ -31,8 +30,8 @@ pub struct HighWaterMark {
     pub window: u64,
     /// Tokens below this may be in use.
     pub up_to: u64,
-    /// Time until the window opens, counted from the effect or from [`ShardState::new`]; 0 if it is
-    /// open.
+    /// Time until the window opens, counted from the effect or from
+    /// [`ShardState::new`](super::ShardState::new); 0 if it is open.
     pub opens_ms: u64,
     /// Time until the window expires, likewise; 0 if it has. The row is needed for another
     /// [`OwnerEpoch::margin_ms`].

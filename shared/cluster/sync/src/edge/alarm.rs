@@ -7,7 +7,7 @@ use tidegate_view::{KeysetError, VerifyError};
 pub enum AlarmCode {
     /// A manifest without a valid signature of a trusted, unrevoked key, or of another view.
     Signature,
-    /// A manifest older than what was already active.
+    /// A manifest older than the active one.
     Rollback,
     /// Two manifests of one revision with different roots.
     Equivocation,
@@ -74,7 +74,7 @@ pub struct Alarm {
 }
 
 impl Alarm {
-    /// Makes an alarm.
+    /// Creates an alarm.
     pub fn new(code: AlarmCode, detail: impl Into<String>) -> Self {
         Self {
             code,

@@ -22,7 +22,7 @@ pub struct EdgeInfo {
     pub version: String,
     /// Region label.
     pub region: String,
-    /// Environment id.
+    /// Environment ID.
     pub environment: String,
     /// Sharding tags as configured.
     pub tags: Vec<String>,
@@ -101,7 +101,7 @@ pub enum Input {
 pub struct ObjectRejection {
     /// Object kind.
     pub kind: String,
-    /// Object id.
+    /// Object ID.
     pub id: String,
     /// Stable code, upper snake case.
     pub code: String,

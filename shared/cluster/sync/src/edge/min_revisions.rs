@@ -39,7 +39,7 @@ impl MinRevisions {
             .map(|(_, position)| *position)
     }
 
-    /// True when `position` is not older than what was active of `view_id`.
+    /// Returns `true` if `position` is not older than the last active one of `view_id`.
     #[must_use]
     pub fn admits(&self, view_id: &str, position: &Position) -> bool {
         self.get(view_id)

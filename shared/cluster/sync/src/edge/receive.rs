@@ -14,7 +14,7 @@ use crate::{limits::OBJECT_BYTES_MAX, node::ObjectChange};
 #[derive(Debug)]
 pub(super) struct Receiving {
     pub(super) target: Target,
-    /// What the delta starts from.
+    /// The tree that the delta applies to.
     base: ViewTree,
     staged: StagedView,
     budget: Budget,
@@ -73,7 +73,8 @@ pub(super) enum Received {
     Complete(Box<Complete>),
 }
 
-/// What a transfer may still carry according to its signed manifest. Bounds an endless stream.
+/// The remaining size allowance of a transfer, according to its signed manifest. Bounds an endless
+/// stream.
 #[derive(Debug)]
 pub(super) struct Budget {
     bytes: u64,

@@ -53,7 +53,7 @@ pub struct EdgeSession {
 }
 
 impl EdgeSession {
-    /// Starts from what the cache held.
+    /// Starts from the cached state.
     #[must_use]
     pub fn new(boot: Boot, now_ms: u64) -> Self {
         let held = boot.held.as_deref();
@@ -486,8 +486,8 @@ impl EdgeSession {
         effects.push(Effect::Prepare(preparation));
     }
 
-    /// Activates a prepared view immediately, since asking the node first would add a round trip to
-    /// every change.
+    /// Activates a prepared view immediately, since waiting for the node first would add a round
+    /// trip to every change.
     fn prepared(
         &mut self,
         rejections: Vec<ObjectRejection>,

@@ -16,7 +16,7 @@ use crate::limits::WANT_ITEMS_MAX;
 #[derive(Debug)]
 pub(super) struct Walking {
     pub(super) target: Target,
-    /// What the edge held when the walk began.
+    /// The edge's tree when the walk began.
     base: ViewTree,
     walk: DiffWalk,
     staged: StagedView,
@@ -38,7 +38,7 @@ pub(super) enum Walked {
 }
 
 impl Walking {
-    /// Starts towards `target` from what the edge holds.
+    /// Starts a walk from the edge's current tree towards `target`.
     pub(super) fn start(target: Target, base: Option<&VerifiedView>) -> Result<Walked, Alarm> {
         let (base, staged) = receive::begin(base);
         Self::towards(target, base, staged)

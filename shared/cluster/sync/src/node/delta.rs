@@ -15,7 +15,7 @@ use crate::limits::{CHUNK_BYTES, DELTA_BYTES_MAX};
 pub struct ObjectChange {
     /// Object kind, such as `api`.
     pub kind: String,
-    /// Object id.
+    /// Object ID.
     pub id: String,
     /// The bytes whose hash is in the tree.
     pub object: Option<Bytes>,

@@ -8,7 +8,7 @@ use crate::{
     limits::{EDGE_ID_CHARS_MAX, FEATURE_LEVEL_WRITTEN, MAP_ENTRIES_MAX, TAGS_MAX, shorten},
 };
 
-/// Longest tag, boot id, version, region or environment id an edge may send.
+/// Longest tag, boot ID, version, region or environment ID an edge may send.
 const FIELD_CHARS_MAX: usize = 128;
 /// Environment of an edge that names none.
 const DEFAULT_ENVIRONMENT: &str = "DEFAULT";
@@ -24,11 +24,11 @@ pub struct ValidHello {
     pub version: String,
     /// Region label, may be empty.
     pub region: String,
-    /// Environment id.
+    /// Environment ID.
     pub environment: String,
     /// Sharding tags that the edge requests.
     pub tags: Vec<String>,
-    /// What the edge holds.
+    /// The edge's current position.
     pub held: Option<Position>,
     /// View of `held`.
     pub held_view_id: String,
@@ -56,8 +56,8 @@ impl ValidHello {
         }
     }
 
-    /// What the edge holds, as a position of the view it is granted. Content of another view is
-    /// still a start for a diff, but is older than anything of this one.
+    /// Returns the edge's current position in the view that it is granted. Content of another view
+    /// is still a base for a diff, but counts as older than any version of this one.
     #[must_use]
     pub fn held_of(&self, view_id: &str) -> Option<Position> {
         let held = self.held?;
@@ -173,7 +173,7 @@ pub fn check_hello(hello: Hello) -> Result<ValidHello, HelloError> {
     })
 }
 
-/// Printable, not empty, and short: the id appears in logs, listings and keys.
+/// Printable, not empty, and short: the ID appears in logs, listings and keys.
 fn is_name(text: &str, chars_max: usize) -> bool {
     !text.is_empty()
         && text.chars().count() <= chars_max

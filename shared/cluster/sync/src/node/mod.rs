@@ -35,7 +35,7 @@ use crate::edge::Position;
 pub struct PublishedView {
     /// Epoch, revision and root of the manifest.
     pub position: Position,
-    /// What an edge verifies.
+    /// The signed manifest that an edge verifies.
     pub manifest: SignedManifest,
     /// The tree whose root is `position.root`.
     pub tree: ViewTree,

@@ -20,7 +20,7 @@ use crate::limits::{CHUNK_BYTES, NODES_PER_MESSAGE, PATH_NIBBLES_MAX, WANT_ITEMS
 pub struct WantedObject {
     /// Object kind.
     pub kind: String,
-    /// Object id.
+    /// Object ID.
     pub id: String,
     /// Hash of its bytes.
     pub object_hash: Hash,
@@ -28,7 +28,7 @@ pub struct WantedObject {
     pub object_len: u64,
 }
 
-/// One offered version and what the edge still waits for.
+/// One offered version and the edge's outstanding requests.
 #[derive(Debug)]
 pub(super) struct Offering {
     target: Arc<PublishedView>,
@@ -153,7 +153,7 @@ impl Offering {
         }
     }
 
-    /// Sends what was loaded; its size was checked against the credit before loading.
+    /// Sends the loaded objects; their size was checked against the credit before loading.
     pub(super) fn loaded(&mut self, objects: Vec<ObjectChange>, credit: &mut Credit) -> Effect {
         self.loading = false;
         let objects = objects.into_iter().map(ObjectChange::into_wire).collect();

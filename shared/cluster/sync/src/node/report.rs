@@ -1,4 +1,4 @@
-//! What a node learns about an edge from its stream.
+//! The status that an edge reports to a node on its stream.
 
 use tidegate_view::Hash;
 
@@ -41,7 +41,7 @@ pub enum Report {
 pub struct RejectedObject {
     /// Object kind.
     pub kind: String,
-    /// Object id.
+    /// Object ID.
     pub id: String,
     /// Hash of the rejected bytes.
     pub object_hash: Hash,

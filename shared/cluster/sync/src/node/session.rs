@@ -77,7 +77,7 @@ pub enum Input {
     Tick,
 }
 
-/// What the driver must do.
+/// An action that the driver must perform.
 #[derive(Debug)]
 pub enum Effect {
     /// Send to the edge.
@@ -93,7 +93,7 @@ pub enum Effect {
     LoadObjects {
         /// The version they belong to.
         of: Arc<PublishedView>,
-        /// Leaves as (kind, id, object hash).
+        /// Leaves as (kind, ID, object hash).
         wanted: Vec<WantedObject>,
     },
     /// Report to the edge directory.
@@ -512,7 +512,7 @@ impl NodeSession {
             && offering.is_outdated()
             && offering.target().position != newest.position
         {
-            // The edge goes on from the objects it has.
+            // The edge continues from the objects it has.
             self.offer(Arc::clone(newest), now_ms, effects);
         }
         match &mut self.transfer {

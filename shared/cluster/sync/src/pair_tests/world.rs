@@ -24,7 +24,7 @@ use crate::{
 pub(super) const VIEW: &str = "DEFAULT/";
 pub(super) const HEARTBEAT_MS: u32 = 10_000;
 
-/// What the control plane knows.
+/// The state of the simulated control plane.
 pub(super) struct ControlPlane {
     root: FileSigner,
     pub(super) signer: FileSigner,
@@ -222,7 +222,7 @@ impl ControlPlane {
     }
 }
 
-/// What survives a restart of the edge.
+/// Edge state that survives a restart.
 #[derive(Clone, Default)]
 pub(super) struct EdgeDisk {
     pub(super) held: Option<Arc<VerifiedView>>,

@@ -12,13 +12,13 @@ pub struct ValueMap {
 }
 
 impl ValueMap {
-    /// Makes an empty map.
+    /// Creates an empty map.
     #[must_use]
     pub fn new() -> Self {
         Self::default()
     }
 
-    /// Makes an empty map whose lookups ignore the case of ASCII letters, as header maps do.
+    /// Creates an empty map whose lookups ignore the case of ASCII letters, as header maps do.
     #[must_use]
     pub fn ignoring_case() -> Self {
         Self {

@@ -1,4 +1,4 @@
-//! Settings in TOML. A file may write a value as the flag takes it or in TOML's own types.
+//! Settings in TOML. A file may write a value in the flag's syntax or in TOML's own types.
 
 mod error;
 mod parse;

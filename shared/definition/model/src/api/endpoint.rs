@@ -9,7 +9,7 @@ use crate::{
     violation::Violation,
 };
 
-/// The connector id of HTTP backends.
+/// The connector ID of HTTP backends.
 pub const HTTP_PROXY: &str = "http-proxy";
 
 /// Backends that share a connector and a load balancer. The first group of an API is its default target.

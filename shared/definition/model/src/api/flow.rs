@@ -12,7 +12,7 @@ use crate::{
 /// A list of policies per phase, with the rules that decide whether they run.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Flow {
-    /// Its id; may be empty.
+    /// Its ID; may be empty.
     pub id: String,
     /// Its name; may be empty.
     pub name: String,
@@ -56,7 +56,7 @@ pub enum Selector {
         channel_operator: PathOperator,
         /// `publish`, `subscribe`; empty means both.
         operations: Vec<String>,
-        /// The entrypoint ids; empty means all.
+        /// The entrypoint IDs; empty means all.
         entrypoints: Vec<String>,
     },
     /// By expression.
@@ -86,7 +86,7 @@ impl Label for PathOperator {
 /// One use of a policy.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Step {
-    /// The policy's id.
+    /// The policy's ID.
     pub policy: String,
     /// Display name; may be empty.
     pub name: String,

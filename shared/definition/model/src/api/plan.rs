@@ -84,7 +84,7 @@ impl Label for SecurityKind {
 }
 
 impl SecurityKind {
-    /// The canonical name, which is also the id of the security policy.
+    /// The canonical name, which is also the ID of the security policy.
     #[must_use]
     pub fn as_str(self) -> &'static str {
         self.label()

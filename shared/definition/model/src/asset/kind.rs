@@ -7,11 +7,11 @@ use crate::config_snapshot::ObjectKind;
 /// The kind of an asset.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum AssetKind {
-    /// A [`SharedPolicyGroup`].
+    /// A [`SharedPolicyGroup`](super::SharedPolicyGroup).
     SharedPolicyGroup,
-    /// A [`Dictionary`].
+    /// A [`Dictionary`](super::Dictionary).
     Dictionary,
-    /// The [`Organization`].
+    /// The [`Organization`](super::Organization).
     Organization,
 }
 
@@ -23,7 +23,7 @@ impl AssetKind {
         Self::Organization,
     ];
 
-    /// The name in ids, views and messages.
+    /// The name in IDs, views and messages.
     #[must_use]
     pub const fn as_str(self) -> &'static str {
         self.object_kind().as_str()

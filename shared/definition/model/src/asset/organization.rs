@@ -6,7 +6,7 @@ use crate::{
     read::JsonCursor,
 };
 
-/// The id of the only organisation.
+/// The ID of the only organisation.
 pub const ORGANIZATION_ID: &str = "DEFAULT";
 /// Phases that organisation flows must not use: they only handle requests and responses.
 const UNSUPPORTED_PHASES: &[&str] = &["publish", "subscribe", "connect", "interact"];

@@ -12,7 +12,7 @@ use crate::{
 
 /// The canonical definition version.
 pub(super) const DEFINITION_VERSION: &str = "4.0.0";
-/// Suffix of entrypoint ids in old definitions.
+/// Suffix of entrypoint IDs in old definitions.
 const OLD_SUFFIX: &str = "-advanced";
 /// An old name of the operator `STARTS_WITH`.
 const OLD_STARTS_WITH: &str = "START_WITH";

@@ -347,8 +347,8 @@ pub(super) fn unknown_field_notices(document: &Map<String, Value>, shape: Shape)
     found.iter().map(UnknownField::notice).collect()
 }
 
-/// Lists the unknown fields of an API definition that ask for TLS or authentication, except in the configurations of
-/// policies, plans and resources.
+/// Lists the unknown fields of an API definition that require TLS or authentication, except in the
+/// configurations of policies, plans and resources.
 #[must_use]
 pub fn unknown_security_settings(document: &Value) -> Vec<Violation> {
     let mut found = Vec::new();

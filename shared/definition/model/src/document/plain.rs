@@ -34,16 +34,16 @@ pub struct PlainKind {
     pub name: &'static str,
     /// The `kind` of its manifests, such as `Category`.
     pub manifest_kind: &'static str,
-    /// Returns every violation of a `spec`, which is an object without id, name and metadata.
+    /// Returns every violation of a `spec`, which is an object without ID, name and metadata.
     pub validate: fn(&Value) -> Vec<Violation>,
 }
 
 /// A valid resource of a plain kind.
 #[derive(Clone, Debug, PartialEq)]
 pub struct PlainDocument {
-    /// The canonical document: the `spec`, with id, name and metadata.
+    /// The canonical document: the `spec`, with ID, name and metadata.
     pub canonical: Value,
-    /// Its id, if the manifest has one.
+    /// Its ID, if the manifest has one.
     pub id: Option<String>,
     /// Its name.
     pub name: String,

@@ -21,7 +21,7 @@ pub struct SubscriptionDocument {
     pub api: ObjectName,
     /// The application, in the same way.
     pub application: ObjectName,
-    /// The plan: its key in the manifest of the API, or its id or name.
+    /// The plan: its key in the manifest of the API, or its ID or name.
     pub plan: String,
     /// End of the validity, in milliseconds since 1970.
     pub ending_ms: Option<u64>,

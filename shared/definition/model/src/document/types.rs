@@ -71,7 +71,7 @@ pub struct ApplicationDocument {
     pub name: String,
     /// Its description; may be empty.
     pub description: String,
-    /// Its OAuth client id.
+    /// Its OAuth client ID.
     pub client_id: Option<String>,
     /// Its client certificate, PEM.
     pub client_certificate: Option<String>,

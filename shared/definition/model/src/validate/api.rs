@@ -4,8 +4,6 @@ use std::collections::BTreeSet;
 
 use serde_json::Value;
 
-#[cfg(doc)]
-use super::operator_templates::operator_templates;
 use super::{
     analytics,
     claims::{self, ListenerClaim},
@@ -33,8 +31,8 @@ pub struct Checked {
 ///
 /// The API's own claims in `others` (same ID) are ignored, so the environment's full list may be
 /// passed. Values given by Kubernetes operator templates are unknown and violate no rule;
-/// [`operator_templates`] lists them as deployment blockers. Callers can run policy checks on the
-/// parsed API to report all violations together.
+/// [`operator_templates`](super::operator_templates()) lists them as deployment blockers. Callers
+/// can run policy checks on the parsed API to report all violations together.
 #[must_use]
 pub fn check_api(document: &Value, others: &[ListenerClaim]) -> Checked {
     let collector = ViolationCollector::default();

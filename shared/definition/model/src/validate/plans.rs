@@ -1,4 +1,4 @@
-//! Plans: security, modes, tags, ids.
+//! Plans: security, modes, tags, IDs.
 
 use crate::{
     api::{

@@ -1,5 +1,6 @@
-//! Unknown settings that ask for TLS or authentication. Other unknown fields are ignored; ignoring one of these would
-//! serve the API with less protection than its author wanted, so it blocks the deployment.
+//! Unknown settings that require TLS or authentication. Other unknown fields are ignored; ignoring
+//! one of these would serve the API with less protection than its author wanted, so it blocks the
+//! deployment.
 
 use serde_json::Value;
 
@@ -41,8 +42,8 @@ const RELAXING: &[&str] = &["skip", "disable", "ignore", "insecure", "no", "allo
 /// Settings whose `true` is what an edge does anyway, or relaxes a check.
 const HARMLESS: &[&str] = &["hostnameVerifier", "verifyHost", "trustAll", "openSsl"];
 
-/// Returns why the unknown field `name` at `path` blocks a deployment, if it or a field inside it asks for TLS or
-/// authentication. The value is never shown.
+/// Returns why the unknown field `name` at `path` blocks a deployment, if it or a field inside it
+/// requires TLS or authentication. The value is never shown.
 #[must_use]
 pub fn unknown_security_setting(path: &str, name: &str, value: &Value) -> Option<Violation> {
     let expected =

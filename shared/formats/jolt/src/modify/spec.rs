@@ -18,9 +18,9 @@ use crate::walk::{KeyMatch, Level};
 pub(crate) enum Mode {
     /// All values.
     Overwrite,
-    /// Those that are missing or null.
+    /// Fields that are missing or null.
     Default,
-    /// Those that are missing.
+    /// Fields that are missing.
     Define,
 }
 

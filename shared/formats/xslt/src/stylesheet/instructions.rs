@@ -332,7 +332,7 @@ impl Compiler {
         }
     }
 
-    /// The sorts at the beginning of an element, and the other children.
+    /// The sorts at the start of an element, and the other children.
     fn sorts(&self, node: u32) -> Compiled<(Box<[Sort]>, Vec<u32>)> {
         let mut sorts = Vec::new();
         let mut rest = Vec::new();

@@ -69,17 +69,17 @@ pub enum Shape {
 pub enum Meaning {
     /// Name of a topic.
     Topic,
-    /// Id of a topic.
+    /// ID of a topic.
     TopicId,
     /// Number of a partition.
     Partition,
     /// Name of a group.
     Group,
-    /// A transactional id.
+    /// A transactional ID.
     Transaction,
     /// Name of a resource whose type is in another field.
     Resource,
-    /// Id of a broker.
+    /// ID of a broker.
     Node,
     /// Host of a broker.
     Host,
@@ -123,7 +123,7 @@ impl Meaning {
 }
 
 impl Layout {
-    /// Makes a layout of fields of one version.
+    /// Creates a layout of fields of one version.
     pub(crate) fn new(mut fields: Vec<Field>, is_flexible: bool) -> Self {
         fields.sort_by_key(|field| field.tag.map_or(0, |tag| tag + 1));
         let tagged = fields

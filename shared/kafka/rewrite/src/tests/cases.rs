@@ -286,7 +286,7 @@ fn denied_fetch_gets_no_session() {
         Json::Null,
         json!({"ErrorCode": 71}),
     );
-    // Nothing new, and what is gone: the session goes on.
+    // Nothing new, and what is gone: the session continues.
     go_on(
         json!({"SessionId": 5, "SessionEpoch": 2, "Topics": [],
                "ForgottenTopicsData": [{"Topic": "ours-a", "Partitions": [0]}]}),

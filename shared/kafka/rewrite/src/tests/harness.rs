@@ -131,7 +131,7 @@ pub(super) fn send(
     rewriter.request(&head, frame)
 }
 
-/// What the broker gets of a request.
+/// Returns the request body that the broker receives.
 pub(super) fn forwarded_body(frame: &Frame) -> Struct {
     let frame = frame.content();
     RequestHead::read(&frame)
@@ -140,7 +140,7 @@ pub(super) fn forwarded_body(frame: &Frame) -> Struct {
         .unwrap()
 }
 
-/// What the client gets of a response.
+/// Returns the response that the client receives.
 pub(super) fn respond_with(
     rewriter: &mut Rewriter,
     mut pending: PendingRequest,
@@ -150,7 +150,7 @@ pub(super) fn respond_with(
     rewrite_response(rewriter, &mut pending, frame)
 }
 
-/// What the client gets of a frame of the broker.
+/// Returns a broker frame as the client receives it.
 pub(super) fn rewrite_response(
     rewriter: &mut Rewriter,
     pending: &mut PendingRequest,

@@ -43,7 +43,7 @@ impl Sample {
         for (field, value) in body.iter_mut() {
             *value = self.value(field);
         }
-        // Name and id belong together.
+        // Name and ID belong together.
         if body.by_meaning(Meaning::TopicId).is_some()
             && let Some(Value::Text(name)) = body.by_meaning(Meaning::Topic)
         {
@@ -75,7 +75,7 @@ impl Sample {
             (_, _, "Acks") => Value::Int(-1),
             // No session has been started.
             (_, _, "SessionId" | "ShareSessionEpoch") => Value::Int(0),
-            // Topics and groups, or groups and transactional ids.
+            // Topics and groups, or groups and transactional IDs.
             (_, _, "ResourceType") => Value::Int([2, 32][many % 2]),
             (_, _, "KeyType") => Value::Int([0, 1][many % 2]),
             (_, _, "ForgottenTopicsData") => Value::List(Vec::new()),

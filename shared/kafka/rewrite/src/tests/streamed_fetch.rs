@@ -26,7 +26,7 @@ fn fetch(
     }
 }
 
-/// What a client gets of a response that arrives in pieces; `None` if it is not streamed.
+/// Returns the client's output for a response that arrives in pieces; `None` if it is not streamed.
 fn streamed(
     rewriter: &mut Rewriter,
     pending: &mut PendingRequest,

@@ -31,7 +31,8 @@ pub fn validate_asset(asset: &Asset) -> (Vec<Violation>, Vec<Notice>) {
     (findings.violations, findings.notices)
 }
 
-/// Lists what keeps an asset from being deployed, as [`undeployable`](crate::undeployable) does for an API.
+/// Lists the deployment blockers of an asset, as [`undeployable`](crate::undeployable) does for an
+/// API.
 #[must_use]
 pub fn undeployable_asset(asset: &Asset) -> Vec<Violation> {
     let mut violations = Vec::new();

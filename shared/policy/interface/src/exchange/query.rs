@@ -8,7 +8,7 @@ use std::cell::OnceCell;
 
 use tidegate_expression::Text;
 
-/// What separates parameters.
+/// Parameter separators.
 const SEPARATORS: [char; 2] = ['&', ';'];
 
 /// The query of a request.

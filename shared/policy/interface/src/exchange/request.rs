@@ -13,8 +13,6 @@ use super::content::Content;
 use super::headers::Headers;
 use super::path::RequestPath;
 use super::query::Query;
-#[cfg(doc)]
-use super::query::escape_query;
 use crate::outcome::Failure;
 
 /// The request half of an exchange.
@@ -97,7 +95,8 @@ impl ExchangeRequest {
         }
     }
 
-    /// Replaces the target by the one that the client sent, which differs from it by [`escape_query`] alone.
+    /// Replaces the target by the one that the client sent, which differs from it by
+    /// [`escape_query`](super::escape_query) alone.
     pub fn set_raw_target(&mut self, target: Box<str>) {
         self.query = Query::new(target.split_once('?').map(|(_, query)| query));
         self.path.raw_target = Some(target);

@@ -1,4 +1,4 @@
-//! The response or error, and what produces it.
+//! The response or error, and its source.
 
 use std::sync::Arc;
 
@@ -23,7 +23,7 @@ pub struct ExchangeResponse {
     pub content: Content,
 }
 
-/// What produces the response.
+/// The source of the response.
 #[derive(Clone, Debug, Default)]
 pub enum Invoker {
     /// The endpoint chosen by routing and load balancing.
@@ -31,7 +31,8 @@ pub enum Invoker {
     Endpoint,
     /// A fixed response. Request steps after the mock still run, and response steps run on it.
     Mock(Box<MockResponse>),
-    /// The same, but computed when the endpoint would be called, so that it sees what all request steps have done.
+    /// A response computed when the endpoint would be called, so that it sees what all request
+    /// steps have done.
     Computed(Arc<dyn Responder>),
 }
 

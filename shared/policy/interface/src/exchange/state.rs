@@ -27,7 +27,7 @@ pub struct Exchange {
     pub request: ExchangeRequest,
     /// The current state of the response.
     pub response: ExchangeResponse,
-    /// What policies have set.
+    /// The attributes that policies have set.
     pub attributes: Attributes,
     /// The API the exchange belongs to.
     pub api: Arc<ApiInfo>,
@@ -37,11 +37,11 @@ pub struct Exchange {
     pub plan: Option<Arc<PlanInfo>>,
     /// The subscription, once the security chain has found it.
     pub subscription: Option<Arc<SubscriptionInfo>>,
-    /// What produces the response.
+    /// The source of the response.
     pub invoker: Invoker,
     /// Interceptors around the invoker; the last one is outermost.
     pub interceptors: Vec<Arc<dyn Interceptor>>,
-    /// What policies add to the access-log record; see [`Exchange::reporting_mut`].
+    /// The data that policies add to the access-log record; see [`Exchange::reporting_mut`].
     pub reporting: Option<Box<Reporting>>,
     /// The failure being rendered, for response templates.
     pub error: Option<Box<ErrorInfo>>,

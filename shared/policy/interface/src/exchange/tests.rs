@@ -1,4 +1,4 @@
-//! What expressions see of an exchange.
+//! Tests of an exchange as expressions see it.
 
 use bytes::Bytes;
 use proptest::prelude::*;

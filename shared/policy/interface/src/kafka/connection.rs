@@ -36,7 +36,7 @@ pub struct KafkaConnection {
     ambient: Arc<dyn Ambient>,
 }
 
-/// What a client reports about itself. None of it is verified.
+/// The information that a client reports about itself. None of it is verified.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct KafkaClient {
     /// Its client ID.

@@ -28,9 +28,9 @@ pub trait KafkaPolicy: fmt::Debug + Send + Sync {
 pub struct BindError {
     /// The configuration field.
     pub field: String,
-    /// What it evaluated to.
+    /// The evaluated value.
     pub found: String,
-    /// What was expected.
+    /// The expected value.
     pub expected: String,
 }
 
@@ -50,7 +50,7 @@ impl BindError {
     }
 }
 
-/// What a step does on one connection.
+/// The behaviour of a step on one connection.
 #[derive(Clone, Debug)]
 pub enum KafkaStep {
     /// Maps names and checks permissions (`interact`).

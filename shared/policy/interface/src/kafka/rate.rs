@@ -6,7 +6,7 @@ use tidegate_quota::mode::{Mode, Unreachable};
 
 use crate::limiter::{LimitRequest, Window};
 
-/// What a rate limit counts.
+/// The quantity that a rate limit counts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum KafkaMeasure {
     /// Admitted connections.
@@ -22,7 +22,7 @@ pub enum KafkaMeasure {
 /// A rate limit shared by all connections with the same key.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct KafkaRate {
-    /// What it counts.
+    /// The quantity that is counted.
     pub measure: KafkaMeasure,
     /// Key of the counter, which includes the measure and the limit.
     pub key: Arc<str>,
@@ -30,7 +30,7 @@ pub struct KafkaRate {
     pub per_second: u64,
     /// How edges share the limit.
     pub mode: Mode,
-    /// What happens while the counter's owner is unreachable.
+    /// The behaviour while the counter's owner is unreachable.
     pub unreachable: Unreachable,
 }
 

@@ -1,4 +1,4 @@
-//! What expressions see of a connection, and which steps of a chain apply to it.
+//! Tests of a connection as expressions see it, and of which steps of a chain apply to it.
 
 use std::sync::Arc;
 

@@ -3,8 +3,6 @@
 use std::fmt;
 use std::time::Duration;
 
-#[cfg(doc)]
-use tidegate_quota::edge::DEBT_WINDOWS_MAX;
 use tidegate_quota::edge::DEGRADED_PAUSE_MS;
 use tidegate_quota::mode::{Mode, Unreachable};
 
@@ -20,7 +18,8 @@ pub trait Limiter: Send + Sync + fmt::Debug {
 
     /// Unconditionally adds `weight`, which has already been used, to a key's counter. Returns how
     /// long the client should pause: zero while within the limit, otherwise until later windows
-    /// have repaid the excess, at most [`DEBT_WINDOWS_MAX`].
+    /// have repaid the excess, at most
+    /// [`DEBT_WINDOWS_MAX`](tidegate_quota::edge::DEBT_WINDOWS_MAX).
     ///
     /// This is for usage that is known only afterwards, such as message bytes. `weight` may exceed
     /// a whole window's limit. A key is used with [`Limiter::take`] or with this, never both. A key
@@ -50,7 +49,7 @@ pub struct LimitRequest<'a> {
     pub now_ms: u64,
     /// How nodes share the limit.
     pub mode: Mode,
-    /// What happens if the counter's owner does not respond.
+    /// The behaviour if the counter's owner does not respond.
     pub unreachable: Unreachable,
 }
 
@@ -94,7 +93,7 @@ pub struct Decision {
 /// Status of a counter after a take.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct RateLimitStatus {
-    /// What was taken in this window.
+    /// Tokens taken in this window.
     pub count: u64,
     /// The end of the window in milliseconds since the Unix epoch.
     pub reset_ms: u64,

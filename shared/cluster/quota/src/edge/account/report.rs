@@ -6,7 +6,7 @@ use crate::mode::Mode;
 use crate::time::lead_ms;
 use crate::{CounterId, GroupId, Report};
 
-/// What to do with a counter after polling it.
+/// The action for a counter after polling it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(in crate::edge) enum PollOutcome {
     /// Poll again at this instant.

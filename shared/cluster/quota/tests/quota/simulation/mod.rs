@@ -1,7 +1,9 @@
-//! Whole systems in one thread: edges, owners that crash, stand still and are replaced, marks, and a network that
-//! loses, doubles, delays and reorders. Each seed is another history.
+//! Deterministic single-threaded simulation: edges, owners that crash, pause and are replaced,
+//! high-water marks, and a network that drops, duplicates, delays and reorders messages. Each seed
+//! is a different history.
 //!
-//! `QUOTA_SEED=42 cargo test -p tidegate-quota --test quota simulation` replays one, `QUOTA_SEEDS=1000000` runs as many.
+//! `QUOTA_SEED=42 cargo test -p tidegate-quota --test quota simulation` replays one seed, and
+//! `QUOTA_SEEDS=1000000` runs that many.
 
 #![allow(
     clippy::unwrap_used,

@@ -94,7 +94,7 @@ fn group(
     Value::Object(new)
 }
 
-/// What an endpoint inherits from its group.
+/// The settings that an endpoint inherits from its group.
 struct GroupContext<'a> {
     /// The configuration that the oldest endpoints inherit implicitly.
     shared: Option<&'a JsonObject>,
@@ -217,7 +217,7 @@ fn health_check(
     Some(Value::Object(check))
 }
 
-/// Takes the options of the connection and makes one object of them.
+/// Moves the connection options into one object.
 fn shared_configuration(
     old: &mut JsonObject,
     path: &str,

@@ -24,7 +24,7 @@ const RENAMED: &[(&str, &str)] = &[
     ("cross_id", "crossId"),
 ];
 
-/// Converts `plans`, a list or a map by id.
+/// Converts `plans`, a list or a map by ID.
 pub(super) fn convert(old: &mut JsonObject, new: &mut JsonObject, conversion: &mut Conversion) {
     let plans = match take(old, &["plans"]) {
         None => return,

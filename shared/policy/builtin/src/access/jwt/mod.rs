@@ -1,8 +1,8 @@
-//! `jwt`: a plan, or a step, that takes signed JSON web tokens (RFC 7519).
+//! `jwt`: a plan, or a step, that verifies signed JSON web tokens (RFC 7519).
 //!
-//! `jsonwebtoken` verifies signatures, except RSA and ES512. Tokens are parsed and their claims checked here: its header
-//! type rejects ES512, unknown algorithms and unused fields of unexpected types, and its validation reads the system
-//! clock. Nothing in a token chooses how it is checked.
+//! `jsonwebtoken` verifies signatures, except RSA and ES512. Tokens are parsed and their claims
+//! checked here: its header type rejects ES512, unknown algorithms and unused fields of unexpected
+//! types, and its validation reads the system clock. A token cannot choose how it is verified.
 
 mod algorithm;
 mod claims;

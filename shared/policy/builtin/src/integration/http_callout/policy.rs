@@ -74,7 +74,7 @@ struct Callout {
 struct ResponseHandler {
     variables: Variables,
     exit: Option<Exit>,
-    /// What the expressions read besides the response.
+    /// The data that the expressions read besides the response.
     needs: Needs,
 }
 

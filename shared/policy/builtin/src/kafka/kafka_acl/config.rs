@@ -75,7 +75,7 @@ pub enum ResourceKind {
     Cluster,
     /// Groups of consumers.
     Group,
-    /// Transactional ids.
+    /// Transactional IDs.
     TransactionalId,
     /// Delegation tokens.
     #[serde(alias = "DELEGATION_TOKEN")]

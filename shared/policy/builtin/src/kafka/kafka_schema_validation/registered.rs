@@ -168,7 +168,7 @@ impl RegistryCache {
         missing.map_or(now_ms + REPLICATION_LAG_MS, |cached| cached.from_ms)
     }
 
-    /// Gets the schema of an id, and its subjects if they matter.
+    /// Gets the schema of an ID, and its subjects if they matter.
     async fn fetch_one(
         &self,
         id: u32,

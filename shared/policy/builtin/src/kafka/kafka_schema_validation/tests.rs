@@ -113,7 +113,7 @@ fn step_with_registry(registry: &Arc<Registry>, configuration: &Value) -> Arc<dy
     step_on_connection(connection(), registry, configuration)
 }
 
-/// The same for a connection that is there already.
+/// Returns the step for an existing connection.
 fn step_on_connection(
     mut connection: KafkaConnection,
     registry: &Arc<Registry>,

@@ -1,4 +1,4 @@
-//! Names of topics, groups and transactional ids.
+//! Names of topics, groups and transactional IDs.
 
 use tidegate_policy::ConfigError;
 

@@ -1,4 +1,4 @@
-//! What expressions see of a record.
+//! Tests of a record as expressions see it.
 
 use tidegate_expression::{Template, Value};
 

@@ -13,7 +13,7 @@ pub(crate) enum Number {
 }
 
 impl Number {
-    /// Takes `fixed` if it is above 0, else compiles `computed`.
+    /// Uses `fixed` if it is above 0, else compiles `computed`.
     pub(crate) fn compile(
         fixed: i64,
         computed: Option<&str>,

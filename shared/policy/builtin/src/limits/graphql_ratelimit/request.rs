@@ -60,7 +60,7 @@ fn cost_of_json(query: &Value, budget: &mut Budget) -> Result<u64, CostError> {
     cost(query, budget)
 }
 
-/// What a request without a body costs: 1 if it has no query.
+/// Returns the cost of a request without a body: 1 if it has no query.
 pub(super) fn cost_of_parameters(exchange: &Exchange) -> Result<u64, CostError> {
     let decoded = |raw: &str| {
         let raw = raw.replace('+', " ");

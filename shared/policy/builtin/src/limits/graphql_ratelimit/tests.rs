@@ -1,4 +1,4 @@
-//! What queries cost, where they are found, and the two limits.
+//! Tests of query costs, query extraction and the two limits.
 
 use http::HeaderValue;
 use serde_json::{Value, json};

@@ -50,7 +50,7 @@ impl PolicyKind for TrafficShadowing {
 struct Shadow {
     target: Template,
     headers: Box<[CompiledHeader]>,
-    /// What the expressions in target and headers read.
+    /// The data that the expressions in target and headers read.
     needs: Needs,
     options: Arc<CallOptions>,
 }

@@ -30,7 +30,7 @@ const METADATA_ATTRIBUTES: [&str; 8] = [
     "user-id",
 ];
 
-/// What a script changed.
+/// The changes that a script made.
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub(super) struct Changes {

@@ -24,7 +24,7 @@ pub(crate) enum DataError {
     Expected {
         /// Path of the value, such as `items[0].id`; empty for the root.
         path: String,
-        /// What the schema expects.
+        /// The type that the schema expects.
         expected: String,
     },
     /// Nested too deeply.

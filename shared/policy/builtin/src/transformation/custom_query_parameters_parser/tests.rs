@@ -1,4 +1,4 @@
-//! What counts as a parameter.
+//! Tests of parameter splitting.
 
 use std::sync::Arc;
 

@@ -9,7 +9,8 @@ use scraper::{ElementRef, Html};
 
 use super::selector::{Combinator, Compound, Selector};
 
-/// Most siblings that the `:…-of-type` pseudo-classes of one compound selector may visit.
+/// Maximum number of siblings that the `:…-of-type` pseudo-classes of one compound selector may
+/// visit.
 const OF_TYPE_VISITS_MAX: usize = 64 * 1024 * 1024;
 
 /// The elements of a document, in document order.
@@ -46,7 +47,7 @@ impl<'t> Document<'t> {
         Self { root, entries }
     }
 
-    /// The elements that a selector finds, in the order of the document.
+    /// Returns the elements that match a selector, in document order.
     ///
     /// # Errors
     /// The selector counts siblings by type, and there are too many types among them.

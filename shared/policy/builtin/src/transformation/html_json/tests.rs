@@ -1,4 +1,4 @@
-//! What selectors find, and what texts become.
+//! Tests of selector matching and text extraction.
 
 use bytes::Bytes;
 use serde_json::{Value, json};

@@ -45,7 +45,7 @@ fn status(number: u16, min: u16, path: impl Fn() -> String) -> Result<StatusCode
         .ok_or_else(|| ConfigError::new(path(), number.to_string(), expected()))
 }
 
-/// What each status becomes, sorted by the status.
+/// The status mappings, sorted by source status.
 #[derive(Debug)]
 struct Mappings(Box<[(StatusCode, StatusCode)]>);
 

@@ -122,7 +122,7 @@ fn outcome(found: Option<MatchLocation>) -> Outcome {
     }
 }
 
-/// What is searched for, and where.
+/// The pattern, and the parts of the request that are searched.
 #[derive(Debug)]
 struct Search {
     whole: Pattern,

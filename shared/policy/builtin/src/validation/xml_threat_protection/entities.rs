@@ -37,7 +37,7 @@ struct Entity {
     cost: Option<Cost>,
 }
 
-/// What one reference would cost.
+/// The expansion cost of one reference.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct Cost {
     /// Entities expanded, itself included.
@@ -83,7 +83,7 @@ impl Entities {
         Ok(entities)
     }
 
-    /// What a reference costs; an undeclared entity costs itself.
+    /// Returns the expansion cost of a reference; an undeclared entity costs itself.
     pub(super) fn cost(&mut self, name: &str) -> Result<Cost, Threat> {
         self.cost_at(name, 1)
     }

@@ -39,7 +39,7 @@ pub(super) enum Event {
         epoch: u64,
         mark: HighWaterMark,
     },
-    /// A node asks the replicated state whether it still owns the shard.
+    /// A node checks in the replicated state whether it still owns the shard.
     CheckOwnership {
         node: usize,
     },
