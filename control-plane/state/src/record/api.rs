@@ -52,7 +52,7 @@ pub struct ApiRecord {
 /// One entry of the deployment history.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
 pub struct DeploymentRecord {
-    /// ID of the API, or the [`owner`](AssetKind::owner) that identifies an asset.
+    /// ID of the API, or the [`owner`](crate::AssetKind::owner) that identifies an asset.
     #[prost(string, tag = "1")]
     pub api_id: String,
     /// 1 for the first deployment of the API; grows by one.
