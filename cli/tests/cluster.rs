@@ -278,7 +278,7 @@ fn node_join_requires_node_token() -> anyhow::Result<()> {
     let edges = system.ok(&["token", "create", "--kind", "edge"])?;
     let edges = system.write("edges.join", &edges)?;
     for (name, bundle, expected) in [
-        ("late", &bundle, "let in all it was made for"),
+        ("late", &bundle, "join token has no uses left"),
         ("edge", &edges, "of kind edge"),
     ] {
         let mut rejected = ExtraNode::join(&system, name, bundle)?;

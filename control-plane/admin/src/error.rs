@@ -158,6 +158,7 @@ impl AdminError {
 
     /// Converts a rejection by the state machine.
     pub(crate) fn from_rejection(code: &str, message: &str, path: &str) -> Self {
+        let message = tidegate_state::display_message(message);
         let exists = |key| Self::Exists {
             key,
             message: message.to_owned(),

@@ -4,7 +4,7 @@ use bytes::Bytes;
 use prost::Message as _;
 
 use crate::{
-    ReadError, Reply, StateReader, Table, Txn, bounded_log::BoundedLog, code, key,
+    ReadError, Reply, StateReader, Table, Txn, bounded_log::BoundedLog, code, key, stored_message,
     txn_overlay::TxnOverlay,
 };
 
@@ -43,7 +43,7 @@ pub fn recall(reader: &dyn StateReader, txn: &Txn) -> Result<Option<Reply>, Read
         |error: &dyn std::error::Error| ReadError::corrupt(Table::Idempotency, error.to_string());
     let record = IdempotencyRecord::decode(bytes).map_err(|error| corrupt(&error))?;
     if record.body_digest != txn.body_digest().as_slice() {
-        let message = "was used for another request";
+        let message = stored_message::IDEMPOTENCY_KEY_REUSED;
         return Ok(Some(rejected(code::IDEMPOTENCY_KEY_REUSED, message)));
     }
     let reply = Reply::decode(&record.reply).map_err(|error| corrupt(&error))?;

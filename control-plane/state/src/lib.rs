@@ -31,6 +31,7 @@ mod read_ahead;
 pub mod record;
 mod rejection;
 mod reply;
+mod stored_message;
 mod table;
 mod txn;
 mod txn_overlay;
@@ -57,6 +58,7 @@ pub use record::{
 };
 pub use rejection::code;
 pub use reply::Reply;
+pub use stored_message::display_message;
 pub use table::{ReadError, StateReader, Table, Write};
 pub use txn::{DecodeError, Precondition, ResourceKind, TXN_BYTES_MAX, TXN_CLAIM_SLASHES_MAX, Txn};
 

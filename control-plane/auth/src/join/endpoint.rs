@@ -8,7 +8,7 @@ use tidegate_identity::{Grant, Peer, PeerKind, Request as CertificateRequest, is
 use tidegate_proto::join::v1::{
     Credentials, JoinNodeRequest, JoinRequest, NodeCredentials, RenewRequest,
 };
-use tidegate_state::{IdentityRecord, Op, Reply, Txn, op::Join, query};
+use tidegate_state::{IdentityRecord, Op, Reply, Txn, display_message, op::Join, query};
 use tidegate_telemetry::clock::now_ms;
 use time::OffsetDateTime;
 use tokio::time::Instant;
@@ -177,6 +177,7 @@ impl JoinEndpoint {
                 message,
                 path,
             } => {
+                let message = display_message(&message).to_owned();
                 tracing::warn!(name, token_id, code, message, "join rejected");
                 return Err(JoinError::Rejected {
                     code,

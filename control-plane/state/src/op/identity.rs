@@ -5,6 +5,7 @@ use bytes::Bytes;
 use crate::{
     IdentityRecord, ResourceKind, Role, TokenRecord, code, level, query,
     rejection::{OpError, check_hash, check_id, reject},
+    stored_message,
     txn_overlay::TxnOverlay,
 };
 
@@ -78,7 +79,7 @@ pub(super) fn join(overlay: &mut TxnOverlay<'_>, op: &Join) -> Result<(), OpErro
             None if is_same => return Ok(()),
             // Revocation also covers any tokens that it may still hold.
             Some(revoked_ms) if token.created_ms <= revoked_ms => {
-                let message = "revoked after this token was made: make a new token";
+                let message = stored_message::IDENTITY_REVOKED;
                 return Err(reject(code::REVOKED, "name", message));
             }
             None if before.key_hash != op.key_hash => {
@@ -126,7 +127,7 @@ fn identity_id(
             "nodes cannot choose their name",
         )),
         Role::Admin | Role::Viewer | Role::Unspecified => {
-            let message = "nobody joins with a token of this kind";
+            let message = stored_message::WRONG_TOKEN_KIND;
             Err(reject(code::TOKEN_UNFIT, "token_id", message))
         }
     }
@@ -149,7 +150,7 @@ fn use_token(overlay: &mut TxnOverlay<'_>, token: &TokenRecord) -> Result<(), Op
         return Ok(());
     };
     let Some(uses_left) = uses_left.checked_sub(1) else {
-        let message = "the token has let in all it was made for";
+        let message = stored_message::TOKEN_USED_UP;
         return Err(reject(code::TOKEN_USED_UP, "token_id", message));
     };
     let used = TokenRecord {
