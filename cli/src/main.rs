@@ -6,6 +6,7 @@ mod commands;
 mod connection;
 mod dev;
 mod failure;
+mod field_aliases;
 mod output;
 mod private_file;
 mod render;

@@ -6,6 +6,7 @@ use serde_json::{Map, Value, json};
 use tidegate_proto::{admin::v1 as pb, report::v1 as report};
 
 use crate::{
+    field_aliases,
     output::{Column, column, wide},
     timestamp,
 };
@@ -309,7 +310,7 @@ pub(crate) fn deployment(deployment: &pb::Deployment) -> Value {
     if !deployment.notices.is_empty() {
         value["notices"] = deployment.notices.iter().map(notice).collect();
     }
-    value
+    field_aliases::add(value)
 }
 
 pub(crate) fn rejection(rejection: &pb::EdgeRefusal) -> Value {
@@ -381,7 +382,7 @@ pub(crate) fn key(key: &pb::ApiKey) -> Value {
 }
 
 pub(crate) fn edge(edge: &pb::Edge) -> Value {
-    json!({
+    field_aliases::add(json!({
         "id": edge.id,
         "connected": edge.connected,
         // Nodes of older releases report none.
@@ -402,7 +403,7 @@ pub(crate) fn edge(edge: &pb::Edge) -> Value {
         "addresses": sorted(&edge.addresses, |value| json!(value)),
         "alarms": sorted(&edge.alarms, |value| json!(value)),
         "refusals": edge.refusals.iter().map(object_rejection).collect::<Vec<_>>(),
-    })
+    }))
 }
 
 /// An edge with the health of its endpoints, which is null if the edge did not respond.
@@ -423,7 +424,7 @@ pub(crate) fn described_edge(edge: &pb::Edge) -> Value {
     if !edge.unanswered.is_empty() {
         value["unanswered"] = json!(edge.unanswered);
     }
-    value
+    field_aliases::add(value)
 }
 
 fn endpoint_health(endpoint: &report::EndpointHealth) -> Value {
@@ -439,7 +440,7 @@ fn endpoint_health(endpoint: &report::EndpointHealth) -> Value {
 }
 
 fn discovered_group(group: &report::DiscoveredGroup) -> Value {
-    json!({
+    field_aliases::add(json!({
         "api": group.api_name,
         "apiId": group.api_id,
         "group": group.group,
@@ -450,7 +451,7 @@ fn discovered_group(group: &report::DiscoveredGroup) -> Value {
         "failures": group.failures,
         "found": group.found,
         "addresses": group.addresses,
-    })
+    }))
 }
 
 fn object_rejection(rejection: &pb::ObjectRefusal) -> Value {

@@ -22,6 +22,7 @@ fn a_rejection_has_a_name_and_a_time_until_the_api_is_fixed() -> anyhow::Result<
         "{edge}"
     );
     assert!(edge["lastRefusalAt"].is_string(), "{edge}");
+    assert_eq!(edge["lastRejection"], rejection);
 
     let other = crate::definitions::keyless("Other", "/other", super::fixtures::UNUSED);
     system.deploy("other.yaml", &other)?;

@@ -147,3 +147,40 @@ fn released_settings_keep_their_names_and_defaults() -> anyhow::Result<()> {
     }
     released::check("settings", lines)
 }
+
+/// Program, released name, standard name, and a value that is not the default.
+const RENAMED_SETTINGS: &[[&str; 4]] = &[
+    ["edge", "kafka-keep", "kafka-config-grace-period", "7m"],
+    ["edge", "kafka-session", "kafka-session-lifetime", "7m"],
+    ["edge", "probation", "stable-after", "7m"],
+    ["edge", "access-log-share", "access-log-sample-rate", "0.25"],
+    ["edge", "forwarded-fields", "forwarded-headers", "via"],
+    ["control", "certificate-life", "certificate-lifetime", "7m"],
+];
+
+#[test]
+fn renamed_settings_are_read_under_both_names() -> anyhow::Result<()> {
+    let file = tempfile::NamedTempFile::new()?;
+    for [program, released, standard, value] in RENAMED_SETTINGS {
+        let check_config = || {
+            let program = Path::new(TIDEGATE).with_file_name(format!("tidegate-{program}"));
+            let mut command = Command::new(program);
+            command.env_clear().arg("--check-config");
+            command
+        };
+        let expected = format!("{released} = {value}");
+        for name in [released, standard] {
+            let variable = format!("TIDEGATE_{}", name.to_uppercase().replace('-', "_"));
+            fs::write(&file, format!("{name} = '{value}'"))?;
+            for settings in [
+                stdout(check_config().arg(format!("--{name}={value}")))?,
+                stdout(check_config().env(variable, value))?,
+                stdout(check_config().arg("--config").arg(file.path()))?,
+            ] {
+                let is_set = settings.replace('"', "").lines().any(|it| it == expected);
+                assert!(is_set, "{name}: {settings}");
+            }
+        }
+    }
+    Ok(())
+}

@@ -93,7 +93,7 @@ impl DataPlanes {
             Some(target) => {
                 let (log, writer) = AccessLog::start(target).map_err(DataPlaneError::AccessLog)?;
                 (
-                    Some(log.with_sample_rate(config.access_log_share)),
+                    Some(log.with_sample_rate(config.access_log_sample_rate)),
                     Some(writer),
                 )
             }

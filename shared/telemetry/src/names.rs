@@ -31,14 +31,20 @@ pub const EDGE_ENDPOINT_SECONDS: &str = "tidegate_edge_endpoint_response_seconds
 pub const EDGE_DISCOVERY_ENDPOINTS: &str = "tidegate_edge_discovery_endpoints";
 /// 1 while the source of a discovered group responds, by API, group and kind of source.
 pub const EDGE_DISCOVERY_CURRENT: &str = "tidegate_edge_discovery_current";
+/// Standard name of `tidegate_edge_discovery_current`.
+pub const EDGE_DISCOVERY_CURRENT_ALIAS: &str = "tidegate_edge_discovery_up";
 /// Failures of the source of a discovered group, by API, group and kind of source.
 pub const EDGE_DISCOVERY_FAILURES: &str = "tidegate_edge_discovery_failures";
 /// Revision of the active configuration.
 pub const EDGE_SNAPSHOT_REVISION: &str = "tidegate_edge_snapshot_revision";
 /// Views rejected as a whole, by code.
 pub const EDGE_SYNC_REJECTIONS: &str = "tidegate_edge_sync_refusals";
+/// Standard name of `tidegate_edge_sync_refusals`.
+pub const EDGE_SYNC_REJECTIONS_ALIAS: &str = "tidegate_edge_sync_rejections";
 /// Objects the edge could not use.
 pub const EDGE_SYNC_OBJECTS_REFUSED: &str = "tidegate_edge_sync_objects_refused";
+/// Standard name of `tidegate_edge_sync_objects_refused`.
+pub const EDGE_SYNC_OBJECTS_REFUSED_ALIAS: &str = "tidegate_edge_sync_objects_rejected";
 /// 1 while the stream to the control plane is up.
 pub const EDGE_SYNC_CONNECTED: &str = "tidegate_edge_sync_connected";
 /// Expiry of the edge's client certificate, in seconds since 1970; 0 before there is one.
@@ -54,22 +60,32 @@ pub const EDGE_QUOTA_WAITS: &str = "tidegate_edge_quota_waits";
 /// Those of them whose counter exceeded the counter limit: this edge enforces their limit locally,
 /// or rejects them.
 pub const EDGE_QUOTA_CROWDED: &str = "tidegate_edge_quota_crowded";
+/// Standard name of `tidegate_edge_quota_crowded`.
+pub const EDGE_QUOTA_CROWDED_ALIAS: &str = "tidegate_edge_quota_overflow";
 /// Tokens of shared limits leased to this edge and returned by it, by direction.
 pub const EDGE_QUOTA_TOKENS: &str = "tidegate_edge_quota_tokens";
 /// Counters of shared limits that this edge uses now.
 pub const EDGE_QUOTA_COUNTERS: &str = "tidegate_edge_quota_counters";
 /// 1 while an owner of shared limits can be reached, by node.
 pub const EDGE_QUOTA_OWNER_REACHED: &str = "tidegate_edge_quota_owner_reached";
+/// Standard name of `tidegate_edge_quota_owner_reached`.
+pub const EDGE_QUOTA_OWNER_REACHED_ALIAS: &str = "tidegate_edge_quota_owner_up";
 /// Time since the last response from an owner of shared limits, by node.
 pub const EDGE_QUOTA_RESPONSE_AGE: &str = "tidegate_edge_quota_answer_age_seconds";
+/// Standard name of `tidegate_edge_quota_answer_age_seconds`.
+pub const EDGE_QUOTA_RESPONSE_AGE_ALIAS: &str = "tidegate_edge_quota_response_age_seconds";
 /// Access-log records dropped because the writer was behind.
 pub const EDGE_ACCESS_LOG_DROPPED: &str = "tidegate_edge_access_log_dropped";
 /// TCP client connections open now, by API.
 pub const EDGE_TCP_CONNECTIONS: &str = "tidegate_edge_tcp_connections";
 /// Closed TCP connections that were routed to an API, by API and close reason.
 pub const EDGE_TCP_ENDED: &str = "tidegate_edge_tcp_ended";
+/// Standard name of `tidegate_edge_tcp_ended`, with the label `reason` for `ending`.
+pub const EDGE_TCP_ENDED_ALIAS: &str = "tidegate_edge_tcp_closed";
 /// Rejected or failed TCP client connections, by reason.
 pub const EDGE_TCP_REFUSED: &str = "tidegate_edge_tcp_refused";
+/// Standard name of `tidegate_edge_tcp_refused`.
+pub const EDGE_TCP_REFUSED_ALIAS: &str = "tidegate_edge_tcp_rejected";
 /// Bytes proxied by closed TCP connections, by API and receiver.
 pub const EDGE_TCP_BYTES: &str = "tidegate_edge_tcp_bytes";
 /// Access-log records of TCP connections dropped because the writer was behind.
@@ -78,8 +94,12 @@ pub const EDGE_TCP_ACCESS_LOG_DROPPED: &str = "tidegate_edge_tcp_access_log_drop
 pub const EDGE_KAFKA_CONNECTIONS: &str = "tidegate_edge_kafka_connections";
 /// Closed Kafka client connections that were routed to an API, by API and close reason.
 pub const EDGE_KAFKA_ENDED: &str = "tidegate_edge_kafka_ended";
+/// Standard name of `tidegate_edge_kafka_ended`, with the label `reason` for `ending`.
+pub const EDGE_KAFKA_ENDED_ALIAS: &str = "tidegate_edge_kafka_closed";
 /// Rejected or failed Kafka client connections, by reason.
 pub const EDGE_KAFKA_REFUSED: &str = "tidegate_edge_kafka_refused";
+/// Standard name of `tidegate_edge_kafka_refused`.
+pub const EDGE_KAFKA_REFUSED_ALIAS: &str = "tidegate_edge_kafka_rejected";
 /// Requests of Kafka clients, by API and kind.
 pub const EDGE_KAFKA_REQUESTS: &str = "tidegate_edge_kafka_requests";
 /// Kafka requests that were denied entirely, so the edge responded itself, by API and kind.

@@ -4,6 +4,7 @@ use serde_json::{Value, json};
 use tidegate_proto::admin::v1 as pb;
 
 use crate::{
+    field_aliases,
     output::{Column, column, wide},
     timestamp,
 };
@@ -27,7 +28,7 @@ pub(super) const MEMBER_COLUMNS: &[Column] = &[
 
 pub(super) fn member(member: &pb::Member) -> Value {
     let if_reachable = |value: Value| if member.reachable { value } else { Value::Null };
-    json!({
+    field_aliases::add(json!({
         "id": member.id,
         "role": member.role,
         "leader": member.leader,
@@ -44,7 +45,7 @@ pub(super) fn member(member: &pb::Member) -> Value {
         "diskFreeBytes": if_reachable(json!(member.disk_free_bytes)),
         "clockAheadMs": if_reachable(json!(member.clock_ahead_ms)),
         "certificateEndsAt": timestamp::to_text(member.certificate_ends_ms),
-    })
+    }))
 }
 
 pub(super) fn cluster(status: &pb::ClusterStatus) -> Value {

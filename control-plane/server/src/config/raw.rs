@@ -3,6 +3,7 @@
 use std::{net::SocketAddr, path::PathBuf};
 
 use serde::Deserialize;
+use tidegate_input::variable_name;
 
 /// All settings of a node, each optional.
 ///
@@ -66,8 +67,14 @@ pub(crate) struct RawConfig {
     #[arg(long, env = "TIDEGATE_HOSTS", value_name = "HOSTS")]
     pub hosts: Option<String>,
     /// Lifetime of edge and node certificates, such as `24h`. Use the same value on all nodes.
-    #[arg(long, env = "TIDEGATE_CERTIFICATE_LIFE", value_name = "TIME")]
-    pub certificate_life: Option<String>,
+    #[arg(
+        long,
+        visible_alias = "certificate-life",
+        env = variable_name("TIDEGATE_CERTIFICATE_LIFETIME", "TIDEGATE_CERTIFICATE_LIFE"),
+        value_name = "TIME"
+    )]
+    #[serde(rename = "certificate-life", alias = "certificate-lifetime")]
+    pub certificate_lifetime: Option<String>,
     /// File that the first admin token is written to at bootstrap.
     #[arg(long, env = "TIDEGATE_ADMIN_TOKEN_FILE", value_name = "FILE")]
     pub admin_token_file: Option<PathBuf>,
@@ -128,7 +135,7 @@ impl RawConfig {
             cluster_key: self.cluster_key.or(fallback.cluster_key),
             ca_file: self.ca_file.or(fallback.ca_file),
             hosts: self.hosts.or(fallback.hosts),
-            certificate_life: self.certificate_life.or(fallback.certificate_life),
+            certificate_lifetime: self.certificate_lifetime.or(fallback.certificate_lifetime),
             admin_token_file: self.admin_token_file.or(fallback.admin_token_file),
             timing: self.timing.or(fallback.timing),
             disk_reserve_mib: self.disk_reserve_mib.or(fallback.disk_reserve_mib),

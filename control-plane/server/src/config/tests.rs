@@ -18,7 +18,7 @@ fn with_peers() -> RawConfig {
         cluster_id: Some("c1".to_owned()),
         rest_origins: Some("https://console.example.com".to_owned()),
         hosts: Some("control.example.com, 10.0.0.9".to_owned()),
-        certificate_life: Some("12h".to_owned()),
+        certificate_lifetime: Some("12h".to_owned()),
         ..raw()
     }
 }
@@ -99,9 +99,9 @@ fn rejects_conflicting_settings() {
     check(|raw| raw.hosts = Some("a/b".to_owned()), "hosts");
     for life in ["soon", "1s", "1year"] {
         let mut raw = with_peers();
-        raw.certificate_life = Some(life.to_owned());
+        raw.certificate_lifetime = Some(life.to_owned());
         let error = Config::validate(&raw).unwrap_err().to_string();
-        assert!(error.contains("certificate-life"), "{life}: {error}");
+        assert!(error.contains("certificate-lifetime"), "{life}: {error}");
     }
     check(
         |raw| raw.advertise = Some("n1".to_owned()),
@@ -216,7 +216,7 @@ fn description_round_trips() {
         cluster_key: Some("cluster.key".into()),
         ca_file: Some("ca.pem".into()),
         hosts: Some("control.example.com, 10.0.0.9".to_owned()),
-        certificate_life: Some("12h".to_owned()),
+        certificate_lifetime: Some("12h".to_owned()),
         admin_token_file: Some("token".into()),
         timing: Some("wan".to_owned()),
         disk_reserve_mib: Some(9),

@@ -206,7 +206,7 @@ fn certificates(raw: &RawConfig, data_dir: &Path) -> Result<Certificates, Config
             reason: format!("{host:?} is neither a name nor an address"),
         });
     }
-    let lifetime = match raw.certificate_life.as_deref() {
+    let lifetime = match raw.certificate_lifetime.as_deref() {
         None => CERTIFICATE_LIFETIME,
         Some(text) => humantime::parse_duration(text)
             .ok()
@@ -214,7 +214,7 @@ fn certificates(raw: &RawConfig, data_dir: &Path) -> Result<Certificates, Config
                 (CERTIFICATE_LIFETIME_MIN..=CERTIFICATE_LIFETIME_MAX).contains(lifetime)
             })
             .ok_or_else(|| ConfigError::Invalid {
-                setting: "certificate-life",
+                setting: "certificate-lifetime",
                 reason: format!("{text:?} is not a duration from 2s to 90days"),
             })?,
     };

@@ -79,10 +79,10 @@ fn defaults(workers: usize) -> RawConfig {
         rate_limit_store: text("control-plane"),
         rate_limit_counters: Some(COUNTERS_DEFAULT),
         access_log: text("off"),
-        access_log_share: Some(1.0),
+        access_log_sample_rate: Some(1.0),
         drain_delay: time(Duration::ZERO),
         drain_timeout: time(DRAIN_TIMEOUT),
-        probation: time(PROBATION),
+        stable_after: time(PROBATION),
         log_format: text("text"),
         ..RawConfig::default()
     }

@@ -60,9 +60,15 @@ impl KafkaListen {
                 plain: plain.map(|text| address("kafka-plain", text)).transpose()?,
             },
             plain_host: raw.kafka_plain_host.clone(),
-            session_lifetime: duration("kafka-session", raw.kafka_session.as_deref())?,
-            config_grace_period: duration("kafka-keep", raw.kafka_keep.as_deref())?
-                .unwrap_or_default(),
+            session_lifetime: duration(
+                "kafka-session-lifetime",
+                raw.kafka_session_lifetime.as_deref(),
+            )?,
+            config_grace_period: duration(
+                "kafka-config-grace-period",
+                raw.kafka_config_grace_period.as_deref(),
+            )?
+            .unwrap_or_default(),
             connections_max: connections_max.unwrap_or(KafkaLimits::default().connections_max),
         })
     }

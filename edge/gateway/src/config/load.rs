@@ -49,6 +49,7 @@ pub(crate) const CONTROL_MAX: usize = 32;
 pub(super) const LISTS: &[&str] = &[
     "control",
     "forwarded-fields",
+    "forwarded-headers",
     "proxy-protocol",
     "tags",
     "tcp",
@@ -96,7 +97,7 @@ impl Config {
         }
         let drain_delay = duration("drain-delay", raw.drain_delay.as_deref())?;
         let drain_timeout = duration("drain-timeout", raw.drain_timeout.as_deref())?;
-        let probation = duration("probation", raw.probation.as_deref())?;
+        let probation = duration("stable-after", raw.stable_after.as_deref())?;
         Ok(Self {
             data_dir: raw.data_dir.unwrap_or_else(|| PathBuf::from(DATA_DIR)),
             identity: Identity {
@@ -126,7 +127,7 @@ impl Config {
                 system_proxy: raw.system_proxy.as_deref().map(system_proxy).transpose()?,
             },
             access_log: access_log(raw.access_log.as_deref()),
-            access_log_share: access_log_share(raw.access_log_share)?,
+            access_log_sample_rate: access_log_sample_rate(raw.access_log_sample_rate)?,
             limits,
             drain_delay: drain_delay.unwrap_or_default(),
             drain_timeout: drain_timeout.unwrap_or(DRAIN_TIMEOUT),
@@ -182,12 +183,13 @@ fn access_log(target: Option<&str>) -> Option<AccessLogTarget> {
     }
 }
 
-fn access_log_share(share: Option<f64>) -> Result<SampleRate, ConfigError> {
+fn access_log_sample_rate(share: Option<f64>) -> Result<SampleRate, ConfigError> {
     let Some(share) = share else {
         return Ok(SampleRate::ALL);
     };
     let expected = "a number from 0 to 1";
-    SampleRate::new(share).ok_or_else(|| invalid("access-log-share", &share.to_string(), expected))
+    SampleRate::new(share)
+        .ok_or_else(|| invalid("access-log-sample-rate", &share.to_string(), expected))
 }
 
 pub(super) fn available_workers() -> usize {
@@ -266,7 +268,7 @@ fn limits(raw: &RawConfig) -> Result<HttpLimits, ConfigError> {
 pub(super) fn forwarding(raw: &RawConfig) -> Result<Forwarding, ConfigError> {
     let invalid_setting = |name| move |source| ConfigError::Forwarding { name, source };
     let trusted = raw.trusted_proxies.as_deref().map(str::parse);
-    let fields = raw.forwarded_fields.as_deref().unwrap_or_default();
+    let fields = raw.forwarded_headers.as_deref().unwrap_or_default();
     let fields = fields.split(',').map(str::trim);
     let fields: Result<_, _> = fields
         .filter(|name| !name.is_empty())
@@ -284,7 +286,7 @@ pub(super) fn forwarding(raw: &RawConfig) -> Result<Forwarding, ConfigError> {
         trusted: trusted
             .transpose()
             .map_err(invalid_setting("trusted-proxies"))?,
-        fields: fields.map_err(invalid_setting("forwarded-fields"))?,
+        fields: fields.map_err(invalid_setting("forwarded-headers"))?,
         endpoint_ids: endpoint_ids
             .transpose()
             .map_err(invalid_setting("endpoint-ids"))?

@@ -1,9 +1,12 @@
 //! Unvalidated settings from flags, `TIDEGATE_…` variables and a TOML file, in that order of
 //! precedence.
+//!
+//! A renamed setting is read under both names, and serialised under the released one.
 
 use std::{collections::BTreeMap, path::PathBuf};
 
 use serde::{Deserialize, Serialize};
+use tidegate_input::variable_name;
 
 /// All settings, each optional at this stage.
 #[derive(Debug, Clone, Default, clap::Args, Deserialize, Serialize)]
@@ -74,12 +77,24 @@ pub(crate) struct RawConfig {
     pub(crate) kafka_broker_name: Option<String>,
     /// Time after which Kafka clients must re-authenticate, such as `1h`; by default, when their
     /// credential expires.
-    #[arg(long, env = "TIDEGATE_KAFKA_SESSION", value_name = "DURATION")]
-    pub(crate) kafka_session: Option<String>,
+    #[arg(
+        long,
+        visible_alias = "kafka-session",
+        env = variable_name("TIDEGATE_KAFKA_SESSION_LIFETIME", "TIDEGATE_KAFKA_SESSION"),
+        value_name = "DURATION"
+    )]
+    #[serde(rename = "kafka-session", alias = "kafka-session-lifetime")]
+    pub(crate) kafka_session_lifetime: Option<String>,
     /// Grace period for which Kafka connections keep their old configuration after a deployment,
     /// such as `1h`; by default they close once in-flight requests finish.
-    #[arg(long, env = "TIDEGATE_KAFKA_KEEP", value_name = "DURATION")]
-    pub(crate) kafka_keep: Option<String>,
+    #[arg(
+        long,
+        visible_alias = "kafka-keep",
+        env = variable_name("TIDEGATE_KAFKA_CONFIG_GRACE_PERIOD", "TIDEGATE_KAFKA_KEEP"),
+        value_name = "DURATION"
+    )]
+    #[serde(rename = "kafka-keep", alias = "kafka-config-grace-period")]
+    pub(crate) kafka_config_grace_period: Option<String>,
     /// Maximum number of concurrent Kafka client connections; one API may use half of them.
     #[arg(long, env = "TIDEGATE_KAFKA_CONNECTIONS_MAX", value_name = "N")]
     pub(crate) kafka_connections_max: Option<usize>,
@@ -134,8 +149,14 @@ pub(crate) struct RawConfig {
     /// Forwarding headers sent to endpoints, comma-separated: `x-forwarded-for`,
     /// `x-forwarded-proto`, `x-forwarded-host`, `x-forwarded-port`, `x-forwarded-prefix`,
     /// `forwarded`, `via`.
-    #[arg(long, env = "TIDEGATE_FORWARDED_FIELDS", value_name = "NAMES")]
-    pub(crate) forwarded_fields: Option<String>,
+    #[arg(
+        long,
+        visible_alias = "forwarded-fields",
+        env = variable_name("TIDEGATE_FORWARDED_HEADERS", "TIDEGATE_FORWARDED_FIELDS"),
+        value_name = "NAMES"
+    )]
+    #[serde(rename = "forwarded-fields", alias = "forwarded-headers")]
+    pub(crate) forwarded_headers: Option<String>,
     /// How to treat request and transaction IDs in endpoint responses: `override`, `merge` or
     /// `keep`.
     #[arg(long, env = "TIDEGATE_ENDPOINT_IDS", value_name = "MODE")]
@@ -186,8 +207,14 @@ pub(crate) struct RawConfig {
     )]
     pub(crate) access_log: Option<String>,
     /// Fraction of successful requests written to the access log, from 0 to 1.
-    #[arg(long, env = "TIDEGATE_ACCESS_LOG_SHARE", value_name = "SHARE")]
-    pub(crate) access_log_share: Option<f64>,
+    #[arg(
+        long,
+        visible_alias = "access-log-share",
+        env = variable_name("TIDEGATE_ACCESS_LOG_SAMPLE_RATE", "TIDEGATE_ACCESS_LOG_SHARE"),
+        value_name = "RATE"
+    )]
+    #[serde(rename = "access-log-share", alias = "access-log-sample-rate")]
+    pub(crate) access_log_sample_rate: Option<f64>,
     /// How long a stopping edge still accepts connections after it reports that it is not ready: the time that load balancers need
     /// to notice.
     #[arg(long, env = "TIDEGATE_DRAIN_DELAY", value_name = "DURATION")]
@@ -197,8 +224,14 @@ pub(crate) struct RawConfig {
     pub(crate) drain_timeout: Option<String>,
     /// Time a configuration must run without crashing the edge to count as stable; `0s` disables
     /// crash-loop protection.
-    #[arg(long, env = "TIDEGATE_PROBATION", value_name = "DURATION")]
-    pub(crate) probation: Option<String>,
+    #[arg(
+        long,
+        visible_alias = "probation",
+        env = variable_name("TIDEGATE_STABLE_AFTER", "TIDEGATE_PROBATION"),
+        value_name = "DURATION"
+    )]
+    #[serde(rename = "probation", alias = "stable-after")]
+    pub(crate) stable_after: Option<String>,
     /// `text` or `json`.
     #[arg(long, env = "TIDEGATE_LOG_FORMAT", value_name = "FORMAT")]
     pub(crate) log_format: Option<String>,
@@ -225,8 +258,10 @@ impl RawConfig {
             kafka_domain: self.kafka_domain.or(other.kafka_domain),
             kafka_api_name: self.kafka_api_name.or(other.kafka_api_name),
             kafka_broker_name: self.kafka_broker_name.or(other.kafka_broker_name),
-            kafka_session: self.kafka_session.or(other.kafka_session),
-            kafka_keep: self.kafka_keep.or(other.kafka_keep),
+            kafka_session_lifetime: self.kafka_session_lifetime.or(other.kafka_session_lifetime),
+            kafka_config_grace_period: self
+                .kafka_config_grace_period
+                .or(other.kafka_config_grace_period),
             kafka_connections_max: self.kafka_connections_max.or(other.kafka_connections_max),
             tls_cert: self.tls_cert.or(other.tls_cert),
             tls_key: self.tls_key.or(other.tls_key),
@@ -240,7 +275,7 @@ impl RawConfig {
             system_proxy: self.system_proxy.or(other.system_proxy),
             trusted_proxies: self.trusted_proxies.or(other.trusted_proxies),
             proxy_protocol: self.proxy_protocol.or(other.proxy_protocol),
-            forwarded_fields: self.forwarded_fields.or(other.forwarded_fields),
+            forwarded_headers: self.forwarded_headers.or(other.forwarded_headers),
             endpoint_ids: self.endpoint_ids.or(other.endpoint_ids),
             request_timeout: self.request_timeout.or(other.request_timeout),
             idle_timeout: self.idle_timeout.or(other.idle_timeout),
@@ -253,10 +288,10 @@ impl RawConfig {
             rate_limit_counters: self.rate_limit_counters.or(other.rate_limit_counters),
             policy_settings: self.policy_settings.or(other.policy_settings),
             access_log: self.access_log.or(other.access_log),
-            access_log_share: self.access_log_share.or(other.access_log_share),
+            access_log_sample_rate: self.access_log_sample_rate.or(other.access_log_sample_rate),
             drain_delay: self.drain_delay.or(other.drain_delay),
             drain_timeout: self.drain_timeout.or(other.drain_timeout),
-            probation: self.probation.or(other.probation),
+            stable_after: self.stable_after.or(other.stable_after),
             log_format: self.log_format.or(other.log_format),
         }
     }

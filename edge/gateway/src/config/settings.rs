@@ -31,7 +31,7 @@ pub(crate) struct Config {
     pub(crate) forwarding: Forwarding,
     pub(crate) outbound: OutboundSettings,
     pub(crate) access_log: Option<AccessLogTarget>,
-    pub(crate) access_log_share: SampleRate,
+    pub(crate) access_log_sample_rate: SampleRate,
     pub(crate) limits: HttpLimits,
     /// Time during shutdown in which the edge reports not ready but still accepts connections.
     pub(crate) drain_delay: Duration,

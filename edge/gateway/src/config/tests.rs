@@ -47,7 +47,7 @@ fn defaults_match_the_contract() {
 #[test]
 fn validates_log_sample_rate_and_api_key_location() {
     let share = |share| RawConfig {
-        access_log_share: Some(share),
+        access_log_sample_rate: Some(share),
         ..raw()
     };
     assert!(Config::check(share(0.25)).is_ok());
@@ -113,7 +113,7 @@ fn validates_trusted_proxies_and_forwarded_headers() {
     let forwarding = |proxies: &str, fields: &str, ids: &str| {
         let settings = RawConfig {
             trusted_proxies: Some(proxies.to_owned()),
-            forwarded_fields: Some(fields.to_owned()),
+            forwarded_headers: Some(fields.to_owned()),
             endpoint_ids: Some(ids.to_owned()),
             ..raw()
         };

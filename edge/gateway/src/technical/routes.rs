@@ -75,6 +75,7 @@ fn plane_status(context: &TechnicalContext, path: &str) -> Option<serde_json::Va
         .status()
 }
 
+/// Describes this edge. Some values have a released and a standard name; see `docs/stability.md`.
 fn node(context: &TechnicalContext) -> serde_json::Value {
     let state = &context.state;
     let active = state.active().map(|active| {
@@ -86,6 +87,7 @@ fn node(context: &TechnicalContext) -> serde_json::Value {
             "apis": active.apis.len(),
             "subscriptions": active.subscriptions,
             "refused": active.rejected,
+            "rejected": active.rejected,
         })
     });
     json!({
@@ -99,7 +101,9 @@ fn node(context: &TechnicalContext) -> serde_json::Value {
         "control": state.control().as_str(),
         "active": active,
         "provenRevision": state.stable_revision(),
+        "stableRevision": state.stable_revision(),
         "certificateEnd": state.certificate_expiry(),
+        "certificateExpiry": state.certificate_expiry(),
         "alarms": state.alarms(),
     })
 }
@@ -143,6 +147,7 @@ fn groups(context: &TechnicalContext) -> serde_json::Value {
             "status": report.status.as_str(),
             "cause": report.cause,
             "answers": report.responses,
+            "responses": report.responses,
             "failures": report.failures,
             "endpoints": endpoints.collect::<serde_json::Value>(),
         })
@@ -277,6 +282,21 @@ mod tests {
             let mut handle = String::new();
             stream.read_to_string(&mut handle).await.unwrap();
             assert!(handle.starts_with("HTTP/1.1 200"), "{header:?}: {handle}");
+        }
+    }
+
+    #[test]
+    fn node_has_released_and_standard_field_names() {
+        let context = context();
+        activate(&context);
+        let node = node(&context);
+        for (released, standard) in [
+            ("/provenRevision", "/stableRevision"),
+            ("/certificateEnd", "/certificateExpiry"),
+            ("/active/refused", "/active/rejected"),
+        ] {
+            assert!(node.pointer(released).is_some(), "{node}");
+            assert_eq!(node.pointer(released), node.pointer(standard));
         }
     }
 

@@ -132,6 +132,7 @@ async fn a_forged_view_never_becomes_active() -> Outcome {
     assert_serves(&edge).await?;
     let (_, metrics) = edge.technical("/metrics").await?;
     assert!(metrics.contains("tidegate_edge_sync_refusals_total{code=\"SIGNATURE\"} 1"));
+    assert!(metrics.contains("tidegate_edge_sync_rejections_total{code=\"SIGNATURE\"} 1"));
     assert!(metrics.contains("tidegate_edge_sync_full_transfers_total{reason=\"new\"} 1"));
     Ok(())
 }

@@ -7,6 +7,8 @@
 
 mod file;
 mod settings;
+mod variable;
 
 pub use file::{ReadError, TEXT_BYTES_MAX, read_bytes, read_stdin, read_text};
 pub use settings::{SettingsError, parse_settings};
+pub use variable::variable_name;
