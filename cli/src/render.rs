@@ -240,7 +240,7 @@ pub(crate) fn asset(asset: &pb::Asset) -> Value {
         "updatedAt": timestamp::to_text(asset.updated_ms),
     });
     if let Some(feed) = &asset.feed {
-        add_feed(feed, &mut value);
+        add_fetch_status(feed, &mut value);
     }
     if !asset.document.is_empty() {
         value["document"] = serde_json::from_slice(&asset.document).unwrap_or_default();
@@ -249,7 +249,7 @@ pub(crate) fn asset(asset: &pb::Asset) -> Value {
 }
 
 /// Adds the fetched entries and the last fetch error to `value`.
-fn add_feed(feed: &pb::Feed, value: &mut Value) {
+fn add_fetch_status(feed: &pb::Feed, value: &mut Value) {
     let time = |ms: u64| (ms > 0).then(|| timestamp::to_text(ms));
     value["fetchedAt"] = json!(time(feed.fetched_ms));
     value["error"] = json!(feed.error);
@@ -278,7 +278,7 @@ pub(crate) fn api(api: &pb::Api) -> Value {
     });
     if let Some(feed) = &api.feed {
         let mut fetched = json!({});
-        add_feed(feed, &mut fetched);
+        add_fetch_status(feed, &mut fetched);
         value["dynamicProperties"] = fetched;
     }
     value

@@ -8,7 +8,7 @@ use tidegate_proto::sync::v1::{EdgeMessage, edge_message};
 use tidegate_sync::{
     edge::Preparation,
     node::{
-        Delta, ObjectChange, PublishedView, SessionParams, ValidHello, WantedObject, check_hello,
+        Delta, ObjectChange, PublishedView, RequestedObject, SessionParams, ValidHello, check_hello,
     },
     version_cache::{Version, VersionCache},
 };
@@ -77,7 +77,11 @@ impl ViewSource for Relay {
         self.cache.delta(from, &to)
     }
 
-    fn objects(&self, of: &PublishedView, wanted: Vec<WantedObject>) -> Option<Vec<ObjectChange>> {
+    fn objects(
+        &self,
+        of: &PublishedView,
+        wanted: Vec<RequestedObject>,
+    ) -> Option<Vec<ObjectChange>> {
         self.cache.objects(of, wanted)
     }
 }

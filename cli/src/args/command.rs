@@ -39,7 +39,7 @@ pub(crate) struct Cli {
 
 /// Format of an API definition.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
-pub(crate) enum Spelling {
+pub(crate) enum FormatArgument {
     /// Native YAML
     Tidegate,
     /// Gravitee management export, JSON

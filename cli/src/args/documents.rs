@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use super::command::Spelling;
+use super::command::FormatArgument;
 use crate::commands::kinds::{self, Kind};
 
 #[derive(Debug, clap::Args)]
@@ -57,8 +57,8 @@ pub(crate) struct EditArgs {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, clap::Args)]
 pub(crate) struct Version {
     /// Definition format
-    #[arg(long, value_name = "SPELLING", value_enum, default_value_t = Spelling::Tidegate)]
-    pub format: Spelling,
+    #[arg(long, value_name = "FORMAT", value_enum, default_value_t = FormatArgument::Tidegate)]
+    pub format: FormatArgument,
     /// Export this deployment instead of the draft
     #[arg(long, default_value_t = 0, hide_default_value = true)]
     pub number: u64,
@@ -67,7 +67,7 @@ pub(crate) struct Version {
 impl Version {
     /// The draft in the native format.
     pub(crate) const DRAFT: Self = Self {
-        format: Spelling::Tidegate,
+        format: FormatArgument::Tidegate,
         number: 0,
     };
 }

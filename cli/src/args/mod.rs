@@ -12,7 +12,7 @@ mod groups;
 mod nouns;
 
 pub(crate) use apply::{ApplyArgs, DeleteArgs, DiffArgs, FilesArgs, ManagedArgs};
-pub(crate) use command::{Cli, Command, Spelling};
+pub(crate) use command::{Cli, Command, FormatArgument};
 pub(crate) use deploy::{DebugArgs, DeployArgs, RollbackArgs};
 pub(crate) use deployed::{ResourceRef, WaitArgs};
 pub(crate) use dev::DevArgs;

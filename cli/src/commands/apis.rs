@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 use tidegate_model::{ExportInfo, document};
 use tidegate_proto::admin::v1::{
     Api, ApiState, DeleteApiRequest, ExportApiRequest, GetApiRequest, ListApisRequest,
-    ListDeploymentsRequest, Spelling as WireSpelling, StartApiRequest, StopApiRequest,
+    ListDeploymentsRequest, Spelling as WireFormat, StartApiRequest, StopApiRequest,
     api_service_client::ApiServiceClient,
 };
 
@@ -15,7 +15,7 @@ use super::{
     pages::{PAGE_SIZE, all_pages},
 };
 use crate::{
-    args::{DeleteArgs, Global, ResourceRef, Spelling, Version},
+    args::{DeleteArgs, FormatArgument, Global, ResourceRef, Version},
     connection::{self, Cluster},
     failure::Failure,
     output, render,
@@ -90,7 +90,7 @@ impl KindClient for Apis {
         let request = ExportApiRequest {
             environment: global.environment.clone(),
             api: name,
-            spelling: spelling(version.format).into(),
+            spelling: wire_format(version.format).into(),
             number: version.number,
         };
         let exported = client(global).await?.export_api(request).await?;
@@ -125,12 +125,12 @@ pub(super) async fn client(global: &Global) -> Result<ApiServiceClient<Cluster>,
 }
 
 /// Converts a definition format to its protobuf value.
-pub(super) fn spelling(format: Spelling) -> WireSpelling {
+pub(super) fn wire_format(format: FormatArgument) -> WireFormat {
     match format {
-        Spelling::Tidegate => WireSpelling::Tidegate,
-        Spelling::Gravitee => WireSpelling::Gravitee,
-        Spelling::Gko => WireSpelling::Gko,
-        Spelling::Openapi => WireSpelling::Openapi,
+        FormatArgument::Tidegate => WireFormat::Tidegate,
+        FormatArgument::Gravitee => WireFormat::Gravitee,
+        FormatArgument::Gko => WireFormat::Gko,
+        FormatArgument::Openapi => WireFormat::Openapi,
     }
 }
 

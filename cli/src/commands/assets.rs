@@ -9,7 +9,7 @@ use tidegate_proto::admin::v1::{
 };
 
 use super::{
-    apis::{MESSAGE_BYTES_MAX, spelling},
+    apis::{MESSAGE_BYTES_MAX, wire_format},
     export,
     idempotency::idempotency_key,
     kinds::{Kind, KindClient},
@@ -111,7 +111,7 @@ impl KindClient for Assets {
             environment: global.environment.clone(),
             kind: self.wire.into(),
             asset: name,
-            spelling: spelling(version.format).into(),
+            spelling: wire_format(version.format).into(),
             number: version.number,
         };
         let response = client(global).await?.export_asset(request).await?;

@@ -16,17 +16,17 @@ const MESSAGE_BYTES_MAX: usize = 64 * 1024;
 /// Serves join and renewal requests.
 pub(crate) struct JoinService {
     endpoint: JoinEndpoint,
-    attendance: LastSeenTracker,
+    last_seen: LastSeenTracker,
 }
 
 /// Returns the service to mount on the client port.
 pub(crate) fn service(
     endpoint: JoinEndpoint,
-    attendance: LastSeenTracker,
+    last_seen: LastSeenTracker,
 ) -> JoinServiceServer<JoinService> {
     JoinServiceServer::new(JoinService {
         endpoint,
-        attendance,
+        last_seen,
     })
     .max_decoding_message_size(MESSAGE_BYTES_MAX)
 }
@@ -41,7 +41,7 @@ impl join_service_server::JoinService for JoinService {
     async fn renew(&self, request: Request<RenewRequest>) -> Result<Response<Credentials>, Status> {
         let renewal = self.endpoint.renew(request.into_inner()).await;
         let renewal = renewal.map_err(status)?;
-        self.attendance.renewed(&renewal.identity);
+        self.last_seen.renewed(&renewal.identity);
         Ok(Response::new(renewal.credentials))
     }
 

@@ -42,7 +42,7 @@ pub use self::{
 use self::{
     call::{Call, IdempotentRequest, bounded, bounded_name, environment},
     error::{AdminError, EditConflict},
-    mint::Mint,
+    mint::SecretDeriver,
     page::Page,
     store::{Committed, PreparedWrite, Store},
     tokens::has_joined_with,

@@ -14,11 +14,11 @@ const CONTEXT: &[u8] = b"tidegate/minted-secret/v1";
 
 /// Derives secrets and IDs for new resources.
 #[derive(Clone)]
-pub(crate) struct Mint {
+pub(crate) struct SecretDeriver {
     signer: Arc<dyn Signer>,
 }
 
-impl Mint {
+impl SecretDeriver {
     pub(crate) fn new(cluster_key: Arc<dyn Signer>) -> Self {
         Self {
             signer: cluster_key,
@@ -48,9 +48,9 @@ impl Mint {
     }
 }
 
-impl fmt::Debug for Mint {
+impl fmt::Debug for SecretDeriver {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Mint").finish_non_exhaustive()
+        f.debug_struct("SecretDeriver").finish_non_exhaustive()
     }
 }
 

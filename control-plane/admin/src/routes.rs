@@ -30,7 +30,7 @@ use crate::{
     debug::DebugService,
     edges::EdgeService,
     join,
-    mint::Mint,
+    mint::SecretDeriver,
     quotas::QuotaService,
     store::Store,
     subscriptions::SubscriptionService,
@@ -53,7 +53,7 @@ pub struct AdminParts {
     pub signing: Arc<SigningKeys>,
     pub property_keys: PropertyKeys,
     pub join: JoinEndpoint,
-    pub attendance: LastSeenTracker,
+    pub last_seen: LastSeenTracker,
     /// `None` allows every host.
     pub restricted_domains: Option<Arc<RestrictedDomains>>,
 }
@@ -68,7 +68,7 @@ impl fmt::Debug for AdminParts {
 /// streams run as tasks of `calls`.
 pub fn routes(parts: AdminParts, calls: &Tasks) -> Routes {
     let store = Store::new(parts.consensus);
-    let mint = Mint::new(Arc::clone(&parts.cluster.key));
+    let mint = SecretDeriver::new(Arc::clone(&parts.cluster.key));
     let edges = || Arc::clone(&parts.edges);
     let signing = || Arc::clone(&parts.signing);
 
@@ -105,5 +105,5 @@ pub fn routes(parts: AdminParts, calls: &Tasks) -> Routes {
         .add_service(EdgeServiceServer::new(edges))
         .add_service(QuotaServiceServer::new(quotas))
         .add_service(WatchServiceServer::new(watch))
-        .add_service(join::service(parts.join, parts.attendance))
+        .add_service(join::service(parts.join, parts.last_seen))
 }

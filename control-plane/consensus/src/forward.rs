@@ -15,7 +15,7 @@ use tonic::Request;
 
 use crate::{
     leadership::Leadership,
-    peers::{Lane, Peers},
+    peers::{Peers, TrafficClass},
     propose::{Attempt, with_deadline},
     status::{Status, unless_deposed},
 };
@@ -155,7 +155,7 @@ async fn forward(
     txns: Vec<Bytes>,
     deadline: Instant,
 ) -> Result<Vec<ForwardOutcome>, String> {
-    let client = peers.client(Lane::Request, leader.node, &leader.address);
+    let client = peers.client(TrafficClass::Request, leader.node, &leader.address);
     let mut client = client.map_err(|error| error.to_string())?;
     let remaining = deadline.saturating_duration_since(Instant::now());
     let mut request = Request::new(ForwardRequest {

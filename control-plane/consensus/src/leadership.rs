@@ -19,7 +19,7 @@ use tokio::{
 use tonic::Request;
 
 use crate::{
-    peers::{Lane, Peers},
+    peers::{Peers, TrafficClass},
     propose::with_deadline,
     read_index::WAITING_MAX,
     state_machine::StateMachine,
@@ -104,7 +104,7 @@ async fn query_leader(
 ) -> Option<(Leadership, u64)> {
     let leadership = Leadership::remote(raft)?;
     let (leader, address) = (leadership.node(), leadership.address(raft)?);
-    let mut client = peers.client(Lane::Request, leader, &address).ok()?;
+    let mut client = peers.client(TrafficClass::Request, leader, &address).ok()?;
     let mut request = Request::new(ReadIndexRequest {
         stamp: peers.stamp_for(leader),
         term: leadership.term(),

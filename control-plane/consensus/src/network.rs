@@ -29,7 +29,7 @@ use tonic::{Code, Request, Response, Status};
 
 use crate::{
     check_quorum::QuorumTracker,
-    peers::{Lane, Peers, Transport},
+    peers::{Peers, TrafficClass, Transport},
     pipeline::{AppendResult, InFlight, Pipeline, WINDOW},
     state_machine::StateMachine,
     types::{PeerNode, TypeConfig, Vote, decode, encode},
@@ -66,7 +66,7 @@ impl Network {
         }
     }
 
-    fn connection(&self, lane: Lane, target: u64, node: &PeerNode) -> Connection {
+    fn connection(&self, lane: TrafficClass, target: u64, node: &PeerNode) -> Connection {
         Connection {
             peers: self.peers.clone(),
             quorum: self.quorum.clone(),
@@ -83,15 +83,15 @@ impl RaftNetworkFactory<TypeConfig> for Network {
     type Network = Connection;
 
     async fn new_client(&mut self, target: u64, node: &PeerNode) -> Connection {
-        self.connection(Lane::Log, target, node)
+        self.connection(TrafficClass::Log, target, node)
     }
 
     async fn new_heartbeat_client(&mut self, target: u64, node: &PeerNode) -> Connection {
-        self.connection(Lane::Heartbeat, target, node)
+        self.connection(TrafficClass::Heartbeat, target, node)
     }
 
     async fn new_snapshot_client(&mut self, target: u64, node: &PeerNode) -> Connection {
-        self.connection(Lane::Snapshot, target, node)
+        self.connection(TrafficClass::Snapshot, target, node)
     }
 }
 
@@ -103,7 +103,7 @@ pub(crate) struct Connection {
     machine: StateMachine,
     /// When openraft created it. Each leadership has its own connections.
     opened: Instant,
-    lane: Lane,
+    lane: TrafficClass,
     target: u64,
     address: String,
 }
@@ -325,8 +325,8 @@ impl RaftNetworkV2<TypeConfig> for Connection {
     {
         match self.lane {
             // Heartbeats come one at a time, each as its own stream.
-            Lane::Heartbeat => stream_append_sequential(self, messages, option),
-            Lane::Log | Lane::Snapshot | Lane::Request => {
+            TrafficClass::Heartbeat => stream_append_sequential(self, messages, option),
+            TrafficClass::Log | TrafficClass::Snapshot | TrafficClass::Request => {
                 future::ok(self.replicate(messages)).boxed()
             }
         }

@@ -50,7 +50,7 @@ const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Traffic classes. Each has its own connection, to avoid head-of-line blocking.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
-pub(crate) enum Lane {
+pub(crate) enum TrafficClass {
     /// Log entries, votes.
     Log,
     /// Heartbeats. Late ones cost the leader its lease.
@@ -74,7 +74,7 @@ struct Shared {
     connect: Mutex<Arc<dyn Connect>>,
     /// Addresses configured at startup, which override those in the membership.
     address_overrides: HashMap<u64, String>,
-    transports: Mutex<HashMap<(Lane, String), Transport>>,
+    transports: Mutex<HashMap<(TrafficClass, String), Transport>>,
     registry: RwLock<Arc<NodeRegistry>>,
     eviction: watch::Sender<Option<EvictionReason>>,
     pending_reads: PendingReads,
@@ -206,7 +206,7 @@ impl Peers {
     /// Returns a client for a node. It connects on first use.
     pub(crate) fn client(
         &self,
-        lane: Lane,
+        lane: TrafficClass,
         node: u64,
         address: &str,
     ) -> Result<RaftServiceClient<Transport>, Error> {

@@ -24,7 +24,7 @@ use tonic::Request;
 
 use crate::{
     error::ReadError,
-    peers::{Lane, Peers},
+    peers::{Peers, TrafficClass},
     propose::{retry_delay, with_deadline},
     state_machine::StateMachine,
     status::{Status, unless_deposed},
@@ -99,7 +99,7 @@ async fn confirm_remote(
     status_changes: watch::Receiver<Status>,
     deadline: Instant,
 ) -> ReadIndexOutcome {
-    let mut client = match peers.client(Lane::Request, node, address) {
+    let mut client = match peers.client(TrafficClass::Request, node, address) {
         Ok(client) => client,
         Err(error) => return ReadIndexOutcome::Failed(error.to_string()),
     };

@@ -27,7 +27,7 @@ use crate::{
     handle::Consensus,
     node_registry::EvictionReason,
     options::Member,
-    peers::{Lane, Peers},
+    peers::{Peers, TrafficClass},
     status::Status,
 };
 
@@ -159,7 +159,7 @@ async fn compare(peers: &Peers, status: &impl Fn() -> Status, index: u64, own: H
 
 async fn fetch_digest(peers: &Peers, member: &Member, index: u64) -> Option<(u64, Hash)> {
     let mut client = peers
-        .client(Lane::Request, member.id, &member.raft_address)
+        .client(TrafficClass::Request, member.id, &member.raft_address)
         .ok()?;
     let mut request = Request::new(CompareStateRequest {
         stamp: peers.stamp_for(member.id),

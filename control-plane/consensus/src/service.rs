@@ -90,7 +90,7 @@ impl RaftEndpoint {
         if let Err(reason) = admitted {
             return Attempt::Rejected(reason);
         }
-        propose::propose_local(&self.raft, &*self.reserve, txn, under, deadline).await
+        propose::propose_local(&self.raft, &self.reserve, txn, under, deadline).await
     }
 
     fn decode_request<T: DeserializeOwned>(&self, envelope: &pb::Envelope) -> Result<T, Status> {

@@ -12,7 +12,7 @@ use crate::{
     error::Error,
     members::{Outcome, alive, successor},
     options::Member,
-    peers::{Lane, Peers},
+    peers::{Peers, TrafficClass},
     propose::{retry_delay, with_deadline},
     state_machine::StateMachine,
     status::Status,
@@ -66,7 +66,7 @@ async fn transfer_remote(
     target: Option<u64>,
     deadline: Instant,
 ) -> Outcome {
-    let mut client = match peers.client(Lane::Request, leader.id, &leader.raft_address) {
+    let mut client = match peers.client(TrafficClass::Request, leader.id, &leader.raft_address) {
         Ok(client) => client,
         Err(error) => return Outcome::Unknown(error.to_string()),
     };

@@ -16,7 +16,7 @@ use tidegate_quota::{
     shard::Shard,
 };
 use tidegate_state::{
-    QuotaAccount, QuotaHandover, QuotaMark, Reply, Txn, level, op::SetQuotaMarks, query,
+    QuotaAccount, QuotaHandover, QuotaMark, Reply, Txn, level, op::SetHighWaterMarks, query,
 };
 use tidegate_telemetry::{clock::now_ms, tasks::blocking};
 use tokio::time::{Instant, timeout, timeout_at};
@@ -121,7 +121,7 @@ impl Quotas {
         let txn = Txn {
             actor: "quotas".to_owned(),
             time_ms: now_ms(),
-            ops: vec![SetQuotaMarks { epoch, marks }.into()],
+            ops: vec![SetHighWaterMarks { epoch, marks }.into()],
             ..Txn::default()
         };
         let remaining = deadline.saturating_duration_since(Instant::now());

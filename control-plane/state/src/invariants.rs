@@ -6,7 +6,8 @@ use bytes::Bytes;
 
 use crate::{
     ApiRecord, ApplicationRecord, AssetKind, AssetRecord, Collection as _, DeploymentRecord,
-    FeedRecord, Hash, MemoryState, StateReader as _, SubscriptionRecord, Table, TokenRecord,
+    DynamicValuesRecord, Hash, MemoryState, StateReader as _, SubscriptionRecord, Table,
+    TokenRecord,
     key::{self, Index},
     query::{self, Record, Resource},
 };
@@ -153,7 +154,7 @@ fn check_environment(
     for asset in &assets {
         check_asset(state, &asset.value, &mut rebuild);
     }
-    for feed in all::<FeedRecord>(state, environment) {
+    for feed in all::<DynamicValuesRecord>(state, environment) {
         if !feed.value.object_hash.is_empty() {
             rebuild.refer(&feed.value.object_hash);
         }
@@ -194,14 +195,14 @@ fn check_api(state: &MemoryState, api: &ApiRecord, rebuild: &mut Rebuild<'_>) {
             "an API runs with deployed groups only"
         );
     }
-    if api.has_feed {
+    if api.has_dynamic_values {
         rebuild.mark(&format!("properties/{}", api.id));
     }
     let properties = query::live(state, rebuild.environment, "properties", &api.id).unwrap();
     let live = query::live(state, rebuild.environment, "api", &api.id).unwrap();
     if let Some(properties) = properties {
         let live = live.as_ref().expect("properties are live with their API");
-        assert!(api.has_feed);
+        assert!(api.has_dynamic_values);
         assert_eq!(properties.value.tags, live.value.tags);
         assert_eq!(properties.value.plan_tags, live.value.plan_tags);
     }
@@ -240,7 +241,7 @@ fn check_asset(state: &MemoryState, asset: &AssetRecord, rebuild: &mut Rebuild<'
     if !asset.alias.is_empty() {
         rebuild.index(Index::AssetAlias, &kind.qualify(&asset.alias), id);
     }
-    if asset.is_deployed && asset.has_feed {
+    if asset.is_deployed && asset.has_dynamic_values {
         rebuild.mark(&kind.qualify(id));
     }
     let live = query::live(state, environment, kind.name(), id).unwrap();

@@ -79,7 +79,7 @@ pub fn required(op: &Op) -> u32 {
         | Op::DeleteAsset(_)
         | Op::DeployAsset(_)
         | Op::WithdrawAsset(_)
-        | Op::PutFeed(_)
+        | Op::PutDynamicValues(_)
         | Op::Join(_)
         | Op::RevokeIdentity(_)
         | Op::PutAuthority(_)
@@ -87,7 +87,7 @@ pub fn required(op: &Op) -> u32 {
         Op::PutNode(_) | Op::CheckState(_) => NODE_RECORDS,
         Op::SeeIdentities(_) | Op::ForgetIdentities(_) => SEEN_IDENTITIES,
         Op::PutQuotaOwners(_) | Op::MarkQuotas(_) => QUOTAS,
-        Op::SetQuotaMarks(_) => EXACT_QUOTA_MARKS,
+        Op::SetHighWaterMarks(_) => EXACT_QUOTA_MARKS,
         Op::PutDocument(op) => op.level.max(DOCUMENTS),
         Op::DeleteDocument(_) => DOCUMENTS,
     }

@@ -52,9 +52,9 @@ pub use quota::{QuotaAccount, QuotaHandover, QuotaMark, QuotaOwner, QuotaOwnersR
 pub use read_ahead::ReadAhead;
 pub use record::{
     ApiRecord, ApplicationRecord, AssetKind, AssetRecord, AuthorityRecord, ClusterRecord,
-    DeploymentRecord, EdgeRejection, EnvironmentRecord, FeedRecord, IdentityRecord, KeyRecord,
-    KeysetRecord, LiveRecord, ManifestRecord, NodeRecord, Role, SigningKeyRecord, Stored,
-    SubscriptionRecord, SubscriptionStatus, TagSet, TokenRecord, ViewRecord,
+    DeploymentRecord, DynamicValuesRecord, EdgeRejection, EnvironmentRecord, IdentityRecord,
+    KeyRecord, KeysetRecord, LiveRecord, ManifestRecord, NodeRecord, Role, SigningKeyRecord,
+    Stored, SubscriptionRecord, SubscriptionStatus, TagSet, TokenRecord, ViewRecord,
 };
 pub use rejection::code;
 pub use reply::Reply;

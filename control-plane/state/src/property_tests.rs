@@ -4,8 +4,8 @@ use bytes::Bytes;
 use proptest::{collection::vec, option, prelude::*};
 
 use crate::{
-    ApiRecord, ApplicationRecord, AssetRecord, AuthorityRecord, FeedRecord, KeyRecord, MemoryState,
-    Op, Overlay, Precondition, QuotaMark, QuotaOwner, ReadAhead, Reply, ResourceKind,
+    ApiRecord, ApplicationRecord, AssetRecord, AuthorityRecord, DynamicValuesRecord, KeyRecord,
+    MemoryState, Op, Overlay, Precondition, QuotaMark, QuotaOwner, ReadAhead, Reply, ResourceKind,
     StateReader as _, SubscriptionRecord, SubscriptionStatus, Table, TagSet, TokenRecord, Txn,
     Write, apply::apply_within, bounds::Bounds, digest, invariants, level, op,
 };
@@ -71,7 +71,7 @@ fn put_api() -> impl Strategy<Value = Op> {
 fn deploy() -> impl Strategy<Value = Op> {
     let shared = (option::weighted(0.3, name("group")), any::<bool>());
     (environment(), name("api"), 1..4_u64, tags(), shared).prop_map(
-        |(environment, api_id, number, tags, (group, has_feed))| {
+        |(environment, api_id, number, tags, (group, has_dynamic_values))| {
             let object = Bytes::from(format!("{api_id} {number}"));
             let plan_tags = vec![TagSet { tags: tags.clone() }];
             op::Deploy {
@@ -82,7 +82,7 @@ fn deploy() -> impl Strategy<Value = Op> {
                 tags,
                 plan_tags,
                 groups: group.into_iter().collect(),
-                has_feed,
+                has_dynamic_values,
                 ..Default::default()
             }
             .into()
@@ -102,10 +102,10 @@ fn asset_op() -> impl Strategy<Value = Op> {
             }
         ),
         3 => (environment(), kind(), 1..4_u64, any::<bool>()).prop_map(
-            |(environment, (kind, id), number, has_feed)| {
+            |(environment, (kind, id), number, has_dynamic_values)| {
                 let object = Bytes::from(format!("{kind} {number}"));
-                let has_feed = has_feed && kind == 2;
-                op::DeployAsset { environment, kind, id, number, object, has_feed, ..Default::default() }
+                let has_dynamic_values = has_dynamic_values && kind == 2;
+                op::DeployAsset { environment, kind, id, number, object, has_dynamic_values, ..Default::default() }
                     .into()
             }
         ),
@@ -126,8 +126,8 @@ fn asset_op() -> impl Strategy<Value = Op> {
                     0 => Bytes::new(),
                     time => Bytes::from(format!("{kind} {time}")),
                 };
-                let record = FeedRecord { fetched_ms, ..Default::default() };
-                op::PutFeed { environment, kind: kind.to_owned(), id, record, object }.into()
+                let record = DynamicValuesRecord { fetched_ms, ..Default::default() };
+                op::PutDynamicValues { environment, kind: kind.to_owned(), id, record, object }.into()
             }
         ),
     ]

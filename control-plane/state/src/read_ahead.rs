@@ -86,7 +86,7 @@ impl<R: StateReader> StateReader for ReadAhead<R> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{MemoryState, Write, tests::Counting};
+    use crate::{MemoryState, Write, tests::CompiledLimit};
 
     #[test]
     fn a_sequential_scan_takes_few_scans_of_the_store() {
@@ -97,7 +97,7 @@ mod tests {
             value: Some(Bytes::new()),
         };
         state.commit((0..1000).map(write).collect());
-        let reader = ReadAhead::new(Counting::new(state));
+        let reader = ReadAhead::new(CompiledLimit::new(state));
         let mut after = Some(Bytes::copy_from_slice(&9_u16.to_be_bytes()));
         let mut read = 10;
         loop {

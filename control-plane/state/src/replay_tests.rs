@@ -38,10 +38,8 @@ fn old_log_replays_to_same_state() {
     assert_eq!(digest.to_hex().as_str(), LEVEL_1_DIGEST.trim());
 }
 
-/// Rejections are stored for retries, so the digest covers their messages too. If one changes, replicas of two releases
-/// diverge during an upgrade.
-#[test]
-fn applications_dictionaries_and_their_rejections_keep_their_released_bytes() {
+/// Returns writes of applications and dictionaries, of which several are rejected.
+fn application_and_dictionary_ops() -> Vec<Op> {
     let (environment, kind) = (|| "DEFAULT".to_owned(), AssetKind::Dictionary.into());
     let mut ops = vec![Op::from(PutEnvironment {
         id: environment(),
@@ -102,8 +100,15 @@ fn applications_dictionaries_and_their_rejections_keep_their_released_bytes() {
             .into(),
         );
     }
+    ops
+}
+
+/// Rejections are stored for retries, so the digest covers their messages too. If one changes, replicas of two releases
+/// diverge during an upgrade.
+#[test]
+fn applications_dictionaries_and_their_rejections_keep_their_released_bytes() {
     let mut state = MemoryState::new();
-    for (index, op) in (1_u64..).zip(ops) {
+    for (index, op) in (1_u64..).zip(application_and_dictionary_ops()) {
         let txn = Txn {
             idempotency_key: index.to_string(),
             ops: vec![op],

@@ -666,13 +666,13 @@ fn key_is_shared_only_within_application() {
 }
 
 /// Counts reads.
-pub(crate) struct Counting<R> {
+pub(crate) struct CompiledLimit<R> {
     base: R,
     pub(crate) entries: Cell<usize>,
     pub(crate) scans: Cell<usize>,
 }
 
-impl<R> Counting<R> {
+impl<R> CompiledLimit<R> {
     pub(crate) fn new(base: R) -> Self {
         Self {
             base,
@@ -682,7 +682,7 @@ impl<R> Counting<R> {
     }
 }
 
-impl<R: StateReader> StateReader for Counting<R> {
+impl<R: StateReader> StateReader for CompiledLimit<R> {
     fn get(&self, table: Table, key: &[u8]) -> Result<Option<Bytes>, ReadError> {
         self.entries.set(self.entries.get() + 1);
         self.base.get(table, key)
@@ -729,7 +729,7 @@ fn subscriptions_between_scans_shorter_list() {
         held("s250-idle".into(), "popular", "idle"),
     ]);
     let check = |api: &str, application: &str, expected: &[&str]| {
-        let reader = Counting::new(&node.state);
+        let reader = CompiledLimit::new(&node.state);
         let found = query::subscriptions_between(&reader, ENV, api, application).unwrap();
         let ids: Vec<_> = found.iter().map(|held| held.value.id.as_str()).collect();
         assert_eq!(ids, expected, "{application} of {api}");

@@ -75,14 +75,7 @@ pub(crate) fn run(config: &Config) -> anyhow::Result<()> {
         state.raise(alarm);
     }
     let node = node_info(config, &edge_id)?;
-    let activation = Arc::new(Activation::new(
-        node.clone(),
-        member.environment().to_owned(),
-        boot.pepper.clone(),
-        planes.clone(),
-        boot.quarantine.clone(),
-    ));
-    activation.set_property_key(boot.property_key.expose());
+    let activation = activation(&node, &member, &boot, &planes);
     begin_probation(config, &mut cache, &state);
     // Before the listeners start, so that an edge with a valid cache serves its first request from
     // it.
@@ -98,14 +91,8 @@ pub(crate) fn run(config: &Config) -> anyhow::Result<()> {
     };
     let relay = relay_port(config, &runtime, &boot, drain.clone())?;
     let mut running = planes.start(config, &node, &services)?;
-    let info = technical_context(
-        config,
-        &member,
-        &edge_id,
-        &state,
-        planes,
-        rate_limiting.shared(),
-    );
+    let counters = rate_limiting.shared();
+    let info = technical_context(config, &member, &edge_id, &state, planes, counters);
     let technical = technical::start(config.listen.technical, info)?;
     let relay_address = relay.as_ref().map(|relay| relay.address);
     let endpoints = Endpoints::of(edge_id, running.addresses(), technical, relay_address);
@@ -119,17 +106,11 @@ pub(crate) fn run(config: &Config) -> anyhow::Result<()> {
         state,
         counters: rate_limiting.shared(),
     });
-    let (sender, credentials) = watch::channel(None);
+    let (sender, identity) = watch::channel(None);
     let control = member.control();
     let (relay, relaying) = relay.map(RelayPort::split).unzip();
     let sources = sources(config, &member);
-    let client = SyncClient::new(
-        session,
-        sources,
-        credentials.clone(),
-        Arc::clone(&local),
-        relay,
-    );
+    let client = SyncClient::new(session, sources, identity.clone(), local.clone(), relay);
     let tasks = Tasks::new();
     {
         let _entered = runtime.enter();
@@ -137,9 +118,9 @@ pub(crate) fn run(config: &Config) -> anyhow::Result<()> {
         tasks.spawn("membership", membership);
         tasks.spawn("sync client", client.run());
         if let Some((relay, listener)) = relaying {
-            Relay::serve(&relay, listener, credentials.clone(), &tasks);
+            Relay::serve(&relay, listener, identity.clone(), &tasks);
         }
-        rate_limiting.start(&tasks, credentials, endpoints.id, control);
+        rate_limiting.start(&tasks, identity, endpoints.id, control);
         spawn_background_tasks(config, &mut running, &local, &tasks);
     }
 
@@ -148,6 +129,23 @@ pub(crate) fn run(config: &Config) -> anyhow::Result<()> {
     stop_all(running, &tasks, runtime);
     cache_retry::retry(&local);
     Ok(())
+}
+
+fn activation(
+    node: &NodeInfo,
+    member: &Membership,
+    boot: &Boot,
+    planes: &DataPlanes,
+) -> Arc<Activation> {
+    let activation = Activation::new(
+        node.clone(),
+        member.environment().to_owned(),
+        boot.pepper.clone(),
+        planes.clone(),
+        boot.quarantine.clone(),
+    );
+    activation.set_property_key(boot.property_key.expose());
+    Arc::new(activation)
 }
 
 /// Spawns background tasks: certificate reload, stability marking, cache retry and readiness

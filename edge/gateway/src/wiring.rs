@@ -57,7 +57,7 @@ fn kafka(config: &Config) -> KafkaSettings {
     let listen = &config.listen.kafka;
     KafkaSettings {
         tls_address: listen.tls,
-        front: listen.advertised.clone(),
+        advertised: listen.advertised.clone(),
         balancers: config.balancers(&listen.advertised.id),
         plain_host: listen.plain_host.clone(),
         limits: KafkaLimits {

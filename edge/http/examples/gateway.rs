@@ -12,7 +12,7 @@ use tidegate_edge_http::{
     Gateway, GatewayParts, GatewaySettings, LiveConfig, compile::compile, metrics::Metrics,
 };
 use tidegate_edge_transport::{
-    bind::{Binds, start_workers},
+    bind::{ListenAddresses, start_workers},
     server::Limits,
 };
 use tidegate_model::{
@@ -82,9 +82,9 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
             workers: 1,
         })
     };
-    let binds = Binds {
+    let binds = ListenAddresses {
         http: Some(listen),
-        ..Binds::default()
+        ..ListenAddresses::default()
     };
     start_workers(
         1,

@@ -13,7 +13,7 @@ use tidegate_edge_core::{
     watch::WatchSource,
 };
 use tidegate_edge_transport::{
-    bind::{Balancers, Binds, Workers, start_workers},
+    bind::{Balancers, ListenAddresses, Workers, start_workers},
     server::Limits,
 };
 use tidegate_model::ConfigSnapshot;
@@ -64,9 +64,9 @@ impl HttpDataPlane {
         }
     }
 
-    fn binds(&self, tls: Option<&mut ListenerTls>) -> Binds {
+    fn binds(&self, tls: Option<&mut ListenerTls>) -> ListenAddresses {
         let (http, https) = (&self.settings.http, self.settings.https.as_ref());
-        Binds {
+        ListenAddresses {
             http: Some(http.address),
             client_verifier: tls.as_deref().map(ListenerTls::client_verifier),
             https: https

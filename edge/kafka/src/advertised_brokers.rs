@@ -5,7 +5,7 @@ use std::sync::Arc;
 use tidegate_kafka_codec::Text;
 use tidegate_kafka_rewrite as rewrite;
 
-use crate::{naming::Naming, ports::Ports, routes::KafkaApi};
+use crate::{naming::HostPatterns, ports::Ports, routes::KafkaApi};
 
 /// Advertised addresses and metadata of the cluster behind an API.
 #[derive(Debug)]
@@ -18,7 +18,10 @@ pub(crate) struct AdvertisedBrokers {
 #[derive(Clone, Debug)]
 pub(crate) enum ListenerKind {
     /// TLS with SNI, on one shared port.
-    Sni { naming: Arc<Naming>, port: u16 },
+    Sni {
+        naming: Arc<HostPatterns>,
+        port: u16,
+    },
     /// Plaintext, with one port per broker.
     Port { ports: Arc<Ports>, host: Text },
 }

@@ -32,7 +32,7 @@ pub struct KafkaSettings {
     /// The address of the TLS listener, if there is one.
     pub tls_address: Option<SocketAddr>,
     /// The names and plain-text ports by which clients reach APIs.
-    pub front: AdvertisedListeners,
+    pub advertised: AdvertisedListeners,
     /// Load balancers that must start each connection with a PROXY protocol header.
     pub balancers: Option<TrustedProxies>,
     /// The host advertised to plain-text clients; by default the address that they connected to.
@@ -65,7 +65,7 @@ impl KafkaDataPlane {
     }
 
     fn is_enabled(&self) -> bool {
-        self.settings.tls_address.is_some() || self.settings.front.plain.is_some()
+        self.settings.tls_address.is_some() || self.settings.advertised.plain.is_some()
     }
 }
 
@@ -77,7 +77,7 @@ impl DataPlane for KafkaDataPlane {
     fn stage(&self, _tags_changed: bool) -> Box<dyn StagedConfig> {
         Box::new(StagedKafka {
             live: Arc::clone(&self.live),
-            front: self.settings.front.clone(),
+            advertised: self.settings.advertised.clone(),
             routes: self.live.load_full(),
         })
     }
@@ -97,7 +97,7 @@ impl DataPlane for KafkaDataPlane {
             });
         let edge = KafkaEdge::start(KafkaParts {
             listen,
-            advertised: settings.front.clone(),
+            advertised: settings.advertised.clone(),
             balancers: settings.balancers.clone(),
             plain_host: settings.plain_host.clone(),
             live: Arc::clone(&self.live),
@@ -142,14 +142,14 @@ impl DataPlane for KafkaDataPlane {
 
 struct StagedKafka {
     live: Arc<KafkaLive>,
-    front: AdvertisedListeners,
+    advertised: AdvertisedListeners,
     routes: Arc<KafkaRoutes>,
 }
 
 impl StagedConfig for StagedKafka {
     fn compile(&mut self, snapshot: &ConfigSnapshot, node: &NodeInfo) -> Vec<ObjectRejection> {
         // Always against the active routes: they record which API holds a contested name or port.
-        let (routes, rejected) = compile(snapshot, &self.live, node, &self.front);
+        let (routes, rejected) = compile(snapshot, &self.live, node, &self.advertised);
         self.routes = Arc::new(routes);
         rejected
     }

@@ -38,7 +38,7 @@ pub use self::{
     listen::{KafkaEdge, KafkaLimits, KafkaListen, KafkaParts, StartError},
     live::KafkaLive,
     metrics::KafkaMetrics,
-    naming::{Naming, NamingError},
+    naming::{HostPatterns, NamingError},
     ports::PlainPorts,
     routes::{AdvertisedListeners, KafkaApi, KafkaRoutes, compile},
     sessions::{KafkaSession, KafkaSessions},

@@ -261,8 +261,16 @@ impl KafkaEdge {
             threads.push(thread(&format!("kafka-{number}"), working)?);
         }
         let (listener, stopped) = (listener.map(|(_, listener)| listener), stop.clone());
-        let acceptor =
-            move || run_acceptor(&parts, listener, ports, requests, &dispatcher, &stopped);
+        let acceptor = move || {
+            run_acceptor(
+                &parts,
+                listener,
+                ports.as_ref(),
+                requests,
+                &dispatcher,
+                &stopped,
+            )
+        };
         threads.push(thread("kafka", acceptor)?);
         Ok(Self {
             address,
@@ -396,7 +404,7 @@ fn run_worker(
 fn run_acceptor(
     parts: &KafkaParts,
     listener: Option<std::net::TcpListener>,
-    ports: Option<Arc<Ports>>,
+    ports: Option<&Arc<Ports>>,
     mut requests: PortRequests,
     dispatcher: &Dispatcher,
     stop: &CancellationToken,
@@ -420,7 +428,7 @@ fn run_acceptor(
         let mut clusters = HashMap::<usize, AbortOnDropHandle<()>>::new();
         loop {
             let routes = parts.live.load_full();
-            if let Some(ports) = &ports {
+            if let Some(ports) = ports {
                 ports.reconcile(&routes);
             }
             let number = |cluster: &Arc<Cluster>| Arc::as_ptr(cluster).addr();

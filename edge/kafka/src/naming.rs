@@ -8,7 +8,7 @@ const ID: &str = "{id}";
 
 /// Host name patterns.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Naming {
+pub struct HostPatterns {
     /// Prefix and suffix of the host in an API's bootstrap name.
     bootstrap: [Box<str>; 2],
     /// Text before the ID, between the ID and the host, and after the host.
@@ -34,7 +34,7 @@ pub(crate) struct ParsedName<'a> {
     pub(crate) node: Option<i32>,
 }
 
-impl Default for Naming {
+impl Default for HostPatterns {
     fn default() -> Self {
         Self {
             bootstrap: ["".into(), "".into()],
@@ -43,7 +43,7 @@ impl Default for Naming {
     }
 }
 
-impl Naming {
+impl HostPatterns {
     /// Parses patterns such as `{host}.kafka.example.org` and
     /// `broker-{id}-{host}.kafka.example.org`.
     ///
@@ -140,7 +140,7 @@ mod tests {
             ("kafka.{host}.local", "b{id}.{host}.local"),
         ];
         for (bootstrap, broker) in patterns {
-            let naming = Naming::new(bootstrap, broker).unwrap();
+            let naming = HostPatterns::new(bootstrap, broker).unwrap();
             let name = naming.bootstrap("orders");
             let api = ParsedName {
                 host: "orders",
@@ -160,7 +160,7 @@ mod tests {
 
     #[test]
     fn other_names_are_no_brokers() {
-        let naming = Naming::default();
+        let naming = HostPatterns::default();
         for name in [
             "broker-x-orders",
             "broker-07-orders",
@@ -176,7 +176,7 @@ mod tests {
 
     #[test]
     fn rejects_patterns_without_placeholders() {
-        assert!(Naming::new("kafka", "broker-{id}-{host}").is_err());
+        assert!(HostPatterns::new("kafka", "broker-{id}-{host}").is_err());
         for broker in [
             "{host}",
             "broker-{id}",
@@ -184,7 +184,7 @@ mod tests {
             "{host}-{id}",
             "{id}0{host}",
         ] {
-            assert!(Naming::new("{host}", broker).is_err(), "{broker}");
+            assert!(HostPatterns::new("{host}", broker).is_err(), "{broker}");
         }
     }
 }

@@ -25,7 +25,7 @@ use crate::{
     cluster::Cluster,
     fingerprint::ConfigFingerprints,
     live::KafkaLive,
-    naming::{Naming, ParsedName},
+    naming::{HostPatterns, ParsedName},
     port_claims::PortClaims,
     steps::Steps,
 };
@@ -36,7 +36,7 @@ pub struct AdvertisedListeners {
     /// Server ID by which the `servers` of a listener refer to this edge's Kafka server.
     pub id: String,
     /// Host name patterns of APIs and brokers for TLS clients.
-    pub naming: Naming,
+    pub naming: HostPatterns,
     /// Whether there is a TLS listener, so that an API can be served without its own port.
     pub has_tls: bool,
     /// Address for plaintext clients. The port is the default for APIs whose listener has none; 0
@@ -123,7 +123,7 @@ impl KafkaApi {
 impl KafkaRoutes {
     /// Resolves an SNI name to an API and broker, ignoring case and a trailing dot.
     #[must_use]
-    pub fn find(&self, naming: &Naming, name: &str) -> Option<(&Arc<KafkaApi>, Option<i32>)> {
+    pub fn find(&self, naming: &HostPatterns, name: &str) -> Option<(&Arc<KafkaApi>, Option<i32>)> {
         let name = name.strip_suffix('.').unwrap_or(name).to_ascii_lowercase();
         let mut parsed = naming.parse(&name);
         parsed.find_map(|ParsedName { host, node }| Some((self.hosts.get(host)?, node)))

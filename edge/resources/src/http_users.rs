@@ -13,8 +13,8 @@ use tidegate_expression::{
 };
 use tidegate_policies::resources::{CallMethod, HttpUsersConfig};
 use tidegate_policy::{
-    AuthenticationProvider, BoxFuture, CallOptions, ConfigError, Effort, Identity, OutboundCall,
-    ResourceError, Services,
+    AuthenticationProvider, BoxFuture, CallOptions, ConfigError, CostEstimate, Identity,
+    OutboundCall, ResourceError, Services,
 };
 
 use crate::credentials::are_plausible;
@@ -120,7 +120,8 @@ impl AuthenticationProvider for HttpUsers {
             let response = services.http.send(call).await;
             let response =
                 response.map_err(|error| ResourceError::Unavailable(error.to_string()))?;
-            let effort = Effort::for_expressions(self.condition.needs(), response.body().len());
+            let effort =
+                CostEstimate::for_expressions(self.condition.needs(), response.body().len());
             let evaluating = services.run_or_offload(effort, &self.condition, move |condition| {
                 scope.response = Some(value_of(&response));
                 condition.holds(&scope)

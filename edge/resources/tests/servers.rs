@@ -122,9 +122,9 @@ fn redis_keeps_values_for_their_time_and_is_found_again() {
 
 /// Marks services as those of a worker.
 #[derive(Debug)]
-struct Lane;
+struct TrafficClass;
 
-impl SlowLane for Lane {
+impl SlowLane for TrafficClass {
     fn run(&self, _task: LaneTask) -> Result<(), Overloaded> {
         Err(Overloaded)
     }
@@ -151,7 +151,7 @@ fn a_slow_lane_that_computes_delays_no_worker() {
         assert_eq!(has_begun.recv().unwrap(), Ok(None));
         let found = run(async {
             let services = Services {
-                slow_lane: Some(Rc::new(Lane)),
+                slow_lane: Some(Rc::new(TrafficClass)),
                 ..services()
             };
             cache.get("k", &services).await

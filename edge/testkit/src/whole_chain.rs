@@ -22,7 +22,7 @@ use tidegate_edge_http::{
     Gateway, GatewayParts, GatewaySettings, LiveConfig, compile::compile, metrics::Metrics,
 };
 use tidegate_edge_transport::{
-    bind::{Binds, Workers, start_workers},
+    bind::{ListenAddresses, Workers, start_workers},
     server::Limits,
 };
 use tidegate_model::{
@@ -173,9 +173,9 @@ fn start() -> Workers {
             workers: 1,
         })
     };
-    let binds = Binds {
+    let binds = ListenAddresses {
         http: Some((Ipv4Addr::LOCALHOST, 0).into()),
-        ..Binds::default()
+        ..ListenAddresses::default()
     };
     let workers = start_workers(
         1,

@@ -32,7 +32,7 @@ const JOIN_POLL: Duration = Duration::from_millis(10);
 
 /// Where to listen. Port 0 takes a free port, the same for all workers.
 #[derive(Clone, Debug, Default)]
-pub struct Binds {
+pub struct ListenAddresses {
     /// Plaintext listener.
     pub http: Option<SocketAddr>,
     /// TLS listener. An updated configuration applies from the next handshake.
@@ -133,7 +133,7 @@ impl Workers {
 /// running then.
 pub fn start_workers<H: Handler>(
     count: usize,
-    binds: &Binds,
+    binds: &ListenAddresses,
     make_handler: impl Fn(usize) -> H + Send + Sync + 'static,
     limits: &Limits,
     drain: CancellationToken,
@@ -209,7 +209,10 @@ impl WorkerSockets {
 }
 
 /// Binds one worker's sockets; the first worker resolves port 0 for the others.
-fn bind_worker(binds: &Binds, bound: &mut BoundAddresses) -> Result<WorkerSockets, StartError> {
+fn bind_worker(
+    binds: &ListenAddresses,
+    bound: &mut BoundAddresses,
+) -> Result<WorkerSockets, StartError> {
     let http = match binds.http {
         Some(address) => Some(bind(address, &mut bound.http)?),
         None => None,

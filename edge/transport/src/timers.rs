@@ -177,6 +177,7 @@ impl std::fmt::Debug for Deadline {
 
 impl Deadline {
     /// Registers an unarmed deadline.
+    #[expect(clippy::new_without_default, reason = "it needs a local runtime")]
     pub fn new() -> Deadline {
         let entry = TIMERS.with(|timers| {
             let entry = timers.add();

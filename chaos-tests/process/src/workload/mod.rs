@@ -8,9 +8,9 @@
 mod deployments;
 mod durability;
 mod registers;
+mod runner;
 mod shared;
 mod traffic;
-mod workload;
 
 pub use self::traffic::Target;
-pub use workload::{Totals, Workload};
+pub use runner::{Totals, Workload};

@@ -10,8 +10,8 @@ use tidegate_sync::{
     keyset_to_wire,
     limits::KEYSET_CHAIN_MAX,
     node::{
-        Delta, Effect, Input, NodeSession, ObjectChange, PublishedView, SessionParams, ValidHello,
-        WantedObject, check_hello,
+        Delta, Effect, Input, NodeSession, ObjectChange, PublishedView, RequestedObject,
+        SessionParams, ValidHello, check_hello,
     },
 };
 use tidegate_view::{Hash, SignedKeyset};
@@ -58,7 +58,11 @@ pub(crate) trait ViewSource {
     /// The changes from a root to a version.
     fn delta(&self, from: Hash, to: Arc<PublishedView>) -> Option<Arc<Delta>>;
     /// Objects of a version.
-    fn objects(&self, of: &PublishedView, wanted: Vec<WantedObject>) -> Option<Vec<ObjectChange>>;
+    fn objects(
+        &self,
+        of: &PublishedView,
+        wanted: Vec<RequestedObject>,
+    ) -> Option<Vec<ObjectChange>>;
 }
 
 impl ViewSource for Node {
@@ -78,7 +82,11 @@ impl ViewSource for Node {
         self.views.delta(from, to)
     }
 
-    fn objects(&self, _of: &PublishedView, wanted: Vec<WantedObject>) -> Option<Vec<ObjectChange>> {
+    fn objects(
+        &self,
+        _of: &PublishedView,
+        wanted: Vec<RequestedObject>,
+    ) -> Option<Vec<ObjectChange>> {
         self.views.objects(wanted)
     }
 }

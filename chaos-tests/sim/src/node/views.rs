@@ -13,7 +13,7 @@ use tidegate_control_distribution::views::{
     trees::{LiveObject, TrackedView, Unpublished, ViewTrees},
 };
 use tidegate_state::{Event, ResourceKind, Txn, ViewRecord, op::PublishView, query};
-use tidegate_sync::node::{Delta, ObjectChange, PublishedView, WantedObject};
+use tidegate_sync::node::{Delta, ObjectChange, PublishedView, RequestedObject};
 use tidegate_view::{EMPTY_ROOT, FORMAT, Hash, Manifest, SignedManifest, Signer as _, ViewTree};
 use tokio::{
     sync::{
@@ -106,7 +106,7 @@ impl Views {
         made.map(Arc::new)
     }
 
-    pub(super) fn objects(&self, wanted: Vec<WantedObject>) -> Option<Vec<ObjectChange>> {
+    pub(super) fn objects(&self, wanted: Vec<RequestedObject>) -> Option<Vec<ObjectChange>> {
         deltas::read_objects(&self.state, wanted).expect("in-memory reads cannot fail")
     }
 

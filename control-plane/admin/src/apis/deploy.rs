@@ -250,7 +250,7 @@ pub(super) fn deployment(
     };
     Ok(Ok(Deploy {
         groups: group_ids.into_iter().collect(),
-        has_feed: feed_of(&api).is_ok_and(|feed| feed.is_some()),
+        has_dynamic_values: dynamic_source_of(&api).is_ok_and(|feed| feed.is_some()),
         environment: environment.to_owned(),
         api_id: record.id.clone(),
         number,
@@ -269,7 +269,7 @@ pub(super) fn deployment(
 
 fn deployment_violations(definition: &Value, api: &Api) -> Vec<Violation> {
     let mut reasons = tidegate_check::undeployable(definition, api);
-    match feed_of(api) {
+    match dynamic_source_of(api) {
         Ok(None) => {}
         Ok(Some(feed)) => {
             let path = "services.dynamicProperty.configuration";
@@ -284,7 +284,7 @@ fn deployment_violations(definition: &Value, api: &Api) -> Vec<Violation> {
 }
 
 /// Returns the dynamic property source of an API, or the violations in its configuration.
-pub(crate) fn feed_of(api: &Api) -> Result<Option<DynamicValueSource>, Vec<Violation>> {
+pub(crate) fn dynamic_source_of(api: &Api) -> Result<Option<DynamicValueSource>, Vec<Violation>> {
     let Some(service) = &api.services.dynamic_property else {
         return Ok(None);
     };

@@ -52,7 +52,7 @@ pub(super) fn api(
             .collect(),
         document: record.document.clone(),
         document_text: document_text::of(&record.document),
-        feed: match record.has_feed {
+        feed: match record.has_dynamic_values {
             true => {
                 Some(fetched(state, environment, "properties", &record.id)?.unwrap_or_default())
             }

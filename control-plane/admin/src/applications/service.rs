@@ -15,7 +15,7 @@ use tonic::{Request, Response, Status};
 use super::validate::validate;
 use crate::{
     AdminError, Call, IdempotentRequest, Page, Store, environment, lookup, mint, page,
-    resource::{self, AssetRef, Kind as _, calls},
+    resource::{self, Kind as _, ResourceRef, calls},
     subscriptions::propagate_remaining,
 };
 
@@ -54,7 +54,7 @@ impl application_service_server::ApplicationService for ApplicationService {
             client_certificate: body.client_certificate,
         };
         validate(&record)?;
-        let named = AssetRef::parse(&environment, Applications, &record.id)?;
+        let named = ResourceRef::parse(&environment, Applications, &record.id)?;
         let prepare = move |state: &dyn StateReader| {
             resource::create(state, &environment, Applications, &record)
         };
@@ -70,7 +70,7 @@ impl application_service_server::ApplicationService for ApplicationService {
     ) -> Result<Response<Application>, Status> {
         let call = Call::of(&request)?;
         let body = request.into_inner();
-        let named = AssetRef::parse(&body.environment, Applications, &body.application)?;
+        let named = ResourceRef::parse(&body.environment, Applications, &body.application)?;
         let found = calls::get(&self.store.inline(), &call, named, RENDER).await?;
         Ok(Response::new(found))
     }
@@ -125,7 +125,7 @@ impl application_service_server::ApplicationService for ApplicationService {
             true => self.store.clone(),
             false => self.store.inline(),
         };
-        let named = AssetRef::parse(&environment, Applications, &body.application)?;
+        let named = ResourceRef::parse(&environment, Applications, &body.application)?;
         let prepare = move |state: &dyn StateReader| {
             resource::update(state, &named, &body.if_match, |stored| {
                 updated(stored, &body)
@@ -157,7 +157,7 @@ impl application_service_server::ApplicationService for ApplicationService {
         let content = body.encode_to_vec();
         let idempotency =
             IdempotentRequest::new(&call, "DeleteApplication", &body.idempotency_key, &content)?;
-        let named = AssetRef::parse(&body.environment, Applications, &body.application)?;
+        let named = ResourceRef::parse(&body.environment, Applications, &body.application)?;
         calls::delete(&self.store.inline(), &call, &idempotency, named).await?;
         Ok(Response::new(DeleteApplicationResponse {}))
     }

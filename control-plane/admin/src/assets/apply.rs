@@ -138,7 +138,7 @@ fn validate(
 ) -> Result<Asset, AdminError> {
     let asset = Asset::from_canonical(kind, canonical).map_err(AdminError::Invalid)?;
     let (mut violations, _) = tidegate_check::check_asset(canonical, &asset);
-    if let Some(feed) = deploy::feed_of(&asset) {
+    if let Some(feed) = deploy::dynamic_source_of(&asset) {
         let path = "provider.configuration.specification";
         violations.extend(deploy::check_transformation(feed, path));
     }

@@ -85,7 +85,7 @@ pub(super) fn deployment(
         label: annotation.label.clone(),
         message: annotation.message.clone(),
         object,
-        has_feed: feed_of(asset).is_some(),
+        has_dynamic_values: dynamic_source_of(asset).is_some(),
     })
 }
 
@@ -179,7 +179,7 @@ fn entries(
 }
 
 /// Returns the source of an asset's dynamic entries.
-pub(super) fn feed_of(asset: &Asset) -> Option<&DynamicValueSource> {
+pub(super) fn dynamic_source_of(asset: &Asset) -> Option<&DynamicValueSource> {
     match asset {
         Asset::Dictionary(Dictionary {
             source: DictionarySource::Dynamic(feed),

@@ -19,7 +19,7 @@ use crate::{
     AdminError, Call, Committed, IdempotentRequest, Page, PreparedWrite, Store,
     apis::{self, DeploymentAnnotation},
     await_propagation, client_address, environment,
-    resource::{self, AssetRef, calls},
+    resource::{self, ResourceRef, calls},
 };
 
 /// Serves `tidegate.admin.v1.AssetService`.
@@ -36,7 +36,7 @@ impl AssetService {
 
     /// Waits briefly for the change to reach the edges, so that a request right after the
     /// deployment sees it.
-    async fn wait_for_edges(&self, asset_ref: &AssetRef<AssetKind>, committed: &Committed) {
+    async fn wait_for_edges(&self, asset_ref: &ResourceRef<AssetKind>, committed: &Committed) {
         let (environment, revision) = (asset_ref.environment.as_str(), committed.revision);
         await_propagation::all_edges(&self.edges, environment, revision).await;
     }
@@ -50,7 +50,7 @@ impl asset_service_server::AssetService for AssetService {
     ) -> Result<Response<Asset>, Status> {
         let call = Call::of(&request)?;
         let body = request.into_inner();
-        let asset_ref = AssetRef::parse(&body.environment, kind_of(body.kind())?, &body.asset)?;
+        let asset_ref = ResourceRef::parse(&body.environment, kind_of(body.kind())?, &body.asset)?;
         let asset = calls::get(&self.store, &call, asset_ref, render::asset).await?;
         Ok(Response::new(asset))
     }
@@ -83,7 +83,7 @@ impl asset_service_server::AssetService for AssetService {
         let content = body.encode_to_vec();
         let idempotency =
             IdempotentRequest::new(&call, "DeleteAsset", &body.idempotency_key, &content)?;
-        let asset_ref = AssetRef::parse(&body.environment, kind_of(body.kind())?, &body.asset)?;
+        let asset_ref = ResourceRef::parse(&body.environment, kind_of(body.kind())?, &body.asset)?;
         let committed = calls::delete(&self.store, &call, &idempotency, asset_ref.clone()).await?;
         self.wait_for_edges(&asset_ref, &committed).await;
         Ok(Response::new(DeleteAssetResponse {}))
@@ -95,7 +95,7 @@ impl asset_service_server::AssetService for AssetService {
     ) -> Result<Response<ExportApiResponse>, Status> {
         let call = Call::of(&request)?;
         let body = request.into_inner();
-        let asset_ref = AssetRef::parse(&body.environment, kind_of(body.kind())?, &body.asset)?;
+        let asset_ref = ResourceRef::parse(&body.environment, kind_of(body.kind())?, &body.asset)?;
         let work = move |state: &dyn StateReader| export(state, &asset_ref, &body);
         Ok(Response::new(self.store.read(&call, work).await?))
     }
@@ -109,7 +109,7 @@ impl asset_service_server::AssetService for AssetService {
         let content = body.encode_to_vec();
         let idempotency =
             IdempotentRequest::new(&call, "DeployAsset", &body.idempotency_key, &content)?;
-        let asset_ref = AssetRef::parse(&body.environment, kind_of(body.kind())?, &body.asset)?;
+        let asset_ref = ResourceRef::parse(&body.environment, kind_of(body.kind())?, &body.asset)?;
         let annotation = DeploymentAnnotation::parse(&body.label, &body.message)?;
         let target = asset_ref.clone();
         let prepare = move |state: &dyn StateReader| {
@@ -156,7 +156,7 @@ impl asset_service_server::AssetService for AssetService {
         let content = body.encode_to_vec();
         let idempotency =
             IdempotentRequest::new(&call, "UndeployAsset", &body.idempotency_key, &content)?;
-        let asset_ref = AssetRef::parse(&body.environment, kind_of(body.kind())?, &body.asset)?;
+        let asset_ref = ResourceRef::parse(&body.environment, kind_of(body.kind())?, &body.asset)?;
         let target = asset_ref.clone();
         let prepare = move |state: &dyn StateReader| {
             let stored = asset_ref.find(state)?;
@@ -185,7 +185,7 @@ impl asset_service_server::AssetService for AssetService {
     ) -> Result<Response<ListDeploymentsResponse>, Status> {
         let call = Call::of(&request)?;
         let body = request.into_inner();
-        let asset_ref = AssetRef::parse(&body.environment, kind_of(body.kind())?, &body.asset)?;
+        let asset_ref = ResourceRef::parse(&body.environment, kind_of(body.kind())?, &body.asset)?;
         let work = move |state: &dyn StateReader, revision| {
             let stored = asset_ref.find(state)?;
             let owner = stored_kind(asset_ref.kind).owner(&stored.value.id);
@@ -208,7 +208,7 @@ impl asset_service_server::AssetService for AssetService {
 
 fn export(
     state: &dyn StateReader,
-    asset_ref: &AssetRef<AssetKind>,
+    asset_ref: &ResourceRef<AssetKind>,
     request: &ExportAssetRequest,
 ) -> Result<ExportApiResponse, AdminError> {
     let stored = asset_ref.find(state)?;

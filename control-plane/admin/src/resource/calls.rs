@@ -2,7 +2,7 @@
 
 use tidegate_state::{Resource, StateReader};
 
-use super::{AssetRef, Kind, Record};
+use super::{Kind, Record, ResourceRef};
 use crate::{AdminError, Call, Committed, IdempotentRequest, Page, PreparedWrite, Store};
 
 /// Converts a stored resource of an environment to the message of its service.
@@ -20,7 +20,7 @@ pub(crate) struct Listed<T> {
 pub(crate) async fn get<K: Kind, T: Send + 'static>(
     store: &Store,
     call: &Call,
-    named: AssetRef<K>,
+    named: ResourceRef<K>,
     render: Render<K, T>,
 ) -> Result<T, AdminError> {
     let work = move |state: &dyn StateReader| {
@@ -34,7 +34,7 @@ pub(crate) async fn get_after<K: Kind, T: Send + 'static>(
     store: &Store,
     call: &Call,
     committed: &Committed,
-    named: AssetRef<K>,
+    named: ResourceRef<K>,
     render: Render<K, T>,
 ) -> Result<T, AdminError> {
     let work = move |state: &dyn StateReader| {
@@ -70,7 +70,7 @@ pub(crate) async fn delete<K: Kind>(
     store: &Store,
     call: &Call,
     intent: &IdempotentRequest,
-    named: AssetRef<K>,
+    named: ResourceRef<K>,
 ) -> Result<Committed, AdminError> {
     let decide = move |state: &dyn StateReader| {
         let (stored, mut decision) = (named.find(state)?, PreparedWrite::default());

@@ -21,7 +21,7 @@ pub(crate) use self::{
     declarative::{Declarative, Header, Prepared, Request, by_id_or_name, check_name_is_free},
     export::export,
     kind::{Kind, Record},
-    read::{AssetRef, find, list},
+    read::{ResourceRef, find, list},
     registry::plain_kinds,
     write::{create, delete, put, require_revision, update},
 };

@@ -7,13 +7,13 @@ use crate::{AdminError, Page, environment, lookup};
 
 /// The resource that a request names.
 #[derive(Debug, Clone)]
-pub(crate) struct AssetRef<K> {
+pub(crate) struct ResourceRef<K> {
     pub environment: String,
     pub kind: K,
     pub name: String,
 }
 
-impl<K: Kind> AssetRef<K> {
+impl<K: Kind> ResourceRef<K> {
     pub(crate) fn parse(environment_id: &str, kind: K, name: &str) -> Result<Self, AdminError> {
         Ok(Self {
             environment: environment(environment_id)?,

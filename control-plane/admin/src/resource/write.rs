@@ -2,7 +2,7 @@
 
 use tidegate_state::{Collection as _, NamedRecord as _, Resource, StateReader, level, query};
 
-use super::{AssetRef, Kind, Record};
+use super::{Kind, Record, ResourceRef};
 use crate::{AdminError, PreparedWrite, lookup};
 
 /// Prepares the creation of a resource. Its ID must derive from the idempotency key, so that it
@@ -26,7 +26,7 @@ pub(crate) fn create<K: Kind>(
 /// The response is its ID.
 pub(crate) fn update<K: Kind>(
     state: &dyn StateReader,
-    named: &AssetRef<K>,
+    named: &ResourceRef<K>,
     if_match: &str,
     edit: impl FnOnce(&Record<K>) -> Result<Record<K>, AdminError>,
 ) -> Result<PreparedWrite, AdminError> {

@@ -28,7 +28,7 @@ use super::{
     search,
 };
 use crate::{
-    AdminError, Call, Committed, IdempotentRequest, Mint, Page, Store, await_propagation,
+    AdminError, Call, Committed, IdempotentRequest, Page, SecretDeriver, Store, await_propagation,
     environment, lookup, resource,
 };
 
@@ -36,12 +36,12 @@ use crate::{
 #[derive(Debug)]
 pub(crate) struct SubscriptionService {
     pub(super) store: Store,
-    pub(super) mint: Mint,
+    pub(super) mint: SecretDeriver,
     edges: Arc<EdgeDirectory>,
 }
 
 impl SubscriptionService {
-    pub(crate) fn new(store: Store, mint: Mint, edges: Arc<EdgeDirectory>) -> Self {
+    pub(crate) fn new(store: Store, mint: SecretDeriver, edges: Arc<EdgeDirectory>) -> Self {
         Self { store, mint, edges }
     }
 

@@ -6,7 +6,7 @@ use tidegate_identity::PeerKind;
 use tidegate_state::{ReadError, StateReader, TokenRecord, query};
 
 /// Minimum lifetime of a long-lived token. Shorter ones are for one machine and used immediately.
-const LIFE_MIN_MS: u64 = 30 * 24 * 60 * 60 * 1000;
+const LIFETIME_MIN_MS: u64 = 30 * 24 * 60 * 60 * 1000;
 
 /// Returns the long-lived join tokens that have uses left. Expired ones are included until they are revoked.
 ///
@@ -39,7 +39,8 @@ pub(crate) fn has_joined_with(
 
 fn is_long_lived(token: &TokenRecord) -> bool {
     let is_join_token = matches!(Role::of(token), Some(Role::Edge | Role::Node));
-    let lives_long = |expires_ms: u64| expires_ms.saturating_sub(token.created_ms) >= LIFE_MIN_MS;
+    let lives_long =
+        |expires_ms: u64| expires_ms.saturating_sub(token.created_ms) >= LIFETIME_MIN_MS;
     is_join_token && token.uses_left != Some(0) && token.expires_ms.is_some_and(lives_long)
 }
 
@@ -57,9 +58,9 @@ mod tests {
             ..TokenRecord::default()
         };
         let edges = |life_ms, uses_left| token(Role::Edge, life_ms, Some(uses_left));
-        assert!(is_long_lived(&edges(LIFE_MIN_MS, 1)));
-        assert!(!is_long_lived(&edges(LIFE_MIN_MS - 1, 1)));
-        assert!(!is_long_lived(&edges(LIFE_MIN_MS, 0)));
-        assert!(!is_long_lived(&token(Role::Viewer, LIFE_MIN_MS, None)));
+        assert!(is_long_lived(&edges(LIFETIME_MIN_MS, 1)));
+        assert!(!is_long_lived(&edges(LIFETIME_MIN_MS - 1, 1)));
+        assert!(!is_long_lived(&edges(LIFETIME_MIN_MS, 0)));
+        assert!(!is_long_lived(&token(Role::Viewer, LIFETIME_MIN_MS, None)));
     }
 }

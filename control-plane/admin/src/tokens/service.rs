@@ -20,7 +20,9 @@ use super::{
     render::{render, wire_role},
     validate::{LIST_MAX, check, require_other_admin},
 };
-use crate::{AdminError, Call, IdempotentRequest, Mint, PreparedWrite, Store, environment};
+use crate::{
+    AdminError, Call, IdempotentRequest, PreparedWrite, SecretDeriver, Store, environment,
+};
 
 /// Default lifetime of a join token, which is normally used immediately.
 const JOIN_TTL_SECONDS: u64 = 3600;
@@ -29,14 +31,40 @@ const JOIN_TTL_SECONDS: u64 = 3600;
 #[derive(Debug)]
 pub(crate) struct TokenService {
     store: Store,
-    mint: Mint,
+    mint: SecretDeriver,
     tls: Tls,
 }
 
 impl TokenService {
-    pub(crate) fn new(store: Store, mint: Mint, tls: Tls) -> Self {
+    pub(crate) fn new(store: Store, mint: SecretDeriver, tls: Tls) -> Self {
         Self { store, mint, tls }
     }
+}
+
+/// Prepares the write that stores a new token.
+fn prepare_token(
+    state: &dyn StateReader,
+    record: &TokenRecord,
+) -> Result<PreparedWrite, AdminError> {
+    // An older node would drop the `relays` field from the token.
+    if record.relays && query::feature_level(state)? < level::RELAYS {
+        let message =
+            "the cluster is at an older feature level: tidegate cluster raise-level first";
+        return Err(AdminError::precondition("FEATURE_LEVEL", message));
+    }
+    let mut write = PreparedWrite::default();
+    // The ID and secret are derived from the idempotency key, so the token exists only if
+    // this call was already executed.
+    if query::token(state, &record.id)?.is_none() {
+        write.require_revision(ResourceKind::Token, "", &record.id, 0);
+        write.ops.push(
+            PutToken {
+                record: record.clone(),
+            }
+            .into(),
+        );
+    }
+    Ok(write)
 }
 
 #[tonic::async_trait]
@@ -101,27 +129,7 @@ impl token_service_server::TokenService for TokenService {
             relays: body.relays,
         };
         let id = record.id.clone();
-        let prepare = move |state: &dyn StateReader| {
-            // An older node would drop the `relays` field from the token.
-            if record.relays && query::feature_level(state)? < level::RELAYS {
-                let message =
-                    "the cluster is at an older feature level: tidegate cluster raise-level first";
-                return Err(AdminError::precondition("FEATURE_LEVEL", message));
-            }
-            let mut write = PreparedWrite::default();
-            // The ID and secret are derived from the idempotency key, so the token exists only if
-            // this call was already executed.
-            if query::token(state, &record.id)?.is_none() {
-                write.require_revision(ResourceKind::Token, "", &record.id, 0);
-                write.ops.push(
-                    PutToken {
-                        record: record.clone(),
-                    }
-                    .into(),
-                );
-            }
-            Ok(write)
-        };
+        let prepare = move |state: &dyn StateReader| prepare_token(state, &record);
         let committed = self.store.write(&call, &idempotency, prepare).await?;
         let work = move |state: &dyn StateReader| {
             let stored = query::token(state, &id)?;

@@ -28,12 +28,24 @@ pub enum KeyError {
 /// without the holder.
 pub trait KeyHolder: Send + Sync {
     /// Generates a CA key.
+    ///
+    /// # Errors
+    /// If the key cannot be generated or sealed.
     fn generate_authority(&self) -> Result<Bytes, KeyError>;
     /// Opens a CA key.
+    ///
+    /// # Errors
+    /// If `stored` is not a CA key of this holder.
     fn authority(&self, stored: &[u8]) -> Result<AuthorityKey, KeyError>;
     /// Generates a manifest signing key.
+    ///
+    /// # Errors
+    /// If the key cannot be generated or sealed.
     fn generate_signer(&self) -> Result<Bytes, KeyError>;
     /// Opens a manifest signing key.
+    ///
+    /// # Errors
+    /// If `stored` is not a signing key of this holder.
     fn signer(&self, stored: &[u8]) -> Result<Arc<dyn Signer>, KeyError>;
 }
 

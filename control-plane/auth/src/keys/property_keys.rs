@@ -82,9 +82,9 @@ mod tests {
 
     use super::*;
 
-    struct Counting(FileSigner, AtomicUsize);
+    struct CompiledLimit(FileSigner, AtomicUsize);
 
-    impl Signer for Counting {
+    impl Signer for CompiledLimit {
         fn key_id(&self) -> &str {
             self.0.key_id()
         }
@@ -102,7 +102,7 @@ mod tests {
     #[test]
     fn signs_once_per_environment() {
         let signer = FileSigner::from_pkcs8(&FileSigner::generate().unwrap()).unwrap();
-        let signer = Arc::new(Counting(signer, AtomicUsize::new(0)));
+        let signer = Arc::new(CompiledLimit(signer, AtomicUsize::new(0)));
         let keys = PropertyKeys::new(Arc::clone(&signer) as Arc<dyn Signer>);
         let first = keys.secret("DEFAULT").unwrap();
         for _ in 0..10 {

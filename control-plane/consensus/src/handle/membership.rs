@@ -16,7 +16,7 @@ use crate::{
     members::{self, MemberChange},
     node_registry::EvictionReason,
     options::Member,
-    peers::Lane,
+    peers::TrafficClass,
     transfer,
     types::PeerNode,
 };
@@ -110,7 +110,7 @@ impl Consensus {
     /// Fails if the node does not respond in time.
     pub async fn notify_removed(&self, node: &Member) -> Result<(), Error> {
         let Shared { peers, .. } = &*self.shared;
-        let mut client = peers.client(Lane::Request, node.id, &node.raft_address)?;
+        let mut client = peers.client(TrafficClass::Request, node.id, &node.raft_address)?;
         let mut request = Request::new(DismissRequest {
             stamp: peers.stamp_for(node.id),
         });

@@ -22,7 +22,7 @@ use super::{
 use crate::{
     error::MembershipChangeError,
     options::Member,
-    peers::{Lane, Peers},
+    peers::{Peers, TrafficClass},
     propose::{retry_delay, with_deadline},
     state_machine::StateMachine,
     status::Status,
@@ -103,7 +103,7 @@ async fn change_remote(
     change: &MemberChange,
     deadline: Instant,
 ) -> Outcome {
-    let mut client = match peers.client(Lane::Request, leader.id, &leader.raft_address) {
+    let mut client = match peers.client(TrafficClass::Request, leader.id, &leader.raft_address) {
         Ok(client) => client,
         Err(error) => return Outcome::Unknown(error.to_string()),
     };

@@ -7,7 +7,7 @@ use std::{
 };
 
 use tidegate_consensus::Consensus;
-use tidegate_state::{Event, FeedRecord, Reply, ResourceKind, Txn, op::PutFeed};
+use tidegate_state::{DynamicValuesRecord, Event, Reply, ResourceKind, Txn, op::PutDynamicValues};
 use tidegate_telemetry::{clock::now_ms, tasks::Tasks};
 use tokio::{
     sync::{Semaphore, broadcast::error::RecvError},
@@ -18,7 +18,7 @@ use tokio::{
 use super::{
     entries::{self, Entries},
     fetch::{EgressConfig, Fetcher},
-    source::{self, FeedOwner, Source},
+    source::{self, Source, ValueOwner},
 };
 
 /// Maximum number of concurrent fetches.
@@ -32,7 +32,7 @@ const RELOAD_INTERVAL_MIN: Duration = Duration::from_millis(100);
 const ERROR_CHARS_MAX: usize = 256;
 
 /// Result of one fetch.
-type Outcome = (FeedOwner, Result<Entries, String>);
+type Outcome = (ValueOwner, Result<Entries, String>);
 
 /// Spawns the task that fetches values while this node is the leader.
 ///
@@ -41,7 +41,7 @@ type Outcome = (FeedOwner, Result<Entries, String>);
 pub fn start(consensus: Consensus, egress: EgressConfig, tasks: &Tasks) -> anyhow::Result<()> {
     let fetcher = Fetcher::new(egress)?;
     let events = consensus.events();
-    let feeds = FeedScheduler {
+    let feeds = FetchScheduler {
         consensus,
         fetcher,
         permits: Arc::new(Semaphore::new(CALLS_MAX)),
@@ -52,29 +52,29 @@ pub fn start(consensus: Consensus, egress: EgressConfig, tasks: &Tasks) -> anyho
     Ok(())
 }
 
-struct FeedScheduler {
+struct FetchScheduler {
     consensus: Consensus,
     fetcher: Fetcher,
     permits: Arc<Semaphore>,
     /// In-flight fetches, aborted on drop.
     calls: JoinSet<Outcome>,
-    scheduled: HashMap<FeedOwner, ScheduledFeed>,
+    scheduled: HashMap<ValueOwner, ScheduledFetch>,
 }
 
 /// A feed and its schedule.
-struct ScheduledFeed {
+struct ScheduledFetch {
     source: Arc<Source>,
     due_ms: Option<u64>,
     call: Option<AbortHandle>,
 }
 
-impl ScheduledFeed {
+impl ScheduledFetch {
     fn is_running(&self) -> bool {
         self.call.as_ref().is_some_and(|call| !call.is_finished())
     }
 }
 
-impl FeedScheduler {
+impl FetchScheduler {
     async fn run(
         mut self,
         mut events: tokio::sync::broadcast::Receiver<Arc<tidegate_consensus::AppliedBatch>>,
@@ -102,7 +102,7 @@ impl FeedScheduler {
             };
             tokio::select! {
                 batch = events.recv() => match batch {
-                    Ok(batch) => is_stale |= batch.reset || batch.events.iter().any(affects_feeds),
+                    Ok(batch) => is_stale |= batch.reset || batch.events.iter().any(affects_sources),
                     Err(RecvError::Lagged(_)) => is_stale = true,
                     Err(RecvError::Closed) => return,
                 },
@@ -134,11 +134,11 @@ impl FeedScheduler {
         let mut before = std::mem::take(&mut self.scheduled);
         for (owner, source) in sources {
             let feed = match before.remove(&owner) {
-                Some(feed) if feed.source.is_same(&source) => ScheduledFeed {
+                Some(feed) if feed.source.is_same(&source) => ScheduledFetch {
                     source: Arc::new(source),
                     ..feed
                 },
-                other => ScheduledFeed {
+                other => ScheduledFetch {
                     due_ms: source.first_due(now),
                     source: Arc::new(source),
                     call: other.and_then(|feed| feed.call),
@@ -180,7 +180,7 @@ impl FeedScheduler {
     }
 
     /// Writes the result of a fetch to the log, if anything changed.
-    async fn record(&mut self, owner: FeedOwner, outcome: Result<Entries, String>) {
+    async fn record(&mut self, owner: ValueOwner, outcome: Result<Entries, String>) {
         let Some(feed) = self.scheduled.get_mut(&owner) else {
             return;
         };
@@ -224,7 +224,7 @@ impl FeedScheduler {
 }
 
 /// Returns whether an event may change a source or its last result.
-fn affects_feeds(event: &Event) -> bool {
+fn affects_sources(event: &Event) -> bool {
     match event.kind {
         ResourceKind::Asset | ResourceKind::Feed => true,
         ResourceKind::Live => event.live.as_ref().is_some_and(|live| live.kind == "api"),
@@ -252,11 +252,11 @@ async fn call(fetcher: &Fetcher, source: &Source) -> Result<Entries, String> {
 
 /// Returns the operation to record; `None` if nothing changed.
 pub(super) fn change(
-    owner: &FeedOwner,
+    owner: &ValueOwner,
     source: &Source,
     outcome: Result<Entries, String>,
     now_ms: u64,
-) -> Option<PutFeed> {
+) -> Option<PutDynamicValues> {
     let last = &source.last;
     let (record, object) = match outcome {
         Ok(entries) => {
@@ -264,9 +264,9 @@ pub(super) fn change(
             if !is_new && last.error.is_empty() {
                 return None;
             }
-            let record = FeedRecord {
+            let record = DynamicValuesRecord {
                 fetched_ms: if is_new { now_ms } else { last.fetched_ms },
-                ..FeedRecord::default()
+                ..DynamicValuesRecord::default()
             };
             let object = if is_new {
                 source.object(owner, entries)?
@@ -281,7 +281,7 @@ pub(super) fn change(
                 0 => now_ms,
                 since => since,
             };
-            let record = FeedRecord {
+            let record = DynamicValuesRecord {
                 error,
                 failing_since_ms: since,
                 ..last.clone()
@@ -289,7 +289,7 @@ pub(super) fn change(
             (record, bytes::Bytes::new())
         }
     };
-    Some(PutFeed {
+    Some(PutDynamicValues {
         environment: owner.environment.clone(),
         kind: owner.kind.as_str().to_owned(),
         id: owner.id.clone(),

@@ -10,7 +10,7 @@ use tidegate_model::{
     asset::{DictionarySource, DynamicValueSource},
 };
 use tidegate_state::{
-    AssetKind as StoredKind, Collection as _, FeedRecord, ReadError, StateReader, query,
+    AssetKind as StoredKind, Collection as _, DynamicValuesRecord, ReadError, StateReader, query,
 };
 
 use super::scheduler::LastEntries;
@@ -20,7 +20,7 @@ const PAGE: usize = 500;
 
 /// The resource that a feed belongs to.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
-pub(super) struct FeedOwner {
+pub(super) struct ValueOwner {
     pub environment: String,
     /// A dictionary, or the properties of an API.
     pub kind: ObjectKind,
@@ -35,7 +35,7 @@ pub(super) struct Source {
     /// The key of a dictionary.
     key: String,
     /// Recorded result of the last fetch.
-    pub last: FeedRecord,
+    pub last: DynamicValuesRecord,
     /// The latest entries; `None` before the first fetch.
     pub entries: Option<LastEntries>,
 }
@@ -45,7 +45,7 @@ impl Source {
     pub(super) fn for_tests(
         feed: DynamicValueSource,
         entries: Option<LastEntries>,
-        last: FeedRecord,
+        last: DynamicValuesRecord,
     ) -> Self {
         Self {
             feed,
@@ -75,7 +75,7 @@ impl Source {
     }
 
     /// Serialises the object that edges receive.
-    pub(super) fn object(&self, owner: &FeedOwner, entries: LastEntries) -> Option<Bytes> {
+    pub(super) fn object(&self, owner: &ValueOwner, entries: LastEntries) -> Option<Bytes> {
         let object = match owner.kind {
             ObjectKind::Dictionary => serde_json::to_vec(&DictionaryObject {
                 id: owner.id.clone(),
@@ -92,7 +92,7 @@ impl Source {
 }
 
 /// Reads the sources of all environments.
-pub(super) fn read_all(state: &dyn StateReader) -> Result<Vec<(FeedOwner, Source)>, ReadError> {
+pub(super) fn read_all(state: &dyn StateReader) -> Result<Vec<(ValueOwner, Source)>, ReadError> {
     let mut sources = Vec::new();
     let mut after: Option<String> = None;
     loop {
@@ -110,7 +110,7 @@ pub(super) fn read_all(state: &dyn StateReader) -> Result<Vec<(FeedOwner, Source
 fn read_environment(
     state: &dyn StateReader,
     environment: &str,
-    sources: &mut Vec<(FeedOwner, Source)>,
+    sources: &mut Vec<(ValueOwner, Source)>,
 ) -> Result<(), ReadError> {
     let mut after: Option<String> = None;
     loop {
@@ -122,7 +122,7 @@ fn read_environment(
             let Ok(kind) = kind.parse::<ObjectKind>() else {
                 continue;
             };
-            let owner = FeedOwner {
+            let owner = ValueOwner {
                 environment: environment.to_owned(),
                 kind,
                 id: id.to_owned(),
@@ -140,8 +140,8 @@ fn read_environment(
 }
 
 /// Reads one source; returns `None` if its deployed definition cannot be parsed.
-fn read_one(state: &dyn StateReader, owner: &FeedOwner) -> Result<Option<Source>, ReadError> {
-    let FeedOwner {
+fn read_one(state: &dyn StateReader, owner: &ValueOwner) -> Result<Option<Source>, ReadError> {
+    let ValueOwner {
         environment,
         kind,
         id,

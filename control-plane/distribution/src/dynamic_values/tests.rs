@@ -9,18 +9,18 @@ use tidegate_model::{
     ObjectKind,
     asset::{DynamicValueSource, FetchSchedule},
 };
-use tidegate_state::FeedRecord;
+use tidegate_state::DynamicValuesRecord;
 
 use super::{
     EgressConfig, SystemProxy,
     entries::Entries,
     fetch::{FetchError, Fetcher},
     scheduler::change,
-    source::{FeedOwner, Source},
+    source::{Source, ValueOwner},
 };
 
-fn owner() -> FeedOwner {
-    FeedOwner {
+fn owner() -> ValueOwner {
+    ValueOwner {
         environment: "DEFAULT".to_owned(),
         kind: ObjectKind::Dictionary,
         id: "routing".to_owned(),
@@ -43,13 +43,13 @@ fn entries(value: &str) -> Entries {
     Entries::from([("a".to_owned(), value.to_owned())])
 }
 
-fn source(entries: Option<Entries>, last: FeedRecord) -> Source {
+fn source(entries: Option<Entries>, last: DynamicValuesRecord) -> Source {
     Source::for_tests(feed("http://127.0.0.1:1/"), entries, last)
 }
 
 #[test]
 fn records_only_changes() {
-    let known = source(Some(entries("1")), FeedRecord::default());
+    let known = source(Some(entries("1")), DynamicValuesRecord::default());
     assert_eq!(change(&owner(), &known, Ok(entries("1")), 5), None);
     let new = change(&owner(), &known, Ok(entries("2")), 5).unwrap();
     assert_eq!(new.record.fetched_ms, 5);
@@ -60,9 +60,9 @@ fn records_only_changes() {
 fn failure_is_recorded_once_and_cleared_on_success() {
     let known = source(
         Some(entries("1")),
-        FeedRecord {
+        DynamicValuesRecord {
             fetched_ms: 3,
-            ..FeedRecord::default()
+            ..DynamicValuesRecord::default()
         },
     );
     let failed = change(&owner(), &known, Err("down".to_owned()), 5).unwrap();
@@ -84,10 +84,13 @@ fn failure_is_recorded_once_and_cleared_on_success() {
 
 #[test]
 fn first_fetch_is_due_immediately() {
-    assert_eq!(source(None, FeedRecord::default()).first_due(7), Some(7));
-    let last = FeedRecord {
+    assert_eq!(
+        source(None, DynamicValuesRecord::default()).first_due(7),
+        Some(7)
+    );
+    let last = DynamicValuesRecord {
         fetched_ms: 6_500,
-        ..FeedRecord::default()
+        ..DynamicValuesRecord::default()
     };
     assert_eq!(
         source(Some(entries("1")), last).first_due(7_000),

@@ -114,7 +114,7 @@ mod tests {
 
     use super::*;
 
-    fn question() -> ask::Kind {
+    fn query() -> ask::Kind {
         ask::Kind::Endpoints(EndpointsAsk {})
     }
 
@@ -133,11 +133,7 @@ mod tests {
         let sender = async {
             let mut errors = Vec::new();
             for timeout_ms in [60_000, 10, 60_000] {
-                errors.push(
-                    line.query(question(), within(timeout_ms))
-                        .await
-                        .unwrap_err(),
-                );
+                errors.push(line.query(query(), within(timeout_ms)).await.unwrap_err());
             }
             errors
         };
@@ -149,7 +145,7 @@ mod tests {
         ];
         assert_eq!(errors, expected);
         drop(pending_query);
-        let gone = line.query(question(), within(60_000)).await;
+        let gone = line.query(query(), within(60_000)).await;
         assert_eq!(gone, Err(QueryError::NotConnected));
     }
 

@@ -7,7 +7,7 @@ use std::{
 
 use parking_lot::Mutex;
 use tidegate_state::{ReadError, StateReader, query};
-use tidegate_sync::node::{Delta, ObjectChange, PublishedView, WantedObject, delta_changes};
+use tidegate_sync::node::{Delta, ObjectChange, PublishedView, RequestedObject, delta_changes};
 use tidegate_view::{Hash, TreeChange, ViewTree};
 use tokio::{sync::SetOnce, task::spawn_blocking};
 
@@ -180,10 +180,10 @@ pub fn compute(
 /// Fails if the state cannot be read.
 pub fn read_objects(
     state: &dyn StateReader,
-    wanted: Vec<WantedObject>,
+    wanted: Vec<RequestedObject>,
 ) -> Result<Option<Vec<ObjectChange>>, ReadError> {
     let mut objects = Vec::with_capacity(wanted.len());
-    for WantedObject {
+    for RequestedObject {
         kind,
         id,
         object_hash,

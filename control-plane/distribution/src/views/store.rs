@@ -7,7 +7,7 @@ use tidegate_consensus::Consensus;
 use tidegate_control_auth::keys::SigningKeys;
 use tidegate_state::LiveChange;
 use tidegate_storage::StateDb;
-use tidegate_sync::node::{Delta, ObjectChange, PublishedView, WantedObject};
+use tidegate_sync::node::{Delta, ObjectChange, PublishedView, RequestedObject};
 use tidegate_telemetry::tasks::Tasks;
 use tidegate_view::{EMPTY_ROOT, Hash, ViewTree};
 use tokio::sync::watch;
@@ -136,7 +136,7 @@ impl Views {
     }
 
     /// Reads objects of a published version; `None` if a newer one has replaced any.
-    pub(crate) async fn objects(&self, wanted: Vec<WantedObject>) -> Option<Vec<ObjectChange>> {
+    pub(crate) async fn objects(&self, wanted: Vec<RequestedObject>) -> Option<Vec<ObjectChange>> {
         let state = self.state.clone();
         let read = tokio::task::spawn_blocking(move || deltas::read_objects(&state, wanted)).await;
         match read {

@@ -112,14 +112,14 @@ mod tests {
             .encode()
             .into();
         let roots = vec![root];
-        let mut beginning = NewEpoch { epoch: None, roots };
+        let mut new_epoch = NewEpoch { epoch: None, roots };
         for (requested, expected) in [(None, Some(3)), (Some(2), None), (Some(7), Some(7))] {
-            beginning.epoch = requested;
-            let started = beginning.keyset_after(&newest).ok();
+            new_epoch.epoch = requested;
+            let started = new_epoch.keyset_after(&newest).ok();
             let started = started.map(|(keyset, _)| (keyset.version, keyset.epoch));
             assert_eq!(started, expected.map(|epoch| (4, epoch)), "{requested:?}");
         }
-        beginning.roots = vec![signer()];
-        assert!(beginning.keyset_after(&newest).is_err());
+        new_epoch.roots = vec![signer()];
+        assert!(new_epoch.keyset_after(&newest).is_err());
     }
 }

@@ -32,13 +32,13 @@ pub(crate) struct RecoverArguments {
     #[arg(long, required = true)]
     pub force_new_cluster: bool,
     #[command(flatten)]
-    pub beginning: NewEpochArguments,
+    pub new_epoch: NewEpochArguments,
 }
 
 /// Turns a node's data directory into a single-node cluster.
 pub(crate) async fn recover(arguments: RecoverArguments) -> anyhow::Result<()> {
     let config = Config::load_standalone(arguments.settings.clone(), arguments.config.as_deref())?;
-    let new_epoch = arguments.beginning.load(&config)?;
+    let new_epoch = arguments.new_epoch.load(&config)?;
     let node = member(&config);
     // Run all checks before changing anything: with the wrong keys, no edge would follow.
     bootstrap::check_reachable(&node)?;

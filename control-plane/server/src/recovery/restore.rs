@@ -40,7 +40,7 @@ pub(crate) struct RestoreArguments {
     #[arg(long, env = "TIDEGATE_CONFIG", value_name = "FILE")]
     pub config: Option<PathBuf>,
     #[command(flatten)]
-    pub beginning: NewEpochArguments,
+    pub new_epoch: NewEpochArguments,
 }
 
 /// Restores a backup into an empty data directory as a single-node cluster.
@@ -62,7 +62,7 @@ pub(crate) async fn restore(mut arguments: RestoreArguments) -> anyhow::Result<(
         index.next_node_id
     );
     let config = Config::load_standalone(arguments.settings.clone(), arguments.config.as_deref())?;
-    let new_epoch = arguments.beginning.load(&config)?;
+    let new_epoch = arguments.new_epoch.load(&config)?;
     let newest = index.keysets.last().context("the backup has no keyset")?;
     new_epoch.keyset_after(newest)?;
     bootstrap::check_reachable(&member(&config))?;

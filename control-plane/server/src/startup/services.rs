@@ -57,7 +57,7 @@ impl Node {
         let authenticator = Authenticator::new(Arc::new(consensus.state()));
         let property_keys = PropertyKeys::new(Arc::clone(&cluster.key));
         let views = Views::start(consensus.clone(), Arc::clone(&signing), tasks);
-        let attendance = LastSeenTracker::start(consensus, &edges, tls.lifetime(), tasks);
+        let last_seen = LastSeenTracker::start(consensus, &edges, tls.lifetime(), tasks);
         let join = JoinEndpoint {
             consensus: consensus.clone(),
             authenticator: authenticator.clone(),
@@ -94,7 +94,7 @@ impl Node {
             signing,
             property_keys,
             join,
-            attendance,
+            last_seen,
             restricted_domains: config.restricted_domains.clone(),
         };
         Ok(tidegate_control_admin::routes(admin, calls)

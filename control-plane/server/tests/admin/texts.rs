@@ -140,11 +140,8 @@ async fn request_strings_are_accepted_or_rejected_by_field() {
                 ..UpdateApplicationRequest::default()
             };
             let response = admin.applications.update_application(request).await;
-            failures.extend(unexpected_response(
-                &format!("application {location}"),
-                &text,
-                response,
-            ));
+            let case = format!("application {location}");
+            failures.extend(unexpected_response(&case, &text, response));
         }
         for location in ["name", "region", "tags"] {
             let at = |field| if field == location { &text } else { &plain }.clone();
@@ -156,11 +153,8 @@ async fn request_strings_are_accepted_or_rejected_by_field() {
                 ..CreateTokenRequest::default()
             };
             let response = admin.tokens.create_token(request).await;
-            failures.extend(unexpected_response(
-                &format!("token {location}"),
-                &text,
-                response,
-            ));
+            let case = format!("token {location}");
+            failures.extend(unexpected_response(&case, &text, response));
         }
         for location in ["label", "message"] {
             let at = |field| if field == location { &text } else { &plain }.clone();
@@ -172,11 +166,8 @@ async fn request_strings_are_accepted_or_rejected_by_field() {
                 ..crate::deploy("Shop", &at("label"))
             };
             let response = admin.apis.deploy_api(request).await;
-            failures.extend(unexpected_response(
-                &format!("deployment {location}"),
-                &text,
-                response,
-            ));
+            let case = format!("deployment {location}");
+            failures.extend(unexpected_response(&case, &text, response));
         }
         for location in ["api_key", "metadata"] {
             let at = |field| if field == location { &text } else { &plain }.clone();
@@ -191,11 +182,8 @@ async fn request_strings_are_accepted_or_rejected_by_field() {
                 ..CreateSubscriptionRequest::default()
             };
             let response = admin.subscriptions.create_subscription(request).await;
-            failures.extend(unexpected_response(
-                &format!("subscription {location}"),
-                &text,
-                response,
-            ));
+            let case = format!("subscription {location}");
+            failures.extend(unexpected_response(&case, &text, response));
         }
     }
     assert!(failures.is_empty(), "{}", failures.join("\n"));

@@ -71,7 +71,7 @@ pub(super) fn put(overlay: &mut TxnOverlay<'_>, op: &PutApi) -> Result<(), OpErr
     let stored = ApiRecord {
         deployed_number: before.deployed_number,
         deployed_groups: before.deployed_groups.clone(),
-        has_feed: before.has_feed,
+        has_dynamic_values: before.has_dynamic_values,
         ..record.clone()
     };
     overlay.put_record(environment, &record.id, &stored)?;

@@ -68,7 +68,7 @@ pub struct DeployAsset {
     pub object: Bytes,
     /// Whether its entries are fetched from elsewhere.
     #[prost(bool, tag = "8")]
-    pub has_feed: bool,
+    pub has_dynamic_values: bool,
 }
 
 /// Removes an asset from all views. Rejected while a deployed API uses it.
@@ -103,7 +103,7 @@ impl Rules for AssetKind {
         Ok(AssetRecord {
             deployed_number: before.deployed_number,
             is_deployed: before.is_deployed,
-            has_feed: before.has_feed,
+            has_dynamic_values: before.has_dynamic_values,
             ..record.clone()
         })
     }
@@ -172,7 +172,7 @@ pub(super) fn deploy(overlay: &mut TxnOverlay<'_>, op: &DeployAsset) -> Result<(
     };
     live::set(overlay, environment, kind.name(), &op.id, &live)?;
     fallback::clear(overlay, environment, kind.name(), &op.id)?;
-    if op.has_feed {
+    if op.has_dynamic_values {
         feed::set_listed(overlay, environment, kind.name(), &op.id, true)?;
     } else {
         feed::remove(overlay, environment, kind.name(), &op.id)?;
@@ -180,7 +180,7 @@ pub(super) fn deploy(overlay: &mut TxnOverlay<'_>, op: &DeployAsset) -> Result<(
     let stored = AssetRecord {
         deployed_number: op.number,
         is_deployed: true,
-        has_feed: op.has_feed,
+        has_dynamic_values: op.has_dynamic_values,
         ..record
     };
     write::store(overlay, kind, environment, &stored)?;

@@ -54,7 +54,7 @@ pub struct Deploy {
     pub groups: Vec<String>,
     /// Whether properties are fetched for it from elsewhere.
     #[prost(bool, tag = "11")]
-    pub has_feed: bool,
+    pub has_dynamic_values: bool,
 }
 
 /// Starts or stops an API; the live object is emitted again with its new state.
@@ -108,7 +108,7 @@ pub(super) fn deploy(overlay: &mut TxnOverlay<'_>, op: &Deploy) -> Result<(), Op
     let record = ApiRecord {
         deployed_number: op.number,
         deployed_groups: op.groups.clone(),
-        has_feed: op.has_feed,
+        has_dynamic_values: op.has_dynamic_values,
         ..record
     };
     overlay.put_record(&op.environment, &op.api_id, &record)?;
@@ -132,7 +132,7 @@ pub(super) fn deploy(overlay: &mut TxnOverlay<'_>, op: &Deploy) -> Result<(), Op
     };
     live::set_api(overlay, &op.environment, &live)?;
     fallback::clear(overlay, &op.environment, live::API, &op.api_id)?;
-    feed::follow_api(overlay, &op.environment, &live, op.has_feed)?;
+    feed::follow_api(overlay, &op.environment, &live, op.has_dynamic_values)?;
     prune_oldest(overlay, &op.environment, &op.api_id, op.number)?;
     Ok(())
 }

@@ -11,10 +11,10 @@ use super::{
     edge_rejection::{self, RecordRejection},
     environment::{self, PutEnvironment},
     fallback::{self, PutFallback},
-    feed::{self, PutFeed},
+    feed::{self, PutDynamicValues},
     identity::{self, ForgetIdentities, Join, RevokeIdentity, SeeIdentities},
     node::{self, CheckState, PutNode},
-    quota::{self, MarkQuotas, PutQuotaOwners, SetQuotaMarks},
+    quota::{self, MarkQuotas, PutQuotaOwners, SetHighWaterMarks},
     subscription::{self, PutSubscription},
     token::{self, DeleteToken, PutToken},
     view::{self, PublishView, RegisterView, UnregisterView},
@@ -89,7 +89,7 @@ pub enum Op {
     WithdrawAsset(WithdrawAsset),
     /// Records the result of a fetch.
     #[prost(message, tag = "22")]
-    PutFeed(PutFeed),
+    PutDynamicValues(PutDynamicValues),
     /// Admits an edge or a node with a join token.
     #[prost(message, tag = "23")]
     Join(Join),
@@ -125,7 +125,7 @@ pub enum Op {
     MarkQuotas(MarkQuotas),
     /// Replaces marks of counters with exact counts.
     #[prost(message, tag = "45")]
-    SetQuotaMarks(SetQuotaMarks),
+    SetHighWaterMarks(SetHighWaterMarks),
     /// Creates or replaces a document of any kind.
     #[prost(message, tag = "50")]
     PutDocument(PutDocument),
@@ -166,7 +166,7 @@ into_op!(
     DeleteAsset,
     DeployAsset,
     WithdrawAsset,
-    PutFeed,
+    PutDynamicValues,
     Join,
     RevokeIdentity,
     PutAuthority,
@@ -178,7 +178,7 @@ into_op!(
     ForgetIdentities,
     PutQuotaOwners,
     MarkQuotas,
-    SetQuotaMarks,
+    SetHighWaterMarks,
     PutDocument,
     DeleteDocument,
 );
@@ -217,7 +217,7 @@ pub(crate) fn run(overlay: &mut TxnOverlay<'_>, op: &Op) -> Result<(), OpError> 
         Op::DeleteAsset(op) => asset::delete(overlay, op),
         Op::DeployAsset(op) => asset::deploy(overlay, op),
         Op::WithdrawAsset(op) => asset::withdraw(overlay, op),
-        Op::PutFeed(op) => feed::put(overlay, op),
+        Op::PutDynamicValues(op) => feed::put(overlay, op),
         Op::Join(op) => identity::join(overlay, op),
         Op::RevokeIdentity(op) => identity::revoke(overlay, op),
         Op::PutAuthority(op) => authority::put(overlay, op),
@@ -229,7 +229,7 @@ pub(crate) fn run(overlay: &mut TxnOverlay<'_>, op: &Op) -> Result<(), OpError> 
         Op::ForgetIdentities(op) => identity::prune(overlay, op),
         Op::PutQuotaOwners(op) => quota::put_owners(overlay, op),
         Op::MarkQuotas(op) => quota::mark(overlay, op),
-        Op::SetQuotaMarks(op) => quota::set_marks(overlay, op),
+        Op::SetHighWaterMarks(op) => quota::set_marks(overlay, op),
         Op::PutDocument(op) => document::put(overlay, op),
         Op::DeleteDocument(op) => document::delete(overlay, op),
     }

@@ -6,7 +6,7 @@
 use bytes::Bytes;
 
 use crate::{
-    FeedRecord, LiveRecord, ReadError, ResourceKind, Table, code,
+    DynamicValuesRecord, LiveRecord, ReadError, ResourceKind, Table, code,
     key::{self, Index},
     op::live,
     rejection::{OpError, check_id, reject},
@@ -18,7 +18,7 @@ const ERROR_BYTES_MAX: usize = 1024;
 
 /// Records the outcome of a fetch, and makes the values live if there are new ones.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
-pub struct PutFeed {
+pub struct PutDynamicValues {
     /// Environment of the owner.
     #[prost(string, tag = "1")]
     pub environment: String,
@@ -30,7 +30,7 @@ pub struct PutFeed {
     pub id: String,
     /// The outcome; its `object_hash` is ignored.
     #[prost(message, required, tag = "4")]
-    pub record: FeedRecord,
+    pub record: DynamicValuesRecord,
     /// The object with the values as edges receive it; empty keeps the one there is.
     #[prost(bytes = "bytes", tag = "5")]
     pub object: Bytes,
@@ -41,8 +41,8 @@ pub(super) const PROPERTIES: &str = "properties";
 /// Object kind of a dictionary.
 pub(super) const DICTIONARY: &str = "dictionary";
 
-pub(super) fn put(overlay: &mut TxnOverlay<'_>, op: &PutFeed) -> Result<(), OpError> {
-    let PutFeed {
+pub(super) fn put(overlay: &mut TxnOverlay<'_>, op: &PutDynamicValues) -> Result<(), OpError> {
+    let PutDynamicValues {
         environment,
         kind,
         id,
@@ -65,7 +65,7 @@ pub(super) fn put(overlay: &mut TxnOverlay<'_>, op: &PutFeed) -> Result<(), OpEr
         let message = format!("the {kind} of \"{id}\" are not fetched from anywhere");
         return Err(reject(code::NOT_FOUND, "id", message));
     }
-    let before = overlay.record::<FeedRecord>(environment, &name)?;
+    let before = overlay.record::<DynamicValuesRecord>(environment, &name)?;
     let mut hash = before.map(|before| before.value.object_hash);
     if !object.is_empty() {
         let scope = view_scope(overlay, environment, kind, id)?;
@@ -79,7 +79,7 @@ pub(super) fn put(overlay: &mut TxnOverlay<'_>, op: &PutFeed) -> Result<(), OpEr
         release(overlay, hash.as_ref())?;
         hash = Some(record.object_hash);
     }
-    let stored = FeedRecord {
+    let stored = DynamicValuesRecord {
         object_hash: hash.unwrap_or_default(),
         ..record.clone()
     };
@@ -94,12 +94,12 @@ pub(super) fn set_listed(
     environment: &str,
     kind: &str,
     id: &str,
-    has_feed: bool,
+    has_dynamic_values: bool,
 ) -> Result<(), ReadError> {
     let key = key::index(Index::Feed, environment, &name_of(kind, id));
     let is_listed = overlay.state().get(Table::Index, &key)?.is_some();
-    if is_listed != has_feed {
-        overlay.write(Table::Index, key, has_feed.then(Bytes::new));
+    if is_listed != has_dynamic_values {
+        overlay.write(Table::Index, key, has_dynamic_values.then(Bytes::new));
     }
     Ok(())
 }
@@ -113,7 +113,7 @@ pub(super) fn remove(
 ) -> Result<(), ReadError> {
     set_listed(overlay, environment, kind, id, false)?;
     let name = name_of(kind, id);
-    let Some(record) = overlay.record::<FeedRecord>(environment, &name)? else {
+    let Some(record) = overlay.record::<DynamicValuesRecord>(environment, &name)? else {
         return Ok(());
     };
     release(overlay, Some(&record.value.object_hash))?;
@@ -128,10 +128,10 @@ pub(super) fn follow_api(
     overlay: &mut TxnOverlay<'_>,
     environment: &str,
     api: &LiveRecord,
-    has_feed: bool,
+    has_dynamic_values: bool,
 ) -> Result<(), ReadError> {
     let id = api.api_id.as_str();
-    if !has_feed {
+    if !has_dynamic_values {
         live::clear(overlay, environment, PROPERTIES, id)?;
         return remove(overlay, environment, PROPERTIES, id);
     }

@@ -51,7 +51,7 @@ pub struct MarkQuotas {
 
 /// Sets `up_to` and `handover` of marks that exist, even to a lower count. Marks that do not exist are skipped.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
-pub struct SetQuotaMarks {
+pub struct SetHighWaterMarks {
     /// Epoch in which the proposer owns the counters; must be the newest.
     #[prost(uint64, tag = "1")]
     pub epoch: u64,
@@ -110,7 +110,10 @@ fn check_marks(overlay: &TxnOverlay<'_>, epoch: u64, marks: &[QuotaMark]) -> Res
     Ok(())
 }
 
-pub(super) fn set_marks(overlay: &mut TxnOverlay<'_>, op: &SetQuotaMarks) -> Result<(), OpError> {
+pub(super) fn set_marks(
+    overlay: &mut TxnOverlay<'_>,
+    op: &SetHighWaterMarks,
+) -> Result<(), OpError> {
     check_marks(overlay, op.epoch, &op.marks)?;
     for mark in &op.marks {
         let key = key::quota_mark(&mark.counter, mark.window);
@@ -373,7 +376,7 @@ mod tests {
         let mut replica = Replica::new();
         let exact = |epoch, up_to| {
             let MarkQuotas { epoch, marks } = marks(epoch, &[(1, up_to, 999), (2, 5, 100)]);
-            SetQuotaMarks { epoch, marks }
+            SetHighWaterMarks { epoch, marks }
         };
         replica.apply(0, marks(1, &[(1, 50, 100)])).unwrap();
         replica.apply(0, exact(1, 43)).unwrap();

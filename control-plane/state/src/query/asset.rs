@@ -2,7 +2,7 @@
 
 use super::{Page, Resource, page::page_of, resource};
 use crate::{
-    FeedRecord, ReadError, StateReader, Table,
+    DynamicValuesRecord, ReadError, StateReader, Table,
     key::{self, Index},
 };
 
@@ -32,7 +32,7 @@ pub fn feed(
     environment: &str,
     kind: &str,
     id: &str,
-) -> Result<Option<Resource<FeedRecord>>, ReadError> {
+) -> Result<Option<Resource<DynamicValuesRecord>>, ReadError> {
     resource(reader, environment, &format!("{kind}/{id}"))
 }
 

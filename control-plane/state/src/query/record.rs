@@ -4,8 +4,8 @@ use prost::Message;
 
 use crate::{
     ApiRecord, ApplicationRecord, AssetRecord, AuthorityRecord, ClusterRecord, DeploymentRecord,
-    DocumentRecord, EnvironmentRecord, FeedRecord, IdentityRecord, KeysetRecord, LiveRecord,
-    ManifestRecord, NodeRecord, QuotaOwnersRecord, ResourceKind, SigningKeyRecord,
+    DocumentRecord, DynamicValuesRecord, EnvironmentRecord, IdentityRecord, KeysetRecord,
+    LiveRecord, ManifestRecord, NodeRecord, QuotaOwnersRecord, ResourceKind, SigningKeyRecord,
     SubscriptionRecord, TokenRecord, ViewRecord,
 };
 
@@ -33,7 +33,7 @@ impl Record for AssetRecord {
 impl Record for DocumentRecord {
     const KIND: ResourceKind = ResourceKind::Document;
 }
-impl Record for FeedRecord {
+impl Record for DynamicValuesRecord {
     const KIND: ResourceKind = ResourceKind::Feed;
 }
 impl Record for IdentityRecord {

@@ -39,7 +39,7 @@ pub struct ApiRecord {
     pub deployed_groups: Vec<String>,
     /// Whether the deployed version has dynamic properties. Maintained by the state machine.
     #[prost(bool, tag = "11")]
-    pub has_feed: bool,
+    pub has_dynamic_values: bool,
     /// Closed plans that were removed from the draft, oldest first: JSON with the fields that identify each. Needs
     /// [`level::CLOSED_PLANS`](crate::level::CLOSED_PLANS).
     #[prost(bytes = "bytes", repeated, tag = "12")]

@@ -69,12 +69,12 @@ pub struct AssetRecord {
     pub is_deployed: bool,
     /// Whether the last deployed version has dynamic entries. Maintained by the state machine.
     #[prost(bool, tag = "8")]
-    pub has_feed: bool,
+    pub has_dynamic_values: bool,
 }
 
 /// Fetch state of a dynamic dictionary or of an API's dynamic properties.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
-pub struct FeedRecord {
+pub struct DynamicValuesRecord {
     /// Hash of the object with the newest values; empty before the first fetch. Maintained by the
     /// state machine.
     #[prost(bytes = "bytes", tag = "1")]

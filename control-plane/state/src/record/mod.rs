@@ -10,7 +10,7 @@ mod subscription;
 mod view;
 
 pub use api::{ApiRecord, DeploymentRecord, EdgeRejection};
-pub use asset::{AssetKind, AssetRecord, FeedRecord};
+pub use asset::{AssetKind, AssetRecord, DynamicValuesRecord};
 pub use cluster::{ClusterRecord, EnvironmentRecord, NodeRecord};
 pub use identity::{
     AuthorityRecord, IdentityRecord, KeysetRecord, Role, SigningKeyRecord, TokenRecord,

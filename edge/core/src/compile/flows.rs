@@ -14,7 +14,7 @@ use super::{
     rejection::{ApiRejection, rejection},
 };
 use crate::{
-    flow::{CompiledFlow, Coverage, FlowMode, Flows, HttpSelector, Methods, PathPattern},
+    flow::{CompiledFlow, FlowMode, Flows, HttpSelector, MatchMode, Methods, PathPattern},
     trace::{FlowRecorder, Recorder, StepRecorder},
 };
 
@@ -74,8 +74,8 @@ fn compile_flow(
                 methods,
             } => {
                 let coverage = match path_operator {
-                    PathOperator::Equals => Coverage::Whole,
-                    PathOperator::StartsWith => Coverage::Prefix,
+                    PathOperator::Equals => MatchMode::Whole,
+                    PathOperator::StartsWith => MatchMode::Prefix,
                 };
                 compiled.http = Some(HttpSelector {
                     path: PathPattern::compile(pattern, coverage)

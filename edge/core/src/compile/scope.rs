@@ -69,7 +69,7 @@ impl DeployValues {
         api: Api,
         compile: impl FnOnce(&Api) -> Result<T, ApiRejection>,
     ) -> Result<T, ApiRejection> {
-        self.0.with_opened(api, compile)
+        self.0.with_decrypted_properties(api, compile)
     }
 
     /// Calls `evaluate` with an API's deploy-time scope.

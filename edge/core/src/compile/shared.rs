@@ -157,7 +157,7 @@ impl Shared {
     ///
     /// # Errors
     /// A property cannot be decrypted, or `compile` fails.
-    pub fn with_opened<T>(
+    pub fn with_decrypted_properties<T>(
         &self,
         api: Api,
         compile: impl FnOnce(&Api) -> Result<T, ApiRejection>,

@@ -15,6 +15,6 @@ pub use self::{
     compiled::{CompiledFlow, HttpSelector},
     flows::{FlowMode, Flows},
     methods::Methods,
-    path_pattern::{Coverage, PathPattern},
+    path_pattern::{MatchMode, PathPattern},
     selection::Selection,
 };

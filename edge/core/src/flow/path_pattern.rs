@@ -14,7 +14,7 @@ const GROUP: &str = "tidegate_";
 
 /// How much of the path a selector must cover.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Coverage {
+pub enum MatchMode {
     /// The whole path, with or without a trailing slash.
     Whole,
     /// A prefix, which need not end at a segment boundary.
@@ -25,7 +25,7 @@ pub enum Coverage {
 #[derive(Debug)]
 pub struct PathPattern {
     segments: Box<[Segment]>,
-    coverage: Coverage,
+    coverage: MatchMode,
     /// Present if a literal segment holds regular-expression syntax.
     regex: Option<Box<Pattern>>,
 }
@@ -44,7 +44,7 @@ impl PathPattern {
     ///
     /// # Errors
     /// The path is not a valid regular expression, or needs too much memory.
-    pub fn compile(path: &str, coverage: Coverage) -> Result<Self, PatternError> {
+    pub fn compile(path: &str, coverage: MatchMode) -> Result<Self, PatternError> {
         let segments: Box<[Segment]> = path
             .split('/')
             .filter(|segment| !segment.is_empty())
@@ -122,15 +122,15 @@ impl PathPattern {
     /// How well the pattern fits, for best-match: one grade per segment of the pattern.
     ///
     /// Compare scores with `>`: grades from the left, then the longer pattern.
-    pub fn score<'s>(&'s self, path_info: &'s str) -> impl Iterator<Item = Grade> + 's {
+    pub fn score<'s>(&'s self, path_info: &'s str) -> impl Iterator<Item = SegmentScore> + 's {
         let mut actual = path_info.split('/').filter(|segment| !segment.is_empty());
         self.segments
             .iter()
             .map(move |segment| match (segment, actual.next()) {
-                (_, None) => Grade::Equal,
-                (Segment::Literal(text), Some(actual)) if **text == *actual => Grade::Equal,
-                (Segment::Parameter(_), Some(_)) => Grade::Parameter,
-                (Segment::Literal(_), Some(_)) => Grade::Other,
+                (_, None) => SegmentScore::Equal,
+                (Segment::Literal(text), Some(actual)) if **text == *actual => SegmentScore::Equal,
+                (Segment::Parameter(_), Some(_)) => SegmentScore::Parameter,
+                (Segment::Literal(_), Some(_)) => SegmentScore::Other,
             })
     }
 
@@ -161,15 +161,15 @@ impl PathPattern {
             };
         }
         match self.coverage {
-            Coverage::Prefix => true,
-            Coverage::Whole => rest.is_empty() || rest == "/",
+            MatchMode::Prefix => true,
+            MatchMode::Whole => rest.is_empty() || rest == "/",
         }
     }
 }
 
 /// How one segment of a pattern fits the segment of a path; higher is better.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Grade {
+pub enum SegmentScore {
     /// Neither equal nor a parameter: a regular expression.
     Other,
     /// A parameter.
@@ -178,7 +178,7 @@ pub enum Grade {
     Equal,
 }
 
-fn compile_regex(segments: &[Segment], coverage: Coverage) -> Result<Pattern, PatternError> {
+fn compile_regex(segments: &[Segment], coverage: MatchMode) -> Result<Pattern, PatternError> {
     let mut text = String::new();
     for (index, segment) in segments.iter().enumerate() {
         text.push('/');
@@ -191,8 +191,8 @@ fn compile_regex(segments: &[Segment], coverage: Coverage) -> Result<Pattern, Pa
     }
     text.push_str("/?");
     match coverage {
-        Coverage::Whole => Pattern::compile_whole(&text),
-        Coverage::Prefix => Pattern::compile_prefix(&text),
+        MatchMode::Whole => Pattern::compile_whole(&text),
+        MatchMode::Prefix => Pattern::compile_prefix(&text),
     }
 }
 
@@ -213,7 +213,7 @@ mod tests {
 
     use super::*;
 
-    fn check(path: &str, coverage: Coverage, path_info: &str, matches: bool) {
+    fn check(path: &str, coverage: MatchMode, path_info: &str, matches: bool) {
         let pattern = PathPattern::compile(path, coverage).unwrap();
         assert_eq!(
             pattern.matches(path_info),
@@ -242,7 +242,7 @@ mod tests {
             ("/(?!admin).*", "/orders/1", true),
             ("/(?!admin).*", "/admin/1", false),
         ] {
-            check(path, Coverage::Whole, path_info, matches);
+            check(path, MatchMode::Whole, path_info, matches);
         }
     }
 
@@ -262,14 +262,14 @@ mod tests {
             ("/(?!admin)", "/orders", true),
             ("/(?!admin)", "/admin", false),
         ] {
-            check(path, Coverage::Prefix, path_info, matches);
+            check(path, MatchMode::Prefix, path_info, matches);
         }
     }
 
     #[test]
     fn an_expression_that_does_not_compile_is_an_error() {
-        assert!(PathPattern::compile("/a(", Coverage::Whole).is_err());
-        assert!(PathPattern::compile(r"/a{1000}{1000}{1000}", Coverage::Whole).is_err());
+        assert!(PathPattern::compile("/a(", MatchMode::Whole).is_err());
+        assert!(PathPattern::compile(r"/a{1000}{1000}{1000}", MatchMode::Whole).is_err());
     }
 
     #[test]
@@ -280,7 +280,7 @@ mod tests {
             ("/(?!b)(a|c)/:x/:y", "/c/1/2", &[("x", "1"), ("y", "2")]),
             ("/a/:x", "/b/1", &[]),
         ] {
-            let pattern = PathPattern::compile(path, Coverage::Prefix).unwrap();
+            let pattern = PathPattern::compile(path, MatchMode::Prefix).unwrap();
             let mut found = Vec::new();
             let is_accepted =
                 pattern.parameters(path_info, |name, value| found.push((&**name, value)));
@@ -296,7 +296,7 @@ mod tests {
             path_info in "(/(a|ab|b-c|abc|%20)?){0,4}",
             whole: bool,
         ) {
-            let coverage = if whole { Coverage::Whole } else { Coverage::Prefix };
+            let coverage = if whole { MatchMode::Whole } else { MatchMode::Prefix };
             let pattern = PathPattern::compile(&path, coverage).unwrap();
             let regex = compile_regex(&pattern.segments, coverage).unwrap();
             prop_assert_eq!(pattern.matches(&path_info), regex.is_match(&path_info).unwrap());

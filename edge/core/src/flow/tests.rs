@@ -1,11 +1,11 @@
 //! The choice of best-match.
 
-use super::{Coverage, PathPattern, selection::best};
+use super::{MatchMode, PathPattern, selection::best};
 
 fn check(patterns: &[&str], path_info: &str, expected: Option<usize>) {
     let compiled: Vec<PathPattern> = patterns
         .iter()
-        .map(|pattern| PathPattern::compile(pattern, Coverage::Prefix).unwrap())
+        .map(|pattern| PathPattern::compile(pattern, MatchMode::Prefix).unwrap())
         .collect();
     let matching = compiled
         .iter()

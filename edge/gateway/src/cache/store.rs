@@ -226,7 +226,10 @@ impl Cache {
     }
 
     /// Persists the active revisions as the anti-rollback floor.
-    pub(crate) fn raise_floor(&self, min_revisions: &MinRevisions) -> Result<(), StoreError> {
+    pub(crate) fn store_min_revisions(
+        &self,
+        min_revisions: &MinRevisions,
+    ) -> Result<(), StoreError> {
         let stored = StoredMinRevisions::of(min_revisions);
         write_sealed(self.disk.as_ref(), &self.sealer, &self.path(FLOOR), &stored)?;
         Ok(())

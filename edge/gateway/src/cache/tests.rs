@@ -271,7 +271,7 @@ fn run(
         cache.store(&preparation)?;
         let position = preparation.view.manifest().position();
         min_revisions.raise("DEFAULT/", position);
-        cache.raise_floor(&min_revisions)?;
+        cache.store_min_revisions(&min_revisions)?;
         active.push(position);
         cached = Some(preparation.view);
     }
@@ -632,7 +632,7 @@ fn an_edge_whose_tags_have_changed_starts_with_its_new_view() {
     assert_eq!(still_the_old.manifest().view_id, "DEFAULT/");
     let position = preparation.view.manifest().position();
     boot.min_revisions.raise(view_signer.view_id, position);
-    cache.raise_floor(&boot.min_revisions).unwrap();
+    cache.store_min_revisions(&boot.min_revisions).unwrap();
     let boot = view_signer.boot(directory.path());
     assert!(boot.is_servable);
     assert_eq!(boot.view.unwrap().manifest().view_id, "DEFAULT/eu");
@@ -677,7 +677,9 @@ fn activate(writer: &mut CacheWriter, preparation: &Preparation) {
     let mut min_revisions = MinRevisions::default();
     min_revisions.raise("DEFAULT/", preparation.view.manifest().position());
     let _ = writer.store_view(preparation.clone());
-    let _ = writer.write(Part::Floor, move |cache| cache.raise_floor(&min_revisions));
+    let _ = writer.write(Part::Floor, move |cache| {
+        cache.store_min_revisions(&min_revisions)
+    });
 }
 
 #[test]

@@ -2,7 +2,7 @@
 
 use std::{net::SocketAddr, time::Duration};
 
-use tidegate_edge_kafka::{AdvertisedListeners, KafkaLimits, Naming};
+use tidegate_edge_kafka::{AdvertisedListeners, HostPatterns, KafkaLimits};
 
 use super::{
     RawConfig, Server,
@@ -56,7 +56,7 @@ impl KafkaListen {
             advertised: AdvertisedListeners {
                 has_tls: server.is_some(),
                 id: server.map_or_else(|| "kafka".to_owned(), |server| server.id),
-                naming: Naming::new(&api, &broker)?,
+                naming: HostPatterns::new(&api, &broker)?,
                 plain: plain.map(|text| address("kafka-plain", text)).transpose()?,
             },
             plain_host: raw.kafka_plain_host.clone(),

@@ -136,7 +136,9 @@ pub(super) async fn activate(
 ) -> Input {
     blocking(move || {
         local.activation.activate(&view, &local.state);
-        local.store(Part::Floor, move |cache| cache.raise_floor(&min_revisions));
+        local.store(Part::Floor, move |cache| {
+            cache.store_min_revisions(&min_revisions)
+        });
     })
     .await;
     Input::Activated

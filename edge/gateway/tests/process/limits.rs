@@ -113,7 +113,7 @@ async fn edges_share_limit_and_degrade_as_configured() -> Outcome {
     let found = statuses(&[&first], "/closed", 50).await?;
     let allowed = found.iter().find(|(status, _)| *status == 200);
     let allowed = allowed.map_or(0, |(_, count)| *count);
-    assert!(allowed <= 8, "only what it had in hand: {found:?}");
+    assert!(allowed <= 8, "only its leased tokens: {found:?}");
     assert!(found.iter().any(|(status, _)| *status == 500), "{found:?}");
     assert_eq!(waits(&first).await?, before, "no request waits");
     Ok(())

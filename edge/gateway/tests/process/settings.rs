@@ -3,6 +3,7 @@
 use std::process::Command;
 
 /// Returns the output of `--check-config` with these variables and flags, and nothing else set.
+#[expect(clippy::unwrap_used, reason = "a panic fails the calling test")]
 fn settings(variables: &[(&str, &str)], flags: &[&str]) -> String {
     let output = Command::new(env!("CARGO_BIN_EXE_tidegate-edge"))
         .env_clear()

@@ -106,7 +106,7 @@ pub(super) fn compile_api(
     trace: Option<&Arc<Recorder>>,
 ) -> Result<Option<CompiledApi>, ApiRejection> {
     let api = Api::from_canonical(definition)?;
-    shared.with_opened(api, |api| {
+    shared.with_decrypted_properties(api, |api| {
         compile_decrypted(object, api, node, shared, previous, trace)
     })
 }

@@ -9,7 +9,7 @@ use http::{
     header::{ACCEPT_ENCODING, CONTENT_ENCODING},
 };
 use tidegate_policy::{
-    Effort, ExchangeRequest, ExchangeResponse, Failure, Headers, OffloadError, Services,
+    CostEstimate, ExchangeRequest, ExchangeResponse, Failure, Headers, OffloadError, Services,
 };
 
 use super::call::connection_error;
@@ -102,7 +102,7 @@ async fn decode(
     if !coding::is_encoded(headers) {
         return Ok(Ok(None));
     }
-    let effort = Effort::for_bytes(encoded.len().saturating_mul(EXPANSION));
+    let effort = CostEstimate::for_bytes(encoded.len().saturating_mul(EXPANSION));
     let (headers, encoded) = (headers.clone(), encoded.clone());
     let decoding = services.run_or_offload(effort, &(), move |()| {
         coding::decode(&headers, &encoded, bytes_max)

@@ -20,7 +20,7 @@ use tidegate_edge_http::{
 };
 use tidegate_edge_testkit::definition::{add_header, api, flow, object, snapshot};
 use tidegate_edge_transport::{
-    bind::{Balancers, Binds},
+    bind::{Balancers, ListenAddresses},
     server::Limits,
     trusted_proxies::TrustedProxies,
 };
@@ -54,13 +54,13 @@ fn edge(
         ..GatewaySettings::default()
     };
     let local = (Ipv4Addr::LOCALHOST, 0).into();
-    let binds = Binds {
+    let binds = ListenAddresses {
         https: tls.map(|config| (local, Arc::new(ArcSwap::from_pointee(config)))),
         balancers: Balancers {
             http: trusted.clone(),
             https: trusted,
         },
-        ..Binds::default()
+        ..ListenAddresses::default()
     };
     let configuration = snapshot(1, vec![object(definition)], vec![]);
     let (log, file) = LogFile::start();

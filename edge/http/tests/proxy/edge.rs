@@ -24,7 +24,7 @@ use tidegate_edge_http::{
 };
 use tidegate_edge_testkit::definition::{object, snapshot};
 use tidegate_edge_transport::{
-    bind::{Binds, Workers, start_workers},
+    bind::{ListenAddresses, Workers, start_workers},
     server::Limits,
 };
 use tidegate_model::{ConfigSnapshot, TagSelector};
@@ -65,7 +65,7 @@ impl Edge {
     ) -> Self {
         let limits = Limits::default();
         Self::bound(
-            Binds::default(),
+            ListenAddresses::default(),
             &limits,
             configuration,
             settings,
@@ -75,7 +75,7 @@ impl Edge {
 
     /// Like `with`, with custom listeners and limits.
     pub fn bound(
-        binds: Binds,
+        binds: ListenAddresses,
         limits: &Limits,
         configuration: &ConfigSnapshot,
         settings: GatewaySettings,
@@ -83,7 +83,7 @@ impl Edge {
     ) -> Self {
         let live = Arc::new(LiveConfig::new());
         let metrics = Metrics::new();
-        let binds = Binds {
+        let binds = ListenAddresses {
             http: Some((Ipv4Addr::LOCALHOST, 0).into()),
             ..binds
         };

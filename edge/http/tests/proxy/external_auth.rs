@@ -29,7 +29,7 @@ use tidegate_edge_http::{
 };
 use tidegate_edge_testkit::definition::{self, api, keyless_plan, object, snapshot, subscription};
 use tidegate_edge_transport::{
-    bind::{Binds, start_workers},
+    bind::{ListenAddresses, start_workers},
     server::Limits,
 };
 use tidegate_model::{Secret, SubscriptionObject};
@@ -435,12 +435,12 @@ fn a_client_certificate_is_the_subscription() {
             workers: 1,
         })
     };
-    let binds = Binds {
+    let binds = ListenAddresses {
         https: Some((
             (Ipv4Addr::LOCALHOST, 0).into(),
             Arc::new(ArcSwap::from_pointee(config)),
         )),
-        ..Binds::default()
+        ..ListenAddresses::default()
     };
     let drain = CancellationToken::new();
     let workers = start_workers(1, &binds, make, &Limits::default(), drain).unwrap();

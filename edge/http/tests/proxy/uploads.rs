@@ -8,7 +8,7 @@ use std::{
 
 use tidegate_edge_http::GatewaySettings;
 use tidegate_edge_testkit::definition::{api, object, snapshot};
-use tidegate_edge_transport::{bind::Binds, server::Limits};
+use tidegate_edge_transport::{bind::ListenAddresses, server::Limits};
 use tidegate_testkit::HANG_TIMEOUT;
 
 use crate::{
@@ -29,7 +29,13 @@ fn edges(upstream: &ManualUpstream, continue_timeout: Duration) -> [Edge; 2] {
     both_definitions(&api("api", "/", &[&upstream.url()])).map(|definition| {
         let configuration = snapshot(1, vec![object(definition)], vec![]);
         let settings = GatewaySettings::default();
-        Edge::bound(Binds::default(), &limits, &configuration, settings, None)
+        Edge::bound(
+            ListenAddresses::default(),
+            &limits,
+            &configuration,
+            settings,
+            None,
+        )
     })
 }
 

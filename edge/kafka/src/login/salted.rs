@@ -6,7 +6,7 @@ use std::{collections::HashMap, sync::Arc};
 use ahash::RandomState;
 use parking_lot::Mutex;
 use tidegate_policy::{OffloadError, Services};
-use tidegate_sasl::scram::{SaltedPassword, Salting};
+use tidegate_sasl::scram::{SaltParams, SaltedPassword};
 use tokio::sync::OnceCell;
 
 /// Maximum number of cached passwords; beyond it they are derived again.
@@ -16,13 +16,13 @@ const PASSWORDS_MAX: usize = 1024;
 #[derive(Debug, Default)]
 pub(crate) struct SaltedPasswords(Mutex<Cache>);
 
-type Cache = HashMap<Salting, Arc<OnceCell<SaltedPassword>>, RandomState>;
+type Cache = HashMap<SaltParams, Arc<OnceCell<SaltedPassword>>, RandomState>;
 
 impl SaltedPasswords {
     /// Returns the password derived from `salting`; concurrent callers share one derivation.
     pub(super) async fn get_or_derive(
         &self,
-        salting: &Salting,
+        salting: &SaltParams,
         services: &Services,
     ) -> Result<SaltedPassword, OffloadError> {
         let cell = {

@@ -31,7 +31,7 @@ use crate::{
     live::KafkaLive,
     memory_budget::MemoryBudget,
     metrics::{KafkaCells, KafkaMetrics, RejectReason},
-    naming::Naming,
+    naming::HostPatterns,
     ports::Ports,
     record::Connection,
     routes::KafkaApi,
@@ -57,7 +57,7 @@ pub(crate) struct Server {
     pub(crate) client_verifier: Option<Arc<ArcSwap<ClientVerifier>>>,
     /// Port of the TLS listener.
     pub(crate) port: u16,
-    pub(crate) naming: Arc<Naming>,
+    pub(crate) naming: Arc<HostPatterns>,
     /// Plaintext ports.
     pub(crate) ports: Option<Arc<Ports>>,
     /// Host advertised to plaintext clients; defaults to the address they connected to.

@@ -260,12 +260,9 @@ impl Session {
             version: head.parts.version,
             keep_alive: head.keep_alive,
         };
-        let request = Request {
-            parts: head.parts,
-            body,
-        };
+        let parts = head.parts;
         let reply = {
-            let mut handling = pin!(worker.handler.handle(request, info));
+            let mut handling = pin!(worker.handler.handle(Request { parts, body }, info));
             poll_fn(|cx| match handling.as_mut().poll(cx) {
                 Poll::Ready(reply) => Poll::Ready(Some(reply)),
                 Poll::Pending if self.poll_interim(&interim, cx).is_ready() => Poll::Ready(None),
@@ -304,10 +301,8 @@ impl Session {
             },
             Reply::Upgrade { response, upstream } => {
                 crate::h1::upgrade_head(&response.headers, self.out().head());
-                match self.flush(worker.limits.write_timeout).await {
-                    Ok(()) => Next::Tunnel(upstream),
-                    Err(_) => Next::Abort,
-                }
+                let flushed = self.flush(worker.limits.write_timeout).await;
+                flushed.map_or(Next::Abort, |()| Next::Tunnel(upstream))
             }
         }
     }

@@ -212,17 +212,17 @@ impl Pool {
         let freed = async {
             tokio::select! {
                 biased;
-                Ok(leased) = receiver => Some(Freed::Connection(leased)),
-                Some(slot) = self.limit.acquire(&self.held) => Some(Freed::Permit(slot)),
+                Ok(leased) = receiver => Some(ReleasedSlot::Connection(leased)),
+                Some(slot) = self.limit.acquire(&self.held) => Some(ReleasedSlot::Permit(slot)),
                 else => None,
             }
         };
         let freed = tokio::time::timeout(self.target.options().connect_timeout, freed).await;
         drop(waiting);
         let slot = match freed.ok().flatten().ok_or_else(|| self.exhausted())? {
-            Freed::Connection(leased) if may_reuse => return Ok(leased),
-            Freed::Connection(leased) => leased.connection.slot,
-            Freed::Permit(slot) => slot,
+            ReleasedSlot::Connection(leased) if may_reuse => return Ok(leased),
+            ReleasedSlot::Connection(leased) => leased.connection.slot,
+            ReleasedSlot::Permit(slot) => slot,
         };
         self.lease_new(slot).await
     }
@@ -292,7 +292,7 @@ impl Pool {
 }
 
 /// The value that a waiter receives.
-enum Freed {
+enum ReleasedSlot {
     Connection(LeasedConnection),
     Permit(ConnectionPermit),
 }

@@ -12,7 +12,7 @@ use tidegate_view::{
 
 use crate::{
     keyset_to_wire,
-    node::{Delta, ObjectChange, PublishedView, WantedObject, delta_changes},
+    node::{Delta, ObjectChange, PublishedView, RequestedObject, delta_changes},
 };
 
 /// Number of versions that a delta can start from; edges further behind compare trees. Versions
@@ -120,17 +120,19 @@ impl VersionCache {
     pub fn objects(
         &self,
         of: &PublishedView,
-        requested: Vec<WantedObject>,
+        requested: Vec<RequestedObject>,
     ) -> Option<Vec<ObjectChange>> {
         let version = self.find(|version| version.published.position == of.position)?;
-        let objects = requested.into_iter().map(|WantedObject { kind, id, .. }| {
-            let object = version.view.get(&kind, &id)?.clone();
-            Some(ObjectChange {
-                kind,
-                id,
-                object: Some(object),
-            })
-        });
+        let objects = requested
+            .into_iter()
+            .map(|RequestedObject { kind, id, .. }| {
+                let object = version.view.get(&kind, &id)?.clone();
+                Some(ObjectChange {
+                    kind,
+                    id,
+                    object: Some(object),
+                })
+            });
         objects.collect()
     }
 

@@ -33,8 +33,9 @@ impl DecodeError {
 /// Decodes UTF-8, UTF-16 or UTF-32, with or without a byte order mark, to text whose lines end with
 /// LF.
 ///
-/// # Errors\nReturns the position of the first invalid byte. Legacy code pages are
-/// indistinguishable, so they are not guessed.
+/// # Errors
+/// Returns the position of the first invalid byte. Legacy code pages are indistinguishable, so they
+/// are not guessed.
 pub fn decode(content: &[u8]) -> Result<Cow<'_, str>, DecodeError> {
     let text = match transcode(content)? {
         Some(text) => Cow::Owned(text),

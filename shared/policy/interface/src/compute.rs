@@ -47,14 +47,14 @@ pub trait SlowLane: fmt::Debug {
 
 /// Estimated cost of a piece of work.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Effort {
+pub enum CostEstimate {
     /// Small enough to run inline on the worker.
     Small,
     /// Large or unknown, so it is offloaded.
     Large,
 }
 
-impl Effort {
+impl CostEstimate {
     /// Estimates work that is linear in `bytes`.
     #[must_use]
     pub fn for_bytes(bytes: usize) -> Self {
@@ -111,11 +111,11 @@ impl Services {
     /// Returns [`OffloadError`] if the work was rejected or panicked.
     pub async fn run_or_offload<S: Clone + Send + 'static, T: Send + 'static>(
         &self,
-        effort: Effort,
+        effort: CostEstimate,
         shared: &S,
         work: impl FnOnce(&S) -> T + Send + 'static,
     ) -> Result<T, OffloadError> {
-        if effort == Effort::Small {
+        if effort == CostEstimate::Small {
             return Ok(work(shared));
         }
         let shared = shared.clone();
@@ -196,7 +196,7 @@ mod tests {
         let shared = Arc::new(());
         let work = |bytes| {
             let working =
-                services.run_or_offload(Effort::for_bytes(bytes), &shared, Arc::strong_count);
+                services.run_or_offload(CostEstimate::for_bytes(bytes), &shared, Arc::strong_count);
             block_on(working)
         };
         assert_eq!(work(SMALL_BYTES_MAX), Ok(1));

@@ -24,7 +24,7 @@ mod services;
 mod testing;
 
 pub use chain::{Chain, CompiledStep};
-pub use compute::{Compute, Effort, Job, LaneTask, OffloadError, SlowLane};
+pub use compute::{Compute, CostEstimate, Job, LaneTask, OffloadError, SlowLane};
 pub use configuration::{coerce_scalars, read_configuration};
 pub use exchange::{
     Attributes, BodyLimit, Content, ErrorInfo, Exchange, ExchangeRequest, ExchangeResponse,

@@ -15,7 +15,7 @@ use super::{parse, prepare};
 use crate::{
     AdminError, Page, PreparedWrite,
     resource::{
-        self, AssetRef, Kind as _,
+        self, Kind as _, ResourceRef,
         plain::Plain,
         test_kind::{NOTEBOOKS, NOTES},
     },
@@ -201,7 +201,7 @@ fn a_service_creates_once_and_updates_by_etag() {
         assert_eq!(decision.ops.len(), ops);
         cluster.commit(decision);
     }
-    let named = AssetRef::parse(ENV, NOTEBOOKS, "old").unwrap();
+    let named = ResourceRef::parse(ENV, NOTEBOOKS, "old").unwrap();
     let rename = |etag| resource::update(&cluster.state, &named, etag, |_| record("new"));
     assert!(matches!(rename("stale"), Err(AdminError::Conflict(_))));
     let decision = rename(&NOTEBOOKS.etag(&old)).unwrap();

@@ -32,7 +32,7 @@ use crate::{
     disk_reserve::DiskReserve,
     forward::TXNS_MAX,
     handle::node::Shared,
-    peers::{Lane, Transport},
+    peers::{TrafficClass, Transport},
     propose,
     types::{SnapshotMeta, Vote, encode},
 };
@@ -41,7 +41,11 @@ fn client(cluster: &Cluster, node: u64) -> RaftServiceClient<Transport> {
     let position = usize::try_from(node - 1).unwrap();
     let peers = &cluster.node(node).consensus.shared.peers;
     peers
-        .client(Lane::Request, node, &cluster.members[position].raft_address)
+        .client(
+            TrafficClass::Request,
+            node,
+            &cluster.members[position].raft_address,
+        )
         .unwrap()
 }
 

@@ -8,14 +8,14 @@ use tonic::{
 };
 
 use super::{cluster::Cluster, node::certificates};
-use crate::peers::Lane;
+use crate::peers::TrafficClass;
 
 #[tokio::test(flavor = "multi_thread")]
 async fn rejects_message_from_other_cluster() {
     let cluster = Cluster::start(1).await;
     let peers = &cluster.node(1).consensus.shared.peers;
     let mut client = peers
-        .client(Lane::Request, 1, &cluster.members[0].raft_address)
+        .client(TrafficClass::Request, 1, &cluster.members[0].raft_address)
         .unwrap();
     let stamp = ClusterStamp {
         cluster_id: "other".to_owned(),

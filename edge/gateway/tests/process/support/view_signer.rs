@@ -3,7 +3,7 @@
 use std::{collections::BTreeMap, sync::Arc};
 
 use bytes::Bytes;
-use tidegate_sync::node::{Delta, ObjectChange, PublishedView, WantedObject};
+use tidegate_sync::node::{Delta, ObjectChange, PublishedView, RequestedObject};
 use tidegate_view::{
     EMPTY_ROOT, FORMAT, FileSigner, Hash, Keyset, Manifest, OnlineKey, PublicKey, SignedKeyset,
     SignedManifest, Signer, TreeChange, ViewTree, diff, object_hash,
@@ -218,8 +218,8 @@ impl ViewSigner {
         Some(Arc::new(Delta::encode(from, to, changes)))
     }
 
-    pub(crate) fn load(&self, requested: Vec<WantedObject>) -> Vec<ObjectChange> {
-        let load = |requested: WantedObject| ObjectChange {
+    pub(crate) fn load(&self, requested: Vec<RequestedObject>) -> Vec<ObjectChange> {
+        let load = |requested: RequestedObject| ObjectChange {
             object: self.objects.get(&requested.object_hash).cloned(),
             kind: requested.kind,
             id: requested.id,

@@ -9,7 +9,7 @@ use std::{
 };
 
 use tidegate_edge_transport::{
-    bind::{Binds, Workers, start_workers},
+    bind::{ListenAddresses, Workers, start_workers},
     server::Limits,
 };
 use tokio::net::TcpStream;
@@ -36,9 +36,9 @@ impl Rig {
     pub(crate) async fn with_limits(behaviour: Behaviour, limits: Limits) -> Rig {
         let rejected = Arc::new(AtomicUsize::new(0));
         let drain = CancellationToken::new();
-        let binds = Binds {
+        let binds = ListenAddresses {
             http: Some("127.0.0.1:0".parse().unwrap()),
-            ..Binds::default()
+            ..ListenAddresses::default()
         };
         let make = {
             let rejected = Arc::clone(&rejected);

@@ -9,7 +9,7 @@ use arc_swap::ArcSwap;
 use rustls::{ClientConfig, RootCertStore, ServerConfig};
 use rustls_pki_types::{CertificateDer, PrivateKeyDer, ServerName};
 use tidegate_edge_transport::{
-    bind::{Binds, start_workers},
+    bind::{ListenAddresses, start_workers},
     server::Limits,
 };
 use tokio::{io::AsyncWriteExt, net::TcpStream};
@@ -49,9 +49,9 @@ fn certified() -> (CertificateDer<'static>, ServerConfig) {
 pub(crate) async fn tls_rig() -> TlsRig {
     let (certificate, config) = certified();
     let config = Arc::new(ArcSwap::from_pointee(config));
-    let binds = Binds {
+    let binds = ListenAddresses {
         https: Some(("127.0.0.1:0".parse().unwrap(), Arc::clone(&config))),
-        ..Binds::default()
+        ..ListenAddresses::default()
     };
     let drain = CancellationToken::new();
     let rejected = Arc::new(AtomicUsize::new(0));

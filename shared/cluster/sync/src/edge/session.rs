@@ -18,7 +18,7 @@ use super::{
     receive::{Complete, Received, Receiving, Target},
     reply::{credit, credit_chunk, hello, nack, nack_items, nack_message, send},
     trust::Trust,
-    walk::{Walked, Walking},
+    walk::{DiffStep, Walking},
 };
 use crate::{
     entitlement::{granted, grants_view, view_id},
@@ -431,7 +431,7 @@ impl EdgeSession {
         &mut self,
         now_ms: u64,
         effects: &mut Vec<Effect>,
-        step: impl FnOnce(Box<Walking>) -> Result<Walked, Alarm>,
+        step: impl FnOnce(Box<Walking>) -> Result<DiffStep, Alarm>,
     ) -> Result<(), Alarm> {
         let Link::Up(stream) = &mut self.link else {
             return Ok(());
@@ -449,14 +449,14 @@ impl EdgeSession {
         Ok(())
     }
 
-    fn walked(&mut self, walked: Walked, effects: &mut Vec<Effect>) {
+    fn walked(&mut self, walked: DiffStep, effects: &mut Vec<Effect>) {
         let walking = match walked {
-            Walked::Waiting(walking) => walking,
-            Walked::Request(walking, want) => {
+            DiffStep::Waiting(walking) => walking,
+            DiffStep::Request(walking, want) => {
                 effects.push(send(edge_message::Kind::Want(want)));
                 walking
             }
-            Walked::Complete(complete, want) => {
+            DiffStep::Complete(complete, want) => {
                 effects.push(send(edge_message::Kind::Want(want)));
                 self.prepare(*complete, effects);
                 return;

@@ -28,7 +28,7 @@ pub(super) struct Walking {
 }
 
 /// Result of handling a response.
-pub(super) enum Walked {
+pub(super) enum DiffStep {
     /// More of the response is to come.
     Waiting(Box<Walking>),
     /// The next request.
@@ -39,18 +39,18 @@ pub(super) enum Walked {
 
 impl Walking {
     /// Starts a walk from the edge's current tree towards `target`.
-    pub(super) fn start(target: Target, base: Option<&VerifiedView>) -> Result<Walked, Alarm> {
+    pub(super) fn start(target: Target, base: Option<&VerifiedView>) -> Result<DiffStep, Alarm> {
         let (base, staged) = receive::begin(base);
         Self::towards(target, base, staged)
     }
 
     /// Retargets to a newer version, keeping what has arrived. The signed root validates the
     /// result.
-    pub(super) fn retarget(self: Box<Self>, target: Target) -> Result<Walked, Alarm> {
+    pub(super) fn retarget(self: Box<Self>, target: Target) -> Result<DiffStep, Alarm> {
         Self::towards(target, self.base, self.staged)
     }
 
-    fn towards(target: Target, base: ViewTree, staged: StagedView) -> Result<Walked, Alarm> {
+    fn towards(target: Target, base: ViewTree, staged: StagedView) -> Result<DiffStep, Alarm> {
         let budget = Budget::new(&target.manifest, staged.object_count());
         let walking = Self {
             base,
@@ -66,7 +66,7 @@ impl Walking {
     }
 
     /// Handles tree nodes. Each must match the hash in its parent.
-    pub(super) fn nodes(mut self: Box<Self>, nodes: Nodes) -> Result<Walked, Alarm> {
+    pub(super) fn nodes(mut self: Box<Self>, nodes: Nodes) -> Result<DiffStep, Alarm> {
         for node in nodes.nodes {
             if !self.requested_paths.remove(node.path.as_ref()) {
                 return Err(Alarm::new(AlarmCode::Malformed, "unrequested tree node"));
@@ -80,7 +80,7 @@ impl Walking {
     }
 
     /// Handles objects. Each must match the hash in its leaf.
-    pub(super) fn objects(mut self: Box<Self>, objects: Objects) -> Result<Walked, Alarm> {
+    pub(super) fn objects(mut self: Box<Self>, objects: Objects) -> Result<DiffStep, Alarm> {
         for change in objects.objects {
             let key = (change.kind, change.id);
             let Some(hash) = self.requested_objects.remove(&key) else {
@@ -104,9 +104,9 @@ impl Walking {
         Ok(self.staged.apply(kind, id, object)?)
     }
 
-    fn next(mut self: Box<Self>) -> Result<Walked, Alarm> {
+    fn next(mut self: Box<Self>) -> Result<DiffStep, Alarm> {
         if !self.requested_paths.is_empty() || !self.requested_objects.is_empty() {
-            return Ok(Walked::Waiting(self));
+            return Ok(DiffStep::Waiting(self));
         }
         if self.needed.is_none() {
             let paths: Vec<Vec<u8>> = self.walk.wants().into_iter().take(WANT_ITEMS_MAX).collect();
@@ -117,7 +117,7 @@ impl Walking {
                     .map(|path| Bytes::copy_from_slice(path))
                     .collect();
                 self.requested_paths = paths.into_iter().collect();
-                return Ok(Walked::Request(self, want));
+                return Ok(DiffStep::Request(self, want));
             }
             self.finish_tree_walk()?;
         }
@@ -133,13 +133,13 @@ impl Walking {
                 });
                 self.requested_objects.insert((kind, id), leaf.object_hash);
             }
-            return Ok(Walked::Request(self, want));
+            return Ok(DiffStep::Request(self, want));
         }
         let mut want = self.want();
         want.complete = true;
         let view = self.staged.finish(self.target.manifest)?;
         let complete = Complete::new(view, self.target.signed, &self.base);
-        Ok(Walked::Complete(Box::new(complete), want))
+        Ok(DiffStep::Complete(Box::new(complete), want))
     }
 
     fn finish_tree_walk(&mut self) -> Result<(), Alarm> {

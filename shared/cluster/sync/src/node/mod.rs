@@ -22,7 +22,7 @@ mod session;
 
 pub use delta::{Delta, ObjectChange, delta_changes};
 pub use hello::{HelloError, ValidHello, check_hello};
-pub use offer::WantedObject;
+pub use offer::RequestedObject;
 pub use report::{RejectedObject, Report};
 pub use session::{CloseReason, Effect, Input, NodeSession, SessionParams};
 

@@ -17,7 +17,7 @@ use crate::limits::{CHUNK_BYTES, NODES_PER_MESSAGE, PATH_NIBBLES_MAX, WANT_ITEMS
 
 /// An object that an edge requested, as listed in the offered tree.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct WantedObject {
+pub struct RequestedObject {
     /// Object kind.
     pub kind: String,
     /// Object ID.
@@ -33,7 +33,7 @@ pub struct WantedObject {
 pub(super) struct Offering {
     target: Arc<PublishedView>,
     paths: VecDeque<bytes::Bytes>,
-    objects: VecDeque<WantedObject>,
+    objects: VecDeque<RequestedObject>,
     /// Objects are being loaded; one load at a time.
     loading: bool,
     /// An object is gone because a newer version replaced it. That version is published or about to
@@ -83,7 +83,7 @@ impl Offering {
         for key in want.objects {
             let leaf = self.target.tree.get(&key.kind, &key.id);
             let leaf = leaf.ok_or(CloseReason::Protocol("Want of an unknown object"))?;
-            self.objects.push_back(WantedObject {
+            self.objects.push_back(RequestedObject {
                 kind: key.kind,
                 id: key.id,
                 object_hash: leaf.object_hash,

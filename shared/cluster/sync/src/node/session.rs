@@ -10,7 +10,7 @@ use tidegate_view::{EMPTY_ROOT, Hash};
 
 use super::{
     Delta, ObjectChange, PublishedView, Report,
-    offer::{Offering, WantedObject},
+    offer::{Offering, RequestedObject},
     reply::{activate, nacked, send},
 };
 use crate::{
@@ -94,7 +94,7 @@ pub enum Effect {
         /// The version they belong to.
         of: Arc<PublishedView>,
         /// Leaves as (kind, ID, object hash).
-        wanted: Vec<WantedObject>,
+        wanted: Vec<RequestedObject>,
     },
     /// Report to the edge directory.
     Report(Report),

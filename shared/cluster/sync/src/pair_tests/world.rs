@@ -203,8 +203,8 @@ impl ControlPlane {
     }
 
     /// `None` if an object is gone.
-    pub(super) fn load(&self, wanted: &[node::WantedObject]) -> Option<Vec<ObjectChange>> {
-        let load = |wanted: &node::WantedObject| {
+    pub(super) fn load(&self, wanted: &[node::RequestedObject]) -> Option<Vec<ObjectChange>> {
+        let load = |wanted: &node::RequestedObject| {
             Some(ObjectChange {
                 kind: wanted.kind.clone(),
                 id: wanted.id.clone(),

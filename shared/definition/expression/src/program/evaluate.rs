@@ -84,10 +84,8 @@ impl<'s> Evaluator<'s> {
                     return Ok(Value::Null);
                 }
                 if target.is_null() {
-                    return Err(at_position(at)(null_error(format!(
-                        "method '{}'",
-                        method.name()
-                    ))));
+                    let error = null_error(format!("method '{}'", method.name()));
+                    return Err(at_position(at)(error));
                 }
                 let arguments = self.all(arguments)?;
                 self.charge(at, cost(&target))?;

@@ -5,7 +5,7 @@ use std::fmt;
 use base64::{Engine as _, engine::general_purpose::STANDARD};
 
 use super::{
-    Hash, ITERATIONS, NONCE_BYTES, SaltedPassword, Salting,
+    Hash, ITERATIONS, NONCE_BYTES, SaltParams, SaltedPassword,
     keys::{are_equal, xor},
     message::{bytes, escaped, nonce, text, value},
 };
@@ -37,7 +37,7 @@ pub struct ServerFirst {
     auth_message: String,
     /// The client-final message without its proof.
     final_without_proof: String,
-    salting: Salting,
+    salting: SaltParams,
 }
 
 impl fmt::Debug for ServerFirst {
@@ -114,7 +114,7 @@ impl ScramClient {
         Ok(ServerFirst {
             auth_message: format!("{},{challenge},{final_without_proof}", self.bare),
             final_without_proof,
-            salting: Salting {
+            salting: SaltParams {
                 hash: self.hash,
                 password: self.password,
                 salt: salt.into(),
@@ -127,7 +127,7 @@ impl ScramClient {
 impl ServerFirst {
     /// Returns the inputs for deriving the salted password.
     #[must_use]
-    pub fn salting(&self) -> &Salting {
+    pub fn salting(&self) -> &SaltParams {
         &self.salting
     }
 

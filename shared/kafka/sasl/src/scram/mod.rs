@@ -19,5 +19,5 @@ mod tests;
 
 pub use client::{AwaitingServerFinal, ScramClient, ServerError, ServerFirst};
 pub use keys::{Hash, ITERATIONS, Keys, NONCE_BYTES};
-pub use salting::{SaltedPassword, Salting};
+pub use salting::{SaltParams, SaltedPassword};
 pub use server::{Account, Challenge, ClientFirst, ProofError};

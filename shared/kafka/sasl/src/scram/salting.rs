@@ -9,7 +9,7 @@ use super::Hash;
 
 /// Inputs for deriving a salted password.
 #[derive(Clone, PartialEq, Eq, Hash)]
-pub struct Salting {
+pub struct SaltParams {
     pub(super) hash: Hash,
     pub(super) password: Box<str>,
     pub(super) salt: Box<[u8]>,
@@ -20,7 +20,7 @@ pub struct Salting {
 #[derive(Clone)]
 pub struct SaltedPassword(Box<[u8]>);
 
-impl Salting {
+impl SaltParams {
     /// Runs PBKDF2, which takes milliseconds, depending on the server's iteration count.
     #[must_use]
     pub fn derive(&self) -> SaltedPassword {
@@ -29,10 +29,10 @@ impl Salting {
     }
 }
 
-impl fmt::Debug for Salting {
+impl fmt::Debug for SaltParams {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         formatter
-            .debug_struct("Salting")
+            .debug_struct("SaltParams")
             .field("hash", &self.hash)
             .field("iterations", &self.iterations)
             .finish_non_exhaustive()

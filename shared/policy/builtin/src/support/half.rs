@@ -7,12 +7,12 @@ use tidegate_policy::{AsyncPolicy, Compiled, Content, Exchange, Needs, Phase, Pr
 
 /// The request or the response.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Half {
+pub(crate) enum MessageSide {
     Request,
     Response,
 }
 
-impl Half {
+impl MessageSide {
     /// Returns the needs of a step that reads the body of its phase.
     pub(crate) fn needs_in(phase: Phase) -> Needs {
         Needs {
@@ -91,7 +91,7 @@ pub(crate) trait EitherHalf: Send + Sync {
     /// Runs in the phase of `half`.
     fn run<'a>(
         &'a self,
-        half: Half,
+        half: MessageSide,
         exchange: &'a mut Exchange,
         services: &'a Services,
     ) -> Progress<'a>;
@@ -110,7 +110,7 @@ impl<P: EitherHalf> AsyncPolicy for OnEitherHalf<P> {
         exchange: &'a mut Exchange,
         services: &'a Services,
     ) -> Progress<'a> {
-        self.0.run(Half::Request, exchange, services)
+        self.0.run(MessageSide::Request, exchange, services)
     }
 
     fn on_response<'a>(
@@ -118,6 +118,6 @@ impl<P: EitherHalf> AsyncPolicy for OnEitherHalf<P> {
         exchange: &'a mut Exchange,
         services: &'a Services,
     ) -> Progress<'a> {
-        self.0.run(Half::Response, exchange, services)
+        self.0.run(MessageSide::Response, exchange, services)
     }
 }

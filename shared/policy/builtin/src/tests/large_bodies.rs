@@ -6,7 +6,7 @@ use http::HeaderValue;
 use serde_json::json;
 use tidegate_policy::{Outcome, Phase};
 
-use crate::support::half::Half;
+use crate::support::half::MessageSide;
 use crate::testing::fakes::{BusyThreads, FakeEndpoint, FakeHttp, FakeReply};
 use crate::testing::{example, exchange, run, run_with, services};
 
@@ -14,100 +14,100 @@ const JSON: &str = "application/json";
 const XML: &str = "application/xml";
 
 /// Policies with the direction and media type that they handle, and their README example.
-const POLICIES: [(&str, Half, &str, &str); 16] = [
+const POLICIES: [(&str, MessageSide, &str, &str); 16] = [
     (
         "avro-json",
-        Half::Request,
+        MessageSide::Request,
         JSON,
         include_str!("../transformation/avro_json/README.md"),
     ),
     (
         "avro-protobuf",
-        Half::Response,
+        MessageSide::Response,
         JSON,
         include_str!("../transformation/avro_protobuf/README.md"),
     ),
     (
         "html-json",
-        Half::Response,
+        MessageSide::Response,
         "text/html",
         include_str!("../transformation/html_json/README.md"),
     ),
     (
         "json-threat-protection",
-        Half::Request,
+        MessageSide::Request,
         JSON,
         include_str!("../validation/json_threat_protection/README.md"),
     ),
     (
         "json-to-json",
-        Half::Response,
+        MessageSide::Response,
         JSON,
         include_str!("../transformation/json_to_json/README.md"),
     ),
     (
         "json-validation",
-        Half::Request,
+        MessageSide::Request,
         JSON,
         include_str!("../validation/json_validation/README.md"),
     ),
     (
         "json-xml",
-        Half::Request,
+        MessageSide::Request,
         JSON,
         include_str!("../transformation/json_xml/README.md"),
     ),
     (
         "jws",
-        Half::Request,
+        MessageSide::Request,
         JSON,
         include_str!("../access/jws/README.md"),
     ),
     (
         "policy-graphql-ratelimit",
-        Half::Request,
+        MessageSide::Request,
         JSON,
         include_str!("../limits/graphql_ratelimit/README.md"),
     ),
     (
         "policy-wssecurity-authentication",
-        Half::Request,
+        MessageSide::Request,
         XML,
         include_str!("../access/wssecurity_authentication/README.md"),
     ),
     (
         "protobuf-json",
-        Half::Request,
+        MessageSide::Request,
         JSON,
         include_str!("../transformation/protobuf_json/README.md"),
     ),
     (
         "regex-threat-protection",
-        Half::Request,
+        MessageSide::Request,
         JSON,
         include_str!("../validation/regex_threat_protection/README.md"),
     ),
     (
         "url-rewriting",
-        Half::Response,
+        MessageSide::Response,
         "text/html",
         include_str!("../transformation/url_rewriting/README.md"),
     ),
     (
         "xml-json",
-        Half::Response,
+        MessageSide::Response,
         XML,
         include_str!("../transformation/xml_json/README.md"),
     ),
     (
         "xml-threat-protection",
-        Half::Request,
+        MessageSide::Request,
         XML,
         include_str!("../validation/xml_threat_protection/README.md"),
     ),
     (
         "xml-validation",
-        Half::Request,
+        MessageSide::Request,
         XML,
         include_str!("../validation/xml_validation/README.md"),
     ),
@@ -119,8 +119,8 @@ fn offloads_large_bodies() {
     services.compute = Arc::new(BusyThreads);
     for (policy, half, media_type, readme) in POLICIES {
         let phase = match half {
-            Half::Request => Phase::Request,
-            Half::Response => Phase::Response,
+            MessageSide::Request => Phase::Request,
+            MessageSide::Response => Phase::Response,
         };
         for (length, is_long) in [(1_000, false), (100_000, true)] {
             let mut exchange = exchange();

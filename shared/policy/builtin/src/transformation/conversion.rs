@@ -2,9 +2,11 @@
 
 use bytes::Bytes;
 use http::{HeaderValue, StatusCode};
-use tidegate_policy::{Compiled, Effort, Exchange, Failure, Outcome, Phase, Progress, Services};
+use tidegate_policy::{
+    Compiled, CostEstimate, Exchange, Failure, Outcome, Phase, Progress, Services,
+};
 
-use crate::support::half::{EitherHalf, Half, on_either_half};
+use crate::support::half::{EitherHalf, MessageSide, on_either_half};
 
 /// Deferred conversion that produces the new body; it may run on another thread.
 pub(crate) type ConversionJob = Box<dyn FnOnce() -> Result<Vec<u8>, String> + Send>;
@@ -30,7 +32,7 @@ pub(crate) trait Conversion: Send + Sync {
 
 /// Builds the step that converts the body of `phase`. An empty body is left unchanged.
 pub(crate) fn conversion_step(conversion: impl Conversion + 'static, phase: Phase) -> Compiled {
-    on_either_half(ConversionStep(conversion), Half::needs_in(phase))
+    on_either_half(ConversionStep(conversion), MessageSide::needs_in(phase))
 }
 
 struct ConversionStep<C>(C);
@@ -38,7 +40,7 @@ struct ConversionStep<C>(C);
 impl<C: Conversion> EitherHalf for ConversionStep<C> {
     fn run<'a>(
         &'a self,
-        half: Half,
+        half: MessageSide,
         exchange: &'a mut Exchange,
         services: &'a Services,
     ) -> Progress<'a> {
@@ -68,7 +70,7 @@ impl<C: Conversion> ConversionStep<C> {
         exchange: &Exchange,
         services: &Services,
     ) -> Result<Vec<u8>, String> {
-        let effort = Effort::for_bytes(body.len());
+        let effort = CostEstimate::for_bytes(body.len());
         let job = self.0.prepare(body, exchange, services).await?;
         let result = services.run_or_offload(effort, &(), move |()| job()).await;
         result.map_err(|error| error.to_string())?

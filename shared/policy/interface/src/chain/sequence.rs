@@ -3,7 +3,7 @@
 use tidegate_expression::Needs;
 
 use super::step::CompiledStep;
-use crate::compute::Effort;
+use crate::compute::CostEstimate;
 use crate::exchange::Exchange;
 use crate::outcome::Outcome;
 use crate::phase::Phase;
@@ -54,7 +54,7 @@ impl Chain {
     /// the future stops the chain between two steps or inside an asynchronous one.
     pub async fn run(&self, phase: Phase, exchange: &mut Exchange, services: &Services) -> Outcome {
         for step in &self.steps {
-            let outcome = if exchange.effort(step.needs) == Effort::Small {
+            let outcome = if exchange.effort(step.needs) == CostEstimate::Small {
                 step.run(phase, exchange, services).await
             } else {
                 // Boxed, so that this future's size is not added to every exchange.

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use tidegate_expression::{Condition, EvalCost, Needs};
 
-use crate::compute::{Effort, run_in_lane};
+use crate::compute::{CostEstimate, run_in_lane};
 use crate::exchange::Exchange;
 use crate::kind::CompiledPolicy;
 use crate::outcome::Outcome;
@@ -78,7 +78,7 @@ impl CompiledStep {
             (CompiledPolicy::Inline(_), _) => {
                 let running = exchange.run_or_offload(
                     services,
-                    Effort::Large,
+                    CostEstimate::Large,
                     self,
                     move |step, exchange| step.run_inline(phase, exchange),
                 );

@@ -12,7 +12,7 @@ use super::content::Content;
 use super::request::ExchangeRequest;
 use super::response::{ErrorInfo, ExchangeResponse, Invoker};
 use super::scope;
-use crate::compute::{Effort, OffloadError};
+use crate::compute::{CostEstimate, OffloadError};
 use crate::info::{ApiInfo, NodeInfo, PlanInfo, SubscriptionInfo};
 use crate::interceptor::{Interceptor, Reporting};
 use crate::services::Services;
@@ -98,7 +98,7 @@ impl Exchange {
 
     /// Estimates the cost of reading the bodies in `needs` and evaluating expressions on them.
     #[must_use]
-    pub fn effort(&self, needs: Needs) -> Effort {
+    pub fn effort(&self, needs: Needs) -> CostEstimate {
         let length = |is_read: bool, content: &Content| {
             let bytes = content.bytes().filter(|_| is_read);
             bytes.map_or(0, Bytes::len)
@@ -109,7 +109,7 @@ impl Exchange {
             EvalCost::Negligible => 0,
             EvalCost::Linear | EvalCost::Superlinear => self.attributes.text_bytes(),
         };
-        Effort::for_expressions(needs, request + response + attributes)
+        CostEstimate::for_expressions(needs, request + response + attributes)
     }
 
     /// Evaluates a condition, offloading it if it may be slow.
@@ -139,11 +139,11 @@ impl Exchange {
     pub async fn run_or_offload<S: Clone + Send + 'static, T: Send + 'static>(
         &mut self,
         services: &Services,
-        effort: Effort,
+        effort: CostEstimate,
         shared: &S,
         work: impl FnOnce(&S, &mut Self) -> T + Send + 'static,
     ) -> Result<T, OffloadError> {
-        if effort == Effort::Small {
+        if effort == CostEstimate::Small {
             return Ok(work(shared, self));
         }
         let (shared, mut copy) = (shared.clone(), self.clone());

@@ -6,15 +6,15 @@ use bytes::Bytes;
 use http::header::CONTENT_TYPE;
 use http::{HeaderValue, StatusCode};
 use tidegate_policy::{
-    AsyncPolicy, CompileContext, Compiled, ConfigError, Effort, Exchange, Failure, Needs, Outcome,
-    Phase, PolicyKind, Progress, Services,
+    AsyncPolicy, CompileContext, Compiled, ConfigError, CostEstimate, Exchange, Failure, Needs,
+    Outcome, Phase, PolicyKind, Progress, Services,
 };
 
 use super::config::JwsConfig;
 use super::revocation::Revocations;
 use super::verify::JwsVerifier;
 use crate::support::failures::internal_error;
-use crate::support::half::Half;
+use crate::support::half::MessageSide;
 
 /// The `jws` policy.
 #[derive(Debug)]
@@ -54,15 +54,16 @@ impl AsyncPolicy for Step {
         exchange: &'a mut Exchange,
         services: &'a Services,
     ) -> Progress<'a> {
-        let Some(body) = Half::Request.body(exchange).cloned() else {
+        let Some(body) = MessageSide::Request.body(exchange).cloned() else {
             return Progress::Done(unauthorized("no body".to_owned()));
         };
         let (settings, now_ms) = (Arc::clone(&services.settings), services.ambient.now_ms());
         Progress::waiting(async move {
-            let checking =
-                services.run_or_offload(Effort::for_bytes(body.len()), &self.check, move |check| {
-                    check.verify(&body, &settings, now_ms)
-                });
+            let checking = services.run_or_offload(
+                CostEstimate::for_bytes(body.len()),
+                &self.check,
+                move |check| check.verify(&body, &settings, now_ms),
+            );
             let signed = match checking.await {
                 Ok(Ok(signed)) => signed,
                 Ok(Err(cause)) => return unauthorized(cause),
@@ -79,7 +80,7 @@ impl AsyncPolicy for Step {
 }
 
 fn accept(exchange: &mut Exchange, payload: Vec<u8>) -> Outcome {
-    Half::Request.replace_body(exchange, Bytes::from(payload));
+    MessageSide::Request.replace_body(exchange, Bytes::from(payload));
     let value = HeaderValue::from_static("application/json");
     exchange.request.headers.set(CONTENT_TYPE, value);
     Outcome::Continue

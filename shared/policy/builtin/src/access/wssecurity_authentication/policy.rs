@@ -2,15 +2,15 @@
 
 use http::StatusCode;
 use tidegate_policy::{
-    AsyncPolicy, CompileContext, Compiled, ConfigError, Effort, Exchange, Failure, Outcome, Phase,
-    PolicyKind, Progress, Services,
+    AsyncPolicy, CompileContext, Compiled, ConfigError, CostEstimate, Exchange, Failure, Outcome,
+    Phase, PolicyKind, Progress, Services,
 };
 
 use super::config::WssecurityAuthenticationConfig;
 use super::token;
 use crate::access::user_auth::{Credentials, find_user, set_user_attributes};
 use crate::support::failures::internal_error;
-use crate::support::half::Half;
+use crate::support::half::MessageSide;
 use crate::support::xml_text::decode;
 
 /// Error key of this policy.
@@ -27,7 +27,10 @@ impl PolicyKind for WssecurityAuthentication {
 
     fn compile(config: Self::Config, ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
         let policy = PasswordCheck(config.authentication_providers.into());
-        Ok(Compiled::asynchronous(policy, Half::needs_in(ctx.phase)))
+        Ok(Compiled::asynchronous(
+            policy,
+            MessageSide::needs_in(ctx.phase),
+        ))
     }
 }
 
@@ -54,15 +57,16 @@ impl AsyncPolicy for PasswordCheck {
         exchange: &'a mut Exchange,
         services: &'a Services,
     ) -> Progress<'a> {
-        let half = Half::Request;
+        let half = MessageSide::Request;
         let Some(body) = half.body(exchange).cloned() else {
             return Progress::Done(reject("no body"));
         };
         let content_type = half.content_type(exchange).map(str::to_owned);
         Progress::waiting(async move {
-            let reading = services.run_or_offload(Effort::for_bytes(body.len()), &(), move |()| {
-                credentials(&body, content_type.as_deref())
-            });
+            let reading =
+                services.run_or_offload(CostEstimate::for_bytes(body.len()), &(), move |()| {
+                    credentials(&body, content_type.as_deref())
+                });
             let credentials = match reading.await {
                 Ok(Ok(credentials)) => credentials,
                 Ok(Err(cause)) => return reject(cause),

@@ -7,13 +7,13 @@ use http::header::CONTENT_TYPE;
 use http::{HeaderMap, HeaderName, HeaderValue, Method, Request, StatusCode, Uri};
 use tidegate_expression::{Needs, Template, Text};
 use tidegate_policy::{
-    CallOptions, Effort, Exchange, Failure, Invoker, MockResponse, OutboundCall, Outcome, Progress,
-    Services,
+    CallOptions, CostEstimate, Exchange, Failure, Invoker, MockResponse, OutboundCall, Outcome,
+    Progress, Services,
 };
 
 use super::policy::{INVALID_RESPONSE, INVALID_STATUS_CODE, VARIABLE_EXCEPTION};
 use crate::integration::aws_signature::{Signer, encoded};
-use crate::support::half::{EitherHalf, Half};
+use crate::support::half::{EitherHalf, MessageSide};
 use crate::support::outbound::absolute;
 use crate::support::variables::{Variable, Variables};
 
@@ -48,7 +48,7 @@ pub(super) struct Lambda {
 impl EitherHalf for Lambda {
     fn run<'a>(
         &'a self,
-        half: Half,
+        half: MessageSide,
         exchange: &'a mut Exchange,
         services: &'a Services,
     ) -> Progress<'a> {
@@ -114,7 +114,7 @@ impl Lambda {
 
     async fn handle_response(
         &self,
-        half: Half,
+        half: MessageSide,
         exchange: &mut Exchange,
         response: http::Response<Bytes>,
         services: &Services,
@@ -137,7 +137,7 @@ impl Lambda {
         }
         if !self.variables.is_empty() {
             let effort = exchange.effort(self.variable_needs);
-            let effort = effort.max(Effort::for_bytes(response.body().len()));
+            let effort = effort.max(CostEstimate::for_bytes(response.body().len()));
             let lambda_response = response.clone();
             let setting = exchange.run_or_offload(
                 services,
@@ -170,10 +170,10 @@ impl Lambda {
 }
 
 /// Uses the function's response instead of the endpoint's.
-fn use_as_response(half: Half, exchange: &mut Exchange, response: http::Response<Bytes>) {
+fn use_as_response(half: MessageSide, exchange: &mut Exchange, response: http::Response<Bytes>) {
     let (parts, content) = response.into_parts();
     match half {
-        Half::Request => {
+        MessageSide::Request => {
             let mut headers = HeaderMap::new();
             if let Some(content_type) = parts.headers.get(CONTENT_TYPE) {
                 headers.insert(CONTENT_TYPE, content_type.clone());
@@ -184,7 +184,7 @@ fn use_as_response(half: Half, exchange: &mut Exchange, response: http::Response
                 content,
             }));
         }
-        Half::Response => {
+        MessageSide::Response => {
             exchange.response.status = parts.status;
             half.replace_body(exchange, content);
         }

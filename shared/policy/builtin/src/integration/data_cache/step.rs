@@ -10,7 +10,7 @@ use tidegate_policy::{Cache, Exchange, Failure, Outcome, Progress, Services};
 
 use super::config::Operation;
 use super::policy::{NO_CACHE, NO_CACHE_RESOURCE};
-use crate::support::half::{EitherHalf, Half};
+use crate::support::half::{EitherHalf, MessageSide};
 
 const OPERATION_ATTRIBUTE: &str = "gravitee.attributes.policy.cache.operation";
 const TIME_TO_LIVE_ATTRIBUTE: &str = "gravitee.attributes.policy.cache.ttl";
@@ -48,7 +48,7 @@ enum CacheAction {
 impl EitherHalf for Step {
     fn run<'a>(
         &'a self,
-        _half: Half,
+        _half: MessageSide,
         exchange: &'a mut Exchange,
         services: &'a Services,
     ) -> Progress<'a> {

@@ -6,12 +6,12 @@ use bytes::Bytes;
 use http::StatusCode;
 use tidegate_expression::{Condition, Needs, Template, Text};
 use tidegate_policy::{
-    CallOptions, CompileContext, Compiled, ConfigError, Effort, Exchange, Failure, OutboundCall,
-    Outcome, Phase, PolicyKind, Progress, Services,
+    CallOptions, CompileContext, Compiled, ConfigError, CostEstimate, Exchange, Failure,
+    OutboundCall, Outcome, Phase, PolicyKind, Progress, Services,
 };
 
 use super::config::HttpCalloutConfig;
-use crate::support::half::{EitherHalf, Half, on_either_half};
+use crate::support::half::{EitherHalf, MessageSide, on_either_half};
 use crate::support::outbound::{CallConfig, CompiledCall};
 use crate::support::variables::{Variable, Variables};
 
@@ -124,7 +124,7 @@ impl Exit {
 impl EitherHalf for Callout {
     fn run<'a>(
         &'a self,
-        _half: Half,
+        _half: MessageSide,
         exchange: &'a mut Exchange,
         services: &'a Services,
     ) -> Progress<'a> {
@@ -145,7 +145,7 @@ impl EitherHalf for Callout {
                 return Outcome::Continue;
             }
             let effort = exchange.effort(self.handler.needs);
-            let effort = effort.max(Effort::for_bytes(response.body().len()));
+            let effort = effort.max(CostEstimate::for_bytes(response.body().len()));
             let reading = exchange.run_or_offload(
                 services,
                 effort,

@@ -65,7 +65,7 @@ impl PolicyLabels {
 
 /// A limit, its window and the key of its counter, ready to run.
 #[derive(Debug)]
-pub(crate) struct Counting<U: 'static> {
+pub(crate) struct CompiledLimit<U: 'static> {
     labels: &'static PolicyLabels,
     key: CounterKey,
     limit: Number,
@@ -93,7 +93,7 @@ pub(crate) struct WeightedRequest {
     pub(crate) weight: u64,
 }
 
-impl<U: PeriodUnit> Counting<U> {
+impl<U: PeriodUnit> CompiledLimit<U> {
     /// Compiles the window at the field that `labels` names. Also returns which bodies its
     /// expressions read.
     pub(crate) fn compile(
@@ -192,7 +192,7 @@ impl<U: PeriodUnit> Counting<U> {
         self.count_weight(exchange, services, request, finish)
     }
 
-    /// As [`Counting::count`], for a request with a weight other than 1.
+    /// As [`CompiledLimit::count`], for a request with a weight other than 1.
     pub(crate) fn count_weight<'a>(
         &'a self,
         exchange: &'a mut Exchange,

@@ -5,14 +5,14 @@ use tidegate_policy::{AsyncPolicy, Decision, Exchange, Outcome, Progress, Servic
 
 use super::{
     LimitHeaders,
-    counter::{Allowance, Counting},
+    counter::{Allowance, CompiledLimit},
     period::PeriodUnit,
 };
 
 /// Allows requests up to the window's limit.
 #[derive(Debug)]
 pub(crate) struct WindowLimit<U: 'static> {
-    pub(crate) counting: Counting<U>,
+    pub(crate) counting: CompiledLimit<U>,
     /// Rate-limit headers to set, if enabled.
     pub(crate) headers: Option<&'static LimitHeaders>,
     /// Called with each decision before it is applied.

@@ -14,7 +14,7 @@ mod sharing;
 mod tests;
 
 pub(crate) use config::{ErrorStrategy, OnUnreachable, SharingMode, WindowConfig};
-pub(crate) use counter::{Allowance, Counting, PolicyLabels, WeightedRequest};
+pub(crate) use counter::{Allowance, CompiledLimit, PolicyLabels, WeightedRequest};
 pub(crate) use headers::LimitHeaders;
 pub(crate) use key::CustomKey;
 pub(crate) use limit::WindowLimit;

@@ -3,17 +3,19 @@
 use http::StatusCode;
 use tidegate_expression::Text;
 use tidegate_policy::{
-    AsyncPolicy, CompileContext, Compiled, ConfigError, Decision, Effort, Exchange, Failure,
+    AsyncPolicy, CompileContext, Compiled, ConfigError, CostEstimate, Decision, Exchange, Failure,
     Outcome, Phase, PolicyKind, Progress, Services,
 };
 
 use super::config::GraphqlRatelimitConfig;
 use super::cost::CostError;
 use super::request::{cost_of_body, cost_of_parameters, is_graphql};
-use crate::limits::counting::{Allowance, Counting, PolicyLabels, WeightedRequest, WindowConfig};
+use crate::limits::counting::{
+    Allowance, CompiledLimit, PolicyLabels, WeightedRequest, WindowConfig,
+};
 use crate::limits::rate_limit::ShortUnit;
 use crate::support::failures::internal_error;
-use crate::support::half::Half;
+use crate::support::half::MessageSide;
 
 /// Error key used when one query costs too much.
 pub const MAX_COST_KEY: &str = "GRAPHQL_RATE_LIMIT_REACH_MAX_COST";
@@ -46,7 +48,7 @@ impl PolicyKind for GraphqlRatelimit {
             period_time_unit: config.period_time_unit,
             ..WindowConfig::default()
         };
-        let (counting, mut needs) = Counting::compile(&LABELS, &window, &config.sharing())?;
+        let (counting, mut needs) = CompiledLimit::compile(&LABELS, &window, &config.sharing())?;
         needs.request_content = true;
         let max = config.max_cost.map_or(0, |max| max.0);
         let policy = Step {
@@ -60,7 +62,7 @@ impl PolicyKind for GraphqlRatelimit {
 
 #[derive(Debug)]
 struct Step {
-    counting: Counting<ShortUnit>,
+    counting: CompiledLimit<ShortUnit>,
     has_headers: bool,
     cost_max: Option<u64>,
 }
@@ -71,15 +73,16 @@ impl AsyncPolicy for Step {
         exchange: &'a mut Exchange,
         services: &'a Services,
     ) -> Progress<'a> {
-        let Some(body) = Half::Request.body(exchange).cloned() else {
+        let Some(body) = MessageSide::Request.body(exchange).cloned() else {
             let weight = cost_of_parameters(exchange);
             return self.count(weight, exchange, services);
         };
         let is_graphql = is_graphql(exchange);
         Progress::waiting(async move {
-            let weighing = services.run_or_offload(Effort::for_bytes(body.len()), &(), move |()| {
-                cost_of_body(&body, is_graphql)
-            });
+            let weighing =
+                services.run_or_offload(CostEstimate::for_bytes(body.len()), &(), move |()| {
+                    cost_of_body(&body, is_graphql)
+                });
             match weighing.await {
                 Ok(weight) => self.count(weight, exchange, services).outcome().await,
                 Err(error) => internal_error(error),

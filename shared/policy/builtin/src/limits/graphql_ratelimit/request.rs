@@ -7,7 +7,7 @@ use serde_json::Value;
 use tidegate_policy::Exchange;
 
 use super::cost::{Budget, CostError, Query, cost};
-use crate::support::half::Half;
+use crate::support::half::MessageSide;
 use crate::validation::threat::media_type;
 
 /// Media type of a body that is a query.
@@ -18,7 +18,7 @@ const BATCH_MAX: usize = 100;
 
 /// Whether the body is a query, not JSON.
 pub(super) fn is_graphql(exchange: &Exchange) -> bool {
-    let essence = Half::Request.content_type(exchange).map(media_type);
+    let essence = MessageSide::Request.content_type(exchange).map(media_type);
     essence.is_some_and(|kind| kind.eq_ignore_ascii_case(GRAPHQL))
 }
 

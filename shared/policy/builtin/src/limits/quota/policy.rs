@@ -6,7 +6,7 @@ use tidegate_policy::{
 };
 
 use super::config::{LongUnit, QuotaConfig};
-use crate::limits::counting::{Allowance, Counting, LimitHeaders, PolicyLabels, WindowLimit};
+use crate::limits::counting::{Allowance, CompiledLimit, LimitHeaders, PolicyLabels, WindowLimit};
 
 const LABELS: PolicyLabels = PolicyLabels {
     field: "quota",
@@ -37,7 +37,7 @@ impl PolicyKind for Quota {
     type Config = QuotaConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
-        let (counting, needs) = Counting::compile(&LABELS, &config.quota, &config.sharing())?;
+        let (counting, needs) = CompiledLimit::compile(&LABELS, &config.quota, &config.sharing())?;
         let policy = WindowLimit {
             counting,
             headers: config.add_headers.then_some(&HEADERS),

@@ -4,7 +4,7 @@ use http::HeaderName;
 use tidegate_policy::{CompileContext, Compiled, ConfigError, Phase, PolicyKind};
 
 use super::config::RateLimitConfig;
-use crate::limits::counting::{Counting, LimitHeaders, PolicyLabels, WindowLimit};
+use crate::limits::counting::{CompiledLimit, LimitHeaders, PolicyLabels, WindowLimit};
 
 const LABELS: PolicyLabels = PolicyLabels {
     field: "rate",
@@ -34,7 +34,7 @@ impl PolicyKind for RateLimit {
     type Config = RateLimitConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
-        let (counting, needs) = Counting::compile(&LABELS, &config.rate, &config.sharing())?;
+        let (counting, needs) = CompiledLimit::compile(&LABELS, &config.rate, &config.sharing())?;
         let policy = WindowLimit {
             counting,
             headers: config.add_headers.then_some(&HEADERS),

@@ -8,7 +8,7 @@ use tidegate_policy::{
 };
 
 use super::config::SpikeArrestConfig;
-use crate::limits::counting::{Allowance, Counting, PolicyLabels};
+use crate::limits::counting::{Allowance, CompiledLimit, PolicyLabels};
 use crate::limits::rate_limit::ShortUnit;
 
 const LABELS: PolicyLabels = PolicyLabels {
@@ -40,7 +40,7 @@ impl PolicyKind for SpikeArrest {
     type Config = SpikeArrestConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
-        let (counting, needs) = Counting::compile(&LABELS, &config.spike, &config.sharing())?;
+        let (counting, needs) = CompiledLimit::compile(&LABELS, &config.spike, &config.sharing())?;
         if let Some(allowance) = counting.fixed() {
             counting.check(Slice::of(&allowance).window())?;
         }
@@ -92,7 +92,7 @@ impl Slice {
 
 #[derive(Debug)]
 struct Step {
-    counting: Counting<ShortUnit>,
+    counting: CompiledLimit<ShortUnit>,
     has_headers: bool,
 }
 

@@ -8,7 +8,8 @@ use http::header::CONTENT_LENGTH;
 use http::{HeaderMap, StatusCode};
 use tidegate_expression::Condition;
 use tidegate_policy::{
-    BoxFuture, Cache as CacheResource, Effort, Exchange, Failure, Interceptor, Invocation, Services,
+    BoxFuture, Cache as CacheResource, CostEstimate, Exchange, Failure, Interceptor, Invocation,
+    Services,
 };
 
 use super::freshness::{Freshness, freshness};
@@ -105,7 +106,7 @@ impl Lookup {
             let length = exchange.response.content.bytes().map_or(0, Bytes::len);
             let effort = exchange
                 .effort(condition.needs())
-                .max(Effort::for_bytes(length));
+                .max(CostEstimate::for_bytes(length));
             let evaluating =
                 exchange.run_or_offload(services, effort, condition, |condition, exchange| {
                     holds_for_response(condition, exchange)

@@ -19,7 +19,7 @@ use super::{
     prelude,
     threads::{AbandonedCount, THREADS},
 };
-use crate::support::half::{EitherHalf, Half, on_either_half};
+use crate::support::half::{EitherHalf, MessageSide, on_either_half};
 
 /// Error key for a script that throws, is interrupted, or produces something that cannot be sent.
 pub const FAILURE_KEY: &str = "JAVASCRIPT_EXECUTION_FAILURE";
@@ -53,7 +53,7 @@ impl PolicyKind for Javascript {
             false => config.read_content,
         };
         let needs = match reads_content {
-            true => Half::needs_in(ctx.phase),
+            true => MessageSide::needs_in(ctx.phase),
             false => Needs::NONE,
         };
         Ok(on_either_half(Scripts { head, body }, needs))
@@ -126,7 +126,7 @@ impl EitherHalf for Scripts {
     /// Runs the script for the head, then the one for the body.
     fn run<'a>(
         &'a self,
-        half: Half,
+        half: MessageSide,
         exchange: &'a mut Exchange,
         services: &'a Services,
     ) -> Progress<'a> {

@@ -10,7 +10,7 @@ use tidegate_policy::{
 
 use super::config::AssignContentConfig;
 use crate::support::freemarker::body_error;
-use crate::support::half::Half;
+use crate::support::half::MessageSide;
 
 /// The `policy-assign-content` policy.
 #[derive(Debug)]
@@ -36,7 +36,7 @@ impl PolicyKind for AssignContent {
 struct Step(Template);
 
 impl Step {
-    fn apply(&self, exchange: &mut Exchange, half: Half) -> Outcome {
+    fn apply(&self, exchange: &mut Exchange, half: MessageSide) -> Outcome {
         match self.0.render(exchange) {
             Ok(text) => {
                 half.replace_body(exchange, Bytes::from(text));
@@ -53,10 +53,10 @@ impl Step {
 
 impl InlinePolicy for Step {
     fn on_request(&self, exchange: &mut Exchange) -> Outcome {
-        self.apply(exchange, Half::Request)
+        self.apply(exchange, MessageSide::Request)
     }
 
     fn on_response(&self, exchange: &mut Exchange) -> Outcome {
-        self.apply(exchange, Half::Response)
+        self.apply(exchange, MessageSide::Response)
     }
 }

@@ -7,7 +7,7 @@ use http::HeaderValue;
 use http::header::CONTENT_TYPE;
 use serde_json::{Map, Value};
 use tidegate_policy::{
-    AsyncPolicy, CompileContext, Compiled, ConfigError, Effort, Exchange, Outcome, Phase,
+    AsyncPolicy, CompileContext, Compiled, ConfigError, CostEstimate, Exchange, Outcome, Phase,
     PolicyKind, Progress, Services,
 };
 
@@ -17,7 +17,7 @@ use super::selector::Selector;
 use super::text::{WORK_MAX, text_of};
 use super::tree;
 use crate::support::failures::internal_error;
-use crate::support::half::Half;
+use crate::support::half::MessageSide;
 
 /// The `html-json` policy.
 #[derive(Debug)]
@@ -40,7 +40,10 @@ impl PolicyKind for HtmlJson {
             })
         });
         let policy = Extraction(fields.collect::<Result<_, ConfigError>>()?);
-        Ok(Compiled::asynchronous(policy, Half::needs_in(ctx.phase)))
+        Ok(Compiled::asynchronous(
+            policy,
+            MessageSide::needs_in(ctx.phase),
+        ))
     }
 }
 
@@ -81,13 +84,14 @@ impl AsyncPolicy for Extraction {
         exchange: &'a mut Exchange,
         services: &'a Services,
     ) -> Progress<'a> {
-        let half = Half::Response;
+        let half = MessageSide::Response;
         let body = half.body(exchange).cloned().unwrap_or_default();
         Progress::waiting(async move {
-            let extracting =
-                services.run_or_offload(Effort::for_bytes(body.len()), &self.0, move |fields| {
-                    extract(fields, &String::from_utf8_lossy(&body))
-                });
+            let extracting = services.run_or_offload(
+                CostEstimate::for_bytes(body.len()),
+                &self.0,
+                move |fields| extract(fields, &String::from_utf8_lossy(&body)),
+            );
             match extracting.await {
                 Ok(Ok(json)) => {
                     half.replace_body(exchange, Bytes::from(json));

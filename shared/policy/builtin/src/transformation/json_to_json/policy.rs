@@ -9,12 +9,12 @@ use tidegate_expression::Template;
 use tidegate_jolt::limits::WORK_MAX;
 use tidegate_jolt::{TransformError, Transformation};
 use tidegate_policy::{
-    CompileContext, Compiled, ConfigError, Effort, Exchange, Failure, Outcome, Phase, PolicyKind,
-    Progress, Services,
+    CompileContext, Compiled, ConfigError, CostEstimate, Exchange, Failure, Outcome, Phase,
+    PolicyKind, Progress, Services,
 };
 
 use super::config::JsonToJsonConfig;
-use crate::support::half::{EitherHalf, Half, on_either_half};
+use crate::support::half::{EitherHalf, MessageSide, on_either_half};
 
 /// Error key for an invalid specification or body. The reference engine documents another key but
 /// sends this one.
@@ -35,7 +35,7 @@ impl PolicyKind for JsonToJson {
 
     fn compile(config: Self::Config, ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
         let template = ConfigError::template("specification", &config.specification)?;
-        let needs = Half::needs_in(ctx.phase) | template.needs();
+        let needs = MessageSide::needs_in(ctx.phase) | template.needs();
         let specification = match template.as_literal() {
             Some(text) => {
                 let transformation = compile(text).map_err(|error| {
@@ -83,7 +83,7 @@ enum Specification {
 impl EitherHalf for Step {
     fn run<'a>(
         &'a self,
-        half: Half,
+        half: MessageSide,
         exchange: &'a mut Exchange,
         services: &'a Services,
     ) -> Progress<'a> {
@@ -116,7 +116,7 @@ impl Specification {
         services: &Services,
     ) -> Result<Vec<u8>, String> {
         let transformation = self.transformation(exchange)?;
-        if Effort::for_bytes(body.len()) == Effort::Small {
+        if CostEstimate::for_bytes(body.len()) == CostEstimate::Small {
             match transformed(&transformation, &body, SMALL_WORK_MAX) {
                 Err(ApplyError::Transformation(TransformError::Work)) => {}
                 output => return output.map_err(|error| error.to_string()),

@@ -5,14 +5,14 @@ use std::sync::Arc;
 use http::{HeaderValue, StatusCode};
 use serde_json::{Map, Value};
 use tidegate_policy::{
-    CompileContext, Compiled, ConfigError, Effort, Exchange, Failure, Outcome, Phase, PolicyKind,
-    Progress, Services,
+    CompileContext, Compiled, ConfigError, CostEstimate, Exchange, Failure, Outcome, Phase,
+    PolicyKind, Progress, Services,
 };
 
 use super::config::JsonXmlConfig;
 use super::write;
 use crate::support::failures::internal_error;
-use crate::support::half::{EitherHalf, Half, on_either_half};
+use crate::support::half::{EitherHalf, MessageSide, on_either_half};
 
 /// Error key for a body that is not a JSON object or cannot be represented as XML.
 pub const FAILURE_KEY: &str = "JSON_INVALID_PAYLOAD";
@@ -37,7 +37,7 @@ impl PolicyKind for JsonXml {
             ));
         }
         let step = Step { root: root.into() };
-        Ok(on_either_half(step, Half::needs_in(ctx.phase)))
+        Ok(on_either_half(step, MessageSide::needs_in(ctx.phase)))
     }
 }
 
@@ -49,7 +49,7 @@ struct Step {
 impl EitherHalf for Step {
     fn run<'a>(
         &'a self,
-        half: Half,
+        half: MessageSide,
         exchange: &'a mut Exchange,
         services: &'a Services,
     ) -> Progress<'a> {
@@ -57,7 +57,7 @@ impl EitherHalf for Step {
             return Progress::CONTINUE;
         };
         Progress::waiting(async move {
-            let effort = Effort::for_bytes(body.len());
+            let effort = CostEstimate::for_bytes(body.len());
             let converting =
                 services.run_or_offload(effort, &self.root, move |root| converted(&body, root));
             let media_type = HeaderValue::from_static("application/xml;charset=UTF-8");
@@ -77,10 +77,10 @@ fn converted(body: &[u8], root: &str) -> Result<String, String> {
     write::write(root, &fields)
 }
 
-fn failure(half: Half, cause: String) -> Outcome {
+fn failure(half: MessageSide, cause: String) -> Outcome {
     let status = match half {
-        Half::Request => StatusCode::BAD_REQUEST,
-        Half::Response => StatusCode::INTERNAL_SERVER_ERROR,
+        MessageSide::Request => StatusCode::BAD_REQUEST,
+        MessageSide::Response => StatusCode::INTERNAL_SERVER_ERROR,
     };
     Outcome::fail(
         Failure::new(status)

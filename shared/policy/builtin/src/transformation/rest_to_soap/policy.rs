@@ -12,7 +12,7 @@ use tidegate_policy::{
 
 use super::config::RestToSoapConfig;
 use crate::support::failures::internal_error;
-use crate::support::half::Half;
+use crate::support::half::MessageSide;
 
 const SOAP_ACTION: HeaderName = HeaderName::from_static("soapaction");
 
@@ -91,7 +91,7 @@ impl InlinePolicy for SoapCall {
         };
         // Characters that the encoding does not have become references such as `&#8364;`.
         let body = self.encoding.encode(&envelope).0.into_owned();
-        Half::Request.replace_body(exchange, Bytes::from(body));
+        MessageSide::Request.replace_body(exchange, Bytes::from(body));
         let headers = &mut exchange.request.headers;
         let fields = [
             (CONTENT_TYPE, Some(&self.content_type)),

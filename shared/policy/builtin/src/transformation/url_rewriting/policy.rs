@@ -12,7 +12,7 @@ use tidegate_policy::{
 
 use super::config::UrlRewritingConfig;
 use crate::support::failures::internal_error;
-use crate::support::half::Half;
+use crate::support::half::MessageSide;
 use crate::support::pattern::{Groups, compile};
 
 /// Maximum number of replacements in one text: each one evaluates a template.
@@ -70,11 +70,11 @@ impl Rewriting {
         }
         // A non-text body, such as an image or compressed text, has no URLs to rewrite.
         if self.rewrites_body
-            && let Some(body) = Half::Response.body(exchange)
+            && let Some(body) = MessageSide::Response.body(exchange)
             && let Ok(text) = std::str::from_utf8(body)
             && let Some(text) = self.rewritten(text, exchange)?
         {
-            Half::Response.replace_body(exchange, Bytes::from(text));
+            MessageSide::Response.replace_body(exchange, Bytes::from(text));
         }
         Ok(())
     }

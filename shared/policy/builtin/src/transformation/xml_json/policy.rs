@@ -2,14 +2,14 @@
 
 use http::{HeaderValue, StatusCode};
 use tidegate_policy::{
-    CompileContext, Compiled, ConfigError, Effort, Exchange, Failure, Outcome, Phase, PolicyKind,
-    Progress, Services,
+    CompileContext, Compiled, ConfigError, CostEstimate, Exchange, Failure, Outcome, Phase,
+    PolicyKind, Progress, Services,
 };
 
 use super::config::XmlJsonConfig;
 use super::parse;
 use crate::support::failures::internal_error;
-use crate::support::half::{EitherHalf, Half, on_either_half};
+use crate::support::half::{EitherHalf, MessageSide, on_either_half};
 use crate::support::xml_text::decode;
 
 /// Error key for a body that is not valid XML.
@@ -25,7 +25,7 @@ impl PolicyKind for XmlJson {
     type Config = XmlJsonConfig;
 
     fn compile(_config: Self::Config, ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
-        Ok(on_either_half(Step, Half::needs_in(ctx.phase)))
+        Ok(on_either_half(Step, MessageSide::needs_in(ctx.phase)))
     }
 }
 
@@ -35,7 +35,7 @@ struct Step;
 impl EitherHalf for Step {
     fn run<'a>(
         &'a self,
-        half: Half,
+        half: MessageSide,
         exchange: &'a mut Exchange,
         services: &'a Services,
     ) -> Progress<'a> {
@@ -45,7 +45,7 @@ impl EitherHalf for Step {
         let content_type = half.content_type(exchange).map(str::to_owned);
         Progress::waiting(async move {
             let converting =
-                services.run_or_offload(Effort::for_bytes(body.len()), &(), move |()| {
+                services.run_or_offload(CostEstimate::for_bytes(body.len()), &(), move |()| {
                     converted(&body, content_type.as_deref())
                 });
             let media_type = HeaderValue::from_static("application/json");
@@ -64,10 +64,10 @@ fn converted(body: &[u8], content_type: Option<&str>) -> Result<String, String> 
     parse::parse(&text).map(|json| json.to_string())
 }
 
-fn failure(half: Half, cause: String) -> Outcome {
+fn failure(half: MessageSide, cause: String) -> Outcome {
     let status = match half {
-        Half::Request => StatusCode::BAD_REQUEST,
-        Half::Response => StatusCode::INTERNAL_SERVER_ERROR,
+        MessageSide::Request => StatusCode::BAD_REQUEST,
+        MessageSide::Response => StatusCode::INTERNAL_SERVER_ERROR,
     };
     Outcome::fail(
         Failure::new(status)

@@ -12,7 +12,7 @@ use tidegate_policy::{
 use tidegate_xslt::{Limits, Output, Stylesheet};
 
 use super::config::XsltConfig;
-use crate::support::half::{EitherHalf, Half, on_either_half};
+use crate::support::half::{EitherHalf, MessageSide, on_either_half};
 
 /// Limits of a transformation. It runs off the worker, but on a small thread pool.
 const LIMITS: Limits = Limits {
@@ -35,7 +35,7 @@ impl PolicyKind for Xslt {
         let stylesheet = Stylesheet::compile(&config.stylesheet).map_err(|error| {
             ConfigError::new("stylesheet", error.to_string(), "a stylesheet of XSLT 1.0")
         })?;
-        let mut needs = Half::needs_in(ctx.phase);
+        let mut needs = MessageSide::needs_in(ctx.phase);
         let mut parameters = Vec::with_capacity(config.parameters.len());
         for (index, parameter) in config.parameters.into_iter().enumerate() {
             if parameter.name.trim().is_empty() {
@@ -64,7 +64,7 @@ struct Step {
 impl EitherHalf for Step {
     fn run<'a>(
         &'a self,
-        half: Half,
+        half: MessageSide,
         exchange: &'a mut Exchange,
         services: &'a Services,
     ) -> Progress<'a> {
@@ -115,7 +115,7 @@ fn transform(
     transformed.map_err(|error| error.to_string())
 }
 
-fn replace(exchange: &mut Exchange, half: Half, output: Output) -> Result<(), String> {
+fn replace(exchange: &mut Exchange, half: MessageSide, output: Output) -> Result<(), String> {
     let media_type = HeaderValue::try_from(format!("{};charset=UTF-8", output.media_type))
         .map_err(|_invalid| "the stylesheet's media type is invalid".to_owned())?;
     half.convert_body(exchange, output.text, media_type)

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use jsonschema::{PatternOptions, ValidationOptions, Validator};
 use serde_json::Value;
-use tidegate_policy::Effort;
+use tidegate_policy::CostEstimate;
 
 use super::{analysis, check::Check, error::SchemaViolation, patterns};
 
@@ -30,10 +30,10 @@ pub(super) struct CostProfile {
 }
 
 impl CostProfile {
-    pub(super) fn effort(self, bytes: usize) -> Effort {
+    pub(super) fn effort(self, bytes: usize) -> CostEstimate {
         match self.backtracking {
-            Backtracking::Nowhere => Effort::for_bytes(bytes),
-            Backtracking::InStrings | Backtracking::InNames => Effort::Large,
+            Backtracking::Nowhere => CostEstimate::for_bytes(bytes),
+            Backtracking::InStrings | Backtracking::InNames => CostEstimate::Large,
         }
     }
 }
@@ -69,7 +69,7 @@ impl Schema {
     }
 
     /// Estimates the effort to parse and validate `bytes` bytes of JSON.
-    pub(crate) fn effort(&self, bytes: usize) -> Effort {
+    pub(crate) fn effort(&self, bytes: usize) -> CostEstimate {
         self.profile.effort(bytes)
     }
 

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use jsonschema::{ValidationOptions, Validator};
 use serde_json::{Map, Value, json};
-use tidegate_policy::Effort;
+use tidegate_policy::CostEstimate;
 
 use super::{
     analysis,
@@ -48,7 +48,7 @@ impl SchemaSet {
     }
 
     /// As [`Schema::effort`](super::Schema::effort).
-    pub(crate) fn effort(&self, index: usize, bytes: usize) -> Effort {
+    pub(crate) fn effort(&self, index: usize, bytes: usize) -> CostEstimate {
         self.profiles[index].effort(bytes)
     }
 

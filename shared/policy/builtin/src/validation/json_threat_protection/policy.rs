@@ -2,14 +2,14 @@
 
 use tidegate_expression::Needs;
 use tidegate_policy::{
-    AsyncPolicy, CompileContext, Compiled, ConfigError, Effort, Exchange, Outcome, Phase,
+    AsyncPolicy, CompileContext, Compiled, ConfigError, CostEstimate, Exchange, Outcome, Phase,
     PolicyKind, Progress, Services,
 };
 
 use super::config::JsonThreatProtectionConfig;
 use super::scan::Limits;
 use crate::support::failures::internal_error;
-use crate::support::half::Half;
+use crate::support::half::MessageSide;
 use crate::validation::threat::{limit, media_types, threat_rejection};
 
 /// The `json-threat-protection` policy.
@@ -51,12 +51,12 @@ impl AsyncPolicy for Protection {
     ) -> Progress<'a> {
         let is_json = media_types(&exchange.request.headers)
             .any(|kind| kind == "application/json" || kind.ends_with("+json"));
-        let body = Half::Request.body(exchange).filter(|_| is_json);
+        let body = MessageSide::Request.body(exchange).filter(|_| is_json);
         let Some(body) = body.cloned() else {
             return Progress::CONTINUE;
         };
         Progress::waiting(async move {
-            let effort = Effort::for_bytes(body.len());
+            let effort = CostEstimate::for_bytes(body.len());
             let checking =
                 services.run_or_offload(effort, &self.limits, move |limits| limits.check(&body));
             match checking.await {

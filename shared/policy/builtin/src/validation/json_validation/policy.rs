@@ -14,7 +14,7 @@ use tidegate_policy::{
 
 use super::config::JsonValidationConfig;
 use crate::support::failures::{continue_with_error, internal_error};
-use crate::support::half::{EitherHalf, Half, on_either_half};
+use crate::support::half::{EitherHalf, MessageSide, on_either_half};
 use crate::support::schema_registry::Referenced;
 use crate::validation::json_schema::Schema;
 
@@ -40,7 +40,7 @@ impl PolicyKind for JsonValidation {
             .filter(|message| !message.is_empty())
             .map(|message| ConfigError::template("errorMessage", message))
             .transpose()?;
-        let mut needs = Half::needs_in(ctx.phase);
+        let mut needs = MessageSide::needs_in(ctx.phase);
         if let Some(message) = &error_message {
             needs |= message.needs();
         }
@@ -153,7 +153,7 @@ fn check(schema: &Schema, body: &[u8]) -> Result<(), BodyError> {
 impl EitherHalf for Validation {
     fn run<'a>(
         &'a self,
-        half: Half,
+        half: MessageSide,
         exchange: &'a mut Exchange,
         services: &'a Services,
     ) -> Progress<'a> {
@@ -176,7 +176,7 @@ impl EitherHalf for Validation {
 impl Validation {
     fn outcome(
         &self,
-        half: Half,
+        half: MessageSide,
         exchange: &mut Exchange,
         checked: Result<(), BodyError>,
     ) -> Outcome {
@@ -184,15 +184,15 @@ impl Validation {
             return Outcome::Continue;
         };
         let rejection = match half {
-            Half::Request => &REQUEST_REJECTION,
-            Half::Response => &RESPONSE_REJECTION,
+            MessageSide::Request => &REQUEST_REJECTION,
+            MessageSide::Response => &RESPONSE_REJECTION,
         };
         let (key, cause) = match error {
             BodyError::Format(cause) => (rejection.format_key, cause),
             BodyError::Payload(cause) => (rejection.payload_key, cause),
         };
         let cause: String = cause.chars().take(CAUSE_CHARACTERS_MAX).collect();
-        if half == Half::Response && self.allows_invalid_responses {
+        if half == MessageSide::Response && self.allows_invalid_responses {
             return continue_with_error(exchange, format!("{key}: {cause}"));
         }
         let mut failure = Failure::new(rejection.status)

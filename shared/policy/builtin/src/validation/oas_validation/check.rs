@@ -6,7 +6,7 @@ use http::HeaderMap;
 use http::header::COOKIE;
 use percent_encoding::percent_decode_str;
 use serde_json::{Number, Value};
-use tidegate_policy::{Effort, Exchange};
+use tidegate_policy::{CostEstimate, Exchange};
 
 use super::config::{ParameterKind, ValidationOptions};
 use super::spec::{Found, Media, Parameter, ParameterLocation, ParameterStyle, SchemaId, Spec};
@@ -61,7 +61,7 @@ impl Checks {
     }
 
     /// Estimates the effort of schema validation.
-    pub(super) fn effort(&self, spec: &Spec) -> Effort {
+    pub(super) fn effort(&self, spec: &Spec) -> CostEstimate {
         let efforts = self.pending.iter().map(|described| {
             let bytes = match &described.input {
                 // Parameters come from the request head, which is small.
@@ -70,7 +70,7 @@ impl Checks {
             };
             spec.schemas.effort(described.schema.0, bytes)
         });
-        efforts.max().unwrap_or(Effort::Small)
+        efforts.max().unwrap_or(CostEstimate::Small)
     }
 
     /// Runs schema validation and returns all findings.

@@ -17,7 +17,7 @@ use super::config::{OasValidationConfig, ValidationOptions};
 use super::source::Source;
 use super::spec::Spec;
 use crate::support::failures::{continue_with_error, internal_error};
-use crate::support::half::{EitherHalf, Half, on_either_half};
+use crate::support::half::{EitherHalf, MessageSide, on_either_half};
 
 /// Error key for a request or response that does not match the description.
 pub const INVALID: &str = "OAS_VALIDATION_ERROR";
@@ -104,7 +104,7 @@ struct Validation {
 impl EitherHalf for Validation {
     fn run<'a>(
         &'a self,
-        half: Half,
+        half: MessageSide,
         exchange: &'a mut Exchange,
         services: &'a Services,
     ) -> Progress<'a> {
@@ -128,7 +128,7 @@ impl EitherHalf for Validation {
 impl Validation {
     async fn check(
         &self,
-        half: Half,
+        half: MessageSide,
         exchange: &mut Exchange,
         spec: &Arc<Spec>,
         services: &Services,
@@ -150,15 +150,15 @@ impl Validation {
     }
 
     /// Checks an exchange against its operation, except for the schemas.
-    fn begin(&self, half: Half, exchange: &Exchange, spec: &Spec) -> Checks {
+    fn begin(&self, half: MessageSide, exchange: &Exchange, spec: &Spec) -> Checks {
         let options = &self.options;
         let path = self.path(exchange);
         let method = exchange.request.method.as_str();
         let found = spec.find(method, path, options.strict_operation_path_matching);
         match (&found, half) {
-            (Some(found), Half::Request) => check::request(exchange, found, options),
-            (Some(found), Half::Response) => check::response(exchange, found, options),
-            (None, Half::Request) if options.validate_request_path_and_method => {
+            (Some(found), MessageSide::Request) => check::request(exchange, found, options),
+            (Some(found), MessageSide::Response) => check::response(exchange, found, options),
+            (None, MessageSide::Request) if options.validate_request_path_and_method => {
                 Checks::with_finding(format!("{method} {path}: not described"))
             }
             (None, _) => Checks::default(),
@@ -180,13 +180,13 @@ impl Validation {
             .unwrap_or(info)
     }
 
-    fn failure(&self, half: Half, findings: &Findings) -> Failure {
+    fn failure(&self, half: MessageSide, findings: &Findings) -> Failure {
         let (status, message) = match half {
-            Half::Request => (
+            MessageSide::Request => (
                 StatusCode::BAD_REQUEST,
                 "Request does not match the OpenAPI Specification",
             ),
-            Half::Response => (
+            MessageSide::Response => (
                 StatusCode::INTERNAL_SERVER_ERROR,
                 "Response does not match the OpenAPI Specification",
             ),
@@ -194,7 +194,7 @@ impl Validation {
         let mut failure = Failure::new(status)
             .with_key(INVALID)
             .with_cause(findings.0.join("; "));
-        if half == Half::Request && self.options.return_detailed_error_report {
+        if half == MessageSide::Request && self.options.return_detailed_error_report {
             let report = json!({"message": message, "errors": findings.0});
             failure.content_type = Some(Text::constant("application/json"));
             failure.with_message(report.to_string())

@@ -10,13 +10,13 @@ use percent_encoding::percent_decode_str;
 use tidegate_expression::Needs;
 use tidegate_pattern::Pattern;
 use tidegate_policy::{
-    AsyncPolicy, CompileContext, Compiled, ConfigError, Effort, Exchange, Outcome, Phase,
+    AsyncPolicy, CompileContext, Compiled, ConfigError, CostEstimate, Exchange, Outcome, Phase,
     PolicyKind, Progress, Query, Services,
 };
 
 use super::config::RegexThreatProtectionConfig;
 use crate::support::failures::internal_error;
-use crate::support::half::Half;
+use crate::support::half::MessageSide;
 use crate::support::pattern::{compile, compile_whole};
 use crate::validation::threat::threat_rejection;
 
@@ -73,14 +73,17 @@ impl AsyncPolicy for Protection {
         services: &'a Services,
     ) -> Progress<'a> {
         let (search, request) = (&self.0, &exchange.request);
-        let body = Half::Request.body(exchange).cloned().unwrap_or_default();
+        let body = MessageSide::Request
+            .body(exchange)
+            .cloned()
+            .unwrap_or_default();
         if search.whole.is_linear() {
             let found = search.in_head(&request.headers, request.path.info(), &request.query);
             if found.is_some() || search.in_body.is_none() {
                 return Progress::Done(outcome(found));
             }
             return Progress::waiting(async move {
-                let effort = Effort::for_bytes(body.len());
+                let effort = CostEstimate::for_bytes(body.len());
                 let searching =
                     services.run_or_offload(effort, search, move |search| search.in_body(&body));
                 searching.await.map_or_else(internal_error, outcome)
@@ -90,7 +93,7 @@ impl AsyncPolicy for Protection {
         let path = request.path.info().to_owned();
         let query = Query::new(request.query.to_text().as_deref());
         Progress::waiting(async move {
-            let searching = services.run_or_offload(Effort::Large, search, move |search| {
+            let searching = services.run_or_offload(CostEstimate::Large, search, move |search| {
                 let found = search.in_head(&headers, &path, &query);
                 found.or_else(|| search.in_body(&body))
             });

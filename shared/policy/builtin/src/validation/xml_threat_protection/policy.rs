@@ -2,14 +2,14 @@
 
 use tidegate_expression::Needs;
 use tidegate_policy::{
-    AsyncPolicy, CompileContext, Compiled, ConfigError, Effort, Exchange, Outcome, Phase,
+    AsyncPolicy, CompileContext, Compiled, ConfigError, CostEstimate, Exchange, Outcome, Phase,
     PolicyKind, Progress, Services,
 };
 
 use super::config::XmlThreatProtectionConfig;
 use super::scan::{Limits, Threat};
 use crate::support::failures::internal_error;
-use crate::support::half::Half;
+use crate::support::half::MessageSide;
 use crate::validation::threat::{limit, media_types, threat_rejection};
 
 /// The `xml-threat-protection` policy.
@@ -57,10 +57,13 @@ impl AsyncPolicy for Protection {
         if !is_xml {
             return Progress::CONTINUE;
         }
-        let body = Half::Request.body(exchange).cloned().unwrap_or_default();
+        let body = MessageSide::Request
+            .body(exchange)
+            .cloned()
+            .unwrap_or_default();
         Progress::waiting(async move {
             let checking = services.run_or_offload(
-                Effort::for_bytes(body.len()),
+                CostEstimate::for_bytes(body.len()),
                 &self.limits,
                 move |limits| {
                     let text = std::str::from_utf8(&body).map_err(|_error| Threat::Malformed)?;

@@ -5,14 +5,14 @@ use std::sync::Arc;
 use http::StatusCode;
 use tidegate_expression::{Template, Text};
 use tidegate_policy::{
-    AsyncPolicy, CompileContext, Compiled, ConfigError, Effort, Exchange, Failure, Outcome, Phase,
-    PolicyKind, Progress, Services,
+    AsyncPolicy, CompileContext, Compiled, ConfigError, CostEstimate, Exchange, Failure, Outcome,
+    Phase, PolicyKind, Progress, Services,
 };
 use tidegate_xsd::Schema;
 
 use super::config::XmlValidationConfig;
 use crate::support::failures::internal_error;
-use crate::support::half::Half;
+use crate::support::half::MessageSide;
 use crate::support::xml_text::decode;
 
 /// Error key for an invalid body.
@@ -42,7 +42,7 @@ impl PolicyKind for XmlValidation {
             .filter(|message| !message.is_empty())
             .map(|message| ConfigError::template("errorMessage", message))
             .transpose()?;
-        let mut needs = Half::needs_in(ctx.phase);
+        let mut needs = MessageSide::needs_in(ctx.phase);
         if let Some(message) = &error_message {
             needs |= message.needs();
         }
@@ -78,12 +78,12 @@ impl AsyncPolicy for Validation {
         exchange: &'a mut Exchange,
         services: &'a Services,
     ) -> Progress<'a> {
-        let half = Half::Request;
+        let half = MessageSide::Request;
         let body = half.body(exchange).cloned().unwrap_or_default();
         let content_type = half.content_type(exchange).map(str::to_owned);
         Progress::waiting(async move {
             let checking = services.run_or_offload(
-                Effort::for_bytes(body.len()),
+                CostEstimate::for_bytes(body.len()),
                 &self.schema,
                 move |schema| check(schema, &body, content_type.as_deref()),
             );
