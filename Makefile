@@ -80,9 +80,13 @@ decisions: setup ## Time quota decisions beside governor
 chaos: setup build ## Break simulated and real clusters; SCENARIO= (and SEED=) replay one run, MINUTES= keeps going
 	RUNS=$(or $(RUNS),200) cargo test --locked --package tidegate-sim --test scenarios every_scenario -- --nocapture
 	@$${CARGO_TARGET_DIR:-target}/debug/tidegate-chaos
+ifndef SCENARIO
+	cargo test --locked --package tidegate-cli --test system ::soak_ -- --ignored
+	DIFFERENTIAL_CASES=1000 cargo test --locked --package tidegate-xslt --package tidegate-xsd differential
+endif
 
 fuzz: setup build ## Send the REST API random requests, and run every fuzz target, for MINUTES (default 1) each
-	cargo test --locked --package tidegate-cli --test system contract:: -- --ignored
+	cargo test --locked --package tidegate-cli --test system random_requests -- --ignored
 	cargo xtask fuzz $(or $(MINUTES),1)
 
 doc: ## Generate the reference pages and the API documentation

@@ -11,18 +11,30 @@ use crate::definitions::{TIDEGATE, keyless};
 use anyhow::{Context as _, bail, ensure};
 use tidegate_testkit::System;
 
-// Bounded by request count, not time, so that a faster machine tests the same cases.
+/// With a bound on the number of requests instead of time, every machine tests the same cases.
+const DETERMINISTIC: &str = "--generation-deterministic";
 
 #[test]
-fn each_operation_is_what_the_document_says() -> anyhow::Result<()> {
-    let amount = ["--generation-deterministic", "--max-examples=15"];
-    schemathesis("operations.toml", &amount)
+fn operations_conform_to_the_document() -> anyhow::Result<()> {
+    // The coverage phase, which tries every boundary value, takes most of a full run.
+    let sample = [
+        DETERMINISTIC,
+        "--phases=examples,fuzzing",
+        "--max-examples=5",
+    ];
+    schemathesis("operations.toml", &sample)
 }
 
 #[test]
-fn sequences_of_operations_are_what_the_document_says() -> anyhow::Result<()> {
-    let amount = ["--generation-deterministic", "--max-examples=30"];
-    schemathesis("sequences.toml", &amount)
+fn sequences_conform_to_the_document() -> anyhow::Result<()> {
+    schemathesis("sequences.toml", &[DETERMINISTIC, "--max-examples=8"])
+}
+
+#[test]
+#[ignore = "takes minutes: make chaos"]
+fn soak_operations_and_sequences_conform_to_the_document() -> anyhow::Result<()> {
+    schemathesis("operations.toml", &[DETERMINISTIC, "--max-examples=15"])?;
+    schemathesis("sequences.toml", &[DETERMINISTIC, "--max-examples=30"])
 }
 
 #[test]

@@ -170,6 +170,19 @@ fn gateway_acls_match_broker_acls() -> anyhow::Result<()> {
 
 #[test]
 fn delivers_once_despite_broker_failures_and_session_expiry() -> anyhow::Result<()> {
+    produce_during(&[(IDS[0], Signal::SIGKILL), (IDS[1], Signal::SIGTERM)])
+}
+
+#[test]
+#[ignore = "takes minutes: make chaos"]
+fn soak_messages_arrive_once_while_every_broker_restarts() -> anyhow::Result<()> {
+    let restarts = [Signal::SIGKILL, Signal::SIGTERM].map(|signal| IDS.map(|id| (id, signal)));
+    produce_during(restarts.as_flattened())
+}
+
+/// Produces while brokers restart and SASL sessions expire, and checks that every record arrived
+/// once and in order.
+fn produce_during(restarts: &[(u32, Signal)]) -> anyhow::Result<()> {
     let mut kafka = Kafka::start_with(&IDS, "connections.max.reauth.ms=5000\n")?;
     let gateway = Gateway::start()?;
     gateway.deploy(&NativeApi {
@@ -178,12 +191,10 @@ fn delivers_once_despite_broker_failures_and_session_expiry() -> anyhow::Result<
     })?;
     let mut client = LineProcess::new(write_steadily(&gateway.plain(9092), "gateway-")?)?;
     client.next_line()?;
-    for signal in [Signal::SIGKILL, Signal::SIGTERM] {
-        for id in IDS {
-            kafka.stop(id, signal)?;
-            kafka.resume(id)?;
-            client.await_new_line()?;
-        }
+    for &(id, signal) in restarts {
+        kafka.stop(id, signal)?;
+        kafka.resume(id)?;
+        client.await_new_line()?;
     }
     assert_eq!(client.finish()?, "complete");
     Ok(())
