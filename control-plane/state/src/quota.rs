@@ -36,7 +36,7 @@ pub struct QuotaMark {
     /// The tenant whose limit on the number of marks it counts against.
     #[prost(fixed64, tag = "3")]
     pub tenant: u64,
-    /// Tokens below this may be in use. Only [`SetHighWaterMarks`](crate::op::SetQuotaMarks) lowers it.
+    /// Tokens below this may be in use. Only [`SetHighWaterMarks`](crate::op::SetHighWaterMarks) lowers it.
     #[prost(uint64, tag = "4")]
     pub up_to: u64,
     /// When the window opens, milliseconds since the Unix epoch by the clock of the owner that opened it.

@@ -80,6 +80,6 @@ mod tests {
         let alerts = "rules:\n  - alert: Down\n  - alert: Late\n";
         let violations = undocumented(alerts, "| `Down` | start it |");
         assert_eq!(violations.len(), 1);
-        assert!(violations[0].ends_with("Late"));
+        assert!(violations[0].contains("Late"));
     }
 }

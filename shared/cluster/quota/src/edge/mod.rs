@@ -12,7 +12,7 @@
 //!
 //! The caller sends the result of [`LeasedTokens::reports`] to the owners, immediately after a
 //! `Wait` and otherwise at [`LeasedTokens::due_ms`], and passes their grants to
-//! [`LeasedTokens::granted`].
+//! [`LeasedTokens::apply_grant`].
 
 mod account;
 mod acquire;

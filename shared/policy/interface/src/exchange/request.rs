@@ -38,7 +38,8 @@ pub struct ExchangeRequest {
     pub query: Query,
     /// Headers without `Host`.
     pub headers: Headers,
-    /// Names of the client's headers that are [unusual](is_unusual_name); empty for most requests.
+    /// Names of the client's headers that are [unusual](crate::is_unusual_name); empty for most
+    /// requests.
     pub unusual_names: Vec<HeaderName>,
     /// Address of the client, from `X-Forwarded-For` where that is trusted.
     pub remote_address: IpAddr,
