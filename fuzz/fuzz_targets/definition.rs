@@ -3,7 +3,7 @@
 
 use libfuzzer_sys::fuzz_target;
 use tidegate_model::{
-    document::{ExportInfo, SourceDocument, DocumentFormat, export, parse_source},
+    document::{DocumentFormat, ExportInfo, SourceDocument, export, parse_source},
     validate::validate_api,
 };
 
@@ -16,7 +16,11 @@ fuzz_target!(|content: &[u8]| {
             continue;
         };
         let _ = validate_api(&api.canonical, &[]);
-        let text = export(&api.canonical, DocumentFormat::Native, &ExportInfo::default());
+        let text = export(
+            &api.canonical,
+            DocumentFormat::Native,
+            &ExportInfo::default(),
+        );
         // What came in near a limit may exceed it when it is written out; anything else must come back unchanged.
         if let Ok(again) = parse_source("export", text.as_bytes())
             && let [SourceDocument::Api(again)] = again.as_slice()

@@ -46,7 +46,7 @@ fn decode(pieces: &[&[u8]]) -> Result<(Vec<u8>, bool), ChunkError> {
                 Decoded::Data(data) => content.extend_from_slice(&data),
                 Decoded::Trailers(_) => {}
                 Decoded::End => return Ok((content, true)),
-                Decoded::More => break,
+                Decoded::NeedMore => break,
             }
         }
     }

@@ -88,7 +88,8 @@ fuzz_target!(|data: &[u8]| {
         // Some of it may be malformed.
         let _ = streamed.release(&mut response.to_vec()[replaced..]);
     }
-    if let Ok(ResponseAction::Forward(received)) = rewriter.response(&mut pending, response.clone()) {
+    if let Ok(ResponseAction::Forward(received)) = rewriter.response(&mut pending, response.clone())
+    {
         let received = received.content();
         // Responses that need no rewriting are forwarded unparsed, valid or not.
         if received != response {

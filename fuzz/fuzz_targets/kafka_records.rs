@@ -7,7 +7,7 @@
 
 use bytes::Bytes;
 use libfuzzer_sys::fuzz_target;
-use tidegate_kafka_codec::records::{Batch, Chunk, Record, BatchRewriter, chunks};
+use tidegate_kafka_codec::records::{Batch, BatchRewriter, Chunk, Record, chunks};
 
 const BYTES_MAX: usize = 1 << 16;
 

@@ -6,7 +6,7 @@
 
 use libfuzzer_sys::fuzz_target;
 use tidegate_sasl::{
-    SaslClient, Login, Next, oauthbearer, plain,
+    Login, Next, SaslClient, oauthbearer, plain,
     scram::{Account, ClientFirst, Hash, ITERATIONS, NONCE_BYTES},
 };
 

@@ -10,7 +10,7 @@ use prost::Message as _;
 use tidegate_proto::sync::v1::{EdgeMessage, Hello, NodeMessage};
 use tidegate_sync::{
     edge::{self, EdgeSession, MinRevisions, Position},
-    node::{self, NodeSession, SessionParams, PublishedView, check_hello},
+    node::{self, NodeSession, PublishedView, SessionParams, check_hello},
 };
 use tidegate_view::{RootPin, SignedManifest, ViewTree};
 

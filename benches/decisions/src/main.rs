@@ -24,9 +24,11 @@ use std::time::Instant;
 
 use governor::{Quota, RateLimiter};
 use tidegate_policy::{LimitRequest, Limiter, LocalLimiter, Take, Window};
-use tidegate_quota::edge::{QuotaDecision, Bounds, FastPathResult, LimitSpec, LeasedTokens, AcquireAttempt};
+use tidegate_quota::edge::{
+    AcquireAttempt, Bounds, FastPathResult, LeasedTokens, LimitSpec, QuotaDecision,
+};
 use tidegate_quota::mode::{Mode, Unreachable};
-use tidegate_quota::{Grant, CounterHasher, TenantId};
+use tidegate_quota::{CounterHasher, Grant, TenantId};
 
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
@@ -108,8 +110,17 @@ fn tokens(bounds: Bounds, hasher: CounterHasher, keys: u64, granted: u64) -> Lea
     let mut key = Key::new();
     for number in 0..keys {
         key.set(number);
-        let response = tokens.acquire(hasher.counter_id(&key.0), &SPEC, 1, AcquireAttempt::First, 0);
-        assert!(matches!(response, QuotaDecision::Wait { .. }), "{response:?}");
+        let response = tokens.acquire(
+            hasher.counter_id(&key.0),
+            &SPEC,
+            1,
+            AcquireAttempt::First,
+            0,
+        );
+        assert!(
+            matches!(response, QuotaDecision::Wait { .. }),
+            "{response:?}"
+        );
     }
     for report in tokens.reports(0) {
         let grant = Grant {
@@ -177,7 +188,10 @@ fn main() {
     // The owner is unreachable and no leased tokens are left.
     let lost = |key: &String| {
         let counter = hasher.counter_id(key);
-        assert_eq!(used_up.try_acquire(counter, LIMIT, 1, 1), FastPathResult::Undecided);
+        assert_eq!(
+            used_up.try_acquire(counter, LIMIT, 1, 1),
+            FastPathResult::Undecided
+        );
         let response = used_up.acquire(counter, &SPEC, 1, AcquireAttempt::NoWait, 1);
         assert_eq!(response, QuotaDecision::Degraded { is_allowed: false });
     };
@@ -225,7 +239,11 @@ fn main() {
                 2 => measure(&name, even, round),
                 3 => measure(&touch, even, round),
                 4 => measure(&|key| take(&many, key), Keys::Zipf, round),
-                5 => measure(&|key| take(&usual, key), Keys::Uniform(default_keys_max()), round),
+                5 => measure(
+                    &|key| take(&usual, key),
+                    Keys::Uniform(default_keys_max()),
+                    round,
+                ),
                 6 => measure(&lost, even, round),
                 7 => measure(&lock, even, round),
                 _ => measure(&theirs, even, round),
