@@ -1,4 +1,4 @@
-//! Activation of a verified view: decode, compile, then one atomic swap.
+//! Activation of a verified view: decode, compile, then one atomic swap per data plane.
 
 use std::{
     fmt,
@@ -280,8 +280,8 @@ impl Activation {
         }
     }
 
-    /// Activates a prepared view with one swap; in-flight requests finish on the view they started
-    /// with.
+    /// Activates a prepared view with one swap per data plane; in-flight requests finish on the
+    /// view they started with.
     pub(crate) fn activate(&self, view: &VerifiedView, state: &NodeState) {
         let position = view.manifest().position();
         let prepared = self.work().prepared.take();

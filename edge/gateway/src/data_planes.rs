@@ -100,12 +100,20 @@ impl DataPlanes {
         };
         let mut listeners = Vec::new();
         for plane in self.iter() {
-            listeners.extend(plane.start(StartContext {
+            let started = plane.start(StartContext {
                 node,
                 services,
                 access_log: log.as_ref(),
                 tls: certificates.as_mut().map(|loaded| &mut loaded.listeners),
-            })?);
+            });
+            match started {
+                Ok(started) => listeners.extend(started),
+                Err(error) => {
+                    // Earlier data planes may already have accepted requests.
+                    drain_all(listeners);
+                    return Err(error.into());
+                }
+            }
         }
         Ok(RunningPlanes {
             listeners,
@@ -127,18 +135,24 @@ impl RunningPlanes {
     /// Stops accepting connections and waits for in-flight exchanges. Returns false if the drain
     /// timed out.
     pub(crate) fn drain(self) -> bool {
-        // All sides drain at the same time.
-        for listeners in &self.listeners {
-            listeners.stop();
-        }
-        let mut in_time = true;
-        for listeners in self.listeners {
-            in_time &= listeners.drain();
-        }
+        let in_time = drain_all(self.listeners);
         drop(self.watch);
         if let Some(writer) = self.access_log {
             writer.join_timeout(ACCESS_LOG_TIMEOUT);
         }
         in_time
     }
+}
+
+/// Stops and drains listeners. Returns false if a drain timed out.
+fn drain_all(all: Vec<Box<dyn Listeners>>) -> bool {
+    // All data planes drain at the same time.
+    for listeners in &all {
+        listeners.stop();
+    }
+    let mut in_time = true;
+    for listeners in all {
+        in_time &= listeners.drain();
+    }
+    in_time
 }
