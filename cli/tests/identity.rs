@@ -168,7 +168,7 @@ fn a_revoked_edge_gets_nothing_new_and_serves_what_it_has() -> anyhow::Result<()
     notified?;
     assert!(revoked.join().is_ok_and(|is_told| is_told));
 
-    let output_text = system.fails(&["edges", "revoke", "nobody"])?;
-    assert!(output_text.contains("nobody"), "{output_text}");
+    let output_text = system.fails(&["edges", "revoke", "missing-edge"])?;
+    assert!(output_text.contains("missing-edge"), "{output_text}");
     Ok(())
 }

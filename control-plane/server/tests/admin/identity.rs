@@ -314,7 +314,7 @@ async fn revoked_edge_is_disconnected_and_rejected() {
         Code::FailedPrecondition,
     );
     assert!(stays.is_open().await, "other edges are unaffected");
-    assert_rejected(revoke(&node, "nobody").await, Code::NotFound);
+    assert_rejected(revoke(&node, "missing").await, Code::NotFound);
 
     let fresh = edge_token(&node, 1).await;
     let back = Edge::join(&node, &fresh, "a").await.unwrap();
