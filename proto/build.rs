@@ -20,6 +20,7 @@ const FILES: &[&str] = &[
     "tidegate/raft/v1/raft.proto",
     "tidegate/report/v1/endpoints.proto",
     "tidegate/report/v1/kafka.proto",
+    "tidegate/report/v1/secrets.proto",
     "tidegate/report/v1/trace.proto",
     "tidegate/sync/v1/sync.proto",
 ];

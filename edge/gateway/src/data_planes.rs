@@ -86,7 +86,7 @@ impl DataPlanes {
     ) -> Result<RunningPlanes, DataPlaneError> {
         let certificates = config.listen.tls.as_ref();
         let mut certificates = certificates
-            .map(|tls| Certificates::load(tls, Arc::clone(&self.pinned)))
+            .map(|tls| Certificates::load(tls, &config.secrets, Arc::clone(&self.pinned)))
             .transpose()?;
         let (log, writer) = match config.access_log.clone() {
             None => (None, None),

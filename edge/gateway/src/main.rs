@@ -14,6 +14,7 @@ mod objects;
 mod query_handlers;
 mod quota;
 mod relay;
+mod secrets;
 mod startup;
 mod sync_client;
 mod technical;
@@ -28,7 +29,10 @@ use std::{
 use anyhow::Context as _;
 use clap::Parser as _;
 
-use self::config::{Config, RawConfig};
+use self::{
+    config::{Config, RawConfig},
+    secrets::{SecretRuntime, SettingSecrets},
+};
 
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
@@ -61,30 +65,38 @@ fn main() -> ExitCode {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
             // Logging may not be initialised yet, so write to standard error directly.
-            let _ = writeln!(io::stderr().lock(), "tidegate-edge: {error:#}");
+            let error = tidegate_telemetry::masking::masked(format!("{error:#}"));
+            let _ = writeln!(io::stderr().lock(), "tidegate-edge: {error}");
             ExitCode::FAILURE
         }
     }
 }
 
 fn start(arguments: Arguments) -> anyhow::Result<()> {
-    let file = arguments.config.as_deref();
+    let raw = config::merge(arguments.settings, arguments.config.as_deref())?;
+    // An error means that a provider is already installed, which is fine.
+    let _ = rustls::crypto::aws_lc_rs::default_provider().install_default();
+    if !arguments.check_config {
+        tidegate_telemetry::init(config::log_format(&raw)?, "info")?;
+    }
+    if arguments.parent_bound {
+        nix::sys::prctl::set_pdeathsig(nix::sys::signal::Signal::SIGTERM)
+            .context("cannot bind this process to its parent")?;
+    }
+    let runtime = SecretRuntime::start(raw.secret_providers.as_deref().unwrap_or_default())?;
+    let (resolved, secrets) = SettingSecrets::resolve(raw.clone(), &runtime.secrets)?;
+    let config = Config {
+        secrets,
+        ..Config::check(resolved)?
+    };
     if arguments.check_config {
-        let settings = Config::describe(arguments.settings, file)?;
+        let settings = config::describe(raw).context("cannot serialise the settings")?;
         return io::stdout()
             .lock()
             .write_all(settings.as_bytes())
             .context("cannot print the settings");
     }
-    let config = Config::load(arguments.settings, file)?;
-    if arguments.parent_bound {
-        nix::sys::prctl::set_pdeathsig(nix::sys::signal::Signal::SIGTERM)
-            .context("cannot bind this process to its parent")?;
-    }
-    tidegate_telemetry::init(config.log_format, "info")?;
-    // An error means that a provider is already installed, which is fine.
-    let _ = rustls::crypto::aws_lc_rs::default_provider().install_default();
-    startup::run(&config)
+    startup::run(&config, &runtime.secrets)
 }
 
 #[cfg(test)]

@@ -31,6 +31,8 @@ pub(crate) struct ActiveViewInfo {
     pub(crate) subscriptions: usize,
     /// Objects that could not be compiled.
     pub(crate) rejected: usize,
+    /// True if an object waits for the first read of a secret.
+    pub(crate) has_pending_secrets: bool,
     /// True if the whole view is quarantined because it crashed the process repeatedly.
     pub(crate) is_quarantined: bool,
 }
@@ -42,6 +44,8 @@ pub(crate) struct NodeState {
     control: ArcSwap<String>,
     is_connected: AtomicBool,
     is_draining: AtomicBool,
+    /// Whether the secrets of the first view have been read, or have failed.
+    has_read_secrets: AtomicBool,
     is_identity_rejected: AtomicBool,
     is_cache_stale: AtomicBool,
     /// Full transfer counts: without a previous view, and with one.
@@ -53,10 +57,12 @@ pub(crate) struct NodeState {
 }
 
 impl NodeState {
-    /// Returns true if a view is active and not quarantined, and shutdown has not started.
+    /// Returns true if a view is active and not quarantined, the first reads of secrets have ended, and shutdown has
+    /// not started.
     pub(crate) fn is_ready(&self) -> bool {
         let active = self.active.load();
         active.as_ref().is_some_and(|active| !active.is_quarantined)
+            && self.has_read_secrets.load(Ordering::Acquire)
             && !self.is_draining.load(Ordering::Acquire)
     }
 
@@ -65,7 +71,9 @@ impl NodeState {
     }
 
     pub(crate) fn set_active(&self, info: ActiveViewInfo) {
+        let has_read = !info.has_pending_secrets;
         self.active.store(Some(Arc::new(info)));
+        self.has_read_secrets.fetch_or(has_read, Ordering::Release);
     }
 
     pub(crate) fn drain(&self) {

@@ -39,6 +39,7 @@ use crate::{
     query_handlers::QueryHandlers,
     quota::{RateLimiting, SharedCounters},
     relay::{self, Relay, Reports},
+    secrets::{SecretMetrics, Secrets, recompile_on_change},
     sync_client::{Local, Sources, SyncClient},
     technical, wiring,
 };
@@ -55,7 +56,7 @@ const STARTUP_TIMEOUT: Duration = Duration::from_secs(30);
 const READY_POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// Runs an edge until it receives a stop signal.
-pub(crate) fn run(config: &Config) -> anyhow::Result<()> {
+pub(crate) fn run(config: &Config, secrets: &Secrets) -> anyhow::Result<()> {
     let (planes, query_sources) = wiring::data_planes(config);
     open_files::raise_limit(planes.open_files_max());
     fs::create_dir_all(&config.data_dir)
@@ -75,7 +76,9 @@ pub(crate) fn run(config: &Config) -> anyhow::Result<()> {
         state.raise(alarm);
     }
     let node = node_info(config, &edge_id)?;
-    let activation = activation(&node, &member, &boot, &planes);
+    let activation = activation(&node, &member, &boot, &planes, secrets);
+    // Before the first compilation, so that no later change is missed.
+    let secret_changes = secrets.store.changes();
     begin_probation(config, &mut cache, &state);
     // Before the listeners start, so that an edge with a valid cache serves its first request from
     // it.
@@ -92,7 +95,7 @@ pub(crate) fn run(config: &Config) -> anyhow::Result<()> {
     let relay = relay_port(config, &runtime, &boot, drain.clone())?;
     let mut running = planes.start(config, &node, &services)?;
     let counters = rate_limiting.shared();
-    let info = technical_context(config, &member, &edge_id, &state, planes, counters);
+    let info = technical_context(config, &member, &edge_id, &state, &activation, counters);
     let technical = technical::start(config.listen.technical, info)?;
     let relay_address = relay.as_ref().map(|relay| relay.address);
     let endpoints = Endpoints::of(edge_id, running.addresses(), technical, relay_address);
@@ -121,7 +124,7 @@ pub(crate) fn run(config: &Config) -> anyhow::Result<()> {
             Relay::serve(&relay, listener, identity.clone(), &tasks);
         }
         rate_limiting.start(&tasks, identity, endpoints.id, control);
-        spawn_background_tasks(config, &mut running, &local, &tasks);
+        spawn_background_tasks(config, &mut running, &local, secret_changes, &tasks);
     }
 
     runtime.block_on(serve_until(stop, &local, config));
@@ -136,6 +139,7 @@ fn activation(
     member: &Membership,
     boot: &Boot,
     planes: &DataPlanes,
+    secrets: &Secrets,
 ) -> Arc<Activation> {
     let activation = Activation::new(
         node.clone(),
@@ -143,19 +147,25 @@ fn activation(
         boot.pepper.clone(),
         planes.clone(),
         boot.quarantine.clone(),
+        secrets.clone(),
     );
     activation.set_property_key(boot.property_key.expose());
     Arc::new(activation)
 }
 
-/// Spawns background tasks: certificate reload, stability marking, cache retry and readiness
+/// Spawns background tasks: secret rotation, certificate reload, stability marking, cache retry and readiness
 /// notification.
 fn spawn_background_tasks(
     config: &Config,
     running: &mut RunningPlanes,
     local: &Arc<Local>,
+    secret_changes: watch::Receiver<()>,
     tasks: &Tasks,
 ) {
+    tasks.spawn(
+        "secrets",
+        recompile_on_change(Arc::clone(local), secret_changes),
+    );
     if let Some(certificates) = running.certificates.take() {
         tasks.spawn("certificates", certificates.watch_files());
     }
@@ -261,16 +271,20 @@ fn technical_context(
     member: &Membership,
     edge_id: &str,
     state: &Arc<NodeState>,
-    planes: DataPlanes,
+    activation: &Activation,
     counters: Option<Arc<SharedCounters>>,
 ) -> technical::TechnicalContext {
+    let planes = activation.data_planes().clone();
+    let mut registry = technical::registry(Arc::clone(state), &planes, counters);
+    let store = Arc::clone(&activation.secrets().store);
+    registry.register_collector(Box::new(SecretMetrics(store)));
     technical::TechnicalContext {
         edge_id: edge_id.to_owned(),
         region: config.identity.region.clone(),
         environment: member.environment().to_owned(),
         tags: config.identity.tags.clone(),
         state: Arc::clone(state),
-        registry: technical::registry(Arc::clone(state), &planes, counters),
+        registry,
         planes,
     }
 }

@@ -240,8 +240,13 @@ fn compile_each(
     let fingerprints = ConfigFingerprints::new(&snapshot.shared);
     let compile = |object: &Arc<ApiObject>| {
         let existing = previous.api(object.id.as_str());
-        let unchanged = existing
-            .filter(|existing| is_shared_unchanged && Arc::ptr_eq(&existing.object, object));
+        let secrets = snapshot.shared.secrets.get(object.id.as_str());
+        let unchanged = existing.filter(|existing| {
+            let compiled_with = existing.access_config.info.secrets.as_ref();
+            is_shared_unchanged
+                && Arc::ptr_eq(&existing.object, object)
+                && compiled_with.map(Arc::as_ptr) == secrets.map(Arc::as_ptr)
+        });
         if let Some(existing) = unchanged {
             return Some(KafkaApi::clone(existing));
         }
@@ -298,7 +303,7 @@ fn compile_api(
         return Ok(None);
     };
     let (host, port) = (listener.host.as_str().into(), listener.port);
-    values.with_decrypted(api, |api| {
+    values.with_resolved(object, api, node, |api| {
         let Some(access_config) = values.access_config(object, api, node)?.map(Arc::new) else {
             return Ok(None);
         };

@@ -193,7 +193,7 @@ fn compile_api(
     }
     let previous = existing.map(|existing| &existing.group);
     let name = api.name.as_str().into();
-    let group = values.with_decrypted(api, |api| {
+    let group = values.with_resolved(object, api, node, |api| {
         group::compile(object, api, previous, node, values)
             .map_err(|(path, message)| ApiRejection { path, message })
     });

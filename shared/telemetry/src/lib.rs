@@ -1,10 +1,11 @@
-//! Logging setup, task groups, metric names, process limits and service-manager notifications. No
+//! Logging setup, masking of secrets, task groups, metric names, process limits and service-manager notifications. No
 //! domain types, no network.
 
 #![warn(missing_docs)]
 
 pub mod clock;
 mod logging;
+pub mod masking;
 pub mod names;
 pub mod open_files;
 pub mod service_manager;

@@ -1,8 +1,18 @@
 //! The tracing subscriber every program installs first.
 
-use std::{io, str::FromStr};
+use std::{
+    io::{self, Write},
+    str::FromStr,
+};
 
-use tracing_subscriber::{EnvFilter, fmt, layer::SubscriberExt as _, util::SubscriberInitExt as _};
+use tracing_subscriber::{
+    EnvFilter, filter::filter_fn, fmt, layer::SubscriberExt as _, util::SubscriberInitExt as _,
+};
+
+use crate::masking::masker;
+
+/// Clients of secrets managers, which log the responses that they receive. No filter enables them.
+const SILENCED_TARGETS: [&str; 3] = ["vaultrs", "rustify", "kube"];
 
 /// Environment variable that overrides the default filter, in `tracing` directive syntax.
 const FILTER_VARIABLE: &str = "TIDEGATE_LOG";
@@ -76,16 +86,43 @@ pub fn init_with_aliases(
             source,
         }
     })?;
-    let registry = tracing_subscriber::registry().with(filter);
+    let is_allowed = |target: &str| !SILENCED_TARGETS.iter().any(|name| target.starts_with(name));
+    let registry = tracing_subscriber::registry()
+        .with(filter)
+        .with(filter_fn(move |event| is_allowed(event.target())));
+    let writer = move || MaskedStderr(format);
     match format {
         LogFormat::Text => registry
-            .with(fmt::layer().with_writer(io::stderr).with_ansi(false))
+            .with(fmt::layer().with_writer(writer).with_ansi(false))
             .try_init(),
         LogFormat::Json => registry
-            .with(fmt::layer().json().with_writer(io::stderr))
+            .with(fmt::layer().json().with_writer(writer))
             .try_init(),
     }
     .map_err(LoggingError::AlreadyInstalled)
+}
+
+/// Writes to standard error with secrets masked. The subscriber writes each event in one call.
+struct MaskedStderr(LogFormat);
+
+impl Write for MaskedStderr {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        let Some(masker) = masker() else {
+            return io::stderr().write(bytes);
+        };
+        let line = String::from_utf8_lossy(bytes);
+        let line = line.trim_end_matches('\n');
+        let masked = match self.0 {
+            LogFormat::Text => masker.mask(line),
+            LogFormat::Json => masker.mask_json(line),
+        };
+        io::stderr().write_all(format!("{masked}\n").as_bytes())?;
+        Ok(bytes.len())
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        io::stderr().flush()
+    }
 }
 
 fn expand_aliases(filter: &str, aliases: &[(&str, &str)]) -> String {

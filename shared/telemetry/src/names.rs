@@ -35,6 +35,14 @@ pub const EDGE_DISCOVERY_CURRENT: &str = "tidegate_edge_discovery_current";
 pub const EDGE_DISCOVERY_CURRENT_ALIAS: &str = "tidegate_edge_discovery_up";
 /// Failures of the source of a discovered group, by API, group and kind of source.
 pub const EDGE_DISCOVERY_FAILURES: &str = "tidegate_edge_discovery_failures";
+/// 1 for the state that a secret is in, by reference and state: `PENDING`, `CURRENT`, `STALE` or `FAILED`.
+pub const EDGE_SECRET_STATE: &str = "tidegate_edge_secret_state";
+/// Time since the value of a secret was last read or its lease renewed, by reference.
+pub const EDGE_SECRET_AGE: &str = "tidegate_edge_secret_age_seconds";
+/// Time until the lease of a secret expires, by reference.
+pub const EDGE_SECRET_LEASE: &str = "tidegate_edge_secret_lease_remaining_seconds";
+/// Secrets whose memory could not be locked, because the process has reached its `RLIMIT_MEMLOCK`.
+pub const EDGE_SECRETS_UNLOCKED: &str = "tidegate_edge_secrets_unlocked";
 /// Revision of the active configuration.
 pub const EDGE_SNAPSHOT_REVISION: &str = "tidegate_edge_snapshot_revision";
 /// Views rejected as a whole, by code.

@@ -124,6 +124,7 @@ impl DebugService {
             answer::Kind::Debug(outcome) => outcome.kind,
             answer::Kind::Endpoints(_)
             | answer::Kind::KafkaSessions(_)
+            | answer::Kind::Secrets(_)
             | answer::Kind::Challenge(_)
             | answer::Kind::Busy(_) => None,
         };

@@ -73,6 +73,7 @@ pub(super) fn edge(
         addresses: edge.addresses,
         alarms: edge.alarms,
         watched: None,
+        secrets: None,
         unanswered: String::new(),
         relay: edge.relay,
         trusts_all_clients: edge.trusts_all_clients,

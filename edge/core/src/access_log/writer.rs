@@ -8,6 +8,8 @@ use std::{
     sync::mpsc::{Receiver, TryRecvError},
 };
 
+use tidegate_telemetry::masking::masker;
+
 use super::{AccessLogTarget, AccessRecord};
 
 /// Size of the write buffer.
@@ -44,7 +46,13 @@ impl Output {
             Output::Stdout(writer) => writer,
             Output::File { file, .. } => file,
         };
-        serde_json::to_writer(&mut *writer, record)?;
+        match masker() {
+            None => serde_json::to_writer(&mut *writer, record)?,
+            Some(masker) => {
+                let line = serde_json::to_string(record)?;
+                writer.write_all(masker.mask_json(&line).as_bytes())?;
+            }
+        }
         writer.write_all(b"\n")
     }
 

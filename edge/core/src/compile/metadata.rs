@@ -87,5 +87,6 @@ fn base_info(object: &ApiObject, api: &Api) -> ApiInfo {
         targets: Arc::default(),
         dictionaries: Arc::new(ValueMap::new()),
         resources: Arc::default(),
+        secrets: None,
     }
 }

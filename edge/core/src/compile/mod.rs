@@ -10,6 +10,7 @@ mod plans;
 mod properties;
 mod rejection;
 mod scope;
+mod secrets;
 mod shared;
 mod targets;
 

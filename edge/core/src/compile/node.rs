@@ -31,6 +31,13 @@ pub struct NodeInfo {
 }
 
 impl NodeInfo {
+    /// Whether this edge uses an endpoint that is for these tenants.
+    #[must_use]
+    pub fn serves_tenants(&self, tenants: &[String]) -> bool {
+        let tenant = self.tenant.as_ref();
+        tenants.is_empty() || tenant.is_none_or(|tenant| tenants.contains(tenant))
+    }
+
     /// Returns the node as expressions and policies see it.
     #[must_use]
     pub fn for_policies(&self) -> Arc<PolicyNode> {

@@ -13,10 +13,10 @@ const REDACTED: &str = "(encrypted)";
 pub(super) fn with_decrypted<T>(
     mut api: Api,
     key: Option<&SealingKey>,
-    compile: impl FnOnce(&Api) -> Result<T, ApiRejection>,
+    compile: impl FnOnce(&mut Api) -> Result<T, ApiRejection>,
 ) -> Result<T, ApiRejection> {
     decrypt(&mut api, key)?;
-    compile(&api).map_err(|rejected| redact_secrets(rejected, &api))
+    compile(&mut api).map_err(|rejected| redact_secrets(rejected, &api))
 }
 
 /// Decrypts an API's encrypted properties in place.

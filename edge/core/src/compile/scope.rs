@@ -60,16 +60,18 @@ impl DeployValues {
         compile_steps(steps, &path, &ctx, &groups).map_err(ApiRejection::from)
     }
 
-    /// Calls `compile` with the API's properties decrypted, and redacts them from any rejection.
+    /// See [`Shared::with_resolved`].
     ///
     /// # Errors
-    /// A property cannot be decrypted, or `compile` fails.
-    pub fn with_decrypted<T>(
+    /// A property cannot be decrypted, a secret cannot be evaluated, or `compile` fails.
+    pub fn with_resolved<T>(
         &self,
+        object: &ApiObject,
         api: Api,
+        node: &NodeInfo,
         compile: impl FnOnce(&Api) -> Result<T, ApiRejection>,
     ) -> Result<T, ApiRejection> {
-        self.0.with_decrypted_properties(api, compile)
+        self.0.with_resolved(object, api, node, compile)
     }
 
     /// Calls `evaluate` with an API's deploy-time scope.
@@ -111,7 +113,7 @@ pub fn are_same<T>(one: &[Arc<T>], other: &[Arc<T>]) -> bool {
     one.len() == other.len() && pairs.all(|(one, other)| Arc::ptr_eq(one, other))
 }
 
-/// `#api`, `#dictionaries` and `#node`; there is no request.
+/// `#api`, `#dictionaries`, `#node` and `#secrets`; there is no request.
 #[derive(Debug)]
 pub(super) struct DeployScope {
     pub(super) api: Arc<ApiInfo>,
@@ -129,6 +131,7 @@ impl Scope for DeployScope {
             ("api", Some("properties")) => map(&self.api.properties, 1),
             ("properties", _) => map(&self.api.properties, 0),
             ("dictionaries", _) => map(&self.api.dictionaries, 0),
+            ("secrets", _) => self.api.lookup_secret(path),
             ("api", _) => Lookup::NoProperty(0),
             ("node", _) => self.node.lookup(path),
             (_, _) => Lookup::Undefined,

@@ -25,13 +25,16 @@ use tidegate_policies::{
 };
 use tidegate_policy::{ApiInfo, CompileContext, Phase};
 use tidegate_sealing::SealingKey;
+use tidegate_secret::ApiSecrets;
 
 use super::{
     files::NodeFiles,
     flows::{FlowContext, compile_flows, flow_mode},
+    metadata::{deploy_scope, stale_properties},
     node::NodeInfo,
     properties,
     rejection::{ApiRejection, ObjectRejection},
+    secrets::evaluate_stores_and_proxies,
 };
 use crate::{flow::Flows, trace::Recorder};
 
@@ -44,6 +47,7 @@ pub struct Shared {
     platform: Arc<Platform>,
     /// Decrypts encrypted properties.
     property_key: Option<Arc<SealingKey>>,
+    secrets: BTreeMap<String, Arc<ApiSecrets>>,
 }
 
 #[derive(Debug)]
@@ -71,6 +75,7 @@ pub struct Inputs {
     groups: Vec<(String, Option<Arc<ParsedGroup>>)>,
     dictionaries: Option<Arc<ValueMap>>,
     properties: Option<Option<Arc<PropertiesObject>>>,
+    secrets: Option<Arc<ApiSecrets>>,
 }
 
 /// The shared values merged into an API's metadata.
@@ -78,6 +83,7 @@ pub struct Inputs {
 pub struct Overlay {
     dictionaries: Arc<ValueMap>,
     properties: Option<Arc<PropertiesObject>>,
+    secrets: Option<Arc<ApiSecrets>>,
 }
 
 impl Shared {
@@ -128,6 +134,7 @@ impl Shared {
                 .map(|object| (object.api.as_str().to_owned(), Arc::clone(object)))
                 .collect(),
             property_key: SealingKey::new(snapshot.shared.property_key.expose()).map(Arc::new),
+            secrets: snapshot.shared.secrets.clone(),
             ..Self::default()
         }
     }
@@ -153,16 +160,37 @@ impl Shared {
         Ok(traced)
     }
 
-    /// Calls `compile` with the encrypted properties of `api` decrypted, and redacts them from its error.
+    /// Replaces the secrets of one API, for a draft of it.
+    pub fn set_secrets(&mut self, api: &str, secrets: Option<Arc<ApiSecrets>>) {
+        self.secrets.remove(api);
+        self.secrets
+            .extend(secrets.map(|secrets| (api.to_owned(), secrets)));
+    }
+
+    /// Calls `compile` with the encrypted properties of `api` decrypted, and with the secrets in its proxies and stores
+    /// evaluated. Masks both in the error.
     ///
     /// # Errors
-    /// A property cannot be decrypted, or `compile` fails.
-    pub fn with_decrypted_properties<T>(
+    /// A property cannot be decrypted, a secret cannot be evaluated, or `compile` fails.
+    pub fn with_resolved<T>(
         &self,
+        object: &ApiObject,
         api: Api,
+        node: &NodeInfo,
         compile: impl FnOnce(&Api) -> Result<T, ApiRejection>,
     ) -> Result<T, ApiRejection> {
-        properties::with_decrypted(api, self.property_key.as_deref(), compile)
+        properties::with_decrypted(api, self.property_key.as_deref(), |api| {
+            let Some(secrets) = self.secrets.get(object.id.as_str()) else {
+                return compile(api);
+            };
+            let scope = deploy_scope(object, api, &stale_properties(api), node, self);
+            let compiled =
+                evaluate_stores_and_proxies(api, node, &scope).and_then(|()| compile(api));
+            compiled.map_err(|mut rejected| {
+                secrets.masker().mask_in_place(&mut rejected.message);
+                rejected
+            })
+        })
     }
 
     /// The organisation's flows for this edge.
@@ -187,6 +215,7 @@ impl Shared {
             dictionaries: reads("dictionaries").then(|| Arc::clone(&self.dictionaries.values)),
             properties: reads("properties")
                 .then(|| self.properties.get(object.id.as_str()).cloned()),
+            secrets: self.secrets.get(object.id.as_str()).cloned(),
         }
     }
 
@@ -198,7 +227,9 @@ impl Shared {
             .all(|(id, group)| is_same(self.groups.get(id), group.as_ref()));
         let dictionaries = inputs.dictionaries.as_ref();
         let properties = inputs.properties.as_ref();
+        let secrets = self.secrets.get(api).map(Arc::as_ref);
         groups
+            && ApiSecrets::compile_alike(secrets, inputs.secrets.as_deref())
             && dictionaries.is_none_or(|existing| Arc::ptr_eq(existing, &self.dictionaries.values))
             && properties
                 .is_none_or(|existing| is_same(self.properties.get(api), existing.as_ref()))
@@ -209,6 +240,7 @@ impl Shared {
         Overlay {
             dictionaries: Arc::clone(&self.dictionaries.values),
             properties: self.properties.get(api).cloned(),
+            secrets: self.secrets.get(api).cloned(),
         }
     }
 }
@@ -218,17 +250,19 @@ impl Overlay {
     pub fn is_same(&self, other: &Self) -> bool {
         Arc::ptr_eq(&self.dictionaries, &other.dictionaries)
             && is_same(self.properties.as_ref(), other.properties.as_ref())
+            && is_same(self.secrets.as_ref(), other.secrets.as_ref())
     }
 
-    /// Merges the dictionaries and fetched properties into an API's metadata.
+    /// Merges the dictionaries, fetched properties and secrets into an API's metadata.
     ///
     /// `stale` lists the dynamic properties stored in the definition.
     pub fn apply(&self, info: &Arc<ApiInfo>, stale: &[Text]) -> Arc<ApiInfo> {
-        if self.dictionaries.is_empty() && self.properties.is_none() {
+        if self.dictionaries.is_empty() && self.properties.is_none() && self.secrets.is_none() {
             return Arc::clone(info);
         }
         let mut info = ApiInfo::clone(info);
         info.dictionaries = Arc::clone(&self.dictionaries);
+        info.secrets.clone_from(&self.secrets);
         if let Some(fetched) = &self.properties {
             info.properties = Arc::new(merged(&info.properties, stale, &fetched.entries));
         }

@@ -4,8 +4,10 @@ use std::path::{Path, PathBuf};
 
 use rustls::{crypto::aws_lc_rs::default_provider, sign::CertifiedKey};
 use rustls_pki_types::{CertificateDer, PrivateKeyDer, pem::PemObject as _};
+use zeroize::Zeroizing;
 
 use super::error::CertificateError;
+use crate::secrets::SettingSecrets;
 
 /// Maximum number of certificates in a directory; all of them are read every second.
 pub(super) const DIRECTORY_MAX: usize = 256;
@@ -14,11 +16,28 @@ pub(super) const DIRECTORY_MAX: usize = 256;
 #[derive(PartialEq, Eq)]
 pub(super) struct PemFile {
     path: PathBuf,
-    content: Vec<u8>,
+    content: Zeroizing<Vec<u8>>,
 }
 
 impl PemFile {
-    pub(super) fn read(path: &Path) -> Result<Self, CertificateError> {
+    /// Reads what a setting names: a file, or a secret.
+    pub(super) fn of_setting(
+        path: &Path,
+        secrets: &SettingSecrets,
+    ) -> Result<Self, CertificateError> {
+        let Some(value) = path.to_str().and_then(|text| secrets.current(text)) else {
+            return Self::read(path);
+        };
+        let value = value
+            .map_err(std::io::Error::other)
+            .map_err(unreadable(path))?;
+        Ok(Self {
+            path: path.to_owned(),
+            content: value.as_bytes().to_vec().into(),
+        })
+    }
+
+    fn read(path: &Path) -> Result<Self, CertificateError> {
         let content = std::fs::read(path).map_err(unreadable(path))?;
         // Not decoded as text: comments around PEM blocks may be in any code page.
         let content = tidegate_model::text::to_utf8(&content);
@@ -27,7 +46,8 @@ impl PemFile {
             content: content
                 .map_err(std::io::Error::other)
                 .map_err(unreadable(path))?
-                .into_owned(),
+                .into_owned()
+                .into(),
         })
     }
 
@@ -45,12 +65,12 @@ impl PemFile {
 /// A certificate chain with its key.
 #[derive(PartialEq, Eq)]
 pub(super) struct KeyPair {
-    chain: PemFile,
-    key: PemFile,
+    pub(super) chain: PemFile,
+    pub(super) key: PemFile,
 }
 
 impl KeyPair {
-    pub(super) fn read(chain: &Path, key: &Path) -> Result<Self, CertificateError> {
+    fn read(chain: &Path, key: &Path) -> Result<Self, CertificateError> {
         Ok(Self {
             chain: PemFile::read(chain)?,
             key: PemFile::read(key)?,

@@ -1,4 +1,4 @@
-//! Loads the certificate files, and reloads them when they change.
+//! Loads the certificates from files or secrets, and reloads them when they change.
 
 use std::{sync::Arc, time::Duration};
 
@@ -13,7 +13,10 @@ use super::{
     error::CertificateError,
     key_pair::{KeyPair, PemFile},
 };
-use crate::config::{ClientAuth, Tls};
+use crate::{
+    config::{ClientAuth, Tls},
+    secrets::SettingSecrets,
+};
 
 /// Interval at which the files are polled; they are small.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
@@ -22,6 +25,7 @@ const POLL_INTERVAL: Duration = Duration::from_secs(1);
 #[derive(Debug)]
 pub(crate) struct Certificates {
     files: Tls,
+    secrets: SettingSecrets,
     content: Content,
     pub(crate) listeners: ListenerTls,
 }
@@ -45,12 +49,14 @@ impl Certificates {
     /// Reads the files of `tls`. The `pinned` certificates are trusted too.
     pub(crate) fn load(
         tls: &Tls,
+        secrets: &SettingSecrets,
         pinned: Arc<PinnedCertificates>,
     ) -> Result<Self, CertificateError> {
-        let content = Content::read(tls)?;
+        let content = Content::read(tls, secrets)?;
         let material = content.compile(tls)?;
         Ok(Self {
             files: tls.clone(),
+            secrets: secrets.clone(),
             content,
             listeners: ListenerTls::new(material, pinned),
         })
@@ -63,8 +69,8 @@ impl Certificates {
         let mut is_unreadable = false;
         loop {
             tokio::time::sleep(POLL_INTERVAL).await;
-            let files = self.files.clone();
-            let reading = tokio::task::spawn_blocking(move || Content::read(&files));
+            let (files, secrets) = (self.files.clone(), self.secrets.clone());
+            let reading = tokio::task::spawn_blocking(move || Content::read(&files, &secrets));
             let Ok(read) = reading.await else {
                 continue;
             };
@@ -97,11 +103,17 @@ impl Certificates {
 }
 
 impl Content {
-    fn read(tls: &Tls) -> Result<Self, CertificateError> {
+    fn read(tls: &Tls, secrets: &SettingSecrets) -> Result<Self, CertificateError> {
         let others = tls.directory.as_deref().map(KeyPair::read_directory);
-        let authorities = tls.client_auth.ca_file().map(|path| PemFile::read(path));
+        let authorities = tls
+            .client_auth
+            .ca_file()
+            .map(|path| PemFile::of_setting(path, secrets));
         Ok(Self {
-            default: KeyPair::read(&tls.certificate, &tls.key)?,
+            default: KeyPair {
+                chain: PemFile::of_setting(&tls.certificate, secrets)?,
+                key: PemFile::of_setting(&tls.key, secrets)?,
+            },
             others: others.transpose()?.unwrap_or_default(),
             client_cas: authorities.transpose()?,
         })

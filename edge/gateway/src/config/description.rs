@@ -6,6 +6,7 @@ use serde_json::Value;
 use tidegate_edge_http::GatewaySettings;
 use tidegate_edge_kafka::KafkaLimits;
 use tidegate_edge_transport::server::Limits;
+use tidegate_secret::SecretRef;
 
 use super::{
     RawConfig, kafka,
@@ -15,11 +16,12 @@ use super::{
 };
 
 /// Renders settings as TOML. Secrets appear only by name, in comments.
-pub(super) fn describe(settings: RawConfig) -> Result<String, serde_json::Error> {
+pub(crate) fn describe(settings: RawConfig) -> Result<String, serde_json::Error> {
     let workers = settings.workers.unwrap_or_else(available_workers);
     // Strings, numbers and booleans of JSON are TOML as well.
     let mut settings = serde_json::to_value(settings.or(defaults(workers)))?;
     let policies = settings["policy-settings"].take();
+    let providers = settings["secret-providers"].take();
     let mut text = String::new();
     for (name, value) in settings.as_object().into_iter().flatten() {
         if !value.is_null() {
@@ -29,11 +31,33 @@ pub(super) fn describe(settings: RawConfig) -> Result<String, serde_json::Error>
     if let Some(policies) = policies.as_object() {
         text += "\n[policy-settings]\n";
         for (name, value) in policies {
-            let is_secret = !value.as_str().is_some_and(is_pem_path);
+            let is_secret = !value.as_str().is_some_and(is_pem_path) && !is_reference(value);
             text += &line(&Value::from(name.as_str()).to_string(), value, is_secret);
         }
     }
+    for provider in providers.as_array().into_iter().flatten() {
+        text += &table("[[secret-providers]]", provider);
+        if provider["auth"].is_object() {
+            text += &table("[secret-providers.auth]", &provider["auth"]);
+        }
+        for rule in provider["allow"].as_array().into_iter().flatten() {
+            text += &table("[[secret-providers.allow]]", rule);
+        }
+    }
     Ok(text)
+}
+
+/// Renders a table without the tables in it.
+fn table(header: &str, settings: &Value) -> String {
+    let is_table = |value: &Value| value.is_object() || value[0].is_object();
+    let settings = settings.as_object().into_iter().flatten();
+    let settings = settings.filter(|(_, value)| !value.is_null() && !is_table(value));
+    let lines = settings.map(|(name, value)| line(name, value, is_secret(name, value)));
+    format!("\n{header}\n{}", lines.collect::<String>())
+}
+
+fn is_reference(value: &Value) -> bool {
+    value.as_str().and_then(SecretRef::from_setting).is_some()
 }
 
 fn line(name: &str, value: &Value, is_secret: bool) -> String {
@@ -51,6 +75,7 @@ fn is_secret(name: &str, value: &Value) -> bool {
         "join" => is_bundle(text),
         // The URL has a user name, and perhaps a password.
         "rate-limit-redis" | "system-proxy" => text.contains('@'),
+        "token" | "secret-id" | "password" => !is_reference(value),
         _ => false,
     }
 }

@@ -29,8 +29,6 @@ pub(crate) enum ConfigError {
         #[source]
         source: SettingsError,
     },
-    #[error("cannot serialise the settings")]
-    Describe(#[from] serde_json::Error),
     #[error("--{name}")]
     Forwarding {
         name: &'static str,

@@ -18,14 +18,15 @@ use tidegate_edge_transport::upstream::{AddressRule, ProxyOptions};
 use tidegate_identity::is_edge_name;
 use tidegate_input::{parse_settings, read_text};
 use tidegate_model::{Secret, TagSelector};
+use tidegate_telemetry::LogFormat;
 
 use super::{
-    description,
     error::{ConfigError, invalid},
     listen::listen,
     raw::RawConfig,
     settings::{Config, Control, CounterStore, Counters, HttpLimits, Identity, JoinSource},
 };
+use crate::secrets::SettingSecrets;
 
 pub(super) const DATA_DIR: &str = "tidegate-edge";
 /// Default drain timeout. Anything longer than the default upstream request timeout would delay
@@ -61,19 +62,8 @@ pub(super) const LISTS: &[&str] = &[
 pub(super) const CLIENT_CERT_HEADER_SETTING: &str = "http.ssl.clientAuthHeader.name";
 
 impl Config {
-    /// Merges flags and variables with a file and checks the result.
-    pub(crate) fn load(flags: RawConfig, file: Option<&Path>) -> Result<Self, ConfigError> {
-        Self::check(merge(flags, file)?)
-    }
-
-    /// Validates as `load` does and returns the effective settings as TOML, without secrets.
-    pub(crate) fn describe(flags: RawConfig, file: Option<&Path>) -> Result<String, ConfigError> {
-        let raw = merge(flags, file)?;
-        Self::check(raw.clone())?;
-        Ok(description::describe(raw)?)
-    }
-
-    pub(super) fn check(raw: RawConfig) -> Result<Self, ConfigError> {
+    /// Validates settings whose `secret://` references are resolved.
+    pub(crate) fn check(raw: RawConfig) -> Result<Self, ConfigError> {
         let tags: Vec<String> = raw
             .tags
             .as_deref()
@@ -83,6 +73,7 @@ impl Config {
             .filter(|tag| !tag.is_empty())
             .collect();
         TagSelector::parse(&tags)?;
+        log_format(&raw)?;
         let listen = listen(&raw)?;
         let forwarding = forwarding(&raw)?;
         let limits = limits(&raw)?;
@@ -132,12 +123,13 @@ impl Config {
             drain_delay: drain_delay.unwrap_or_default(),
             drain_timeout: drain_timeout.unwrap_or(DRAIN_TIMEOUT),
             probation: probation.unwrap_or(PROBATION),
-            log_format: raw.log_format.as_deref().unwrap_or("text").parse()?,
+            secrets: SettingSecrets::default(),
         })
     }
 }
 
-fn merge(flags: RawConfig, file: Option<&Path>) -> Result<RawConfig, ConfigError> {
+/// Fills the settings that flags and variables leave unset from a file.
+pub(crate) fn merge(flags: RawConfig, file: Option<&Path>) -> Result<RawConfig, ConfigError> {
     let Some(path) = file else {
         return Ok(flags);
     };
@@ -146,6 +138,11 @@ fn merge(flags: RawConfig, file: Option<&Path>) -> Result<RawConfig, ConfigError
         path: path.to_owned(),
         source,
     })?))
+}
+
+/// Returns the log format, which is needed before the other settings can be checked.
+pub(crate) fn log_format(raw: &RawConfig) -> Result<LogFormat, ConfigError> {
+    Ok(raw.log_format.as_deref().unwrap_or("text").parse()?)
 }
 
 /// Parses the counter store. The URL may contain a password, so errors do not echo it.

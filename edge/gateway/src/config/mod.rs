@@ -11,8 +11,9 @@ mod settings;
 mod tests;
 
 pub(crate) use self::{
+    description::describe,
     listen::{ClientAuth, Server, Tls},
-    load::{CONTROL_MAX, is_control_url},
+    load::{CONTROL_MAX, is_control_url, log_format, merge},
     raw::RawConfig,
     settings::{Config, CounterStore, Counters, JoinSource},
 };

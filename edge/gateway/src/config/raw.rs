@@ -6,6 +6,7 @@
 use std::{collections::BTreeMap, path::PathBuf};
 
 use serde::{Deserialize, Serialize};
+use tidegate_edge_secrets::ProviderSettings;
 use tidegate_input::variable_name;
 
 /// All settings, each optional at this stage.
@@ -198,6 +199,9 @@ pub(crate) struct RawConfig {
     /// Settings that policies read by name, such as `policy.jwt.issuer.<issuer>.<key id>`; in the file only.
     #[arg(skip)]
     pub(crate) policy_settings: Option<BTreeMap<String, String>>,
+    /// Secret providers; only in a file.
+    #[arg(skip)]
+    pub(crate) secret_providers: Option<Vec<ProviderSettings>>,
     /// Access log: a file, `-` for standard output, or `off`.
     #[arg(
         long,
@@ -287,6 +291,7 @@ impl RawConfig {
             rate_limit_redis: self.rate_limit_redis.or(other.rate_limit_redis),
             rate_limit_counters: self.rate_limit_counters.or(other.rate_limit_counters),
             policy_settings: self.policy_settings.or(other.policy_settings),
+            secret_providers: self.secret_providers.or(other.secret_providers),
             access_log: self.access_log.or(other.access_log),
             access_log_sample_rate: self.access_log_sample_rate.or(other.access_log_sample_rate),
             drain_delay: self.drain_delay.or(other.drain_delay),

@@ -11,9 +11,9 @@ use tidegate_edge_http::forwarded_headers::Forwarding;
 use tidegate_edge_transport::trusted_proxies::TrustedProxies;
 use tidegate_identity::{JoinBundle, PeerKind};
 use tidegate_model::Secret;
-use tidegate_telemetry::LogFormat;
 
 use super::{error::ConfigError, listen::Listen, load::read};
+use crate::secrets::SettingSecrets;
 
 /// Validated settings.
 #[derive(Debug, Clone)]
@@ -38,7 +38,8 @@ pub(crate) struct Config {
     pub(crate) drain_timeout: Duration,
     /// Time after which a configuration counts as stable; zero disables crash-loop protection.
     pub(crate) probation: Duration,
-    pub(crate) log_format: LogFormat,
+    /// The secrets that settings refer to.
+    pub(crate) secrets: SettingSecrets,
 }
 
 impl Config {

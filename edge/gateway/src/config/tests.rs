@@ -293,7 +293,7 @@ fn description_redacts_secrets() {
         policy_settings: Some([("key".to_owned(), "hush".to_owned())].into()),
         ..raw()
     };
-    let text = Config::describe(settings, None).unwrap();
+    let text = super::describe(settings).unwrap();
     assert!(!text.contains("hush"), "{text}");
     for name in ["join", "rate-limit-redis", "system-proxy", "\"key\""] {
         assert!(text.contains(&format!("# {name} is set")), "{name}: {text}");
@@ -327,7 +327,7 @@ fn a_file_from_windows_with_arrays_is_read() {
     let file = tempfile::NamedTempFile::new().unwrap();
     let text = "\u{feff}tags = ['eu', 'us']\r\nworkers = '3'\r\n".encode_utf16();
     fs::write(&file, text.flat_map(u16::to_le_bytes).collect::<Vec<_>>()).unwrap();
-    let config = Config::load(raw(), Some(file.path())).unwrap();
+    let config = Config::check(super::merge(raw(), Some(file.path())).unwrap()).unwrap();
     assert_eq!(config.identity.tags, ["eu", "us"]);
     assert_eq!(config.workers, 3);
 }

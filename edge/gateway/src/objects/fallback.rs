@@ -1,15 +1,16 @@
 //! Fallbacks: the versions that other edges keep serving in place of a rejected object, delivered in the signed view.
 
-use std::collections::BTreeMap;
+use std::{collections::BTreeMap, sync::Arc};
 
-use tidegate_model::ObjectKind;
+use tidegate_model::{ApiObject, ObjectKind, SharedPolicyGroupObject};
 use tidegate_sync::edge::ObjectRejection;
 use tidegate_view::VerifiedView;
 
 use super::{
-    decoded::{Decoded, Object},
+    decoded::{Api, Decoded, Object},
     store::{CONFLICT, Key, Objects},
 };
+use crate::secrets::KeptVersions;
 
 /// Fallbacks to compile in place of rejected objects.
 #[derive(Debug, Clone, Default)]
@@ -47,22 +48,44 @@ impl Objects {
             if *kind == ObjectKind::Api && good_version.is_none() && is_served(id) {
                 return None;
             }
-            let fallback_kind = kind.fallback()?;
-            let hash = view.tree().get(fallback_kind, id)?.object_hash;
-            // A compiler keeps the previous version only of an object that it is given.
-            let is_kept = self.decoded.contains_key(key);
-            if is_kept
-                && good_version
-                    .as_ref()
-                    .is_some_and(|good_version| good_version.object_hash == hash)
-            {
-                return None;
-            }
-            let fallback = Decoded::from_bytes(*kind, view.get(fallback_kind, id)?)?;
-            let running = good_version.as_ref().and_then(Decoded::served_deployment);
-            (running <= fallback.served_deployment()).then(|| (key.clone(), fallback))
+            let good_version = good_version.as_ref();
+            // A compiler keeps a version as it was compiled, but its secrets must stay current.
+            let with_secrets = || good_version.filter(|good| good.may_use_secrets()).cloned();
+            let fallback = self
+                .fallback_in(view, key, good_version)
+                .or_else(with_secrets);
+            Some((key.clone(), fallback?))
         });
         Fallbacks(fallbacks.collect())
+    }
+
+    fn fallback_in(
+        &self,
+        view: &VerifiedView,
+        key: &Key,
+        good_version: Option<&Decoded>,
+    ) -> Option<Decoded> {
+        let (kind, id) = key;
+        let fallback_kind = kind.fallback()?;
+        let hash = view.tree().get(fallback_kind, id)?.object_hash;
+        // A compiler keeps the previous version only of an object that it is given.
+        let is_kept = self.decoded.contains_key(key);
+        if is_kept && good_version.is_some_and(|good_version| good_version.object_hash == hash) {
+            return None;
+        }
+        let fallback = Decoded::from_bytes(*kind, view.get(fallback_kind, id)?)?;
+        let running = good_version.and_then(Decoded::served_deployment);
+        (running <= fallback.served_deployment()).then_some(fallback)
+    }
+
+    /// Returns the version that keeps running if the newest one is rejected.
+    fn kept(&self, kind: ObjectKind, id: &str) -> Option<&Object> {
+        let key = (kind, id.into());
+        let kept = match self.last_known_good.get(&key) {
+            Some(good_version) => good_version.as_ref(),
+            None => self.replaced.get(&key),
+        };
+        Some(&kept?.object)
     }
 
     /// Records that the fallbacks run, except those that were rejected too.
@@ -85,7 +108,34 @@ impl Objects {
     }
 }
 
+impl KeptVersions for Objects {
+    fn kept_api(&self, id: &str) -> Option<Arc<ApiObject>> {
+        match self.kept(ObjectKind::Api, id)? {
+            // Clients of an API that is being started get 503, not 404.
+            Object::Api(api) if api.object.started => Some(Arc::clone(&api.object)),
+            _ => None,
+        }
+    }
+
+    fn kept_group(&self, id: &str) -> Option<Arc<SharedPolicyGroupObject>> {
+        match self.kept(ObjectKind::SharedPolicyGroup, id)? {
+            Object::SharedPolicyGroup(group) => Some(Arc::clone(group)),
+            _ => None,
+        }
+    }
+}
+
 impl Decoded {
+    fn may_use_secrets(&self) -> bool {
+        match &self.object {
+            Object::Api(Api { object, .. }) => {
+                object.definition.mentions_secrets() || !object.groups.is_empty()
+            }
+            Object::SharedPolicyGroup(group) => group.definition.to_string().contains("#secrets"),
+            _ => false,
+        }
+    }
+
     /// `None` for a stopped API, and for kinds without deployment numbers.
     fn served_deployment(&self) -> Option<u64> {
         match &self.object {

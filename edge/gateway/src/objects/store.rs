@@ -28,7 +28,7 @@ pub(crate) struct Objects {
     /// The tree of the view, if all of its objects are in use.
     tree: Option<ViewTree>,
     /// Previous versions of the objects that changed last.
-    replaced: BTreeMap<Key, Decoded>,
+    pub(super) replaced: BTreeMap<Key, Decoded>,
     /// Objects whose newest version was rejected, with their last known good version, if any.
     pub(super) last_known_good: BTreeMap<Key, Option<Decoded>>,
 }

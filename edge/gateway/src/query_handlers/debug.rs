@@ -22,7 +22,7 @@ const TIMEOUT_MAX: Duration = Duration::from_secs(60);
 /// Runs the debug request on a dedicated thread, so that it blocks neither clients nor the stream.
 /// `permit` is released when the thread finishes, even if the caller has stopped waiting.
 pub(super) async fn run(
-    activation: &Activation,
+    activation: &Arc<Activation>,
     sources: &QuerySources,
     debug_request: &VerifiedDebugRequest,
     permit: OwnedSemaphorePermit,
@@ -40,7 +40,7 @@ pub(super) async fn run(
 }
 
 fn start(
-    activation: &Activation,
+    activation: &Arc<Activation>,
     sources: &QuerySources,
     debug_request: &VerifiedDebugRequest,
     permit: OwnedSemaphorePermit,
@@ -58,10 +58,7 @@ fn start(
         active.ok_or_else(|| rejection("NOT_READY", "the edge has no configuration yet"))?;
     let api = object.id.to_string();
     tracing::info!(api, "tracing a request through a draft");
-    let draft = Draft {
-        subscriptions: activation.subscriptions_of(&object.id),
-        object: Arc::new(object),
-    };
+    let object = Arc::new(object);
     let settings = TraceSettings {
         node: activation.node(),
         gateway: sources.trace_settings.clone(),
@@ -69,8 +66,17 @@ fn start(
     let timeout = Duration::from_millis(debug_request.time_ms.into()).min(TIMEOUT_MAX);
     let (result_tx, result_rx) = oneshot::channel();
     let thread = std::thread::Builder::new().name("debug".to_owned());
+    let activation = Arc::clone(activation);
     let work = move || {
-        let traced = trace::run(draft, request, &active, settings, timeout);
+        let secrets = activation.secrets_of_draft(&object, timeout / 2);
+        let traced = secrets.map_err(TraceError::from).and_then(|secrets| {
+            let draft = Draft {
+                subscriptions: activation.subscriptions_of(&object.id),
+                object,
+                secrets,
+            };
+            trace::run(draft, request, &active, settings, timeout)
+        });
         // The caller may have stopped waiting.
         let _ = result_tx.send(result(traced));
         drop(permit);

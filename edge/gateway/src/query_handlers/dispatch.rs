@@ -8,7 +8,7 @@ use tidegate_proto::sync::v1::{Answer, Ask, answer, ask};
 use tidegate_view::VerifiedDebugRequest;
 use tokio::sync::Semaphore;
 
-use super::{debug, endpoints, kafka};
+use super::{debug, endpoints, kafka, secrets};
 use crate::{activation::Activation, node_state::NodeState};
 
 /// Maximum number of concurrent debug requests; each uses a thread, and operators need no more.
@@ -67,6 +67,10 @@ impl QueryHandlers {
                     sessions,
                     &request.api_id,
                 )))
+            }
+            Some(ask::Kind::Secrets(_)) => {
+                let store = &self.activation.secrets().store;
+                Some(answer::Kind::Secrets(secrets::report(store)))
             }
             // The session handles these itself, or turns them into verified debug requests.
             Some(ask::Kind::Challenge(_) | ask::Kind::Debug(_)) | None => None,

@@ -8,6 +8,7 @@ use tidegate_edge_core::{
 };
 use tidegate_proto::report::v1::{DiscoveredGroup, EndpointHealth, EndpointReport};
 use tidegate_sync::limits::shorten;
+use tidegate_telemetry::masking::masked;
 
 use crate::{data_planes::DataPlanes, node_state::NodeState};
 
@@ -55,7 +56,7 @@ fn endpoint(api_name: String, report: HealthReport) -> EndpointHealth {
         endpoint: shorten(&report.endpoint),
         status: report.status.as_str().to_owned(),
         since_ms: report.since_ms,
-        last_error: shorten(&report.last_error),
+        last_error: shorten(&masked(report.last_error)),
     }
 }
 
@@ -71,12 +72,12 @@ fn group(api_name: String, report: DiscoveryReport) -> DiscoveredGroup {
         group: shorten(&report.group),
         source: report.source.to_owned(),
         status: report.status.as_str().to_owned(),
-        last_error: shorten(&report.cause),
+        last_error: shorten(&masked(report.cause)),
         answers: report.responses,
         failures: report.failures,
     }
 }
 
-fn count(count: usize) -> u32 {
+pub(super) fn count(count: usize) -> u32 {
     u32::try_from(count).unwrap_or(u32::MAX)
 }

@@ -4,6 +4,7 @@ mod debug;
 mod dispatch;
 mod endpoints;
 mod kafka;
+mod secrets;
 mod trace;
 
 pub(crate) use self::dispatch::{QueryHandlers, QuerySources};

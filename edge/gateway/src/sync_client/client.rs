@@ -24,6 +24,7 @@ use super::{
     sources::{Sources, backoff},
 };
 use crate::{
+    activation::Rejections,
     cache::Part,
     membership::{CLOCK_CHECK_INTERVAL, Credentials},
     relay::{Relay, Reports},
@@ -43,6 +44,8 @@ pub(crate) struct SyncClient {
     local: Arc<Local>,
     origin: Instant,
     pending: FuturesUnordered<BoxFuture<'static, Input>>,
+    /// Changes when a secret does, without a new view.
+    rejections: watch::Receiver<Rejections>,
     /// When to fail back to a node in this edge's region.
     failback_at: Option<Instant>,
     /// Queries in progress; cancelled when their stream closes.
@@ -64,6 +67,7 @@ impl SyncClient {
             session,
             sources,
             credentials,
+            rejections: local.activation.rejections(),
             local,
             origin: Instant::now(),
             pending: FuturesUnordered::new(),
@@ -161,6 +165,7 @@ impl SyncClient {
                 .session
                 .deadline_ms()
                 .map(|ms| self.origin + Duration::from_millis(ms));
+            let is_idle = self.pending.is_empty();
             let input = tokio::select! {
                 message = stream.inbound.message() => match message {
                     Ok(Some(NodeMessage { kind: Some(node_message::Kind::Relayed(reply)) })) => {
@@ -177,6 +182,8 @@ impl SyncClient {
                     }
                 },
                 Some(input) = self.pending.next() => input,
+                // The result of a preparation in progress may be older, so it must come first.
+                Some(input) = recompiled(&mut self.rejections), if is_idle => input,
                 Some(report) = next_relayed_report(&mut self.relay) => {
                     let kind = Some(edge_message::Kind::Relayed(Box::new(report)));
                     if !send(&stream, EdgeMessage { kind }).await {
@@ -348,6 +355,16 @@ impl SyncClient {
     fn now_ms(&self) -> u64 {
         u64::try_from(self.origin.elapsed().as_millis()).unwrap_or(u64::MAX)
     }
+}
+
+/// Waits for the next compilation.
+async fn recompiled(rejections: &mut watch::Receiver<Rejections>) -> Option<Input> {
+    rejections.changed().await.ok()?;
+    let (position, rejections) = rejections.borrow_and_update().clone()?;
+    Some(Input::Recompiled {
+        position,
+        rejections,
+    })
 }
 
 /// Sends a message. Returns false if the stream is closed or the send times out.

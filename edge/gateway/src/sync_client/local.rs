@@ -65,6 +65,17 @@ impl Local {
         cache.cache().has_secrets()
     }
 
+    /// Stores the versions that run in place of rejected objects.
+    pub(crate) fn store_last_known_good(&self) {
+        // Read under the cache's lock, so that the later of two compilations is the one stored.
+        self.write_cache(|writer| match self.activation.last_known_good() {
+            Some(versions) => writer.write(Part::LastKnownGood, move |cache| {
+                cache.store_last_known_good(versions.clone())
+            }),
+            None => Ok(()),
+        });
+    }
+
     /// Writes one part of the cache. A failure does not stop an update, because a revoked key must stop working: it
     /// raises an alarm, and the write is retried.
     pub(crate) fn store(
@@ -108,10 +119,7 @@ pub(super) async fn prepare(local: Arc<Local>, preparation: Preparation) -> Inpu
         let view = Arc::clone(&preparation.view);
         working.write_cache(|writer| writer.store_view(preparation));
         let rejections = working.activation.prepare(&view);
-        let last_known_good = working.activation.last_known_good(&view);
-        working.store(Part::LastKnownGood, move |cache| {
-            cache.store_last_known_good(last_known_good.clone())
-        });
+        working.store_last_known_good();
         rejections
     });
     let Some(rejections) = rejections.await else {

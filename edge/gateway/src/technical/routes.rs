@@ -191,7 +191,7 @@ mod tests {
 
     fn context() -> TechnicalContext {
         let state = Arc::new(NodeState::default());
-        let config = Config::load(RawConfig::default(), None).unwrap();
+        let config = Config::check(RawConfig::default()).unwrap();
         let (planes, _) = wiring::data_planes(&config);
         TechnicalContext {
             edge_id: "edge-1".to_owned(),
@@ -210,6 +210,7 @@ mod tests {
 
     fn activate(context: &TechnicalContext) {
         context.state.set_active(ActiveViewInfo {
+            has_pending_secrets: false,
             is_quarantined: false,
             view_id: "DEFAULT/a".to_owned(),
             position: Position {

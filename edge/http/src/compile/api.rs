@@ -67,6 +67,8 @@ pub struct CompiledApi {
     pub analytics: Analytics,
     /// Its response templates.
     pub templates: ErrorTemplates,
+    /// Whether it only holds the paths of an API that lacks a secret, and responds 503.
+    pub is_unavailable: bool,
     is_passthrough: bool,
 }
 
@@ -106,7 +108,7 @@ pub(super) fn compile_api(
     trace: Option<&Arc<Recorder>>,
 ) -> Result<Option<CompiledApi>, ApiRejection> {
     let api = Api::from_canonical(definition)?;
-    shared.with_decrypted_properties(api, |api| {
+    shared.with_resolved(object, api, node, |api| {
         compile_decrypted(object, api, node, shared, previous, trace)
     })
 }
@@ -152,10 +154,51 @@ fn compile_decrypted(
         templates: ErrorTemplates::compile(&api.response_templates)
             .map_err(|(path, error)| rejection(&path, &error))?,
         info,
+        is_unavailable: false,
         is_passthrough: false,
     };
     api.is_passthrough = trace.is_none() && api.inspects_nothing();
     Ok(Some(api))
+}
+
+/// Compiles what an API that lacks a secret needs to respond 503; `None` if this edge would not serve it.
+pub(super) fn compile_unavailable(
+    object: &ApiObject,
+    node: &NodeInfo,
+    shared: &Shared,
+) -> Option<CompiledApi> {
+    let api = Api {
+        resources: Vec::new(),
+        properties: Vec::new(),
+        ..Api::from_canonical(&object.definition.parse()).ok()?
+    };
+    let (acceptors, ctx) = (
+        acceptors(&api, node),
+        ApiContext::new(object, &api, node, shared, None),
+    );
+    if api.kind != ApiKind::Proxy || acceptors.is_empty() || !ctx.has_served_plan() {
+        return None;
+    }
+    Some(CompiledApi {
+        id: object.id.clone(),
+        info: ctx.metadata().ok()?,
+        stale_properties: Box::default(),
+        acceptors,
+        security: SecurityChain::new(Vec::new()),
+        flows: Flows::default(),
+        is_match_required: false,
+        endpoints: Endpoints::default(),
+        failover: None,
+        cors: cors(&api).unwrap_or_default(),
+        path_mappings: PathMappings::default(),
+        analytics: Analytics {
+            is_enabled: api.analytics.enabled,
+            ..Analytics::default()
+        },
+        templates: ErrorTemplates::compile(&api.response_templates).unwrap_or_default(),
+        is_unavailable: true,
+        is_passthrough: false,
+    })
 }
 
 /// Returns the headers that carry API keys, which logs redact.

@@ -7,6 +7,7 @@ use tidegate_edge_core::{
     trace::Recorder,
 };
 use tidegate_model::{ApiObject, SubscriptionObject};
+use tidegate_secret::ApiSecrets;
 
 use super::{
     CompiledSnapshot, ServedApi, api,
@@ -23,11 +24,13 @@ use super::{
 pub(crate) fn compile_draft(
     object: &Arc<ApiObject>,
     subscriptions: Vec<Arc<SubscriptionObject>>,
+    secrets: Option<Arc<ApiSecrets>>,
     active: &CompiledSnapshot,
     node: &NodeInfo,
     recorder: &Arc<Recorder>,
 ) -> Result<CompiledSnapshot, ApiRejection> {
-    let shared = active.shared.traced(&active.environment, node, recorder)?;
+    let mut shared = active.shared.traced(&active.environment, node, recorder)?;
+    shared.set_secrets(object.id.as_str(), secrets);
     let existing = active.find(object.id.as_str()).map(|served| &*served.api);
     let definition = object.definition.parse();
     // As in a deployment, a compiler panic must be contained.

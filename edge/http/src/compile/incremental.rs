@@ -7,14 +7,14 @@ use std::{
 
 use aws_lc_rs::digest;
 use tidegate_edge_core::{
-    compile::{NodeInfo, ObjectRejection, Overlay, Shared},
+    compile::{Inputs, NodeInfo, ObjectRejection, Overlay, Shared},
     plan::{ApiKeyHasher, ApiSubscriptions, by_api},
 };
 use tidegate_model::{ApiObject, ConfigSnapshot, ObjectKind, SubscriptionObject};
 use tidegate_policy::ApiInfo;
 
 use super::{
-    api::{CompiledApi, compile_api},
+    api::{CompiledApi, compile_api, compile_unavailable},
     routes::Routes,
     snapshot::{CompiledSnapshot, ServedApi, Source, position_of},
 };
@@ -74,7 +74,9 @@ pub fn compile(
         next: 0,
     };
     for object in snapshot.apis.iter().filter(|object| object.started) {
-        let existing = cursor.find(object);
+        let existing = cursor
+            .find(object)
+            .filter(|existing| !existing.api.is_unavailable);
         let Some((api, source)) = compile_object(object, existing, node, &shared, &mut rejected)
         else {
             continue;
@@ -90,6 +92,8 @@ pub fn compile(
             overlay,
         });
     }
+    let unavailable = snapshot.shared.unavailable_apis.iter();
+    apis.extend(unavailable.filter_map(|object| unavailable_api(object, previous, node, &shared)));
     apis.sort_by(|left, right| left.api.id.cmp(&right.api.id));
     let routes = Routes::reuse_or_build(&apis, previous);
     rejected.extend_from_slice(&routes.conflicts);
@@ -111,6 +115,30 @@ pub fn compile(
         shared,
     };
     Compilation { snapshot, rejected }
+}
+
+/// Returns the placeholder of an API that lacks a secret, reusing the previous one.
+fn unavailable_api(
+    object: &Arc<ApiObject>,
+    previous: Option<&CompiledSnapshot>,
+    node: &NodeInfo,
+    shared: &Shared,
+) -> Option<ServedApi> {
+    let existing = previous.and_then(|previous| previous.find(object.id.as_str()));
+    let is_same =
+        |served: &&ServedApi| served.api.is_unavailable && served.source.is_same_object(object);
+    let api = match existing.filter(is_same) {
+        Some(existing) => Arc::clone(&existing.api),
+        None => Arc::new(compile_unavailable(object, node, shared)?),
+    };
+    let (info, overlay) = api_info(&api, existing, shared);
+    Some(ServedApi {
+        api,
+        info,
+        subscriptions: Arc::default(),
+        source: Source::new(object, [0; 32], Inputs::default()),
+        overlay,
+    })
 }
 
 /// Compiles one API, reuses it if it is unchanged, or falls back to its last good version.

@@ -96,7 +96,8 @@ impl CompiledSnapshot {
     /// Whether an API with this ID is served.
     #[must_use]
     pub fn serves(&self, id: &str) -> bool {
-        position_of(&self.apis, id).is_some()
+        self.find(id)
+            .is_some_and(|served| !served.api.is_unavailable)
     }
 
     pub(super) fn find(&self, id: &str) -> Option<&ServedApi> {

@@ -50,7 +50,7 @@ pub fn build(
         let path = format!("endpointGroups[{group_index}]");
         let (mut primaries, mut secondaries) = (Vec::new(), Vec::new());
         for (index, endpoint) in group.endpoints.iter().enumerate() {
-            if !serves_tenant(endpoint, node.tenant.as_deref()) {
+            if !node.serves_tenants(&endpoint.tenants) {
                 continue;
             }
             let path = format!("{path}.endpoints[{index}]");
@@ -108,11 +108,6 @@ fn propagated_headers(http: &HttpOptions) -> PropagatedHeaders {
         // If the edge negotiates compression with the endpoint, the client's preference is ignored.
         accept_encoding: http.propagate_client_accept_encoding && !http.use_compression,
     }
-}
-
-fn serves_tenant(endpoint: &Endpoint, tenant: Option<&str>) -> bool {
-    endpoint.tenants.is_empty()
-        || tenant.is_none_or(|tenant| endpoint.tenants.iter().any(|existing| existing == tenant))
 }
 
 /// A group with its discovery service and its path in the definition.

@@ -246,8 +246,11 @@ impl PendingRecord {
                     .insert(name.as_str().to_owned(), value);
             }
             if let Some(services) = &self.services
-                && let Ok(value) = serde_json::to_value(&*record)
+                && let Ok(mut value) = serde_json::to_value(&*record)
             {
+                if let Some(masker) = tidegate_telemetry::masking::masker() {
+                    masker.mask_strings(&mut value);
+                }
                 for reporter in &reporting.reporters {
                     reporter.report(&value, services);
                 }

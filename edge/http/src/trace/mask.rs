@@ -10,6 +10,7 @@ use tidegate_edge_core::{
 use tidegate_edge_transport::message::RequestParts;
 use tidegate_model::ApiObject;
 use tidegate_policy::LogMask;
+use tidegate_secret::ApiSecrets;
 
 use super::{Trace, TracedMessage};
 
@@ -41,6 +42,8 @@ const BODY_BYTES_MAX: usize = 16 * 1024;
 #[derive(Default)]
 pub(super) struct Secrets {
     values: Vec<String>,
+    /// What the API reads from secret providers.
+    pub(super) of_api: Option<Arc<ApiSecrets>>,
 }
 
 impl fmt::Debug for Secrets {
@@ -176,6 +179,9 @@ impl Secrets {
     }
 
     fn text(&self, text: &mut String, bytes_max: usize) {
+        if let Some(secrets) = &self.of_api {
+            secrets.masker().mask_in_place(text);
+        }
         for secret in &self.values {
             if text.contains(secret.as_str()) {
                 *text = text.replace(secret.as_str(), REDACTED);

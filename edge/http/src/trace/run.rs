@@ -23,6 +23,7 @@ use tidegate_edge_transport::{
 };
 use tidegate_model::{ApiObject, SubscriptionObject};
 use tidegate_policy::LocalLimiter;
+use tidegate_secret::ApiSecrets;
 use tokio::time::Instant;
 
 use super::{EndpointAttempts, EndpointTrace, PlanTrace, Trace, TracedMessage, mask::Secrets};
@@ -49,6 +50,8 @@ pub struct Draft {
     pub object: Arc<ApiObject>,
     /// Its accepted subscriptions.
     pub subscriptions: Vec<Arc<SubscriptionObject>>,
+    /// The secrets that it refers to, if any.
+    pub secrets: Option<Arc<ApiSecrets>>,
 }
 
 /// Settings of the edge that runs the trace.
@@ -96,8 +99,16 @@ pub fn run(
     let Draft {
         object,
         subscriptions,
+        secrets: api_secrets,
     } = draft;
-    let snapshot = compile::compile_draft(&object, subscriptions, active, &node, &recorder)?;
+    let snapshot = compile::compile_draft(
+        &object,
+        subscriptions,
+        api_secrets.clone(),
+        active,
+        &node,
+        &recorder,
+    )?;
     let snapshot = Arc::new(snapshot);
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_all()
@@ -126,7 +137,8 @@ pub fn run(
     });
     // Cancels what policies left running, such as shadowed traffic.
     runtime.shutdown_background();
-    let (outcome, secrets) = traced?;
+    let (outcome, mut secrets) = traced?;
+    secrets.of_api = api_secrets;
     Ok(finish(outcome, &secrets, &recorder, &snapshot))
 }
 

@@ -322,7 +322,7 @@ fn rejection_names_unsupported_construct() {
             "plans[0].flows[0].request[0].policy",
         ),
         (
-            base.replace("value: free", "value: \"{#secrets.get('/shop/key')}\""),
+            base.replace("value: free", "value: \"{#secrets.get(#request.path)}\""),
             "plans[0].flows[0].response[0].configuration.addHeaders[0].value",
         ),
         (

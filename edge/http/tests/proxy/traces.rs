@@ -34,6 +34,7 @@ fn trace_with(
     limit: Duration,
 ) -> Result<Trace, TraceError> {
     let draft = Draft {
+        secrets: None,
         object: object(draft),
         subscriptions,
     };

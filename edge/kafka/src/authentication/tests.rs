@@ -177,6 +177,7 @@ pub(super) fn access_by(
         targets: Arc::default(),
         dictionaries: Arc::default(),
         resources: Arc::default(),
+        secrets: None,
     };
     let terms = AccessConfig {
         info: Arc::new(api_info),

@@ -92,6 +92,7 @@ fn client(user: &str) -> KafkaConnection {
         targets: Arc::default(),
         dictionaries: Arc::default(),
         resources: Arc::default(),
+        secrets: None,
     };
     let node = NodeInfo {
         id: "edge".into(),

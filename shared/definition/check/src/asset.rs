@@ -2,6 +2,7 @@
 
 use serde_json::Value;
 use tidegate_model::{Asset, Notice, Violation};
+use tidegate_policies::secrets::find_secrets;
 
 use crate::unresolved::{suppress_unresolved, unresolved};
 
@@ -23,5 +24,11 @@ pub fn undeployable_asset(document: &Value, asset: &Asset) -> Vec<Violation> {
             .any(|list| reason.path.starts_with(list))
     };
     reasons.extend(unresolved(document).into_iter().filter(is_executable));
+    if matches!(asset, Asset::Organization(_)) {
+        // One missing secret would stop every API, or let them run without these flows.
+        let expected = "no secret: the organisation's flows accept none";
+        let secrets = find_secrets(document, &|_, _| true).into_iter().flatten();
+        reasons.extend(secrets.map(|field| Violation::new(field.path, "#secrets", expected)));
+    }
     reasons
 }

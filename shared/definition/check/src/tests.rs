@@ -330,8 +330,9 @@ fn unsupported_features_block_deployment() {
 }
 
 #[test]
-fn an_expression_that_reads_secrets_cannot_be_deployed() {
-    let headers = json!([{"name": "a", "value": "ApiKey {#secrets.get('/k/test', #api.id)}"}]);
+fn a_secret_blocks_deployment_only_in_a_field_that_accepts_none() {
+    let secret = "ApiKey {#secrets.get('/k/test', #api.id)}";
+    let headers = json!([{"name": secret, "value": secret}]);
     let document = changed("/endpointGroups/0/sharedConfiguration/headers", headers);
     let checked = check(&document, &[]);
     assert_eq!(checked.violations, []);
@@ -339,6 +340,6 @@ fn an_expression_that_reads_secrets_cannot_be_deployed() {
     let paths: Vec<&str> = reasons.iter().map(|reason| reason.path.as_str()).collect();
     assert_eq!(
         paths,
-        ["endpointGroups[0].sharedConfiguration.headers[0].value"]
+        ["endpointGroups[0].sharedConfiguration.headers[0].name"]
     );
 }

@@ -1,23 +1,24 @@
-//! Values that only Gravitee can resolve: Kubernetes operator templates and expressions that read
-//! `#secrets`.
+//! Values that are unknown when a document is stored: Kubernetes operator templates and secrets.
 //!
-//! Their real values are unknown, so they violate no rule and the document is stored, but they
-//! block deployment.
+//! They violate no rule. Templates block deployment, and so do secrets in fields that accept none.
 
 use serde_json::Value;
-use tidegate_expression::Template;
+use tidegate_expression::{SECRETS, Template};
 use tidegate_model::{
     Violation,
     validate::{find_strings, is_template, is_within, operator_templates},
 };
+use tidegate_policies::secrets::find_secrets;
 
-/// Lists the unresolved values of a document as deployment blockers.
+/// Maximum number of secrets listed as blockers.
+const BLOCKERS_MAX: usize = 200;
+
+/// Lists the values of a document that no edge can resolve, as deployment blockers.
 #[must_use]
 pub fn unresolved(document: &Value) -> Vec<Violation> {
-    let expected = "an expression without #secrets: edges have no secret provider";
-    let secrets = find_strings(document, reads_secrets).into_iter();
+    let secrets = find_secrets(document, &|_, _| true).into_iter();
     let mut reasons = operator_templates(document);
-    reasons.extend(secrets.map(|(path, _)| Violation::new(path, "#secrets", expected)));
+    reasons.extend(secrets.filter_map(Result::err).take(BLOCKERS_MAX));
     reasons
 }
 
@@ -44,5 +45,5 @@ pub(crate) fn suppress_unresolved(document: &Value, violations: &mut Vec<Violati
 
 fn reads_secrets(text: &str) -> bool {
     let template = text.contains("#secrets").then(|| Template::compile(text));
-    matches!(template, Some(Ok(template)) if template.mentions("secrets"))
+    matches!(template, Some(Ok(template)) if template.mentions(SECRETS))
 }

@@ -45,7 +45,10 @@ fn unresolved_value_blocks_only_deployment() {
                 json!([{"name": "c", "type": "cache", "configuration": {"timeToLiveSeconds": value}}]),
             ),
         ] {
-            assert_eq!(reasons(&changed(pointer, part.clone())).len(), 1, "{part}");
+            // Of these, only `json-validation` accepts no secret.
+            let is_blocked = value == UNRESOLVED[0] || pointer.starts_with("/flows");
+            let found = reasons(&changed(pointer, part.clone()));
+            assert_eq!(found.len(), usize::from(is_blocked), "{part}");
         }
     }
 }
@@ -59,6 +62,25 @@ fn suppresses_only_template_violations() {
     let found = check(&changed("/flows/0/request", steps.into()), &[]).violations;
     let paths: Vec<_> = found.iter().map(|one| one.path.as_str()).collect();
     assert_eq!(paths, ["flows[0].request[60].configuration.schema"]);
+}
+
+#[test]
+fn a_group_may_read_secrets_but_the_organisation_may_not() {
+    let header = json!({"name": "a", "value": UNRESOLVED[1]});
+    let steps = json!([{"policy": "transform-headers", "configuration": {"addHeaders": [header]}}]);
+    let blockers = |kind, document: Value| {
+        let asset = Asset::from_canonical(kind, &document).unwrap();
+        let found = undeployable_asset(&document, &asset).into_iter();
+        found.map(|one| one.path).collect::<Vec<_>>()
+    };
+    let group =
+        json!({"id": "g", "name": "g", "apiType": "proxy", "phase": "request", "steps": steps});
+    assert!(blockers(AssetKind::SharedPolicyGroup, group).is_empty());
+    let organization = json!({"id": "o", "name": "o", "flows": [{"request": steps}]});
+    assert_eq!(
+        blockers(AssetKind::Organization, organization),
+        ["flows[0].request[0].configuration.addHeaders[0].value"]
+    );
 }
 
 #[test]

@@ -1,6 +1,7 @@
 //! Compilation and evaluation errors. Positions are byte offsets into the source text.
 
 use thiserror::Error;
+use tidegate_secret::MASK;
 
 /// An expression compilation error.
 #[derive(Clone, Debug, Error, PartialEq, Eq)]
@@ -96,9 +97,28 @@ pub enum EvalErrorKind {
     /// A method of an object failed.
     #[error("{0}")]
     Method(String),
+    /// `#secrets.get` has no value.
+    #[error("secret: {0}")]
+    Secret(String),
 }
 
 impl EvalErrorKind {
+    /// Removes the values that the error quotes.
+    pub(crate) fn remove_values(&mut self) {
+        match self {
+            Self::Unparsable { text, expected } => {
+                MASK.clone_into(text);
+                // The parser's own message follows in parentheses, and may quote the value as well.
+                expected.truncate(expected.find(" (").unwrap_or(expected.len()));
+            }
+            Self::Unsupported { text, .. } | Self::NoProperty { name: text, .. } => {
+                MASK.clone_into(text);
+            }
+            Self::Method(message) => "a method rejected its arguments".clone_into(message),
+            _ => {}
+        }
+    }
+
     pub(crate) fn unsupported(text: &str, expected: &'static str) -> Self {
         Self::Unsupported {
             text: truncate(text.to_owned()),
@@ -117,6 +137,12 @@ impl EvalError {
                 | EvalErrorKind::NoProperty { .. }
                 | EvalErrorKind::OutOfRange { .. }
         ) || matches!(&self.kind, EvalErrorKind::WrongType { found, .. } if found.split(" and ").any(|name| name == "null"))
+    }
+
+    /// Returns `true` if `#secrets.get` had no value.
+    #[must_use]
+    pub fn is_missing_secret(&self) -> bool {
+        matches!(self.kind, EvalErrorKind::Secret(_))
     }
 
     /// Describes the error without the values it quotes, which may be credentials or parts of a body.

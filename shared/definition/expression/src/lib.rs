@@ -28,6 +28,7 @@ mod value;
 pub use error::{CompileError, EvalError, EvalErrorKind};
 pub use methods::DatePattern;
 pub use needs::{EvalCost, Needs};
-pub use scope::{Ambient, Key, Lookup, Scope, Segment};
+pub use program::SecretUse;
+pub use scope::{Ambient, Key, Lookup, SECRETS, Scope, Segment};
 pub use template::{Condition, Piece, Template};
 pub use value::{Object, Text, Value, ValueMap, parse_json, parse_xml};

@@ -7,6 +7,9 @@ use http::HeaderName;
 
 use crate::value::{Text, Value};
 
+/// The variable that `#secrets.get` looks up, with two segments: `/provider/path` and the key.
+pub const SECRETS: &str = "secrets";
+
 /// One step of a path below a variable.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Segment {

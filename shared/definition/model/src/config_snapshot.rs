@@ -6,10 +6,16 @@ use std::{collections::BTreeMap, fmt, str::FromStr, sync::Arc};
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
+use tidegate_secret::ApiSecrets;
 
 use crate::{
     ApiId, ApplicationId, DefinitionText, Epoch, PlanId, Revision, Secret, SubscriptionId,
 };
+
+/// Rejection code of an object whose secret is missing, denied or empty. The edge retries by itself.
+pub const SECRET_UNAVAILABLE: &str = "secret-unavailable";
+/// Rejection code of an object that waits for the first read of a secret. It is no failure yet: another report follows.
+pub const SECRET_PENDING: &str = "secret-pending";
 
 /// The kind of an object in a view.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -253,6 +259,10 @@ pub struct SharedObjects {
     pub organization: Option<Arc<OrganizationObject>>,
     /// Key under which encrypted properties are sealed; empty if there is none.
     pub property_key: Secret<Vec<u8>>,
+    /// The secrets of the APIs that refer to any, by API ID. The edge adds them; no view has them.
+    pub secrets: BTreeMap<String, Arc<ApiSecrets>>,
+    /// APIs that are left out of the configuration for lack of a secret. HTTP clients get 503 for them.
+    pub unavailable_apis: Vec<Arc<ApiObject>>,
 }
 
 #[cfg(test)]

@@ -16,6 +16,7 @@ pub struct DefinitionText {
     json: Box<RawValue>,
     /// Listener types, which each protocol uses to find its APIs on every activation.
     listeners: Box<[Box<str>]>,
+    mentions_secrets: bool,
 }
 
 impl DefinitionText {
@@ -24,6 +25,12 @@ impl DefinitionText {
     #[must_use]
     pub fn parse(&self) -> Value {
         serde_json::from_str(self.json.get()).unwrap_or_default()
+    }
+
+    /// Returns `true` if the document may refer to secrets.
+    #[must_use]
+    pub fn mentions_secrets(&self) -> bool {
+        self.mentions_secrets
     }
 
     /// Returns `true` if the API has a listener of a type such as `kafka`, ignoring case.
@@ -42,6 +49,7 @@ impl From<Value> for DefinitionText {
         #[expect(clippy::expect_used, reason = "only non-string keys can fail")]
         let json = to_raw_value(&document).expect("a value can be written");
         Self {
+            mentions_secrets: json.get().contains("#secrets"),
             json,
             listeners: kinds.map(Box::from).collect(),
         }

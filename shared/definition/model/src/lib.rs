@@ -31,7 +31,8 @@ pub use api::Api;
 pub use asset::{Asset, AssetKind};
 pub use config_snapshot::{
     ApiObject, ConfigSnapshot, DictionaryObject, KeyObject, ObjectKind, OrganizationObject,
-    PropertiesObject, SharedObjects, SharedPolicyGroupObject, SubscriptionObject,
+    PropertiesObject, SECRET_PENDING, SECRET_UNAVAILABLE, SharedObjects, SharedPolicyGroupObject,
+    SubscriptionObject,
 };
 pub use definition_text::DefinitionText;
 pub use deployment::{Difference, differences, out_of_sync};

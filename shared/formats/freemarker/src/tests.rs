@@ -44,6 +44,7 @@ fn exchange() -> Exchange {
         targets: Arc::default(),
         dictionaries: Arc::new(ValueMap::new()),
         resources: Arc::default(),
+        secrets: None,
     };
     let node = NodeInfo {
         id: "edge-1".into(),

@@ -18,6 +18,7 @@ mod registry;
 pub mod resources;
 pub mod routing;
 pub mod scripting;
+pub mod secrets;
 mod support;
 #[cfg(test)]
 mod testing;

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use tidegate_expression::{Lookup, Segment, Text, Value, ValueMap};
+use tidegate_secret::ApiSecrets;
 
 use crate::resource::Resources;
 
@@ -30,6 +31,8 @@ pub struct ApiInfo {
     pub dictionaries: Arc<ValueMap>,
     /// Enabled resources by name.
     pub resources: Arc<Resources>,
+    /// The current values of its secrets, if it refers to any.
+    pub secrets: Option<Arc<ApiSecrets>>,
 }
 
 /// The plan chosen by the security chain.
@@ -70,6 +73,15 @@ pub struct NodeInfo {
 }
 
 impl ApiInfo {
+    /// Resolves the path and the key of `#secrets.get`.
+    #[must_use]
+    pub fn lookup_secret(&self, path: &[Segment]) -> Lookup {
+        let (Some(secrets), [Segment::Key(path), Segment::Key(key)]) = (&self.secrets, path) else {
+            return Lookup::Undefined;
+        };
+        Lookup::found(secrets.get(path.as_str(), key.as_str()), 2)
+    }
+
     /// Resolves a path under `#api`.
     pub(crate) fn lookup(&self, path: &[Segment]) -> Lookup {
         match path.first().and_then(Segment::as_key) {

@@ -1,8 +1,11 @@
 //! Outcomes of steps and chains.
 
+use std::borrow::Cow;
+
 use bytes::Bytes;
 use http::{HeaderMap, HeaderName, HeaderValue, StatusCode};
 use tidegate_expression::{Text, Value};
+use tidegate_secret::Masker;
 
 /// The outcome of a step.
 #[derive(Debug)]
@@ -64,6 +67,25 @@ pub struct Failure {
 }
 
 impl Failure {
+    /// Masks secrets in the message, the parameters and the cause.
+    pub fn mask(&mut self, masker: &Masker) {
+        let parameters = self
+            .parameters
+            .iter_mut()
+            .filter_map(|(_, value)| match value {
+                Value::Text(text) => Some(text),
+                _ => None,
+            });
+        for text in self.message.iter_mut().chain(parameters) {
+            if let Cow::Owned(masked) = masker.mask(text) {
+                *text = masked.into();
+            }
+        }
+        if let Some(cause) = &mut self.cause {
+            masker.mask_in_place(cause);
+        }
+    }
+
     /// Creates a failure with only a status.
     #[must_use]
     pub fn new(status: StatusCode) -> Self {

@@ -238,6 +238,9 @@ impl<'s> RequestPipeline<'s> {
         self.map_path(api);
         // 2 CORS
         let is_preflight = self.handle_preflight(api)?;
+        if api.is_unavailable {
+            return Err(secret_unavailable());
+        }
         // 3 security chain
         if !is_preflight {
             if api.security.needs().request_content {
@@ -327,4 +330,10 @@ impl<'s> RequestPipeline<'s> {
 fn no_flow_matches() -> Interruption {
     let failure = Failure::new(StatusCode::NOT_FOUND);
     Box::new(failure.with_key("FLOW_EXECUTION_FLOW_MATCHED_FAILURE")).into()
+}
+
+/// The failure of an API that lacks a secret. Operators see which one; clients do not.
+fn secret_unavailable() -> Interruption {
+    let failure = Failure::new(StatusCode::SERVICE_UNAVAILABLE).with_key("SECRET_UNAVAILABLE");
+    Box::new(failure.with_message("The API is temporarily unavailable")).into()
 }

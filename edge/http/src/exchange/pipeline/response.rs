@@ -29,7 +29,14 @@ impl<'s> RequestPipeline<'s> {
     }
 
     /// Builds the error response for a failure.
-    pub(in crate::exchange) async fn fail(&mut self, failure: Box<Failure>, services: &Services) {
+    pub(in crate::exchange) async fn fail(
+        &mut self,
+        mut failure: Box<Failure>,
+        services: &Services,
+    ) {
+        if let Some(secrets) = &self.exchange.api.secrets {
+            failure.mask(secrets.masker());
+        }
         if let Some(cause) = &failure.cause {
             let api = self.exchange.api.id.as_str();
             tracing::debug!(cause, tidegate.api.id = api, "request failed");

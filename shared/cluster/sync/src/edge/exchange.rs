@@ -85,6 +85,13 @@ pub enum Input {
     /// Result of [`Effect::Activate`]: the view serves requests, and the minimum revision is on
     /// disk.
     Activated,
+    /// The held view was compiled again, because a secret has changed.
+    Recompiled {
+        /// The view. The input is ignored if it is no longer held.
+        position: Position,
+        /// All objects that cannot be used now.
+        rejections: Vec<ObjectRejection>,
+    },
     /// Result of [`Effect::Challenge`].
     Challenge {
         /// The ID from the effect.

@@ -51,9 +51,8 @@ impl Queries {
                 self.verify_debug_request(query.id, signed, trust, now_ms)?
             }
             Some(ask::Kind::Challenge(_)) => Effect::Challenge(query.id),
-            Some(ask::Kind::Endpoints(_) | ask::Kind::KafkaSessions(_)) | None => {
-                Effect::Query(query)
-            }
+            Some(ask::Kind::Endpoints(_) | ask::Kind::KafkaSessions(_) | ask::Kind::Secrets(_))
+            | None => Effect::Query(query),
         });
         Ok(())
     }

@@ -145,6 +145,13 @@ impl EdgeSession {
                 self.activated(&mut effects);
                 Ok(())
             }
+            Input::Recompiled {
+                position,
+                rejections,
+            } => {
+                self.recompiled(position, rejections, &mut effects);
+                Ok(())
+            }
             Input::Challenge { id, random } => {
                 effects.push(self.queries.challenge(id, random, now_ms));
                 Ok(())
@@ -508,6 +515,22 @@ impl EdgeSession {
             self.nack(effects);
         }
         self.activate_held(apply_ms, effects)
+    }
+
+    /// Reports the rejections of the held view again if they have changed.
+    fn recompiled(
+        &mut self,
+        position: Position,
+        rejections: Vec<ObjectRejection>,
+        effects: &mut Vec<Effect>,
+    ) {
+        let held = self.held.as_deref();
+        let held = held.filter(|held| held.manifest().position() == position);
+        let items = held.map(|held| nack_items(held, rejections));
+        if let Some(items) = items.filter(|items| *items != self.rejections) {
+            self.rejections = items;
+            self.nack(effects);
+        }
     }
 
     /// Keeps the current view and the stream, since the next version may compile.

@@ -7,6 +7,7 @@ use super::compiled::{Folding, Program};
 use super::evaluate::compile_xpath;
 use super::fold::folded;
 use super::node::{Kind, Node, PathSource, Pattern, Step, Steps, XPathResultType, XPathSource};
+use super::secrets::SecretCall;
 use crate::error::{CompileError, EvalErrorKind};
 use crate::json_path::JsonPath;
 use crate::methods::{
@@ -14,7 +15,7 @@ use crate::methods::{
     known_class,
 };
 use crate::needs::{EvalCost, Needs};
-use crate::scope::{Key, Segment};
+use crate::scope::{Key, SECRETS, Segment};
 use crate::syntax::{BinaryOp, Expr, ExprKind, UnaryOp};
 use crate::value::{Text, Value};
 
@@ -156,6 +157,11 @@ impl Compiler {
         arguments: &[Expr],
         is_safe: bool,
     ) -> Result<Kind, CompileError> {
+        if name == "get" && matches!(&target.kind, ExprKind::Variable(name) if name == SECRETS) {
+            self.variables.insert(SECRETS.into());
+            let call = SecretCall::compile(self.all(arguments)?.into());
+            return Ok(Kind::Secret(call.map(Box::new)));
+        }
         let method = method(at, name, arguments.len())?;
         let target = self.boxed(target)?;
         if name == "toString" && target.is_json_path_result() {

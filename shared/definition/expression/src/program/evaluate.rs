@@ -8,6 +8,7 @@ use super::access::{element, property};
 use super::compiled::Program;
 use super::node::{Kind, Node, PathSource, Pattern, Step, Steps, XPathResultType, XPathSource};
 use super::operators::{apply, negate};
+use super::secrets::SecretCall;
 use crate::error::{EvalError, EvalErrorKind, truncate};
 use crate::json_path::JsonPath;
 use crate::limits::{STEPS_MAX, TEXT_BYTES_MAX};
@@ -21,6 +22,7 @@ pub(crate) struct Evaluator<'s> {
     scope: &'s dyn Scope,
     steps_left: u32,
     elements: Vec<Value>,
+    has_read_secret: bool,
 }
 
 /// Step cost of parsing an XML document.
@@ -38,12 +40,19 @@ impl<'s> Evaluator<'s> {
             scope,
             steps_left: STEPS_MAX,
             elements: Vec::new(),
+            has_read_secret: false,
         }
     }
 
     pub(crate) fn run(&mut self, program: &Program) -> EvalResult {
         self.elements.clear();
-        self.eval(&program.root)
+        let mut result = self.eval(&program.root);
+        if self.has_read_secret
+            && let Err(error) = &mut result
+        {
+            error.kind.remove_values();
+        }
+        result
     }
 
     pub(super) fn eval(&mut self, node: &Node) -> EvalResult {
@@ -122,6 +131,11 @@ impl<'s> Evaluator<'s> {
     fn eval_rest(&mut self, node: &Node) -> EvalResult {
         let at = node.at;
         match &node.kind {
+            Kind::Secret(Ok(call)) => self.secret(at, call).map_err(at_position(at)),
+            Kind::Secret(Err(expected)) => {
+                let error = EvalErrorKind::Secret(format!("expected {expected}"));
+                Err(at_position(at)(error))
+            }
             Kind::JsonPath { document, path } => self.json_path(at, document, path),
             Kind::XPath {
                 document,
@@ -181,6 +195,18 @@ impl<'s> Evaluator<'s> {
                 self.charge(at, cost(&left))?;
                 apply(op, &left, &right).map_err(at_position(at))
             }
+        }
+    }
+
+    fn secret(&mut self, at: usize, call: &SecretCall) -> Result<Value, EvalErrorKind> {
+        self.has_read_secret = true;
+        match &call.steps {
+            Steps::Known(steps) => call.read(self.scope, steps),
+            Steps::Computed(steps) => match self.segments(at, steps) {
+                Ok(steps) => call.read(self.scope, &steps),
+                // Policies skip a value that fails to evaluate, but must not skip a secret.
+                Err(_no_key) => Err(call.unavailable()),
+            },
         }
     }
 

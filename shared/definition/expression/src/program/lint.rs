@@ -34,7 +34,7 @@ fn lint(node: &Node, evaluator: &mut Evaluator<'_>) -> Result<(), CompileError> 
 }
 
 fn reads_variables(node: &Node) -> bool {
-    matches!(node.kind, Kind::Path { .. } | Kind::This)
+    matches!(node.kind, Kind::Path { .. } | Kind::Secret(_) | Kind::This)
         || node.children().into_iter().any(reads_variables)
 }
 

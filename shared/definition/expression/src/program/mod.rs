@@ -11,9 +11,11 @@ mod java_tests;
 mod lint;
 mod node;
 mod operators;
+mod secrets;
 #[cfg(test)]
 pub(crate) mod tests;
 
 pub(crate) use compiled::Program;
 pub(crate) use evaluate::Evaluator;
 pub(crate) use operators::compare;
+pub use secrets::SecretUse;

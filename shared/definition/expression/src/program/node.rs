@@ -2,6 +2,7 @@
 
 use tidegate_xpath::XPath;
 
+use super::secrets::SecretCall;
 use crate::json_path::JsonPath;
 use crate::methods::{Function, Method};
 use crate::scope::{Key, Segment};
@@ -21,6 +22,8 @@ pub(super) enum Kind {
         variable: Box<str>,
         steps: Steps,
     },
+    /// `#secrets.get(…)`, or what was expected in place of its arguments.
+    Secret(Result<Box<SecretCall>, String>),
     /// The element of the innermost selection or projection; null outside of one.
     This,
     Property {
@@ -120,7 +123,8 @@ impl Node {
     /// Returns the direct children.
     pub(super) fn children(&self) -> Vec<&Self> {
         match &self.kind {
-            Kind::Constant(_) | Kind::This => Vec::new(),
+            Kind::Constant(_) | Kind::This | Kind::Secret(Err(_)) => Vec::new(),
+            Kind::Secret(Ok(call)) => call.steps.computed(),
             Kind::Path { steps, .. } => steps.computed(),
             Kind::Index {
                 target: one,

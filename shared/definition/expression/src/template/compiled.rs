@@ -6,7 +6,7 @@ use super::split;
 use crate::error::{CompileError, EvalError, EvalErrorKind};
 use crate::limits::{SOURCE_BYTES_MAX, TEXT_BYTES_MAX};
 use crate::needs::Needs;
-use crate::program::{Evaluator, Program};
+use crate::program::{Evaluator, Program, SecretUse};
 use crate::scope::Scope;
 use crate::value::{Text, Value};
 
@@ -82,14 +82,7 @@ impl Template {
     /// # Errors
     /// The first such part.
     pub fn lint(&self) -> Result<(), CompileError> {
-        match &self.parts {
-            Parts::Literal(_) => Ok(()),
-            Parts::Whole(program) => program.lint(),
-            Parts::Mixed(parts) => parts.iter().try_for_each(|part| match part {
-                Part::Literal(_) => Ok(()),
-                Part::Expression(program) => program.lint(),
-            }),
-        }
+        self.programs().try_for_each(Program::lint)
     }
 
     /// Returns `true` if the template has no expression.
@@ -116,14 +109,29 @@ impl Template {
     /// Returns `true` if any expression uses `#variable`.
     #[must_use]
     pub fn mentions(&self, variable: &str) -> bool {
-        match &self.parts {
-            Parts::Literal(_) => false,
-            Parts::Whole(program) => program.mentions(variable),
-            Parts::Mixed(parts) => parts.iter().any(|part| match part {
-                Part::Literal(_) => false,
-                Part::Expression(program) => program.mentions(variable),
-            }),
-        }
+        self.programs().any(|program| program.mentions(variable))
+    }
+
+    /// Returns each use of `#secrets`; for a malformed one, what was expected.
+    #[must_use]
+    pub fn secrets(&self) -> Vec<Result<SecretUse, String>> {
+        let mut uses = Vec::new();
+        self.programs()
+            .for_each(|program| program.collect_secrets(&mut uses));
+        uses
+    }
+
+    fn programs(&self) -> impl Iterator<Item = &Program> {
+        let (whole, parts) = match &self.parts {
+            Parts::Literal(_) => (None, &[][..]),
+            Parts::Whole(program) => (Some(program), &[][..]),
+            Parts::Mixed(parts) => (None, &**parts),
+        };
+        let programs = parts.iter().filter_map(|part| match part {
+            Part::Literal(_) => None,
+            Part::Expression(program) => Some(program),
+        });
+        whole.into_iter().chain(programs)
     }
 
     /// Evaluates the text; a whole expression keeps its type.

@@ -12,6 +12,7 @@ pub struct SettingsError {
 impl SettingsError {
     pub(super) fn at(mut self, key: &str) -> Self {
         self.location = Some(match self.location {
+            Some(index) if index.starts_with('[') => format!("{key}{index}"),
             Some(inner) => format!("{key}.{inner}"),
             None => key.to_owned(),
         });

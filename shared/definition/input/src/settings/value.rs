@@ -75,10 +75,11 @@ impl<'de> de::Deserializer<'de> for Setting {
 
     /// A single value is a list of one.
     fn deserialize_seq<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, SettingsError> {
-        match self.0 {
-            Value::Array(_) => self.deserialize_any(visitor),
-            one => Self(Value::Array(vec![one])).deserialize_any(visitor),
-        }
+        let items = match self.0 {
+            Value::Array(items) => items,
+            one => vec![one],
+        };
+        visitor.visit_seq(Items(items.into_iter().enumerate()))
     }
 
     /// Keys with dots, such as `policy.jwt.issuer`, are nested tables to TOML unless they are quoted.
@@ -117,6 +118,25 @@ fn entries(table: Value) -> Result<Vec<(String, Value)>, SettingsError> {
     match table {
         Value::Table(table) => Ok(table.into_iter().collect()),
         _ => Err(expected("a table")),
+    }
+}
+
+/// The items of an array. Errors get the index of the item.
+struct Items(std::iter::Enumerate<std::vec::IntoIter<Value>>);
+
+impl<'de> de::SeqAccess<'de> for Items {
+    type Error = SettingsError;
+
+    fn next_element_seed<T: DeserializeSeed<'de>>(
+        &mut self,
+        seed: T,
+    ) -> Result<Option<T::Value>, SettingsError> {
+        let Some((index, item)) = self.0.next() else {
+            return Ok(None);
+        };
+        let read = seed.deserialize(Setting(item));
+        read.map(Some)
+            .map_err(|error| error.at(&format!("[{index}]")))
     }
 }
 

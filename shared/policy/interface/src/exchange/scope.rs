@@ -18,6 +18,7 @@ impl Scope for Exchange {
             "properties" => in_map(&self.api.properties, path, 0),
             "endpoints" => in_map(&self.api.endpoints, path, 0),
             "dictionaries" => in_map(&self.api.dictionaries, path, 0),
+            "secrets" => self.api.lookup_secret(path),
             "subscription" => match &self.subscription {
                 Some(subscription) => subscription.lookup(path),
                 None => Lookup::Undefined,

@@ -136,6 +136,7 @@ impl Scope for KafkaConnection {
             "api" => self.api.lookup(path),
             "properties" => in_map(&self.api.properties, path, 0),
             "dictionaries" => in_map(&self.api.dictionaries, path, 0),
+            "secrets" => self.api.lookup_secret(path),
             "subscription" => match &self.subscription {
                 Some(subscription) => subscription.lookup(path),
                 None => Lookup::Undefined,

@@ -58,6 +58,9 @@ impl Assignments {
                 // As in the reference engine, a null value is skipped.
                 Ok(Value::Null) => continue,
                 Ok(value) => value,
+                Err(error) if error.is_missing_secret() => {
+                    return internal_error(error.to_string());
+                }
                 Err(error) => {
                     tracing::debug!(%error, name = name.as_str(), "attribute not set");
                     continue;

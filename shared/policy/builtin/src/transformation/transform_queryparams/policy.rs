@@ -7,6 +7,7 @@ use tidegate_policy::{
 };
 
 use super::config::TransformQueryparamsConfig;
+use crate::support::failures::internal_error;
 
 /// Characters to escape in a value, which would terminate the query or start another parameter.
 const VALUE: &AsciiSet = &CONTROLS
@@ -79,9 +80,13 @@ impl InlinePolicy for Transformation {
             exchange.request.query.clear();
         }
         for parameter in &self.set {
-            // A value that fails to evaluate is skipped, as in the reference engine.
-            let Ok(Some(value)) = parameter.value.evaluate_text(exchange) else {
-                continue;
+            let value = match parameter.value.evaluate_text(exchange) {
+                Ok(Some(value)) => value,
+                Err(error) if error.is_missing_secret() => {
+                    return internal_error(error.to_string());
+                }
+                // Any other value that fails to evaluate is skipped, as in the reference engine.
+                Ok(None) | Err(_) => continue,
             };
             let value = Some(parameter_value(&value));
             let query = &mut exchange.request.query;

@@ -1,28 +1,40 @@
-//! Activation of a verified view: decode, compile, then one atomic swap per data plane.
+//! Prepares and activates views, and compiles the newest one again when a secret changes.
 
 use std::{
+    collections::HashSet,
     fmt,
     sync::{Arc, Mutex, MutexGuard, PoisonError},
+    time::Duration,
 };
 
 use tidegate_edge_core::{
-    compile::NodeInfo,
-    data_plane::{DataPlane, StagedConfig},
-    plan::pinned_certificates,
+    compile::{ApiRejection, NodeInfo},
+    data_plane::DataPlane,
 };
 use tidegate_model::{
-    ApiId, ConfigSnapshot, Epoch, ObjectKind, Revision, Secret, SharedObjects, SubscriptionObject,
-    TagSelector,
+    ApiId, ApiObject, ConfigSnapshot, Epoch, ObjectKind, Revision, SECRET_PENDING, Secret,
+    SharedObjects, SubscriptionObject, TagSelector,
 };
+use tidegate_secret::ApiSecrets;
 use tidegate_sync::edge::{ObjectRejection, Position};
 use tidegate_view::VerifiedView;
+use tokio::sync::watch;
 
+use super::compiled::Compiled;
 use crate::{
     cache::{Quarantine, Quarantined},
     data_planes::DataPlanes,
     node_state::{ActiveViewInfo, NodeState},
     objects::{Fallbacks, Objects},
+    secrets::{Binder, Secrets},
 };
+
+/// How long a compilation waits for the first read of a new secret. Usually the API is then activated with its view;
+/// otherwise all other APIs are, and it follows.
+const SECRET_WAIT: Duration = Duration::from_millis(200);
+
+/// The rejections of the view that was compiled last.
+pub(crate) type Rejections = Option<(Position, Vec<ObjectRejection>)>;
 
 /// Compiles and activates views. Calls are serialised and block until done.
 #[derive(Debug)]
@@ -31,10 +43,11 @@ pub(crate) struct Activation {
     environment: String,
     planes: DataPlanes,
     quarantine: Quarantine,
+    secrets: Secrets,
+    rejections: watch::Sender<Rejections>,
     work: Mutex<CompileState>,
 }
 
-#[derive(Default)]
 struct CompileState {
     pepper: Secret<Vec<u8>>,
     property_key: Secret<Vec<u8>>,
@@ -42,7 +55,10 @@ struct CompileState {
     tags: TagSelector,
     /// Tags of the active view; the newest view may never have become active.
     active_tags: TagSelector,
+    /// The newest view.
+    view: Option<Arc<VerifiedView>>,
     objects: Objects,
+    binder: Binder,
     prepared: Option<Prepared>,
 }
 
@@ -51,57 +67,6 @@ struct Prepared {
     tags: TagSelector,
     compiled: Compiled,
     info: ActiveViewInfo,
-}
-
-/// One configuration, compiled for every protocol.
-struct Compiled {
-    /// One for each data plane.
-    staged: Vec<Box<dyn StagedConfig>>,
-    /// Fingerprints of the client certificates of all subscriptions.
-    pinned: Vec<[u8; 32]>,
-    subscriptions: usize,
-}
-
-impl Compiled {
-    /// Starts from the active configuration of each data plane.
-    fn stage(planes: &DataPlanes, tags_changed: bool) -> Self {
-        Self {
-            staged: planes
-                .iter()
-                .map(|plane| plane.stage(tags_changed))
-                .collect(),
-            pinned: Vec::new(),
-            subscriptions: 0,
-        }
-    }
-
-    /// Compiles `snapshot` for every data plane, and returns their rejections.
-    fn compile(&mut self, snapshot: &ConfigSnapshot, node: &NodeInfo) -> Vec<ObjectRejection> {
-        self.pinned = pinned_certificates(&snapshot.subscriptions).collect();
-        self.subscriptions = snapshot.subscriptions.len();
-        let staged = self.staged.iter_mut();
-        let rejected = staged.flat_map(|staged| staged.compile(snapshot, node));
-        let rejections = rejected.map(|rejected| ObjectRejection {
-            kind: rejected.kind.as_str().to_owned(),
-            id: rejected.id,
-            code: rejected.code.to_owned(),
-            path: rejected.path,
-            message: rejected.message,
-            kept_deployment: None,
-        });
-        rejections.collect()
-    }
-
-    fn serves(&self, api: &str) -> bool {
-        self.staged.iter().any(|staged| staged.serves(api))
-    }
-
-    fn activate(self, planes: &DataPlanes) {
-        planes.pinned.store(self.pinned);
-        for staged in self.staged {
-            staged.activate();
-        }
-    }
 }
 
 /// Kinds whose fallbacks are tried together. APIs come last: they may have been rejected only for a missing group.
@@ -126,16 +91,25 @@ impl Activation {
         pepper: Secret<Vec<u8>>,
         planes: DataPlanes,
         quarantine: Quarantine,
+        secrets: Secrets,
     ) -> Self {
         let work = Mutex::new(CompileState {
             pepper,
-            ..CompileState::default()
+            property_key: Secret::default(),
+            tags: TagSelector::default(),
+            active_tags: TagSelector::default(),
+            view: None,
+            objects: Objects::default(),
+            binder: Binder::new(secrets.clone()),
+            prepared: None,
         });
         Self {
             node,
             environment,
             planes,
             quarantine,
+            secrets,
+            rejections: watch::Sender::new(None),
             work,
         }
     }
@@ -173,54 +147,104 @@ impl Activation {
         self.planes.iter().map(DataPlane::requests_total).sum()
     }
 
+    pub(crate) fn secrets(&self) -> &Secrets {
+        &self.secrets
+    }
+
+    /// Returns a receiver of the rejections of each compilation.
+    pub(crate) fn rejections(&self) -> watch::Receiver<Rejections> {
+        self.rejections.subscribe()
+    }
+
+    /// Returns the secrets of a draft, with the access rules of a deployment. Blocks for at most `wait`.
+    pub(crate) fn secrets_of_draft(
+        &self,
+        draft: &Arc<ApiObject>,
+        wait: Duration,
+    ) -> Result<Option<Arc<ApiSecrets>>, ApiRejection> {
+        let snapshot = {
+            let work = self.work();
+            let view = work.view.as_ref();
+            view.map(|view| self.snapshot(view, &work, &Fallbacks::default()))
+        };
+        let Some(mut snapshot) = snapshot else {
+            return Ok(None);
+        };
+        snapshot.apis = vec![Arc::clone(draft)];
+        let mut binder = Binder::new(self.secrets.clone());
+        match binder
+            .bind(&mut snapshot, &Objects::default(), &self.node(), wait)
+            .pop()
+        {
+            Some(rejected) => Err(ApiRejection {
+                path: rejected.path,
+                message: rejected.message,
+            }),
+            None => Ok(snapshot.shared.secrets.remove(draft.id.as_str())),
+        }
+    }
+
     /// Decodes and compiles `view`, and returns the rejected objects. The last known good version
     /// of a rejected object stays in use.
-    pub(crate) fn prepare(&self, view: &VerifiedView) -> Vec<ObjectRejection> {
-        let rejections = self.compile(view, &self.quarantine);
-        for rejection in &rejections {
-            let ObjectRejection {
-                kind,
-                id,
-                code,
-                path,
-                message,
-                kept_deployment,
-            } = rejection;
-            tracing::warn!(
-                kind,
-                id,
-                code,
-                path,
-                message,
-                kept_deployment,
-                "object cannot be used"
-            );
-        }
+    pub(crate) fn prepare(&self, view: &Arc<VerifiedView>) -> Vec<ObjectRejection> {
+        let mut work = self.work();
+        let rejections = self.compile(&mut work, view, &self.quarantine);
+        rejections.iter().for_each(log);
+        let position = view.manifest().position();
+        self.rejections
+            .send_replace(Some((position, rejections.clone())));
         rejections
+    }
+
+    /// Compiles the newest view with the current secrets, and activates it unless it still waits for its activation.
+    pub(crate) fn recompile(&self, state: &NodeState) {
+        let mut work = self.work();
+        let Some(view) = work.view.clone() else {
+            return;
+        };
+        let is_active = work.prepared.is_none();
+        let rejections = self.compile(&mut work, &view, &self.quarantine);
+        if let Some(prepared) = work.prepared.take_if(|_| is_active) {
+            self.swap(&mut work, prepared, state);
+        }
+        let position = view.manifest().position();
+        let before = self
+            .rejections
+            .send_replace(Some((position, rejections.clone())));
+        let before = before.iter().flat_map(|(_, before)| before);
+        let before: HashSet<_> = before.map(|one| (&one.id, &one.message)).collect();
+        let new = rejections
+            .iter()
+            .filter(|one| !before.contains(&(&one.id, &one.message)));
+        new.for_each(log);
     }
 
     /// Activates `view` as the previous process ran it, with `last_known_good` replacing the
     /// objects that it rejected. Call `prepare` afterwards: those objects may be usable now.
     pub(crate) fn restore(
         &self,
-        view: &VerifiedView,
+        view: &Arc<VerifiedView>,
         last_known_good: &[Quarantined],
         state: &NodeState,
     ) {
         let mut quarantine = self.quarantine.clone();
         quarantine.objects.extend_from_slice(last_known_good);
-        self.compile(view, &quarantine);
+        self.compile(&mut self.work(), view, &quarantine);
         self.activate(view, state);
     }
 
-    /// Returns the last known good versions that replace objects of `view`, which must be the last
-    /// view prepared.
-    pub(crate) fn last_known_good(&self, view: &VerifiedView) -> Vec<Quarantined> {
-        self.work().objects.last_known_good(view)
+    /// Returns the last known good versions that replace objects of the newest view.
+    pub(crate) fn last_known_good(&self) -> Option<Vec<Quarantined>> {
+        let work = self.work();
+        Some(work.objects.last_known_good(work.view.as_ref()?))
     }
 
-    fn compile(&self, view: &VerifiedView, quarantine: &Quarantine) -> Vec<ObjectRejection> {
-        let mut work = self.work();
+    fn compile(
+        &self,
+        work: &mut CompileState,
+        view: &Arc<VerifiedView>,
+        quarantine: &Quarantine,
+    ) -> Vec<ObjectRejection> {
         let node = self.node_for_view(view);
         if work.tags != node.tags {
             // The previous compilation has the plans of other tags, so none of it is reused.
@@ -230,7 +254,8 @@ impl Activation {
         let decode_errors = work.objects.update(view, quarantine);
         let mut compiled = Compiled::stage(&self.planes, work.active_tags != node.tags);
         let mut fallbacks = Fallbacks::default();
-        let mut rejected = compiled.compile(&self.snapshot(view, &work, &fallbacks), &node);
+        work.binder.begin();
+        let mut rejected = self.compile_with(work, view, &fallbacks, &mut compiled, &node);
         work.objects
             .record_rejections(&[&*decode_errors, &*rejected].concat());
         for kinds in FALLBACK_ORDER {
@@ -238,7 +263,7 @@ impl Activation {
             if !fallbacks.add(work.objects.fallbacks(view, kinds, is_served)) {
                 continue;
             }
-            let rejected_again = compiled.compile(&self.snapshot(view, &work, &fallbacks), &node);
+            let rejected_again = self.compile_with(work, view, &fallbacks, &mut compiled, &node);
             // The live version of an object stays rejected while its fallback runs.
             let (rejected_fallbacks, rejected_others): (Vec<_>, _) = rejected_again
                 .into_iter()
@@ -249,6 +274,8 @@ impl Activation {
             work.objects
                 .record_rejections(&[&*decode_errors, &*rejected].concat());
         }
+        work.binder.end();
+        work.view = Some(Arc::clone(view));
         let mut rejections = [decode_errors, rejected].concat();
         for rejection in &mut rejections {
             rejection.kept_deployment = work.objects.kept_deployment(rejection);
@@ -260,6 +287,7 @@ impl Activation {
             apis: work.objects.api_infos(),
             subscriptions: compiled.subscriptions,
             rejected: rejections.len(),
+            has_pending_secrets: rejections.iter().any(|one| one.code == SECRET_PENDING),
             is_quarantined: self.quarantine.whole_view == Some(view.root()),
         };
         work.prepared = Some(Prepared {
@@ -269,6 +297,31 @@ impl Activation {
             info,
         });
         rejections
+    }
+
+    /// Binds the secrets of the view with `fallbacks` in it, and compiles it.
+    fn compile_with(
+        &self,
+        work: &mut CompileState,
+        view: &VerifiedView,
+        fallbacks: &Fallbacks,
+        compiled: &mut Compiled,
+        node: &NodeInfo,
+    ) -> Vec<ObjectRejection> {
+        let mut snapshot = self.snapshot(view, work, fallbacks);
+        let mut rejected = work
+            .binder
+            .bind(&mut snapshot, &work.objects, node, SECRET_WAIT);
+        rejected.extend(compiled.compile(&snapshot, node));
+        let rejections = rejected.into_iter().map(|rejected| ObjectRejection {
+            kind: rejected.kind.as_str().to_owned(),
+            id: rejected.id,
+            code: rejected.code.to_owned(),
+            path: rejected.path,
+            message: rejected.message,
+            kept_deployment: None,
+        });
+        rejections.collect()
     }
 
     /// Returns this edge's info with the tags that its token allows, as encoded in the view ID.
@@ -284,7 +337,8 @@ impl Activation {
     /// view they started with.
     pub(crate) fn activate(&self, view: &VerifiedView, state: &NodeState) {
         let position = view.manifest().position();
-        let prepared = self.work().prepared.take();
+        let mut work = self.work();
+        let prepared = work.prepared.take();
         let Some(prepared) = prepared.filter(|prepared| prepared.position == position) else {
             tracing::error!(
                 revision = position.revision,
@@ -292,14 +346,18 @@ impl Activation {
             );
             return;
         };
-        prepared.compiled.activate(&self.planes);
-        state.set_active(prepared.info);
-        self.work().active_tags = prepared.tags;
+        self.swap(&mut work, prepared, state);
         tracing::info!(
             revision = position.revision,
             epoch = position.epoch,
             "view active"
         );
+    }
+
+    fn swap(&self, work: &mut CompileState, prepared: Prepared, state: &NodeState) {
+        prepared.compiled.activate(&self.planes);
+        state.set_active(prepared.info);
+        work.active_tags = prepared.tags;
     }
 
     /// Builds the full configuration snapshot of a view.
@@ -329,5 +387,27 @@ impl Activation {
 
     fn work(&self) -> MutexGuard<'_, CompileState> {
         self.work.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+fn log(rejection: &ObjectRejection) {
+    let ObjectRejection {
+        kind,
+        id,
+        code,
+        path,
+        message,
+        kept_deployment,
+    } = rejection;
+    if code != SECRET_PENDING {
+        tracing::warn!(
+            kind,
+            id,
+            code,
+            path,
+            message,
+            kept_deployment,
+            "object cannot be used"
+        );
     }
 }

@@ -1,0 +1,76 @@
+//! The secret references of deployed objects, found once for each version.
+
+use std::{
+    any::Any,
+    collections::HashMap,
+    sync::{Arc, Weak},
+};
+
+use serde_json::{Map, Value};
+use tidegate_edge_core::compile::NodeInfo;
+use tidegate_model::Violation;
+use tidegate_policies::secrets::{SecretField, find_secrets};
+
+/// What an API or a shared policy group refers to on this edge.
+#[derive(Debug)]
+pub(super) struct References {
+    pub(super) fields: Result<Vec<SecretField>, Violation>,
+    /// The sharding tags of an API.
+    pub(super) tags: Vec<String>,
+    /// The number of the compilation that saw this version first.
+    pub(super) first_seen: u64,
+}
+
+/// References by the address of their object, which the weak pointer reserves.
+#[derive(Debug, Default)]
+pub(super) struct ReferenceCache {
+    entries: HashMap<usize, (Weak<dyn Any + Send + Sync>, Arc<References>)>,
+    /// Counts compilations.
+    pub(super) generation: u64,
+}
+
+impl ReferenceCache {
+    /// Returns the references of `object`. An edge decodes all objects again when its tags change.
+    pub(super) fn of<T: Any + Send + Sync>(
+        &mut self,
+        object: &Arc<T>,
+        node: &NodeInfo,
+        definition: impl FnOnce(&T) -> Value,
+    ) -> Arc<References> {
+        let entry = self.entries.entry(Arc::as_ptr(object).addr());
+        let (_, references) = entry.or_insert_with(|| {
+            let definition = definition(object);
+            let found = find_secrets(&definition, &|list, part| is_used(node, list, part));
+            let references = References {
+                fields: found.into_iter().collect(),
+                tags: texts(definition.get("tags")),
+                first_seen: self.generation,
+            };
+            (Arc::downgrade(object) as _, Arc::new(references))
+        });
+        Arc::clone(references)
+    }
+
+    /// Starts a compilation, and forgets the objects that are gone.
+    pub(super) fn next_generation(&mut self) {
+        self.generation += 1;
+        self.entries
+            .retain(|_, (object, _)| object.strong_count() > 0);
+    }
+}
+
+/// Whether this edge compiles a part of a definition. A region needs no provider for the plans and endpoints of others.
+fn is_used(node: &NodeInfo, list: &str, part: &Map<String, Value>) -> bool {
+    match list {
+        "plans" => node
+            .tags
+            .accepts_plan(&texts(part.get("tags")).into_iter().collect()),
+        "endpoints" => node.serves_tenants(&texts(part.get("tenants"))),
+        _ => part.get("enabled") != Some(&Value::Bool(false)),
+    }
+}
+
+fn texts(list: Option<&Value>) -> Vec<String> {
+    let items = list.and_then(Value::as_array).into_iter().flatten();
+    items.filter_map(Value::as_str).map(str::to_owned).collect()
+}

@@ -1,0 +1,10 @@
+//! The types of providers.
+
+mod content;
+mod env;
+mod factory;
+mod file;
+mod kubernetes;
+mod vault;
+
+pub(crate) use factory::build;
