@@ -42,6 +42,7 @@ test: setup ## Run all tests
 	@$(call fetch,schemathesis)
 	@$(call fetch,consul)
 	@$(call fetch,kafka)
+	@$(call fetch,vault)
 	cargo test --locked --workspace --no-fail-fast
 
 peers: setup build ## Run what other projects test of their Kafka clients on a cluster and through the gateway, and the grpcurl examples; takes minutes

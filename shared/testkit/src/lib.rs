@@ -8,10 +8,12 @@ mod server;
 mod system;
 mod traffic;
 mod upstream;
+mod vault;
 mod wait;
 
 pub use server::Server;
 pub use system::{CommandOutput, EdgeAddresses, Stopped, System};
 pub use traffic::Traffic;
 pub use upstream::Upstream;
+pub use vault::Vault;
 pub use wait::{HANG_TIMEOUT, TEST_TIMEOUT, eventually, wait_for, within};

@@ -23,7 +23,7 @@ use crate::{TEST_TIMEOUT, wait_for};
 pub(super) const RESPONSE_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Runs a program until its standard input ends, so that no broker outlives the test that started it.
-pub(super) const STDIN_BOUND_WRAPPER: &str =
+pub(crate) const STDIN_BOUND_WRAPPER: &str =
     r#"exec 3<&0; (read -r _ <&3; kill -KILL $$) >/dev/null 2>&1 & exec "$@" 3<&- </dev/null"#;
 
 /// JVM options for a quick start and low memory use, rather than throughput.

@@ -8,4 +8,5 @@ mod properties;
 mod shared;
 
 pub use self::api::NativeApi;
+pub(crate) use cluster::STDIN_BOUND_WRAPPER;
 pub use cluster::{Kafka, Listener, USERS, own_address, tools};
