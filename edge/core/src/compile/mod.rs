@@ -2,6 +2,7 @@
 //! properties, plans, flows, and the objects that several APIs use.
 
 mod context;
+mod dictionaries;
 mod files;
 mod flows;
 mod metadata;

@@ -13,10 +13,10 @@ use std::{
 
 use ahash::RandomState;
 use serde_json::Value as Json;
-use tidegate_expression::{Text, Value, ValueMap};
+use tidegate_expression::{Text, ValueMap};
 use tidegate_model::{
-    Api, ApiObject, Asset, AssetKind, ConfigSnapshot, DictionaryObject, ObjectKind,
-    OrganizationObject, PropertiesObject, SharedPolicyGroupObject,
+    Api, ApiObject, Asset, AssetKind, ConfigSnapshot, ObjectKind, OrganizationObject,
+    PropertiesObject, SharedPolicyGroupObject,
     asset::{GroupPhase, SharedPolicyGroup},
 };
 use tidegate_policies::{
@@ -28,6 +28,7 @@ use tidegate_sealing::SealingKey;
 use tidegate_secret::ApiSecrets;
 
 use super::{
+    dictionaries::Dictionaries,
     files::NodeFiles,
     flows::{FlowContext, compile_flows, flow_mode},
     metadata::{deploy_scope, stale_properties},
@@ -54,12 +55,6 @@ pub struct Shared {
 struct ParsedGroup {
     object: Arc<SharedPolicyGroupObject>,
     group: SharedPolicyGroup,
-}
-
-#[derive(Debug, Clone, Default)]
-struct Dictionaries {
-    objects: Vec<(Arc<DictionaryObject>, Value)>,
-    values: Arc<ValueMap>,
 }
 
 /// The organisation's flows.
@@ -457,49 +452,6 @@ fn ok_or_reject<T>(
         message,
     });
     None
-}
-
-impl Dictionaries {
-    fn read(objects: &[Arc<DictionaryObject>], previous: Option<&Self>) -> Self {
-        let existing = previous.map_or(&[][..], |previous| &previous.objects);
-        let is_unchanged = existing.len() == objects.len()
-            && existing
-                .iter()
-                .zip(objects)
-                .all(|((existing, _), object)| Arc::ptr_eq(existing, object));
-        if let Some(previous) = previous.filter(|_| is_unchanged) {
-            return Self {
-                objects: previous.objects.clone(),
-                values: Arc::clone(&previous.values),
-            };
-        }
-        let by_id: HashMap<&str, &(Arc<DictionaryObject>, Value), RandomState> = existing
-            .iter()
-            .map(|existing| (existing.0.id.as_str(), existing))
-            .collect();
-        let mut values = ValueMap::new();
-        let mut read = Vec::with_capacity(objects.len());
-        for object in objects {
-            let entries = match by_id.get(object.id.as_str()) {
-                Some((existing, entries)) if Arc::ptr_eq(existing, object) => entries.clone(),
-                Some(_) | None => entries_of(object),
-            };
-            values.insert(object.key.as_str(), entries.clone());
-            read.push((Arc::clone(object), entries));
-        }
-        Self {
-            objects: read,
-            values: Arc::new(values),
-        }
-    }
-}
-
-fn entries_of(dictionary: &DictionaryObject) -> Value {
-    let entries = dictionary.entries.iter();
-    let entries: ValueMap = entries
-        .map(|(key, value)| (key.as_str(), value.as_str()))
-        .collect();
-    Value::from(entries)
 }
 
 /// Whether any string in a document contains `word`, as an expression that reads that variable

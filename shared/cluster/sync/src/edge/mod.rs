@@ -9,6 +9,7 @@
 //! Architecture invariant: a view becomes active only as a `VerifiedView`, and never below its
 //! minimum revision. Every other byte of a stream is untrusted.
 
+mod activation;
 mod alarm;
 mod exchange;
 mod link;

@@ -4,19 +4,17 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use prost::Message as _;
-use tidegate_proto::sync::v1::{
-    Accept, Activate, NackItem, NodeMessage, Update, edge_message, node_message,
-};
+use tidegate_proto::sync::v1::{Accept, NackItem, NodeMessage, Update, edge_message, node_message};
 use tidegate_view::{EMPTY_ROOT, Hash, VerifiedView};
 
 use super::{
     Alarm, AlarmCode, MinRevisions, Position,
-    exchange::{Boot, CloseReason, EdgeInfo, Effect, Input, ObjectRejection, Preparation},
+    exchange::{Boot, CloseReason, EdgeInfo, Effect, Input, Preparation},
     link::{Link, Stage, StreamState, Transfer},
     outbox::Outbox,
     queries::Queries,
     receive::{Complete, Received, Receiving, Target},
-    reply::{credit, credit_chunk, hello, nack, nack_items, nack_message, send},
+    reply::{credit, credit_chunk, hello, nack_items, nack_message, send},
     trust::Trust,
     walk::{DiffStep, Walking},
 };
@@ -35,19 +33,19 @@ const HEARTBEAT_MS_MAX: u32 = 60_000;
 pub struct EdgeSession {
     info: EdgeInfo,
     trust: Trust,
-    min_revisions: MinRevisions,
+    pub(super) min_revisions: MinRevisions,
     /// Newest stored view, the base of deltas.
-    held: Option<Arc<VerifiedView>>,
+    pub(super) held: Option<Arc<VerifiedView>>,
     /// A newer one that could not be compiled.
-    unusable: Option<Position>,
+    pub(super) unusable: Option<Position>,
     /// Objects of `held` that could not be compiled. Reported to every node that serves this edge.
-    rejections: Vec<NackItem>,
-    active: Option<Position>,
-    stage: Stage,
+    pub(super) rejections: Vec<NackItem>,
+    pub(super) active: Option<Position>,
+    pub(super) stage: Stage,
     /// A view that arrived while the previous one was activating. The driver handles one at a time.
-    queued: Option<Preparation>,
-    link: Link,
-    outbox: Outbox,
+    pub(super) queued: Option<Preparation>,
+    pub(super) link: Link,
+    pub(super) outbox: Outbox,
     queries: Queries,
     seed: u64,
 }
@@ -471,130 +469,6 @@ impl EdgeSession {
         };
         if let Link::Up(stream) = &mut self.link {
             stream.transfer = Transfer::Walking(walking);
-        }
-    }
-
-    fn prepare(&mut self, complete: Complete, effects: &mut Vec<Effect>) {
-        let preparation = Preparation {
-            view: Arc::new(complete.view),
-            signed: complete.signed,
-            from: complete.from,
-            changes: complete.changes,
-        };
-        if matches!(self.stage, Stage::Activating(_)) {
-            self.queued = Some(preparation);
-        } else {
-            self.start_preparing(preparation, effects);
-        }
-    }
-
-    fn start_preparing(&mut self, preparation: Preparation, effects: &mut Vec<Effect>) {
-        self.stage = Stage::Preparing(Box::new(preparation.clone()));
-        effects.push(Effect::Prepare(preparation));
-    }
-
-    /// Activates a prepared view immediately, since waiting for the node first would add a round
-    /// trip to every change.
-    fn prepared(
-        &mut self,
-        rejections: Vec<ObjectRejection>,
-        apply_ms: u32,
-        effects: &mut Vec<Effect>,
-    ) -> Result<(), Alarm> {
-        let Stage::Preparing(preparation) = std::mem::replace(&mut self.stage, Stage::Prepared)
-        else {
-            return Ok(());
-        };
-        // An edge that starts without a cache may have reported rejections before its restart.
-        let may_have_reported = !self.rejections.is_empty() || self.held.is_none();
-        self.rejections = nack_items(&preparation.view, rejections);
-        self.held = Some(preparation.view);
-        self.unusable = None;
-        // An empty Nack clears the rejections of an older version.
-        if may_have_reported || !self.rejections.is_empty() {
-            self.nack(effects);
-        }
-        self.activate_held(apply_ms, effects)
-    }
-
-    /// Reports the rejections of the held view again if they have changed.
-    fn recompiled(
-        &mut self,
-        position: Position,
-        rejections: Vec<ObjectRejection>,
-        effects: &mut Vec<Effect>,
-    ) {
-        let held = self.held.as_deref();
-        let held = held.filter(|held| held.manifest().position() == position);
-        let items = held.map(|held| nack_items(held, rejections));
-        if let Some(items) = items.filter(|items| *items != self.rejections) {
-            self.rejections = items;
-            self.nack(effects);
-        }
-    }
-
-    /// Keeps the current view and the stream, since the next version may compile.
-    fn unusable(&mut self, detail: String, effects: &mut Vec<Effect>) {
-        let idle = Stage::idle(self.active, self.held());
-        if let Stage::Preparing(preparation) = std::mem::replace(&mut self.stage, idle) {
-            let position = preparation.view.manifest().position();
-            self.unusable = Some(position);
-            let alarm = Alarm::new(AlarmCode::Incompatible, detail);
-            effects.push(nack_message(&alarm, Some(&position)));
-            effects.push(Effect::Alarm(alarm));
-        }
-    }
-
-    fn nack(&self, effects: &mut Vec<Effect>) {
-        if let (Link::Up(_), Some(position)) = (&self.link, self.held()) {
-            effects.push(nack(&position, self.rejections.clone()));
-        }
-    }
-
-    fn activate(&mut self, activate: &Activate, effects: &mut Vec<Effect>) -> Result<(), Alarm> {
-        let Some(held) = &self.held else {
-            return Err(Alarm::new(AlarmCode::Malformed, "nothing is prepared"));
-        };
-        let position = held.manifest().position();
-        if activate.root.as_ref() != position.root || activate.revision != position.revision {
-            return Err(Alarm::new(
-                AlarmCode::Malformed,
-                "another view is to be activated",
-            ));
-        }
-        match self.stage {
-            Stage::Settled if self.active == Some(position) => {
-                self.outbox.put(position, 0);
-                Ok(())
-            }
-            Stage::Settled | Stage::Prepared => self.activate_held(0, effects),
-            Stage::Preparing(_) | Stage::Activating(_) => Ok(()),
-        }
-    }
-
-    fn activate_held(&mut self, apply_ms: u32, effects: &mut Vec<Effect>) -> Result<(), Alarm> {
-        let Some(held) = &self.held else {
-            return Ok(());
-        };
-        let (view_id, position) = (&held.manifest().view_id, held.manifest().position());
-        if !self.min_revisions.admits(view_id, &position) {
-            let detail = "the stored view is older than the minimum revision";
-            return Err(Alarm::new(AlarmCode::Rollback, detail));
-        }
-        effects.push(Effect::Activate(Arc::clone(held)));
-        self.min_revisions.raise(view_id, position);
-        self.stage = Stage::Activating(apply_ms);
-        Ok(())
-    }
-
-    fn activated(&mut self, effects: &mut Vec<Effect>) {
-        if let (&Stage::Activating(apply_ms), Some(position)) = (&self.stage, self.held()) {
-            self.stage = Stage::Settled;
-            self.active = Some(position);
-            self.outbox.put(position, apply_ms);
-        }
-        if let Some(preparation) = self.queued.take() {
-            self.start_preparing(preparation, effects);
         }
     }
 
