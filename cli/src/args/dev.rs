@@ -19,6 +19,12 @@ pub(crate) struct DevArgs {
         hide_default_value = true
     )]
     pub edge_tags: String,
+    /// TOML file with more settings for every edge; those that this command sets, such as addresses, are ignored
+    #[arg(long, value_name = "FILE")]
+    pub edge_config: Option<PathBuf>,
+    /// TOML file with more settings for every control-plane node, like --edge-config
+    #[arg(long, value_name = "FILE")]
+    pub control_config: Option<PathBuf>,
     /// Data directory; its state is kept across restarts
     #[arg(
         long,

@@ -6,6 +6,7 @@ mod plan;
 mod process;
 mod sample;
 pub(crate) mod sample_upstream;
+mod settings;
 mod summary;
 mod supervisor;
 

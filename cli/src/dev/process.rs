@@ -18,7 +18,7 @@ use tokio::{
     time::timeout,
 };
 
-use super::{layout::Layout, plan::Plan};
+use super::{layout::Layout, plan::Plan, settings::SettingsFile};
 use crate::{failure::Failure, private_file};
 
 /// Log lines shown when a process does not come up.
@@ -29,13 +29,24 @@ const LOG_TAIL_LINES: usize = 15;
 pub(super) struct Process {
     name: String,
     command_line: String,
+    /// The flag and file of the user's settings, which are a likely cause of a failed start.
+    settings: Option<String>,
     log: PathBuf,
     child: Child,
     stdout: Option<Lines<BufReader<ChildStdout>>>,
 }
 
 impl Process {
-    fn spawn(layout: &Layout, name: &str, mut command: Command) -> Result<Self, Failure> {
+    fn spawn(
+        layout: &Layout,
+        name: &str,
+        mut command: Command,
+        settings: Option<&mut SettingsFile>,
+    ) -> Result<Self, Failure> {
+        let settings = settings.map(|file| {
+            file.pass_to(&mut command);
+            file.to_string()
+        });
         let log = layout.log(name);
         let log_file = File::options().create(true).append(true).open(&log)?;
         command
@@ -58,6 +69,7 @@ impl Process {
         Ok(Self {
             name: name.to_owned(),
             command_line,
+            settings,
             log,
             child,
             stdout,
@@ -79,8 +91,10 @@ impl Process {
                 humantime::format_duration(deadline)
             ),
         };
+        let with = self.settings.as_ref().map(|file| format!(" with {file}"));
+        let with = with.unwrap_or_default();
         Err(Failure::failed(format!(
-            "{} did not become ready: it {reason}\n{}\n(log: {})",
+            "{} did not become ready{with}: it {reason}\n{}\n(log: {})",
             self.name,
             tail(&self.log),
             self.log.display()
@@ -127,13 +141,14 @@ pub(super) fn start_upstream(layout: &Layout, plan: &Plan) -> Result<Process, Fa
         .arg("sample-upstream")
         .arg("--listen")
         .arg(plan.upstream.to_string());
-    Process::spawn(layout, "upstream", command)
+    Process::spawn(layout, "upstream", command, None)
 }
 
 pub(super) fn start_control(
     layout: &Layout,
     plan: &Plan,
     number: usize,
+    settings: Option<&mut SettingsFile>,
 ) -> Result<Process, Failure> {
     let name = format!("control-{number}");
     let node = &plan.control[number - 1];
@@ -169,7 +184,7 @@ pub(super) fn start_control(
             .arg("--ca-file")
             .arg(layout.ca_certificate());
     }
-    Process::spawn(layout, &name, command)
+    Process::spawn(layout, &name, command, settings)
 }
 
 /// Starts an edge that accepts clients at `host`, on the ports of the plan.
@@ -178,6 +193,7 @@ pub(super) fn start_edge(
     plan: &Plan,
     number: usize,
     host: Ipv4Addr,
+    settings: Option<&mut SettingsFile>,
 ) -> Result<Process, Failure> {
     let name = format!("edge-{number}");
     let edge = &plan.edges[number - 1];
@@ -210,7 +226,7 @@ pub(super) fn start_edge(
     if !edge.tags.is_empty() {
         command.arg(format!("--tags={}", edge.tags));
     }
-    Process::spawn(layout, &name, command)
+    Process::spawn(layout, &name, command, settings)
 }
 
 /// A program that is installed beside this one.

@@ -15,6 +15,7 @@ use super::{
     plan::Plan,
     process::{self, Process},
     sample,
+    settings::Settings,
     summary::banner,
 };
 use crate::{
@@ -46,6 +47,7 @@ pub(crate) async fn run(args: DevArgs) -> Result<(), Failure> {
     if args.parent_bound {
         bind_to_parent()?;
     }
+    let settings = Settings::read(&args)?;
     let temporary = match args.ephemeral {
         true => Some(tempfile::tempdir()?),
         false => None,
@@ -61,7 +63,7 @@ pub(crate) async fn run(args: DevArgs) -> Result<(), Failure> {
 
     let mut processes = Vec::new();
     let outcome = tokio::select! {
-        result = start(&layout, &plan, &args, &mut processes) => result,
+        result = start(&layout, &plan, &args, settings, &mut processes) => result,
         () = interrupted()? => Err(Failure::failed("interrupted while starting")),
     };
     let outcome = match outcome {
@@ -87,11 +89,17 @@ async fn start(
     layout: &Layout,
     plan: &Plan,
     args: &DevArgs,
+    mut settings: Settings,
     processes: &mut Vec<Process>,
 ) -> Result<(), Failure> {
     processes.push(process::start_upstream(layout, plan)?);
     for node in 1..=plan.control.len() {
-        processes.push(process::start_control(layout, plan, node)?);
+        processes.push(process::start_control(
+            layout,
+            plan,
+            node,
+            settings.control.as_mut(),
+        )?);
     }
     // Nodes form a quorum together, so all are started before the first is waited for.
     for started in processes.iter_mut() {
@@ -115,7 +123,13 @@ async fn start(
         false => Ipv4Addr::LOCALHOST,
     };
     for number in 1..=plan.edges.len() {
-        processes.push(process::start_edge(layout, plan, number, host)?);
+        processes.push(process::start_edge(
+            layout,
+            plan,
+            number,
+            host,
+            settings.edge.as_mut(),
+        )?);
     }
     for started in &mut processes[first_edge..] {
         started.wait_until_ready(READY_DEADLINE).await?;
