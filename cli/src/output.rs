@@ -82,6 +82,37 @@ pub(crate) fn one(format: Format, value: &Value) -> Result<(), Failure> {
     }
 }
 
+/// A list in a resource that is shown as a table.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct NestedTable {
+    pub field: &'static str,
+    pub columns: &'static [Column],
+}
+
+/// Like [`one`], but table formats show the `nested` list last, as a table.
+pub(crate) fn one_with_table(
+    format: Format,
+    mut value: Value,
+    nested: NestedTable,
+) -> Result<(), Failure> {
+    let rows = value[nested.field]
+        .as_array()
+        .filter(|rows| !rows.is_empty());
+    let (Some(rows), Format::Table | Format::Wide) = (rows, format) else {
+        return one(format, &value);
+    };
+    let table = table(nested.columns, rows, matches!(format, Format::Wide));
+    if let Some(fields) = value.as_object_mut() {
+        fields.retain(|name, _| name != nested.field);
+    }
+    one(format, &value)?;
+    line(&format!(
+        "{}:\n  {}",
+        nested.field,
+        table.replace('\n', "\n  ")
+    ))
+}
+
 /// Prints the outcome of an action on a resource, such as `deleted`.
 pub(crate) fn done(format: Format, kind: &str, name: &str, what: &str) -> Result<(), Failure> {
     let value = json!({"kind": kind, "name": name, "outcome": what});

@@ -103,6 +103,14 @@ pub(crate) const EDGE_COLUMNS: &[Column] = &[
     wide("LAST SEEN", "lastSeenAt"),
 ];
 
+pub(crate) const SECRET_COLUMNS: &[Column] = &[
+    column("REFERENCE", "reference"),
+    column("STATE", "state"),
+    column("AGE", "age"),
+    column("LEASE", "leaseRemaining"),
+    column("LAST ERROR", "lastError"),
+];
+
 pub(crate) const TOKEN_COLUMNS: &[Column] = &[
     column("ID", "id"),
     column("NAME", "name"),
@@ -406,7 +414,7 @@ pub(crate) fn edge(edge: &pb::Edge) -> Value {
     }))
 }
 
-/// An edge with the health of its endpoints, which is null if the edge did not respond.
+/// An edge with the health of its endpoints and secrets, which are null if the edge did not respond.
 pub(crate) fn described_edge(edge: &pb::Edge) -> Value {
     let mut value = self::edge(edge);
     let watched = edge.watched.as_ref();
@@ -421,10 +429,32 @@ pub(crate) fn described_edge(edge: &pb::Edge) -> Value {
     {
         value["leftOut"] = json!(left_out);
     }
+    let secrets = edge.secrets.as_ref();
+    value["secrets"] =
+        json!(secrets.map(|report| report.secrets.iter().map(secret).collect::<Vec<_>>()));
+    if let Some(report) = secrets.filter(|report| report.omitted > 0) {
+        value["secretsOmitted"] = json!(report.omitted);
+    }
+    if let Some(report) = secrets.filter(|report| report.unlocked > 0) {
+        value["secretsUnlocked"] = json!(report.unlocked);
+    }
     if !edge.unanswered.is_empty() {
         value["unanswered"] = json!(edge.unanswered);
     }
     field_aliases::add(value)
+}
+
+fn secret(secret: &report::SecretStatus) -> Value {
+    let seconds = |ms: u64| humantime::format_duration(Duration::from_secs(ms / 1000)).to_string();
+    json!({
+        "reference": secret.reference,
+        "state": secret.state,
+        "age": secret.age_ms.map(seconds),
+        "ageMs": secret.age_ms,
+        "leaseRemaining": secret.lease_remaining_ms.map(seconds),
+        "leaseRemainingMs": secret.lease_remaining_ms,
+        "lastError": text(&secret.last_error),
+    })
 }
 
 fn endpoint_health(endpoint: &report::EndpointHealth) -> Value {

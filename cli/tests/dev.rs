@@ -193,3 +193,85 @@ fn exit_codes_distinguish_usage_failure_and_unreachable() -> anyhow::Result<()> 
     assert_eq!(ran.code, 3, "{}", ran.stderr);
     Ok(())
 }
+
+#[test]
+fn settings_files_and_variables_reach_the_processes() -> anyhow::Result<()> {
+    let folder = tempfile::tempdir()?;
+    let (edge, control) = (
+        folder.path().join("edge.toml"),
+        folder.path().join("control.toml"),
+    );
+    let provider = "[[secret-providers]]\nid = \"env\"\ntype = \"env\"\nprefix = \"DEV_TEST_\"\n";
+    let settings = format!("region = \"mars\"\ntenant = \"secret://env/TENANT\"\n{provider}");
+    std::fs::write(&edge, settings)?;
+    std::fs::write(&control, "\u{feff}log-format = \"json\"\r\n")?;
+    let (edge, control) = (edge.display().to_string(), control.display().to_string());
+    let arguments = [
+        "--no-sample",
+        "--edges",
+        "2",
+        "--edge-config",
+        &edge,
+        "--control-config",
+        &control,
+    ];
+    let system = System::start_with(
+        TIDEGATE,
+        &arguments,
+        &[("DEV_TEST_TENANT", "acme-corporation")],
+    )?;
+
+    let log = std::fs::read_to_string(system.data_dir().join("logs/control-1.log"))?;
+    assert!(log.starts_with('{'), "{log}");
+    for name in ["edge-1", "edge-2"] {
+        let described = system.json(&["edges", "describe", name])?;
+        assert_eq!(described["region"], "local");
+        assert_eq!(described["secrets"][0]["state"], "CURRENT", "{described}");
+    }
+    let described = system.ok(&["edges", "describe", "edge-1"])?;
+    let table = "secrets:\n  REFERENCE    STATE    AGE";
+    assert!(described.contains(table), "{described}");
+
+    let output = || std::fs::read_to_string(system.data_dir().join("dev.log"));
+    let warnings = output()?
+        .matches("--edge-config: `region` is ignored")
+        .count();
+    assert_eq!(warnings, 1);
+    system.kill("edge-1")?;
+    eventually("the command to start it again", TEST_TIMEOUT, || {
+        Ok(output()?.contains(&format!(" --config {edge}")))
+    })
+}
+
+#[test]
+fn bad_settings_file_names_flag_and_cause() -> anyhow::Result<()> {
+    let folder = tempfile::tempdir()?;
+    std::fs::write(folder.path().join("broken.toml"), "\nworkers = = 2")?;
+    std::fs::write(folder.path().join("unknown.toml"), "colour = 2")?;
+    for (flag, file, code, cause) in [
+        ("--edge-config", "missing.toml", 2, "No such file"),
+        ("--edge-config", ".", 2, "not a regular file"),
+        ("--control-config", "broken.toml", 2, "line 2"),
+        ("--control-config", "unknown.toml", 1, "colour"),
+        ("--edge-config", "unknown.toml", 1, "colour"),
+    ] {
+        let output = std::process::Command::new(TIDEGATE)
+            .args([
+                "dev",
+                "--parent-bound",
+                "--free-ports",
+                "--data-dir",
+                "data",
+                flag,
+                file,
+            ])
+            .current_dir(folder.path())
+            .output()?;
+        let text = String::from_utf8_lossy(&output.stderr);
+        assert_eq!(output.status.code(), Some(code), "{text}");
+        for part in [flag, file, cause] {
+            assert!(text.contains(part), "{part}: {text}");
+        }
+    }
+    Ok(())
+}

@@ -42,6 +42,13 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} rejects {{ $value }} deployed objects"
+      - alert: TidegateSecretUnreadable
+        # Without the state label, so that a change from STALE to FAILED does not resolve the alert.
+        expr: max without (state) (tidegate_edge_secret_state{state=~"STALE|FAILED"}) == 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} cannot read the secret {{ $labels.reference }}"
       - alert: TidegateAlarm
         expr: increase(tidegate_edge_alarms_total[10m]) > 0
         labels: { severity: warning }

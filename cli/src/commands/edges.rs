@@ -21,6 +21,10 @@ use crate::{
 pub(super) const KIND: Kind = Kind {
     aliases: &["edges"],
     completes: true,
+    nested_table: Some(output::NestedTable {
+        field: "secrets",
+        columns: render::SECRET_COLUMNS,
+    }),
     ..Kind::new("edge", render::EDGE_COLUMNS, &Edges)
 };
 

@@ -20,6 +20,9 @@ pub(super) async fn describe(global: &Global, kind: &Kind, name: String) -> Resu
 fn print(global: &Global, kind: &Kind, value: Value) -> Result<(), Failure> {
     match value {
         Value::Array(rows) => output::list(global.output, kind.columns, rows),
-        value => output::one(global.output, &value),
+        value => match kind.nested_table {
+            Some(nested) => output::one_with_table(global.output, value, nested),
+            None => output::one(global.output, &value),
+        },
     }
 }

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use tidegate_model::SECRET_UNAVAILABLE;
 use tidegate_proto::admin::v1::{
     Deployment, DeploymentProgress, WatchDeploymentRequest, api_service_client::ApiServiceClient,
     edge_progress::Phase,
@@ -166,8 +167,18 @@ fn check_rejections(progress: &DeploymentProgress, number: u64) -> Result<(), Fa
     if rejections.is_empty() {
         return Ok(());
     }
+    let mut reasons = progress
+        .edges
+        .iter()
+        .filter_map(|edge| edge.refusal.as_ref());
+    let hint = match reasons.any(|rejection| rejection.code == SECRET_UNAVAILABLE) {
+        true => {
+            "\nedges retry automatically, and activate the deployment as soon as they can read its secrets"
+        }
+        false => "",
+    };
     Err(Failure::failed(format!(
-        "deployment {number} was rejected by{}",
+        "deployment {number} was rejected by{}{hint}",
         rejections.concat()
     )))
 }
@@ -179,4 +190,35 @@ fn with_phase(progress: &DeploymentProgress, phase: Phase) -> impl Iterator<Item
         .iter()
         .filter(move |edge| edge.phase() == phase && !edge.absent)
         .map(|edge| edge.edge_id.as_str())
+}
+
+#[cfg(test)]
+mod tests {
+    use tidegate_proto::admin::v1::{EdgeProgress, EdgeRefusal};
+
+    use super::*;
+
+    #[test]
+    fn only_a_missing_secret_is_said_to_be_retried() {
+        let message = |code: &str| {
+            let edge = EdgeProgress {
+                edge_id: "fra".to_owned(),
+                refusal: Some(EdgeRefusal {
+                    code: code.to_owned(),
+                    path: "flows[0]".to_owned(),
+                    message: "why".to_owned(),
+                    ..EdgeRefusal::default()
+                }),
+                ..EdgeProgress::default()
+            };
+            let progress = DeploymentProgress {
+                edges: vec![edge],
+                ..DeploymentProgress::default()
+            };
+            check_rejections(&progress, 2).unwrap_err().to_string()
+        };
+        let expected = "fra: secret-unavailable at flows[0]: why\nedges retry automatically";
+        assert!(message(SECRET_UNAVAILABLE).contains(expected));
+        assert!(message("invalid").ends_with("fra: invalid at flows[0]: why"));
+    }
 }

@@ -9,7 +9,7 @@ use tidegate_proto::admin::v1::AssetKind;
 use crate::{
     args::{DeleteArgs, Global, Version},
     failure::Failure,
-    output::Column,
+    output::{Column, NestedTable},
 };
 
 /// One row of the table of kinds.
@@ -23,6 +23,8 @@ pub(crate) struct Kind {
     pub client: &'static dyn KindClient,
     /// Whether shells complete the names of its resources.
     pub completes: bool,
+    /// A list in one resource that is shown as a table.
+    pub nested_table: Option<NestedTable>,
     /// Its folder in `export --all`. Kinds without one are left out.
     pub folder: Option<&'static str>,
     /// Whether `deploy`, `history` and similar commands accept it.
@@ -46,6 +48,7 @@ impl Kind {
             columns,
             client,
             completes: false,
+            nested_table: None,
             folder: None,
             is_deployable: false,
             asset: None,

@@ -13,10 +13,10 @@ mod progress;
 mod render;
 mod rollback;
 mod search;
+mod secret_rejections;
 mod service;
 
 pub use self::domains::{InvalidDomains, RestrictedDomains};
-pub(crate) use self::service::ApiService;
 pub(super) use self::{
     apply::DeployOutcome,
     definition::{PlanStage, find_plan, plan_id, text},
@@ -25,3 +25,4 @@ pub(super) use self::{
     history::{History, deployments, historic_document, unified_diff},
     render::{deployment as render_deployment, notice as render_notice},
 };
+pub(crate) use self::{secret_rejections::refresh_secret_rejections, service::ApiService};

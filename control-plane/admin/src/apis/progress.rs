@@ -2,8 +2,8 @@
 
 use std::{collections::BTreeSet, time::Duration};
 
-use tidegate_control_distribution::edges::{EdgeDirectory, rejects_object};
-use tidegate_model::AssetKind;
+use tidegate_control_distribution::edges::{EdgeDirectory, ObjectStatus, object_status};
+use tidegate_model::{AssetKind, SECRET_UNAVAILABLE};
 use tidegate_proto::{
     admin::v1::{
         DeploymentProgress, EdgeProgress, EdgeRefusal, WatchDeploymentRequest, edge_progress::Phase,
@@ -24,13 +24,14 @@ use crate::{
 /// An edge that is disconnected for longer is not waited for. An edge that switches nodes backs off
 /// for up to 5 s before each attempt.
 const ABSENT_AFTER: Duration = Duration::from_secs(10);
+/// Shown for a rejection whose message is neither listed nor recorded yet.
+const UNKNOWN_REASON: &str =
+    "one of many objects that the edge rejected; see its log for the reason";
 
 /// A deployment and the edges entitled to it.
 #[derive(Debug, Clone)]
 pub(super) struct Target {
     environment: String,
-    /// Object kind and ID.
-    object: (&'static str, String),
     record: DeploymentRecord,
     entitlement: Entitlement,
     is_stopped: bool,
@@ -66,7 +67,6 @@ pub(super) fn target(
     let live = live.map(|live| live.value).unwrap_or_default();
     Ok(Target {
         environment: environment.to_owned(),
-        object: (kind, id),
         record,
         entitlement: Entitlement::new(environment, live),
         is_stopped,
@@ -215,39 +215,43 @@ fn progress(target: &Target, rollouts: Vec<EdgeRollout>) -> DeploymentProgress {
 }
 
 fn edge_progress(target: &Target, edge: &PeerEdge, rejections: &[EdgeRefusal]) -> EdgeProgress {
-    let nack = edge.nacks.iter().find(|nack| {
-        nack.kind == target.object.0
-            && nack.id == target.object.1
-            && nack.object_hash == target.record.object_hash
-    });
+    let status = object_status(edge, &target.record.object_hash);
     let recorded = rejections
         .iter()
         .find(|rejection| rejection.edge_id == edge.edge_id);
-    let rejection = match nack {
+    let rejection = match status {
+        ObjectStatus::Pending => None,
         // When an edge rejects many objects, only the first rejections carry a message.
-        Some(nack) if nack.message.is_empty() && recorded.is_some() => recorded.cloned(),
-        Some(nack) => Some(EdgeRefusal {
+        ObjectStatus::Rejected(Some(nack)) if nack.message.is_empty() && recorded.is_some() => {
+            recorded.cloned()
+        }
+        ObjectStatus::Rejected(Some(nack)) => Some(EdgeRefusal {
             edge_id: edge.edge_id.clone(),
             code: nack.code.clone(),
             path: nack.path.clone(),
-            message: nack.message.clone(),
+            message: match nack.message.as_str() {
+                "" => UNKNOWN_REASON,
+                message => message,
+            }
+            .to_owned(),
             time_ms: edge.last_seen_ms,
         }),
         // When an edge rejects many objects, only the first are listed.
-        None if rejects_object(edge, &target.record.object_hash) => {
+        ObjectStatus::Rejected(None) => {
             let unlisted = || EdgeRefusal {
                 edge_id: edge.edge_id.clone(),
                 code: "OBJECT_REFUSED".to_owned(),
-                message: "one of many objects that the edge rejected; see its log for the reason"
-                    .to_owned(),
+                message: UNKNOWN_REASON.to_owned(),
                 time_ms: edge.last_seen_ms,
                 ..EdgeRefusal::default()
             };
             Some(recorded.cloned().unwrap_or_else(unlisted))
         }
         // A connected edge has reported all its current rejections. A recorded one may be obsolete
-        // after an upgrade.
-        None => recorded.filter(|_| !edge.connected).cloned(),
+        // after an upgrade, and is obsolete if it was for a secret.
+        ObjectStatus::Accepted => recorded
+            .filter(|recorded| !edge.connected && recorded.code != SECRET_UNAVAILABLE)
+            .cloned(),
     };
     let revision = target.record.revision;
     let is_active = edge.active_revision >= revision;
@@ -255,7 +259,7 @@ fn edge_progress(target: &Target, edge: &PeerEdge, rejections: &[EdgeRefusal]) -
     let rejection = rejection.or_else(|| is_unusable.then(|| version_rejection(edge)));
     let phase = if rejection.is_some() {
         Phase::Refused
-    } else if is_active {
+    } else if is_active && status != ObjectStatus::Pending {
         Phase::Active
     } else {
         Phase::Pending
@@ -289,7 +293,6 @@ mod tests {
     fn target() -> Target {
         Target {
             environment: "DEFAULT".to_owned(),
-            object: ("api", "a".to_owned()),
             record: DeploymentRecord {
                 api_id: "a".to_owned(),
                 revision: 10,
@@ -340,6 +343,23 @@ mod tests {
             progress_of(&[edge], &rejections).edges[0].phase()
         };
         assert_eq!((phase(false), phase(true)), (Phase::Refused, Phase::Active));
+    }
+
+    #[test]
+    fn edge_that_got_its_secret_stays_active_when_it_disconnects() {
+        let rejections = [EdgeRefusal {
+            edge_id: "1".to_owned(),
+            code: SECRET_UNAVAILABLE.to_owned(),
+            ..EdgeRefusal::default()
+        }];
+        let edge = PeerEdge {
+            connected: false,
+            ..edge("1", "eu", 10)
+        };
+        assert_eq!(
+            progress_of(&[edge], &rejections).edges[0].phase(),
+            Phase::Active
+        );
     }
 
     #[test]

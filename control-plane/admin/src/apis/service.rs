@@ -26,7 +26,7 @@ use super::{
     definition::{PlanStage, find_plan, text},
     deploy::{self, DeploymentAnnotation},
     domains::RestrictedDomains,
-    history, plans, progress, render, rollback, search,
+    history, plans, progress, refresh_secret_rejections, render, rollback, search,
 };
 use crate::{
     AdminError, Call, Committed, IdempotentRequest, Page, PreparedWrite, Store, client_address,
@@ -216,6 +216,11 @@ impl api_service_server::ApiService for ApiService {
             Ok((response, uses))
         };
         let (mut response, uses) = self.store.read_after(&call, &committed, work).await?;
+        let deployments = response
+            .results
+            .iter_mut()
+            .filter_map(|result| result.deployment.as_mut());
+        refresh_secret_rejections(&self.edges, deployments.collect()).await;
         for (result, used) in response.results.iter_mut().zip(uses) {
             result
                 .notices
@@ -423,9 +428,9 @@ impl api_service_server::ApiService for ApiService {
         let work = move |state: &dyn StateReader, revision| {
             history::list(state, &environment, &body, revision)
         };
-        Ok(Response::new(
-            self.store.read_with_revision(&call, work).await?,
-        ))
+        let mut listed = self.store.read_with_revision(&call, work).await?;
+        refresh_secret_rejections(&self.edges, listed.deployments.iter_mut().collect()).await;
+        Ok(Response::new(listed))
     }
 
     async fn compare_api(

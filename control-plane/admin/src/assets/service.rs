@@ -200,9 +200,9 @@ impl asset_service_server::AssetService for AssetService {
             };
             apis::deployments(state, history, body.page_size, &body.page_token, revision)
         };
-        Ok(Response::new(
-            self.store.read_with_revision(&call, work).await?,
-        ))
+        let mut listed = self.store.read_with_revision(&call, work).await?;
+        apis::refresh_secret_rejections(&self.edges, listed.deployments.iter_mut().collect()).await;
+        Ok(Response::new(listed))
     }
 }
 

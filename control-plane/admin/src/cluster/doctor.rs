@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use tidegate_control_distribution::edges::listed_rejections;
 use tidegate_proto::{
     admin::v1::{ClusterStatus, Diagnosis, Finding, Member, finding::Severity},
     raft::v1::PeerEdge,
@@ -9,7 +10,7 @@ use tidegate_proto::{
 use tidegate_state::{StateReader, TokenRecord};
 use tidegate_telemetry::clock::now_ms;
 
-use super::{doctor_edges, service::ClusterService};
+use super::{doctor_edges, doctor_secrets, service::ClusterService};
 use crate::{AdminError, Call, has_joined_with, long_lived_join_tokens};
 
 /// Maximum replication lag, in entries, that is not reported.
@@ -30,7 +31,9 @@ const RECOVER: &str = "restart enough voters; if they are permanently lost, stop
 impl ClusterService {
     pub(super) async fn diagnosis(&self, call: &Call) -> Result<Diagnosis, AdminError> {
         let status = self.status(call).await?;
-        let listed = self.edges.list().await.into_iter().map(|(_, edge)| edge);
+        let listed = self.edges.list().await;
+        let of_secrets = doctor_secrets::check(&self.edges, &listed, call).await;
+        let listed = listed.into_iter().map(|(_, edge)| edge);
         let check = |state: &dyn StateReader| doctor_edges::check(state, listed.collect());
         let (listed, of_edges) = self.store.read_local(call, check).await?;
         // A linearizable read would fail without a leader, which is one of the things to diagnose.
@@ -50,6 +53,7 @@ impl ClusterService {
             now_ms: now_ms(),
         });
         doctor_edges::add(&mut diagnosis, of_edges);
+        doctor_edges::add(&mut diagnosis, of_secrets);
         Ok(diagnosis)
     }
 }
@@ -387,7 +391,10 @@ fn edges_behind(context: &CheckContext<'_>, found: &mut Vec<Finding>) {
 }
 
 fn edge_rejections(context: &CheckContext<'_>, found: &mut Vec<Finding>) {
-    let rejecting = context.edges.iter().filter(|edge| !edge.nacks.is_empty());
+    let rejecting = context
+        .edges
+        .iter()
+        .filter(|edge| listed_rejections(edge).next().is_some());
     let rejecting = names(rejecting.map(|edge| edge.edge_id.as_str()));
     if !rejecting.is_empty() {
         let message = format!("edges rejected some objects: {rejecting}");

@@ -68,7 +68,10 @@ pub(super) fn check(
 }
 
 /// Adds the results to a diagnosis, most severe findings first.
-pub(super) fn add(diagnosis: &mut Diagnosis, checked: CheckResults) {
+pub(super) fn add(
+    diagnosis: &mut Diagnosis,
+    checked: impl IntoIterator<Item = impl IntoIterator<Item = Finding>>,
+) {
     for result in checked {
         diagnosis.checks += 1;
         diagnosis.findings.extend(result);

@@ -3,6 +3,7 @@
 mod backup;
 mod doctor;
 mod doctor_edges;
+mod doctor_secrets;
 mod level;
 mod members;
 mod rotation;

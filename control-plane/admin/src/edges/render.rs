@@ -1,6 +1,6 @@
 //! Converts edges to API messages, combining stream state with replicated state.
 
-use tidegate_control_distribution::edges::is_duplicate;
+use tidegate_control_distribution::edges::{is_duplicate, listed_rejections};
 use tidegate_model::AssetKind;
 use tidegate_proto::{
     admin::v1::{Edge, EdgeState, ObjectRefusal},
@@ -44,7 +44,7 @@ pub(super) fn edge(
         let manifest = query::manifest(state, &edge.view_id)?;
         published = manifest.map_or(published, |manifest| manifest.value.revision);
     }
-    let rejections = edge.nacks.into_iter();
+    let rejections = listed_rejections(&edge).cloned();
     let rejections = rejections.map(|nack| rejection(state, &edge.environment, nack));
     let rejections = rejections.collect::<Result<Vec<_>, _>>()?;
     let last_rejection = match rejections.first().filter(|first| !first.name.is_empty()) {

@@ -20,7 +20,7 @@ use tidegate_telemetry::clock::now_ms;
 use tokio::time::{Instant, timeout_at};
 use tonic::{Request, Response, Status};
 
-use super::render;
+use super::{render, secrets::secret_report};
 use crate::{AdminError, Call, IdempotentRequest, PreparedWrite, Store, environment, lookup};
 
 /// Page size when counting tags.
@@ -135,11 +135,17 @@ impl edge_service_server::EdgeService for EdgeService {
             .into_iter()
             .find(|(_, edge)| edge.edge_id == id);
         let (node, edge) = found.ok_or_else(|| AdminError::not_found("edge", &id))?;
-        let watched = self.endpoint_report(&call, node, &edge).await;
-        let query_error = watched.as_ref().err().map(ToString::to_string);
+        let deadline = call.deadline.at().min(Instant::now() + QUERY_TIMEOUT);
+        let (watched, secrets) = tokio::join!(
+            self.endpoint_report(&call, node, &edge),
+            secret_report(&self.edges, node, &id, deadline),
+        );
+        let query_error = watched.as_ref().err().or(secrets.as_ref().err());
+        let query_error = query_error.map(ToString::to_string);
         let work = move |state: &dyn StateReader| render::edge(state, node, edge);
         Ok(Response::new(Edge {
             watched: watched.ok(),
+            secrets: secrets.ok().flatten(),
             unanswered: query_error.unwrap_or_default(),
             ..self.store.read_local(&call, work).await?
         }))

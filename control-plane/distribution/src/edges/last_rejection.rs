@@ -4,6 +4,8 @@
 use tidegate_proto::raft::v1::PeerEdge;
 use tidegate_sync::node::Report;
 
+use super::object_status::listed_rejections;
+
 /// Applies a report. The edge's `nacks` and `unusable_revision` must already reflect it.
 pub(super) fn update(edge: &mut PeerEdge, report: &Report, now_ms: u64) {
     match report {
@@ -18,16 +20,19 @@ pub(super) fn update(edge: &mut PeerEdge, report: &Report, now_ms: u64) {
         }
         // The rejection of a whole version takes precedence over rejected objects in an older one.
         Report::Active(_) | Report::Nacked { .. } if edge.unusable_revision != 0 => {}
-        Report::Active(_) | Report::Nacked { .. } => match edge.nacks.first() {
-            Some(first) => {
-                let text = format!(
-                    "{}: {} {}: {}",
-                    first.code, first.kind, first.id, first.message
-                );
-                set(edge, text, first.revision, now_ms);
+        Report::Active(_) | Report::Nacked { .. } => {
+            let first = listed_rejections(edge).next();
+            match first {
+                Some(first) => {
+                    let text = format!(
+                        "{}: {} {}: {}",
+                        first.code, first.kind, first.id, first.message
+                    );
+                    set(edge, text, first.revision, now_ms);
+                }
+                None => clear(edge),
             }
-            None => clear(edge),
-        },
+        }
     }
 }
 

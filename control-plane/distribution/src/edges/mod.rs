@@ -7,6 +7,7 @@ mod directory;
 mod duplicate;
 mod last_rejection;
 mod last_seen;
+mod object_status;
 mod peers;
 mod query_channel;
 mod registry;
@@ -17,8 +18,8 @@ pub use self::{
     directory::EdgeDirectory,
     duplicate::is_duplicate,
     last_seen::LastSeenTracker,
+    object_status::{ObjectStatus, listed_rejections, object_status},
     peers::{QUERY_BYTES_MAX, RESPONSE_BYTES_MAX},
     query_channel::QueryError,
-    rejected_objects::rejects_object,
 };
 pub(crate) use self::{connected::ConnectionGuard, query_channel::EdgeQuery};

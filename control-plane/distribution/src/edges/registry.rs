@@ -6,6 +6,7 @@ use std::{
 };
 
 use bytes::Bytes;
+use tidegate_model::SECRET_PENDING;
 use tidegate_proto::raft::v1::{PeerEdge, PeerNack};
 use tidegate_sync::{
     edge::{AlarmCode, Position},
@@ -190,9 +191,13 @@ impl Registry {
             Report::Active(_) | Report::Rejected { .. } => {}
             Report::Nacked { position, objects } => {
                 edge.refused = self.rejected_sets.intern(objects);
+                let is_pending = |object: &&RejectedObject| object.code == SECRET_PENDING;
                 edge.nacks = objects
                     .iter()
+                    .filter(|object| !is_pending(object))
                     .take(REJECTIONS_MAX)
+                    // One stands for all; see `object_status`.
+                    .chain(objects.iter().find(is_pending))
                     .enumerate()
                     .map(|(index, object)| {
                         nack(object, position.revision, index < REJECTION_TEXTS_MAX)
@@ -336,7 +341,10 @@ fn rank(edge: &PeerEdge) -> (bool, u64) {
 
 #[cfg(test)]
 mod tests {
-    use super::{super::rejected_objects::rejects_object, *};
+    use super::{
+        super::{ObjectStatus, object_status, rejected_objects::rejects_object},
+        *,
+    };
 
     fn hello(edge_id: &str) -> ValidHello {
         ValidHello {
@@ -413,6 +421,44 @@ mod tests {
         let listed = (edge.nacks.len(), with_texts.count());
         assert_eq!(listed, (REJECTIONS_MAX, REJECTION_TEXTS_MAX));
         assert!(rejects_object(edge, &[99; 32]) && !rejects_object(edge, &[100; 32]));
+    }
+
+    #[test]
+    fn pending_secrets_are_no_rejections() {
+        let mut registry = Registry::default();
+        let session = connect(&mut registry, 1000);
+        let mut report = |pending: u8, failed: u8| {
+            let object = |id: u8| RejectedObject {
+                kind: "api".to_owned(),
+                id: id.to_string(),
+                object_hash: [id; 32],
+                code: if id < pending { SECRET_PENDING } else { "NO" }.to_owned(),
+                path: String::new(),
+                message: "why".to_owned(),
+                kept_deployment: None,
+            };
+            let (position, objects) = (at(1, 7), (0..pending + failed).map(object).collect());
+            registry.report("e", session, &Report::Nacked { position, objects }, 1500);
+            registry.list().remove(0)
+        };
+        let edge = report(100, 0);
+        assert_eq!(edge.last_refusal, "");
+        assert_eq!(object_status(&edge, &[0; 32]), ObjectStatus::Pending);
+        assert_eq!(object_status(&edge, &[99; 32]), ObjectStatus::Pending);
+        assert_eq!(object_status(&edge, &[100; 32]), ObjectStatus::Accepted);
+
+        let edge = report(100, 100);
+        assert_eq!(edge.last_refusal, "NO: api 100: why");
+        assert_eq!(object_status(&edge, &[99; 32]), ObjectStatus::Pending);
+        let listed = ObjectStatus::Rejected(edge.nacks.first());
+        assert_eq!(object_status(&edge, &[100; 32]), listed);
+
+        let edge = report(0, 100);
+        assert_eq!(
+            object_status(&edge, &[99; 32]),
+            ObjectStatus::Rejected(None)
+        );
+        assert_eq!(report(0, 0).last_refusal, "");
     }
 
     #[test]

@@ -31,8 +31,8 @@ impl RejectedSets {
     }
 }
 
-/// Returns whether an edge rejects the object with this hash.
-pub fn rejects_object(edge: &PeerEdge, hash: &[u8]) -> bool {
+/// Returns whether an edge reports the object with this hash, as rejected or pending.
+pub(super) fn rejects_object(edge: &PeerEdge, hash: &[u8]) -> bool {
     let (hashes, _) = edge.refused.as_chunks::<32>();
     hashes
         .binary_search_by(|known| known.as_slice().cmp(hash))

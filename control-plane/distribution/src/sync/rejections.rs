@@ -1,4 +1,5 @@
-//! Records edge rejections on their deployments, once per edge and object content.
+//! Records edge rejections on their deployments, once per edge and object content. A missing secret is temporary, so
+//! another reason replaces it.
 
 use std::{
     collections::{HashSet, VecDeque},
@@ -7,7 +8,7 @@ use std::{
 };
 
 use tidegate_consensus::Consensus;
-use tidegate_model::ObjectKind;
+use tidegate_model::{ObjectKind, SECRET_PENDING, SECRET_UNAVAILABLE};
 use tidegate_state::{
     AssetKind, DeploymentRecord, ReadError, Txn,
     op::{Op, RecordRejection},
@@ -38,6 +39,22 @@ struct Rejection {
     object: RejectedObject,
     /// Whether the edge's view currently has exactly this content.
     is_live: bool,
+}
+
+impl Rejection {
+    fn lacks_secret(&self) -> bool {
+        self.object.code == SECRET_UNAVAILABLE
+    }
+
+    /// Identifies what is recorded only once for an edge.
+    fn key(&self) -> Hash {
+        match self.lacks_secret() {
+            true => {
+                blake3::keyed_hash(&self.object.object_hash, SECRET_UNAVAILABLE.as_bytes()).into()
+            }
+            false => self.object.object_hash,
+        }
+    }
 }
 
 /// Collects rejections from all streams of this node.
@@ -71,14 +88,17 @@ impl RejectionRecorder {
 }
 
 impl EdgeRejections {
-    /// Queues the rejections in a report, ignoring objects outside the edge's view.
+    /// Queues the rejections in a report, ignoring pending objects and those outside the edge's view.
     pub(super) fn record_report(&self, report: &Report, newest: &LatestView) {
         let Report::Nacked { objects, .. } = report else {
             return;
         };
         let newest = newest.borrow().clone();
         let view = newest.as_deref();
-        for object in objects {
+        for object in objects
+            .iter()
+            .filter(|object| object.code != SECRET_PENDING)
+        {
             let live = view.and_then(|view| view.tree.get(&object.kind, &object.id));
             let (Some(live), Some(owner)) = (live, owner_of(object)) else {
                 continue;
@@ -135,8 +155,11 @@ impl RecentSet {
 async fn record_all(consensus: Consensus, mut rejections: mpsc::Receiver<Rejection>) {
     let (mut recorded, mut with_fallback) = (RecentSet::default(), RecentSet::default());
     while let Some(rejection) = rejections.recv().await {
-        let hash = rejection.object.object_hash;
+        let hash = rejection.key();
+        // A fallback would outlast the missing secret. Months later, during an outage of the provider, a new edge
+        // would serve that old version.
         if rejection.object.kept_deployment.is_some()
+            && !rejection.lacks_secret()
             && !with_fallback.contains(&rejection.edge_id, hash)
         {
             let (environment, owner) = (&rejection.environment, &rejection.owner);
@@ -173,8 +196,10 @@ async fn record(
     let hash = blake3::Hash::from(object.object_hash);
     let txn = Txn {
         idempotency_key: format!(
-            "refusal/{}/{}/{number}/{hash}",
-            rejection.edge_id, rejection.owner
+            "refusal/{}/{}/{number}/{}",
+            rejection.edge_id,
+            rejection.owner,
+            blake3::Hash::from(rejection.key())
         ),
         request_digest: bytes::Bytes::copy_from_slice(hash.as_bytes()),
         actor: format!("edge:{}", rejection.edge_id),
@@ -217,6 +242,7 @@ fn unrecorded_deployment(
     let is_recorded = deployment.rejections.iter().any(|known| {
         known.edge_id == *rejection.edge_id
             && known.object_hash.as_ref() == rejection.object.object_hash
+            && (known.code != SECRET_UNAVAILABLE || rejection.lacks_secret())
     });
     Ok(if is_recorded {
         None

@@ -11,8 +11,8 @@ use serde_json::Value;
 use tidegate_proto::admin::v1::{
     ApplyRequest, SourceDocument, api_service_client::ApiServiceClient,
     application_service_client::ApplicationServiceClient,
-    cluster_service_client::ClusterServiceClient, edge_service_client::EdgeServiceClient,
-    quota_service_client::QuotaServiceClient,
+    cluster_service_client::ClusterServiceClient, debug_service_client::DebugServiceClient,
+    edge_service_client::EdgeServiceClient, quota_service_client::QuotaServiceClient,
     subscription_service_client::SubscriptionServiceClient,
     token_service_client::TokenServiceClient, watch_service_client::WatchServiceClient,
 };
@@ -137,6 +137,7 @@ impl Node {
             subscriptions: SubscriptionServiceClient::new(channel.clone()),
             tokens: TokenServiceClient::new(channel.clone()),
             cluster: ClusterServiceClient::new(channel.clone()),
+            debug: DebugServiceClient::new(channel.clone()),
             edges: EdgeServiceClient::new(channel.clone()),
             quotas: QuotaServiceClient::new(channel.clone()),
             watch: WatchServiceClient::new(channel),
@@ -163,6 +164,7 @@ pub(crate) struct Clients {
     pub(crate) subscriptions: SubscriptionServiceClient<Authorised>,
     pub(crate) tokens: TokenServiceClient<Authorised>,
     pub(crate) cluster: ClusterServiceClient<Authorised>,
+    pub(crate) debug: DebugServiceClient<Authorised>,
     pub(crate) edges: EdgeServiceClient<Authorised>,
     pub(crate) quotas: QuotaServiceClient<Authorised>,
     pub(crate) watch: WatchServiceClient<Authorised>,

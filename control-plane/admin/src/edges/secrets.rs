@@ -1,0 +1,24 @@
+//! Queries an edge for the state of its secrets.
+
+use tidegate_control_distribution::edges::{EdgeDirectory, QueryError};
+use tidegate_proto::{
+    report::v1::SecretReport,
+    sync::v1::{SecretsAsk, answer, ask},
+};
+use tokio::time::Instant;
+
+/// Returns `None` for an edge of a release without secrets.
+pub(crate) async fn secret_report(
+    directory: &EdgeDirectory,
+    node: u64,
+    edge_id: &str,
+    deadline: Instant,
+) -> Result<Option<SecretReport>, QueryError> {
+    let query = ask::Kind::Secrets(SecretsAsk {});
+    match directory.query(node, edge_id, query, deadline).await {
+        Ok(answer::Kind::Secrets(report)) => Ok(Some(report)),
+        Ok(answer::Kind::Busy(_)) => Err(QueryError::Busy),
+        Ok(_) | Err(QueryError::Unsupported) => Ok(None),
+        Err(error) => Err(error),
+    }
+}
