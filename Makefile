@@ -43,6 +43,7 @@ test: setup ## Run all tests
 	@$(call fetch,consul)
 	@$(call fetch,kafka)
 	@$(call fetch,vault)
+	@$(call fetch,kubernetes)
 	cargo test --locked --workspace --no-fail-fast
 
 peers: setup build ## Run what other projects test of their Kafka clients on a cluster and through the gateway, and the grpcurl examples; takes minutes

@@ -3,6 +3,7 @@
 
 pub mod http;
 pub mod kafka;
+mod kubernetes;
 pub mod released;
 mod server;
 mod system;
@@ -11,6 +12,7 @@ mod upstream;
 mod vault;
 mod wait;
 
+pub use kubernetes::{Kubernetes, ServiceAccount};
 pub use server::Server;
 pub use system::{CommandOutput, EdgeAddresses, Stopped, System};
 pub use traffic::Traffic;

@@ -10,3 +10,4 @@ mod shared;
 pub use self::api::NativeApi;
 pub(crate) use cluster::STDIN_BOUND_WRAPPER;
 pub use cluster::{Kafka, Listener, USERS, own_address, tools};
+pub(crate) use shared::REMOVE_AT_EXIT;

@@ -10,7 +10,7 @@ use anyhow::anyhow;
 use super::Kafka;
 
 /// Removes a directory when standard input closes, after the broker in it has been killed.
-const REMOVE_AT_EXIT: &str = r#"read -r _; sleep 1; rm -rf "$0""#;
+pub(crate) const REMOVE_AT_EXIT: &str = r#"read -r _; sleep 1; rm -rf "$0""#;
 
 impl Kafka {
     /// Returns a cluster of one broker, with node ID 1, that runs until this process exits.

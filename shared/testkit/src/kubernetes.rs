@@ -1,0 +1,238 @@
+//! A real Kubernetes API server with RBAC, on loopback. It has no controllers and runs no pods.
+
+use std::{
+    fs::{self, File},
+    io::Write as _,
+    net::{SocketAddr, TcpListener, TcpStream},
+    path::{Path, PathBuf},
+    process::{Child, Command, Stdio},
+    sync::{
+        OnceLock,
+        atomic::{AtomicUsize, Ordering},
+    },
+    time::Duration,
+};
+
+use anyhow::{Context as _, anyhow, ensure};
+use rcgen::KeyPair;
+use serde_json::{Value, json};
+use tempfile::TempDir;
+
+use crate::{
+    TEST_TIMEOUT, eventually,
+    kafka::{REMOVE_AT_EXIT, STDIN_BOUND_WRAPPER, own_address},
+};
+
+/// The server starts in seconds on an idle machine, but needs much CPU for that.
+const START_TIMEOUT: Duration = Duration::from_secs(300);
+const ADMIN_TOKEN: &str = "test-admin";
+const RBAC: &str = "/apis/rbac.authorization.k8s.io/v1";
+
+/// A kube-apiserver with its etcd. `deploy/setup-kubernetes.sh` installs both.
+#[derive(Debug)]
+pub struct Kubernetes {
+    address: SocketAddr,
+    directory: TempDir,
+    /// Each ends when its standard input closes, which is when this process exits.
+    processes: Vec<Child>,
+}
+
+/// The credentials of a service account.
+#[derive(Debug)]
+pub struct ServiceAccount {
+    /// A file with its token, followed by a line break.
+    pub token_file: PathBuf,
+    /// A kubeconfig file that refers to `token_file`, with the account's namespace in its context.
+    pub kubeconfig: PathBuf,
+}
+
+impl Kubernetes {
+    /// Returns the server of this process, which runs until the process exits. Each test uses its own
+    /// [namespace](Self::namespace).
+    ///
+    /// # Errors
+    /// Fails if it cannot be installed or does not start.
+    pub fn shared() -> anyhow::Result<&'static Self> {
+        static SHARED: OnceLock<anyhow::Result<Kubernetes>> = OnceLock::new();
+        let started = SHARED.get_or_init(Self::start).as_ref();
+        started.map_err(|error| anyhow!("the Kubernetes API server did not start: {error:#}"))
+    }
+
+    /// Returns the URL of the server.
+    #[must_use]
+    pub fn url(&self) -> String {
+        format!("https://{}", self.address)
+    }
+
+    /// Returns the PEM file that verifies the server.
+    #[must_use]
+    pub fn ca_file(&self) -> PathBuf {
+        self.directory.path().join("certs/apiserver.crt")
+    }
+
+    /// Creates a namespace and returns its name.
+    ///
+    /// # Errors
+    /// As [`Kubernetes::call`].
+    pub fn namespace(&self) -> anyhow::Result<String> {
+        static NEXT: AtomicUsize = AtomicUsize::new(1);
+        let name = format!("test-{:03}", NEXT.fetch_add(1, Ordering::Relaxed));
+        let namespace = json!({"metadata": {"name": name}});
+        self.call("POST", "/api/v1/namespaces", Some(&namespace))?;
+        Ok(name)
+    }
+
+    /// Creates a service account and a Role with one `rule` for it, and waits until that is in effect.
+    ///
+    /// # Errors
+    /// As [`Kubernetes::call`].
+    pub fn service_account(
+        &self,
+        namespace: &str,
+        name: &str,
+        rule: &Value,
+    ) -> anyhow::Result<ServiceAccount> {
+        let post = |path: &str, body: Value| self.call("POST", path, Some(&body));
+        let metadata = json!({"name": name});
+        let accounts = format!("/api/v1/namespaces/{namespace}/serviceaccounts");
+        post(&accounts, json!({"metadata": metadata}))?;
+        let rbac = format!("{RBAC}/namespaces/{namespace}");
+        let role = json!({"metadata": metadata, "rules": [rule]});
+        post(&format!("{rbac}/roles"), role)?;
+        let binding = json!({"metadata": metadata, "roleRef": {"kind": "Role", "name": name},
+            "subjects": [{"kind": "ServiceAccount", "name": name, "namespace": namespace}]});
+        post(&format!("{rbac}/rolebindings"), binding)?;
+        let review = json!({"spec": {
+            "user": format!("system:serviceaccount:{namespace}:{name}"),
+            "resourceAttributes": {"namespace": namespace, "group": rule["apiGroups"][0],
+                "resource": rule["resources"][0], "verb": rule["verbs"][0], "name": rule["resourceNames"][0]}}});
+        eventually("the Role to take effect", TEST_TIMEOUT, || {
+            let reviews = "/apis/authorization.k8s.io/v1/subjectaccessreviews";
+            Ok(post(reviews, review.clone())?["status"]["allowed"] == true)
+        })?;
+
+        let issued = post(&format!("{accounts}/{name}/token"), json!({"spec": {}}))?;
+        let token = issued["status"]["token"].as_str().context("a token")?;
+        let file = |kind| format!("{namespace}.{name}.{kind}");
+        let account = ServiceAccount {
+            token_file: self.directory.path().join(file("token")),
+            kubeconfig: self.directory.path().join(file("kubeconfig")),
+        };
+        let kubeconfig = json!({"apiVersion": "v1", "kind": "Config", "current-context": "test",
+            "clusters": [{"name": "test", "cluster": {"server": self.url(), "certificate-authority": self.ca_file()}}],
+            "users": [{"name": name, "user": {"tokenFile": account.token_file}}],
+            "contexts": [{"name": "test", "context": {"cluster": "test", "user": name, "namespace": namespace}}]});
+        fs::write(&account.token_file, format!("{token}\n"))?;
+        fs::write(&account.kubeconfig, kubeconfig.to_string())?;
+        Ok(account)
+    }
+
+    /// Calls the API as an administrator, and returns the response.
+    ///
+    /// # Errors
+    /// Fails, with the response, unless the call succeeds.
+    pub fn call(&self, method: &str, path: &str, body: Option<&Value>) -> anyhow::Result<Value> {
+        let mut curl = Command::new("curl");
+        curl.args(["--disable", "--silent", "--show-error", "--fail-with-body"])
+            .args(["--noproxy", "*", "--max-time", "60", "--request", method])
+            .args(["--oauth2-bearer", ADMIN_TOKEN, "--cacert"])
+            .arg(self.ca_file())
+            .arg(self.url() + path);
+        let mut input = tempfile::NamedTempFile::new()?;
+        if let Some(body) = body {
+            input.write_all(body.to_string().as_bytes())?;
+            curl.args(["--header", "content-type: application/json"]);
+            curl.args(["--data-binary", &format!("@{}", input.path().display())]);
+        }
+        let output = curl.output().context("cannot start curl")?;
+        let [text, error] = [&output.stdout, &output.stderr].map(|it| String::from_utf8_lossy(it));
+        ensure!(output.status.success(), "{method} {path}: {error}{text}");
+        Ok(serde_json::from_str(&text).unwrap_or_else(|_| text.as_ref().into()))
+    }
+
+    fn start() -> anyhow::Result<Self> {
+        let programs = programs()?;
+        // On an address of its own, no other test takes a port before the server listens on it.
+        let host = own_address();
+        let free = || TcpListener::bind((host, 0));
+        let [address, client, peer] = [free()?, free()?, free()?].map(|it| it.local_addr());
+        let (address, client, peer) = (address?, client?, peer?);
+        let mut server = Self {
+            address,
+            directory: tempfile::tempdir()?,
+            processes: Vec::new(),
+        };
+        let directory = server.directory.path().to_owned();
+        let key = KeyPair::generate()?;
+        fs::write(directory.join("sa.key"), key.serialize_pem())?;
+        fs::write(directory.join("sa.pub"), key.public_key_pem())?;
+        let admin = format!("{ADMIN_TOKEN},admin,1,system:masters\n");
+        fs::write(directory.join("tokens.csv"), admin)?;
+
+        let etcd = format!(
+            "--data-dir=etcd --unsafe-no-fsync --initial-cluster=default=http://{peer} \
+             --listen-client-urls=http://{client} --advertise-client-urls=http://{client} \
+             --listen-peer-urls=http://{peer} --initial-advertise-peer-urls=http://{peer}"
+        );
+        let api = format!(
+            "--etcd-servers=http://{client} --bind-address={host} --advertise-address={host} \
+             --secure-port={} --cert-dir=certs --endpoint-reconciler-type=none \
+             --token-auth-file=tokens.csv --authorization-mode=RBAC \
+             --service-account-issuer=https://{address} --service-account-key-file=sa.pub \
+             --service-account-signing-key-file=sa.key --service-cluster-ip-range=10.0.0.0/24 \
+             --disable-admission-plugins=ServiceAccount",
+            address.port()
+        );
+        let log = || fs::read_to_string(directory.join("log")).unwrap_or_default();
+        server
+            .launch(&programs.join("etcd"), &etcd, client)
+            .with_context(log)?;
+        server
+            .launch(&programs.join("kube-apiserver"), &api, address)
+            .with_context(log)?;
+        eventually("the API server to be ready", START_TIMEOUT, || {
+            server.call("GET", "/readyz", None).map(|_| true)
+        })
+        .with_context(log)?;
+        // A static is never dropped, so another process has to remove the files.
+        let cleanup = Command::new("sh")
+            .args(["-c", REMOVE_AT_EXIT])
+            .arg(&directory)
+            .stdin(Stdio::piped())
+            .stdout(Stdio::null())
+            .stderr(Stdio::null())
+            .spawn()?;
+        server.processes.push(cleanup);
+        Ok(server)
+    }
+
+    /// Starts a program in the server's directory, and waits until it listens at `address`.
+    fn launch(&mut self, program: &Path, flags: &str, address: SocketAddr) -> anyhow::Result<()> {
+        let log = self.directory.path().join("log");
+        let log = File::options().create(true).append(true).open(log)?;
+        let mut process = Command::new("sh")
+            .args(["-c", STDIN_BOUND_WRAPPER, "kubernetes"])
+            .arg(program)
+            .args(flags.split(' '))
+            .current_dir(self.directory.path())
+            .stdin(Stdio::piped())
+            .stdout(log.try_clone()?)
+            .stderr(log)
+            .spawn()?;
+        eventually("the server to listen", START_TIMEOUT, || {
+            Ok(process.try_wait()?.is_some() || TcpStream::connect(address).is_ok())
+        })?;
+        ensure!(process.try_wait()?.is_none(), "{program:?} exited");
+        self.processes.push(process);
+        Ok(())
+    }
+}
+
+/// Returns the directory of the programs, after installing them if they are missing.
+fn programs() -> anyhow::Result<PathBuf> {
+    let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../deploy/setup-kubernetes.sh");
+    let mut command = Command::new("sh");
+    let output = command.arg(script).stderr(Stdio::inherit()).output()?;
+    ensure!(output.status.success(), "it cannot be installed");
+    Ok(PathBuf::from(String::from_utf8(output.stdout)?.trim()))
+}
