@@ -1,12 +1,7 @@
-//! To be written.
+//! Kubernetes Secrets, read one by one and watched by name.
 
-use std::sync::Arc;
+mod client;
+mod name;
+mod provider;
 
-use crate::{
-    provider::Provider,
-    settings::{ProviderSettings, SettingError},
-};
-
-pub(super) fn build(_settings: &ProviderSettings) -> Result<Arc<dyn Provider>, SettingError> {
-    Err(SettingError::new("type", "not supported"))
-}
+pub(super) use provider::build;
