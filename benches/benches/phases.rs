@@ -283,6 +283,7 @@ fn node() -> NodeInfo {
         region: None,
         version: "0".to_owned(),
         system_proxy: None,
+        token_rule: Default::default(),
         servers: ServerIds::default(),
         keys: Default::default(),
     }

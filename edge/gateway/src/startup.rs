@@ -395,6 +395,7 @@ fn node_info(config: &Config, edge_id: &str) -> anyhow::Result<NodeInfo> {
         region: Some(identity.region.clone()).filter(|region| !region.is_empty()),
         version: env!("CARGO_PKG_VERSION").to_owned(),
         system_proxy: config.outbound.system_proxy.clone(),
+        token_rule: config.token_rule.clone(),
         servers: ServerIds {
             http: config.listen.http.id.clone(),
             https: config

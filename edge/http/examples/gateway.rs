@@ -62,6 +62,7 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
         region: None,
         version: env!("CARGO_PKG_VERSION").to_owned(),
         system_proxy: None,
+        token_rule: Default::default(),
         servers: ServerIds::default(),
         keys: Default::default(),
     };

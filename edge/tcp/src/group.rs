@@ -49,6 +49,7 @@ pub(crate) fn compile(
         algorithm: algorithm(group.load_balancer),
         seed: rand::random(),
         tenant: node.tenant.clone(),
+        token_rule: node.token_rule.clone(),
         primaries,
         secondaries,
     };

@@ -155,6 +155,7 @@ fn start() -> Workers {
         region: None,
         version: "0".to_owned(),
         system_proxy: None,
+        token_rule: Default::default(),
         servers: ServerIds::default(),
         keys: Default::default(),
     };

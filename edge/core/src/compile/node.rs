@@ -7,7 +7,7 @@ use tidegate_expression::Text;
 use tidegate_model::TagSelector;
 use tidegate_policy::NodeInfo as PolicyNode;
 
-use crate::plan::ApiKeyLocation;
+use crate::{discovery::TokenRule, plan::ApiKeyLocation};
 
 /// Properties of this edge that determine what it serves.
 #[derive(Debug, Clone)]
@@ -24,6 +24,8 @@ pub struct NodeInfo {
     pub version: String,
     /// Proxy for endpoints that are configured to use the system proxy.
     pub system_proxy: Option<ProxyOptions>,
+    /// Where discovery may send a token file.
+    pub token_rule: TokenRule,
     /// Server IDs that the `servers` field of HTTP listeners refers to.
     pub servers: ServerIds,
     /// Default location of API keys; a plan may override it.

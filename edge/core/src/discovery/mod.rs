@@ -29,6 +29,7 @@ pub use self::{
     factory::EndpointFactory,
     groups::DiscoveredGroup,
     instance::{INSTANCES_MAX, Instance},
+    kubernetes::TokenRule,
     report::{DiscoveryMetrics, DiscoveryReport, InstanceReport, report},
     state::{ActiveEndpoints, Change, Discovery, DiscoveryStatus, GroupSpec},
 };

@@ -15,7 +15,7 @@ use super::{
     api_client::{ApiClient, InvalidUrl},
     consul::{self, Consul, ConsulSource},
     dns::{Dns, DnsSource},
-    kubernetes::{self, Kubernetes, KubernetesSource},
+    kubernetes::{self, Kubernetes, KubernetesSource, TokenRule},
     provider::Provider,
 };
 use crate::endpoint::{BuildError, deploy_text, invalid};
@@ -106,7 +106,11 @@ pub(super) fn evaluate(
 ///
 /// # Errors
 /// The source cannot be used on this edge.
-pub(super) fn compile(source: &DiscoverySource, service_path: &str) -> Result<Source, BuildError> {
+pub(super) fn compile(
+    source: &DiscoverySource,
+    service_path: &str,
+    token_rule: &TokenRule,
+) -> Result<Source, BuildError> {
     let field = |name: &str| format!("{service_path}.configuration.{name}");
     let unusable = |url: &str| {
         let (path, url) = (field("url"), url.to_owned());
@@ -133,6 +137,11 @@ pub(super) fn compile(source: &DiscoverySource, service_path: &str) -> Result<So
             }))
         }
         DiscoverySource::Kubernetes(kubernetes) => {
+            if !token_rule.allows(kubernetes) {
+                let expected = "a server that may receive a token file: the edge's own cluster with the default \
+                                `caFile` and `ssl`, or a URL in the edge's `discovery-token-urls`";
+                return Err(invalid(field("url"), &kubernetes.url, expected));
+            }
             let mut tls = tls_options(&kubernetes.ssl, &format!("{service_path}.configuration"))?;
             if let Some(file) = &kubernetes.ca_file {
                 tls.roots = Some(read_ca_file(file, &field("caFile"))?);

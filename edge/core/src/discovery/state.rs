@@ -15,7 +15,7 @@ use tidegate_expression::Scope;
 use tidegate_model::api::{DiscoveryConfiguration, Service};
 
 use super::{
-    EndpointFactory, INSTANCES_MAX, Instance, Source, provider::DiscoveryError,
+    EndpointFactory, INSTANCES_MAX, Instance, Source, TokenRule, provider::DiscoveryError,
     report::DiscoveryReport, source,
 };
 use crate::{
@@ -58,6 +58,8 @@ pub struct GroupSpec<E> {
     pub seed: u64,
     /// The edge's tenant.
     pub tenant: Option<String>,
+    /// Where the edge lets discovery send a token file.
+    pub token_rule: TokenRule,
     /// Endpoints of the definition.
     pub primaries: Vec<Member<E>>,
     /// Endpoints used while no primary is available.
@@ -126,7 +128,7 @@ impl<B: EndpointFactory> Discovery<B> {
         previous: Option<&Self>,
     ) -> Result<Self, BuildError> {
         let configuration = source::evaluate(service, service_path, scope)?;
-        let source = source::compile(&configuration.source, service_path)?;
+        let source = source::compile(&configuration.source, service_path, &spec.token_rule)?;
         let factory = factory(&configuration)?;
         let previous =
             previous.filter(|previous| previous.configuration.source == configuration.source);

@@ -61,6 +61,7 @@ fn group(name: &str) -> CompiledGroup<NameOnly> {
         configuration: json!({"name": name, "port": 8080}),
     };
     let plan = GroupSpec {
+        token_rule: Default::default(),
         algorithm: Algorithm::RoundRobin,
         seed: 1,
         tenant: Some("eu".to_owned()),

@@ -10,6 +10,7 @@ use std::{
 
 use tidegate_edge_core::{
     access_log::{AccessLogTarget, SampleRate},
+    discovery::TokenRule,
     outbound::OutboundSettings,
     plan::ApiKeyLocation,
 };
@@ -49,6 +50,7 @@ pub(crate) const CONTROL_MAX: usize = 32;
 /// Settings with comma-separated values, which a file may write as arrays.
 pub(super) const LISTS: &[&str] = &[
     "control",
+    "discovery-token-urls",
     "forwarded-fields",
     "forwarded-headers",
     "proxy-protocol",
@@ -77,6 +79,7 @@ impl Config {
         let listen = listen(&raw)?;
         let forwarding = forwarding(&raw)?;
         let limits = limits(&raw)?;
+        let token_rule = token_rule(&raw)?;
         let counters = Counters {
             store: counter_store(raw.rate_limit_store.as_deref(), raw.rate_limit_redis)?,
             shared_max: counters_max(raw.rate_limit_counters)?,
@@ -109,6 +112,7 @@ impl Config {
             counters,
             policy_settings,
             forwarding,
+            token_rule,
             outbound: OutboundSettings {
                 addresses: if raw.allow_link_local.unwrap_or(false) {
                     AddressRule::Any
@@ -289,6 +293,28 @@ pub(super) fn forwarding(raw: &RawConfig) -> Result<Forwarding, ConfigError> {
             .map_err(invalid_setting("endpoint-ids"))?
             .unwrap_or_default(),
     })
+}
+
+/// Restricts token files on an edge with secret providers, whose credentials are files that a definition could name.
+fn token_rule(raw: &RawConfig) -> Result<TokenRule, ConfigError> {
+    let has_providers = raw.secret_providers.iter().flatten().next().is_some();
+    let Some(urls) = raw
+        .discovery_token_urls
+        .as_deref()
+        .or(has_providers.then_some(""))
+    else {
+        return Ok(TokenRule::Any);
+    };
+    let urls = urls.split(',').map(str::trim).filter(|url| !url.is_empty());
+    let urls = urls.map(|url| match url.split_once("://") {
+        Some(("http" | "https", _)) => Ok(url.to_owned()),
+        _ => Err(invalid(
+            "discovery-token-urls",
+            url,
+            "a URL such as https://host:6443",
+        )),
+    });
+    Ok(TokenRule::Listed(urls.collect::<Result<_, _>>()?))
 }
 
 /// Parses the system proxy. The URL may contain a password, so errors do not echo it.

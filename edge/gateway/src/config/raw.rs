@@ -137,6 +137,10 @@ pub(crate) struct RawConfig {
         hide_env_values = true
     )]
     pub(crate) system_proxy: Option<String>,
+    /// URLs of Kubernetes API servers to which discovery may send a `tokenFile`, comma-separated, besides the edge's
+    /// own cluster. If unset: any server, or none on an edge with secret providers.
+    #[arg(long, env = "TIDEGATE_DISCOVERY_TOKEN_URLS", value_name = "URLS")]
+    pub(crate) discovery_token_urls: Option<String>,
     /// Proxies whose `X-Forwarded-…` and `Forwarded` headers are trusted: addresses and networks,
     /// comma-separated, or empty to trust none. If unset, `X-Forwarded-For` is trusted from any
     /// client.
@@ -277,6 +281,7 @@ impl RawConfig {
             tenant: self.tenant.or(other.tenant),
             allow_link_local: self.allow_link_local.or(other.allow_link_local),
             system_proxy: self.system_proxy.or(other.system_proxy),
+            discovery_token_urls: self.discovery_token_urls.or(other.discovery_token_urls),
             trusted_proxies: self.trusted_proxies.or(other.trusted_proxies),
             proxy_protocol: self.proxy_protocol.or(other.proxy_protocol),
             forwarded_headers: self.forwarded_headers.or(other.forwarded_headers),

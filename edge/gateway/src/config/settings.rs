@@ -4,6 +4,7 @@ use std::{collections::BTreeMap, path::PathBuf, sync::Arc, time::Duration};
 
 use tidegate_edge_core::{
     access_log::{AccessLogTarget, SampleRate},
+    discovery::TokenRule,
     outbound::OutboundSettings,
     plan::ApiKeyLocation,
 };
@@ -30,6 +31,7 @@ pub(crate) struct Config {
     pub(crate) keys: ApiKeyLocation,
     pub(crate) forwarding: Forwarding,
     pub(crate) outbound: OutboundSettings,
+    pub(crate) token_rule: TokenRule,
     pub(crate) access_log: Option<AccessLogTarget>,
     pub(crate) access_log_sample_rate: SampleRate,
     pub(crate) limits: HttpLimits,

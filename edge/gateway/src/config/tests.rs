@@ -45,6 +45,24 @@ fn defaults_match_the_contract() {
 }
 
 #[test]
+fn secret_providers_or_a_list_restrict_discovery_tokens() {
+    use tidegate_edge_core::discovery::TokenRule;
+    let rule = |urls: Option<&str>, providers| {
+        let settings = RawConfig {
+            discovery_token_urls: urls.map(str::to_owned),
+            secret_providers: Some(vec![Default::default(); providers]),
+            ..raw()
+        };
+        Config::check(settings).ok().map(|config| config.token_rule)
+    };
+    assert_eq!(rule(None, 0), Some(TokenRule::Any));
+    assert_eq!(rule(None, 1), Some(TokenRule::Listed([].into())));
+    let listed = TokenRule::Listed(["https://a", "https://b"].map(str::to_owned).into());
+    assert_eq!(rule(Some("https://a, https://b"), 0), Some(listed));
+    assert_eq!(rule(Some("a:6443"), 1), None);
+}
+
+#[test]
 fn validates_log_sample_rate_and_api_key_location() {
     let share = |share| RawConfig {
         access_log_sample_rate: Some(share),

@@ -53,7 +53,11 @@ impl SettingSecrets {
                 Some(Ok(_)) | None => {}
             }
         }
-        Ok((serde_json::from_value(settings)?, resolved))
+        let settings = RawConfig {
+            secret_providers: raw.secret_providers,
+            ..serde_json::from_value(settings)?
+        };
+        Ok((settings, resolved))
     }
 
     /// Returns the current value of a setting that is a reference; `None` for any other.
@@ -96,4 +100,24 @@ fn texts(settings: &mut Value) -> Vec<(String, &mut Value)> {
         }
     }
     found
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::secrets::SecretRuntime;
+
+    /// Other settings depend on whether there are providers.
+    #[test]
+    fn resolved_settings_keep_their_providers() {
+        let directory = tempfile::tempdir().unwrap();
+        std::fs::write(directory.path().join("region"), "eu").unwrap();
+        let raw = serde_json::json!({"region": "secret://file/region",
+            "secret-providers": [{"type": "file", "directory": directory.path()}]});
+        let raw: RawConfig = serde_json::from_value(raw).unwrap();
+        let runtime = SecretRuntime::start(raw.secret_providers.as_deref().unwrap()).unwrap();
+        let (resolved, _) = SettingSecrets::resolve(raw, &runtime.secrets).unwrap();
+        assert_eq!(resolved.region.as_deref(), Some("eu"));
+        assert!(resolved.secret_providers.is_some());
+    }
 }

@@ -19,6 +19,7 @@ pub(super) fn node(tags: &[&str]) -> NodeInfo {
         region: None,
         version: "1".to_owned(),
         system_proxy: None,
+        token_rule: Default::default(),
         servers: ServerIds::default(),
         keys: Default::default(),
     }

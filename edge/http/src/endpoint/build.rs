@@ -76,6 +76,7 @@ pub fn build(
             algorithm: algorithm(group.load_balancer),
             seed,
             tenant: node.tenant.clone(),
+            token_rule: node.token_rule.clone(),
             primaries,
             secondaries,
         };

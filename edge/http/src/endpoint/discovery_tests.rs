@@ -48,6 +48,7 @@ fn compiled(name: &str, shared: &Value, previous: Option<&Endpoints>) -> Result<
         region: None,
         version: "test".to_owned(),
         system_proxy: None,
+        token_rule: Default::default(),
         servers: ServerIds::default(),
         keys: Default::default(),
     };

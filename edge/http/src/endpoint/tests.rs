@@ -42,6 +42,7 @@ fn endpoints(members: &Value, tenant: Option<&str>) -> Result<Endpoints, String>
         region: None,
         version: "test".to_owned(),
         system_proxy: None,
+        token_rule: Default::default(),
         servers: ServerIds::default(),
         keys: Default::default(),
     };

@@ -49,6 +49,7 @@ fn node() -> NodeInfo {
         region: None,
         version: "test".to_owned(),
         system_proxy: None,
+        token_rule: Default::default(),
         servers: ServerIds::default(),
         keys: Default::default(),
     }

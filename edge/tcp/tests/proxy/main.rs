@@ -120,6 +120,7 @@ fn compiled_objects(apis: Vec<Arc<ApiObject>>, previous: &Routes) -> (Routes, Ve
         region: None,
         version: "test".to_owned(),
         system_proxy: None,
+        token_rule: Default::default(),
         servers: ServerIds::default(),
         keys: Default::default(),
     };

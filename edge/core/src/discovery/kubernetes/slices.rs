@@ -1,147 +1,11 @@
-//! EndpointSlices (`discovery.k8s.io/v1`) and their watch events.
+//! The ready endpoints of EndpointSlices (`discovery.k8s.io/v1`).
 
 use std::collections::BTreeMap;
 
-use serde::Deserialize;
+use k8s_openapi::api::discovery::v1::{Endpoint, EndpointPort, EndpointSlice};
+use kube::ResourceExt as _;
 
 use crate::discovery::{INSTANCES_MAX, Instance, provider::DiscoveryError};
-
-/// Status of versions that are too old.
-const GONE: u16 = 410;
-
-/// A page of a list.
-#[derive(Debug, Deserialize)]
-pub(super) struct SliceList {
-    pub(super) metadata: ListMeta,
-    pub(super) items: Option<Vec<Slice>>,
-}
-
-#[derive(Debug, Deserialize)]
-#[serde(rename_all = "camelCase")]
-pub(super) struct ListMeta {
-    pub(super) resource_version: String,
-    #[serde(default, rename = "continue")]
-    pub(super) next_page: Option<String>,
-}
-
-#[derive(Debug, Deserialize)]
-#[serde(rename_all = "camelCase")]
-pub(super) struct Slice {
-    metadata: SliceMeta,
-    #[serde(default)]
-    endpoints: Option<Vec<Endpoint>>,
-    #[serde(default)]
-    ports: Option<Vec<Port>>,
-}
-
-#[derive(Debug, Deserialize)]
-#[serde(rename_all = "camelCase")]
-struct SliceMeta {
-    name: String,
-    resource_version: String,
-}
-
-#[derive(Debug, Deserialize)]
-struct Endpoint {
-    #[serde(default)]
-    addresses: Vec<String>,
-    #[serde(default)]
-    conditions: Option<Conditions>,
-    #[serde(default)]
-    zone: Option<String>,
-}
-
-#[derive(Debug, Default, Deserialize)]
-struct Conditions {
-    #[serde(default)]
-    ready: Option<bool>,
-}
-
-#[derive(Debug, Deserialize)]
-struct Port {
-    #[serde(default)]
-    name: Option<String>,
-    #[serde(default)]
-    port: Option<u16>,
-    #[serde(default)]
-    protocol: Option<String>,
-}
-
-impl Slice {
-    pub(super) fn version(&self) -> &str {
-        &self.metadata.resource_version
-    }
-
-    /// Returns the TCP port whose name or number is `selector`, or the only port if there is no
-    /// selector. A slice's ports are not in the order of the Service, so the first one cannot be a
-    /// default.
-    fn port(&self, selector: Option<&str>) -> Result<Option<u16>, DiscoveryError> {
-        let ports = self.ports.as_deref().unwrap_or_default().iter();
-        let ports: Vec<(&str, u16)> = ports
-            .filter(|port| port.protocol.as_deref().is_none_or(|it| it == "TCP"))
-            .filter_map(|port| Some((port.name.as_deref().unwrap_or_default(), port.port?)))
-            .filter(|(_, number)| *number > 0)
-            .collect();
-        if selector.is_none() && ports.len() > 1 {
-            let mut listed: Vec<String> = ports
-                .iter()
-                .map(|(name, number)| format!("{name} ({number})"))
-                .collect();
-            listed.sort();
-            return Err(DiscoveryError::AmbiguousPort(listed.join(", ")));
-        }
-        let found = ports.into_iter().find(|(name, number)| {
-            selector.is_none_or(|selector| *name == selector || selector.parse() == Ok(*number))
-        });
-        Ok(found.map(|(_, number)| number))
-    }
-}
-
-/// One line of a watch.
-#[derive(Debug)]
-pub(super) enum Event {
-    /// A slice is new or has changed.
-    Changed(Slice),
-    /// A slice is gone.
-    Deleted(Slice),
-    /// Nothing changed up to this version.
-    Bookmark(String),
-    /// The version is too old.
-    Gone,
-    /// The server failed with this status.
-    Failed(u16),
-}
-
-#[derive(Debug, Deserialize)]
-struct Line {
-    r#type: String,
-    object: serde_json::Value,
-}
-
-impl Event {
-    pub(super) fn parse(line: &[u8]) -> Result<Self, serde_json::Error> {
-        let Line { r#type, object } = serde_json::from_slice(line)?;
-        let slice = |object| serde_json::from_value::<Slice>(object);
-        Ok(match r#type.as_str() {
-            "ADDED" | "MODIFIED" => Event::Changed(slice(object)?),
-            "DELETED" => Event::Deleted(slice(object)?),
-            "BOOKMARK" => {
-                let version = object.pointer("/metadata/resourceVersion");
-                Event::Bookmark(serde_json::from_value(
-                    version.cloned().unwrap_or_default(),
-                )?)
-            }
-            // `ERROR`, or an unknown type from a newer server; a new list recovers from either.
-            _ => {
-                let code = object.get("code").and_then(serde_json::Value::as_u64);
-                match code.and_then(|code| u16::try_from(code).ok()) {
-                    Some(GONE) => Event::Gone,
-                    code => Event::Failed(code.unwrap_or(500)),
-                }
-            }
-        })
-    }
-}
 
 /// All slices of a service.
 #[derive(Debug)]
@@ -159,19 +23,23 @@ impl Slices {
     }
 
     /// Inserts or replaces a slice by name.
-    pub(super) fn put(&mut self, slice: Slice) -> Result<(), DiscoveryError> {
-        let port = slice.port(self.port.as_deref())?;
+    pub(super) fn put(&mut self, slice: EndpointSlice) -> Result<(), DiscoveryError> {
+        let port = select_port(
+            slice.ports.as_deref().unwrap_or_default(),
+            self.port.as_deref(),
+        )?;
         let ready = port.into_iter().flat_map(|port| {
-            let endpoints = slice.endpoints.as_deref().unwrap_or_default().iter();
+            let endpoints = slice.endpoints.iter();
             endpoints.filter_map(move |endpoint| instance(endpoint, port))
         });
         let ready = ready.take(INSTANCES_MAX).collect();
-        self.by_name.insert(slice.metadata.name, ready);
+        self.by_name
+            .insert(slice.metadata.name.unwrap_or_default(), ready);
         Ok(())
     }
 
-    pub(super) fn remove(&mut self, slice: &Slice) {
-        self.by_name.remove(&slice.metadata.name);
+    pub(super) fn remove(&mut self, slice: &EndpointSlice) {
+        self.by_name.remove(&slice.name_any());
     }
 
     /// Returns the ready endpoints, deduplicated: one that moves between slices may briefly appear
@@ -182,6 +50,37 @@ impl Slices {
         all.dedup_by(|one, other| one.id == other.id);
         all
     }
+}
+
+/// Returns the TCP port whose name or number is `selector`, or the only port if there is no
+/// selector. A slice's ports are not in the order of the Service, so the first one cannot be a
+/// default.
+fn select_port(
+    ports: &[EndpointPort],
+    selector: Option<&str>,
+) -> Result<Option<u16>, DiscoveryError> {
+    let ports: Vec<(&str, u16)> = ports
+        .iter()
+        .filter(|port| port.protocol.as_deref().is_none_or(|it| it == "TCP"))
+        .filter_map(|port| {
+            let number = u16::try_from(port.port?)
+                .ok()
+                .filter(|number| *number > 0)?;
+            Some((port.name.as_deref().unwrap_or_default(), number))
+        })
+        .collect();
+    if selector.is_none() && ports.len() > 1 {
+        let mut listed: Vec<String> = ports
+            .iter()
+            .map(|(name, number)| format!("{name} ({number})"))
+            .collect();
+        listed.sort();
+        return Err(DiscoveryError::AmbiguousPort(listed.join(", ")));
+    }
+    let found = ports.into_iter().find(|(name, number)| {
+        selector.is_none_or(|selector| *name == selector || selector.parse() == Ok(*number))
+    });
+    Ok(found.map(|(_, number)| number))
 }
 
 /// Only the first address is used: the others belong to the same pod. Unknown readiness counts as

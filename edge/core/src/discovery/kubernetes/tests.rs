@@ -1,9 +1,11 @@
+use k8s_openapi::api::discovery::v1::EndpointSlice;
 use serde_json::{Value, json};
+use tidegate_model::api::{DiscoverySource, KUBERNETES_DISCOVERY, Service};
 
-use super::slices::{Event, Slice, Slices};
+use super::{TokenRule, slices::Slices, token::bearer};
 use crate::discovery::Instance;
 
-fn slice(name: &str, endpoints: &Value, ports: &Value) -> Slice {
+fn slice(name: &str, endpoints: &Value, ports: &Value) -> EndpointSlice {
     let object = json!({"metadata": {"name": name, "resourceVersion": "5"},
                         "addressType": "IPv4", "endpoints": endpoints, "ports": ports});
     serde_json::from_value(object).unwrap()
@@ -64,23 +66,50 @@ fn a_port_is_chosen_by_name_or_number() {
 }
 
 #[test]
-fn parses_watch_events() {
-    let object = json!({"metadata": {"name": "a", "resourceVersion": "7"}});
-    let line = |kind: &str, object: &Value| json!({"type": kind, "object": object}).to_string();
-    let parse = |text: String| Event::parse(text.as_bytes());
-    for kind in ["ADDED", "MODIFIED"] {
-        let event = parse(line(kind, &object)).unwrap();
-        assert!(matches!(event, Event::Changed(slice) if slice.version() == "7"));
+fn only_a_file_with_one_token_is_sent() {
+    let file = tempfile::NamedTempFile::new().unwrap();
+    let header = |content: &str| {
+        std::fs::write(&file, content).unwrap();
+        bearer(file.path().to_str().unwrap()).ok()
+    };
+    for content in ["u-1:a.b_c=", "u-1:a.b_c=\n", "\u{feff}u-1:a.b_c=\r\n"] {
+        assert_eq!(header(content).unwrap(), "Bearer u-1:a.b_c=");
     }
-    let event = parse(line("DELETED", &object)).unwrap();
-    assert!(matches!(event, Event::Deleted(_)));
-    let event = parse(line("BOOKMARK", &object)).unwrap();
-    assert!(matches!(event, Event::Bookmark(version) if version == "7"));
-    let event = parse(line("ERROR", &json!({"code": 410}))).unwrap();
-    assert!(matches!(event, Event::Gone));
-    let event = parse(line("ERROR", &json!({"code": 500}))).unwrap();
-    assert!(matches!(event, Event::Failed(500)));
-    for text in ["", "{}", "{\"type\":\"ADDED\",\"object\":{}}"] {
-        assert!(Event::parse(text.as_bytes()).is_err(), "{text}");
+    let long = "a".repeat(64 * 1024 + 1);
+    for content in ["\n", "{\"key\":\"a\"}", "key = a", "a\nb", "\u{e9}", &long] {
+        assert_eq!(header(content), None, "{content}");
+    }
+}
+
+#[test]
+fn a_token_goes_only_to_the_verified_own_cluster_or_a_listed_url() {
+    let rule = TokenRule::Listed(["https://listed.test:6443/".to_owned()].into());
+    let with_token = |url: &str| json!({"url": url, "tokenFile": "token"});
+    for (mut configuration, is_allowed) in [
+        (json!({}), true),
+        (json!({"tokenFile": "token"}), true),
+        (json!({"caFile": "other.pem"}), false),
+        (json!({"ssl": {"trustAll": true}}), false),
+        (json!({"ssl": {"hostnameVerifier": false}}), false),
+        (json!({"url": "https://other.test"}), true),
+        (with_token("https://other.test"), false),
+        (with_token("http://kubernetes.default.svc"), false),
+        (with_token("https://listed.test:6443"), true),
+        (with_token("http://listed.test:6443"), false),
+        (with_token("https://listed.test:6443@other.test"), false),
+        (with_token("https://listed.test:6443/proxy"), false),
+    ] {
+        configuration["service"] = json!("web");
+        let service = Service {
+            kind: KUBERNETES_DISCOVERY.to_owned(),
+            enabled: true,
+            override_configuration: false,
+            configuration,
+        };
+        let DiscoverySource::Kubernetes(source) = service.discovery().unwrap().source else {
+            panic!("not Kubernetes");
+        };
+        assert_eq!(rule.allows(&source), is_allowed, "{source:?}");
+        assert!(TokenRule::Any.allows(&source));
     }
 }

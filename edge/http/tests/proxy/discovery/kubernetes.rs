@@ -14,6 +14,12 @@ use rcgen::{BasicConstraints, CertificateParams, CertifiedIssuer, IsCa, KeyPair}
 use rustls::ServerConfig;
 use rustls_pki_types::PrivateKeyDer;
 use serde_json::{Value, json};
+use tidegate_edge_core::{
+    compile::NodeInfo,
+    discovery::{TokenRule, report},
+};
+use tidegate_edge_http::compile::compile;
+use tidegate_edge_testkit::definition::{object, snapshot};
 
 use super::{
     fake_server::{Wire, field, parameter, serve, write_response},
@@ -22,10 +28,12 @@ use super::{
         wait_until,
     },
 };
-use crate::{edge::Edge, upstream::Upstream};
+use crate::{
+    edge::{Edge, node},
+    upstream::Upstream,
+};
 
-const SLICES: &str = "GET /apis/discovery.k8s.io/v1/namespaces/shop/endpointslices\
-                      ?labelSelector=kubernetes.io%2Fservice-name%3Dweb&";
+const SLICES: &str = "GET /apis/discovery.k8s.io/v1/namespaces/shop/endpointslices?";
 
 #[derive(Default)]
 struct Contents {
@@ -176,6 +184,8 @@ fn respond(shared: &(Mutex<Contents>, Condvar), head: &str, wire: &mut dyn Wire)
         return write_response(wire, "401 Unauthorized", "", "");
     }
     assert!(head.starts_with(SLICES), "{head}");
+    let selector = parameter(head, "labelSelector");
+    assert_eq!(selector, Some("kubernetes.io%2Fservice-name%3Dweb"));
     if parameter(head, "watch") == Some("true") {
         contents.watches += 1;
         drop(contents);
@@ -223,7 +233,8 @@ fn watch(contents: &Mutex<Contents>, changed: &Condvar, head: &str, wire: &mut d
         let text: String = later.map(|(_, event)| chunk(event)).collect();
         known = guard.version;
         let bookmark = json!({"type": "BOOKMARK",
-                              "object": {"metadata": {"resourceVersion": known.to_string()}}});
+                              "object": {"apiVersion": "discovery.k8s.io/v1", "kind": "EndpointSlice",
+                                         "metadata": {"resourceVersion": known.to_string()}}});
         if !send(&format!("{text}{}", chunk(&bookmark))) {
             return;
         }
@@ -323,11 +334,64 @@ fn an_api_server_of_another_authority_is_not_trusted() {
     let configuration = &mut api["endpointGroups"][0]["services"]["discovery"]["configuration"];
     configuration["caFile"] = json!(other.directory.path().join("ca.crt"));
     let edge = Edge::serving(vec![api]);
-    let cause = || {
-        tidegate_edge_core::discovery::report(&*edge.live)[0]
-            .cause
-            .clone()
-    };
+    let cause = || report(&*edge.live)[0].cause.clone();
     wait_until("the handshake fails", || cause().contains("certificate"));
     assert_eq!(cluster.counts(), (0, 0), "no token is shown");
+}
+
+#[test]
+fn a_token_file_for_an_unlisted_server_is_rejected() {
+    let cluster = Cluster::start();
+    let configuration = snapshot(1, vec![object(cluster.api())], Vec::new());
+    let rejections = |url: String| {
+        let node = NodeInfo {
+            token_rule: TokenRule::Listed([url].into()),
+            ..node()
+        };
+        format!("{:?}", compile(&configuration, None, &node).rejected)
+    };
+    let found = rejections("https://listed.test".to_owned());
+    assert!(found.contains("discovery.configuration.url"), "{found}");
+    let own = format!("https://localhost:{}", cluster.address.port());
+    assert_eq!(rejections(own), "[]");
+}
+
+/// Starts an edge whose source responds to every list with `list`, and to every watch with `watch`.
+fn edge_with_responses(list: &Value, status: &'static str, watch: String) -> Edge {
+    let list = list.to_string();
+    let address = serve(None, move |head, wire| match parameter(head, "watch") {
+        Some(_) => write_response(wire, status, "", &watch),
+        None => write_response(wire, "200 OK", "", &list),
+    });
+    let configuration = json!({"url": format!("http://{address}"), "service": "web"});
+    Edge::serving(vec![discovered(
+        "kubernetes-service-discovery",
+        &configuration,
+    )])
+}
+
+#[test]
+fn faulty_responses_are_reported() {
+    let list =
+        |next: &str| json!({"metadata": {"resourceVersion": "1", "continue": next}, "items": []});
+    let failure = json!({"type": "ERROR", "object": {"code": 500}});
+    for (next, watch, expected) in [
+        ("more", String::new(), "too many pages"),
+        ("", String::new(), "the watch closed too early"),
+        ("", "{\"type\"".to_owned(), "the last line is truncated"),
+        ("", " ".repeat(5 * 1024 * 1024), "a line is too long"),
+        ("", "text\n".to_owned(), "the response is malformed"),
+        ("", format!("{failure}\n"), "status 500"),
+    ] {
+        let edge = edge_with_responses(&list(next), "200 OK", watch);
+        wait_until(expected, || report(&*edge.live)[0].cause.contains(expected));
+    }
+}
+
+#[test]
+fn a_watch_rejected_as_gone_triggers_relist() {
+    let list = json!({"metadata": {"resourceVersion": "1"}, "items": []});
+    let edge = edge_with_responses(&list, "410 Gone", String::new());
+    wait_until("it lists again", || report(&*edge.live)[0].responses > 1);
+    assert_eq!(report(&*edge.live)[0].failures, 0);
 }

@@ -6,4 +6,5 @@ mod consul;
 mod dns;
 mod fake_server;
 mod kubernetes;
+mod kubernetes_server;
 mod support;

@@ -234,6 +234,15 @@ impl ConsulDiscovery {
 }
 
 impl KubernetesDiscovery {
+    /// Whether the server is that of the edge's own cluster, fully verified by the pod's CA.
+    #[must_use]
+    pub fn is_own_cluster(&self) -> bool {
+        self.url == KUBERNETES_URL
+            && self.ca_file.as_deref() == Some(KUBERNETES_CA)
+            && self.ssl.hostname_verifier
+            && !self.ssl.trust_all
+    }
+
     fn read(at: &JsonCursor<'_>) -> Self {
         let url = url(at, KUBERNETES_URL);
         // The pod's service account is valid only for its own cluster.
