@@ -1,6 +1,6 @@
 //! The interface of a secret provider.
 
-use std::{borrow::Cow, fmt::Debug, time::Duration};
+use std::{any::Any, borrow::Cow, fmt::Debug, sync::Arc, time::Duration};
 
 use futures::{
     FutureExt as _, StreamExt as _,
@@ -57,6 +57,8 @@ pub(crate) struct Lease {
     /// How long the credentials are valid from the start of the read.
     pub(crate) duration: Duration,
     pub(crate) is_renewable: bool,
+    /// What else the provider needs to renew or revoke it.
+    pub(crate) context: Option<Arc<dyn Any + Send + Sync>>,
 }
 
 /// Why a secret could not be read. Texts never contain a value or a credential.

@@ -51,6 +51,7 @@ impl Provider for Scripted {
                     id: Secret::default(),
                     duration: LEASE,
                     is_renewable: true,
+                    context: None,
                 }),
             })
         }

@@ -1,15 +1,15 @@
-//! To be written.
+//! Secrets in HashiCorp Vault: KV 1 and 2, and the leased credentials of other engines.
 
-use std::sync::Arc;
+mod auth_settings;
+mod client;
+mod credential;
+mod lease;
+mod login;
+mod mounts;
+mod provider;
+mod response;
+mod server;
+mod session;
+mod token;
 
-use crate::{
-    provider::Provider,
-    settings::{ProviderSettings, SettingError},
-};
-
-pub(super) fn build(
-    _settings: &ProviderSettings,
-    _earlier: &crate::SecretStore,
-) -> Result<Arc<dyn Provider>, SettingError> {
-    Err(SettingError::new("type", "not supported"))
-}
+pub(super) use provider::build;
