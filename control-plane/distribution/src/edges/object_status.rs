@@ -1,9 +1,17 @@
-//! Interprets the objects that an edge reports as not in use. One whose secret is still being read is not rejected.
+//! Lists and interprets the objects that an edge reports as not in use. One whose secret is still being read is not rejected.
 
+use bytes::Bytes;
 use tidegate_model::SECRET_PENDING;
 use tidegate_proto::raft::v1::{PeerEdge, PeerNack};
+use tidegate_sync::node::RejectedObject;
 
 use super::rejected_objects::rejects_object;
+
+/// Maximum number of rejections listed per edge. It may reject a thousand objects for one reason,
+/// and all edges of a node are sent in one message.
+pub(super) const REJECTIONS_MAX: usize = 32;
+/// How many of those include their path and message.
+pub(super) const REJECTION_TEXTS_MAX: usize = 8;
 
 /// What an edge last reported about one version of an object.
 #[derive(Debug, Clone, Copy, PartialEq)]
@@ -33,4 +41,35 @@ pub fn object_status<'a>(edge: &'a PeerEdge, hash: &[u8]) -> ObjectStatus<'a> {
 /// Returns the first objects that an edge rejects.
 pub fn listed_rejections(edge: &PeerEdge) -> impl Iterator<Item = &PeerNack> {
     edge.nacks.iter().filter(|nack| nack.code != SECRET_PENDING)
+}
+
+/// Returns the first rejections of a report, followed by one pending object that stands for all of them.
+pub(super) fn list(objects: &[RejectedObject], revision: u64) -> Vec<PeerNack> {
+    let is_pending = |object: &&RejectedObject| object.code == SECRET_PENDING;
+    let rejected = objects.iter().filter(|object| !is_pending(object));
+    rejected
+        .take(REJECTIONS_MAX)
+        .chain(objects.iter().find(is_pending))
+        .enumerate()
+        .map(|(index, object)| nack(object, revision, index < REJECTION_TEXTS_MAX))
+        .collect()
+}
+
+fn nack(object: &RejectedObject, revision: u64, with_texts: bool) -> PeerNack {
+    let text = |text: &String| {
+        if with_texts {
+            text.clone()
+        } else {
+            String::new()
+        }
+    };
+    PeerNack {
+        kind: object.kind.clone(),
+        id: object.id.clone(),
+        object_hash: Bytes::copy_from_slice(&object.object_hash),
+        code: object.code.clone(),
+        path: text(&object.path),
+        message: text(&object.message),
+        revision,
+    }
 }

@@ -6,17 +6,16 @@ use std::{
 };
 
 use bytes::Bytes;
-use tidegate_model::SECRET_PENDING;
-use tidegate_proto::raft::v1::{PeerEdge, PeerNack};
+use tidegate_proto::raft::v1::PeerEdge;
 use tidegate_sync::{
     edge::{AlarmCode, Position},
-    node::{RejectedObject, Report, ValidHello},
+    node::{Report, ValidHello},
 };
 use tokio_util::sync::CancellationToken;
 
 use super::{
     duplicate::{self, BootHistory},
-    last_rejection,
+    last_rejection, object_status,
     query_channel::{QueryChannel, QueryError},
     rejected_objects::RejectedSets,
 };
@@ -25,11 +24,6 @@ use super::{
 const RETENTION_MS: u64 = 24 * 60 * 60 * 1000;
 /// Maximum number of listed edges. The longest-disconnected ones are evicted first.
 const EDGES_MAX: usize = 50_000;
-/// Maximum number of rejections listed per edge. It may reject a thousand objects for one reason,
-/// and all edges of a node are sent in one message.
-const REJECTIONS_MAX: usize = 32;
-/// How many of those include their path and message.
-const REJECTION_TEXTS_MAX: usize = 8;
 /// Interval between pruning rounds.
 pub(super) const PRUNE_INTERVAL: Duration = Duration::from_secs(60);
 
@@ -191,18 +185,7 @@ impl Registry {
             Report::Active(_) | Report::Rejected { .. } => {}
             Report::Nacked { position, objects } => {
                 edge.refused = self.rejected_sets.intern(objects);
-                let is_pending = |object: &&RejectedObject| object.code == SECRET_PENDING;
-                edge.nacks = objects
-                    .iter()
-                    .filter(|object| !is_pending(object))
-                    .take(REJECTIONS_MAX)
-                    // One stands for all; see `object_status`.
-                    .chain(objects.iter().find(is_pending))
-                    .enumerate()
-                    .map(|(index, object)| {
-                        nack(object, position.revision, index < REJECTION_TEXTS_MAX)
-                    })
-                    .collect();
+                edge.nacks = object_status::list(objects, position.revision);
             }
         }
         last_rejection::update(edge, report, now_ms);
@@ -296,25 +279,6 @@ impl Registry {
     }
 }
 
-fn nack(object: &RejectedObject, revision: u64, with_texts: bool) -> PeerNack {
-    let text = |text: &String| {
-        if with_texts {
-            text.clone()
-        } else {
-            String::new()
-        }
-    };
-    PeerNack {
-        kind: object.kind.clone(),
-        id: object.id.clone(),
-        object_hash: Bytes::copy_from_slice(&object.object_hash),
-        code: object.code.clone(),
-        path: text(&object.path),
-        message: text(&object.message),
-        revision,
-    }
-}
-
 /// Edges by ID, each with its node.
 pub(super) type Merged = BTreeMap<String, (u64, PeerEdge)>;
 
@@ -341,8 +305,14 @@ fn rank(edge: &PeerEdge) -> (bool, u64) {
 
 #[cfg(test)]
 mod tests {
+    use tidegate_model::SECRET_PENDING;
+    use tidegate_sync::node::RejectedObject;
+
     use super::{
-        super::{ObjectStatus, object_status, rejected_objects::rejects_object},
+        super::{
+            object_status::{ObjectStatus, REJECTION_TEXTS_MAX, REJECTIONS_MAX, object_status},
+            rejected_objects::rejects_object,
+        },
         *,
     };
 
