@@ -106,6 +106,16 @@ async fn missing_secret_is_a_rejection_only_while_it_lasts() -> Result<()> {
     let edge = Edge::join(&node, &token.into_inner().secret, "fra").await?;
     let mut stream = edge.stream(&node).await?;
     stream.next().await?;
+    // Rejections are recorded only for objects in the edge's view, so that must be published first.
+    let published = async {
+        loop {
+            let listed = admin.edges.list_edges(ListEdgesRequest {}).await?;
+            if listed.get_ref().edges.iter().any(|edge| edge.lag > 0) {
+                return anyhow::Ok(());
+            }
+        }
+    };
+    timeout(TEST_TIMEOUT, published).await??;
     let watch = WatchDeploymentRequest {
         api: "Echo".to_owned(),
         number: 1,
