@@ -24,7 +24,7 @@ use tokio::{
 use tokio_util::sync::CancellationToken;
 
 use crate::{
-    activation::Activation,
+    activation::{Activation, Trigger},
     addresses::{Endpoints, announce},
     cache::{
         Boot, Cache, CacheWriter, Part,
@@ -347,7 +347,7 @@ fn activate_cached(
             if !boot.last_known_good.is_empty() {
                 activation.restore(view, &boot.last_known_good, state);
             }
-            let rejections = activation.prepare(view);
+            let rejections = activation.prepare(view, Trigger::Start);
             activation.activate(view, state);
             rejections
         }

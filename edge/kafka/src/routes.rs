@@ -252,7 +252,9 @@ fn compile_each(
         }
         let clusters = existing.map(|existing| &existing.cluster).into_iter();
         let clusters: Vec<_> = clusters.chain(previous.rejected.get(&object.id)).collect();
-        let fingerprint = fingerprints.of(object);
+        // Unchanged secrets keep their address, and open connections reserve the address of their own.
+        let version = secrets.map_or(0, |secrets| Arc::as_ptr(secrets).addr() as u64);
+        let fingerprint = fingerprints.of(object) ^ version;
         let compiled = catch_panic(|| compile_api(object, &clusters, &inputs, fingerprint));
         compiled.unwrap_or_else(|ApiRejection { path, message }| {
             rejected.push(rejection(&object.id, "invalid-definition", path, message));

@@ -28,22 +28,32 @@ const QUERY: &AsciiSet = &CONTROLS
 /// Returns the value itself and its encoded forms. Several may be equal.
 pub(crate) fn encodings(value: &str) -> Vec<Zeroizing<String>> {
     let value = value.trim();
-    let json = Zeroizing::new(serde_json::to_string(value).unwrap_or_default());
+    let json = Zeroizing::new(json_escaped(value));
+    let hex: Zeroizing<String> = Zeroizing::new(value.bytes().flat_map(hex_digits).collect());
     let form = Zeroizing::new(utf8_percent_encode(value, FORM).to_string());
     let mut forms = vec![
         value.to_owned(),
-        json.get(1..json.len().saturating_sub(1))
-            .unwrap_or_default()
-            .to_owned(),
+        json.to_string(),
+        // A JSON body in a JSON log.
+        json_escaped(&json),
         utf8_percent_encode(value, COMPONENT).to_string(),
         utf8_percent_encode(value, QUERY).to_string(),
         form.replace(' ', "+"),
-        value.bytes().flat_map(hex_digits).collect(),
+        hex.to_string(),
+        hex.to_uppercase(),
     ];
     for engine in [&BASE64_STANDARD_NO_PAD, &BASE64_URL_SAFE_NO_PAD] {
         forms.extend((0..3).map(|offset| base64_at(engine, value, offset)));
     }
     forms.into_iter().map(Zeroizing::new).collect()
+}
+
+fn json_escaped(text: &str) -> String {
+    let quoted = Zeroizing::new(serde_json::to_string(text).unwrap_or_default());
+    quoted
+        .get(1..quoted.len().saturating_sub(1))
+        .unwrap_or_default()
+        .to_owned()
 }
 
 fn hex_digits(byte: u8) -> [char; 2] {

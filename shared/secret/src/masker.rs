@@ -208,6 +208,17 @@ mod tests {
     }
 
     #[test]
+    fn masks_a_value_in_a_json_body_in_a_json_line() {
+        let line = |value: &str| {
+            serde_json::json!({"body": serde_json::json!([value]).to_string()}).to_string()
+        };
+        assert_eq!(
+            masker(&["p\"ss\\word"]).mask_json(&line("p\"ss\\word")),
+            line(MASK)
+        );
+    }
+
+    #[test]
     fn masks_nothing_without_values() {
         assert!(matches!(masker(&[]).mask("some text"), Cow::Borrowed(_)));
     }

@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 use tidegate_expression::{Scope, Template};
-use tidegate_model::api::Api;
+use tidegate_model::api::{Api, Endpoint, NATIVE_KAFKA};
 use tidegate_policies::secrets::is_store_or_proxy_field;
 
 use super::{
@@ -17,6 +17,11 @@ pub(super) fn evaluate_stores_and_proxies(
     scope: &dyn Scope,
 ) -> Result<(), ApiRejection> {
     for (index, group) in api.endpoint_groups.iter_mut().enumerate() {
+        let is_used =
+            |one: &Endpoint| one.kind == NATIVE_KAFKA || node.serves_tenants(&one.tenants);
+        if group.discovery().is_none() && !group.endpoints.iter().any(is_used) {
+            continue;
+        }
         let path = format!("endpointGroups[{index}]");
         let shared = Configuration {
             path: format!("{path}.sharedConfiguration"),
@@ -25,7 +30,7 @@ pub(super) fn evaluate_stores_and_proxies(
         };
         shared.evaluate(&mut group.shared_configuration, "")?;
         let endpoints = group.endpoints.iter_mut().enumerate();
-        for (index, endpoint) in endpoints.filter(|(_, one)| node.serves_tenants(&one.tenants)) {
+        for (index, endpoint) in endpoints.filter(|(_, one)| is_used(one)) {
             let own = Configuration {
                 path: format!("{path}.endpoints[{index}].sharedConfigurationOverride"),
                 connector: &endpoint.kind,

@@ -1,11 +1,14 @@
 //! One configuration, compiled for every protocol.
 
+use std::collections::HashSet;
+
 use tidegate_edge_core::{
     compile::{NodeInfo, ObjectRejection},
     data_plane::StagedConfig,
     plan::pinned_certificates,
 };
-use tidegate_model::ConfigSnapshot;
+use tidegate_model::{ConfigSnapshot, ObjectKind};
+use tidegate_sync::edge;
 
 use crate::data_planes::DataPlanes;
 
@@ -16,6 +19,8 @@ pub(super) struct Compiled {
     /// Fingerprints of the client certificates of all subscriptions.
     pinned: Vec<[u8; 32]>,
     pub(super) subscriptions: usize,
+    /// IDs of the APIs that lack a secret and have no other version.
+    unavailable: HashSet<String>,
 }
 
 impl Compiled {
@@ -28,6 +33,7 @@ impl Compiled {
                 .collect(),
             pinned: Vec::new(),
             subscriptions: 0,
+            unavailable: HashSet::new(),
         }
     }
 
@@ -39,10 +45,17 @@ impl Compiled {
     ) -> Vec<ObjectRejection> {
         self.pinned = pinned_certificates(&snapshot.subscriptions).collect();
         self.subscriptions = snapshot.subscriptions.len();
+        let unavailable = snapshot.shared.unavailable_apis.iter();
+        self.unavailable = unavailable.map(|api| api.id.to_string()).collect();
         let staged = self.staged.iter_mut();
         staged
             .flat_map(|staged| staged.compile(snapshot, node))
             .collect()
+    }
+
+    /// Whether `rejection` is of an API that is left out for lack of a secret.
+    pub(super) fn is_unavailable(&self, rejection: &edge::ObjectRejection) -> bool {
+        rejection.kind == ObjectKind::Api.as_str() && self.unavailable.contains(&rejection.id)
     }
 
     pub(super) fn serves(&self, api: &str) -> bool {

@@ -3,4 +3,4 @@
 mod compiled;
 mod steps;
 
-pub(crate) use steps::{Activation, Rejections};
+pub(crate) use steps::{Activation, Rejections, Trigger};

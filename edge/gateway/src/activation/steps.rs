@@ -36,6 +36,17 @@ const SECRET_WAIT: Duration = Duration::from_millis(200);
 /// The rejections of the view that was compiled last.
 pub(crate) type Rejections = Option<(Position, Vec<ObjectRejection>)>;
 
+/// Why a view is compiled.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Trigger {
+    /// The process starts with it in its cache.
+    Start,
+    /// It has just arrived.
+    Update,
+    /// A secret has changed.
+    Rotation,
+}
+
 /// Compiles and activates views. Calls are serialised and block until done.
 #[derive(Debug)]
 pub(crate) struct Activation {
@@ -172,8 +183,9 @@ impl Activation {
         };
         snapshot.apis = vec![Arc::clone(draft)];
         let mut binder = Binder::new(self.secrets.clone());
+        binder.begin(Some(wait));
         match binder
-            .bind(&mut snapshot, &Objects::default(), &self.node(), wait)
+            .bind(&mut snapshot, &Objects::default(), &self.node())
             .pop()
         {
             Some(rejected) => Err(ApiRejection {
@@ -186,9 +198,13 @@ impl Activation {
 
     /// Decodes and compiles `view`, and returns the rejected objects. The last known good version
     /// of a rejected object stays in use.
-    pub(crate) fn prepare(&self, view: &Arc<VerifiedView>) -> Vec<ObjectRejection> {
+    pub(crate) fn prepare(
+        &self,
+        view: &Arc<VerifiedView>,
+        trigger: Trigger,
+    ) -> Vec<ObjectRejection> {
         let mut work = self.work();
-        let rejections = self.compile(&mut work, view, &self.quarantine);
+        let rejections = self.compile(&mut work, view, &self.quarantine, trigger);
         rejections.iter().for_each(log);
         let position = view.manifest().position();
         self.rejections
@@ -203,7 +219,7 @@ impl Activation {
             return;
         };
         let is_active = work.prepared.is_none();
-        let rejections = self.compile(&mut work, &view, &self.quarantine);
+        let rejections = self.compile(&mut work, &view, &self.quarantine, Trigger::Rotation);
         if let Some(prepared) = work.prepared.take_if(|_| is_active) {
             self.swap(&mut work, prepared, state);
         }
@@ -229,7 +245,7 @@ impl Activation {
     ) {
         let mut quarantine = self.quarantine.clone();
         quarantine.objects.extend_from_slice(last_known_good);
-        self.compile(&mut self.work(), view, &quarantine);
+        self.compile(&mut self.work(), view, &quarantine, Trigger::Start);
         self.activate(view, state);
     }
 
@@ -244,6 +260,7 @@ impl Activation {
         work: &mut CompileState,
         view: &Arc<VerifiedView>,
         quarantine: &Quarantine,
+        trigger: Trigger,
     ) -> Vec<ObjectRejection> {
         let node = self.node_for_view(view);
         if work.tags != node.tags {
@@ -254,13 +271,15 @@ impl Activation {
         let decode_errors = work.objects.update(view, quarantine);
         let mut compiled = Compiled::stage(&self.planes, work.active_tags != node.tags);
         let mut fallbacks = Fallbacks::default();
-        work.binder.begin();
+        work.objects.is_from_cache = trigger == Trigger::Start;
+        work.binder
+            .begin((trigger != Trigger::Rotation).then_some(SECRET_WAIT));
         let mut rejected = self.compile_with(work, view, &fallbacks, &mut compiled, &node);
         work.objects
             .record_rejections(&[&*decode_errors, &*rejected].concat());
         for kinds in FALLBACK_ORDER {
             let is_served = |id: &str| compiled.serves(id);
-            if !fallbacks.add(work.objects.fallbacks(view, kinds, is_served)) {
+            if !fallbacks.add(work.objects.fallbacks(view, kinds, &rejected, is_served)) {
                 continue;
             }
             let rejected_again = self.compile_with(work, view, &fallbacks, &mut compiled, &node);
@@ -278,7 +297,8 @@ impl Activation {
         work.view = Some(Arc::clone(view));
         let mut rejections = [decode_errors, rejected].concat();
         for rejection in &mut rejections {
-            rejection.kept_deployment = work.objects.kept_deployment(rejection);
+            let kept = work.objects.kept_deployment(view, rejection);
+            rejection.kept_deployment = kept.filter(|_| !compiled.is_unavailable(rejection));
         }
         let position = view.manifest().position();
         let info = ActiveViewInfo {
@@ -309,9 +329,7 @@ impl Activation {
         node: &NodeInfo,
     ) -> Vec<ObjectRejection> {
         let mut snapshot = self.snapshot(view, work, fallbacks);
-        let mut rejected = work
-            .binder
-            .bind(&mut snapshot, &work.objects, node, SECRET_WAIT);
+        let mut rejected = work.binder.bind(&mut snapshot, &work.objects, node);
         rejected.extend(compiled.compile(&snapshot, node));
         let rejections = rejected.into_iter().map(|rejected| ObjectRejection {
             kind: rejected.kind.as_str().to_owned(),

@@ -1,8 +1,11 @@
 //! Fallbacks: the versions that other edges keep serving in place of a rejected object, delivered in the signed view.
 
-use std::{collections::BTreeMap, sync::Arc};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
 
-use tidegate_model::{ApiObject, ObjectKind, SharedPolicyGroupObject};
+use tidegate_model::{ApiObject, ObjectKind, SECRET_PENDING, SharedPolicyGroupObject};
 use tidegate_sync::edge::ObjectRejection;
 use tidegate_view::VerifiedView;
 
@@ -31,32 +34,54 @@ impl Fallbacks {
 }
 
 impl Objects {
-    /// Returns the fallbacks of `view` for rejected objects of these kinds, unless this edge runs
+    /// Returns the fallbacks of `view` for the `rejected` objects of these kinds, unless this edge runs
     /// them or something newer. `is_served` returns whether an API is served without its fallback.
     pub(crate) fn fallbacks(
         &self,
         view: &VerifiedView,
         kinds: &[ObjectKind],
+        rejected: &[ObjectRejection],
         is_served: impl Fn(&str) -> bool,
     ) -> Fallbacks {
-        let rejected = self
-            .last_known_good
-            .iter()
-            .filter(|((kind, _), _)| kinds.contains(kind));
+        let pending = rejected.iter().filter(|one| one.code == SECRET_PENDING);
+        let pending: BTreeSet<Key> = pending.filter_map(key_of).collect();
+        let rejected = self.last_known_good.iter();
+        let rejected = rejected.filter(|(key, _)| kinds.contains(&key.0) && !pending.contains(key));
         let fallbacks = rejected.filter_map(|(key @ (kind, id), good_version)| {
-            // The live version itself still runs: only compiling it again has failed.
-            if *kind == ObjectKind::Api && good_version.is_none() && is_served(id) {
+            // The live version has run, and only compiling it again has failed. An older one would be a regression.
+            let has_run = match good_version {
+                Some(good_version) => is_live(view, key, good_version),
+                None => *kind == ObjectKind::Api && is_served(id),
+            };
+            if has_run {
                 return None;
             }
             let good_version = good_version.as_ref();
             // A compiler keeps a version as it was compiled, but its secrets must stay current.
-            let with_secrets = || good_version.filter(|good| good.may_use_secrets()).cloned();
+            let with_secrets = || good_version.filter(|good| self.uses_secrets(good)).cloned();
             let fallback = self
                 .fallback_in(view, key, good_version)
                 .or_else(with_secrets);
             Some((key.clone(), fallback?))
         });
         Fallbacks(fallbacks.collect())
+    }
+
+    fn uses_secrets(&self, decoded: &Decoded) -> bool {
+        match &decoded.object {
+            Object::Api(Api { object, .. }) => {
+                let group = |id: &String| {
+                    self.decoded
+                        .get(&(ObjectKind::SharedPolicyGroup, id.as_str().into()))
+                };
+                let mut groups = object.groups.values().filter_map(group);
+                object.started
+                    && (object.definition.mentions_secrets()
+                        || groups.any(|group| self.uses_secrets(group)))
+            }
+            Object::SharedPolicyGroup(group) => group.definition.to_string().contains("#secrets"),
+            _ => false,
+        }
     }
 
     fn fallback_in(
@@ -78,14 +103,15 @@ impl Objects {
         (running <= fallback.served_deployment()).then_some(fallback)
     }
 
-    /// Returns the version that keeps running if the newest one is rejected.
+    /// Returns the older version that keeps running if the newest one is rejected.
     fn kept(&self, kind: ObjectKind, id: &str) -> Option<&Object> {
         let key = (kind, id.into());
         let kept = match self.last_known_good.get(&key) {
-            Some(good_version) => good_version.as_ref(),
-            None => self.replaced.get(&key),
+            Some(good_version) => good_version.as_ref()?,
+            None => self.last_accepted(&key)?,
         };
-        Some(&kept?.object)
+        let newest = self.decoded.get(&key).map(|newest| newest.object_hash);
+        (newest != Some(kept.object_hash)).then_some(&kept.object)
     }
 
     /// Records that the fallbacks run, except those that were rejected too.
@@ -102,10 +128,23 @@ impl Objects {
     }
 
     /// Returns the number of the deployment that is served in place of a rejected object.
-    pub(crate) fn kept_deployment(&self, rejection: &ObjectRejection) -> Option<u64> {
-        let good_version = self.last_known_good.get(&key_of(rejection)?)?;
-        good_version.as_ref()?.served_deployment()
+    pub(crate) fn kept_deployment(
+        &self,
+        view: &VerifiedView,
+        rejection: &ObjectRejection,
+    ) -> Option<u64> {
+        let key = key_of(rejection)?;
+        let good_version = self.last_known_good.get(&key)?.as_ref();
+        good_version
+            .filter(|good| !is_live(view, &key, good))?
+            .served_deployment()
     }
+}
+
+/// Whether `version` is the one in `view`.
+fn is_live(view: &VerifiedView, key: &Key, version: &Decoded) -> bool {
+    let leaf = view.tree().get(key.0.as_str(), &key.1);
+    leaf.is_some_and(|leaf| leaf.object_hash == version.object_hash)
 }
 
 impl KeptVersions for Objects {
@@ -126,16 +165,6 @@ impl KeptVersions for Objects {
 }
 
 impl Decoded {
-    fn may_use_secrets(&self) -> bool {
-        match &self.object {
-            Object::Api(Api { object, .. }) => {
-                object.definition.mentions_secrets() || !object.groups.is_empty()
-            }
-            Object::SharedPolicyGroup(group) => group.definition.to_string().contains("#secrets"),
-            _ => false,
-        }
-    }
-
     /// `None` for a stopped API, and for kinds without deployment numbers.
     fn served_deployment(&self) -> Option<u64> {
         match &self.object {

@@ -2,7 +2,9 @@
 
 use std::{collections::BTreeMap, fmt, mem, sync::Arc};
 
-use tidegate_model::{ApiId, ConfigSnapshot, ObjectKind, SubscriptionObject};
+use tidegate_model::{
+    ApiId, ConfigSnapshot, ObjectKind, SECRET_PENDING, SECRET_UNAVAILABLE, SubscriptionObject,
+};
 use tidegate_sync::edge::{AlarmCode, ObjectRejection};
 use tidegate_view::{Leaf, TreeChange, VerifiedView, ViewTree, diff};
 
@@ -27,9 +29,12 @@ pub(crate) struct Objects {
     pub(super) decoded: BTreeMap<Key, Decoded>,
     /// The tree of the view, if all of its objects are in use.
     tree: Option<ViewTree>,
-    /// Previous versions of the objects that changed last.
-    pub(super) replaced: BTreeMap<Key, Decoded>,
-    /// Objects whose newest version was rejected, with their last known good version, if any.
+    /// The objects that changed in the last update, with their previous versions, if any.
+    replaced: BTreeMap<Key, Option<Decoded>>,
+    /// Whether the last update was to the cached view, which the previous process ran.
+    pub(crate) is_from_cache: bool,
+    /// Objects whose newest version was rejected, with their last known good version, if any. That is the newest
+    /// version itself if it ran before it failed, as when its secret is deleted.
     pub(super) last_known_good: BTreeMap<Key, Option<Decoded>>,
 }
 
@@ -50,6 +55,7 @@ impl Objects {
         view: &VerifiedView,
         quarantine: &Quarantine,
     ) -> Vec<ObjectRejection> {
+        self.replaced.clear();
         let is_complete = quarantine.whole_view.is_none() && quarantine.objects.is_empty();
         let rejections = match self.tree.take().filter(|_| is_complete) {
             Some(before) => self.apply_changes(diff(&before, view.tree()), view),
@@ -65,7 +71,6 @@ impl Objects {
     /// object keeps running.
     pub(crate) fn record_rejections(&mut self, rejections: &[ObjectRejection]) {
         let mut before = mem::take(&mut self.last_known_good);
-        let mut replaced = mem::take(&mut self.replaced);
         for rejection in rejections {
             let Ok(kind) = rejection.kind.parse::<ObjectKind>() else {
                 continue;
@@ -79,9 +84,24 @@ impl Objects {
             if keeps_previous && !self.last_known_good.contains_key(&key) {
                 // If the previous version was rejected too, it never ran: keep the older one.
                 let previous = before.remove(&key);
-                let good_version = previous.unwrap_or_else(|| replaced.remove(&key));
+                let good_version = previous.unwrap_or_else(|| self.last_accepted(&key).cloned());
+                // A restart loses all secrets, which says nothing against the version that ran.
+                let lacks_secret = [SECRET_PENDING, SECRET_UNAVAILABLE].contains(&&*rejection.code);
+                let ran_before = self
+                    .decoded
+                    .get(&key)
+                    .filter(|_| self.is_from_cache && lacks_secret);
+                let good_version = good_version.or_else(|| ran_before.cloned());
                 self.last_known_good.insert(key, good_version);
             }
+        }
+    }
+
+    /// Returns the newest version of an object that an earlier compilation has seen.
+    pub(super) fn last_accepted(&self, key: &Key) -> Option<&Decoded> {
+        match self.replaced.get(key) {
+            Some(previous) => previous.as_ref(),
+            None => self.decoded.get(key),
         }
     }
 
@@ -93,11 +113,14 @@ impl Objects {
                 .iter()
                 .filter_map(|((kind, id), good_version)| {
                     let leaf = view.tree().get(kind.as_str(), id)?;
+                    let good_version = good_version
+                        .as_ref()
+                        .filter(|good| good.object_hash != leaf.object_hash);
                     Some(Quarantined {
                         kind: kind.to_string(),
                         id: id.to_string(),
                         object_hash: leaf.object_hash.to_vec(),
-                        last_known_good: Some(good_version.as_ref()?.object.to_bytes()?),
+                        last_known_good: Some(good_version?.object.to_bytes()?),
                     })
                 });
         last_known_good.collect()
@@ -196,6 +219,7 @@ impl Objects {
                 let kept = previous
                     .filter(|_| !is_view_quarantined)
                     .or_else(stored_version);
+                self.replaced.insert(key.clone(), None);
                 self.decoded.extend(kept.map(|kept| (key, kept)));
             } else {
                 rejections.extend(self.put(key, previous, &leaf, view));
@@ -223,8 +247,7 @@ impl Objects {
         match Object::parse(key.0, bytes) {
             Ok(object) => {
                 let object_hash = leaf.object_hash;
-                self.replaced
-                    .extend(previous.map(|previous| (key.clone(), previous)));
+                self.replaced.insert(key.clone(), previous);
                 self.decoded.insert(
                     key,
                     Decoded {
@@ -235,8 +258,7 @@ impl Objects {
                 None
             }
             Err(error) => {
-                self.replaced
-                    .extend(previous.clone().map(|previous| (key.clone(), previous)));
+                self.replaced.insert(key.clone(), previous.clone());
                 // Kept under its old hash, so that the rejection is reported again next time.
                 self.decoded
                     .extend(previous.map(|previous| (key, previous)));

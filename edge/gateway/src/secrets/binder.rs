@@ -41,6 +41,8 @@ pub(crate) struct Binder {
     previous: HashMap<SecretPath, Subscription>,
     /// Reused while they are unchanged, so that data planes compare pointers.
     bound: BTreeMap<String, Arc<ApiSecrets>>,
+    /// How long new versions of objects may still wait for their secrets in this compilation.
+    wait: Option<Duration>,
     /// Pending reads that new versions of objects wait for.
     awaited: HashMap<SecretPath, Subscription>,
 }
@@ -62,12 +64,15 @@ impl Binder {
             subscriptions: HashMap::new(),
             previous: HashMap::new(),
             bound: BTreeMap::new(),
+            wait: None,
             awaited: HashMap::new(),
         }
     }
 
-    /// Starts a compilation, which may bind several configurations.
-    pub(crate) fn begin(&mut self) {
+    /// Starts a compilation, which may bind several configurations. With `wait`, the first [`Binder::bind`] reads the
+    /// secrets that new versions of objects lack, and blocks that long for them.
+    pub(crate) fn begin(&mut self, wait: Option<Duration>) {
+        self.wait = wait;
         self.references.next_generation();
         self.previous = mem::take(&mut self.subscriptions);
     }
@@ -77,62 +82,71 @@ impl Binder {
         self.previous.clear();
     }
 
-    /// Binds the secrets of `snapshot`, and returns the objects that lack one. Blocks for at most `wait` if a new object
-    /// needs a secret that is not read yet.
+    /// Binds the secrets of `snapshot`, and returns the objects that lack one.
     pub(crate) fn bind(
         &mut self,
         snapshot: &mut ConfigSnapshot,
         kept: &dyn KeptVersions,
         node: &NodeInfo,
-        wait: Duration,
     ) -> Vec<ObjectRejection> {
         let groups = self.groups(snapshot, node);
-        for api in &snapshot.apis {
-            // Starts the reads. The result is taken after the wait.
-            let _ = self.bind_api(api, &groups, node);
+        if let Some(wait) = self.wait {
+            for api in &snapshot.apis {
+                // Starts the reads. The result is taken after the wait.
+                let _ = self.bind_api(api, &groups, node);
+            }
+            self.wait = None;
+            self.secrets
+                .wait(mem::take(&mut self.awaited).values(), wait);
         }
-        let awaited = mem::take(&mut self.awaited);
-        if !awaited.is_empty() {
-            self.secrets.wait(awaited.values(), wait);
-        }
-        // From here on nothing is new, so a failure causes no further read.
-        self.references.generation += 1;
-        let mut rejections = self.keep_groups(snapshot, kept, &groups, node);
-        rejections.extend(self.bind_apis(snapshot, kept, node));
-        self.awaited.clear();
-        rejections
-    }
-
-    /// Replaces each new version of a group that would take an API down by the version before it.
-    fn keep_groups(
-        &mut self,
-        snapshot: &mut ConfigSnapshot,
-        kept: &dyn KeptVersions,
-        groups: &Groups,
-        node: &NodeInfo,
-    ) -> Vec<ObjectRejection> {
         let mut rejections = Vec::new();
         for group in &mut snapshot.shared.groups {
-            let (Some(references), Some(kept)) =
-                (groups.get(&group.id), kept.kept_group(&group.id))
-            else {
+            let Some(references) = groups.get(&group.id) else {
                 continue;
             };
-            let mut users = snapshot
+            let kept = kept.kept_group(&group.id);
+            let users = snapshot
                 .apis
                 .iter()
                 .filter(|api| api.started && api.groups.values().any(|id| *id == group.id));
-            let failed = users.find_map(|api| {
-                let own = self.references_of(api, node);
-                let unbound = self.bind_fields(api, &own.tags, references).err()?;
-                Some(unbound.noting(&format!("for the API {}", api.id)))
-            });
-            if let Some(unbound) = failed {
+            if let Err(unbound) = self.check_group(references, kept.as_ref(), users, node) {
                 rejections.push(unbound.into_rejection(ObjectKind::SharedPolicyGroup, &group.id));
-                *group = kept;
+                *group = kept.unwrap_or_else(|| Arc::clone(group));
             }
         }
+        rejections.extend(self.bind_apis(snapshot, kept, node));
         rejections
+    }
+
+    /// Fails if a version of a group takes down an API that runs with the `kept` version, or else all of its `users`.
+    fn check_group<'a>(
+        &mut self,
+        references: &References,
+        kept: Option<&Arc<SharedPolicyGroupObject>>,
+        users: impl Iterator<Item = &'a Arc<ApiObject>>,
+        node: &NodeInfo,
+    ) -> Result<(), Unbound> {
+        let kept = kept.map(|kept| {
+            self.references
+                .of(kept, node, |kept| kept.definition.clone())
+        });
+        let (mut failure, mut is_usable) = (None, false);
+        for api in users {
+            let own = self.references_of(api, node);
+            let Err(unbound) = self.bind_fields(api, &own.tags, references) else {
+                is_usable = true;
+                continue;
+            };
+            let unbound = unbound.noting(&format!("for the API {}", api.id));
+            if kept
+                .as_ref()
+                .is_some_and(|kept| self.bind_fields(api, &own.tags, kept).is_ok())
+            {
+                return Err(unbound);
+            }
+            failure.get_or_insert(unbound);
+        }
+        failure.filter(|_| !is_usable).map_or(Ok(()), Err)
     }
 
     fn bind_apis(
@@ -199,15 +213,16 @@ impl Binder {
         groups: &Groups,
         node: &NodeInfo,
     ) -> Result<Vec<BoundSecret>, Unbound> {
-        let used = api
-            .groups
-            .values()
-            .filter_map(|id| groups.get_key_value(id));
-        let used: Vec<_> = used.collect();
-        if !api.started || (used.is_empty() && !api.definition.mentions_secrets()) {
+        let uses_groups = api.groups.values().any(|id| groups.contains_key(id));
+        if !api.started || !(uses_groups || api.definition.mentions_secrets()) {
             return Ok(Vec::new());
         }
         let own = self.references_of(api, node);
+        let used = api
+            .groups
+            .iter()
+            .filter(|(name, _)| own.groups.contains(*name));
+        let used = used.filter_map(|(_, id)| groups.get_key_value(id));
         let mut results = vec![self.bind_fields(api, &own.tags, &own)];
         for (id, references) in used {
             let bound = self.bind_fields(api, &own.tags, references);
@@ -235,7 +250,7 @@ impl Binder {
             api: api.id.as_str(),
             tags,
         };
-        let is_new = references.first_seen == self.references.generation;
+        let is_new = self.wait.is_some() && references.first_seen == self.references.generation;
         let results = fields
             .iter()
             .map(|field| self.bind_field(requester, field, is_new));

@@ -2,13 +2,16 @@
 
 use std::{
     any::Any,
-    collections::HashMap,
+    collections::{HashMap, HashSet},
     sync::{Arc, Weak},
 };
 
 use serde_json::{Map, Value};
 use tidegate_edge_core::compile::NodeInfo;
-use tidegate_model::Violation;
+use tidegate_model::{
+    Violation,
+    api::{Api, NATIVE_KAFKA},
+};
 use tidegate_policies::secrets::{SecretField, find_secrets};
 
 /// What an API or a shared policy group refers to on this edge.
@@ -17,6 +20,8 @@ pub(super) struct References {
     pub(super) fields: Result<Vec<SecretField>, Violation>,
     /// The sharding tags of an API.
     pub(super) tags: Vec<String>,
+    /// The shared policy groups that its steps name.
+    pub(super) groups: HashSet<String>,
     /// The number of the compilation that saw this version first.
     pub(super) first_seen: u64,
 }
@@ -44,6 +49,9 @@ impl ReferenceCache {
             let references = References {
                 fields: found.into_iter().collect(),
                 tags: texts(definition.get("tags")),
+                groups: Api::from_canonical(&definition)
+                    .map(|api| used_groups(&api, node))
+                    .unwrap_or_default(),
                 first_seen: self.generation,
             };
             (Arc::downgrade(object) as _, Arc::new(references))
@@ -65,9 +73,40 @@ fn is_used(node: &NodeInfo, list: &str, part: &Map<String, Value>) -> bool {
         "plans" => node
             .tags
             .accepts_plan(&texts(part.get("tags")).into_iter().collect()),
+        // Kafka APIs have one endpoint, whatever its tenants.
+        "endpoints" if part.get("type").is_some_and(|kind| kind == NATIVE_KAFKA) => true,
         "endpoints" => node.serves_tenants(&texts(part.get("tenants"))),
+        "endpointGroups" => {
+            let endpoints = part
+                .get("endpoints")
+                .and_then(Value::as_array)
+                .into_iter()
+                .flatten();
+            let discovery = part
+                .get("services")
+                .and_then(|services| services.get("discovery"));
+            let mut parts = endpoints
+                .map(|one| ("endpoints", one))
+                .chain(discovery.map(|one| ("discovery", one)));
+            parts.any(|(list, part)| {
+                part.as_object()
+                    .is_some_and(|part| is_used(node, list, part))
+            })
+        }
         _ => part.get("enabled") != Some(&Value::Bool(false)),
     }
+}
+
+fn used_groups(api: &Api, node: &NodeInfo) -> HashSet<String> {
+    let plans = api
+        .plans
+        .iter()
+        .filter(|plan| node.tags.accepts_plan(&plan.tags));
+    let flows = plans.flat_map(|plan| &plan.flows).chain(&api.flows);
+    let steps = flows.flat_map(|flow| flow.request.iter().chain(&flow.response));
+    steps
+        .filter_map(|step| step.shared_policy_group().map(str::to_owned))
+        .collect()
 }
 
 fn texts(list: Option<&Value>) -> Vec<String> {

@@ -74,7 +74,14 @@ impl Secrets {
         subscriptions: impl IntoIterator<Item = &'a Subscription>,
         limit: Duration,
     ) {
-        let reads = join_all(subscriptions.into_iter().map(Subscription::settled));
+        let reads: Vec<_> = subscriptions
+            .into_iter()
+            .map(Subscription::settled)
+            .collect();
+        if reads.is_empty() {
+            return;
+        }
+        let reads = join_all(reads);
         // After a timeout the subscriptions say that they are still pending.
         let _ = self.runtime.block_on(async { timeout(limit, reads).await });
     }

@@ -11,7 +11,7 @@ use tidegate_sync::edge::{Alarm, AlarmCode, Input, MinRevisions, Preparation};
 use tidegate_view::VerifiedView;
 
 use crate::{
-    activation::Activation,
+    activation::{Activation, Trigger},
     cache::{Cache, CacheWriter, Part, StoreError},
     node_state::NodeState,
     query_handlers::QueryHandlers,
@@ -118,7 +118,7 @@ pub(super) async fn prepare(local: Arc<Local>, preparation: Preparation) -> Inpu
         // Stored first, so that the next process knows of a version that crashes this one.
         let view = Arc::clone(&preparation.view);
         working.write_cache(|writer| writer.store_view(preparation));
-        let rejections = working.activation.prepare(&view);
+        let rejections = working.activation.prepare(&view, Trigger::Update);
         working.store_last_known_good();
         rejections
     });

@@ -79,6 +79,10 @@ pub fn compile(
             .filter(|existing| !existing.api.is_unavailable);
         let Some((api, source)) = compile_object(object, existing, node, &shared, &mut rejected)
         else {
+            // Its secret may have an invalid value, which the next rotation corrects.
+            if snapshot.shared.secrets.contains_key(object.id.as_str()) {
+                apis.extend(unavailable_api(object, previous, node, &shared));
+            }
             continue;
         };
         let sources = subscriptions.remove(object.id.as_str()).unwrap_or_default();

@@ -1,6 +1,12 @@
 //! What is known about one secret, shared between its task and its users.
 
-use std::{sync::Arc, time::Duration};
+use std::{
+    sync::{
+        Arc,
+        atomic::{AtomicBool, Ordering},
+    },
+    time::Duration,
+};
 
 use tidegate_secret::{SecretData, SecretPath};
 use tokio::{
@@ -18,6 +24,8 @@ pub(super) struct Entry {
     pub(super) state: watch::Sender<EntryState>,
     /// Wakes the task for a requested read.
     pub(super) read_requested: Notify,
+    /// Whether it has had a subscriber since its task last looked.
+    pub(super) was_used: AtomicBool,
 }
 
 #[derive(Debug)]
@@ -104,10 +112,12 @@ impl Entry {
                 reads_served: 0,
             }),
             read_requested: Notify::new(),
+            was_used: AtomicBool::new(true),
         }
     }
 
     pub(super) fn subscribe(self: &Arc<Self>) -> Subscription {
+        self.was_used.store(true, Ordering::Relaxed);
         Subscription {
             entry: Arc::clone(self),
             state: self.state.subscribe(),

@@ -1,6 +1,10 @@
 //! The providers of an edge, and the secrets that are read from them.
 
-use std::{collections::HashMap, sync::Arc, time::Duration};
+use std::{
+    collections::HashMap,
+    sync::{Arc, atomic::Ordering},
+    time::Duration,
+};
 
 use parking_lot::Mutex;
 use tidegate_secret::SecretPath;
@@ -125,11 +129,12 @@ impl SecretStore {
         let mut refresher =
             Refresher::new(Arc::clone(&entry), Arc::clone(source), self.changes.clone());
         let (entries, mut is_stopping) = (Arc::clone(&self.entries), self.is_stopping.subscribe());
+        let changes = self.changes.clone();
         let _entered = self.runtime.enter();
         self.tasks.spawn("secret", async move {
             tokio::select! {
                 _ = refresher.run() => {}
-                () = remove_when_unused(&entry, &entries) => {}
+                () = remove_when_unused(&entry, &entries, &changes) => {}
                 _ = is_stopping.changed() => {}
             }
             refresher.revoke().await;
@@ -171,16 +176,19 @@ impl SecretStore {
 }
 
 /// Returns after the entry has had no subscriber for [`UNUSED_TIMEOUT`] and is removed.
-async fn remove_when_unused(entry: &Entry, entries: &Entries) {
-    let mut was_unused = false;
+async fn remove_when_unused(entry: &Entry, entries: &Entries, changes: &watch::Sender<()>) {
     loop {
         tokio::time::sleep(UNUSED_TIMEOUT).await;
         // Under the lock, because subscribing takes it too.
         let mut entries = entries.lock();
-        if was_unused && entry.state.is_closed() {
+        if !entry
+            .was_used
+            .swap(!entry.state.is_closed(), Ordering::Relaxed)
+        {
+            // A secret that was rejected for the limit fits now.
+            changes.send_if_modified(|()| entries.len() == SECRETS_MAX);
             entries.remove(&entry.path);
             return;
         }
-        was_unused = entry.state.is_closed();
     }
 }

@@ -13,7 +13,7 @@ use super::{
     link::{Link, Stage, StreamState, Transfer},
     outbox::Outbox,
     queries::Queries,
-    receive::{Complete, Received, Receiving, Target},
+    receive::{Received, Receiving, Target},
     reply::{credit, credit_chunk, hello, nack_items, nack_message, send},
     trust::Trust,
     walk::{DiffStep, Walking},

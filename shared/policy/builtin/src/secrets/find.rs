@@ -1,11 +1,15 @@
 //! Finds the secret references of a definition.
 
+use std::collections::HashSet;
+
 use serde_json::{Map, Value};
 use tidegate_expression::{SecretUse, Template};
 use tidegate_model::Violation;
 
 use super::fields::accepts_secrets;
 
+/// Keeps one definition from using up the limit of an edge.
+const SECRETS_MAX: usize = 100;
 const CONFIGURATIONS: [&str; 3] = [
     "configuration",
     "sharedConfiguration",
@@ -41,6 +45,14 @@ pub fn find_secrets(
         found: Vec::new(),
     };
     finder.visit(document, None);
+    let mut paths = HashSet::new();
+    let mut fields = finder.found.iter().flatten();
+    if let Some(field) =
+        fields.find(|field| paths.insert(&field.secret.path) && paths.len() > SECRETS_MAX)
+    {
+        let expected = format!("at most {SECRETS_MAX} different secrets in a definition");
+        return vec![Err(Violation::new(&field.path, "#secrets", expected))];
+    }
     finder.found
 }
 
@@ -172,6 +184,21 @@ mod tests {
             "blocked resources[0].configuration.body",
         ];
         assert_eq!(found(&document), expected);
+    }
+
+    #[test]
+    fn a_definition_has_a_limit_of_secrets() {
+        let document = |count: usize| {
+            let url: String = (0..count)
+                .map(|index| format!("{{#secrets.get('/v/{index}')}}"))
+                .collect();
+            json!({"steps": [{"policy": "policy-http-callout", "configuration": {"url": url}}]})
+        };
+        assert_eq!(found(&document(SECRETS_MAX)).len(), SECRETS_MAX);
+        assert_eq!(
+            found(&document(SECRETS_MAX + 1)),
+            ["blocked steps[0].configuration.url"]
+        );
     }
 
     #[test]

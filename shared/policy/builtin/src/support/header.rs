@@ -6,7 +6,7 @@ use std::borrow::Cow;
 use http::{HeaderMap, HeaderName, HeaderValue};
 use schemars::JsonSchema;
 use serde::Deserialize;
-use tidegate_expression::{Needs, Scope, Template};
+use tidegate_expression::{Needs, SECRETS, Scope, Template};
 use tidegate_policy::ConfigError;
 
 /// A header with a value that may contain expressions.
@@ -114,6 +114,11 @@ impl CompiledHeader {
                 self.name
             )),
         }
+    }
+
+    /// Whether its value reads a secret, so that a request must not be sent without it.
+    pub(crate) fn reads_secret(&self) -> bool {
+        matches!(&self.source, Source::Computed(template) if template.mentions(SECRETS))
     }
 
     /// The header that is set.

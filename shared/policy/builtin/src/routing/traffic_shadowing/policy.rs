@@ -91,9 +91,12 @@ impl Shadow {
             headers.remove(name);
         }
         for header in &self.headers {
-            // As in the reference engine, a header whose value fails to evaluate is omitted.
-            if let Ok(Some(value)) = header.value(exchange) {
-                header.put(value, &mut headers)?;
+            match header.value(exchange) {
+                Ok(Some(value)) => header.put(value, &mut headers)?,
+                // The copy would carry the client's header of that name.
+                Err(cause) if header.reads_secret() => return Err(cause),
+                // As in the reference engine, any other header whose value fails to evaluate is omitted.
+                Ok(None) | Err(_) => {}
             }
         }
         let body = exchange.request.content.bytes();
