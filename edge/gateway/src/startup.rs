@@ -57,6 +57,9 @@ const READY_POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// Runs an edge until it receives a stop signal.
 pub(crate) fn run(config: &Config, secrets: &Secrets) -> anyhow::Result<()> {
+    if let Some(directories) = &config.store_dirs {
+        tidegate_keystore::confine_files(directories.clone());
+    }
     let (planes, query_sources) = wiring::data_planes(config);
     open_files::raise_limit(planes.open_files_max());
     fs::create_dir_all(&config.data_dir)

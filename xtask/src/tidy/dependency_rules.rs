@@ -425,6 +425,7 @@ pub(super) const RULES: &[Rule] = &[
             "tidegate-edge-http",
             "tidegate-edge-transport",
             "tidegate-model",
+            "tidegate-secret",
         ],
         never: &["tonic"],
     },

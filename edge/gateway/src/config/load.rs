@@ -10,7 +10,6 @@ use std::{
 
 use tidegate_edge_core::{
     access_log::{AccessLogTarget, SampleRate},
-    discovery::TokenRule,
     outbound::OutboundSettings,
     plan::ApiKeyLocation,
 };
@@ -23,6 +22,7 @@ use tidegate_telemetry::LogFormat;
 
 use super::{
     error::{ConfigError, invalid},
+    file_access::{store_dirs, token_rule},
     listen::listen,
     raw::RawConfig,
     settings::{Config, Control, CounterStore, Counters, HttpLimits, Identity, JoinSource},
@@ -54,6 +54,7 @@ pub(super) const LISTS: &[&str] = &[
     "forwarded-fields",
     "forwarded-headers",
     "proxy-protocol",
+    "store-dirs",
     "tags",
     "tcp",
     "trusted-proxies",
@@ -79,7 +80,7 @@ impl Config {
         let listen = listen(&raw)?;
         let forwarding = forwarding(&raw)?;
         let limits = limits(&raw)?;
-        let token_rule = token_rule(&raw)?;
+        let (token_rule, store_dirs) = (token_rule(&raw)?, store_dirs(&raw));
         let counters = Counters {
             store: counter_store(raw.rate_limit_store.as_deref(), raw.rate_limit_redis)?,
             shared_max: counters_max(raw.rate_limit_counters)?,
@@ -113,6 +114,7 @@ impl Config {
             policy_settings,
             forwarding,
             token_rule,
+            store_dirs,
             outbound: OutboundSettings {
                 addresses: if raw.allow_link_local.unwrap_or(false) {
                     AddressRule::Any
@@ -293,28 +295,6 @@ pub(super) fn forwarding(raw: &RawConfig) -> Result<Forwarding, ConfigError> {
             .map_err(invalid_setting("endpoint-ids"))?
             .unwrap_or_default(),
     })
-}
-
-/// Restricts token files on an edge with secret providers, whose credentials are files that a definition could name.
-fn token_rule(raw: &RawConfig) -> Result<TokenRule, ConfigError> {
-    let has_providers = raw.secret_providers.iter().flatten().next().is_some();
-    let Some(urls) = raw
-        .discovery_token_urls
-        .as_deref()
-        .or(has_providers.then_some(""))
-    else {
-        return Ok(TokenRule::Any);
-    };
-    let urls = urls.split(',').map(str::trim).filter(|url| !url.is_empty());
-    let urls = urls.map(|url| match url.split_once("://") {
-        Some(("http" | "https", _)) => Ok(url.to_owned()),
-        _ => Err(invalid(
-            "discovery-token-urls",
-            url,
-            "a URL such as https://host:6443",
-        )),
-    });
-    Ok(TokenRule::Listed(urls.collect::<Result<_, _>>()?))
 }
 
 /// Parses the system proxy. The URL may contain a password, so errors do not echo it.

@@ -2,6 +2,7 @@
 
 mod description;
 mod error;
+mod file_access;
 mod kafka;
 mod listen;
 mod load;

@@ -141,6 +141,10 @@ pub(crate) struct RawConfig {
     /// own cluster. If unset: any server, or none on an edge with secret providers.
     #[arg(long, env = "TIDEGATE_DISCOVERY_TOKEN_URLS", value_name = "URLS")]
     pub(crate) discovery_token_urls: Option<String>,
+    /// Directories in which definitions may name key stores, certificates and token files, comma-separated. If unset:
+    /// any, or none on an edge whose secret providers have access rules.
+    #[arg(long, env = "TIDEGATE_STORE_DIRS", value_name = "DIRS")]
+    pub(crate) store_dirs: Option<String>,
     /// Proxies whose `X-Forwarded-…` and `Forwarded` headers are trusted: addresses and networks,
     /// comma-separated, or empty to trust none. If unset, `X-Forwarded-For` is trusted from any
     /// client.
@@ -282,6 +286,7 @@ impl RawConfig {
             allow_link_local: self.allow_link_local.or(other.allow_link_local),
             system_proxy: self.system_proxy.or(other.system_proxy),
             discovery_token_urls: self.discovery_token_urls.or(other.discovery_token_urls),
+            store_dirs: self.store_dirs.or(other.store_dirs),
             trusted_proxies: self.trusted_proxies.or(other.trusted_proxies),
             proxy_protocol: self.proxy_protocol.or(other.proxy_protocol),
             forwarded_headers: self.forwarded_headers.or(other.forwarded_headers),

@@ -32,6 +32,8 @@ pub(crate) struct Config {
     pub(crate) forwarding: Forwarding,
     pub(crate) outbound: OutboundSettings,
     pub(crate) token_rule: TokenRule,
+    /// The directories whose files definitions may name; `None` for all.
+    pub(crate) store_dirs: Option<Vec<PathBuf>>,
     pub(crate) access_log: Option<AccessLogTarget>,
     pub(crate) access_log_sample_rate: SampleRate,
     pub(crate) limits: HttpLimits,

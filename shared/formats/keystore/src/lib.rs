@@ -17,5 +17,5 @@ mod tests;
 pub use error::StoreError;
 pub use identity::Identity;
 pub use pem::{pem_certificates, pem_identity};
-pub use source::{decode_content, read_file};
+pub use source::{confine_files, decode_content, read_file};
 pub use store::{StoreAccess, identity, trusted_certificates};
