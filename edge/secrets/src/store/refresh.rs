@@ -49,7 +49,7 @@ impl Refresher {
             let next_call = self.schedule.next_call;
             tokio::select! {
                 () = sleep_until(expires_at.map_or(next_call, |end| end.min(next_call))) => {}
-                () = entry.read_requested.notified() => {}
+                () = read_request(&entry) => {}
                 Some(()) = events.next() => {}
             }
         }
@@ -116,6 +116,13 @@ impl Refresher {
             }
             (None, Some(error)) => tracing::warn!(secret, %error, "secret has no value"),
         }
+    }
+}
+
+/// Waits for a request that no read has served.
+async fn read_request(entry: &Entry) {
+    while !entry.state.borrow().is_pending() {
+        entry.read_requested.notified().await;
     }
 }
 

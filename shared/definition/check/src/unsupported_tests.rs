@@ -76,7 +76,7 @@ fn a_group_may_read_secrets_but_the_organisation_may_not() {
     let group =
         json!({"id": "g", "name": "g", "apiType": "proxy", "phase": "request", "steps": steps});
     assert!(blockers(AssetKind::SharedPolicyGroup, group).is_empty());
-    let organization = json!({"id": "o", "name": "o", "flows": [{"request": steps}]});
+    let organization = json!({"id": "DEFAULT", "name": "o", "flows": [{"request": steps}]});
     assert_eq!(
         blockers(AssetKind::Organization, organization),
         ["flows[0].request[0].configuration.addHeaders[0].value"]
