@@ -12,6 +12,7 @@ mod definitions;
 mod dev;
 mod dynamic_values;
 mod edges;
+mod encrypted_properties;
 mod failures;
 mod gitops;
 mod gravitee;

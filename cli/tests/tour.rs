@@ -74,6 +74,18 @@ fn edges_join_and_keys_are_replaced_as_written() -> anyhow::Result<()> {
 }
 
 #[test]
+fn a_secret_is_read_and_rotated_as_written() -> anyhow::Result<()> {
+    let directory = tempfile::tempdir()?;
+    // The commands run in the system's directory.
+    let secrets = format!("{:?}", directory.path().join("secrets"));
+    let settings = first_settings("docs/secrets.md")?.replace("\"secrets\"", &secrets);
+    let file = directory.path().join("edge.toml").display().to_string();
+    std::fs::write(&file, settings)?;
+    let system = System::start_in(TIDEGATE, directory.path(), &["--edge-config", &file])?;
+    run_page_on(&system, "docs/secrets.md", 5)
+}
+
+#[test]
 #[ignore = "needs grpcurl, which `make peers` installs"]
 fn the_grpc_api_is_called_as_written() -> anyhow::Result<()> {
     run_page("docs/control-plane.md", 8)
@@ -95,11 +107,27 @@ impl Drop for Background<'_> {
     }
 }
 
+fn read_page(page: &str) -> std::io::Result<String> {
+    std::fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join("..").join(page))
+}
+
+/// Returns the first TOML block of a page.
+fn first_settings(page: &str) -> anyhow::Result<String> {
+    let page = read_page(page)?;
+    let settings = page
+        .split("```toml\n")
+        .nth(1)
+        .and_then(|rest| rest.split("```").next());
+    Ok(settings.context("the page has no settings")?.to_owned())
+}
+
 /// Runs the commands of a page, which must have more than `min_steps`.
 fn run_page(page: &str, min_steps: usize) -> anyhow::Result<()> {
-    let system = System::start(TIDEGATE, &[])?;
-    let page = Path::new(env!("CARGO_MANIFEST_DIR")).join("..").join(page);
-    let steps = steps(&std::fs::read_to_string(page)?);
+    run_page_on(&System::start(TIDEGATE, &[])?, page, min_steps)
+}
+
+fn run_page_on(system: &System, page: &str, min_steps: usize) -> anyhow::Result<()> {
+    let steps = steps(&read_page(page)?);
     ensure!(
         steps.len() > min_steps,
         "only {} commands found",

@@ -53,6 +53,18 @@ const CASES: &[Case] = &[
         key: None,
     },
     Case {
+        name: "keyless with a property in a header",
+        security: "key-less",
+        steps: PROPERTY_STEP,
+        key: None,
+    },
+    Case {
+        name: "keyless with a secret in a header",
+        security: "key-less",
+        steps: SECRET_STEP,
+        key: None,
+    },
+    Case {
         name: "API key + rate limit + header policy",
         security: "api-key",
         steps: LIMIT_AND_HEADER_STEPS,
@@ -62,6 +74,11 @@ const CASES: &[Case] = &[
 
 const HEADER_STEP: &str = r#"{"policy": "transform-headers",
     "configuration": {"addHeaders": [{"name": "X-Bench", "value": "yes"}]}}"#;
+const PROPERTY_STEP: &str = r#"{"policy": "transform-headers",
+    "configuration": {"addHeaders": [{"name": "X-Bench", "value": "{#api.properties['token']}"}]}}"#;
+/// The edge under test has this secret, with a value as long as that of the property.
+const SECRET_STEP: &str = r#"{"policy": "transform-headers",
+    "configuration": {"addHeaders": [{"name": "X-Bench", "value": "{#secrets.get('/vault/secret/shop:token')}"}]}}"#;
 const LIMIT_AND_HEADER_STEPS: &str = r#"{"policy": "rate-limit",
     "configuration": {"rate": {"limit": 1000000, "periodTime": 1, "periodTimeUnit": "MINUTES"}}},
     {"policy": "transform-headers", "configuration": {"addHeaders": [{"name": "X-Bench", "value": "yes"}]}}"#;
@@ -199,6 +216,7 @@ fn definition(case: &Case, upstream: SocketAddr) -> String {
         "endpointGroups": [{{"name": "default", "type": "http-proxy", "endpoints": [
             {{"name": "upstream", "type": "http-proxy", "configuration": {{"target": "http://{upstream}"}}}}]}}],
         "plans": [{{"id": "plan", "name": "Plan", "security": {{"type": "{security}"}}, "status": "published"}}],
+        "properties": [{{"key": "token", "value": "0123456789abcdef0123456789abcdef"}}],
         "flows": [{flows}]}}"#
     )
 }

@@ -29,6 +29,11 @@ impl Gateway {
 
     /// Like [`Gateway::start`], with extra settings as environment variables.
     pub(crate) fn start_with(settings: &[(&str, &str)]) -> anyhow::Result<Self> {
+        Self::launch(&[], settings)
+    }
+
+    /// Like [`Gateway::start_with`], with more arguments for `tidegate dev`.
+    pub(crate) fn launch(arguments: &[&str], settings: &[(&str, &str)]) -> anyhow::Result<Self> {
         let address = own_address();
         let plain = format!("{address}:9092");
         let environment = [
@@ -37,7 +42,11 @@ impl Gateway {
             ("TIDEGATE_KAFKA_DOMAIN", DOMAIN),
         ];
         let environment = [&environment[..], settings].concat();
-        let system = System::start_with(TIDEGATE, &["--no-sample"], &environment)?;
+        let system = System::start_with(
+            TIDEGATE,
+            &[&["--no-sample"], arguments].concat(),
+            &environment,
+        )?;
         Ok(Self { system, address })
     }
 

@@ -11,3 +11,4 @@ mod isolation;
 mod login_client;
 mod peers;
 mod policies;
+mod secrets;

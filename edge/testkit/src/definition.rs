@@ -8,6 +8,7 @@ use tidegate_model::{
     ApiId, ApiObject, ApplicationId, ConfigSnapshot, Epoch, KeyObject, PlanId, Revision, Secret,
     SubscriptionId, SubscriptionObject,
 };
+use tidegate_secret::{ApiSecrets, BoundSecret, SecretData, SecretPath};
 
 /// The key under which API keys are hashed.
 pub const PEPPER: &[u8] = b"pepper";
@@ -111,4 +112,20 @@ pub fn snapshot(
         shared: Default::default(),
         api_key_pepper: Secret::new(PEPPER.to_vec()),
     }
+}
+
+/// The secrets of an API that reads one: `/vault/secret/shop`, with these keys and values.
+pub fn secrets(values: &[(&str, &str)]) -> Arc<ApiSecrets> {
+    let values = values.iter().map(|(key, value)| (*key, value.as_bytes()));
+    Arc::new(ApiSecrets::from_iter([BoundSecret {
+        path: SecretPath::new("vault", "secret/shop").unwrap(),
+        key: None,
+        data: Arc::new(SecretData::new(values).unwrap()),
+        is_deploy_time: true,
+    }]))
+}
+
+/// An expression that reads a key of [`secrets`].
+pub fn secret(key: &str) -> String {
+    format!("{{#secrets.get('/vault/secret/shop:{key}')}}")
 }

@@ -141,3 +141,30 @@ async fn renewal_backs_off_with_wrong_clock() -> Outcome {
     assert!(begun.elapsed() > Duration::from_millis(1500));
     Ok(())
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_certificate_in_a_secret_is_reloaded() -> Outcome {
+    install_provider();
+    let (directory, node) = published().await?;
+    let secret = directory.path().join("tls");
+    fs::create_dir(&secret)?;
+    let first = renew(&secret)?;
+    let config = directory.path().join("edge.toml");
+    let settings = format!(
+        "https = '127.0.0.1:0'
+        tls-cert = 'secret://file/tls:edge.pem'
+        tls-key = 'secret://file/tls:edge.key'
+        secret-providers = [{{type = 'file', poll-interval = '100ms', directory = {:?}}}]",
+        directory.path()
+    );
+    fs::write(&config, settings)?;
+    let settings = [&*format!("--config={}", config.display())];
+    let edge = Edge::start_with(directory.path(), node.address, &settings).await?;
+    let address = edge.https().ok_or("no address for HTTPS")?;
+    assert!(presents(address, &first)?);
+    let second = renew(&secret)?;
+    eventually("the new certificate", || async {
+        presents(address, &second).ok()?.then_some(())
+    })
+    .await
+}

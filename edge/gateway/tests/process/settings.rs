@@ -1,21 +1,26 @@
 //! Tests of the settings that the process reads from its environment.
 
-use std::process::Command;
+use std::process::{Command, Output};
 
-/// Returns the output of `--check-config` with these variables and flags, and nothing else set.
+/// Runs `--check-config` with these variables and flags, and nothing else set.
 #[expect(clippy::unwrap_used, reason = "a panic fails the calling test")]
-fn settings(variables: &[(&str, &str)], flags: &[&str]) -> String {
-    let output = Command::new(env!("CARGO_BIN_EXE_tidegate-edge"))
+fn check(variables: &[(&str, &str)], flags: &[&str]) -> Output {
+    Command::new(env!("CARGO_BIN_EXE_tidegate-edge"))
         .env_clear()
         .env("TIDEGATE_CONTROL", "https://127.0.0.1:7400")
         .envs(variables.iter().copied())
         .arg("--check-config")
         .args(flags)
         .output()
-        .unwrap();
+        .unwrap()
+}
+
+/// Returns the output of a check that succeeds.
+fn settings(variables: &[(&str, &str)], flags: &[&str]) -> String {
+    let output = check(variables, flags);
     let stderr = String::from_utf8_lossy(&output.stderr);
     assert!(output.status.success(), "{stderr}");
-    String::from_utf8(output.stdout).unwrap()
+    String::from_utf8_lossy(&output.stdout).into_owned()
 }
 
 fn has(settings: &str, line: &str) -> bool {
@@ -43,4 +48,76 @@ fn variables_set_what_flags_do_not() {
     let from_flags = settings(&variables, &["--workers", "2", "--access-log", "-"]);
     assert!(has(&from_flags, "workers = 2"), "{from_flags}");
     assert!(has(&from_flags, "access-log = \"-\""), "{from_flags}");
+}
+
+const PROVIDERS: &str = "
+[[secret-providers]]
+type = 'env'
+prefix = 'SECRET_'
+allow = [{paths = 'shop', apis = 'shop'}]
+
+[[secret-providers]]
+type = 'vault'
+address = 'http://127.0.0.1:1'
+auth = {method = 'token', token = 'inline-token'}
+";
+
+#[test]
+fn settings_may_be_secrets_and_are_shown_as_references() {
+    let file = tempfile::NamedTempFile::new().unwrap();
+    let flags = ["--config", file.path().to_str().unwrap()];
+    let text = "system-proxy = 'secret://env/PROXY'\npolicy-settings.key = 'secret://env/PROXY'";
+    std::fs::write(&file, format!("{text}{PROVIDERS}")).unwrap();
+    let variables = [("SECRET_PROXY", "http://me:hunter2@proxy:3128")];
+    let shown = settings(&variables, &flags);
+    assert!(
+        has(&shown, "system-proxy = \"secret://env/PROXY\""),
+        "{shown}"
+    );
+    assert!(has(&shown, "\"key\" = \"secret://env/PROXY\""), "{shown}");
+    assert!(has(&shown, "paths = [\"shop\"]"), "{shown}");
+    assert!(
+        !shown.contains("hunter2") && !shown.contains("inline-token"),
+        "{shown}"
+    );
+    std::fs::write(&file, shown.replace("# token is set", "token = 'again' #")).unwrap();
+    assert_eq!(settings(&variables, &flags), shown);
+}
+
+#[test]
+fn a_setting_whose_secret_cannot_be_used_is_named_without_its_value() {
+    let file = tempfile::NamedTempFile::new().unwrap();
+    for (text, expected) in [
+        (
+            "region = 'secret://env/NONE'",
+            "region: secret://env/NONE: not found",
+        ),
+        (
+            "region = 'secret://aws/a'",
+            "region: secret://aws/a: this edge has no secret provider",
+        ),
+        (
+            "region = 'secret://env'",
+            "expected a reference of the form",
+        ),
+        (
+            "drain-delay = 'secret://env/KEY'",
+            "--drain-delay \"*****\"",
+        ),
+        (
+            "[[secret-providers]]\nadress = ''",
+            "secret-providers[0].adress: unknown setting; did you mean address?",
+        ),
+    ] {
+        std::fs::write(&file, format!("{text}{PROVIDERS}")).unwrap();
+        let output = check(
+            &[("SECRET_KEY", "hunter2")],
+            &["--config", file.path().to_str().unwrap()],
+        );
+        let stderr = String::from_utf8_lossy(&output.stderr);
+        assert!(
+            !output.status.success() && stderr.contains(expected),
+            "{stderr}"
+        );
+    }
 }

@@ -22,7 +22,7 @@ use tidegate_edge_http::{
     compile::{Compilation, compile},
     metrics::{Metrics, TrafficMetrics},
 };
-use tidegate_edge_testkit::definition::{object, snapshot};
+use tidegate_edge_testkit::definition::{object, secrets, snapshot};
 use tidegate_edge_transport::{
     bind::{ListenAddresses, Workers, start_workers},
     server::Limits,
@@ -52,6 +52,14 @@ impl Edge {
             definitions.into_iter().map(object).collect(),
             Vec::new(),
         ))
+    }
+
+    /// Serves one definition that reads these values of [`secrets`].
+    pub fn with_secrets(definition: Value, values: &[(&str, &str)]) -> Self {
+        let api = object(definition);
+        let mut configuration = snapshot(1, vec![Arc::clone(&api)], Vec::new());
+        configuration.shared.secrets = [(api.id.to_string(), secrets(values))].into();
+        Self::start(&configuration)
     }
 
     pub fn start(configuration: &ConfigSnapshot) -> Self {

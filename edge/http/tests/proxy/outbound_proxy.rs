@@ -8,7 +8,7 @@ use std::{
 };
 
 use serde_json::{Value, json};
-use tidegate_edge_testkit::definition::api;
+use tidegate_edge_testkit::definition::{api, secret};
 
 use crate::{client::get, edge::Edge, upstream::Upstream};
 
@@ -129,4 +129,25 @@ fn proxy_rejection_is_502() {
     let edge = Edge::serving(vec![through(&upstream.url(), settings)]);
     assert_eq!(get(edge.address, "/a", &[]).status, 502);
     assert_eq!(upstream.served(), 0);
+}
+
+#[test]
+fn the_address_and_the_login_of_a_proxy_may_be_secrets() {
+    let upstream = Upstream::echo("behind");
+    let (sender, receiver) = channel();
+    let port = proxy(http_connect, sender).port().to_string();
+    let values = [
+        ("host", "127.0.0.1"),
+        ("port", &port),
+        ("username", "me"),
+        ("password", "secret"),
+    ];
+    let mut settings = json!({"enabled": true, "type": "HTTP"});
+    for (field, _) in values {
+        settings[field] = secret(field).into();
+    }
+    let target = format!("http://localhost:{}", upstream.address.port());
+    let edge = Edge::with_secrets(through(&target, settings), &values);
+    assert_eq!(get(edge.address, "/a", &[]).status, 200);
+    assert_eq!(requested_targets(&receiver).len(), 1);
 }

@@ -14,7 +14,7 @@ use rustls::{
 };
 use rustls_pki_types::{PrivateKeyDer, pem::PemObject as _};
 use serde_json::{Value, json};
-use tidegate_edge_testkit::definition::api;
+use tidegate_edge_testkit::definition::{api, secret};
 
 use crate::{client::get, edge::Edge};
 
@@ -182,4 +182,18 @@ fn stores_may_be_files_of_the_edge() {
         },
     });
     assert_eq!(status(&authority.upstream("localhost"), &ssl), 200);
+}
+
+#[test]
+fn stores_may_be_secrets() {
+    let authority = Authority::new();
+    let mut definition = api("api", "/", &[&authority.upstream("localhost")]);
+    definition["endpointGroups"][0]["sharedConfiguration"]["ssl"] = json!({
+        "trustStore": {"type": "PEM", "content": secret("ca")},
+        "keyStore": {"type": "PEM", "certContent": secret("certificate"), "keyContent": secret("key")},
+    });
+    let (ca, (certificate, key)) = (authority.issuer.pem(), authority.issue("edge"));
+    let values = [("ca", &*ca), ("certificate", &certificate), ("key", &key)];
+    let edge = Edge::with_secrets(definition, &values);
+    assert_eq!(get(edge.address, "/", &[]).status, 200);
 }

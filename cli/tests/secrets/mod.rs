@@ -1,0 +1,7 @@
+//! Secrets from providers, through a whole system.
+
+mod failures;
+mod fields;
+pub(crate) mod fixture;
+mod rotation;
+mod vault;
