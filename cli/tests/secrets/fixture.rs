@@ -113,7 +113,7 @@ pub(super) fn status(system: &System, path: &str) -> anyhow::Result<u16> {
 pub(super) fn until_state(system: &System, reference: &str, state: &str) -> anyhow::Result<Value> {
     tidegate_testkit::wait_for(&format!("{reference} to be {state}"), TEST_TIMEOUT, || {
         let edge = system.json(&["edges", "describe", "edge-1"])?;
-        let mut secrets = edge["secrets"]["secrets"].as_array().into_iter().flatten();
+        let mut secrets = edge["secrets"].as_array().into_iter().flatten();
         Ok(secrets
             .find(|one| one["reference"] == reference && one["state"] == state)
             .cloned())

@@ -49,7 +49,7 @@ fn an_edge_outlasts_a_sealed_vault_and_recovers_after_a_restart() -> anyhow::Res
     vault.seal()?;
     until_state(&system, "/vault/secret/shop", "STALE")?;
     until_response_has(&system, "/shop", &["key-1"])?;
-    let doctor = system.run(&["doctor"])?.stdout;
+    let doctor = system.run(&["cluster", "doctor"])?.stdout;
     assert!(
         doctor.contains("/vault/secret/shop") && doctor.contains("sealed"),
         "{doctor}"
@@ -152,7 +152,7 @@ fn no_value_is_in_any_file_log_or_output_of_the_system() -> anyhow::Result<()> {
     ] {
         outputs += &system.ok(command)?;
     }
-    outputs += &system.run(&["doctor"])?.stdout;
+    outputs += &system.run(&["cluster", "doctor"])?.stdout;
     for path in ["/metrics", "/_node", "/_node/apis", "/_node/endpoints"] {
         outputs += &http::get(system.address("edges", 0, "technical")?, path)?.text();
     }

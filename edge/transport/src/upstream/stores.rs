@@ -20,7 +20,7 @@ pub enum TlsStoreError {
         source: StoreError,
     },
     /// A file the configuration names cannot be read on this edge.
-    #[error("cannot read {file}")]
+    #[error("cannot read {file}: {source}")]
     File {
         /// Path in the definition.
         path: String,
