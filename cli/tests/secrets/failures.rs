@@ -34,7 +34,7 @@ fn an_api_is_unavailable_until_its_secret_exists_and_after_it_is_deleted() -> an
 
     files.set("token", "token-1")?;
     until_response_has(&system, "/shop", &["token-1"])?;
-    eventually("the rejection to be withdrawn", TEST_TIMEOUT, || {
+    eventually("the rejection to be cleared", TEST_TIMEOUT, || {
         let edge = system.json(&["edges", "describe", "edge-1"])?;
         Ok(edge["refusals"].as_array().is_none_or(Vec::is_empty))
     })?;

@@ -8,7 +8,7 @@ use tokio::time::Instant;
 use super::entry::Value;
 use crate::provider::{Lease, Read, ReadError};
 
-/// How long a value must stay missing before it is withdrawn. Tools replace a secret by deleting and creating it, and a
+/// How long a value must stay missing before it is removed. Tools replace a secret by deleting and creating it, and a
 /// file by truncating and writing it.
 pub(super) const REMOVAL_DELAY: Duration = Duration::from_secs(2);
 const RETRY_MIN: Duration = Duration::from_millis(250);
@@ -88,7 +88,7 @@ impl Schedule {
         }
     }
 
-    /// Withdraws a value whose lease has ended.
+    /// Removes the value when its lease expires.
     pub(super) fn on_expiry(&mut self) {
         self.on_error(ReadError::Expired);
     }

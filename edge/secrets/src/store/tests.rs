@@ -166,7 +166,7 @@ async fn the_last_value_is_used_during_an_outage() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_removed_value_is_withdrawn_unless_it_returns_at_once() {
+async fn a_deleted_value_is_removed_unless_it_returns_at_once() {
     for (removed, expected) in [
         (
             Err(ReadError::NotFound),

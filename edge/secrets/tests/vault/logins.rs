@@ -174,7 +174,7 @@ fn logs_in_again_after_a_revocation() {
 }
 
 #[test]
-fn a_revoked_token_that_cannot_be_replaced_withdraws_no_value() {
+fn a_revoked_token_that_cannot_be_replaced_removes_no_value() {
     let vault = vault();
     grant(&vault, "lost");
     let given = create_token(&vault, json!({"policies": ["lost"]}));

@@ -135,7 +135,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_vault_itself_can_withdraw_a_secret_and_no_error_repeats_a_body() {
+    fn only_an_error_from_vault_removes_a_secret_and_no_error_repeats_a_body() {
         for (status, body) in [
             (200, "<p>hunter2</p>"),
             (200, r#"{"request_id":"1","data":"hunter2"}"#),
