@@ -6,8 +6,8 @@ use crate::definitions::TIDEGATE;
 use anyhow::{Context as _, ensure};
 use tidegate_testkit::{System, TEST_TIMEOUT, eventually, http};
 
-/// Metrics that exist only when their feature is in use: endpoints with health checks.
-const RARE: &[&str] = &["tidegate_edge_endpoint_up"];
+/// Metrics that exist only when their feature is in use: endpoints with health checks, and secrets.
+const RARE: &[&str] = &["tidegate_edge_endpoint_up", "tidegate_edge_secret_state"];
 
 /// Returns the body of the first node's response to a GET, whatever its status.
 fn get_from_node(system: &System, path: &str, options: &[&str]) -> anyhow::Result<String> {
