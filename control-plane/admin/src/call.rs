@@ -1,5 +1,7 @@
 //! Per-call context and input validation shared by all handlers.
 
+use std::time::SystemTime;
+
 use tidegate_control_auth::{Deadline, Identity};
 use tidegate_model::{Violation, check_name};
 use tonic::{Request, Status};
@@ -18,6 +20,8 @@ const IDEMPOTENCY_KEY_BYTES_MAX: usize = 128;
 pub(crate) struct Call {
     pub identity: Identity,
     pub deadline: Deadline,
+    /// When its handler started.
+    pub started: SystemTime,
 }
 
 impl Call {
@@ -28,6 +32,7 @@ impl Call {
             (Some(identity), Some(deadline)) => Ok(Self {
                 identity: identity.clone(),
                 deadline: *deadline,
+                started: SystemTime::now(),
             }),
             // Only reachable if a service is mounted without the authentication layer: fail closed.
             _ => Err(Status::unauthenticated("the call carries no identity")),

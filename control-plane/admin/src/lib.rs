@@ -15,6 +15,7 @@ mod call;
 mod client_address;
 mod cluster;
 mod debug;
+mod deployment_spans;
 mod document_text;
 mod edges;
 mod entitlement;

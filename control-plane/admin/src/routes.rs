@@ -20,6 +20,7 @@ use tidegate_proto::admin::v1::{
     token_service_server::TokenServiceServer, watch_service_server::WatchServiceServer,
 };
 use tidegate_telemetry::tasks::Tasks;
+use tidegate_tracer::Tracer;
 use tonic::service::Routes;
 
 use crate::{
@@ -56,6 +57,8 @@ pub struct AdminParts {
     pub last_seen: LastSeenTracker,
     /// `None` allows every host.
     pub restricted_domains: Option<Arc<RestrictedDomains>>,
+    /// Traces deployments; `None` without a collector.
+    pub tracer: Option<Tracer>,
 }
 
 impl fmt::Debug for AdminParts {
@@ -67,7 +70,7 @@ impl fmt::Debug for AdminParts {
 /// Returns all services, to be mounted behind [`tidegate_control_auth::AuthLayer`]. Response
 /// streams run as tasks of `calls`.
 pub fn routes(parts: AdminParts, calls: &Tasks) -> Routes {
-    let store = Store::new(parts.consensus);
+    let store = Store::new(parts.consensus, parts.tracer);
     let mint = SecretDeriver::new(Arc::clone(&parts.cluster.key));
     let edges = || Arc::clone(&parts.edges);
     let signing = || Arc::clone(&parts.signing);

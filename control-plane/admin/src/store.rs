@@ -6,9 +6,12 @@ use bytes::Bytes;
 use tidegate_consensus::{Consensus, ProposeError};
 use tidegate_state::{Op, Precondition, Reply, ResourceKind, StateReader, Txn, query};
 use tidegate_telemetry::clock::now_ms;
+use tidegate_tracer::Tracer;
 use tokio::{sync::Semaphore, time::timeout_at};
 
-use super::{AdminError, Call, IdempotentRequest, write_queue::KeyedLock};
+use super::{
+    AdminError, Call, IdempotentRequest, deployment_spans::DeploymentSpans, write_queue::KeyedLock,
+};
 
 /// Maximum attempts of a write whose preconditions keep failing. Each failure means that another
 /// write succeeded, and conflicting writes of this node are queued.
@@ -76,6 +79,7 @@ pub(crate) struct Store {
 struct Shared {
     write_locks: KeyedLock,
     reads: Arc<Semaphore>,
+    tracer: Option<Tracer>,
 }
 
 impl std::fmt::Debug for Store {
@@ -85,10 +89,11 @@ impl std::fmt::Debug for Store {
 }
 
 impl Store {
-    pub(crate) fn new(consensus: Consensus) -> Self {
+    pub(crate) fn new(consensus: Consensus, tracer: Option<Tracer>) -> Self {
         let shared = Shared {
             write_locks: KeyedLock::default(),
             reads: Arc::new(Semaphore::new(READS_MAX)),
+            tracer,
         };
         Self {
             consensus,
@@ -254,13 +259,15 @@ impl Store {
             return Ok(LeaderWrite::NotWritten);
         }
         let txn = complete_txn(base_txn, write);
-        let remaining = call.deadline.remaining();
+        let (spans, remaining) = (self.spans(call, &txn), call.deadline.remaining());
         match self
             .consensus
             .propose_under(leadership, &txn, remaining)
             .await
         {
-            Ok(Some(reply)) => Ok(LeaderWrite::Attempted(attempt_outcome(reply)?)),
+            Ok(Some(reply)) => Ok(LeaderWrite::Attempted(attempt_outcome(traced(
+                reply, spans,
+            ))?)),
             Ok(None) => Ok(LeaderWrite::NotWritten),
             Err(ProposeError::Timeout) => Ok(LeaderWrite::Unknown),
             Err(error) => Err(error.into()),
@@ -286,15 +293,31 @@ impl Store {
             }
             Preparation::Propose(write) => {
                 let txn = complete_txn(base_txn, write);
+                let spans = self.spans(call, &txn);
                 let reply = self
                     .consensus
                     .propose(txn, call.deadline.remaining())
                     .await?;
-                attempt_outcome(reply)
+                attempt_outcome(traced(reply, spans))
             }
             Preparation::Recorded(outcome) => Ok(outcome),
         }
     }
+
+    fn spans<'a>(&'a self, call: &'a Call, txn: &Txn) -> Option<DeploymentSpans<'a>> {
+        Some(DeploymentSpans::begin(
+            self.shared.tracer.as_ref()?,
+            call,
+            txn,
+        ))
+    }
+}
+
+fn traced(reply: Reply, spans: Option<DeploymentSpans<'_>>) -> Reply {
+    if let Some(spans) = spans {
+        spans.end(&reply);
+    }
+    reply
 }
 
 /// Runs work that may touch the disk on a blocking thread. It holds its permit until it finishes,

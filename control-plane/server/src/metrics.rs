@@ -24,6 +24,7 @@ use tidegate_control_admin::long_lived_join_tokens;
 use tidegate_control_auth::Authenticator;
 use tidegate_control_distribution::edges::EdgeDirectory;
 use tidegate_control_quota::Quotas;
+use tidegate_otlp::ExportMetrics;
 use tidegate_state::ReadError;
 use tidegate_telemetry::names;
 
@@ -34,12 +35,26 @@ pub(crate) struct Sources {
     pub(crate) consensus: Consensus,
     pub(crate) edges: Arc<EdgeDirectory>,
     pub(crate) quotas: Arc<Quotas>,
+    /// The counters of the OTLP export, if there is one.
+    pub(crate) export: Option<ExportMetrics>,
+}
+
+impl Sources {
+    /// Returns the current values; `None` if the state cannot be read, which is logged.
+    pub(crate) fn collect(&self) -> Option<Registry> {
+        let log = |error: &ReadError| tracing::error!(%error, "cannot collect metrics");
+        let mut registry = registry(self).inspect_err(log).ok()?;
+        if let Some(export) = &self.export {
+            registry.register_collector(Box::new(export.clone()));
+        }
+        Some(registry)
+    }
 }
 
 /// Serves `/metrics`.
-pub(crate) fn router(sources: Sources) -> Router {
+pub(crate) fn router(sources: Arc<Sources>) -> Router {
     let router = Router::new().route("/metrics", get(show));
-    router.with_state(Arc::new(sources))
+    router.with_state(sources)
 }
 
 async fn show(State(sources): State<Arc<Sources>>, headers: HeaderMap) -> Response {
@@ -48,12 +63,8 @@ async fn show(State(sources): State<Arc<Sources>>, headers: HeaderMap) -> Respon
         Ok(_) => return StatusCode::FORBIDDEN.into_response(),
         Err(error) => return (StatusCode::UNAUTHORIZED, error.to_string()).into_response(),
     }
-    let registry = match registry(&sources) {
-        Ok(registry) => registry,
-        Err(error) => {
-            tracing::error!(%error, "cannot collect metrics");
-            return StatusCode::INTERNAL_SERVER_ERROR.into_response();
-        }
+    let Some(registry) = sources.collect() else {
+        return StatusCode::INTERNAL_SERVER_ERROR.into_response();
     };
     let mut text = String::new();
     match encode(&mut text, &registry) {

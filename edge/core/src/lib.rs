@@ -16,6 +16,7 @@ pub mod health;
 pub mod metrics;
 pub mod outbound;
 pub mod plan;
+pub mod spans;
 pub mod tls;
 pub mod trace;
 pub mod traffic;

@@ -4,7 +4,7 @@
 use std::{io, sync::Arc, time::Duration};
 
 use tidegate_edge_core::{
-    access_log::{AccessLog, AccessLogWriter},
+    access_log::{AccessLog, AccessLogWriter, RecordExport},
     compile::NodeInfo,
     data_plane::{BoundListener, DataPlane, Listeners, StartContext, StartError},
     outbound::ServiceSettings,
@@ -83,15 +83,17 @@ impl DataPlanes {
         config: &Config,
         node: &NodeInfo,
         services: &ServiceSettings,
+        export: Option<RecordExport>,
     ) -> Result<RunningPlanes, DataPlaneError> {
         let certificates = config.listen.tls.as_ref();
         let mut certificates = certificates
             .map(|tls| Certificates::load(tls, &config.secrets, Arc::clone(&self.pinned)))
             .transpose()?;
-        let (log, writer) = match config.access_log.clone() {
-            None => (None, None),
-            Some(target) => {
-                let (log, writer) = AccessLog::start(target).map_err(DataPlaneError::AccessLog)?;
+        let (log, writer) = match (config.access_log.clone(), export) {
+            (None, None) => (None, None),
+            (target, export) => {
+                let (log, writer) =
+                    AccessLog::start_with(target, export).map_err(DataPlaneError::AccessLog)?;
                 (
                     Some(log.with_sample_rate(config.access_log_sample_rate)),
                     Some(writer),

@@ -7,6 +7,7 @@ mod cache_retry;
 mod certificates;
 mod config;
 mod data_planes;
+mod export;
 mod mark_stable;
 mod membership;
 mod node_state;

@@ -9,13 +9,15 @@ use std::{
 };
 
 use anyhow::Context as _;
+use prometheus_client::registry::Registry;
 use tidegate_edge_core::{
     compile::{NodeInfo, ServerIds},
     outbound::ServiceSettings,
 };
 use tidegate_model::TagSelector;
+use tidegate_otlp::Exporter;
 use tidegate_sync::edge::{self, Alarm, AlarmCode, EdgeInfo, EdgeSession};
-use tidegate_telemetry::{open_files, service_manager, tasks::Tasks};
+use tidegate_telemetry::{names, open_files, service_manager, tasks::Tasks};
 use tokio::{
     net::TcpListener,
     sync::watch,
@@ -33,7 +35,7 @@ use crate::{
     cache_retry,
     config::{Config, JoinSource},
     data_planes::{DataPlanes, RunningPlanes},
-    mark_stable,
+    export, mark_stable,
     membership::{self, Membership},
     node_state::NodeState,
     query_handlers::QueryHandlers,
@@ -73,13 +75,16 @@ pub(crate) fn run(config: &Config, secrets: &Secrets) -> anyhow::Result<()> {
     let edge_id = edge_id(config)?;
     let member = membership(config, &edge_id)?;
     let config = &with_token_region(config, &member);
+    // Dropped last, so that it exports the spans and records of the drain.
+    let exporter = export::start(config, &edge_id)?;
+    let exporter = exporter.as_ref();
     let state = Arc::new(NodeState::default());
     let (mut cache, boot) = Cache::open(&config.data_dir, &member.pin())?;
     for alarm in &boot.alarms {
         state.raise(alarm);
     }
     let node = node_info(config, &edge_id)?;
-    let activation = activation(&node, &member, &boot, &planes, secrets);
+    let activation = activation(&node, &member, &boot, &planes, secrets, exporter);
     // Before the first compilation, so that no later change is missed.
     let secret_changes = secrets.store.changes();
     begin_probation(config, &mut cache, &state);
@@ -90,15 +95,10 @@ pub(crate) fn run(config: &Config, secrets: &Secrets) -> anyhow::Result<()> {
     let drain = CancellationToken::new();
     let rate_limiting =
         RateLimiting::new(&config.counters, member.environment(), boot.pepper.expose())?;
-    // Shared by all workers, so that client limits apply across them.
-    let services = ServiceSettings {
-        limiter: Arc::clone(&rate_limiting.limiter),
-        ..wiring::service_settings(config)
-    };
     let relay = relay_port(config, &runtime, &boot, drain.clone())?;
-    let mut running = planes.start(config, &node, &services)?;
-    let counters = rate_limiting.shared();
-    let info = technical_context(config, &member, &edge_id, &state, &activation, counters);
+    let mut running = start_planes(config, &planes, &node, &rate_limiting, exporter)?;
+    let registry = registry(&state, &activation, rate_limiting.shared(), exporter);
+    let info = technical_context(config, &member, &edge_id, &state, planes, registry);
     let technical = technical::start(config.listen.technical, info)?;
     let relay_address = relay.as_ref().map(|relay| relay.address);
     let endpoints = Endpoints::of(edge_id, running.addresses(), technical, relay_address);
@@ -143,6 +143,7 @@ fn activation(
     boot: &Boot,
     planes: &DataPlanes,
     secrets: &Secrets,
+    exporter: Option<&Exporter>,
 ) -> Arc<Activation> {
     let activation = Activation::new(
         node.clone(),
@@ -153,7 +154,7 @@ fn activation(
         secrets.clone(),
     );
     activation.set_property_key(boot.property_key.expose());
-    Arc::new(activation)
+    Arc::new(activation.with_tracer(exporter.and_then(Exporter::tracer)))
 }
 
 /// Spawns background tasks: secret rotation, certificate reload, stability marking, cache retry and readiness
@@ -268,19 +269,58 @@ fn stop_all(running: RunningPlanes, tasks: &Tasks, runtime: tokio::runtime::Runt
     }
 }
 
+fn start_planes(
+    config: &Config,
+    planes: &DataPlanes,
+    node: &NodeInfo,
+    rate_limiting: &RateLimiting,
+    exporter: Option<&Exporter>,
+) -> anyhow::Result<RunningPlanes> {
+    // Shared by all workers, so that client limits apply across them.
+    let services = ServiceSettings {
+        limiter: Arc::clone(&rate_limiting.limiter),
+        tracer: exporter.and_then(Exporter::tracer),
+        ..wiring::service_settings(config)
+    };
+    Ok(planes.start(
+        config,
+        node,
+        &services,
+        exporter.and_then(export::access_log),
+    )?)
+}
+
+/// Registers all metrics, for the technical port and for the collector.
+fn registry(
+    state: &Arc<NodeState>,
+    activation: &Activation,
+    counters: Option<Arc<SharedCounters>>,
+    exporter: Option<&Exporter>,
+) -> Arc<Registry> {
+    let mut registry = technical::registry(Arc::clone(state), activation.data_planes(), counters);
+    let store = Arc::clone(&activation.secrets().store);
+    registry.register_collector(Box::new(SecretMetrics(store)));
+    let Some(exporter) = exporter else {
+        return Arc::new(registry);
+    };
+    registry.register_collector(Box::new(
+        exporter.metrics(names::EDGE_OTLP_EXPORTED, names::EDGE_OTLP_DROPPED),
+    ));
+    let registry = Arc::new(registry);
+    let exported = Arc::clone(&registry);
+    exporter.export_metrics(move || Some(Arc::clone(&exported)));
+    registry
+}
+
 /// Builds the context of the technical API.
 fn technical_context(
     config: &Config,
     member: &Membership,
     edge_id: &str,
     state: &Arc<NodeState>,
-    activation: &Activation,
-    counters: Option<Arc<SharedCounters>>,
+    planes: DataPlanes,
+    registry: Arc<Registry>,
 ) -> technical::TechnicalContext {
-    let planes = activation.data_planes().clone();
-    let mut registry = technical::registry(Arc::clone(state), &planes, counters);
-    let store = Arc::clone(&activation.secrets().store);
-    registry.register_collector(Box::new(SecretMetrics(store)));
     technical::TechnicalContext {
         edge_id: edge_id.to_owned(),
         region: config.identity.region.clone(),

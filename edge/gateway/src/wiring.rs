@@ -98,6 +98,10 @@ fn gateway_settings(config: &Config) -> GatewaySettings {
             .content_bytes_max
             .unwrap_or(defaults.content_bytes_max),
         forwarding: config.forwarding.clone(),
+        trusted_tracing_clients: config
+            .opentelemetry
+            .as_ref()
+            .and_then(|settings| settings.trusted_clients.clone()),
         services: service_settings(config),
     }
 }

@@ -384,6 +384,7 @@ fn run_worker(
             metrics: parts.metrics.clone(),
             sessions: parts.sessions.clone(),
             access_log: parts.access_log.clone(),
+            tracer: parts.settings.tracer.clone(),
             edge_id: parts.node.id.as_str().into(),
             limits: parts.limits.clone(),
             stop,

@@ -17,6 +17,9 @@ use uuid::Uuid;
 
 use crate::{routes::KafkaApi, session::CloseReason, sessions::KafkaSession};
 
+/// Error key of a request that a policy has denied.
+pub(crate) const REQUEST_DENIED: &str = "KAFKA_REQUEST_DENIED";
+
 /// Maximum number of names per record.
 const NAMES_MAX: usize = 20;
 /// Length at which a name is truncated; brokers allow no longer ones.
@@ -85,7 +88,7 @@ impl Connection<'_> {
         Box::new(AccessRecord {
             http_method: key.to_string(),
             uri: names,
-            error_key: is_denied.then(|| "KAFKA_REQUEST_DENIED".to_owned()),
+            error_key: is_denied.then(|| REQUEST_DENIED.to_owned()),
             ..self.record(Duration::ZERO)
         })
     }

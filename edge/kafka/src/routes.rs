@@ -14,6 +14,7 @@ use tidegate_edge_core::{
         has_same_values,
     },
     plan::{ApiSubscriptions, by_api},
+    spans::ApiTracing,
 };
 use tidegate_model::{
     ApiId, ApiObject, ConfigSnapshot, ObjectKind, SharedObjects, SubscriptionObject,
@@ -80,6 +81,8 @@ pub struct KafkaApi {
     pub(crate) fingerprint: u64,
     /// Whether its connections are written to the access log.
     pub(crate) is_logged: bool,
+    /// Whether it opts in to tracing.
+    pub(crate) is_traced: bool,
     /// Its plans and API metadata.
     access_config: Arc<AccessConfig>,
     /// Its accepted subscriptions.
@@ -325,6 +328,7 @@ fn compile_api(
             port,
             fingerprint,
             is_logged: api.analytics.enabled,
+            is_traced: ApiTracing::of(api, &[]).is_some(),
             access: Arc::new(access),
             access_config,
             subscriptions: Arc::default(),

@@ -43,6 +43,10 @@ pub const EDGE_SECRET_AGE: &str = "tidegate_edge_secret_age_seconds";
 pub const EDGE_SECRET_LEASE: &str = "tidegate_edge_secret_lease_remaining_seconds";
 /// Secrets whose memory could not be locked, because the process has reached its `RLIMIT_MEMLOCK`.
 pub const EDGE_SECRETS_UNLOCKED: &str = "tidegate_edge_secrets_unlocked";
+/// Spans, log records and data points that an OpenTelemetry collector accepted, by signal.
+pub const EDGE_OTLP_EXPORTED: &str = "tidegate_edge_otlp_exported";
+/// Spans, log records and data points that were lost, by signal and reason: `queue_full` or `export_failed`.
+pub const EDGE_OTLP_DROPPED: &str = "tidegate_edge_otlp_dropped";
 /// Revision of the active configuration.
 pub const EDGE_SNAPSHOT_REVISION: &str = "tidegate_edge_snapshot_revision";
 /// Views rejected as a whole, by code.
@@ -146,3 +150,7 @@ pub const CONTROL_QUOTA_SHARDS: &str = "tidegate_control_quota_shards";
 pub const CONTROL_QUOTA_REPORTS: &str = "tidegate_control_quota_reports";
 /// Quota high-water marks that a control-plane node has written to the replicated state.
 pub const CONTROL_QUOTA_MARKS: &str = "tidegate_control_quota_marks";
+/// Spans and data points that an OpenTelemetry collector accepted, by signal.
+pub const CONTROL_OTLP_EXPORTED: &str = "tidegate_control_otlp_exported";
+/// Spans and data points that were lost, by signal and reason: `queue_full` or `export_failed`.
+pub const CONTROL_OTLP_DROPPED: &str = "tidegate_control_otlp_dropped";

@@ -4,6 +4,7 @@
 pub mod http;
 pub mod kafka;
 mod kubernetes;
+pub mod otlp;
 pub mod released;
 mod server;
 mod system;

@@ -242,6 +242,17 @@ impl System {
         Ok(text.parse()?)
     }
 
+    /// The address of the sample upstream, which responds with the request as JSON.
+    ///
+    /// # Errors
+    /// Fails if the system runs without the sample.
+    pub fn upstream(&self) -> anyhow::Result<SocketAddr> {
+        Ok(self.endpoints["upstream"]
+            .as_str()
+            .context("no sample upstream")?
+            .parse()?)
+    }
+
     /// The HTTP address of an edge, counted from 0.
     ///
     /// # Errors

@@ -6,6 +6,7 @@
 mod backfill;
 mod coalesce;
 pub mod deltas;
+mod deployment_spans;
 mod follow;
 mod publisher;
 mod store;

@@ -1,7 +1,10 @@
 //! Signs changed views and publishes them through the log. Only the leader does so; a new leader
 //! publishes what the old one did not.
 
-use std::{sync::Arc, time::Duration};
+use std::{
+    sync::Arc,
+    time::{Duration, SystemTime},
+};
 
 use futures::{StreamExt as _, stream};
 use tidegate_consensus::Consensus;
@@ -13,10 +16,11 @@ use tidegate_state::{
 };
 use tidegate_sync::limits::FEATURE_LEVEL_WRITTEN;
 use tidegate_telemetry::clock::now_ms;
+use tidegate_tracer::{Span, Tracer, count};
 use tidegate_view::{FORMAT, Manifest, SignedManifest, Signer};
 use tokio::time::{Instant, sleep_until};
 
-use super::{coalesce::Coalescer, store::Views, trees::Unpublished};
+use super::{coalesce::Coalescer, deployment_spans, store::Views, trees::Unpublished};
 
 /// Timeout of one proposal, after which its outcome is unknown. The retry is idempotent.
 const PROPOSE_TIMEOUT: Duration = Duration::from_secs(5);
@@ -34,73 +38,107 @@ enum PublishError {
     Propose(#[from] tidegate_consensus::ProposeError),
 }
 
-/// Publishes until the future is dropped.
-pub(super) async fn run(views: Arc<Views>, consensus: Consensus, keys: Arc<SigningKeys>) {
-    let mut built_index = views.built_index();
-    let mut status = consensus.watch_status();
-    let mut coalescer = Coalescer::default();
-    coalescer.changed(Instant::now());
-    loop {
-        let due = coalescer.due();
-        tokio::select! {
-            changed = built_index.changed() => {
-                if changed.is_err() {
-                    return;
-                }
-                coalescer.changed(Instant::now());
-            }
-            changed = status.changed() => {
-                if changed.is_err() {
-                    return;
-                }
-                if status.borrow_and_update().is_leader {
-                    coalescer.changed(Instant::now());
-                }
-            }
-            () = sleep_until(due.unwrap_or_else(Instant::now)), if due.is_some() => {
-                coalescer.clear();
-                if consensus.status().is_leader
-                    && !publish_all(&views, &consensus, &keys).await
-                {
-                    tokio::time::sleep(RETRY_AFTER).await;
-                    coalescer.changed(Instant::now());
-                }
-            }
-        }
-    }
+/// Publishes the views of a node.
+#[derive(Debug)]
+pub(super) struct Publisher {
+    pub(super) views: Arc<Views>,
+    pub(super) consensus: Consensus,
+    pub(super) keys: Arc<SigningKeys>,
+    pub(super) tracer: Option<Tracer>,
 }
 
-/// Publishes all changed views; returns false if any must be retried.
-async fn publish_all(views: &Views, consensus: &Consensus, keys: &SigningKeys) -> bool {
-    let cluster = match query::cluster(&consensus.state()) {
-        Ok(Some(cluster)) => cluster,
-        // No edge follows a view before the cluster exists.
-        Ok(None) => return true,
-        Err(error) => {
-            tracing::error!(%error, "cannot read the cluster record");
-            return false;
+impl Publisher {
+    /// Publishes until the future is dropped.
+    pub(super) async fn run(self) {
+        let Self {
+            views, consensus, ..
+        } = &self;
+        let mut built_index = views.built_index();
+        let mut status = consensus.watch_status();
+        let mut coalescer = Coalescer::default();
+        coalescer.changed(Instant::now());
+        loop {
+            let due = coalescer.due();
+            tokio::select! {
+                changed = built_index.changed() => {
+                    if changed.is_err() {
+                        return;
+                    }
+                    coalescer.changed(Instant::now());
+                }
+                changed = status.changed() => {
+                    if changed.is_err() {
+                        return;
+                    }
+                    if status.borrow_and_update().is_leader {
+                        coalescer.changed(Instant::now());
+                    }
+                }
+                () = sleep_until(due.unwrap_or_else(Instant::now)), if due.is_some() => {
+                    coalescer.clear();
+                    if consensus.status().is_leader
+                        && !self.publish_all().await
+                    {
+                        tokio::time::sleep(RETRY_AFTER).await;
+                        coalescer.changed(Instant::now());
+                    }
+                }
+            }
         }
-    };
-    let (index, unpublished) = views.unpublished(cluster.value.epoch);
-    if unpublished.is_empty() {
-        return true;
     }
-    let signer = match keys.current() {
-        Ok(signer) => signer,
-        Err(error) => {
-            tracing::error!(alarm = "SIGNING_KEY", %error, "cannot sign views");
-            return false;
+
+    /// Publishes all changed views; returns false if any must be retried.
+    async fn publish_all(&self) -> bool {
+        let Self {
+            views,
+            consensus,
+            keys,
+            ..
+        } = self;
+        let cluster = match query::cluster(&consensus.state()) {
+            Ok(Some(cluster)) => cluster,
+            // No edge follows a view before the cluster exists.
+            Ok(None) => return true,
+            Err(error) => {
+                tracing::error!(%error, "cannot read the cluster record");
+                return false;
+            }
+        };
+        let (index, unpublished) = views.unpublished(cluster.value.epoch);
+        if unpublished.is_empty() {
+            return true;
         }
-    };
-    let published = unpublished.into_iter().map(|view| {
-        let view_id = view.view_id.clone();
-        let published = publish(view, &cluster, index, consensus, &*signer);
-        async move { is_settled(&view_id, published.await) }
-    });
-    let settled = stream::iter(published).buffer_unordered(CONCURRENCY_MAX);
-    // Drive all of them to completion, even if one fails.
-    let all = settled.fold(true, |all, settled| std::future::ready(all && settled));
-    all.await
+        let signer = match keys.current() {
+            Ok(signer) => signer,
+            Err(error) => {
+                tracing::error!(alarm = "SIGNING_KEY", %error, "cannot sign views");
+                return false;
+            }
+        };
+        let published = unpublished.into_iter().map(|view| {
+            let view_id = view.view_id.clone();
+            let spans = self.spans(&view);
+            let published = publish(view, &cluster, index, consensus, &*signer, spans);
+            async move { is_settled(&view_id, published.await) }
+        });
+        let settled = stream::iter(published).buffer_unordered(CONCURRENCY_MAX);
+        // Drive all of them to completion, even if one fails.
+        let all = settled.fold(true, |all, settled| std::future::ready(all && settled));
+        all.await
+    }
+
+    fn spans(&self, view: &Unpublished) -> Vec<Span> {
+        let start = |tracer| {
+            let previous = self.views.newest(&view.view_id)?;
+            Some(deployment_spans::start(
+                tracer,
+                &self.consensus.state(),
+                &previous,
+                view,
+            ))
+        };
+        self.tracer.as_ref().and_then(start).unwrap_or_default()
+    }
 }
 
 /// Returns false if the view must be retried.
@@ -128,6 +166,7 @@ async fn publish(
     index: u64,
     consensus: &Consensus,
     signer: &dyn Signer,
+    spans: Vec<Span>,
 ) -> Result<Reply, PublishError> {
     let time_ms = now_ms();
     let Resource {
@@ -149,7 +188,9 @@ async fn publish(
         issued_ms: time_ms,
         key_id: signer.key_id().to_owned(),
     };
+    let signing = SystemTime::now();
     let signed = SignedManifest::sign(&manifest, signer)?;
+    let proposed = SystemTime::now();
     let root = blake3::Hash::from(view.tree.root());
     // A view ID may be longer than an idempotency key allows.
     let name = blake3::hash(view.view_id.as_bytes());
@@ -176,5 +217,14 @@ async fn publish(
         })],
         ..Txn::default()
     };
-    Ok(consensus.propose(txn, PROPOSE_TIMEOUT).await?)
+    let reply = consensus.propose(txn, PROPOSE_TIMEOUT).await;
+    for mut span in spans {
+        span.set(count("tidegate.revision", index));
+        span.record_child("sign", signing..proposed);
+        span.record_child("raft commit", proposed..SystemTime::now());
+        if !matches!(reply, Ok(Reply::Done { .. })) {
+            span.fail("not_committed");
+        }
+    }
+    Ok(reply?)
 }

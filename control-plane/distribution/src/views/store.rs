@@ -9,12 +9,14 @@ use tidegate_state::LiveChange;
 use tidegate_storage::StateDb;
 use tidegate_sync::node::{Delta, ObjectChange, PublishedView, RequestedObject};
 use tidegate_telemetry::tasks::Tasks;
+use tidegate_tracer::Tracer;
 use tidegate_view::{EMPTY_ROOT, Hash, ViewTree};
 use tokio::sync::watch;
 
 use super::{
     deltas::{self, DeltaCache, DeltaKey},
-    follow, publisher,
+    follow,
+    publisher::Publisher,
     trees::{RootMismatch, TrackedView, Unpublished, ViewTrees},
 };
 
@@ -40,7 +42,12 @@ struct Inner {
 
 impl Views {
     /// Starts building this node's views, and publishing them while it is the leader.
-    pub fn start(consensus: Consensus, keys: Arc<SigningKeys>, tasks: &Tasks) -> Arc<Self> {
+    pub fn start(
+        consensus: Consensus,
+        keys: Arc<SigningKeys>,
+        tracer: Option<Tracer>,
+        tasks: &Tasks,
+    ) -> Arc<Self> {
         // Subscribed before the first snapshot is read, so that no change falls in between.
         let events = consensus.events();
         let views = Arc::new(Self {
@@ -56,7 +63,13 @@ impl Views {
         );
         tasks.spawn(
             "views publish",
-            publisher::run(Arc::clone(&views), consensus, keys),
+            Publisher {
+                views: Arc::clone(&views),
+                consensus,
+                keys,
+                tracer,
+            }
+            .run(),
         );
         views
     }
@@ -147,6 +160,10 @@ impl Views {
             }
             Err(_panic) => None,
         }
+    }
+
+    pub(super) fn newest(&self, view_id: &str) -> Option<Arc<PublishedView>> {
+        self.inner.lock().trees.newest(view_id)
     }
 
     pub(super) fn unpublished(&self, epoch: u64) -> (u64, Vec<Unpublished>) {

@@ -88,7 +88,17 @@ impl Config {
         if let Some(domains) = &self.restricted_domains {
             line("restricted-domains", format!("{:?}", domains.to_string()));
         }
-        text
+        text + &self.describe_export()
+    }
+
+    fn describe_export(&self) -> String {
+        let destinations = self
+            .opentelemetry
+            .iter()
+            .flat_map(tidegate_otlp::Config::destinations);
+        let lines =
+            destinations.map(|(signal, host)| ["# opentelemetry: ", signal, " to ", host, "\n"]);
+        lines.flatten().collect()
     }
 }
 

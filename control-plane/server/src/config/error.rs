@@ -32,6 +32,9 @@ pub(crate) enum ConfigError {
         setting: &'static str,
         reason: &'static str,
     },
+    /// A setting or variable of OpenTelemetry is invalid.
+    #[error(transparent)]
+    OpenTelemetry(#[from] tidegate_otlp::ConfigError),
     /// The node ID cannot be read from the data directory.
     #[error(transparent)]
     Node(#[from] NodeError),

@@ -41,10 +41,12 @@ impl Config {
 }
 
 fn merge(flags: RawConfig, file: Option<&Path>) -> Result<RawConfig, ConfigError> {
-    Ok(match file {
+    let mut merged = match file {
         Some(path) => flags.or(read_file(path)?),
         None => flags,
-    })
+    };
+    merged.opentelemetry = tidegate_otlp::Settings::with_variables(merged.opentelemetry)?;
+    Ok(merged)
 }
 
 pub(super) fn read_file(path: &Path) -> Result<RawConfig, ConfigError> {

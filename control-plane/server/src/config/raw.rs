@@ -109,6 +109,9 @@ pub(crate) struct RawConfig {
     /// Format of log lines on standard error: `text` or `json`.
     #[arg(long, env = "TIDEGATE_LOG_FORMAT", value_name = "FORMAT")]
     pub log_format: Option<String>,
+    /// OpenTelemetry; only in a file, or by the standard `OTEL_*` variables.
+    #[arg(skip)]
+    pub opentelemetry: Option<tidegate_otlp::Settings>,
 }
 
 fn address(text: &str) -> Result<SocketAddr, &'static str> {
@@ -144,6 +147,7 @@ impl RawConfig {
             system_proxy: self.system_proxy.or(fallback.system_proxy),
             restricted_domains: self.restricted_domains.or(fallback.restricted_domains),
             log_format: self.log_format.or(fallback.log_format),
+            opentelemetry: self.opentelemetry.or(fallback.opentelemetry),
         }
     }
 }

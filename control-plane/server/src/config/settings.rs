@@ -69,7 +69,7 @@ pub(crate) struct RestPort {
 }
 
 /// Validated settings of a node.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq)]
 pub(crate) struct Config {
     pub data_dir: PathBuf,
     pub grpc: SocketAddr,
@@ -87,4 +87,6 @@ pub(crate) struct Config {
     pub disk_reserve_mib: u64,
     /// Maximum number of edges served at a time.
     pub edges_max: usize,
+    /// `None` without a collector.
+    pub opentelemetry: Option<tidegate_otlp::Config>,
 }

@@ -225,6 +225,8 @@ fn description_round_trips() {
         system_proxy: Some("http://[::1]:3128".to_owned()),
         restricted_domains: Some("api.example.com, example.org:8443".to_owned()),
         log_format: Some("json".to_owned()),
+        // Shown only as a comment: its headers are credentials.
+        opentelemetry: None,
     };
     let alone = RawConfig {
         advertise: Some("::1".to_owned()),

@@ -88,6 +88,11 @@ impl Config {
             restricted_domains: domains(raw.restricted_domains.as_deref())?,
             disk_reserve_mib: raw.disk_reserve_mib.unwrap_or(DISK_RESERVE_MIB),
             edges_max: edges_max(raw.edges_max)?,
+            opentelemetry: raw
+                .opentelemetry
+                .as_ref()
+                .map(tidegate_otlp::Config::check)
+                .transpose()?,
         })
     }
 }

@@ -14,7 +14,8 @@ use tidegate_control_auth::{
 use tidegate_control_distribution::{dynamic_values, edges::EdgeDirectory, sync};
 use tidegate_control_peers::{NodeContext, Peers};
 use tidegate_control_quota::Quotas;
-use tidegate_telemetry::{service_manager, tasks::Tasks};
+use tidegate_otlp::{Exporter, Service};
+use tidegate_telemetry::{names, service_manager, tasks::Tasks};
 use tokio::{
     net::TcpListener,
     task::{JoinError, JoinHandle},
@@ -57,6 +58,7 @@ pub(crate) async fn run(mut config: Config) -> anyhow::Result<()> {
     let file = NodeFile::open(&config.data_dir, config.membership.node_id)?;
     file.check_start(config.data_dir.join("log").exists())?;
     let trust = trust(&config, &cluster_id, &ports.addresses).await?;
+    let exporter = exporter(&config)?;
     let mut options = options(&config, &cluster_id, &ports.addresses, &trust.tls);
     options.incarnation = file.incarnation();
     // Opening may wait for free disk space.
@@ -83,6 +85,7 @@ pub(crate) async fn run(mut config: Config) -> anyhow::Result<()> {
         trust,
         consensus: consensus.clone(),
         tasks: tasks.clone(),
+        exporter,
     };
     let mut raft = None;
     let outcome = node.serve(ports, stop, &raft_stop, &mut raft).await;
@@ -101,6 +104,16 @@ pub(crate) async fn run(mut config: Config) -> anyhow::Result<()> {
     }
 }
 
+fn exporter(config: &Config) -> Result<Option<Exporter>, tidegate_otlp::StartError> {
+    let service = Service {
+        name: "tidegate-control",
+        instance: &config.membership.node_id.to_string(),
+        region: &config.membership.region,
+    };
+    let start = |settings| Exporter::start(settings, service, None);
+    config.opentelemetry.as_ref().map(start).transpose()
+}
+
 type Serving = JoinHandle<Result<(), tonic::transport::Error>>;
 
 /// A node whose storage is open.
@@ -112,6 +125,8 @@ pub(super) struct Node {
     pub(super) trust: Trust,
     pub(super) consensus: Consensus,
     pub(super) tasks: Tasks,
+    /// `None` without a collector.
+    pub(super) exporter: Option<Exporter>,
 }
 
 impl Node {
@@ -202,12 +217,20 @@ impl Node {
         dynamic_values::start(consensus.clone(), self.config.egress.clone(), &self.tasks)
             .context("cannot create the client for dynamic value providers")?;
         let authenticator = Authenticator::new(Arc::new(consensus.state()));
-        let metrics = metrics::router(metrics::Sources {
+        let exporter = self.exporter.as_ref();
+        let sources = Arc::new(metrics::Sources {
             authenticator: authenticator.clone(),
             consensus: consensus.clone(),
             edges: Arc::clone(&live.edges),
             quotas: Arc::clone(&live.quotas),
+            export: exporter.map(|exporter| {
+                exporter.metrics(names::CONTROL_OTLP_EXPORTED, names::CONTROL_OTLP_DROPPED)
+            }),
         });
+        let metrics = metrics::router(Arc::clone(&sources));
+        if let Some(exporter) = exporter {
+            exporter.export_metrics(move || sources.collect().map(Arc::new));
+        }
         let services = self.services(live, calls, drain).await?;
         // One layer per port, so that health checks on the REST port succeed however busy the gRPC
         // port is.

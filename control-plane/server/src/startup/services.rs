@@ -16,6 +16,7 @@ use tidegate_control_distribution::{
 };
 use tidegate_control_peers::Peers;
 use tidegate_control_quota::{QuotaParts, Quotas};
+use tidegate_otlp::Exporter;
 use tidegate_telemetry::tasks::Tasks;
 use tokio::{net::TcpListener, task::JoinHandle};
 use tokio_util::sync::CancellationToken;
@@ -56,7 +57,8 @@ impl Node {
         let signing = Arc::new(SigningKeys::new(consensus.state(), Arc::clone(keys)));
         let authenticator = Authenticator::new(Arc::new(consensus.state()));
         let property_keys = PropertyKeys::new(Arc::clone(&cluster.key));
-        let views = Views::start(consensus.clone(), Arc::clone(&signing), tasks);
+        let tracer = self.exporter.as_ref().and_then(Exporter::tracer);
+        let views = Views::start(consensus.clone(), signing.clone(), tracer.clone(), tasks);
         let last_seen = LastSeenTracker::start(consensus, &edges, tls.lifetime(), tasks);
         let join = JoinEndpoint {
             consensus: consensus.clone(),
@@ -96,6 +98,7 @@ impl Node {
             join,
             last_seen,
             restricted_domains: config.restricted_domains.clone(),
+            tracer,
         };
         Ok(tidegate_control_admin::routes(admin, calls)
             .add_service(sync::service(parts, tasks))

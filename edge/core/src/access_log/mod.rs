@@ -13,7 +13,7 @@ mod writer;
 
 pub use self::{
     messages::{ExchangeLog, LoggedMessage},
-    queue::{AccessLog, AccessLogTarget, AccessLogWriter, Dropped},
+    queue::{AccessLog, AccessLogTarget, AccessLogWriter, Dropped, RecordExport},
     record::AccessRecord,
     sample_rate::SampleRate,
 };

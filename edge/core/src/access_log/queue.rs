@@ -27,6 +27,9 @@ pub enum AccessLogTarget {
     File(PathBuf),
 }
 
+/// Takes each record with its masked line, on the writer thread. It must not block.
+pub type RecordExport = Box<dyn Fn(&AccessRecord, String) + Send>;
+
 /// The sending side, one clone per worker. The writer thread exits when the last clone is dropped.
 #[derive(Clone)]
 pub struct AccessLog {
@@ -49,7 +52,19 @@ impl AccessLog {
     /// # Errors
     /// The file cannot be opened or the thread cannot be started.
     pub fn start(target: AccessLogTarget) -> io::Result<(AccessLog, AccessLogWriter)> {
-        let output = writer::Output::open(target)?;
+        Self::start_with(Some(target), None)
+    }
+
+    /// Starts a writer that writes to a target, passes each line to `export`, or both.
+    ///
+    /// # Errors
+    /// The file cannot be opened or the thread cannot be started.
+    pub fn start_with(
+        target: Option<AccessLogTarget>,
+        export: Option<RecordExport>,
+    ) -> io::Result<(AccessLog, AccessLogWriter)> {
+        let output = target.map(writer::Output::open).transpose()?;
+        let output = writer::Outputs { output, export };
         let (records, queue) = mpsc::sync_channel(QUEUE_RECORDS_MAX);
         let thread = thread::Builder::new()
             .name("access-log".to_owned())

@@ -1,9 +1,10 @@
 //! The access-log record.
 
-use std::{collections::BTreeMap, net::IpAddr, sync::Arc};
+use std::{collections::BTreeMap, fmt::Display, net::IpAddr, sync::Arc};
 
 use serde::{Serialize, Serializer, ser::Error as _};
 use tidegate_policy::FailedConditions;
+use tidegate_tracer::{SpanId, TraceId};
 use time::{OffsetDateTime, format_description::BorrowedFormatItem, macros::format_description};
 
 use super::messages::ExchangeLog;
@@ -26,6 +27,12 @@ pub struct AccessRecord {
     pub request_id: String,
     /// Transaction ID: the client's, or the request ID.
     pub transaction_id: String,
+    /// The trace, if the API is traced, whether or not the trace is sampled.
+    #[serde(skip_serializing_if = "Option::is_none", serialize_with = "write_id")]
+    pub trace_id: Option<TraceId>,
+    /// The server span in that trace.
+    #[serde(skip_serializing_if = "Option::is_none", serialize_with = "write_id")]
+    pub span_id: Option<SpanId>,
     /// API ID; `None` if no API matches the path.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub api_id: Option<Arc<str>>,
@@ -120,6 +127,13 @@ impl AccessRecord {
         let listed = failed.listed.iter();
         let lines = listed.map(|(path, error)| format!("{path}: {}", error.redacted()));
         self.failed_conditions = lines.collect();
+    }
+}
+
+fn write_id<S: Serializer>(id: &Option<impl Display>, serializer: S) -> Result<S::Ok, S::Error> {
+    match id {
+        Some(id) => serializer.collect_str(id),
+        None => serializer.serialize_none(),
     }
 }
 

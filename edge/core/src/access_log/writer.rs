@@ -1,6 +1,7 @@
 //! The writer thread: dequeues records and appends lines.
 
 use std::{
+    borrow::Cow,
     fs::{self, File, OpenOptions},
     io::{self, BufWriter, Stdout, Write},
     os::unix::fs::{MetadataExt as _, OpenOptionsExt as _},
@@ -10,13 +11,40 @@ use std::{
 
 use tidegate_telemetry::masking::masker;
 
-use super::{AccessLogTarget, AccessRecord};
+use super::{AccessLogTarget, AccessRecord, RecordExport};
 
 /// Size of the write buffer.
 const BUFFER_BYTES: usize = 64 * 1024;
 
 /// Readable by the owner and its group: paths and addresses are personal data.
 const FILE_MODE: u32 = 0o640;
+
+/// Where lines go.
+pub(super) struct Outputs {
+    pub(super) output: Option<Output>,
+    pub(super) export: Option<RecordExport>,
+}
+
+impl Outputs {
+    fn write(&mut self, record: &AccessRecord) -> io::Result<()> {
+        let mut line = serde_json::to_string(record)?;
+        if let Some(Cow::Owned(masked)) = masker().map(|masker| masker.mask_json(&line)) {
+            line = masked;
+        }
+        let written = self
+            .output
+            .as_mut()
+            .map_or(Ok(()), |output| output.write(&line));
+        if let Some(export) = &self.export {
+            export(record, line);
+        }
+        written
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        self.output.as_mut().map_or(Ok(()), Output::flush)
+    }
+}
 
 /// An opened target.
 pub(super) enum Output {
@@ -41,18 +69,12 @@ impl Output {
         }
     }
 
-    fn write(&mut self, record: &AccessRecord) -> io::Result<()> {
+    fn write(&mut self, line: &str) -> io::Result<()> {
         let writer: &mut dyn Write = match self {
             Output::Stdout(writer) => writer,
             Output::File { file, .. } => file,
         };
-        match masker() {
-            None => serde_json::to_writer(&mut *writer, record)?,
-            Some(masker) => {
-                let line = serde_json::to_string(record)?;
-                writer.write_all(masker.mask_json(&line).as_bytes())?;
-            }
-        }
+        writer.write_all(line.as_bytes())?;
         writer.write_all(b"\n")
     }
 
@@ -85,7 +107,7 @@ fn open_file(path: &PathBuf) -> io::Result<BufWriter<File>> {
 }
 
 /// Writes records until every sender is dropped; flushes whenever the queue is empty.
-pub(super) fn run(queue: &Receiver<Box<AccessRecord>>, mut output: Output) {
+pub(super) fn run(queue: &Receiver<Box<AccessRecord>>, mut output: Outputs) {
     let mut failing = false;
     while let Ok(first) = queue.recv() {
         let written = write_burst(queue, &first, &mut output);
@@ -107,7 +129,7 @@ pub(super) fn run(queue: &Receiver<Box<AccessRecord>>, mut output: Output) {
 fn write_burst(
     queue: &Receiver<Box<AccessRecord>>,
     first: &AccessRecord,
-    output: &mut Output,
+    output: &mut Outputs,
 ) -> io::Result<()> {
     output.write(first)?;
     loop {

@@ -59,6 +59,7 @@ fn compile_flow(
     ctx: &FlowContext<'_>,
 ) -> Result<CompiledFlow, ApiRejection> {
     let mut compiled = CompiledFlow {
+        name: flow.name.as_str().into(),
         http: None,
         condition: None,
         is_foreign: false,
@@ -80,6 +81,7 @@ fn compile_flow(
                 compiled.http = Some(HttpSelector {
                     path: PathPattern::compile(pattern, coverage)
                         .map_err(|error| rejection(&format!("{selector_path}.path"), &error))?,
+                    template: pattern.as_str().into(),
                     methods: Methods::parse(methods)
                         .map_err(|error| rejection(&format!("{selector_path}.methods"), &error))?,
                 });

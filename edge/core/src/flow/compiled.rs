@@ -1,5 +1,7 @@
 //! One compiled flow and its selectors.
 
+use std::sync::Arc;
+
 use tidegate_expression::Condition;
 use tidegate_policy::{Chain, Exchange};
 
@@ -10,6 +12,8 @@ use super::{methods::Methods, path_pattern::PathPattern};
 pub struct HttpSelector {
     /// Path relative to the context path.
     pub path: PathPattern,
+    /// The path as it is written, for the route of a span.
+    pub template: Arc<str>,
     /// Accepted methods.
     pub methods: Methods,
 }
@@ -17,6 +21,8 @@ pub struct HttpSelector {
 /// One enabled flow, compiled.
 #[derive(Debug)]
 pub struct CompiledFlow {
+    /// Its name; may be empty.
+    pub name: Box<str>,
     /// Present unless the flow has no http selector.
     pub http: Option<HttpSelector>,
     /// Present if the flow has a condition selector.
@@ -30,13 +36,17 @@ pub struct CompiledFlow {
 }
 
 impl CompiledFlow {
+    /// Returns why a flow that was not selected does not match, without evaluating its condition again. `None` leaves
+    /// its condition, or a flow that fits better.
+    #[must_use]
+    pub fn selector_mismatch(&self, exchange: &Exchange) -> Option<&'static str> {
+        self.selector_mismatch_if(exchange, |path| fits_any(path, exchange))
+    }
+
     /// Returns why the flow does not match this exchange; `None` if it matches any interpretation
     /// of the path.
     pub(super) fn mismatch(&self, exchange: &Exchange) -> Option<&'static str> {
-        self.mismatch_if(exchange, |path| {
-            let mut readings = exchange.request.path.interpretations();
-            readings.any(|path_info| path.matches(path_info))
-        })
+        self.mismatch_if(exchange, |path| fits_any(path, exchange))
     }
 
     /// Like `mismatch`, with `fits` deciding whether a pattern matches the path.
@@ -45,10 +55,22 @@ impl CompiledFlow {
         exchange: &Exchange,
         fits: impl Fn(&PathPattern) -> bool,
     ) -> Option<&'static str> {
+        self.selector_mismatch_if(exchange, fits).or_else(|| {
+            let condition = self.condition.as_ref();
+            let holds = condition.is_none_or(|condition| exchange.holds(condition));
+            (!holds).then_some("its condition does not hold")
+        })
+    }
+
+    fn selector_mismatch_if(
+        &self,
+        exchange: &Exchange,
+        fits: impl Fn(&PathPattern) -> bool,
+    ) -> Option<&'static str> {
         if self.is_foreign {
             return Some("it is for another kind of API");
         }
-        if let Some(HttpSelector { path, methods }) = &self.http {
+        if let Some(HttpSelector { path, methods, .. }) = &self.http {
             if !methods.accept(&exchange.request.method) {
                 return Some("it is for other methods");
             }
@@ -56,8 +78,11 @@ impl CompiledFlow {
                 return Some("it is for another path");
             }
         }
-        let condition = self.condition.as_ref();
-        let holds = condition.is_none_or(|condition| exchange.holds(condition));
-        (!holds).then_some("its condition does not hold")
+        None
     }
+}
+
+fn fits_any(path: &PathPattern, exchange: &Exchange) -> bool {
+    let mut readings = exchange.request.path.interpretations();
+    readings.any(|path_info| path.matches(path_info))
 }

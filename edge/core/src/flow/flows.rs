@@ -180,6 +180,12 @@ impl Flows {
         }
     }
 
+    /// Returns the flows in order.
+    #[must_use]
+    pub fn as_slice(&self) -> &[CompiledFlow] {
+        &self.flows
+    }
+
     /// Whether a flow has response steps.
     #[must_use]
     pub fn has_response_steps(&self, position: usize) -> bool {

@@ -6,6 +6,7 @@ use tidegate_edge_transport::upstream::{AddressRule, ProxyOptions, UpstreamPools
 use tidegate_expression::Ambient;
 use tidegate_model::Secret;
 use tidegate_policy::{Compute, Limiter, LocalLimiter, Services};
+use tidegate_tracer::Tracer;
 
 use super::{
     ComputeThreads, background::BackgroundTasks, client::PooledClient, names::SharedResolver,
@@ -25,6 +26,8 @@ pub struct ServiceSettings {
     pub compute: Arc<dyn Compute>,
     /// Runs scripts. Share one across all workers.
     pub scripts: Arc<dyn Compute>,
+    /// Records the spans of APIs that opt in; `None` if the edge exports none.
+    pub tracer: Option<Tracer>,
 }
 
 impl Default for ServiceSettings {
@@ -35,6 +38,7 @@ impl Default for ServiceSettings {
             limiter: Arc::new(LocalLimiter::default()),
             compute: Arc::new(ComputeThreads::default()),
             scripts: Arc::new(ComputeThreads::default()),
+            tracer: None,
         }
     }
 }

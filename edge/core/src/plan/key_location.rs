@@ -71,6 +71,12 @@ impl ApiKeyLocation {
         Ok(location)
     }
 
+    /// Returns the query parameter that carries the key, if enabled.
+    #[must_use]
+    pub fn parameter(&self) -> Option<&str> {
+        self.parameter.as_deref()
+    }
+
     /// Returns the header that carries the key, if enabled.
     #[must_use]
     pub fn header(&self) -> Option<&HeaderName> {

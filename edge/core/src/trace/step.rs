@@ -36,6 +36,7 @@ impl StepWrapper for StepRecorder<'_> {
         };
         CompiledStep {
             name: step.name,
+            policy_id: step.policy_id,
             policy: CompiledPolicy::Async(Arc::new(traced)),
             // The condition is evaluated inside, where its result is recorded.
             condition: None,

@@ -4,23 +4,21 @@ use std::{
     collections::HashSet,
     fmt,
     sync::{Arc, Mutex, MutexGuard, PoisonError},
-    time::Duration,
+    time::{Duration, SystemTime},
 };
 
 use tidegate_edge_core::{
     compile::{ApiRejection, NodeInfo},
     data_plane::DataPlane,
 };
-use tidegate_model::{
-    ApiId, ApiObject, ConfigSnapshot, Epoch, ObjectKind, Revision, SECRET_PENDING, Secret,
-    SharedObjects, SubscriptionObject, TagSelector,
-};
+use tidegate_model::{ApiId, ApiObject, SECRET_PENDING, Secret, SubscriptionObject, TagSelector};
 use tidegate_secret::ApiSecrets;
 use tidegate_sync::edge::{ObjectRejection, Position};
+use tidegate_tracer::{Span, Tracer};
 use tidegate_view::VerifiedView;
 use tokio::sync::watch;
 
-use super::compiled::Compiled;
+use super::{compiled::Compiled, deployment_spans};
 use crate::{
     cache::{Quarantine, Quarantined},
     data_planes::DataPlanes,
@@ -28,10 +26,6 @@ use crate::{
     objects::{Fallbacks, Objects},
     secrets::{Binder, Secrets},
 };
-
-/// How long a compilation waits for the first read of a new secret. Usually the API is then activated with its view;
-/// otherwise all other APIs are, and it follows.
-const SECRET_WAIT: Duration = Duration::from_millis(200);
 
 /// The rejections of the view that was compiled last.
 pub(crate) type Rejections = Option<(Position, Vec<ObjectRejection>)>;
@@ -50,41 +44,38 @@ pub(crate) enum Trigger {
 /// Compiles and activates views. Calls are serialised and block until done.
 #[derive(Debug)]
 pub(crate) struct Activation {
-    node: NodeInfo,
-    environment: String,
-    planes: DataPlanes,
-    quarantine: Quarantine,
+    pub(super) node: NodeInfo,
+    pub(super) environment: String,
+    pub(super) planes: DataPlanes,
+    pub(super) quarantine: Quarantine,
     secrets: Secrets,
+    tracer: Option<Tracer>,
     rejections: watch::Sender<Rejections>,
     work: Mutex<CompileState>,
 }
 
-struct CompileState {
-    pepper: Secret<Vec<u8>>,
-    property_key: Secret<Vec<u8>>,
+pub(super) struct CompileState {
+    pub(super) pepper: Secret<Vec<u8>>,
+    pub(super) property_key: Secret<Vec<u8>>,
     /// Tags of the newest view: the configured tags, restricted by this edge's token.
-    tags: TagSelector,
+    pub(super) tags: TagSelector,
     /// Tags of the active view; the newest view may never have become active.
-    active_tags: TagSelector,
+    pub(super) active_tags: TagSelector,
     /// The newest view.
-    view: Option<Arc<VerifiedView>>,
-    objects: Objects,
-    binder: Binder,
-    prepared: Option<Prepared>,
+    pub(super) view: Option<Arc<VerifiedView>>,
+    pub(super) objects: Objects,
+    pub(super) binder: Binder,
+    pub(super) prepared: Option<Prepared>,
+    /// The spans of the deployments in the prepared view.
+    pub(super) spans: Vec<Span>,
 }
 
-struct Prepared {
-    position: Position,
-    tags: TagSelector,
-    compiled: Compiled,
-    info: ActiveViewInfo,
+pub(super) struct Prepared {
+    pub(super) position: Position,
+    pub(super) tags: TagSelector,
+    pub(super) compiled: Compiled,
+    pub(super) info: ActiveViewInfo,
 }
-
-/// Kinds whose fallbacks are tried together. APIs come last: they may have been rejected only for a missing group.
-const FALLBACK_ORDER: [&[ObjectKind]; 2] = [
-    &[ObjectKind::SharedPolicyGroup, ObjectKind::Organization],
-    &[ObjectKind::Api],
-];
 
 impl fmt::Debug for CompileState {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -113,6 +104,7 @@ impl Activation {
             objects: Objects::default(),
             binder: Binder::new(secrets.clone()),
             prepared: None,
+            spans: Vec::new(),
         });
         Self {
             node,
@@ -120,9 +112,15 @@ impl Activation {
             planes,
             quarantine,
             secrets,
+            tracer: None,
             rejections: watch::Sender::new(None),
             work,
         }
+    }
+
+    /// Adds activations to the traces of their deployments.
+    pub(crate) fn with_tracer(self, tracer: Option<Tracer>) -> Self {
+        Self { tracer, ..self }
     }
 
     /// Sets the API-key hash pepper for the next compilation.
@@ -204,7 +202,11 @@ impl Activation {
         trigger: Trigger,
     ) -> Vec<ObjectRejection> {
         let mut work = self.work();
+        let started = SystemTime::now();
         let rejections = self.compile(&mut work, view, &self.quarantine, trigger);
+        if let (Some(tracer), Trigger::Update) = (&self.tracer, trigger) {
+            work.spans = deployment_spans::start(tracer, &work.objects, &rejections, started);
+        }
         rejections.iter().for_each(log);
         let position = view.manifest().position();
         self.rejections
@@ -255,102 +257,6 @@ impl Activation {
         Some(work.objects.last_known_good(work.view.as_ref()?))
     }
 
-    fn compile(
-        &self,
-        work: &mut CompileState,
-        view: &Arc<VerifiedView>,
-        quarantine: &Quarantine,
-        trigger: Trigger,
-    ) -> Vec<ObjectRejection> {
-        let node = self.node_for_view(view);
-        if work.tags != node.tags {
-            // The previous compilation has the plans of other tags, so none of it is reused.
-            work.objects = Objects::default();
-            work.tags.clone_from(&node.tags);
-        }
-        let decode_errors = work.objects.update(view, quarantine);
-        let mut compiled = Compiled::stage(&self.planes, work.active_tags != node.tags);
-        let mut fallbacks = Fallbacks::default();
-        work.objects.is_from_cache = trigger == Trigger::Start;
-        work.binder
-            .begin((trigger != Trigger::Rotation).then_some(SECRET_WAIT));
-        let mut rejected = self.compile_with(work, view, &fallbacks, &mut compiled, &node);
-        work.objects
-            .record_rejections(&[&*decode_errors, &*rejected].concat());
-        for kinds in FALLBACK_ORDER {
-            let is_served = |id: &str| compiled.serves(id);
-            if !fallbacks.add(work.objects.fallbacks(view, kinds, &rejected, is_served)) {
-                continue;
-            }
-            let rejected_again = self.compile_with(work, view, &fallbacks, &mut compiled, &node);
-            // The live version of an object stays rejected while its fallback runs.
-            let (rejected_fallbacks, rejected_others): (Vec<_>, _) = rejected_again
-                .into_iter()
-                .partition(|one| fallbacks.covers(one));
-            rejected.retain(|one| fallbacks.covers(one));
-            rejected.extend(rejected_others);
-            work.objects.adopt(fallbacks.clone(), &rejected_fallbacks);
-            work.objects
-                .record_rejections(&[&*decode_errors, &*rejected].concat());
-        }
-        work.binder.end();
-        work.view = Some(Arc::clone(view));
-        let mut rejections = [decode_errors, rejected].concat();
-        for rejection in &mut rejections {
-            let kept = work.objects.kept_deployment(view, rejection);
-            rejection.kept_deployment = kept.filter(|_| !compiled.is_unavailable(rejection));
-        }
-        let position = view.manifest().position();
-        let info = ActiveViewInfo {
-            view_id: view.manifest().view_id.clone(),
-            position,
-            apis: work.objects.api_infos(),
-            subscriptions: compiled.subscriptions,
-            rejected: rejections.len(),
-            has_pending_secrets: rejections.iter().any(|one| one.code == SECRET_PENDING),
-            is_quarantined: self.quarantine.whole_view == Some(view.root()),
-        };
-        work.prepared = Some(Prepared {
-            position,
-            tags: node.tags,
-            compiled,
-            info,
-        });
-        rejections
-    }
-
-    /// Binds the secrets of the view with `fallbacks` in it, and compiles it.
-    fn compile_with(
-        &self,
-        work: &mut CompileState,
-        view: &VerifiedView,
-        fallbacks: &Fallbacks,
-        compiled: &mut Compiled,
-        node: &NodeInfo,
-    ) -> Vec<ObjectRejection> {
-        let mut snapshot = self.snapshot(view, work, fallbacks);
-        let mut rejected = work.binder.bind(&mut snapshot, &work.objects, node);
-        rejected.extend(compiled.compile(&snapshot, node));
-        let rejections = rejected.into_iter().map(|rejected| ObjectRejection {
-            kind: rejected.kind.as_str().to_owned(),
-            id: rejected.id,
-            code: rejected.code.to_owned(),
-            path: rejected.path,
-            message: rejected.message,
-            kept_deployment: None,
-        });
-        rejections.collect()
-    }
-
-    /// Returns this edge's info with the tags that its token allows, as encoded in the view ID.
-    fn node_for_view(&self, view: &VerifiedView) -> NodeInfo {
-        let tags = tidegate_sync::tags_of_view(&view.manifest().view_id);
-        NodeInfo {
-            tags: tags.unwrap_or_else(|| self.node.tags.clone()),
-            ..self.node.clone()
-        }
-    }
-
     /// Activates a prepared view with one swap per data plane; in-flight requests finish on the
     /// view they started with.
     pub(crate) fn activate(&self, view: &VerifiedView, state: &NodeState) {
@@ -376,31 +282,7 @@ impl Activation {
         prepared.compiled.activate(&self.planes);
         state.set_active(prepared.info);
         work.active_tags = prepared.tags;
-    }
-
-    /// Builds the full configuration snapshot of a view.
-    fn snapshot(
-        &self,
-        view: &VerifiedView,
-        work: &CompileState,
-        fallbacks: &Fallbacks,
-    ) -> ConfigSnapshot {
-        let manifest = view.manifest();
-        let mut snapshot = ConfigSnapshot {
-            environment: self.environment.clone(),
-            epoch: Epoch(manifest.epoch),
-            revision: Revision(manifest.revision),
-            root: manifest.root,
-            apis: Vec::new(),
-            subscriptions: Vec::new(),
-            shared: SharedObjects {
-                property_key: work.property_key.clone(),
-                ..SharedObjects::default()
-            },
-            api_key_pepper: work.pepper.clone(),
-        };
-        work.objects.add_to(&mut snapshot, fallbacks);
-        snapshot
+        work.spans.clear();
     }
 
     fn work(&self) -> MutexGuard<'_, CompileState> {

@@ -21,13 +21,7 @@ pub(crate) fn describe(settings: RawConfig) -> Result<String, serde_json::Error>
     // Strings, numbers and booleans of JSON are TOML as well.
     let mut settings = serde_json::to_value(settings.or(defaults(workers)))?;
     let policies = settings["policy-settings"].take();
-    let providers = settings["secret-providers"].take();
-    let mut text = String::new();
-    for (name, value) in settings.as_object().into_iter().flatten() {
-        if !value.is_null() {
-            text += &line(name, value, is_secret(name, value));
-        }
-    }
+    let mut text = table("", &settings);
     if let Some(policies) = policies.as_object() {
         text += "\n[policy-settings]\n";
         for (name, value) in policies {
@@ -35,25 +29,42 @@ pub(crate) fn describe(settings: RawConfig) -> Result<String, serde_json::Error>
             text += &line(&Value::from(name.as_str()).to_string(), value, is_secret);
         }
     }
-    for provider in providers.as_array().into_iter().flatten() {
-        text += &table("[[secret-providers]]", provider);
-        if provider["auth"].is_object() {
-            text += &table("[secret-providers.auth]", &provider["auth"]);
-        }
-        for rule in provider["allow"].as_array().into_iter().flatten() {
-            text += &table("[[secret-providers.allow]]", rule);
-        }
-    }
     Ok(text)
 }
 
-/// Renders a table without the tables in it.
-fn table(header: &str, settings: &Value) -> String {
-    let is_table = |value: &Value| value.is_object() || value[0].is_object();
-    let settings = settings.as_object().into_iter().flatten();
-    let settings = settings.filter(|(_, value)| !value.is_null() && !is_table(value));
-    let lines = settings.map(|(name, value)| line(name, value, is_secret(name, value)));
-    format!("\n{header}\n{}", lines.collect::<String>())
+/// Renders the values of the table at `path`, and then the tables in it. Those without values are left out.
+fn table(path: &str, settings: &Value) -> String {
+    let (mut values, mut tables) = (String::new(), String::new());
+    for (name, value) in settings.as_object().into_iter().flatten() {
+        let is_bare = name.chars().all(|c| c.is_ascii_alphanumeric() || c == '-');
+        let key = if is_bare {
+            name.clone()
+        } else {
+            Value::from(name.as_str()).to_string()
+        };
+        let inner = if path.is_empty() {
+            key.clone()
+        } else {
+            format!("{path}.{key}")
+        };
+        match value {
+            Value::Null => {}
+            Value::Object(_) => {
+                let content = Some(table(&inner, value)).filter(|content| !content.is_empty());
+                tables.extend(content.map(|content| format!("\n[{inner}]\n{content}")));
+            }
+            Value::Array(items) if value[0].is_object() => {
+                tables.extend(
+                    items
+                        .iter()
+                        .map(|item| format!("\n[[{inner}]]\n{}", table(&inner, item))),
+                );
+            }
+            _ if path.ends_with(".headers") => values += &line(&key, value, !is_reference(value)),
+            _ => values += &line(&key, value, is_secret(name, value)),
+        }
+    }
+    values + &tables
 }
 
 fn is_reference(value: &Value) -> bool {

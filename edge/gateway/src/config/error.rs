@@ -35,6 +35,10 @@ pub(crate) enum ConfigError {
         #[source]
         source: ForwardingError,
     },
+    #[error(transparent)]
+    OpenTelemetry(#[from] tidegate_otlp::ConfigError),
+    #[error("opentelemetry.trusted-clients")]
+    TrustedClients(#[source] ForwardingError),
     #[error("invalid Kafka host name pattern")]
     KafkaNames(#[from] NamingError),
     #[error("--join")]

@@ -25,7 +25,9 @@ use super::{
     file_access::{store_dirs, token_rule},
     listen::listen,
     raw::RawConfig,
-    settings::{Config, Control, CounterStore, Counters, HttpLimits, Identity, JoinSource},
+    settings::{
+        Config, Control, CounterStore, Counters, HttpLimits, Identity, JoinSource, OpenTelemetry,
+    },
 };
 use crate::secrets::SettingSecrets;
 
@@ -129,6 +131,7 @@ impl Config {
             drain_delay: drain_delay.unwrap_or_default(),
             drain_timeout: drain_timeout.unwrap_or(DRAIN_TIMEOUT),
             probation: probation.unwrap_or(PROBATION),
+            opentelemetry: raw.opentelemetry.as_ref().map(opentelemetry).transpose()?,
             secrets: SettingSecrets::default(),
         })
     }
@@ -136,14 +139,29 @@ impl Config {
 
 /// Fills the settings that flags and variables leave unset from a file.
 pub(crate) fn merge(flags: RawConfig, file: Option<&Path>) -> Result<RawConfig, ConfigError> {
-    let Some(path) = file else {
-        return Ok(flags);
+    let mut raw = match file {
+        None => flags,
+        Some(path) => {
+            let settings = parse_settings(&read("config", path)?, LISTS);
+            flags.or(settings.map_err(|source| ConfigError::File {
+                path: path.to_owned(),
+                source,
+            })?)
+        }
     };
-    let settings = parse_settings(&read("config", path)?, LISTS);
-    Ok(flags.or(settings.map_err(|source| ConfigError::File {
-        path: path.to_owned(),
-        source,
-    })?))
+    raw.opentelemetry = tidegate_otlp::Settings::with_variables(raw.opentelemetry)?;
+    Ok(raw)
+}
+
+fn opentelemetry(settings: &tidegate_otlp::Settings) -> Result<OpenTelemetry, ConfigError> {
+    let trusted = settings
+        .trusted_clients
+        .as_ref()
+        .map(|list| list.join(",").parse());
+    Ok(OpenTelemetry {
+        export: tidegate_otlp::Config::check(settings)?,
+        trusted_clients: trusted.transpose().map_err(ConfigError::TrustedClients)?,
+    })
 }
 
 /// Returns the log format, which is needed before the other settings can be checked.

@@ -210,6 +210,9 @@ pub(crate) struct RawConfig {
     /// Secret providers; only in a file.
     #[arg(skip)]
     pub(crate) secret_providers: Option<Vec<ProviderSettings>>,
+    /// OpenTelemetry; only in a file, or by the standard `OTEL_*` variables.
+    #[arg(skip)]
+    pub(crate) opentelemetry: Option<tidegate_otlp::Settings>,
     /// Access log: a file, `-` for standard output, or `off`.
     #[arg(
         long,
@@ -302,6 +305,7 @@ impl RawConfig {
             rate_limit_counters: self.rate_limit_counters.or(other.rate_limit_counters),
             policy_settings: self.policy_settings.or(other.policy_settings),
             secret_providers: self.secret_providers.or(other.secret_providers),
+            opentelemetry: self.opentelemetry.or(other.opentelemetry),
             access_log: self.access_log.or(other.access_log),
             access_log_sample_rate: self.access_log_sample_rate.or(other.access_log_sample_rate),
             drain_delay: self.drain_delay.or(other.drain_delay),

@@ -42,6 +42,7 @@ pub(crate) struct Config {
     pub(crate) drain_timeout: Duration,
     /// Time after which a configuration counts as stable; zero disables crash-loop protection.
     pub(crate) probation: Duration,
+    pub(crate) opentelemetry: Option<OpenTelemetry>,
     /// The secrets that settings refer to.
     pub(crate) secrets: SettingSecrets,
 }
@@ -55,6 +56,14 @@ impl Config {
             .clone()
             .filter(|_| is_behind_balancer)
     }
+}
+
+/// OpenTelemetry, on an edge that has a collector.
+#[derive(Debug, Clone)]
+pub(crate) struct OpenTelemetry {
+    pub(crate) export: tidegate_otlp::Config,
+    /// The only clients that decide whether their traces are sampled; `None` for all.
+    pub(crate) trusted_clients: Option<TrustedProxies>,
 }
 
 /// Rate-limit counter settings.

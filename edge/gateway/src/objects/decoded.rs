@@ -45,6 +45,13 @@ impl Decoded {
             object: Object::parse(kind, bytes).ok()?,
         })
     }
+
+    pub(super) fn api(&self) -> Option<&ApiObject> {
+        match &self.object {
+            Object::Api(api) => Some(&api.object),
+            _ => None,
+        }
+    }
 }
 
 impl Object {

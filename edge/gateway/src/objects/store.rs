@@ -3,10 +3,11 @@
 use std::{collections::BTreeMap, fmt, mem, sync::Arc};
 
 use tidegate_model::{
-    ApiId, ConfigSnapshot, ObjectKind, SECRET_PENDING, SECRET_UNAVAILABLE, SubscriptionObject,
+    ApiId, ApiObject, ConfigSnapshot, ObjectKind, SECRET_PENDING, SECRET_UNAVAILABLE,
+    SubscriptionObject,
 };
 use tidegate_sync::edge::{AlarmCode, ObjectRejection};
-use tidegate_view::{Leaf, TreeChange, VerifiedView, ViewTree, diff};
+use tidegate_view::{Hash, Leaf, TreeChange, VerifiedView, ViewTree, diff};
 
 use super::{
     decoded::{Api, Decoded, Object},
@@ -146,6 +147,18 @@ impl Objects {
                 Object::Properties(object) => shared.properties.push(Arc::clone(object)),
             }
         }
+    }
+
+    /// Returns the APIs that the last update brought a new deployment of, with the hashes of their objects.
+    pub(crate) fn new_deployments(&self) -> impl Iterator<Item = (&Hash, &ApiObject)> {
+        self.replaced.iter().filter_map(|(key, previous)| {
+            let decoded = self.decoded.get(key)?;
+            let api = decoded.api()?;
+            let previous = previous.as_ref().and_then(Decoded::api);
+            let is_new =
+                previous.is_none_or(|previous| previous.deployment_number != api.deployment_number);
+            is_new.then_some((&decoded.object_hash, api))
+        })
     }
 
     /// Returns the display information of the APIs.

@@ -44,6 +44,8 @@ impl SettingSecrets {
         for (name, setting) in texts(&mut settings) {
             let text = setting.as_str().unwrap_or_default();
             match resolved.current(text) {
+                // Read for each export, which may fail without stopping the edge.
+                Some(_) if name.starts_with("opentelemetry.") && name.contains(".headers.") => {}
                 Some(Ok(value)) if !RELOADED.contains(&&*name) => *setting = value.as_str().into(),
                 Some(Err(error)) if name == JOIN => {
                     tracing::warn!(%error, "cannot read the join bundle from its secret");

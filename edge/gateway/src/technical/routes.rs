@@ -21,7 +21,7 @@ pub(crate) struct TechnicalContext {
     pub(crate) tags: Vec<String>,
     pub(crate) state: Arc<NodeState>,
     pub(crate) planes: DataPlanes,
-    pub(crate) registry: prometheus_client::registry::Registry,
+    pub(crate) registry: Arc<prometheus_client::registry::Registry>,
 }
 
 pub(super) fn handle(
@@ -198,7 +198,7 @@ mod tests {
             region: "eu".to_owned(),
             environment: "DEFAULT".to_owned(),
             tags: vec!["a".to_owned()],
-            registry: registry(Arc::clone(&state), &planes, None),
+            registry: Arc::new(registry(Arc::clone(&state), &planes, None)),
             state,
             planes,
         }

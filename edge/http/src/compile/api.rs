@@ -7,6 +7,7 @@ use tidegate_edge_core::{
     compile::{ApiContext, ApiRejection, NodeInfo, Shared, flow_mode, rejection},
     flow::Flows,
     plan::{CompiledPlan, Security, SecurityChain},
+    spans::ApiTracing,
     trace::Recorder,
 };
 use tidegate_expression::Text;
@@ -65,6 +66,8 @@ pub struct CompiledApi {
     pub path_mappings: PathMappings,
     /// Its analytics and logging settings.
     pub analytics: Analytics,
+    /// How it is traced, if it opts in.
+    pub tracing: Option<ApiTracing>,
     /// Its response templates.
     pub templates: ErrorTemplates,
     /// Whether it only holds the paths of an API that lacks a secret, and responds 503.
@@ -143,6 +146,7 @@ fn compile_decrypted(
         id: object.id.clone(),
         stale_properties: ctx.dynamic_property_keys(),
         acceptors,
+        tracing: ApiTracing::of(api, &plans),
         security: SecurityChain::new(plans).with_recorder(trace.cloned()),
         flows: ctx.flows(mode)?,
         is_match_required: api.flow_execution.match_required,
@@ -184,6 +188,7 @@ pub(super) fn compile_unavailable(
         info: ctx.metadata().ok()?,
         stale_properties: Box::default(),
         acceptors,
+        tracing: ApiTracing::of(&api, &[]),
         security: SecurityChain::new(Vec::new()),
         flows: Flows::default(),
         is_match_required: false,

@@ -16,15 +16,19 @@ use tidegate_edge_transport::{
 };
 use tidegate_expression::Value;
 use tidegate_policy::{Exchange, NodeInfo, Reporting, Services};
+use tidegate_tracer::SpanContext;
 
-use super::{gateway::Arrival, pipeline::RequestPipeline, transaction_ids::TransactionIds};
+use super::{
+    call::EndpointCall, gateway::Arrival, pipeline::RequestPipeline, spans::RequestSpans,
+    transaction_ids::TransactionIds,
+};
 use crate::{analytics::Capture, metrics::WorkerMetrics};
 
 /// Error key when the client disconnects before the response is complete.
 pub(super) const CLIENT_ABORTED: &str = "CLIENT_ABORTED_DURING_RESPONSE_ERROR";
 
 /// Error key when the endpoint aborts its response after the head.
-const UPSTREAM_ABORTED: &str = "UPSTREAM_ABORTED_DURING_RESPONSE";
+pub(super) const UPSTREAM_ABORTED: &str = "UPSTREAM_ABORTED_DURING_RESPONSE";
 
 /// Placeholder ID of an unknown API or application.
 const UNKNOWN: &str = "1";
@@ -110,10 +114,17 @@ impl RequestSummary {
         let called = pipeline.transfer.called.as_ref();
         let endpoint_time = called.map(|called| called.duration);
         let error = pipeline.error.as_deref();
+        let span = pipeline
+            .transfer
+            .spans
+            .as_deref()
+            .map(RequestSpans::context);
         Box::new(AccessRecord {
             timestamp: arrival.timestamp_ms,
             request_id: lossy(pipeline.ids.request.as_bytes()),
             transaction_id: lossy(pipeline.ids.transaction.as_bytes()),
+            trace_id: span.map(SpanContext::trace_id),
+            span_id: span.map(SpanContext::span_id),
             api_id: shared(&exchange.api.id),
             api_name: shared(&exchange.api.name),
             api_type: Some("HTTP_PROXY"),
@@ -142,19 +153,7 @@ impl RequestSummary {
             status: status.as_u16(),
             remote_address: Some(exchange.request.remote_address.to_string()),
             local_address: Some(exchange.request.local_address.ip()),
-            endpoint: called.map(|called| {
-                let target = called.destination.target();
-                let scheme = if target.options().tls.is_some() {
-                    "https"
-                } else {
-                    "http"
-                };
-                let authority = lossy(target.authority().as_bytes());
-                format!(
-                    "{scheme}://{authority}{}",
-                    called.path.as_deref().unwrap_or("")
-                )
-            }),
+            endpoint: called.map(endpoint_url),
             endpoint_response_time_ms: endpoint_time.map(millis),
             gateway_response_time_ms: millis(elapsed),
             gateway_latency_ms: millis(elapsed.saturating_sub(endpoint_time.unwrap_or_default())),
@@ -273,6 +272,20 @@ fn to_json(value: &Value) -> serde_json::Value {
         Value::Float(number) => (*number).into(),
         other => other.to_text().as_deref().unwrap_or_default().into(),
     }
+}
+
+fn endpoint_url(called: &EndpointCall<'_>) -> String {
+    let target = called.destination.target();
+    let scheme = if target.options().tls.is_some() {
+        "https"
+    } else {
+        "http"
+    };
+    let authority = lossy(target.authority().as_bytes());
+    format!(
+        "{scheme}://{authority}{}",
+        called.path.as_deref().unwrap_or("")
+    )
 }
 
 fn attribute(exchange: &Exchange, name: &str) -> Option<Arc<str>> {

@@ -18,6 +18,7 @@ use http::{
     },
 };
 use http_body::{Body as _, Frame, SizeHint};
+use tidegate_edge_core::spans::finish_client_span;
 use tidegate_edge_transport::{
     body::{Body, BodyError},
     message::{InterimResponses, RequestParts, Response},
@@ -30,18 +31,18 @@ use tidegate_policy::{
 };
 
 use super::{
-    Gateway,
-    access_record::CLIENT_ABORTED,
-    failover,
-    gateway::client_closed_request,
+    Gateway, failover,
+    failures::{body_failure, connection_error, failure, invalid_uri, no_endpoint},
     pipeline::{Interruption, RequestPipeline},
     redirect::SentRequest,
+    spans::RequestSpans,
 };
 use crate::{
     analytics::Capture,
     compile::CompiledApi,
     endpoint::{CompiledEndpoint, Destination, Endpoints},
     forwarded_headers::{filter_trailers, remove_shadowing},
+    metrics::upstream_error_kind,
 };
 
 /// A call that was made, for the access log.
@@ -72,6 +73,8 @@ pub(super) struct Transfer<'s> {
     pub(super) has_responded: bool,
     /// Present while the messages of the exchange are logged.
     pub(super) capture: Option<Box<Capture>>,
+    /// Present if the API is traced.
+    pub(super) spans: Option<Box<RequestSpans>>,
 }
 
 impl Transfer<'_> {
@@ -177,6 +180,11 @@ impl Invocation for Layer<'_, '_> {
             Some((outermost, around)) => {
                 let before = self.before;
                 Box::pin(async move {
+                    let services = &gateway.context.services;
+                    let stage = transfer
+                        .spans
+                        .as_deref()
+                        .and_then(|spans| spans.interceptor(services));
                     let mut inner = Layer {
                         around,
                         before,
@@ -184,7 +192,7 @@ impl Invocation for Layer<'_, '_> {
                         gateway,
                         api,
                     };
-                    let services = &gateway.context.services;
+                    let services = stage.as_ref().map_or(services, |stage| &stage.services);
                     outermost.around(exchange, services, &mut inner).await
                 })
             }
@@ -302,6 +310,9 @@ pub(super) async fn attempt<'s>(
         forwarding.add_headers(&exchange.request, peer, &mut parts.headers);
     }
     remove_shadowing(&mut parts.headers, &exchange.request.unusual_names);
+    let spans = transfer.spans.as_deref_mut();
+    let span =
+        spans.and_then(|spans| spans.attempt(&destination.endpoint.name, target, &mut parts));
     parts.interim = transfer.interim.clone();
     let body = build_body(exchange, &mut transfer.request_body);
     let mut body = filter_trailers(body, &parts.headers, target.options().version);
@@ -327,6 +338,12 @@ pub(super) async fn attempt<'s>(
         responded.map(|reply| reply.response.status),
         duration,
     );
+    if let Some(span) = span {
+        let result = sent.as_ref().map_or(Err("timeout"), |sent| {
+            sent.as_ref().map_err(upstream_error_kind)
+        });
+        finish_client_span(span, result.map(|reply| reply.response.status));
+    }
     let endpoint = destination.endpoint.clone();
     transfer.called = Some(EndpointCall {
         destination,
@@ -535,62 +552,4 @@ pub(super) fn method(exchange: &Exchange) -> Result<Method, Box<Failure>> {
 
 fn text_of(value: &Value) -> Option<Text> {
     value.to_text()
-}
-
-/// The failure of a request whose target is not a valid URL.
-pub(super) fn invalid_uri() -> Box<Failure> {
-    let failure = Failure::new(StatusCode::BAD_REQUEST);
-    Box::new(failure.with_cause("cannot build a valid URL for the endpoint"))
-}
-
-/// The failure of a request whose response did not begin in time.
-pub(super) fn request_timeout() -> Box<Failure> {
-    let failure = Failure::new(StatusCode::GATEWAY_TIMEOUT).with_key("REQUEST_TIMEOUT");
-    Box::new(failure.with_message("Request timeout"))
-}
-
-pub(super) fn no_endpoint() -> Box<Failure> {
-    let failure = Failure::new(StatusCode::SERVICE_UNAVAILABLE);
-    Box::new(failure.with_key("NO_ENDPOINT_FOUND"))
-}
-
-/// The failure of an endpoint that is unreachable or disconnected.
-pub(super) fn connection_error() -> Failure {
-    Failure::new(StatusCode::BAD_GATEWAY).with_key("GATEWAY_CLIENT_CONNECTION_ERROR")
-}
-
-/// The failure of an oversized request body, as defined by the policy that set the limit.
-fn too_large(limit: Option<&BodyLimit>) -> Failure {
-    limit.map_or_else(
-        || Failure::new(StatusCode::PAYLOAD_TOO_LARGE),
-        |limit| limit.failure.clone(),
-    )
-}
-
-/// The failure of a request whose body cannot be read; `limit` is the size limit that a policy set.
-///
-/// The status is 4xx, so that policies do not attribute it to the endpoint.
-fn body_failure(error: &BodyError, limit: Option<&BodyLimit>) -> Failure {
-    match error {
-        BodyError::TooLarge { .. } => too_large(limit),
-        BodyError::Timeout => Failure::new(StatusCode::REQUEST_TIMEOUT),
-        BodyError::Malformed(_) => Failure::new(StatusCode::BAD_REQUEST),
-        BodyError::ClientAborted
-        | BodyError::UpstreamAborted
-        | BodyError::Http2(_)
-        | BodyError::Io(_) => Failure::new(client_closed_request()).with_key(CLIENT_ABORTED),
-    }
-}
-
-/// Maps a failed call to the failure that the client sees; `limit` is the body size limit that a
-/// policy set.
-pub(super) fn failure(error: UpstreamError, limit: Option<&BodyLimit>) -> Box<Failure> {
-    let failure = match &error {
-        UpstreamError::RequestBody(error) => body_failure(error, limit),
-        error if error.is_timeout() => {
-            Failure::new(StatusCode::GATEWAY_TIMEOUT).with_key("REQUEST_TIMEOUT")
-        }
-        _ => connection_error(),
-    };
-    Box::new(failure.with_cause(error))
 }

@@ -12,7 +12,7 @@ use tidegate_policy::{
     CostEstimate, ExchangeRequest, ExchangeResponse, Failure, Headers, OffloadError, Services,
 };
 
-use super::call::connection_error;
+use super::failures::connection_error;
 use crate::coding::{self, CODINGS, CodingError};
 
 /// Error key for an unsupported content coding.

@@ -27,8 +27,9 @@ use tidegate_policy::{Failure, Headers};
 
 use super::{
     Gateway,
-    call::{self, apply_endpoint_headers, invalid_uri, no_endpoint, request_timeout},
+    call::apply_endpoint_headers,
     client::{CLIENT_IDENTIFIER, combined},
+    failures::{self, invalid_uri, no_endpoint, request_timeout},
     gateway::{Arrival, client_closed_request, status},
     pipeline::RequestPipeline,
     timeout::with_timeout,
@@ -58,7 +59,7 @@ struct CorrelationHeaders {
 }
 
 impl<'a> FastPath<'a> {
-    /// Takes the fast path if no flow, rule or log of the API, the organisation or the edge needs
+    /// Takes the fast path if no flow, rule, log or trace of the API, the organisation or the edge needs
     /// the request.
     pub(super) fn begin(
         gateway: &'a Gateway,
@@ -75,9 +76,11 @@ impl<'a> FastPath<'a> {
             .passthrough_plan()
             .filter(|_| !is_restricted)?;
         let is_observed = gateway.access_log.is_some() || !route.snapshot.platform().is_empty();
+        let is_traced = gateway.tracing(&route.served.api).is_some();
         let sends_forwarded = !gateway.context.settings.forwarding.fields.is_empty();
         // Look-alike header names are checked on the full path.
         if is_observed
+            || is_traced
             || sends_forwarded
             || request.has_unusual_names
             || request.headers.find(&UPGRADE).is_some()
@@ -164,7 +167,7 @@ impl<'a> FastPath<'a> {
             Ok(Ok(reply)) => Ok(reply),
             Ok(Err(error)) => {
                 gateway.metrics.upstream_failed(&error);
-                Err(call::failure(error, None))
+                Err(failures::failure(error, None))
             }
             Err(_elapsed) => Err(request_timeout()),
         };

@@ -7,7 +7,9 @@ use std::{
 use futures::FutureExt as _;
 use http::{HeaderName, Method, StatusCode};
 use rand::rngs::SmallRng;
-use tidegate_edge_core::{access_log::AccessLog, clock::now_ms, outbound::WorkerLane};
+use tidegate_edge_core::{
+    access_log::AccessLog, clock::now_ms, outbound::WorkerLane, spans::ApiTracing,
+};
 use tidegate_edge_transport::{
     message::{Request, RequestParts},
     server::{ConnectionInfo, Handler, Rejection, Reply},
@@ -15,6 +17,7 @@ use tidegate_edge_transport::{
 };
 use tidegate_policies::access::mtls;
 use tidegate_policy::{Headers, NodeInfo as PolicyNode, Services};
+use tidegate_tracer::{Span, Tracer};
 
 use super::{
     access_record::{self, PendingRecord, RequestSummary},
@@ -22,11 +25,14 @@ use super::{
     fast_path::FastPath,
     pipeline::RequestPipeline,
     settings::{GatewayParts, GatewaySettings},
+    spans::RequestSpans,
     transaction_ids,
     worker_snapshot::{Route, WorkerSnapshot},
 };
 use crate::{
-    LiveConfig, error_response,
+    LiveConfig,
+    compile::CompiledApi,
+    error_response,
     metrics::{ApiCounters, WorkerMetrics},
     request_id::RequestIds,
 };
@@ -102,6 +108,18 @@ impl Gateway {
             *current = Rc::new(WorkerSnapshot::new(self.live.load()));
         }
         Rc::clone(&current)
+    }
+
+    /// Returns the tracer and an API's settings for it, if the edge exports spans and the API opts in.
+    #[inline]
+    pub(super) fn tracing<'a>(
+        &'a self,
+        api: &'a CompiledApi,
+    ) -> Option<(&'a Tracer, &'a ApiTracing)> {
+        Some((
+            self.context.settings.services.tracer.as_ref()?,
+            api.tracing.as_ref()?,
+        ))
     }
 
     pub(super) fn random<R>(&self, choose: impl FnOnce(&mut SmallRng) -> R) -> R {
@@ -190,11 +208,29 @@ impl InFlight<'_> {
     fn finish(&mut self, is_head: bool) -> Reply {
         let mut reply = self.pipeline.finish();
         let pending = self.record_completion(status(&reply));
+        let span = self.complete_span(status(&reply));
         self.pipeline.report_grpc_failure(&mut reply);
+        if let Some(span) = span {
+            RequestSpans::end_when_sent(span, &mut reply);
+        }
         match pending {
             Some(pending) => access_record::emit_when_sent(reply, pending, is_head),
             None => reply,
         }
+    }
+
+    /// Returns the server span with its last attributes, if the request is sampled.
+    fn complete_span(&mut self, status: StatusCode) -> Option<Span> {
+        let RequestPipeline {
+            exchange,
+            transfer,
+            error,
+            ..
+        } = &mut self.pipeline;
+        transfer
+            .spans
+            .take()?
+            .complete(exchange, status, error.as_deref())
     }
 
     /// Whether to log the request: errors (including those that policies allowed), requests with
@@ -255,6 +291,7 @@ impl Drop for InFlight<'_> {
         if let Some(pending) = self.record_completion(client_closed_request()) {
             access_record::emit_abandoned(pending);
         }
+        self.complete_span(client_closed_request());
     }
 }
 
@@ -277,6 +314,17 @@ impl Handler for Gateway {
         }
         let is_head = request.parts.method == Method::HEAD;
         let mut in_flight = self.begin(&snapshot, &route, request, connection);
+        if let Some((tracer, tracing)) = self.tracing(&route.served.api) {
+            let pipeline = &mut in_flight.pipeline;
+            let spans = RequestSpans::start(
+                tracer,
+                tracing,
+                &mut pipeline.exchange,
+                connection,
+                &self.context,
+            );
+            pipeline.transfer.spans = Some(spans);
+        }
         let result = {
             // Pinned in place because the future is large.
             let running = pin!(in_flight.pipeline.run(self));

@@ -3,6 +3,7 @@
 use std::{sync::Arc, time::Duration};
 
 use tidegate_edge_core::{access_log::AccessLog, compile::NodeInfo, outbound::ServiceSettings};
+use tidegate_edge_transport::trusted_proxies::TrustedProxies;
 
 use crate::{LiveConfig, forwarded_headers::Forwarding, metrics::WorkerMetrics};
 
@@ -15,6 +16,8 @@ pub struct GatewaySettings {
     pub content_bytes_max: u64,
     /// Which forwarded headers are trusted and sent.
     pub forwarding: Forwarding,
+    /// The only clients that decide whether their traces are sampled; `None` for all.
+    pub trusted_tracing_clients: Option<TrustedProxies>,
     /// Settings of the policy services.
     pub services: ServiceSettings,
 }
@@ -27,6 +30,7 @@ impl Default for GatewaySettings {
             // A worker holds hundreds of requests at once: this keeps the worst case in gigabytes.
             content_bytes_max: 10 * 1024 * 1024,
             forwarding: Forwarding::default(),
+            trusted_tracing_clients: None,
             services: ServiceSettings::default(),
         }
     }

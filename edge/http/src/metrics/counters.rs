@@ -204,6 +204,11 @@ pub(super) const UPSTREAM_ERRORS: [&str; 10] = [
     "request_body",
 ];
 
+/// Returns the name of a failure in metrics and spans.
+pub(crate) fn upstream_error_kind(error: &UpstreamError) -> &'static str {
+    UPSTREAM_ERRORS[upstream_error_index(error)]
+}
+
 fn upstream_error_index(error: &UpstreamError) -> usize {
     match error {
         UpstreamError::Resolve(_) | UpstreamError::Forbidden(_) => 0,

@@ -14,3 +14,4 @@ pub use self::{
     counters::{ApiCounters, Metrics, NO_API, WorkerMetrics},
     traffic::TrafficMetrics,
 };
+pub(crate) use counters::upstream_error_kind;

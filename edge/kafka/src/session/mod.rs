@@ -10,6 +10,7 @@ mod connection_rate;
 mod pump;
 mod routing;
 mod server;
+mod spans;
 
 pub(crate) use self::{
     close_reason::CloseReason,

@@ -3,7 +3,7 @@
 use std::{
     rc::Rc,
     sync::{Arc, atomic::AtomicU64},
-    time::{Duration, Instant},
+    time::{Duration, Instant, SystemTime},
 };
 
 use arc_swap::ArcSwap;
@@ -12,6 +12,7 @@ use tidegate_edge_core::access_log::{AccessLog, AccessRecord};
 use tidegate_edge_transport::{tls::ClientVerifier, trusted_proxies::TrustedProxies};
 use tidegate_kafka_codec::Text;
 use tidegate_policy::KafkaConnection;
+use tidegate_tracer::{SpanKind, Tracer};
 use tokio::{io::AsyncWriteExt as _, sync::Semaphore, time::timeout};
 use tokio_util::sync::CancellationToken;
 use tracing::Instrument as _;
@@ -21,6 +22,7 @@ use super::{
     close_reason::CloseReason,
     pump::{self, Pump},
     routing::RoutedClient,
+    spans::SetupSpan,
 };
 use crate::{
     authentication::Worker,
@@ -66,6 +68,7 @@ pub(crate) struct Server {
     pub(crate) metrics: KafkaMetrics,
     pub(crate) sessions: KafkaSessions,
     pub(crate) access_log: Option<AccessLog>,
+    pub(crate) tracer: Option<Tracer>,
     pub(crate) edge_id: Arc<str>,
     pub(crate) limits: KafkaLimits,
     pub(crate) stop: CancellationToken,
@@ -117,8 +120,10 @@ pub(crate) async fn serve(server: Rc<Server>, accepted: AcceptedConnection) {
         tidegate.connection.id = id.as_str(),
         tidegate.api.id = api.id.as_str(),
     );
+    let accepted = SystemTime::now() - started.elapsed();
+    let setup = SetupSpan::start(server.tracer(&api), &api, remote, accepted);
     // Boxed: otherwise the large future would be stored twice here, with and without its span.
-    let serving = Box::pin(server.serve_client(routed_client, &cells, &mut session));
+    let serving = Box::pin(server.serve_client(routed_client, &cells, &mut session, setup));
     let close_reason = serving.instrument(span).await;
     cells.record_close(close_reason);
     tracing::debug!(
@@ -153,12 +158,23 @@ impl Server {
         }
     }
 
+    /// Returns the tracer, if the edge has one and the API's newest version opts in.
+    pub(super) fn tracer(&self, api: &KafkaApi) -> Option<&Tracer> {
+        self.tracer.as_ref().filter(|_| {
+            let routes = self.live.load();
+            routes
+                .api(api.id.as_str())
+                .map_or(api.is_traced, |newest| newest.is_traced)
+        })
+    }
+
     /// Admits and serves a client. Stores its session in `session`.
     async fn serve_client(
         &self,
         client: RoutedClient,
         cells: &Arc<KafkaCells>,
         session: &mut Option<Arc<KafkaSession>>,
+        mut setup: SetupSpan,
     ) -> CloseReason {
         let RoutedClient {
             io,
@@ -174,17 +190,21 @@ impl Server {
             responses: write,
         };
         let Some(_permit) = self.budgets.connection_limit.try_acquire(&api.id) else {
-            return self.reject(downstream, CloseReason::ConnectionLimit).await;
+            return self
+                .reject(downstream, setup, CloseReason::ConnectionLimit)
+                .await;
         };
         let remote = peer.remote;
         let mut broker = LazyConnection::new(&api.cluster, node);
         // Boxed: connections are long-lived, and need this state only at the start.
         let admitting = Box::pin(self.admit(&mut downstream, peer, &advertised, &mut broker));
+        let admitting = setup.stage("authenticate", SpanKind::Internal, admitting);
         let admitted = match self.unless_stopped(admitting).await {
             Ok(admitted) => admitted,
-            Err(close_reason) => return self.reject(downstream, close_reason).await,
+            Err(close_reason) => return self.reject(downstream, setup, close_reason).await,
         };
         let registered = Arc::new(session_of(&api, node, remote, &admitted));
+        setup.admitted(&registered);
         *session = Some(Arc::clone(&registered));
         let _registration = self.sessions.register(&registered);
         let _counted = self.metrics.admitted(&registered);
@@ -197,12 +217,14 @@ impl Server {
                 .await
                 .unwrap_or(Err(CloseReason::ClusterUnreachable))
         };
+        let connecting = setup.stage("connect broker", SpanKind::Client, Box::pin(connecting));
         let (upstream, renewal) = match self.unless_stopped(connecting).await {
             Ok(reached) => reached,
-            Err(close_reason) => return self.reject(downstream, close_reason).await,
+            Err(close_reason) => return self.reject(downstream, setup, close_reason).await,
         };
         let broker = upstream.address.clone();
-        let pump = Pump::new(self, advertised, node, cells, &registered, &admitted);
+        let mut pump = Pump::new(self, advertised, node, cells, &registered, &admitted);
+        pump.setup_span = setup.end();
         let close_reason = pump.run(downstream, upstream, admitted, renewal).await;
         if close_reason == CloseReason::ClusterBroken {
             api.cluster.record_disconnect(&broker);
@@ -258,8 +280,10 @@ impl Server {
     async fn reject(
         &self,
         mut downstream: ClientConnection,
+        setup: SetupSpan,
         close_reason: CloseReason,
     ) -> CloseReason {
+        setup.reject(close_reason);
         let will_retry = matches!(
             close_reason,
             CloseReason::ClusterUnreachable

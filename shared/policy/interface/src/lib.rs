@@ -23,7 +23,7 @@ mod services;
 #[cfg(test)]
 mod testing;
 
-pub use chain::{Chain, CompiledStep};
+pub use chain::{Chain, CompiledStep, StepTracer};
 pub use compute::{Compute, CostEstimate, Job, LaneTask, OffloadError, SlowLane};
 pub use configuration::{coerce_scalars, read_configuration};
 pub use exchange::{

@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use tidegate_expression::Ambient;
 
+use crate::chain::StepTracer;
 use crate::compute::{Compute, Job, SlowLane};
 use crate::kind::BoxFuture;
 use crate::limiter::{Limiter, LocalLimiter};
@@ -30,6 +31,8 @@ pub struct Services {
     pub scripts: Arc<dyn Compute>,
     /// Runs steps that wait and whose expressions take long. Without it, as in a slow lane itself, they block the thread.
     pub slow_lane: Option<Rc<dyn SlowLane>>,
+    /// Runs the steps of a request that is traced. Such a request has services of its own.
+    pub step_tracer: Option<Rc<dyn StepTracer>>,
     /// Counters of rate limits and quotas, shared by the workers of a node.
     pub limiter: Arc<dyn Limiter>,
     /// Settings of the node that policies read, such as `policy.jwt.issuer.<issuer>.<kid>`.
@@ -49,6 +52,7 @@ impl Services {
             compute: Arc::new(Isolated),
             scripts: Arc::new(Isolated),
             slow_lane: None,
+            step_tracer: None,
             limiter: Arc::new(LocalLimiter::default()),
             settings: Arc::default(),
         }

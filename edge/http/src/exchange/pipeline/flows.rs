@@ -33,6 +33,7 @@ impl<'s> RequestPipeline<'s> {
             self.enter_flow(context, flows, position).await?;
             next = position + 1;
         }
+        self.trace_skipped(flows, &entered);
         Ok(entered)
     }
 
@@ -43,7 +44,15 @@ impl<'s> RequestPipeline<'s> {
         flows: &Flows,
     ) -> Result<Selection, Interruption> {
         let choosing = self.query_flows(context, flows, |flows, exchange| flows.choose(exchange));
-        choosing.await
+        let chosen = choosing.await?;
+        self.trace_skipped(flows, &chosen);
+        Ok(chosen)
+    }
+
+    fn trace_skipped(&mut self, flows: &Flows, selected: &Selection) {
+        if let Some(spans) = &mut self.transfer.spans {
+            spans.skipped_flows(flows, selected, &self.exchange);
+        }
     }
 
     /// Evaluates flow selectors, on another thread if their conditions may be slow.
@@ -117,12 +126,23 @@ impl<'s> RequestPipeline<'s> {
         position: usize,
         phase: Phase,
     ) -> Result<(), Interruption> {
-        let services = &context.services;
-        let running = flows.run(position, phase, &mut self.exchange, services);
-        match running.await {
+        let spans = self.transfer.spans.as_deref_mut();
+        let stage = spans.and_then(|spans| spans.flow(flows, position, phase, &context.services));
+        let services = stage
+            .as_ref()
+            .map_or(&context.services, |stage| &stage.services);
+        match flows
+            .run(position, phase, &mut self.exchange, services)
+            .await
+        {
             Outcome::Continue => Ok(()),
             Outcome::Respond(response) => Err(Interruption::Responded(response)),
-            Outcome::Fail(failure) => Err(Interruption::Failed(failure)),
+            Outcome::Fail(failure) => {
+                if let Some(stage) = stage {
+                    stage.end(Some(&failure));
+                }
+                Err(Interruption::Failed(failure))
+            }
         }
     }
 

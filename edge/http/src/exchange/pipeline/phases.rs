@@ -25,6 +25,7 @@ use crate::{
     exchange::{
         Gateway,
         call::{self, Transfer},
+        failures::request_timeout,
         gateway::{Arrival, Context},
         timeout::{Elapsed, with_timeout},
         transaction_ids::TransactionIds,
@@ -203,7 +204,7 @@ impl<'s> RequestPipeline<'s> {
         let interruption = match result {
             Ok(Ok(())) => return,
             Ok(Err(interruption)) => interruption,
-            Err(Elapsed) => Interruption::Failed(call::request_timeout()),
+            Err(Elapsed) => Interruption::Failed(request_timeout()),
         };
         match interruption {
             Interruption::Responded(response) => {
@@ -247,12 +248,20 @@ impl<'s> RequestPipeline<'s> {
                 self.buffer_request(context).await?;
             }
             let hasher = self.snapshot.hasher();
+            let spans = self.transfer.spans.as_deref();
+            let stage = spans.and_then(|spans| spans.security(&context.services));
+            let services = stage
+                .as_ref()
+                .map_or(&context.services, |stage| &stage.services);
             // The plan is known even when its own check fails, for logs and templates.
             let plan = api
                 .security
-                .authenticate(&mut self.exchange, subscriptions, hasher, &context.services)
-                .await?;
-            self.plan = Some(plan);
+                .authenticate(&mut self.exchange, subscriptions, hasher, services)
+                .await;
+            if let Some(stage) = stage {
+                stage.end(plan.as_ref().err().map(AsRef::as_ref));
+            }
+            self.plan = Some(plan?);
         }
         let no_flows = Flows::default();
         let plan_flow_set = self.plan.map_or(&no_flows, |plan| &plan.flows);

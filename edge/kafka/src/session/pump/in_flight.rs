@@ -5,6 +5,7 @@ use std::{collections::VecDeque, time::Duration};
 use bytes::Bytes;
 use tidegate_kafka_codec::Frame;
 use tidegate_kafka_rewrite::PendingRequest;
+use tidegate_tracer::Span;
 use tokio::{sync::oneshot, time::Instant};
 
 use crate::usage::Produced;
@@ -27,6 +28,8 @@ pub(super) enum InFlight {
         started: Instant,
         /// Records that count if the response accepts them.
         produced: Option<Box<Produced>>,
+        /// Present if the request is sampled. It ends with this entry.
+        span: Option<Box<Span>>,
     },
     /// One of the edge's own requests; its response is not sent to the client.
     Internal {
@@ -81,6 +84,14 @@ impl InFlightQueue {
 
     pub(super) fn front_mut(&mut self) -> Option<&mut InFlight> {
         self.queue.front_mut()
+    }
+
+    /// Takes the spans of the requests that have had no response.
+    pub(super) fn take_spans(&mut self) -> impl Iterator<Item = Box<Span>> {
+        self.queue.iter_mut().filter_map(|entry| match entry {
+            InFlight::Broker { span, .. } => span.take(),
+            InFlight::Local(_) | InFlight::Internal { .. } => None,
+        })
     }
 
     /// Returns the longest broker-side timeout of the in-flight requests.

@@ -9,6 +9,7 @@ mod quotas;
 mod requests;
 mod responses;
 mod run;
+mod spans;
 mod streaming;
 
 pub(super) use self::run::{Pump, Renewal};

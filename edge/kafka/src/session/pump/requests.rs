@@ -15,6 +15,7 @@ use tokio::{sync::oneshot, time::Instant};
 use super::{
     in_flight::InFlight,
     run::{BATCH_BYTES, Pump, Renewal},
+    spans,
 };
 use crate::{
     authentication::{AuthStep, AuthenticatedClient, Authentication},
@@ -180,6 +181,7 @@ impl RequestLoop<'_, '_> {
         outbox: &mut Outbox,
     ) -> Result<(), CloseReason> {
         let pump = self.pump;
+        let span = pump.request_span(head, &frame);
         let pause = self.charge(head.key, frame.len(), outbox).await?;
         // After the charge, which may wait until the session with the broker has expired.
         self.renew(outbox).await?;
@@ -203,6 +205,7 @@ impl RequestLoop<'_, '_> {
                             pending,
                             started,
                             produced,
+                            span,
                         };
                         pump.in_flight.borrow_mut().push(entry);
                     } else {
@@ -212,6 +215,7 @@ impl RequestLoop<'_, '_> {
                 }
                 Decision::Respond(response) => {
                     pump.cells.record_denial(head.key);
+                    spans::record_denial(span);
                     pump.log(head, &frame, None);
                     pump.queue_response(with_throttle_time(head, response, pause));
                     return Ok(());
@@ -233,6 +237,7 @@ impl RequestLoop<'_, '_> {
                     tracing::info!(%reason, %client, tidegate.api.id = api, "disconnecting a Kafka client");
                     if reason == FatalRequestError::RejectedWithoutAcks {
                         pump.log(head, &frame, None);
+                        spans::record_denial(span);
                     }
                     return Err(reason.into());
                 }

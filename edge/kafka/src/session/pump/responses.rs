@@ -11,6 +11,7 @@ use tokio::time::Instant;
 use super::{
     in_flight::InFlight,
     run::{BATCH_BYTES, Pump},
+    spans,
 };
 use crate::{
     frames::{FrameReader, Outbox},
@@ -108,12 +109,13 @@ impl Pump<'_> {
     async fn handle_response(&self, frame: Bytes, outbox: &mut Outbox) -> Result<(), CloseReason> {
         self.awaiting_broker_since.set(Some(Instant::now()));
         let entry = self.pop_in_flight(&mut self.in_flight.borrow_mut());
-        let (mut pending, started, produced) = match entry {
+        let (mut pending, started, produced, span) = match entry {
             Some(InFlight::Broker {
                 pending,
                 started,
                 produced,
-            }) => (pending, started, produced),
+                span,
+            }) => (pending, started, produced, span),
             Some(InFlight::Internal {
                 response_tx: response,
                 ..
@@ -149,6 +151,9 @@ impl Pump<'_> {
                     }
                     if let Some(produced) = &produced {
                         self.count_produced(produced, &pending, &frame);
+                    }
+                    if let Some(mut span) = span {
+                        spans::record_response(&mut span, &pending, &response);
                     }
                     outbox.push(response);
                     return Ok(());

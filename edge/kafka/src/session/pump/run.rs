@@ -10,6 +10,7 @@ use bytes::Bytes;
 use tidegate_kafka_codec::{ApiKey, Frame, RequestHead};
 use tidegate_kafka_rewrite::{self as rewrite, PendingRequest, Rewriter};
 use tidegate_policy::{KafkaMeasure, KafkaRate, KafkaRecords};
+use tidegate_tracer::SpanContext;
 use tokio::{
     io::{AsyncWrite, AsyncWriteExt as _},
     sync::Notify,
@@ -81,6 +82,8 @@ pub(in crate::session) struct Pump<'s> {
     /// the edge or the client.
     pub(super) awaiting_broker_since: Cell<Option<Instant>>,
     pub(super) muted_until: Cell<Option<Instant>>,
+    /// The span of the connection's setup, if it was sampled. Those of its requests link to it.
+    pub(in crate::session) setup_span: Option<Box<SpanContext>>,
 }
 
 /// Re-authentication schedule of the broker login.
@@ -115,7 +118,7 @@ impl<'s> Pump<'s> {
         let setting = server.worker.services.settings.get(usage::SETTING);
         let is_counted = setting.is_some_and(|text| text.trim() == "true");
         let client = rewrite::ClientPolicy {
-            learns_topics: is_counted,
+            learns_topics: is_counted || server.tracer(&advertised.api).is_some(),
             fetch_bytes_max: fetch_bytes_max(&policy.rates),
             ..policy.client.clone()
         };
@@ -144,6 +147,7 @@ impl<'s> Pump<'s> {
             last_activity: Cell::new(Instant::now()),
             awaiting_broker_since: Cell::new(Some(Instant::now())),
             muted_until: Cell::default(),
+            setup_span: None,
         }
     }
 
@@ -192,6 +196,7 @@ impl<'s> Pump<'s> {
             close_reason = pumping => close_reason,
             close_reason = self.watch(&client) => close_reason,
         };
+        self.fail_open_spans(close_reason);
         let shutdown = async {
             shutdown_write(&mut responses).await;
             shutdown_write(&mut to_broker).await;

@@ -95,11 +95,17 @@ impl Pump<'_> {
         }
         let waited = transfer.finish().await?;
         if let Some(InFlight::Broker {
-            pending, started, ..
+            pending,
+            started,
+            span,
+            ..
         }) = self.pop_in_flight(&mut self.in_flight.borrow_mut())
         {
             // The time that the client took is not the broker's.
             self.record_response(pending.key, started + waited, length);
+            if let Some(mut span) = span {
+                span.set(super::spans::response_size(length));
+            }
         }
         Ok(true)
     }

@@ -133,6 +133,7 @@ fn compile_step(
     let needs = condition.as_ref().map_or(Needs::NONE, Condition::needs) | compiled.needs;
     Ok(Some(CompiledStep {
         name: name_of(step),
+        policy_id: policy.name(),
         policy: compiled.policy,
         condition,
         needs,
@@ -205,6 +206,7 @@ fn compile_group(
         name: name_of(step),
         // Each step of the group is offloaded individually if needed.
         needs: needs | chain.needs().without_cost(),
+        policy_id: tidegate_model::api::SHARED_POLICY_GROUP,
         policy: Group::compiled(chain),
         condition,
     })

@@ -20,6 +20,7 @@ pub(crate) fn compile(
     let compiled = find(policy).unwrap().compile(configuration, &ctx)?;
     Ok(CompiledStep {
         name: policy.into(),
+        policy_id: "test",
         policy: compiled.policy,
         condition: None,
         needs: compiled.needs,

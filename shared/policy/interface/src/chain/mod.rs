@@ -6,4 +6,4 @@ mod step;
 mod tests;
 
 pub use sequence::Chain;
-pub use step::CompiledStep;
+pub use step::{CompiledStep, StepTracer};

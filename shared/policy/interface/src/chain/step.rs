@@ -1,12 +1,13 @@
 //! One compiled step with its condition.
 
+use std::fmt::Debug;
 use std::sync::Arc;
 
 use tidegate_expression::{Condition, EvalCost, Needs};
 
 use crate::compute::{CostEstimate, run_in_lane};
 use crate::exchange::Exchange;
-use crate::kind::CompiledPolicy;
+use crate::kind::{BoxFuture, CompiledPolicy};
 use crate::outcome::Outcome;
 use crate::phase::Phase;
 use crate::services::Services;
@@ -16,7 +17,9 @@ use crate::services::Services;
 pub struct CompiledStep {
     /// Name for logs: the step's name, else the policy's.
     pub name: Arc<str>,
-    /// The `oauth2` policy.
+    /// ID of its policy, such as `rate-limit`.
+    pub policy_id: &'static str,
+    /// The compiled policy.
     pub policy: CompiledPolicy,
     /// The step is skipped unless this holds; one that fails to evaluate does not hold, and is recorded in the exchange.
     pub condition: Option<Condition>,
@@ -24,7 +27,32 @@ pub struct CompiledStep {
     pub needs: Needs,
 }
 
+/// Runs the steps of a request that is traced, and records them.
+pub trait StepTracer: Debug {
+    /// Does what [`CompiledStep::execute`] does.
+    fn run<'a>(
+        &'a self,
+        step: &'a CompiledStep,
+        phase: Phase,
+        exchange: &'a mut Exchange,
+        services: &'a Services,
+    ) -> BoxFuture<'a, Outcome>;
+}
+
 impl CompiledStep {
+    /// Runs the step if its condition holds, on another thread if it may be slow.
+    pub async fn execute(
+        &self,
+        phase: Phase,
+        exchange: &mut Exchange,
+        services: &Services,
+    ) -> Outcome {
+        match exchange.effort(self.needs) {
+            CostEstimate::Small => self.run(phase, exchange, services).await,
+            CostEstimate::Large => self.run_offloaded(phase, exchange, services).await,
+        }
+    }
+
     pub(super) async fn run(
         &self,
         phase: Phase,

@@ -109,6 +109,7 @@ impl SlowLane for Threads {
 fn step(policy: CompiledPolicy, condition: Option<&str>) -> CompiledStep {
     CompiledStep {
         name: "step".into(),
+        policy_id: "test",
         policy,
         condition: condition.map(|source| Condition::compile(source).unwrap()),
         needs: Needs::NONE,

@@ -66,6 +66,7 @@ impl KafkaPolicy for Rejecting {
 fn chain(condition: &str) -> Chain {
     Chain::new(vec![CompiledStep {
         name: "Gate".into(),
+        policy_id: "test",
         policy: CompiledPolicy::Kafka(Arc::new(Rejecting)),
         condition: Some(Condition::compile(condition).unwrap()),
         needs: Needs::NONE,

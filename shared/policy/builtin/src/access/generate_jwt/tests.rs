@@ -47,6 +47,7 @@ fn compile(configuration: Value, files: &FakeFiles) -> Result<CompiledStep, Conf
     let compiled = GenerateJwt::compile(config, &ctx)?;
     Ok(CompiledStep {
         name: NAME.into(),
+        policy_id: "test",
         policy: compiled.policy,
         condition: None,
         needs: compiled.needs,

@@ -117,6 +117,7 @@ fn step(configuration: Value) -> CompiledStep {
     let compiled = Jwt::compile(config, &ctx).unwrap();
     CompiledStep {
         name: "jwt".into(),
+        policy_id: "test",
         policy: compiled.policy,
         condition: None,
         needs: compiled.needs,

@@ -116,6 +116,7 @@ fn run(configuration: &Value, exchange: &mut Exchange) -> Option<Box<Failure>> {
     let compiled = OAuth2::compile(config, &ctx).unwrap();
     let chain = Chain::new(vec![CompiledStep {
         name: "oauth2".into(),
+        policy_id: "test",
         policy: compiled.policy,
         condition: None,
         needs: compiled.needs,

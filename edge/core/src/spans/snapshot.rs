@@ -1,0 +1,53 @@
+//! The headers and attributes of an exchange, for the events of a verbose trace.
+
+use tidegate_expression::{Text, Value};
+use tidegate_policy::{Exchange, Phase};
+use tidegate_tracer::{KeyValue, text, texts};
+
+use super::redactor::Redactor;
+
+/// Returns the attributes and the headers of the message of `phase`, redacted.
+pub(super) fn snapshot(exchange: &Exchange, phase: Phase, redactor: &Redactor) -> Vec<KeyValue> {
+    let (message, headers) = match phase {
+        Phase::Response => ("response", &exchange.response.headers),
+        _ => ("request", &exchange.request.headers),
+    };
+    // Cloned first: reading would convert the original's lines into a map.
+    let headers = headers.clone().into_map();
+    let attributes = exchange
+        .attributes
+        .iter()
+        .map(|(name, value)| (name, shown(value)));
+    let attributes: Vec<_> = attributes.collect();
+    // All credentials are learned before any copy of one is shown.
+    for (name, value) in &headers {
+        redactor.learn(name.as_str(), &String::from_utf8_lossy(value.as_bytes()));
+    }
+    for (name, value) in &attributes {
+        redactor.learn(name, value);
+    }
+    let attributes = attributes.iter().map(|(name, value)| {
+        text(
+            format!("tidegate.attribute.{name}"),
+            &redactor.value(name, value),
+        )
+    });
+    let headers = headers.keys().map(|name| {
+        let values = headers.get_all(name).iter().map(|value| {
+            let value = String::from_utf8_lossy(value.as_bytes());
+            redactor.value(name.as_str(), &value).into_owned()
+        });
+        texts(format!("http.{message}.header.{name}"), values)
+    });
+    attributes.chain(headers).collect()
+}
+
+/// A list, a map or an object may hold credentials under any name, so only its type is shown.
+fn shown(value: &Value) -> Text {
+    match value {
+        Value::List(_) | Value::Map(_) | Value::Object(_) => {
+            format!("({})", value.type_name()).into()
+        }
+        scalar => scalar.to_text().unwrap_or_default(),
+    }
+}

@@ -1,0 +1,65 @@
+//! The failures of a call to an endpoint, as clients see them. Source: Gravitee APIM 4.6.
+
+use http::StatusCode;
+use tidegate_edge_transport::{body::BodyError, upstream::UpstreamError};
+use tidegate_policy::{BodyLimit, Failure};
+
+use super::{access_record::CLIENT_ABORTED, gateway::client_closed_request};
+
+/// The failure of a request whose target is not a valid URL.
+pub(super) fn invalid_uri() -> Box<Failure> {
+    let failure = Failure::new(StatusCode::BAD_REQUEST);
+    Box::new(failure.with_cause("cannot build a valid URL for the endpoint"))
+}
+
+/// The failure of a request whose response did not begin in time.
+pub(super) fn request_timeout() -> Box<Failure> {
+    let failure = Failure::new(StatusCode::GATEWAY_TIMEOUT).with_key("REQUEST_TIMEOUT");
+    Box::new(failure.with_message("Request timeout"))
+}
+
+pub(super) fn no_endpoint() -> Box<Failure> {
+    let failure = Failure::new(StatusCode::SERVICE_UNAVAILABLE);
+    Box::new(failure.with_key("NO_ENDPOINT_FOUND"))
+}
+
+/// The failure of an endpoint that is unreachable or disconnected.
+pub(super) fn connection_error() -> Failure {
+    Failure::new(StatusCode::BAD_GATEWAY).with_key("GATEWAY_CLIENT_CONNECTION_ERROR")
+}
+
+/// The failure of an oversized request body, as defined by the policy that set the limit.
+fn too_large(limit: Option<&BodyLimit>) -> Failure {
+    limit.map_or_else(
+        || Failure::new(StatusCode::PAYLOAD_TOO_LARGE),
+        |limit| limit.failure.clone(),
+    )
+}
+
+/// The failure of a request whose body cannot be read; `limit` is the size limit that a policy set.
+///
+/// The status is 4xx, so that policies do not attribute it to the endpoint.
+pub(super) fn body_failure(error: &BodyError, limit: Option<&BodyLimit>) -> Failure {
+    match error {
+        BodyError::TooLarge { .. } => too_large(limit),
+        BodyError::Timeout => Failure::new(StatusCode::REQUEST_TIMEOUT),
+        BodyError::Malformed(_) => Failure::new(StatusCode::BAD_REQUEST),
+        BodyError::ClientAborted
+        | BodyError::UpstreamAborted
+        | BodyError::Http2(_)
+        | BodyError::Io(_) => Failure::new(client_closed_request()).with_key(CLIENT_ABORTED),
+    }
+}
+
+/// Maps a failed call to the failure that the client sees; `limit` is the body size limit that a
+/// policy set.
+pub(super) fn failure(error: UpstreamError, limit: Option<&BodyLimit>) -> Box<Failure> {
+    let failure = match &error {
+        UpstreamError::RequestBody(error) => body_failure(error, limit),
+        error if error.is_timeout() => {
+            Failure::new(StatusCode::GATEWAY_TIMEOUT).with_key("REQUEST_TIMEOUT")
+        }
+        _ => connection_error(),
+    };
+    Box::new(failure.with_cause(error))
+}

@@ -1,0 +1,70 @@
+//! Exports the items of a queue in batches, one at a time.
+
+use std::{sync::Arc, time::Duration};
+
+use opentelemetry_sdk::error::OTelSdkResult;
+use tidegate_tracer::Queue;
+use tokio::time::{sleep, timeout};
+use tokio_util::sync::CancellationToken;
+
+use crate::{ExportCounts, config::SignalConfig};
+
+/// The queue of one signal.
+pub(crate) struct Batches<T> {
+    pub(crate) queue: Arc<Queue<T>>,
+    pub(crate) counts: Arc<ExportCounts>,
+    interval: Duration,
+    timeout: Duration,
+}
+
+impl<T: Send + 'static> Batches<T> {
+    pub(crate) fn new(config: &SignalConfig) -> Self {
+        let queue = Arc::new(Queue::new(config.limits));
+        let counted = Arc::clone(&queue);
+        Self {
+            queue,
+            counts: ExportCounts::new(config.name, move || counted.dropped()),
+            interval: config.interval,
+            timeout: config.timeout,
+        }
+    }
+
+    /// Exports each full batch, and what there is after each interval. After `stop` it empties the queue and returns.
+    pub(crate) async fn run<F: Future<Output = OTelSdkResult>>(
+        &self,
+        stop: &CancellationToken,
+        export: impl Fn(Vec<T>) -> F,
+    ) {
+        loop {
+            let is_stopping = tokio::select! {
+                biased;
+                () = stop.cancelled() => true,
+                () = self.queue.full_batch() => false,
+                () = sleep(self.interval) => false,
+            };
+            let batch = self.queue.take_batch();
+            match batch.len() {
+                0 if is_stopping => return,
+                0 => {}
+                items => {
+                    let result = bounded(self.timeout, export(batch)).await;
+                    self.counts.record(items, result);
+                }
+            }
+        }
+    }
+}
+
+/// Bounds an export together with its retries.
+pub(crate) async fn bounded<E: ToString>(
+    limit: Duration,
+    export: impl Future<Output = Result<(), E>>,
+) -> Result<(), String> {
+    match timeout(limit, export).await {
+        Ok(result) => result.map_err(|error| error.to_string()),
+        Err(_elapsed) => Err(format!(
+            "no response within {}",
+            humantime::format_duration(limit)
+        )),
+    }
+}

@@ -1,0 +1,237 @@
+//! The thread that exports all signals of a process.
+
+use std::{
+    error::Error,
+    io,
+    sync::{Arc, OnceLock},
+    thread,
+    time::Duration,
+};
+
+use http::HeaderName;
+use opentelemetry::KeyValue;
+use opentelemetry_otlp::{LogExporter, SpanExporter};
+use opentelemetry_sdk::{
+    Resource, logs::LogExporter as _, resource::TelemetryResourceDetector, trace::SpanExporter as _,
+};
+use prometheus_client::registry::Registry;
+use tidegate_tracer::Tracer;
+use tokio::{runtime::Builder, task::JoinSet, time::timeout};
+use tokio_util::sync::CancellationToken;
+
+use crate::{
+    Config, ExportCounts, ExportMetrics, HeaderResolver, LogSink,
+    batches::Batches,
+    connection::{Connection, otlp_exporter},
+    logs,
+    metrics::{MetricsExport, MetricsSource},
+    spans,
+};
+
+/// The process that exports, as its resource describes it unless the settings say otherwise.
+#[derive(Clone, Copy, Debug)]
+pub struct Service<'a> {
+    /// The program, such as `tidegate-edge`.
+    pub name: &'a str,
+    /// The ID of the edge or node.
+    pub instance: &'a str,
+    /// Its region; may be empty.
+    pub region: &'a str,
+}
+
+/// Why the export cannot start. A collector that is down is no reason.
+#[derive(Debug, thiserror::Error)]
+pub enum StartError {
+    /// A client cannot be built, for example from an invalid certificate.
+    #[error("opentelemetry: cannot build the OTLP client")]
+    Client(#[source] Box<dyn Error + Send + Sync>),
+    /// A header refers to a secret in a program without providers.
+    #[error("opentelemetry.headers.{0}: only edges read secret:// references")]
+    Secret(HeaderName),
+    /// The thread cannot be started.
+    #[error("cannot start the thread of the OTLP export")]
+    Thread(#[from] io::Error),
+}
+
+impl StartError {
+    pub(crate) fn client(error: impl Error + Send + Sync + 'static) -> Self {
+        Self::Client(Box::new(error))
+    }
+}
+
+/// The running export. Dropping it exports what is queued, and blocks for at most the export timeout.
+#[derive(Debug)]
+pub struct Exporter {
+    tracer: Option<Tracer>,
+    logs: Option<LogSink>,
+    source: Arc<OnceLock<MetricsSource>>,
+    counts: Vec<Arc<ExportCounts>>,
+    stop: CancellationToken,
+    thread: Option<thread::JoinHandle<()>>,
+}
+
+impl Exporter {
+    /// Starts the export without contacting the collector. The process must have installed a rustls provider.
+    ///
+    /// # Errors
+    /// A client cannot be built, or the thread cannot be started.
+    pub fn start(
+        config: &Config,
+        service: Service<'_>,
+        secrets: Option<&HeaderResolver>,
+    ) -> Result<Self, StartError> {
+        let mut exporter = Self {
+            tracer: None,
+            logs: None,
+            source: Arc::default(),
+            counts: Vec::new(),
+            stop: CancellationToken::new(),
+            thread: None,
+        };
+        let runtime = Builder::new_current_thread().enable_all().build()?;
+        let entered = runtime.enter();
+        let tasks = exporter.spawn_signals(config, &resource(config, service), secrets);
+        drop(entered);
+        let tasks = match tasks {
+            Ok(tasks) => tasks,
+            Err(error) => {
+                // The caller may be inside another runtime, where dropping this one would panic.
+                runtime.shutdown_background();
+                return Err(error);
+            }
+        };
+        let limit = config
+            .signals()
+            .map(|signal| signal.timeout)
+            .max()
+            .unwrap_or(Duration::ZERO);
+        let stop = exporter.stop.clone();
+        let run = move || {
+            runtime.block_on(async {
+                stop.cancelled().await;
+                if timeout(limit, tasks.join_all()).await.is_err() {
+                    tracing::warn!("telemetry was not exported before the timeout");
+                }
+            });
+            // A name lookup may still be running.
+            runtime.shutdown_background();
+        };
+        exporter.thread = Some(thread::Builder::new().name("otlp".to_owned()).spawn(run)?);
+        Ok(exporter)
+    }
+
+    /// Returns the tracer, if spans are exported.
+    #[must_use]
+    pub fn tracer(&self) -> Option<Tracer> {
+        self.tracer.clone()
+    }
+
+    /// Returns where access-log records go, if they are exported.
+    #[must_use]
+    pub fn logs(&self) -> Option<LogSink> {
+        self.logs.clone()
+    }
+
+    /// Returns the collector of its own counters, under the program's names for them.
+    #[must_use]
+    pub fn metrics(
+        &self,
+        exported_name: &'static str,
+        dropped_name: &'static str,
+    ) -> ExportMetrics {
+        ExportMetrics {
+            exported_name,
+            dropped_name,
+            signals: self.counts.clone(),
+        }
+    }
+
+    /// Sets the function that returns the metrics to export, if that is enabled. Only the first call counts.
+    pub fn export_metrics(
+        &self,
+        collect: impl Fn() -> Option<Arc<Registry>> + Send + Sync + 'static,
+    ) {
+        let _ = self.source.set(MetricsSource(Box::new(collect)));
+    }
+
+    fn spawn_signals(
+        &mut self,
+        config: &Config,
+        resource: &Resource,
+        secrets: Option<&HeaderResolver>,
+    ) -> Result<JoinSet<()>, StartError> {
+        let mut tasks = JoinSet::new();
+        let connect = |signal| Connection::new(signal, &config.tls, secrets.cloned());
+        if let Some(signal) = &config.traces {
+            let (mut exporter, batches) = (
+                otlp_exporter!(SpanExporter, signal, connect(signal)?)?,
+                Batches::new(signal),
+            );
+            exporter.set_resource(resource);
+            let queue = Arc::clone(&batches.queue);
+            self.tracer = Some(Tracer::new(
+                config.sampling,
+                config.propagation.clone(),
+                queue,
+            ));
+            self.counts.push(Arc::clone(&batches.counts));
+            tasks.spawn(spans::export(batches, exporter, self.stop.clone()));
+        }
+        if let Some(signal) = &config.logs {
+            let (mut exporter, batches) = (
+                otlp_exporter!(LogExporter, signal, connect(signal)?)?,
+                Batches::new(signal),
+            );
+            exporter.set_resource(resource);
+            self.logs = Some(LogSink(Arc::clone(&batches.queue)));
+            self.counts.push(Arc::clone(&batches.counts));
+            tasks.spawn(logs::export(batches, exporter, self.stop.clone()));
+        }
+        if let Some(signal) = &config.metrics {
+            let export = MetricsExport {
+                config: signal.clone(),
+                connection: connect(signal)?,
+                resource: resource.clone(),
+                source: Arc::clone(&self.source),
+                counts: ExportCounts::new(signal.name, || 0),
+            };
+            self.counts.push(Arc::clone(&export.counts));
+            tasks.spawn(export.run(self.stop.clone()));
+        }
+        Ok(tasks)
+    }
+}
+
+impl Drop for Exporter {
+    fn drop(&mut self) {
+        self.stop.cancel();
+        if self
+            .thread
+            .take()
+            .is_some_and(|thread| thread.join().is_err())
+        {
+            tracing::error!("OTLP export panicked");
+        }
+    }
+}
+
+fn resource(config: &Config, service: Service<'_>) -> Resource {
+    let own = [
+        ("service.name", service.name),
+        ("service.version", env!("CARGO_PKG_VERSION")),
+        ("service.instance.id", service.instance),
+        ("cloud.region", service.region),
+    ];
+    let own = own.into_iter().filter(|(_, value)| !value.is_empty());
+    let configured = config
+        .resource
+        .iter()
+        .map(|(key, value)| (key.as_str(), value.as_str()));
+    let attributes = own
+        .chain(configured)
+        .map(|(key, value)| KeyValue::new(key.to_owned(), value.to_owned()));
+    Resource::builder_empty()
+        .with_detector(Box::new(TelemetryResourceDetector))
+        .with_attributes(attributes)
+        .build()
+}

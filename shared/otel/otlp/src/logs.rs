@@ -1,0 +1,65 @@
+//! The export of log records.
+
+use std::{sync::Arc, time::SystemTime};
+
+use opentelemetry::{
+    InstrumentationScope,
+    logs::{LogRecord as _, Logger as _, LoggerProvider as _, Severity},
+};
+use opentelemetry_otlp::LogExporter;
+use opentelemetry_sdk::logs::{LogBatch, LogExporter as _, SdkLoggerProvider};
+use tidegate_tracer::{Queue, SpanId, TraceId};
+use tokio_util::sync::CancellationToken;
+
+use crate::batches::Batches;
+
+/// One record of an access log.
+#[derive(Debug)]
+pub struct LogEntry {
+    /// When the event began.
+    pub time: SystemTime,
+    /// The line of the log, already masked.
+    pub body: String,
+    /// The span that it belongs to, if any.
+    pub span: Option<(TraceId, SpanId)>,
+}
+
+/// Takes records for export. Clones share the queue.
+#[derive(Clone, Debug)]
+pub struct LogSink(pub(crate) Arc<Queue<LogEntry>>);
+
+impl LogSink {
+    /// Queues a record, or drops and counts it; never blocks.
+    pub fn send(&self, entry: LogEntry) {
+        let bytes = size_of::<LogEntry>() + entry.body.len();
+        self.0.push(entry, bytes);
+    }
+}
+
+pub(crate) async fn export(
+    batches: Batches<LogEntry>,
+    exporter: LogExporter,
+    stop: CancellationToken,
+) {
+    // Only a logger can create the SDK's records. Without a processor it sends nothing itself.
+    let logger = SdkLoggerProvider::builder().build().logger("tidegate");
+    let scope = InstrumentationScope::builder("tidegate").build();
+    let record = |entry: LogEntry| {
+        let mut record = logger.create_log_record();
+        record.set_event_name("tidegate.access");
+        record.set_timestamp(entry.time);
+        record.set_observed_timestamp(SystemTime::now());
+        record.set_severity_number(Severity::Info);
+        record.set_body(entry.body.into());
+        if let Some((trace, span)) = entry.span {
+            record.set_trace_context(trace, span, None);
+        }
+        record
+    };
+    let export = |entries: Vec<LogEntry>| async {
+        let records: Vec<_> = entries.into_iter().map(&record).collect();
+        let batch: Vec<_> = records.iter().map(|record| (record, &scope)).collect();
+        exporter.export(LogBatch::new(&batch)).await
+    };
+    batches.run(&stop, export).await;
+}

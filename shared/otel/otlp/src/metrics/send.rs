@@ -1,0 +1,206 @@
+//! Sends the current metrics at an interval. They are cumulative, so a failed export is not retried.
+
+use std::{
+    fmt,
+    io::Write as _,
+    sync::{Arc, OnceLock},
+    time::SystemTime,
+};
+
+use flate2::{Compression, write::GzEncoder};
+use http::header::{CONTENT_ENCODING, CONTENT_TYPE};
+use opentelemetry_http::{HttpClient as _, HttpError};
+use opentelemetry_proto::tonic::{
+    collector::metrics::v1::{
+        ExportMetricsServiceRequest, metrics_service_client::MetricsServiceClient,
+    },
+    common::v1::InstrumentationScope,
+    metrics::v1::{Gauge, Histogram, Metric, ResourceMetrics, ScopeMetrics, Sum, metric::Data},
+    resource::v1::Resource,
+};
+use prometheus_client::{encoding::text::encode, registry::Registry};
+use prost::Message as _;
+use tokio::time::sleep;
+use tokio_util::sync::CancellationToken;
+use tonic::codec::CompressionEncoding;
+
+use super::convert::{Period, attribute, convert, points};
+use crate::{ExportCounts, batches::bounded, config::SignalConfig, connection::Connection};
+
+/// Keeps a request below the 4 MiB that a Collector accepts by default.
+const POINTS_MAX: usize = 4096;
+
+/// Returns the current metrics of the program; `None` skips an export.
+pub(crate) struct MetricsSource(pub(crate) Box<dyn Fn() -> Option<Arc<Registry>> + Send + Sync>);
+
+impl fmt::Debug for MetricsSource {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter
+            .debug_struct("MetricsSource")
+            .finish_non_exhaustive()
+    }
+}
+
+pub(crate) struct MetricsExport {
+    pub(crate) config: SignalConfig,
+    pub(crate) connection: Connection,
+    pub(crate) resource: opentelemetry_sdk::Resource,
+    /// Set once the program has registered its metrics.
+    pub(crate) source: Arc<OnceLock<MetricsSource>>,
+    pub(crate) counts: Arc<ExportCounts>,
+}
+
+impl MetricsExport {
+    /// Exports after each interval, and a last time after `stop`.
+    pub(crate) async fn run(self, stop: CancellationToken) {
+        let start = now();
+        loop {
+            let is_last = stop
+                .run_until_cancelled(sleep(self.config.interval))
+                .await
+                .is_none();
+            let mut text = String::new();
+            if let Some(registry) = self.source.get().and_then(|source| source.0()) {
+                // Writing to a string does not fail.
+                let _ = encode(&mut text, &registry);
+            }
+            for metrics in requests(convert(&text, Period { start, now: now() })) {
+                let items = metrics.iter().map(points).sum();
+                self.counts.record(
+                    items,
+                    bounded(self.config.timeout, self.send(metrics)).await,
+                );
+            }
+            if is_last {
+                return;
+            }
+        }
+    }
+
+    async fn send(&self, metrics: Vec<Metric>) -> Result<(), HttpError> {
+        let request = self.request(metrics);
+        match &self.connection {
+            Connection::Grpc(channel, headers) => {
+                let mut client =
+                    MetricsServiceClient::with_interceptor(channel.clone(), headers.clone());
+                if self.config.is_compressed {
+                    client = client.send_compressed(CompressionEncoding::Gzip);
+                }
+                // The collector's message may quote the request.
+                client
+                    .export(request)
+                    .await
+                    .map_err(|status| status.code().to_string())?;
+            }
+            Connection::Http(client) => {
+                let mut body = request.encode_to_vec();
+                let mut head = http::Request::post(&self.config.url)
+                    .header(CONTENT_TYPE, "application/x-protobuf");
+                if self.config.is_compressed {
+                    let mut encoder = GzEncoder::new(Vec::new(), Compression::default());
+                    encoder.write_all(&body)?;
+                    (body, head) = (encoder.finish()?, head.header(CONTENT_ENCODING, "gzip"));
+                }
+                let status = client.send_bytes(head.body(body.into())?).await?.status();
+                if !status.is_success() {
+                    return Err(format!("the collector responded {status}").into());
+                }
+            }
+        }
+        Ok(())
+    }
+
+    fn request(&self, metrics: Vec<Metric>) -> ExportMetricsServiceRequest {
+        let attributes = self
+            .resource
+            .iter()
+            .map(|(key, value)| attribute(key.as_str(), value.to_string()));
+        let scope = InstrumentationScope {
+            name: "tidegate".to_owned(),
+            ..InstrumentationScope::default()
+        };
+        let resource_metrics = vec![ResourceMetrics {
+            resource: Some(Resource {
+                attributes: attributes.collect(),
+                ..Resource::default()
+            }),
+            scope_metrics: vec![ScopeMetrics {
+                scope: Some(scope),
+                metrics,
+                ..ScopeMetrics::default()
+            }],
+            ..ResourceMetrics::default()
+        }];
+        ExportMetricsServiceRequest { resource_metrics }
+    }
+}
+
+/// Groups metrics into requests of at most [`POINTS_MAX`] points, splitting those that have more.
+fn requests(metrics: Vec<Metric>) -> Vec<Vec<Metric>> {
+    let (mut requests, mut room) = (Vec::<Vec<Metric>>::new(), 0);
+    for part in metrics.into_iter().flat_map(split) {
+        if points(&part) > room {
+            requests.push(Vec::new());
+            room = POINTS_MAX;
+        }
+        room -= points(&part);
+        if let Some(request) = requests.last_mut() {
+            request.push(part);
+        }
+    }
+    requests
+}
+
+fn split(mut metric: Metric) -> Vec<Metric> {
+    let parts: Vec<Data> = match metric.data.take() {
+        Some(Data::Gauge(gauge)) => chunks(&gauge.data_points, |data_points| {
+            Data::Gauge(Gauge { data_points })
+        }),
+        Some(Data::Sum(sum)) => chunks(&sum.data_points, |data_points| {
+            Data::Sum(Sum { data_points, ..sum })
+        }),
+        Some(Data::Histogram(all)) => chunks(&all.data_points, |data_points| {
+            Data::Histogram(Histogram { data_points, ..all })
+        }),
+        _ => Vec::new(),
+    };
+    let with_data = |data| Metric {
+        data: Some(data),
+        ..metric.clone()
+    };
+    parts.into_iter().map(with_data).collect()
+}
+
+fn chunks<P: Clone>(points: &[P], data: impl Fn(Vec<P>) -> Data) -> Vec<Data> {
+    points
+        .chunks(POINTS_MAX)
+        .map(|points| data(points.to_vec()))
+        .collect()
+}
+
+fn now() -> u64 {
+    let elapsed = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default();
+    u64::try_from(elapsed.as_nanos()).unwrap_or(u64::MAX)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn no_request_exceeds_the_limit() {
+        let family = |name: &str, points: usize| {
+            format!(
+                "# TYPE {name} gauge\n{}",
+                format!("{name} 1\n").repeat(points)
+            )
+        };
+        let text = [family("a", 10), family("b", POINTS_MAX + 5), family("c", 7)].concat();
+        let requests = requests(convert(&text, Period { start: 0, now: 0 }));
+        let sizes: Vec<Vec<_>> = requests
+            .iter()
+            .map(|metrics| metrics.iter().map(points).collect())
+            .collect();
+        assert_eq!(sizes, [vec![10], vec![POINTS_MAX], vec![5, 7]]);
+    }
+}

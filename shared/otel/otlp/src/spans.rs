@@ -1,0 +1,51 @@
+//! The export of spans.
+
+use std::borrow::Cow;
+
+use opentelemetry::{Array, Value};
+use opentelemetry_otlp::SpanExporter;
+use opentelemetry_sdk::trace::SpanExporter as _;
+use tidegate_secret::Masker;
+use tidegate_telemetry::masking::masker;
+use tidegate_tracer::SpanData;
+use tokio_util::sync::CancellationToken;
+
+use crate::batches::Batches;
+
+pub(crate) async fn export(
+    batches: Batches<SpanData>,
+    exporter: SpanExporter,
+    stop: CancellationToken,
+) {
+    let export = |mut spans: Vec<SpanData>| {
+        // Here rather than where spans are built, so that no producer can forget it and no request waits for it.
+        if let Some(masker) = masker() {
+            spans.iter_mut().for_each(|span| mask(span, &masker));
+        }
+        exporter.export(spans)
+    };
+    batches.run(&stop, export).await;
+}
+
+fn mask(span: &mut SpanData, masker: &Masker) {
+    if let Cow::Owned(masked) = masker.mask(&span.name) {
+        span.name = masked.into();
+    }
+    let of_events = span
+        .events
+        .events
+        .iter_mut()
+        .flat_map(|event| &mut event.attributes);
+    for attribute in span.attributes.iter_mut().chain(of_events) {
+        let texts = match &mut attribute.value {
+            Value::String(text) => std::slice::from_mut(text),
+            Value::Array(Array::String(texts)) => texts,
+            _ => continue,
+        };
+        for text in texts {
+            if let Cow::Owned(masked) = masker.mask(text.as_str()) {
+                *text = masked.into();
+            }
+        }
+    }
+}

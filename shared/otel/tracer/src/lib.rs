@@ -1,0 +1,24 @@
+//! Records OpenTelemetry spans. It does no I/O: finished spans go to a bounded [`Queue`], which `tidegate-otlp` exports.
+//!
+//! Spans are built as the SDK's `SpanData` without its tracer, whose implicit context does not fit thousands of
+//! requests on one thread, and whose queue does not report what it drops.
+
+#![warn(missing_docs)]
+
+mod deployment;
+mod propagation;
+mod queue;
+mod sampling;
+mod span;
+mod tracer;
+
+pub use opentelemetry::{
+    KeyValue,
+    trace::{SpanContext, SpanId, SpanKind, TraceFlags, TraceId, TraceState},
+};
+pub use opentelemetry_sdk::trace::SpanData;
+pub use propagation::{BAGGAGE, Extracted, Propagation, Propagator};
+pub use queue::{Queue, QueueLimits};
+pub use sampling::Sampling;
+pub use span::{Parent, Span, count, text, texts};
+pub use tracer::Tracer;
