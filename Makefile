@@ -46,8 +46,9 @@ test: setup ## Run all tests
 	@$(call fetch,kubernetes)
 	cargo test --locked --workspace --no-fail-fast
 
-peers: setup build ## Run what other projects test of their Kafka clients on a cluster and through the gateway, and the grpcurl examples; takes minutes
-	PATH="$$(dirname "$$(sh deploy/setup-from-conda.sh grpcurl)"):$$PATH" cargo test --locked --package tidegate-cli --test system tour:: -- --ignored
+peers: setup build ## Run what other projects test of their Kafka clients on a cluster and through the gateway, and the examples with grpcurl and the Collector; takes minutes
+	PATH="$$(dirname "$$(sh deploy/setup-from-conda.sh grpcurl)"):$$(dirname "$$(sh deploy/setup-collector.sh)"):$$PATH" \
+		cargo test --locked --package tidegate-cli --test system tour:: -- --ignored
 	cargo test --locked --package tidegate-cli --test system kafka::peers -- --ignored --test-threads=1
 
 lint: setup ## Check format, lints, dependencies and the project's own rules; changes nothing
@@ -64,9 +65,9 @@ fmt: ## Format the code
 fix: fmt ## Run every tool that rewrites files
 	cargo xtask docs
 
-bench: setup release ## Compare with peers on this machine; writes benches/results.md. SUBJECT=http, kafka or "control PART…" for a part
+bench: setup release ## Compare with peers on this machine; writes benches/results.md. SUBJECT=http, "http tracing", kafka or "control PART…" for a part
 	sh deploy/setup-peers.sh
-	for subject in $(if $(SUBJECT),"$(SUBJECT)",http kafka control); do \
+	for subject in $(if $(SUBJECT),"$(SUBJECT)",http "http tracing" kafka control); do \
 		$${CARGO_TARGET_DIR:-target}/release/tidegate-benches $$subject || exit 1; done
 
 phases: setup ## Measure the phases of a request, and 10,000 APIs on one edge; writes benches/results.md

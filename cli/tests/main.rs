@@ -33,4 +33,5 @@ mod stability;
 mod tags;
 mod tcp;
 mod tour;
+mod tracing;
 mod traffic;

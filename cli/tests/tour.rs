@@ -4,7 +4,7 @@ use std::{path::Path, process::Command};
 
 use crate::definitions::TIDEGATE;
 use anyhow::{Context as _, ensure};
-use tidegate_testkit::System;
+use tidegate_testkit::{System, kafka::own_address};
 
 /// A command of the tour and its whole output. `…` stands for any text within a line, and alone for any number of lines.
 #[derive(Debug, Default)]
@@ -82,13 +82,49 @@ fn a_secret_is_read_and_rotated_as_written() -> anyhow::Result<()> {
     let file = directory.path().join("edge.toml").display().to_string();
     std::fs::write(&file, settings)?;
     let system = System::start_in(TIDEGATE, directory.path(), &["--edge-config", &file])?;
-    run_page_on(&system, "docs/secrets.md", 5)
+    run_page_on(&system, "docs/secrets.md", 5, &[])
 }
 
 #[test]
 #[ignore = "needs grpcurl, which `make peers` installs"]
 fn the_grpc_api_is_called_as_written() -> anyhow::Result<()> {
     run_page("docs/control-plane.md", 8)
+}
+
+#[test]
+#[ignore = "needs the OpenTelemetry Collector, which `make peers` builds"]
+fn a_first_trace_reaches_the_collector_as_written() -> anyhow::Result<()> {
+    for protocol in ["grpc", "http/protobuf"] {
+        let host = own_address();
+        let (grpc, http) = (format!("{host}:4317"), format!("{host}:4318"));
+        let endpoint = format!("http://{}", if protocol == "grpc" { &grpc } else { &http });
+        let variables = [
+            ("OTEL_EXPORTER_OTLP_ENDPOINT", &*endpoint),
+            ("OTEL_LOGS_EXPORTER", "otlp"),
+            ("OTEL_METRICS_EXPORTER", "otlp"),
+            ("OTEL_METRIC_EXPORT_INTERVAL", "500"),
+            ("OTEL_EXPORTER_OTLP_COMPRESSION", "gzip"),
+        ];
+        let system = System::start_with(TIDEGATE, &[], &variables)?;
+        run_page_on(
+            &system,
+            "docs/tracing.md",
+            5,
+            &[("127.0.0.1:4317", &grpc), ("127.0.0.1:4318", &http)],
+        )?;
+        let written = std::fs::read_to_string(system.data_dir().join("telemetry.json"))?;
+        for expected in [
+            "tidegate.access",
+            "tidegate_edge_http_requests",
+            "tidegate_control_raft_leader",
+        ] {
+            ensure!(
+                written.contains(expected),
+                "the Collector got no {expected} by {protocol}"
+            );
+        }
+    }
+    Ok(())
 }
 
 /// Stops the background processes that a page recorded in `NAME.pid`, in case it failed before
@@ -123,10 +159,16 @@ fn first_settings(page: &str) -> anyhow::Result<String> {
 
 /// Runs the commands of a page, which must have more than `min_steps`.
 fn run_page(page: &str, min_steps: usize) -> anyhow::Result<()> {
-    run_page_on(&System::start(TIDEGATE, &[])?, page, min_steps)
+    run_page_on(&System::start(TIDEGATE, &[])?, page, min_steps, &[])
 }
 
-fn run_page_on(system: &System, page: &str, min_steps: usize) -> anyhow::Result<()> {
+/// `addresses` are further addresses of the page, each with its replacement.
+fn run_page_on(
+    system: &System,
+    page: &str,
+    min_steps: usize,
+    addresses: &[(&str, &str)],
+) -> anyhow::Result<()> {
     let steps = steps(&read_page(page)?);
     ensure!(
         steps.len() > min_steps,
@@ -137,17 +179,18 @@ fn run_page_on(system: &System, page: &str, min_steps: usize) -> anyhow::Result<
         .parent()
         .context("the program lies somewhere")?;
     let path = format!("{}:{}", programs.display(), std::env::var("PATH")?);
-    let upstream = std::fs::read_to_string(system.endpoints_file())?;
-    let upstream: serde_json::Value = serde_json::from_str(&upstream)?;
-    let upstream = upstream["upstream"]
-        .as_str()
-        .context("the upstream has an address")?;
+    let upstream = &*system.upstream()?.to_string();
     let rest = system.address("control", 0, "rest")?.to_string();
     let gravitee = format!("http://{}", crate::gravitee::start(upstream)?);
     let _background = Background(system.data_dir());
     let edge = system.edge(0)?.to_string();
     let grpc = format!("localhost:{}", system.address("control", 0, "grpc")?.port());
     let with_addresses = |text: &str| {
+        let text = addresses
+            .iter()
+            .fold(text.to_owned(), |text, (shown, real)| {
+                text.replace(shown, real)
+            });
         text.replace("127.0.0.1:8082", &edge)
             .replace("127.0.0.1:8083", &rest)
             .replace("localhost:7400", &grpc)

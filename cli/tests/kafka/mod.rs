@@ -12,3 +12,4 @@ mod login_client;
 mod peers;
 mod policies;
 mod secrets;
+mod tracing;

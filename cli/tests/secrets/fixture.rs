@@ -52,7 +52,7 @@ pub(crate) fn secret(reference: &str) -> String {
 }
 
 /// A keyless API with the ID and the path `name`. Its endpoint sets the header `X-Endpoint`.
-pub(super) fn api(name: &str, target: &str, header: &str, steps: &[Value]) -> Value {
+pub(crate) fn api(name: &str, target: &str, header: &str, steps: &[Value]) -> Value {
     json!({
         "apiVersion": "tidegate/v1", "kind": "Api", "metadata": {"name": name, "id": name},
         "spec": {
@@ -69,19 +69,19 @@ pub(super) fn api(name: &str, target: &str, header: &str, steps: &[Value]) -> Va
     })
 }
 
-pub(super) fn step(policy: &str, configuration: &Value) -> Value {
+pub(crate) fn step(policy: &str, configuration: &Value) -> Value {
     json!({"name": policy, "policy": policy, "configuration": configuration})
 }
 
 /// A step that sets the header `X-Policy`.
-pub(super) fn header_step(value: &str) -> Value {
+pub(crate) fn header_step(value: &str) -> Value {
     step(
         "transform-headers",
         &json!({"addHeaders": [{"name": "X-Policy", "value": value}]}),
     )
 }
 
-pub(super) fn deploy(system: &System, document: &Value) -> anyhow::Result<()> {
+pub(crate) fn deploy(system: &System, document: &Value) -> anyhow::Result<()> {
     system.deploy("document.json", &document.to_string())
 }
 
