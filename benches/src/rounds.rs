@@ -74,7 +74,8 @@ impl Comparison {
         (median(&ours), median(&peer))
     }
 
-    fn sorted(&self, value: impl Fn(&Round) -> f64) -> Vec<f64> {
+    /// Returns one value of each round, sorted.
+    pub(crate) fn sorted(&self, value: impl Fn(&Round) -> f64) -> Vec<f64> {
         let mut values: Vec<f64> = self.rounds.iter().map(value).collect();
         values.sort_by(f64::total_cmp);
         values

@@ -3,7 +3,7 @@
 use std::net::SocketAddr;
 
 use anyhow::Context as _;
-use tidegate_testkit::System;
+use tidegate_testkit::{System, http};
 
 use super::load::Target;
 
@@ -39,7 +39,7 @@ pub(crate) struct Edge {
     /// The same target over TLS.
     pub encrypted: Target,
     /// Stopped when dropped.
-    _system: System,
+    system: System,
 }
 
 impl Edge {
@@ -60,6 +60,43 @@ impl Edge {
             ("TIDEGATE_RATE_LIMIT_REDIS", &url),
         ];
         Self::start_with(tidegate, upstream, &store)
+    }
+
+    /// Starts the edge with a collector, and returns it with a pass-through API that traces every request.
+    pub(crate) fn start_traced(
+        tidegate: &str,
+        upstream: SocketAddr,
+        collector: SocketAddr,
+    ) -> anyhow::Result<(Self, Target)> {
+        let edge = Self::start_with(
+            tidegate,
+            upstream,
+            &[(
+                "OTEL_EXPORTER_OTLP_ENDPOINT",
+                &format!("http://{collector}"),
+            )],
+        )?;
+        let tracing = "  analytics: {tracing: {enabled: true}}\n";
+        edge.system.deploy(
+            "traced.yaml",
+            &definition("Traced", "/traced", upstream, "key-less", tracing),
+        )?;
+        let traced = Target::new(
+            "Tidegate",
+            edge.system.edge(0)?,
+            "/traced/",
+            edge.system.pid("edge-1")?,
+        );
+        Ok((edge, traced))
+    }
+
+    /// Returns the sum of all series of a metric.
+    pub(crate) fn total(&self, metric: &str) -> anyhow::Result<u64> {
+        let text = http::get(self.system.address("edges", 0, "technical")?, "/metrics")?.text();
+        let series = text.lines().filter(|line| line.starts_with(metric));
+        Ok(series
+            .filter_map(|line| line.rsplit(' ').next()?.parse::<u64>().ok())
+            .sum())
     }
 
     fn start_with(
@@ -95,7 +132,7 @@ impl Edge {
             plain: target("Tidegate, keyless pass-through", "/plain/"),
             encrypted: with_policies.encrypted(system.address("edges", 0, "https")?),
             with_policies,
-            _system: system,
+            system,
         })
     }
 }

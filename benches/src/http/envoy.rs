@@ -9,7 +9,32 @@ const PROGRAM: &str = "target/peers/bin/envoy";
 
 /// Starts a pass-through proxy without access log, dynamic statistics or retries.
 pub(crate) fn start_proxy(upstream: SocketAddr) -> anyhow::Result<Peer> {
-    let configure = move |address: SocketAddr, _root: &str| configuration(address, upstream);
+    start(|address| configuration(address, upstream, ""))
+}
+
+/// Starts the same proxy with a server span and a client span for every request, exported as an edge does: by OTLP over
+/// HTTP, in batches of 512. Envoy's default of 5 would cost it more.
+pub(crate) fn start_traced(upstream: SocketAddr, collector: SocketAddr) -> anyhow::Result<Peer> {
+    let tracing = format!(
+        "tracing:
+                  spawn_upstream_span: true
+                  provider:
+                    name: envoy.tracers.opentelemetry
+                    typed_config:
+                      '@type': type.googleapis.com/envoy.config.trace.v3.OpenTelemetryConfig
+                      service_name: envoy
+                      max_cache_size: 16384
+                      http_service:
+                        http_uri: {{uri: 'http://{collector}/v1/traces', cluster: collector, timeout: 10s}}"
+    );
+    let runtime = "layered_runtime:\n  layers: [{name: static, static_layer: {tracing.opentelemetry.min_flush_spans: 512}}]\n";
+    start(|address| {
+        configuration(address, upstream, &tracing) + &cluster("collector", collector) + runtime
+    })
+}
+
+fn start(configuration: impl FnOnce(SocketAddr) -> String) -> anyhow::Result<Peer> {
+    let configure = |address: SocketAddr, _root: &str| configuration(address);
     Peer::start("envoy.yaml", WorkerProcess::Itself, configure, |file| {
         let root = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("..");
         let program = std::env::var_os("ENVOY").map_or_else(|| root.join(PROGRAM), PathBuf::from);
@@ -21,12 +46,30 @@ pub(crate) fn start_proxy(upstream: SocketAddr) -> anyhow::Result<Peer> {
     })
 }
 
-fn configuration(address: SocketAddr, upstream: SocketAddr) -> String {
-    let socket = |address: SocketAddr| {
-        let (host, port) = (address.ip(), address.port());
-        format!("{{socket_address: {{address: {host}, port_value: {port}}}}}")
-    };
-    let (listener, endpoint) = (socket(address), socket(upstream));
+fn socket(address: SocketAddr) -> String {
+    let (host, port) = (address.ip(), address.port());
+    format!("{{socket_address: {{address: {host}, port_value: {port}}}}}")
+}
+
+fn cluster(name: &str, address: SocketAddr) -> String {
+    let endpoint = socket(address);
+    format!(
+        "    - name: {name}
+      type: STATIC
+      connect_timeout: 3s
+      load_assignment:
+        cluster_name: {name}
+        endpoints:
+          - lb_endpoints:
+              - endpoint: {{address: {endpoint}}}
+"
+    )
+}
+
+/// It ends with the list of clusters. Envoy samples by the request ID, so it generates one when it traces.
+fn configuration(address: SocketAddr, upstream: SocketAddr, tracing: &str) -> String {
+    let (listener, backend) = (socket(address), cluster("backend", upstream));
+    let is_traced = !tracing.is_empty();
     let api = "type.googleapis.com/envoy.extensions";
     format!(
         "static_resources:
@@ -38,7 +81,8 @@ fn configuration(address: SocketAddr, upstream: SocketAddr) -> String {
               typed_config:
                 '@type': {api}.filters.network.http_connection_manager.v3.HttpConnectionManager
                 stat_prefix: http
-                generate_request_id: false
+                generate_request_id: {is_traced}
+                {tracing}
                 route_config:
                   virtual_hosts:
                     - name: all
@@ -52,14 +96,6 @@ fn configuration(address: SocketAddr, upstream: SocketAddr) -> String {
                       '@type': {api}.filters.http.router.v3.Router
                       dynamic_stats: false
   clusters:
-    - name: backend
-      type: STATIC
-      connect_timeout: 3s
-      load_assignment:
-        cluster_name: backend
-        endpoints:
-          - lb_endpoints:
-              - endpoint: {{address: {endpoint}}}
-"
+{backend}"
     )
 }

@@ -10,5 +10,6 @@ mod pingora;
 mod redis;
 mod report;
 mod run;
+mod tracing;
 
 pub(crate) use run::{Task, run};

@@ -13,6 +13,14 @@ pub(crate) fn start_upstream(bytes: usize) -> anyhow::Result<Peer> {
     )
 }
 
+/// Starts a receiver of OTLP over HTTP that accepts everything without decoding it.
+pub(crate) fn start_sink() -> anyhow::Result<Peer> {
+    start(
+        "client_max_body_size 0;",
+        "default_type application/x-protobuf; return 200 \"\";",
+    )
+}
+
 /// Starts a pass-through proxy, tuned as the nginx manual recommends.
 pub(crate) fn start_proxy(upstream: SocketAddr) -> anyhow::Result<Peer> {
     start(

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use anyhow::Context as _;
 
 use super::{
-    edge::Edge, envoy, haproxy, instructions, load::Target, nginx, pingora, redis, report,
+    edge::Edge, envoy, haproxy, instructions, load::Target, nginx, pingora, redis, report, tracing,
 };
 use crate::{
     peer::Peer,
@@ -27,6 +27,8 @@ pub(crate) enum Task {
     Check,
     /// Counts the instructions of a request
     Instructions,
+    /// Compare the CPU time that tracing adds to Tidegate and to Envoy
+    Tracing,
     /// Generate load on the binaries in a directory, for profile-guided optimisation
     Train {
         /// Directory with the binaries.
@@ -39,6 +41,7 @@ pub(crate) fn run(task: Option<Task>) -> anyhow::Result<()> {
         None => compare(true),
         Some(Task::Check) => compare(false),
         Some(Task::Instructions) => instructions::count(),
+        Some(Task::Tracing) => tracing::compare(),
         Some(Task::Train { folder }) => train(&folder),
     }
 }
@@ -56,7 +59,7 @@ fn train(folder: &Path) -> anyhow::Result<()> {
     edge.encrypted.load_over_http2()
 }
 
-fn path_text(path: &Path) -> anyhow::Result<&str> {
+pub(super) fn path_text(path: &Path) -> anyhow::Result<&str> {
     path.to_str().context("the path is UTF-8")
 }
 
