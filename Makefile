@@ -54,6 +54,7 @@ peers: setup build ## Run what other projects test of their Kafka clients on a c
 lint: setup ## Check format, lints, dependencies and the project's own rules; changes nothing
 	cargo fmt --all --check
 	cargo clippy --locked --workspace --all-targets -- -D warnings
+	sh deploy/lint-scripts.sh
 	cargo xtask tidy
 	cargo xtask deny
 	cargo xtask docs --check
