@@ -36,6 +36,8 @@ pub(super) fn check(
             }
         }
         declared_by_members.extend(names(&package["dependencies"]));
+        let renamed = array(&package["dependencies"]).filter_map(|one| one["rename"].as_str());
+        declared_by_members.extend(renamed);
     }
     for name in workspace_dependencies(&fs::read_to_string(root.join("Cargo.toml"))?) {
         if !declared_by_members.contains(&name) {
