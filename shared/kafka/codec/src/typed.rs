@@ -1,7 +1,7 @@
 //! Messages that Tidegate itself exchanges with brokers and clients, as types of the `kafka-protocol` crate.
 
 use bytes::{BufMut as _, Bytes, BytesMut};
-use kafka_protocol::protocol::{Decodable, Encodable, Request};
+use kafka_protocol::protocol::{Decodable, Encodable};
 
 use crate::{
     ApiKey, Direction, Frame, ReadError, RequestHead, Text,
@@ -9,7 +9,7 @@ use crate::{
     layout,
 };
 
-pub use kafka_protocol::{error::ResponseError, messages};
+pub use kafka_protocol::{error::ResponseError, messages, protocol::Request};
 
 /// A message with a field that its version does not have.
 #[derive(Debug, thiserror::Error)]

@@ -104,6 +104,12 @@ impl Batch {
         i64::from_be_bytes(self.number(0))
     }
 
+    /// Returns the offset after its last record, even if compaction has removed that.
+    pub fn next_offset(&self) -> i64 {
+        let last_delta = i32::from_be_bytes(self.number(23));
+        self.base_offset().wrapping_add(i64::from(last_delta) + 1)
+    }
+
     pub(super) fn attributes(&self) -> i16 {
         i16::from_be_bytes(self.number(CHECKED))
     }

@@ -9,7 +9,7 @@ use flate2::write::GzEncoder;
 
 use super::{RecordError, lz4};
 
-/// How the records of a batch are compressed.
+/// How the records of a batch are compressed, in the order of the codecs' numbers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Compression {
     /// Uncompressed.
@@ -42,6 +42,13 @@ impl Compression {
             4 => Self::Zstd,
             _ => return Err(RecordError::UnknownCompression),
         })
+    }
+
+    /// Returns the codec with this [name](Self::name).
+    pub fn named(name: &str) -> Option<Self> {
+        (0..)
+            .map_while(|number| Self::of(number).ok())
+            .find(|codec| codec.name() == name)
     }
 
     /// Its name in configurations of producers.

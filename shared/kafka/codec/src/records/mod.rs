@@ -9,6 +9,7 @@
 //! Source: `DefaultRecordBatch` and `DefaultRecord` of Apache Kafka, KIP-98.
 
 mod batch;
+mod builder;
 mod compression;
 mod lz4;
 mod record;
@@ -17,6 +18,7 @@ mod rewriter;
 mod tests;
 
 pub use batch::{Batch, Chunk, chunks};
+pub use builder::NewBatch;
 pub use compression::Compression;
 pub use record::{Header, Record, Records};
 pub use rewriter::BatchRewriter;

@@ -2,7 +2,8 @@
 
 use bytes::Bytes;
 
-use super::batch::{CHECKED, CHECKSUM, COMPRESSION_BITS, COUNT, HEADER_BYTES, LENGTH_END};
+use super::batch::{CHECKED, COMPRESSION_BITS, COUNT, HEADER_BYTES};
+use super::builder::finish;
 use super::{Batch, Compression, Record, RecordError, Records};
 
 /// Builds a new batch with the same header. Records keep their offsets, so there may be gaps, as
@@ -62,22 +63,11 @@ impl BatchRewriter {
         };
         let mut bytes = Vec::with_capacity(HEADER_BYTES + self.content.len());
         bytes.extend_from_slice(&batch.bytes()[..HEADER_BYTES]);
-        let mut bytes = compression
-            .compress(&self.content, bytes)
-            .map_err(|_reason| RecordError::Corrupt(compression))?;
-        let length = i32::try_from(bytes.len() - LENGTH_END);
-        let length = length.map_err(|_long| RecordError::Malformed)?;
-        let mut put = |at: usize, number: &[u8]| {
-            bytes[at..at + number.len()].copy_from_slice(number);
-        };
-        put(LENGTH_END - 4, &length.to_be_bytes());
-        put(COUNT, &self.count.to_be_bytes());
+        bytes[COUNT..HEADER_BYTES].copy_from_slice(&self.count.to_be_bytes());
         if self.count == 0 {
             let attributes = batch.attributes() & !COMPRESSION_BITS;
-            put(CHECKED, &attributes.to_be_bytes());
+            bytes[CHECKED..CHECKED + 2].copy_from_slice(&attributes.to_be_bytes());
         }
-        let checksum = crc32c::crc32c(&bytes[CHECKED..]);
-        bytes[CHECKSUM..CHECKED].copy_from_slice(&checksum.to_be_bytes());
-        Ok(bytes.into())
+        finish(bytes, &self.content, compression)
     }
 }
