@@ -1,4 +1,4 @@
-//! The API that a fresh local system starts with.
+//! The APIs that a fresh local system starts with.
 
 use std::net::SocketAddr;
 
@@ -35,7 +35,7 @@ pub(super) async fn deploy(global: Global, upstream: SocketAddr) -> Result<(), F
     .await
 }
 
-/// The sample API in native YAML.
+/// The sample APIs in native YAML.
 fn definition(upstream: SocketAddr) -> String {
     format!(
         "apiVersion: tidegate/v1
@@ -69,6 +69,36 @@ spec:
       security:
         type: api-key
       status: published
+---
+apiVersion: tidegate/v1
+kind: Api
+metadata:
+  name: Events
+spec:
+  type: message
+  apiVersion: '1.0'
+  description: Sends a generated message every second.
+  listeners:
+    - type: http
+      paths:
+        - path: /events
+      entrypoints:
+        - type: sse
+        - type: http-get
+        - type: websocket
+  endpointGroups:
+    - name: default
+      type: mock
+      endpoints:
+        - name: generator
+          type: mock
+          configuration:
+            messageContent: hello
+  plans:
+    - name: Free
+      security:
+        type: key-less
+      status: published
 "
     )
 }
@@ -86,9 +116,10 @@ mod tests {
     fn the_sample_is_a_valid_definition() {
         let text = definition(SocketAddr::from(([127, 0, 0, 1], 9900)));
         let documents = parse_source("echo.yaml", text.as_bytes()).unwrap();
-        let [SourceDocument::Api(api)] = documents.as_slice() else {
-            panic!("expected one API")
+        let [SourceDocument::Api(echo), SourceDocument::Api(events)] = documents.as_slice() else {
+            panic!("expected two APIs")
         };
-        validate_api(&api.canonical, &[]).unwrap();
+        validate_api(&echo.canonical, &[]).unwrap();
+        validate_api(&events.canonical, &[]).unwrap();
     }
 }

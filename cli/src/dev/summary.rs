@@ -37,6 +37,10 @@ pub(super) fn banner(layout: &Layout, plan: &Plan) -> String {
     // The sample has no tags, so an edge that requires tags does not receive it.
     if let Some(edge) = plan.edges.iter().find(|edge| edge.takes_untagged()) {
         lines.push(format!("  curl http://{}/echo/hello", edge.http));
+        lines.push(format!(
+            "  curl -N -H 'Accept: text/event-stream' http://{}/events",
+            edge.http
+        ));
     }
     let tidegate = std::env::current_exe().map_or_else(
         |_unknown| "tidegate".to_owned(),

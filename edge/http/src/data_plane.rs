@@ -45,7 +45,7 @@ pub struct HttpSettings {
     pub gateway: GatewaySettings,
 }
 
-/// Serves HTTP proxy APIs on worker threads that share nothing but the active configuration.
+/// Serves HTTP proxy APIs and message APIs on worker threads that share nothing but the active configuration.
 #[derive(Debug)]
 pub struct HttpDataPlane {
     settings: HttpSettings,
@@ -125,6 +125,7 @@ impl DataPlane for HttpDataPlane {
 
     fn register_metrics(&self, registry: &mut Registry) {
         registry.register_collector(Box::new(self.metrics.clone()));
+        registry.register_collector(Box::new(self.metrics.messages.clone()));
         registry.register_collector(Box::new(TrafficMetrics::new(Arc::clone(&self.live))));
     }
 

@@ -28,7 +28,7 @@ const JSON: &str = "application/json";
 const TEXT: HeaderValue = HeaderValue::from_static("text/plain");
 
 /// Response body for a path that matches no API.
-const NO_CONTEXT_PATH: &str = "No context-path matches the request URI.";
+pub(crate) const NO_CONTEXT_PATH: &str = "No context-path matches the request URI.";
 
 /// Returns the response for a path that matches no API. gRPC clients get a gRPC status and no body.
 pub(crate) fn no_context_path(request: &Headers) -> message::Response {

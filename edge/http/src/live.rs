@@ -7,6 +7,7 @@ use tidegate_edge_core::{
     discovery::DiscoveredGroup, endpoint::CompiledGroup, health::CheckedEndpoint,
     watch::WatchSource,
 };
+use tokio::sync::watch;
 
 use crate::{compile::CompiledSnapshot, endpoint::HttpEndpointFactory};
 
@@ -15,7 +16,10 @@ use crate::{compile::CompiledSnapshot, endpoint::HttpEndpointFactory};
 ///
 /// A request finishes on the configuration that it started with.
 #[derive(Debug, Default)]
-pub struct LiveConfig(ArcSwapOption<CompiledSnapshot>);
+pub struct LiveConfig {
+    active: ArcSwapOption<CompiledSnapshot>,
+    changes: watch::Sender<()>,
+}
 
 impl LiveConfig {
     /// Creates a holder with no configuration.
@@ -26,18 +30,25 @@ impl LiveConfig {
 
     /// Activates a configuration and returns the previous one.
     pub fn store(&self, snapshot: Arc<CompiledSnapshot>) -> Option<Arc<CompiledSnapshot>> {
-        self.0.swap(Some(snapshot))
+        let previous = self.active.swap(Some(snapshot));
+        self.changes.send_replace(());
+        previous
+    }
+
+    /// Returns a receiver that is notified of each later configuration, for streams that outlive theirs.
+    pub(crate) fn subscribe(&self) -> watch::Receiver<()> {
+        self.changes.subscribe()
     }
 
     /// The active configuration.
     #[must_use]
     pub fn load(&self) -> Option<Arc<CompiledSnapshot>> {
-        self.0.load_full()
+        self.active.load_full()
     }
 
     /// Whether `cached` is still the active configuration. Touches no shared reference count.
     pub(crate) fn is_current(&self, cached: Option<&Arc<CompiledSnapshot>>) -> bool {
-        match (&*self.0.load(), cached) {
+        match (&*self.active.load(), cached) {
             (Some(active), Some(cached)) => Arc::ptr_eq(active, cached),
             (None, None) => true,
             (Some(_), None) | (None, Some(_)) => false,

@@ -16,7 +16,6 @@ mod fingerprint;
 mod frames;
 mod listen;
 mod live;
-mod login;
 mod memory_budget;
 mod metrics;
 mod naming;

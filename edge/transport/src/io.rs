@@ -1,19 +1,26 @@
 //! Plaintext or TLS byte stream, for both client and upstream connections.
 
-use std::io::{self, IoSlice};
 use std::net::{SocketAddr, TcpListener};
 use std::pin::Pin;
 use std::task::{Context, Poll, Waker};
 use std::time::Duration;
+use std::{
+    io::{self, IoSlice},
+    sync::Arc,
+};
 
+use rustls::{ClientConfig, pki_types::ServerName};
 use socket2::{SockRef, TcpKeepalive};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::net::TcpStream;
-use tokio_rustls::TlsStream;
+use tokio_rustls::{TlsConnector, TlsStream};
 
 /// Idle time before TCP keepalive probes start. Without them, a dead connection with no idle
 /// timeout would never close.
 const KEEP_ALIVE_AFTER: Duration = Duration::from_secs(60);
+
+/// Time for [`connect`], the TLS handshake included.
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Listen backlog; Linux caps it at `net.core.somaxconn`. If it is full, a client retries after one
 /// second, then two, then four.
@@ -41,6 +48,26 @@ pub fn configure_long_lived(stream: &TcpStream) -> io::Result<()> {
     SockRef::from(stream).set_tcp_keepalive(&keep_alive)
 }
 
+/// Opens a long-lived connection to a broker, with TLS if there is a configuration.
+///
+/// # Errors
+/// The connection or the handshake fails, or they take more than five seconds.
+pub async fn connect(host: &str, port: u16, tls: Option<Arc<ClientConfig>>) -> io::Result<Io> {
+    let connecting = async {
+        let stream = TcpStream::connect((host, port)).await?;
+        configure_long_lived(&stream)?;
+        let Some(config) = tls else {
+            return Ok(Io::Plain(stream));
+        };
+        let name = ServerName::try_from(host.to_owned());
+        let name = name.map_err(|error| io::Error::new(io::ErrorKind::InvalidInput, error))?;
+        // Boxed, because a handshake is large and most callers only reuse a connection.
+        let stream = Box::pin(TlsConnector::from(config).connect(name, stream)).await?;
+        Ok(Io::Tls(Box::new(stream.into())))
+    };
+    tokio::time::timeout(CONNECT_TIMEOUT, connecting).await?
+}
+
 /// A connected stream. An enum, not a trait object: the request path pays no indirect call for clear text.
 #[derive(Debug)]
 pub enum Io {
@@ -52,7 +79,7 @@ pub enum Io {
 
 impl Io {
     /// Whether data or EOF is pending on a stream that should be idle. Consumes one byte.
-    pub(crate) fn is_readable(&mut self) -> bool {
+    pub fn is_readable(&mut self) -> bool {
         let mut byte = [0; 1];
         match self {
             // Checks only the runtime's cached readiness and registers no waker.

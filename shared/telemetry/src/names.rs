@@ -102,6 +102,12 @@ pub const EDGE_TCP_REFUSED_ALIAS: &str = "tidegate_edge_tcp_rejected";
 pub const EDGE_TCP_BYTES: &str = "tidegate_edge_tcp_bytes";
 /// Access-log records of TCP connections dropped because the writer was behind.
 pub const EDGE_TCP_ACCESS_LOG_DROPPED: &str = "tidegate_edge_tcp_access_log_dropped";
+/// Messages of message APIs, by API, operation and outcome.
+pub const EDGE_MESSAGES: &str = "tidegate_edge_messages";
+/// Payload bytes that message APIs have passed on, by API and operation.
+pub const EDGE_MESSAGE_BYTES: &str = "tidegate_edge_message_bytes";
+/// Subscriptions of clients to message endpoints that are open now, by API.
+pub const EDGE_MESSAGE_SUBSCRIBERS: &str = "tidegate_edge_message_subscribers";
 /// Connections of Kafka clients open now, by API.
 pub const EDGE_KAFKA_CONNECTIONS: &str = "tidegate_edge_kafka_connections";
 /// Closed Kafka client connections that were routed to an API, by API and close reason.

@@ -1,8 +1,21 @@
 //! The requests and responses that an access-log record includes if its API logs them.
 
-use std::collections::BTreeMap;
+use std::{collections::BTreeMap, sync::Arc};
 
+use http::{HeaderName, header};
 use serde::Serialize;
+use tidegate_policy::LogMask;
+
+/// The standard headers that carry credentials.
+pub static CREDENTIAL_HEADERS: [HeaderName; 4] = [
+    header::AUTHORIZATION,
+    header::PROXY_AUTHORIZATION,
+    header::COOKIE,
+    header::SET_COOKIE,
+];
+
+/// Replacement for the value of a credential header.
+const REDACTED: &str = "*****";
 
 /// Messages of one exchange, as a record carries them.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
@@ -41,4 +54,68 @@ pub struct LoggedMessage {
     /// The start of the body, if it is logged and is text.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub body: Option<String>,
+}
+
+/// One sampled message of a message API, as one side of the edge has seen it.
+#[derive(Debug, Clone, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub struct MessageLog {
+    /// The same in both records of a message.
+    pub correlation_id: String,
+    /// `publish` or `subscribe`.
+    pub operation: &'static str,
+    /// `entrypoint` or `endpoint`.
+    pub connector_type: &'static str,
+    /// The type of that entrypoint or endpoint, such as `sse`.
+    pub connector_id: &'static str,
+    /// Its position, if it has one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub id: Option<String>,
+    /// Bytes of its payload.
+    pub content_length: usize,
+    /// Its headers and the start of its payload, as far as they are logged.
+    #[serde(flatten)]
+    pub content: LoggedMessage,
+    /// Its metadata, if that is logged.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub metadata: Option<BTreeMap<String, String>>,
+}
+
+impl LoggedMessage {
+    /// Maximum number of payload bytes in a log.
+    pub const PAYLOAD_BYTES_MAX: usize = 64 * 1024;
+
+    /// Sets its headers, without the values of the standard credential headers and of those in `redacted`.
+    pub fn set_headers<'h>(
+        &mut self,
+        headers: impl Iterator<Item = (&'h str, &'h [u8])>,
+        redacted: &[HeaderName],
+    ) {
+        let by_name = self.headers.insert(BTreeMap::new());
+        for (name, value) in headers {
+            let mut credentials = CREDENTIAL_HEADERS.iter().chain(redacted);
+            let text = match credentials.any(|credential| credential == name) {
+                true => REDACTED.to_owned(),
+                false => String::from_utf8_lossy(value).into_owned(),
+            };
+            by_name
+                .entry(name.to_ascii_lowercase())
+                .or_default()
+                .push(text);
+        }
+    }
+
+    /// Applies the masks that policies have set.
+    pub fn mask(&mut self, masks: &[Arc<dyn LogMask>], content_type: Option<&str>) {
+        for mask in masks {
+            for (name, values) in self.headers.iter_mut().flatten() {
+                for value in values {
+                    *value = mask.header(name, value).into_owned();
+                }
+            }
+            if let Some(body) = &mut self.body {
+                *body = mask.body(content_type, body).into_owned();
+            }
+        }
+    }
 }

@@ -12,7 +12,7 @@ mod tests;
 mod writer;
 
 pub use self::{
-    messages::{ExchangeLog, LoggedMessage},
+    messages::{CREDENTIAL_HEADERS, ExchangeLog, LoggedMessage, MessageLog},
     queue::{AccessLog, AccessLogTarget, AccessLogWriter, Dropped, RecordExport},
     record::AccessRecord,
     sample_rate::SampleRate,

@@ -3,11 +3,12 @@
 use std::{collections::BTreeMap, fmt::Display, net::IpAddr, sync::Arc};
 
 use serde::{Serialize, Serializer, ser::Error as _};
-use tidegate_policy::FailedConditions;
+use tidegate_expression::Value;
+use tidegate_policy::{FailedConditions, Reporting};
 use tidegate_tracer::{SpanId, TraceId};
 use time::{OffsetDateTime, format_description::BorrowedFormatItem, macros::format_description};
 
-use super::messages::ExchangeLog;
+use super::{MessageLog, messages::ExchangeLog};
 
 /// RFC 3339 in UTC with milliseconds.
 const TIMESTAMP: &[BorrowedFormatItem<'_>] =
@@ -39,7 +40,7 @@ pub struct AccessRecord {
     /// API name.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub api_name: Option<Arc<str>>,
-    /// Kind of API: `HTTP_PROXY` or `TCP_PROXY`.
+    /// Kind of API: `HTTP_PROXY`, `MESSAGE` or `TCP_PROXY`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub api_type: Option<&'static str>,
     /// Plan ID, once a plan was chosen.
@@ -117,6 +118,9 @@ pub struct AccessRecord {
     /// Messages of the exchange, if the API logs them.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub log: Option<Box<ExchangeLog>>,
+    /// Present if the record is about one message of a request, and not about the request.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub message: Option<Box<MessageLog>>,
     /// ID of the edge.
     pub gateway: Arc<str>,
 }
@@ -127,6 +131,20 @@ impl AccessRecord {
         let listed = failed.listed.iter();
         let lines = listed.map(|(path, error)| format!("{path}: {}", error.redacted()));
         self.failed_conditions = lines.collect();
+    }
+
+    /// Adds the metrics that policies have set, preserving numbers and booleans.
+    pub fn set_custom_metrics(&mut self, reporting: &Reporting) {
+        for (name, value) in &reporting.metrics {
+            let value = match value {
+                Value::Null => serde_json::Value::Null,
+                Value::Bool(flag) => (*flag).into(),
+                Value::Integer(number) => (*number).into(),
+                Value::Float(number) => (*number).into(),
+                other => other.to_text().as_deref().unwrap_or_default().into(),
+            };
+            self.custom_metrics.insert(name.as_str().to_owned(), value);
+        }
     }
 }
 

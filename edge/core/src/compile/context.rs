@@ -89,7 +89,7 @@ impl<'a> ApiContext<'a> {
         compile_plans(&self.api.plans, mode, self.node, &self.flow_context())
     }
 
-    /// Compiles the request and response steps of the API's own flows.
+    /// Compiles the API's own flows.
     ///
     /// # Errors
     /// A selector or a step is invalid.

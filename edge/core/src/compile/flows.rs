@@ -14,7 +14,10 @@ use super::{
     rejection::{ApiRejection, rejection},
 };
 use crate::{
-    flow::{CompiledFlow, FlowMode, Flows, HttpSelector, MatchMode, Methods, PathPattern},
+    flow::{
+        ChannelSelector, CompiledFlow, FlowMode, Flows, HttpSelector, MatchMode, Methods,
+        PathPattern,
+    },
     trace::{FlowRecorder, Recorder, StepRecorder},
 };
 
@@ -61,10 +64,13 @@ fn compile_flow(
     let mut compiled = CompiledFlow {
         name: flow.name.as_str().into(),
         http: None,
+        channel: None,
         condition: None,
         is_foreign: false,
         request: steps(&flow.request, Phase::Request, path, ctx)?,
         response: steps(&flow.response, Phase::Response, path, ctx)?,
+        publish: steps(&flow.publish, Phase::MessageRequest, path, ctx)?,
+        subscribe: steps(&flow.subscribe, Phase::MessageResponse, path, ctx)?,
     };
     for (index, selector) in flow.selectors.iter().enumerate() {
         let selector_path = format!("{path}.selectors[{index}]");
@@ -74,26 +80,55 @@ fn compile_flow(
                 path_operator,
                 methods,
             } => {
-                let coverage = match path_operator {
-                    PathOperator::Equals => MatchMode::Whole,
-                    PathOperator::StartsWith => MatchMode::Prefix,
-                };
-                compiled.http = Some(HttpSelector {
-                    path: PathPattern::compile(pattern, coverage)
-                        .map_err(|error| rejection(&format!("{selector_path}.path"), &error))?,
-                    template: pattern.as_str().into(),
-                    methods: Methods::parse(methods)
-                        .map_err(|error| rejection(&format!("{selector_path}.methods"), &error))?,
-                });
+                let selector =
+                    http_selector(pattern, *path_operator, methods, &selector_path, "path")?;
+                compiled.http = Some(selector);
+            }
+            Selector::Channel {
+                channel,
+                channel_operator,
+                operations,
+                entrypoints,
+            } => {
+                let as_path =
+                    || http_selector(channel, *channel_operator, &[], &selector_path, "channel");
+                compiled.channel = Some(Box::new(ChannelSelector {
+                    channel: as_path()?.path,
+                    operations: operations.clone(),
+                    entrypoints: entrypoints.clone(),
+                }));
+                // Best match, path parameters and the route of a span use the http selector.
+                compiled.http.get_or_insert(as_path()?);
             }
             Selector::Condition { condition: source } => {
                 compiled.condition =
                     Some(condition(source, &format!("{selector_path}.condition"))?);
             }
-            Selector::Channel { .. } | Selector::Other(_) => compiled.is_foreign = true,
+            Selector::Other(_) => compiled.is_foreign = true,
         }
     }
     Ok(compiled)
+}
+
+/// Compiles the selector at `path`, whose `field` has the pattern.
+fn http_selector(
+    pattern: &str,
+    operator: PathOperator,
+    methods: &[String],
+    path: &str,
+    field: &str,
+) -> Result<HttpSelector, ApiRejection> {
+    let coverage = match operator {
+        PathOperator::Equals => MatchMode::Whole,
+        PathOperator::StartsWith => MatchMode::Prefix,
+    };
+    Ok(HttpSelector {
+        path: PathPattern::compile(pattern, coverage)
+            .map_err(|error| rejection(&format!("{path}.{field}"), &error))?,
+        template: pattern.into(),
+        methods: Methods::parse(methods)
+            .map_err(|error| rejection(&format!("{path}.methods"), &error))?,
+    })
 }
 
 fn steps(

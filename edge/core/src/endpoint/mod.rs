@@ -5,10 +5,9 @@ mod group;
 mod options;
 mod tiers;
 
-pub(crate) use self::tiers::Tiers;
 pub use self::{
     error::{BuildError, first_violation, invalid},
     group::CompiledGroup,
     options::{algorithm, deploy_text, proxy_options, time_limit},
-    tiers::{BalancedEndpoint, Member},
+    tiers::{BalancedEndpoint, Member, Tiers},
 };

@@ -107,7 +107,9 @@ impl<E: BalancedEndpoint> Tiers<E> {
         primary.or_else(|| self.secondaries.next(random))
     }
 
-    pub(super) fn candidates(&self, random: &mut impl RngCore) -> Vec<Arc<E>> {
+    /// Returns the available endpoints in the order to try them: primaries, starting with the balancer's pick, then
+    /// secondaries.
+    pub fn candidates(&self, random: &mut impl RngCore) -> Vec<Arc<E>> {
         let mut all: Vec<_> = self.primaries.candidates(random).collect();
         all.extend(self.secondaries.candidates(random));
         all

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use tidegate_expression::Condition;
 use tidegate_policy::{Chain, Exchange};
 
-use super::{methods::Methods, path_pattern::PathPattern};
+use super::{ChannelSelector, methods::Methods, path_pattern::PathPattern};
 
 /// The http selector of a flow.
 #[derive(Debug)]
@@ -25,14 +25,20 @@ pub struct CompiledFlow {
     pub name: Box<str>,
     /// Present unless the flow has no http selector.
     pub http: Option<HttpSelector>,
+    /// Present if the flow has a channel selector.
+    pub channel: Option<Box<ChannelSelector>>,
     /// Present if the flow has a condition selector.
     pub condition: Option<Condition>,
-    /// True for a selector that never matches here (another kind of API, or unknown).
+    /// True for a selector that is unknown, and so never matches.
     pub is_foreign: bool,
     /// Steps before the endpoint is called.
     pub request: Chain,
     /// Steps after the endpoint has responded.
     pub response: Chain,
+    /// Steps for each message from the client.
+    pub publish: Chain,
+    /// Steps for each message to the client.
+    pub subscribe: Chain,
 }
 
 impl CompiledFlow {
@@ -69,6 +75,12 @@ impl CompiledFlow {
     ) -> Option<&'static str> {
         if self.is_foreign {
             return Some("it is for another kind of API");
+        }
+        if let Some(selector) = &self.channel {
+            let is_other = || (!fits(&selector.channel)).then_some("it is for another channel");
+            if let reason @ Some(_) = selector.mismatch(exchange.entrypoint).or_else(is_other) {
+                return reason;
+            }
         }
         if let Some(HttpSelector { path, methods, .. }) = &self.http {
             if !methods.accept(&exchange.request.method) {

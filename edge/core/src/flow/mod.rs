@@ -1,6 +1,7 @@
 //! Flows of one chain (a plan's or the API's): selects those that match a request, and runs them.
 //! Source: Gravitee APIM 4.6.
 
+mod channel;
 mod compiled;
 mod flows;
 mod methods;
@@ -12,6 +13,7 @@ mod tests;
 
 pub(crate) use self::flows::FlowObserver;
 pub use self::{
+    channel::ChannelSelector,
     compiled::{CompiledFlow, HttpSelector},
     flows::{FlowMode, Flows},
     methods::Methods,

@@ -1,6 +1,6 @@
 //! The subscriptions of one API, indexed by credential: API key, client ID or certificate.
 
-use std::{collections::HashMap, hash::Hash, ops::Range, sync::Arc};
+use std::{collections::HashMap, hash::Hash, ops::Range, sync::Arc, sync::OnceLock};
 
 use ahash::RandomState;
 use tidegate_expression::Text;
@@ -23,6 +23,8 @@ pub struct ApiSubscriptions {
     by_key: HashMap<KeyHash, SubscriptionEntry, RandomState>,
     by_client: ByPlan<Text>,
     by_certificate: ByPlan<Fingerprint>,
+    /// Indexes into the sources. Built on first use, since only streams need it.
+    by_id: OnceLock<HashMap<Arc<str>, usize, RandomState>>,
 }
 
 type ByPlan<K> = HashMap<Text, HashMap<K, SubscriptionEntry, RandomState>, RandomState>;
@@ -115,6 +117,13 @@ impl ApiSubscriptions {
     #[must_use]
     pub fn sources(&self) -> &[Arc<SubscriptionObject>] {
         &self.sources
+    }
+
+    /// Returns the subscription with this ID.
+    pub fn find_by_id(&self, id: &str) -> Option<&Arc<SubscriptionObject>> {
+        let ids = self.sources.iter().map(|source| source.id.to_shared());
+        let by_id = self.by_id.get_or_init(|| ids.zip(0..).collect());
+        self.sources.get(*by_id.get(id)?)
     }
 
     /// True if it was made from exactly these objects.

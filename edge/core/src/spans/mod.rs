@@ -13,4 +13,5 @@ pub use self::{
     redactor::Redactor,
     scope::{SpanScope, record_failure},
     settings::ApiTracing,
+    snapshot::message_snapshot,
 };

@@ -59,10 +59,11 @@ impl StepTracer for StepSpans {
 impl StepSpans {
     /// Named as in Gravitee APIM 4.6.
     fn span(&self, step: &CompiledStep, phase: Phase) -> Span {
-        let phase = if phase == Phase::Response {
-            "RESPONSE"
-        } else {
-            "REQUEST"
+        let phase = match phase {
+            Phase::Response => "RESPONSE",
+            Phase::MessageRequest => "MESSAGE_REQUEST",
+            Phase::MessageResponse => "MESSAGE_RESPONSE",
+            _ => "REQUEST",
         };
         let mut span = self.parent.child(
             format!("{phase} policy-{}", step.policy_id),

@@ -91,7 +91,7 @@ impl TracedStep {
         let duration = started.elapsed();
         if let Some(step) = step {
             let step_outcome = match &outcome {
-                Outcome::Continue => StepOutcome::Continued,
+                Outcome::Continue | Outcome::Filter { .. } => StepOutcome::Continued,
                 Outcome::Respond(_) => StepOutcome::Responded,
                 Outcome::Fail(failure) => StepOutcome::Failed((&**failure).into()),
             };

@@ -1,23 +1,14 @@
 //! Captures the messages of one exchange for logging as they stream through.
 
-use std::{cell::RefCell, collections::BTreeMap, rc::Rc, sync::Arc};
+use std::{cell::RefCell, rc::Rc, sync::Arc};
 
 use bytes::Bytes;
-use http::{
-    HeaderMap, HeaderName, Method, StatusCode, Uri,
-    header::{AUTHORIZATION, CONTENT_TYPE, COOKIE, PROXY_AUTHORIZATION, SET_COOKIE},
-};
+use http::{HeaderMap, HeaderName, Method, StatusCode, Uri, header::CONTENT_TYPE};
 use tidegate_edge_core::access_log::{ExchangeLog, LoggedMessage};
 use tidegate_edge_transport::body::Body;
 use tidegate_policy::LogMask;
 
 use super::settings::LoggedParts;
-
-/// Maximum number of payload bytes captured.
-const PAYLOAD_BYTES_MAX: usize = 64 * 1024;
-
-/// Replacement for the value of a credential header.
-const REDACTED: &str = "*****";
 
 /// Prefixes of media types whose payloads are not useful in a log.
 const OPAQUE_TYPES: [&str; 6] = [
@@ -149,7 +140,10 @@ impl Capture {
         body: Body,
     ) -> (CapturedMessage, Body) {
         if self.parts.headers {
-            message.headers = Some(redact_headers(headers, &self.redacted));
+            let headers = headers
+                .iter()
+                .map(|(name, value)| (name.as_str(), value.as_bytes()));
+            message.set_headers(headers, &self.redacted);
         }
         let content_type = headers
             .get(CONTENT_TYPE)
@@ -205,26 +199,8 @@ fn status_line(status: StatusCode) -> LoggedMessage {
 
 /// Appends to a captured payload, up to the size limit.
 fn append_capped(payload: &mut Vec<u8>, data: &Bytes) {
-    let remaining = PAYLOAD_BYTES_MAX.saturating_sub(payload.len());
+    let remaining = LoggedMessage::PAYLOAD_BYTES_MAX.saturating_sub(payload.len());
     payload.extend_from_slice(data.get(..remaining).unwrap_or(data));
-}
-
-fn redact_headers(headers: &HeaderMap, redacted: &[HeaderName]) -> BTreeMap<String, Vec<String>> {
-    let mut by_name: BTreeMap<String, Vec<String>> = BTreeMap::new();
-    for (name, value) in headers {
-        let is_credential = [AUTHORIZATION, PROXY_AUTHORIZATION, COOKIE, SET_COOKIE].contains(name)
-            || redacted.contains(name);
-        let text = if is_credential {
-            REDACTED.to_owned()
-        } else {
-            String::from_utf8_lossy(value.as_bytes()).into_owned()
-        };
-        by_name
-            .entry(name.as_str().to_owned())
-            .or_default()
-            .push(text);
-    }
-    by_name
 }
 
 impl CapturedMessage {
@@ -234,16 +210,7 @@ impl CapturedMessage {
         if !payload.is_empty() {
             message.body = Some(String::from_utf8_lossy(&payload).into_owned());
         }
-        for mask in masks {
-            for (name, values) in message.headers.iter_mut().flatten() {
-                for value in values {
-                    *value = mask.header(name, value).into_owned();
-                }
-            }
-            if let Some(body) = &mut message.body {
-                *body = mask.body(self.content_type.as_deref(), body).into_owned();
-            }
-        }
+        message.mask(masks, self.content_type.as_deref());
         message
     }
 }

@@ -10,6 +10,7 @@ use tidegate_edge_core::{
     spans::ApiTracing,
     trace::Recorder,
 };
+use tidegate_edge_messages::MessageApi;
 use tidegate_expression::Text;
 use tidegate_model::{
     ApiId, ApiObject,
@@ -58,6 +59,8 @@ pub struct CompiledApi {
     pub is_match_required: bool,
     /// Its endpoints.
     pub endpoints: Endpoints,
+    /// The entrypoints and endpoints of a message API, which has no `endpoints`.
+    pub messages: Option<Arc<MessageApi>>,
     /// Retry settings for endpoint calls, if enabled.
     pub failover: Option<Failover>,
     /// Its CORS rules, if any.
@@ -93,6 +96,7 @@ impl CompiledApi {
             || self.is_match_required
             || self.cors.is_some()
             || self.failover.is_some()
+            || self.messages.is_some()
             || self.endpoints.needs_exchange()
             || !self.path_mappings.is_empty()
             || !self.templates.is_empty();
@@ -126,7 +130,7 @@ fn compile_decrypted(
     trace: Option<&Arc<Recorder>>,
 ) -> Result<Option<CompiledApi>, ApiRejection> {
     let acceptors = acceptors(api, node);
-    if api.kind != ApiKind::Proxy || acceptors.is_empty() {
+    if api.kind == ApiKind::Native || acceptors.is_empty() {
         return Ok(None);
     }
     let ctx = ApiContext::new(object, api, node, shared, trace);
@@ -138,10 +142,23 @@ fn compile_decrypted(
     let plans = ctx.plans(mode)?;
     let analytics = Analytics::compile(&api.analytics, key_headers(&plans))
         .map_err(|error| rejection("analytics.logging.condition", &error))?;
-    let seed = rand::random();
-    let existing = previous.map(|previous| &previous.endpoints);
-    let endpoints = endpoint::build(&api.endpoint_groups, node, ctx.scope(), seed, existing)
-        .map_err(|error| rejection(error.path(), &error))?;
+    let (endpoints, messages) = if api.kind == ApiKind::Message {
+        let messages = MessageApi::compile(api, key_headers(&plans), node, ctx.scope())?;
+        (Endpoints::default(), Some(Arc::new(messages)))
+    } else {
+        let existing = previous.map(|previous| &previous.endpoints);
+        let built = endpoint::build(
+            &api.endpoint_groups,
+            node,
+            ctx.scope(),
+            rand::random(),
+            existing,
+        );
+        (
+            built.map_err(|error| rejection(error.path(), &error))?,
+            None,
+        )
+    };
     let mut api = CompiledApi {
         id: object.id.clone(),
         stale_properties: ctx.dynamic_property_keys(),
@@ -151,6 +168,7 @@ fn compile_decrypted(
         flows: ctx.flows(mode)?,
         is_match_required: api.flow_execution.match_required,
         endpoints,
+        messages,
         failover: Failover::compile(api.failover.as_ref()),
         cors: cors(api)?,
         path_mappings: path_mappings(api)?,
@@ -180,7 +198,7 @@ pub(super) fn compile_unavailable(
         acceptors(&api, node),
         ApiContext::new(object, &api, node, shared, None),
     );
-    if api.kind != ApiKind::Proxy || acceptors.is_empty() || !ctx.has_served_plan() {
+    if api.kind == ApiKind::Native || acceptors.is_empty() || !ctx.has_served_plan() {
         return None;
     }
     Some(CompiledApi {
@@ -193,6 +211,7 @@ pub(super) fn compile_unavailable(
         flows: Flows::default(),
         is_match_required: false,
         endpoints: Endpoints::default(),
+        messages: None,
         failover: None,
         cors: cors(&api).unwrap_or_default(),
         path_mappings: PathMappings::default(),

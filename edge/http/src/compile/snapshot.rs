@@ -100,7 +100,7 @@ impl CompiledSnapshot {
             .is_some_and(|served| !served.api.is_unavailable)
     }
 
-    pub(super) fn find(&self, id: &str) -> Option<&ServedApi> {
+    pub(crate) fn find(&self, id: &str) -> Option<&ServedApi> {
         self.apis.get(position_of(&self.apis, id)?)
     }
 }

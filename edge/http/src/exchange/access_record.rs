@@ -14,7 +14,6 @@ use tidegate_edge_transport::{
     message::RequestParts,
     server::{ConnectionInfo, Reply},
 };
-use tidegate_expression::Value;
 use tidegate_policy::{Exchange, NodeInfo, Reporting, Services};
 use tidegate_tracer::SpanContext;
 
@@ -127,7 +126,11 @@ impl RequestSummary {
             span_id: span.map(SpanContext::span_id),
             api_id: shared(&exchange.api.id),
             api_name: shared(&exchange.api.name),
-            api_type: Some("HTTP_PROXY"),
+            api_type: Some(if pipeline.is_message_api() {
+                "MESSAGE"
+            } else {
+                "HTTP_PROXY"
+            }),
             plan_id: exchange.plan.as_ref().and_then(|plan| shared(&plan.id)),
             application_id: exchange.subscription.as_ref().map_or_else(
                 || shared(UNKNOWN),
@@ -238,12 +241,7 @@ impl PendingRecord {
             .map_or(&[][..], |reporting| &reporting.masks);
         record.log = self.capture.map(|capture| Box::new(capture.finish(masks)));
         if let Some(reporting) = &self.reporting {
-            for (name, value) in &reporting.metrics {
-                let value = to_json(value);
-                record
-                    .custom_metrics
-                    .insert(name.as_str().to_owned(), value);
-            }
+            record.set_custom_metrics(reporting);
             if let Some(services) = &self.services
                 && let Ok(mut value) = serde_json::to_value(&*record)
             {
@@ -260,17 +258,6 @@ impl PendingRecord {
         {
             self.metrics.access_log_dropped();
         }
-    }
-}
-
-/// Converts a metric to JSON, preserving numbers and booleans.
-fn to_json(value: &Value) -> serde_json::Value {
-    match value {
-        Value::Null => serde_json::Value::Null,
-        Value::Bool(flag) => (*flag).into(),
-        Value::Integer(number) => (*number).into(),
-        Value::Float(number) => (*number).into(),
-        other => other.to_text().as_deref().unwrap_or_default().into(),
     }
 }
 

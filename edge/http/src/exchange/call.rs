@@ -9,6 +9,7 @@ use std::{
     time::{Duration, Instant},
 };
 
+use super::messages::{self, MessageTransfer};
 use bytes::Bytes;
 use http::{
     HeaderMap, HeaderValue, Method, StatusCode, Version,
@@ -75,6 +76,8 @@ pub(super) struct Transfer<'s> {
     pub(super) capture: Option<Box<Capture>>,
     /// Present if the API is traced.
     pub(super) spans: Option<Box<RequestSpans>>,
+    /// Present if the request has reached the entrypoint of a message API.
+    pub(super) messages: Option<Box<MessageTransfer<'s>>>,
 }
 
 impl Transfer<'_> {
@@ -89,6 +92,16 @@ impl Transfer<'_> {
             && attributes.get_platform("request.endpoint").is_none()
         {
             attributes.set_platform("request.endpoint", &*called.destination.endpoint.name);
+        }
+    }
+
+    /// Replaces the body of the response, and drops what belonged to the previous one.
+    pub(super) fn replace_body(&mut self, body: Body) {
+        self.response_body = body;
+        self.response_trailers = None;
+        self.upgrade = None;
+        if let Some(messages) = &mut self.messages {
+            messages.discard_response();
         }
     }
 
@@ -118,7 +131,12 @@ impl Transfer<'_> {
         exchange: &mut Exchange,
         bytes_max: u64,
     ) -> Result<(), Box<Failure>> {
-        if self.upgrade.is_some() || exchange.response.content.bytes().is_some() {
+        let is_endless = self.upgrade.is_some()
+            || self
+                .messages
+                .as_ref()
+                .is_some_and(|messages| messages.is_stream);
+        if is_endless || exchange.response.content.bytes().is_some() {
             return Ok(());
         }
         let body = std::mem::take(&mut self.response_body);
@@ -208,9 +226,7 @@ impl Invocation for Layer<'_, '_> {
     }
 
     fn discard_response(&mut self, exchange: &mut Exchange) {
-        self.transfer.response_body = Body::Empty;
-        self.transfer.response_trailers = None;
-        self.transfer.upgrade = None;
+        self.transfer.replace_body(Body::Empty);
         self.transfer.has_responded = false;
         exchange.response = ExchangeResponse {
             headers: self.before.clone(),
@@ -240,6 +256,9 @@ async fn respond<'s>(
             let mock = computing.await??;
             respond_with_mock(&mut exchange.response, &mock);
             Ok(())
+        }
+        (Invoker::Endpoint, _) if transfer.messages.is_some() => {
+            Box::pin(messages::call(exchange, transfer, gateway, api)).await
         }
         (Invoker::Endpoint, None) => {
             let attempted = attempt(exchange, transfer, gateway, &api.endpoints, None);

@@ -75,13 +75,13 @@ impl AnonymousClient {
 pub(super) fn combined(
     supplied: Option<HeaderValue>,
     computed: HeaderValue,
-    transaction: &HeaderValue,
+    transaction: Option<&HeaderValue>,
 ) -> HeaderValue {
     let Some(supplied) = supplied.filter(|supplied| !supplied.is_empty()) else {
         return computed;
     };
     let is_ours = supplied.as_bytes().ends_with(computed.as_bytes())
-        || supplied.as_bytes().ends_with(transaction.as_bytes());
+        || transaction.is_some_and(|id| supplied.as_bytes().ends_with(id.as_bytes()));
     if is_ours {
         return supplied;
     }
@@ -115,7 +115,11 @@ mod tests {
             (Some(text("me-sub")), "me-sub"),
             (Some(text("me-tx")), "me-tx"),
         ] {
-            assert_eq!(combined(supplied, text("sub"), &text("tx")), expected);
+            assert_eq!(combined(supplied, text("sub"), Some(&text("tx"))), expected);
         }
+        assert_eq!(
+            combined(Some(text("me-tx")), text("sub"), None),
+            "me-tx-sub"
+        );
     }
 }

@@ -65,7 +65,7 @@ fn may_be_processed(error: &AttemptError) -> bool {
 }
 
 /// Returns the circuit key: the subscription, or the client's address if there is none.
-fn caller(exchange: &Exchange, failover: &Failover) -> String {
+pub(super) fn caller(exchange: &Exchange, failover: &Failover) -> String {
     if !failover.is_per_caller {
         return String::new();
     }
@@ -76,7 +76,7 @@ fn caller(exchange: &Exchange, failover: &Failover) -> String {
 }
 
 /// Gravitee responds with 502 and no key or body.
-fn exhausted(cause: &str) -> Box<Failure> {
+pub(super) fn exhausted(cause: &str) -> Box<Failure> {
     Box::new(Failure::new(StatusCode::BAD_GATEWAY).with_cause(cause))
 }
 

@@ -128,7 +128,7 @@ impl<'a> FastPath<'a> {
         let anonymous = clients.get(address).identifier.clone();
         let supplied = headers.find_value(&CLIENT_IDENTIFIER);
         CorrelationHeaders {
-            client_identifier: combined(supplied, anonymous, &ids.transaction),
+            client_identifier: combined(supplied, anonymous, Some(&ids.transaction)),
             ids,
         }
     }

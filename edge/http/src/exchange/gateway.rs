@@ -10,6 +10,7 @@ use rand::rngs::SmallRng;
 use tidegate_edge_core::{
     access_log::AccessLog, clock::now_ms, outbound::WorkerLane, spans::ApiTracing,
 };
+use tidegate_edge_messages::{MessageWorker, WorkerParts};
 use tidegate_edge_transport::{
     message::{Request, RequestParts},
     server::{ConnectionInfo, Handler, Rejection, Reply},
@@ -18,6 +19,7 @@ use tidegate_edge_transport::{
 use tidegate_policies::access::mtls;
 use tidegate_policy::{Headers, NodeInfo as PolicyNode, Services};
 use tidegate_tracer::{Span, Tracer};
+use tokio_util::sync::CancellationToken;
 
 use super::{
     access_record::{self, PendingRecord, RequestSummary},
@@ -40,7 +42,7 @@ use crate::{
 /// Handles the requests of one worker.
 #[derive(Debug)]
 pub struct Gateway {
-    live: Arc<LiveConfig>,
+    pub(super) live: Arc<LiveConfig>,
     current: RefCell<Rc<WorkerSnapshot>>,
     pub(super) pools: UpstreamPools,
     pub(super) ids: RefCell<RequestIds>,
@@ -49,6 +51,9 @@ pub struct Gateway {
     no_api: Arc<ApiCounters>,
     pub(super) access_log: Option<AccessLog>,
     pub(super) context: Context,
+    pub(super) messages: Rc<MessageWorker>,
+    /// Cancelled when the worker drains.
+    pub(super) draining: CancellationToken,
 }
 
 /// Services that phases use besides the exchange. Each worker has its own copies, so that counting
@@ -88,7 +93,16 @@ impl Gateway {
             node: parts.node.for_policies(),
             settings: parts.settings,
         };
+        let messages = MessageWorker::new(WorkerParts {
+            services: context.services.clone(),
+            metrics: parts.metrics.messages.clone(),
+            access_log: parts.access_log.clone(),
+            message_bytes_max: usize::try_from(context.settings.content_bytes_max)
+                .unwrap_or(usize::MAX),
+        });
         Self {
+            messages,
+            draining: CancellationToken::new(),
             live: parts.live,
             current: RefCell::default(),
             pools,
@@ -342,6 +356,14 @@ impl Handler for Gateway {
 
     fn connection_changed(&self, opened: bool) {
         self.metrics.connection_changed(opened);
+    }
+
+    fn drain(&self) {
+        self.draining.cancel();
+    }
+
+    fn is_busy(&self) -> bool {
+        self.messages.is_busy()
     }
 }
 

@@ -9,6 +9,7 @@ mod failures;
 mod fast_path;
 mod gateway;
 mod grpc_failure;
+mod messages;
 mod pipeline;
 mod platform;
 mod redirect;

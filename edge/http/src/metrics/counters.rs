@@ -9,6 +9,7 @@ use std::{
 use http::StatusCode;
 use parking_lot::Mutex;
 use tidegate_edge_core::metrics::{APIS_COUNTED_MAX, OTHER_APIS};
+use tidegate_edge_messages::MessageMetrics;
 use tidegate_edge_transport::{
     server::Rejection,
     tally::LocalCounter,
@@ -33,6 +34,7 @@ pub(super) const STATUS_CLASSES: [&str; 6] = ["1xx", "2xx", "3xx", "4xx", "5xx",
 #[derive(Debug, Clone, Default)]
 pub struct Metrics {
     pub(super) workers: Arc<Mutex<Vec<Arc<WorkerMetrics>>>>,
+    pub(crate) messages: MessageMetrics,
 }
 
 impl Metrics {
@@ -48,6 +50,7 @@ impl Metrics {
         let mut workers = self.workers.lock();
         let worker = Arc::new(WorkerMetrics {
             number: workers.len(),
+            messages: self.messages.clone(),
             ..WorkerMetrics::default()
         });
         workers.push(Arc::clone(&worker));
@@ -81,6 +84,8 @@ pub struct WorkerMetrics {
     pub(super) upstream_errors: [LocalCounter; UPSTREAM_ERRORS.len()],
     pub(super) access_log_dropped: LocalCounter,
     pub(super) runtime: OnceLock<RuntimeMetrics>,
+    /// Shared by all workers.
+    pub(crate) messages: MessageMetrics,
 }
 
 /// Counters of one API.

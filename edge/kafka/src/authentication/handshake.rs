@@ -3,6 +3,7 @@
 use std::{sync::Arc, time::Duration};
 
 use bytes::Bytes;
+use tidegate_edge_kafka_client::login::RoundTrip;
 use tidegate_expression::Text;
 use tidegate_kafka_codec::{
     ApiKey, Frame, RequestHead,
@@ -22,7 +23,7 @@ use super::{
     sasl_state::{SaslState, SaslStep},
     step::{AuthError, AuthStep},
 };
-use crate::{login::RoundTrip, peer::Peer};
+use crate::peer::Peer;
 
 /// Minimum interval between two authentications of a connection (KIP-368).
 const REAUTH_INTERVAL_MS_MIN: u64 = 1000;

@@ -4,6 +4,7 @@
 use std::{fmt, io, mem, time::Duration};
 
 use bytes::Bytes;
+use tidegate_edge_kafka_client::login::RoundTrip;
 use tidegate_kafka_codec::{
     ApiKey, Frame, ReadError, RequestHead,
     typed::{
@@ -21,7 +22,6 @@ use super::{
     sasl_state::{SaslCredential, SaslState},
     step::{AuthError, AuthStep},
 };
-use crate::login::RoundTrip;
 
 /// The broker's result for a token.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -200,16 +200,14 @@ impl BrokerResult {
 #[cfg(test)]
 mod tests {
     use tidegate_edge_core::plan::Security;
+    use tidegate_edge_kafka_client::login::{SaltedPasswords, log_in};
     use tidegate_kafka_codec::Text;
     use tidegate_sasl::{Login as Credentials, scram::Hash};
 
     use super::*;
-    use crate::{
-        authentication::tests::{
-            Gateway, KEY, START_MS, access_by, bearer, jwt_with_secret, keys, plain, plan, request,
-            token, user,
-        },
-        login::{SaltedPasswords, log_in},
+    use crate::authentication::tests::{
+        Gateway, KEY, START_MS, access_by, bearer, jwt_with_secret, keys, plain, plan, request,
+        token, user,
     };
 
     /// An edge that delegates logins. The broker is another gateway, which implements the server

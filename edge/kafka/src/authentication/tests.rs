@@ -21,6 +21,7 @@ use tidegate_edge_core::{
     plan::{ApiKeyLocation, ApiSubscriptions, CompiledPlan, Security, SecurityChain},
     traffic::Traffic,
 };
+use tidegate_edge_kafka_client::login::{RoundTrip, SaltedPasswords, log_in};
 use tidegate_expression::Ambient;
 use tidegate_kafka_codec::{
     Frame, Text as KafkaText,
@@ -43,10 +44,7 @@ use super::{
     plan_resolver::{self, AuthenticatedClient, Entitlement},
     step::{AuthError, AuthStep},
 };
-use crate::{
-    login::{RoundTrip, SaltedPasswords, log_in},
-    peer::Peer,
-};
+use crate::peer::Peer;
 
 const PEPPER: &[u8] = b"pepper";
 pub(super) const KEY: &str = "a-key-of-somebody";

@@ -3,21 +3,19 @@
 use std::{io, sync::Arc, time::Duration};
 
 use bytes::Bytes;
-use rustls_pki_types::ServerName;
-use tidegate_edge_transport::io::{Io, configure_long_lived};
+use tidegate_edge_kafka_client::login::RoundTrip;
+use tidegate_edge_transport::io::connect;
 use tidegate_kafka_codec::Frame;
-use tokio::net::TcpStream;
-use tokio_rustls::TlsConnector;
 
-use super::state::{Address, Cluster};
+use super::{
+    certificates::Certificates,
+    state::{Address, Cluster},
+};
 use crate::{
     frames::{FrameError, FrameReader, Outbox},
-    login::RoundTrip,
     streams::{Sink, Source, split},
 };
 
-/// Time for one attempt, the TLS handshake included.
-const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 /// Timeout for the response to one of the edge's own requests.
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(10);
 /// Maximum size of a broker frame: a Fetch response always includes its first batch, regardless of
@@ -115,7 +113,11 @@ impl BrokerConnection {
 
     /// Connects to the broker at an address.
     pub(super) async fn open_at(cluster: &Cluster, address: Address) -> Result<Self, ConnectError> {
-        let connected = Self::connect(cluster, &address).await;
+        let tls = cluster
+            .certificates
+            .as_deref()
+            .map(Certificates::client_config);
+        let connected = connect(&address.0, address.1, tls).await;
         let mut brokers = cluster.brokers.lock();
         match connected {
             Ok(stream) => {
@@ -138,24 +140,6 @@ impl BrokerConnection {
                 Err(ConnectError::Io { host, port, source })
             }
         }
-    }
-
-    async fn connect(cluster: &Cluster, address: &Address) -> io::Result<Io> {
-        let connecting = async {
-            let (host, port) = address;
-            let stream = TcpStream::connect((&**host, *port)).await?;
-            configure_long_lived(&stream)?;
-            let Some(certificates) = &cluster.certificates else {
-                return Ok(Io::Plain(stream));
-            };
-            let name = ServerName::try_from(host.as_ref().to_owned());
-            let name = name.map_err(|error| io::Error::new(io::ErrorKind::InvalidInput, error))?;
-            let connector = TlsConnector::from(certificates.client_config());
-            let stream = connector.connect(name, stream).await?;
-            Ok::<_, io::Error>(Io::Tls(Box::new(stream.into())))
-        };
-        let connected = tokio::time::timeout(CONNECT_TIMEOUT, connecting).await;
-        connected.unwrap_or_else(|_elapsed| Err(io::ErrorKind::TimedOut.into()))
     }
 }
 

@@ -7,6 +7,7 @@ use std::{
     time::Duration,
 };
 
+use tidegate_edge_kafka_client::login::{LoginError, RoundTrip};
 use tidegate_kafka_codec::{
     ApiKey, Direction, ReadError, RequestHead, Struct, Text, Value, layout, request, response_body,
 };
@@ -19,7 +20,6 @@ use super::{
     brokers::Brokers,
     state::{Address, Cluster},
 };
-use crate::login::{LoginError, RoundTrip};
 
 /// Refresh interval for a healthy cluster.
 const REFRESH_INTERVAL: Duration = Duration::from_secs(60);

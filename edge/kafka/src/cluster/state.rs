@@ -12,13 +12,13 @@ use std::{
 use ahash::RandomState;
 use parking_lot::Mutex;
 use tidegate_edge_core::{compile::ApiRejection, endpoint::deploy_text};
+use tidegate_edge_kafka_client::login::Login;
 use tidegate_expression::Scope;
 use tidegate_kafka_codec::Text;
 use tidegate_model::api::{KafkaEndpointConfiguration, bootstrap_servers};
 use tokio::sync::{Notify, watch};
 
 use super::{api_versions::ApiVersions, brokers::Brokers, certificates::Certificates};
-use crate::login::Login;
 
 /// Maximum number of cached topic IDs; beyond it they are looked up again.
 const TOPICS_MAX: usize = 100_000;

@@ -29,6 +29,7 @@ pub struct ObservedBody {
     /// `None` after it has been called.
     on_end: Option<OnEnd>,
     on_data: Option<OnData>,
+    on_written: Option<Box<dyn FnMut()>>,
 }
 
 impl std::fmt::Debug for ObservedBody {
@@ -44,6 +45,7 @@ impl ObservedBody {
             bytes: 0,
             on_end: Some(Box::new(on_end)),
             on_data: None,
+            on_written: None,
         }
     }
 
@@ -53,7 +55,29 @@ impl ObservedBody {
             bytes: 0,
             on_end: None,
             on_data: Some(Box::new(on_data)),
+            on_written: None,
         }
+    }
+
+    pub(super) fn confirmed(body: Body, on_written: impl FnMut() + 'static) -> ObservedBody {
+        ObservedBody {
+            body,
+            bytes: 0,
+            on_end: None,
+            on_data: None,
+            on_written: Some(Box::new(on_written)),
+        }
+    }
+
+    pub(super) fn is_confirmed(&self) -> bool {
+        self.on_written.is_some() || self.body.is_confirmed()
+    }
+
+    pub(super) fn confirm_written(&mut self) {
+        if let Some(on_written) = self.on_written.as_mut().filter(|_| self.bytes > 0) {
+            on_written();
+        }
+        self.body.confirm_written();
     }
 
     pub(super) fn poll_frame(

@@ -81,6 +81,23 @@ impl Body {
         }
     }
 
+    /// Calls `on_written` whenever all that was read from this response body has been written to the client's socket.
+    /// Over HTTP/2 it may still be in the send buffer of its stream.
+    pub fn confirmed(self, on_written: impl FnMut() + 'static) -> Body {
+        Body::Observed(Box::new(ObservedBody::confirmed(self, on_written)))
+    }
+
+    pub(crate) fn is_confirmed(&self) -> bool {
+        matches!(self, Body::Observed(body) if body.is_confirmed())
+    }
+
+    /// See [`Body::confirmed`].
+    pub(crate) fn confirm_written(&mut self) {
+        if let Body::Observed(body) = self {
+            body.confirm_written();
+        }
+    }
+
     /// Whether the body can be sent a second time, because nothing of it is consumed by sending.
     pub fn is_replayable(&self) -> bool {
         matches!(self, Body::Empty | Body::Full(_))

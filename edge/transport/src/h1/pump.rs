@@ -65,7 +65,11 @@ pub(crate) fn poll_pump(
             return Ok(PumpStatus::Queued);
         }
         drop(out);
-        match wire.poll_write(cx) {
+        let written = wire.poll_write(cx);
+        if matches!(written, Poll::Ready(Ok(()))) {
+            body.confirm_written();
+        }
+        match written {
             Poll::Ready(Ok(())) if encoder.is_finished() => return Ok(PumpStatus::Sent),
             Poll::Ready(Ok(())) if gathered.is_pending() => return Ok(PumpStatus::AwaitsBody),
             Poll::Ready(Ok(())) => {}

@@ -106,8 +106,11 @@ pub(crate) async fn run<H: Handler>(
         .await;
     }
     worker.draining.set(true);
+    worker.handler.drain();
     let deadline = tokio::time::Instant::now() + worker.limits.drain_timeout;
-    while worker.connections.get() > 0 && tokio::time::Instant::now() < deadline {
+    while (worker.connections.get() > 0 || worker.handler.is_busy())
+        && tokio::time::Instant::now() < deadline
+    {
         // A connection that became idle since the last check must be woken to notice the drain.
         timers::wake_all();
         tokio::time::sleep(DRAIN_POLL).await;

@@ -30,6 +30,8 @@ const PAUSE_MAX_AFTER_LATE_FIN: Duration = Duration::from_secs(2);
 pub(super) enum Awaiting {
     ResponseHead,
     ResponseBody,
+    /// A body whose data is acknowledged once it is written, so that none must go to a client that has left.
+    ConfirmedBody,
 }
 
 /// State of a connection that the client has half-closed.
@@ -51,6 +53,7 @@ impl HalfClose {
             pause_max: to_ticks(match awaiting {
                 Awaiting::ResponseHead => PAUSE_MAX_AFTER_EARLY_FIN,
                 Awaiting::ResponseBody => PAUSE_MAX_AFTER_LATE_FIN,
+                Awaiting::ConfirmedBody => Duration::ZERO,
             }),
             progress: (0, ticks()),
         }
@@ -67,7 +70,7 @@ impl HalfClose {
         let is_gone = match awaiting {
             Awaiting::ResponseHead if self.probed.replace(request) == Some(request) => false,
             Awaiting::ResponseHead => probe(wire, cx).is_err(),
-            Awaiting::ResponseBody => self.has_paused_too_long(wire),
+            Awaiting::ResponseBody | Awaiting::ConfirmedBody => self.has_paused_too_long(wire),
         };
         if is_gone || wire.io.borrow().is_reset() {
             return Poll::Ready(());

@@ -27,6 +27,14 @@ pub trait Handler: 'static {
 
     /// Called when a connection opens (`true`) or closes (`false`).
     fn connection_changed(&self, _opened: bool) {}
+
+    /// Called when the worker begins to drain, so that endless responses can end.
+    fn drain(&self) {}
+
+    /// Whether it has background work that a draining worker must wait for.
+    fn is_busy(&self) -> bool {
+        false
+    }
 }
 
 /// Metadata of a client connection.

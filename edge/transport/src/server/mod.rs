@@ -24,4 +24,5 @@ pub use self::{
     handler::{ConnectionInfo, Handler, Reply},
     limits::{Http2Limits, Limits},
     rejection::Rejection,
+    websocket::websocket_accept,
 };

@@ -82,7 +82,7 @@ pub(super) async fn respond<H: Handler>(
     *headers = Headers::default();
     let mut encoder = BodyEncoder::new(framing);
     // Queue only if the next step is to wait for a request, which flushes the queue.
-    let small = if !close && session.connection.body_is_done() {
+    let small = if !close && session.connection.body_is_done() && !body.is_confirmed() {
         SmallMessage::Queue
     } else {
         SmallMessage::Write
@@ -133,8 +133,12 @@ async fn send<H: Handler>(
             Err(PumpError::Io) => Poll::Ready(SendOutcome::ClientGone),
             Ok(PumpStatus::AwaitsBody) => {
                 deadline.disarm();
+                let awaiting = match body.is_confirmed() {
+                    true => Awaiting::ConfirmedBody,
+                    false => Awaiting::ResponseBody,
+                };
                 connection
-                    .poll_disconnected(Awaiting::ResponseBody, cx)
+                    .poll_disconnected(awaiting, cx)
                     .map(|()| SendOutcome::ClientGone)
             }
             Ok(PumpStatus::AwaitsReceiver) => {

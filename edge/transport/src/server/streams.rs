@@ -71,6 +71,7 @@ impl StreamGuard {
             // Trailers cannot end a body before its announced length.
             has_grpc_trailers: is_grpc && body.size_hint().exact().is_none(),
             body,
+            rest: Bytes::new(),
             exchange: self,
         }
     }
@@ -94,7 +95,31 @@ pub(super) struct GuardedBody {
     body: Body,
     /// Whether a failure of the body is sent as a `grpc-status`, and not as a reset.
     has_grpc_trailers: bool,
+    /// The part of a confirmed body's last frame that hyper has not taken yet.
+    rest: Bytes,
     exchange: StreamGuard,
+}
+
+impl GuardedBody {
+    /// Yields small frames, because hyper buffers any frame whole. It polls again only when the stream has taken the
+    /// previous one, so a confirmation is early by no more than the stream's send buffer.
+    fn poll_confirmed(
+        &mut self,
+        cx: &mut Context<'_>,
+    ) -> Poll<Option<Result<Frame<Bytes>, BodyError>>> {
+        const FRAME_BYTES_MAX: usize = 16 * 1024;
+        if self.rest.is_empty() {
+            self.body.confirm_written();
+            match std::task::ready!(Pin::new(&mut self.body).poll_frame(cx)) {
+                Some(Ok(frame)) if frame.is_data() => {
+                    self.rest = frame.into_data().unwrap_or_default()
+                }
+                other => return Poll::Ready(other),
+            }
+        }
+        let data = self.rest.split_to(self.rest.len().min(FRAME_BYTES_MAX));
+        Poll::Ready(Some(Ok(Frame::data(data))))
+    }
 }
 
 impl hyper::body::Body for GuardedBody {
@@ -105,7 +130,10 @@ impl hyper::body::Body for GuardedBody {
         mut self: Pin<&mut Self>,
         cx: &mut Context<'_>,
     ) -> Poll<Option<Result<Frame<Bytes>, BodyError>>> {
-        let mut frame = Pin::new(&mut self.body).poll_frame(cx);
+        let mut frame = match self.body.is_confirmed() {
+            true => self.poll_confirmed(cx),
+            false => Pin::new(&mut self.body).poll_frame(cx),
+        };
         if let Poll::Ready(Some(Err(error))) = &frame
             && self.has_grpc_trailers
             && let Some(trailers) = grpc::failure_trailers(error)
@@ -123,7 +151,8 @@ impl hyper::body::Body for GuardedBody {
     }
 
     fn is_end_stream(&self) -> bool {
-        self.body.is_end_stream()
+        // A confirmed body needs one more poll after its last frame.
+        self.body.is_end_stream() && !self.body.is_confirmed()
     }
 
     fn size_hint(&self) -> SizeHint {

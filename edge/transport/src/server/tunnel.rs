@@ -9,7 +9,7 @@ use bytes::{Buf, Bytes, BytesMut};
 use tokio::io::{AsyncRead, AsyncWrite};
 
 use crate::timers::Deadline;
-use crate::upstream::UpgradedIo;
+use crate::upstream::{ClientStream, UpgradedIo, UpgradedPeer};
 
 /// Read size of one direction; also the maximum held for a slow receiver.
 const COPY_BYTES: usize = 16 * 1024;
@@ -18,16 +18,15 @@ const COPY_BYTES: usize = 16 * 1024;
 ///
 /// When one side closes, the other's sending half is shut down.
 pub(super) async fn tunnel(
-    mut client: impl AsyncRead + AsyncWrite + Unpin,
+    mut client: impl ClientStream + 'static,
     read: BytesMut,
     upstream: UpgradedIo,
     idle: Duration,
 ) {
-    let UpgradedIo {
-        io: mut backend,
-        read: backend_read,
-        guards: _held,
-    } = upstream;
+    let (mut backend, backend_read, _guards) = match upstream.0 {
+        UpgradedPeer::Upstream { io, read, guards } => (io, read, guards),
+        UpgradedPeer::Local(serve) => return serve(Box::new(client), read).await,
+    };
     let mut up = Direction::starting_with(read.freeze());
     let mut down = Direction::starting_with(backend_read);
     let deadline = Deadline::new();

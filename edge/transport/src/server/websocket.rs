@@ -68,7 +68,9 @@ impl Handshake {
         let mut response = http::Response::from(response);
         *response.status_mut() = StatusCode::OK;
         let headers = response.headers_mut();
-        if headers.remove(SEC_WEBSOCKET_ACCEPT)?.as_bytes() != accept(&self.key).as_bytes() {
+        if headers.remove(SEC_WEBSOCKET_ACCEPT)?.as_bytes()
+            != websocket_accept(&self.key).as_bytes()
+        {
             return None;
         }
         strip_hop_by_hop(headers);
@@ -86,7 +88,7 @@ impl Handshake {
 }
 
 /// Computes `Sec-WebSocket-Accept` for a key.
-fn accept(key: &str) -> String {
+pub fn websocket_accept(key: &str) -> String {
     let mut context = digest::Context::new(&digest::SHA1_FOR_LEGACY_USE_ONLY);
     context.update(key.as_bytes());
     context.update(ACCEPT_SUFFIX.as_bytes());
@@ -99,7 +101,7 @@ mod tests {
 
     #[test]
     fn a_key_is_accepted_as_in_the_specification() {
-        let accepted = accept("dGhlIHNhbXBsZSBub25jZQ==");
+        let accepted = websocket_accept("dGhlIHNhbXBsZSBub25jZQ==");
         assert_eq!(accepted, "s3pPLMBiTxaQ9kYGzzhZRbK+xOo=");
     }
 }

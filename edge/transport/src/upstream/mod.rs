@@ -22,7 +22,6 @@ mod uri;
 #[cfg(test)]
 mod uri_tests;
 
-pub(crate) use self::http2::ActiveStream;
 pub use self::{
     address_rule::AddressRule,
     client::UpstreamPools,
@@ -31,10 +30,11 @@ pub use self::{
     metrics::PoolMetrics,
     proxy::{ProxyError, ProxyOptions, ProxyProtocol, ProxyUser, tunnel},
     renewal::{ClientTls, StoreFiles},
-    reply::{UpgradedIo, UpstreamReply},
+    reply::{ClientStream, UpgradedIo, UpstreamReply},
     resolve::Resolver,
     stores::{TlsStoreError, tls_options},
     target::{Http2Options, TargetError, TargetOptions, UpstreamTarget, UpstreamVersion, retarget},
     tls::{ClientIdentity, TlsError, TlsOptions, Verification, plain_client_config},
     uri::{TargetPath, upstream_target, upstream_uri},
 };
+pub(crate) use self::{http2::ActiveStream, reply::UpgradedPeer};

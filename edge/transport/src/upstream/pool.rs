@@ -17,7 +17,7 @@ use std::{
 use tokio::sync::oneshot;
 
 use super::{
-    UpgradedIo, UpstreamError, UpstreamTarget,
+    UpgradedIo, UpgradedPeer, UpstreamError, UpstreamTarget,
     connect::connect,
     http2::Http2Connections,
     limit::{ConnectionLimit, ConnectionPermit},
@@ -361,10 +361,10 @@ impl LeasedConnection {
         } = *self.connection;
         #[expect(clippy::expect_used, reason = "a batch holds wires weakly")]
         let io = wire.into_io().expect("only its connection has a wire");
-        UpgradedIo {
+        UpgradedIo(UpgradedPeer::Upstream {
             io,
             read: incoming.bytes.freeze(),
-            guards: Some((slot, open)),
-        }
+            guards: (slot, open),
+        })
     }
 }

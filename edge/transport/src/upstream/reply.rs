@@ -1,6 +1,9 @@
 //! The response of an upstream.
 
-use bytes::Bytes;
+use std::pin::Pin;
+
+use bytes::{Bytes, BytesMut};
+use tokio::io::{AsyncRead, AsyncWrite};
 
 use super::{limit::ConnectionPermit, metrics::UpstreamConnectionGuard};
 use crate::{io::Io, message::Response};
@@ -14,19 +17,42 @@ pub struct UpstreamReply {
     pub upgrade: Option<Box<UpgradedIo>>,
 }
 
-/// An upstream connection that no longer speaks HTTP.
-pub struct UpgradedIo {
-    pub(crate) io: Io,
-    /// Bytes that arrived right after the response head.
-    pub(crate) read: Bytes,
-    /// Keeps the connection counted, in its pool and in metrics.
-    pub(crate) guards: Option<(ConnectionPermit, UpstreamConnectionGuard)>,
+/// The other side of a client's connection that no longer speaks HTTP.
+pub struct UpgradedIo(pub(crate) UpgradedPeer);
+
+pub(crate) enum UpgradedPeer {
+    Upstream {
+        io: Io,
+        /// Bytes that arrived right after the response head.
+        read: Bytes,
+        /// Keeps the connection counted, in its pool and in metrics.
+        guards: (ConnectionPermit, UpstreamConnectionGuard),
+    },
+    Local(Box<LocalProtocol>),
+}
+
+type LocalProtocol =
+    dyn FnOnce(Box<dyn ClientStream>, BytesMut) -> Pin<Box<dyn Future<Output = ()>>>;
+
+/// The connection of a client, or its HTTP/2 stream.
+pub trait ClientStream: AsyncRead + AsyncWrite + Unpin {}
+
+impl<T: AsyncRead + AsyncWrite + Unpin> ClientStream for T {}
+
+impl UpgradedIo {
+    /// Makes the edge itself the other side. Once the response head is sent, `serve` gets the client's stream and
+    /// the bytes that were already read from it. It must apply its own timeouts.
+    pub fn local<F: Future<Output = ()> + 'static>(
+        serve: impl FnOnce(Box<dyn ClientStream>, BytesMut) -> F + 'static,
+    ) -> Self {
+        Self(UpgradedPeer::Local(Box::new(|client, read| {
+            Box::pin(serve(client, read))
+        })))
+    }
 }
 
 impl std::fmt::Debug for UpgradedIo {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("UpgradedIo")
-            .field("read_bytes", &self.read.len())
-            .finish_non_exhaustive()
+        f.debug_struct("UpgradedIo").finish_non_exhaustive()
     }
 }

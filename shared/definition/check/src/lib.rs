@@ -13,6 +13,9 @@ mod expressions;
 mod inheritance;
 #[cfg(test)]
 mod kafka_tests;
+#[cfg(test)]
+mod message_tests;
+mod messages;
 mod patterns;
 mod stores;
 mod supported;

@@ -8,7 +8,7 @@ use tidegate_model::{
     validate::deployable,
 };
 
-use crate::unresolved::unresolved;
+use crate::{messages, unresolved::unresolved};
 
 /// Lists the deployment blockers of a definition. `document` is the part sent to edges, `api` its
 /// parsed form.
@@ -16,8 +16,7 @@ use crate::unresolved::unresolved;
 pub fn undeployable(document: &Value, api: &Api) -> Vec<Violation> {
     let mut reasons = deployable(api).err().unwrap_or_default();
     if api.kind == ApiKind::Message {
-        let expected = "proxy or native: no edge can run this type yet";
-        reasons.push(Violation::new("type", "message", expected));
+        reasons.extend(messages::undeployable(api));
     }
     if api.kind == ApiKind::Proxy {
         check_connector_types(api, &mut reasons);

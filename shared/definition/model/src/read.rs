@@ -219,6 +219,17 @@ impl<'a> JsonCursor<'a> {
         })
     }
 
+    /// Returns the object field `name`. An absent one has no fields.
+    pub(crate) fn part(&self, name: &str) -> JsonCursor<'a> {
+        let found = self.field(name).filter(|part| part.fields().is_some());
+        found.unwrap_or_else(|| Self::new(&Value::Null, self.path_of(name), self.collector))
+    }
+
+    /// The path of the value.
+    pub(crate) fn path(&self) -> &str {
+        &self.path
+    }
+
     /// Returns all fields in document order.
     pub(crate) fn entries(&self) -> Vec<(&'a str, JsonCursor<'a>)> {
         let entry = |(name, value): (&'a String, &'a Value)| {

@@ -235,7 +235,7 @@ impl<'s> Parser<'s> {
     /// Parses what follows a dot. A getter of the exchange, as in `request.getPath()`, is its property.
     fn member(&mut self, base: Box<Expression>) -> Result<Expression, SyntaxError> {
         let name = self.name()?;
-        let is_bean = matches!(&*base, Expression::Variable(name) if ["request", "response", "context"].contains(&&**name));
+        let is_bean = matches!(&*base, Expression::Variable(name) if ["request", "response", "context", "message"].contains(&&**name));
         let property = name
             .strip_prefix("get")
             .and_then(|rest| rest.split_at_checked(1));

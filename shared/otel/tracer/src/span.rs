@@ -54,6 +54,16 @@ fn limited(text: &str) -> String {
 }
 
 impl Parent {
+    /// Returns its IDs and flags.
+    pub fn context(&self) -> &SpanContext {
+        &self.context
+    }
+
+    /// Returns the tracer that started it.
+    pub fn tracer(&self) -> &Tracer {
+        &self.tracer
+    }
+
     /// Starts a child, which is recorded if its parent is.
     #[must_use]
     pub fn child(&self, name: impl Into<Cow<'static, str>>, kind: SpanKind) -> Span {

@@ -182,6 +182,11 @@ pub trait InlinePolicy: Send + Sync {
     fn on_response(&self, _exchange: &mut Exchange) -> Outcome {
         Outcome::Continue
     }
+
+    /// Runs on [`Exchange::message`], in a message phase.
+    fn on_message(&self, _exchange: &mut Exchange) -> Outcome {
+        Outcome::Continue
+    }
 }
 
 /// A policy that may wait.
@@ -198,6 +203,16 @@ pub trait AsyncPolicy: Send + Sync {
     /// Runs after the endpoint has responded.
     fn on_response<'a>(
         &'a self,
+        _exchange: &'a mut Exchange,
+        _services: &'a Services,
+    ) -> Progress<'a> {
+        Progress::CONTINUE
+    }
+
+    /// Runs on [`Exchange::message`], in one of the two message phases.
+    fn on_message<'a>(
+        &'a self,
+        _phase: Phase,
         _exchange: &'a mut Exchange,
         _services: &'a Services,
     ) -> Progress<'a> {

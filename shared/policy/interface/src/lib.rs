@@ -14,6 +14,7 @@ mod interceptor;
 mod kafka;
 mod kind;
 mod limiter;
+mod message;
 mod outbound;
 mod outcome;
 mod phase;
@@ -47,6 +48,7 @@ pub use limiter::{
     DEBT_WINDOWS_MAX, Decision, LimitRequest, Limiter, LocalLimiter, Mode, OwnerBackoff,
     RateLimitStatus, Take, UNCOUNTED_PAUSE, Unreachable, Window,
 };
+pub use message::{EntrypointInfo, Message, MessageHeaders};
 pub use outbound::{CallError, CallOptions, HttpClient, NameResolver, OutboundCall};
 pub use outcome::{Failure, Outcome, Response};
 pub use phase::Phase;

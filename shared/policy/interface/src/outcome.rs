@@ -18,6 +18,11 @@ pub enum Outcome {
     /// The chain stops and the client gets an error, rendered by a response template or the default
     /// body.
     Fail(Box<Failure>),
+    /// The chain stops and the message is filtered out. Only message phases have this outcome.
+    Filter {
+        /// Whether the broker is told that the message was delivered.
+        acknowledge: bool,
+    },
 }
 
 impl Outcome {

@@ -18,6 +18,11 @@ pub enum Phase {
 }
 
 impl Phase {
+    /// Returns whether its steps run on each message.
+    pub const fn is_per_message(self) -> bool {
+        matches!(self, Self::MessageRequest | Self::MessageResponse)
+    }
+
     /// Returns the name of the flow field that holds this phase's steps.
     #[must_use]
     pub const fn flow_field(self) -> &'static str {

@@ -135,7 +135,7 @@ impl<'s> RequestPipeline<'s> {
             .run(position, phase, &mut self.exchange, services)
             .await
         {
-            Outcome::Continue => Ok(()),
+            Outcome::Continue | Outcome::Filter { .. } => Ok(()),
             Outcome::Respond(response) => Err(Interruption::Responded(response)),
             Outcome::Fail(failure) => {
                 if let Some(stage) = stage {

@@ -2,6 +2,7 @@
 
 use std::{pin::pin, sync::Arc};
 
+use crate::error_response::NO_CONTEXT_PATH;
 use bytes::Bytes;
 use http::{
     HeaderValue, StatusCode,
@@ -13,6 +14,7 @@ use tidegate_edge_core::{
     flow::{Flows, Selection},
     plan::CompiledPlan,
 };
+use tidegate_edge_messages::MessageFlows;
 use tidegate_edge_transport::{
     body::Body, grpc::GrpcProtocol, message::Request, server::ConnectionInfo,
 };
@@ -67,7 +69,7 @@ pub(in crate::exchange) struct RequestPipeline<'s> {
     pub(in crate::exchange) platform: Selection,
     /// Whether the common response headers have been written.
     pub(in crate::exchange) has_common_headers: bool,
-    pub(super) served: &'s ServedApi,
+    pub(in crate::exchange) served: &'s ServedApi,
     pub(in crate::exchange) snapshot: &'s CompiledSnapshot,
 }
 
@@ -158,6 +160,10 @@ impl<'s> RequestPipeline<'s> {
             && reporting.is_some_and(|reporting| !reporting.reporters.is_empty())
     }
 
+    pub(in crate::exchange) fn is_message_api(&self) -> bool {
+        self.served.api.messages.is_some()
+    }
+
     /// Returns the problems that policies detected but allowed.
     pub(in crate::exchange) fn tolerated_errors(&self) -> &[String] {
         let reporting = self.exchange.reporting.as_deref();
@@ -231,6 +237,10 @@ impl<'s> RequestPipeline<'s> {
         let context = &gateway.context;
         // First, so that browsers can read any response, including errors.
         self.classify_origin(api);
+        if let Some(messages) = &api.messages {
+            // Before all flows, whose channel selectors depend on it.
+            self.exchange.entrypoint = messages.entrypoint(&self.exchange.request);
+        }
         // 1 the organisation's flows
         if !self.snapshot.platform().is_empty() && !self.is_client_excluded() {
             // Boxed to keep every exchange's future small.
@@ -263,6 +273,9 @@ impl<'s> RequestPipeline<'s> {
             }
             self.plan = Some(plan?);
         }
+        if api.messages.is_some() && self.exchange.entrypoint.is_none() && !is_preflight {
+            return Err(no_entrypoint());
+        }
         let no_flows = Flows::default();
         let plan_flow_set = self.plan.map_or(&no_flows, |plan| &plan.flows);
         // 4 before the API: the context path for endpoints, path parameters, client identifier
@@ -279,6 +292,14 @@ impl<'s> RequestPipeline<'s> {
         }
         // 8 the endpoint, or a policy's substitute
         if !is_preflight {
+            if api.messages.is_some() {
+                let flows = MessageFlows::new(
+                    (self.snapshot.platform(), &self.platform),
+                    (plan_flow_set, &plan_flows),
+                    (&api.flows, &api_flows),
+                );
+                Box::pin(self.enter_entrypoint(context, flows)).await?;
+            }
             call::invoke(self, gateway, api).await?;
         }
         // 9 and 10 the same flows on the response, in the same order
@@ -339,6 +360,17 @@ impl<'s> RequestPipeline<'s> {
 fn no_flow_matches() -> Interruption {
     let failure = Failure::new(StatusCode::NOT_FOUND);
     Box::new(failure.with_key("FLOW_EXECUTION_FLOW_MATCHED_FAILURE")).into()
+}
+
+/// The response to a request that no entrypoint of a message API serves, which is that for an unknown path.
+fn no_entrypoint() -> Interruption {
+    Interruption::Responded(Box::new(tidegate_policy::Response {
+        status: StatusCode::NOT_FOUND,
+        headers: [(CONTENT_TYPE, HeaderValue::from_static("text/plain"))]
+            .into_iter()
+            .collect(),
+        body: Bytes::from_static(NO_CONTEXT_PATH.as_bytes()),
+    }))
 }
 
 /// The failure of an API that lacks a secret. Operators see which one; clients do not.

@@ -21,10 +21,12 @@ impl<'s> RequestPipeline<'s> {
             _ => None,
         };
         let computed = authenticated.unwrap_or_else(|| self.anonymous.clone());
+        // The client chooses its transaction ID, and with it could name the consumer group of another.
+        let transaction = (!self.is_message_api()).then_some(&self.ids.transaction);
         combined(
             request.headers.find_value(&CLIENT_IDENTIFIER),
             computed,
-            &self.ids.transaction,
+            transaction,
         )
     }
 
@@ -60,10 +62,8 @@ impl<'s> RequestPipeline<'s> {
 
     /// Replaces the response body, discarding the previous one whether or not it was buffered.
     pub(in crate::exchange) fn replace_body(&mut self, body: Body) {
-        self.transfer.upgrade = None;
-        self.transfer.response_trailers = None;
         self.exchange.response.content.take();
-        self.transfer.response_body = body;
+        self.transfer.replace_body(body);
     }
 
     /// Copies the headers that request steps set on the response, such as rate-limit headers, to a
@@ -137,6 +137,10 @@ impl<'s> RequestPipeline<'s> {
                 Body::with_trailers(content, self.transfer.response_trailers.take())
             }
             None => std::mem::take(&mut self.transfer.response_body),
+        };
+        let body = match self.transfer.messages.take() {
+            Some(messages) => messages.acknowledging(body),
+            None => body,
         };
         let body = match &mut self.transfer.capture {
             Some(capture) => capture.entrypoint_response(info.status, &headers, body),

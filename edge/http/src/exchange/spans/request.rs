@@ -14,7 +14,7 @@ use tidegate_edge_transport::{
     upstream::UpstreamTarget,
 };
 use tidegate_policy::{Exchange, Failure, Headers};
-use tidegate_tracer::{BAGGAGE, KeyValue, Span, SpanContext, SpanKind, Tracer, text};
+use tidegate_tracer::{BAGGAGE, KeyValue, Parent, Span, SpanContext, SpanKind, Tracer, text};
 
 use crate::exchange::{
     access_record::UPSTREAM_ABORTED,
@@ -82,6 +82,11 @@ impl RequestSpans {
 
     pub(in crate::exchange) fn context(&self) -> &SpanContext {
         self.server.context()
+    }
+
+    /// Returns what the spans of its messages need.
+    pub(in crate::exchange) fn for_messages(&self) -> (Parent, Option<Rc<SpanScope>>) {
+        (self.server.as_parent().clone(), self.scope.clone())
     }
 
     /// Writes the trace context into a request for an endpoint, and returns the span of this attempt if it is sampled.

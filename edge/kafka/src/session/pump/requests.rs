@@ -7,6 +7,7 @@ use std::{
 };
 
 use bytes::{Buf as _, Bytes};
+use tidegate_edge_kafka_client::login::RoundTrip;
 use tidegate_kafka_codec::{ApiKey, Frame, RequestHead};
 use tidegate_kafka_rewrite::{FatalRequestError, RequestAction as Decision, with_throttle_time};
 use tidegate_policy::KafkaMeasure;
@@ -21,7 +22,6 @@ use crate::{
     authentication::{AuthStep, AuthenticatedClient, Authentication},
     cluster::{ClientInfo, resolve_topic_ids},
     frames::{FrameReader, Outbox, frame_timeout},
-    login::RoundTrip,
     memory_budget::LARGE_FRAME_BYTES,
     session::CloseReason,
     streams::{Sink, Source},

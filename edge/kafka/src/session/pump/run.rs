@@ -7,6 +7,7 @@ use std::{
 };
 
 use bytes::Bytes;
+use tidegate_edge_kafka_client::login::BoundLogin;
 use tidegate_kafka_codec::{ApiKey, Frame, RequestHead};
 use tidegate_kafka_rewrite::{self as rewrite, PendingRequest, Rewriter};
 use tidegate_policy::{KafkaMeasure, KafkaRate, KafkaRecords};
@@ -25,7 +26,6 @@ use crate::{
     advertised_brokers::AdvertisedBrokers,
     authentication::{AuthenticatedClient, Entitlement},
     cluster::BrokerConnection,
-    login::BoundLogin,
     metrics::KafkaCells,
     record::{Connection, Denials, is_administrative, names},
     session::{

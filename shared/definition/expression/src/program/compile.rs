@@ -408,6 +408,7 @@ impl Compiler {
             }
             // Policies may store body-sized strings in attributes.
             "context" => true,
+            "message" => reads_content || property == Some("attributes"),
             _ => false,
         };
         if reads_texts {

@@ -1,7 +1,5 @@
 //! The typed configuration of a `native-kafka` endpoint. Source: Gravitee APIM 4.6.
 
-use serde_json::Value;
-
 use super::{
     Endpoint, EndpointGroup, SslOptions,
     kafka_oauth::{SaslExtension, read_extensions, read_scopes},
@@ -20,9 +18,6 @@ pub const NATIVE_KAFKA: &str = "native-kafka";
 const DEFAULT_PORT: u16 = 9092;
 /// Maximum number of bootstrap servers.
 const SERVERS_MAX: usize = 64;
-
-/// Placeholder for absent objects.
-static EMPTY: Value = Value::Null;
 
 /// Connection and authentication settings for a Kafka cluster.
 #[derive(Clone, Debug, PartialEq)]
@@ -152,12 +147,22 @@ impl UnsupportedMechanism {
 
 /// The Kafka security protocol.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-enum SecurityProtocol {
+pub(super) enum SecurityProtocol {
     #[default]
     Plaintext,
     SaslPlaintext,
     Ssl,
     SaslSsl,
+}
+
+impl SecurityProtocol {
+    pub(super) fn uses_tls(self) -> bool {
+        matches!(self, Self::Ssl | Self::SaslSsl)
+    }
+
+    pub(super) fn uses_sasl(self) -> bool {
+        matches!(self, Self::SaslPlaintext | Self::SaslSsl)
+    }
 }
 
 impl Label for SecurityProtocol {
@@ -185,27 +190,15 @@ impl Endpoint {
 
 impl KafkaEndpointConfiguration {
     fn read(own: &JsonCursor<'_>, shared: &JsonCursor<'_>) -> Self {
-        let bootstrap_servers = own.required_text("bootstrapServers", limits::LONG_TEXT);
-        let is_literal = !bootstrap_servers.is_empty() && !bootstrap_servers.contains("{#");
-        if is_literal
-            && let Err(expected) = self::bootstrap_servers(&bootstrap_servers)
-            && let Some(at) = own.field("bootstrapServers")
-        {
-            at.fail(expected);
-        }
-        let security = part(shared, "security");
-        let security = security.unwrap_or_else(|| shared.replaced_by(&EMPTY));
+        let bootstrap_servers = read_bootstrap_servers(own);
+        let security = shared.part("security");
         let protocol = security.label("protocol", SecurityProtocol::default());
-        let ssl = || part(&security, "ssl").unwrap_or_else(|| security.replaced_by(&EMPTY));
-        let is_secured = matches!(protocol, SecurityProtocol::Ssl | SecurityProtocol::SaslSsl);
-        let uses_sasl = matches!(
-            protocol,
-            SecurityProtocol::SaslPlaintext | SecurityProtocol::SaslSsl
-        );
         Self {
             bootstrap_servers,
-            tls: is_secured.then(|| SslOptions::read(&ssl())),
-            sasl: if uses_sasl {
+            tls: protocol
+                .uses_tls()
+                .then(|| SslOptions::read(&security.part("ssl"))),
+            sasl: if protocol.uses_sasl() {
                 KafkaSasl::read(&security)
             } else {
                 KafkaSasl::None
@@ -214,8 +207,21 @@ impl KafkaEndpointConfiguration {
     }
 }
 
+/// Reads `bootstrapServers`, and checks it unless it has expressions.
+pub(super) fn read_bootstrap_servers(own: &JsonCursor<'_>) -> String {
+    let text = own.required_text("bootstrapServers", limits::LONG_TEXT);
+    let is_literal = !text.is_empty() && !text.contains("{#");
+    if is_literal
+        && let Err(expected) = bootstrap_servers(&text)
+        && let Some(at) = own.field("bootstrapServers")
+    {
+        at.fail(expected);
+    }
+    text
+}
+
 impl KafkaSasl {
-    fn read(security: &JsonCursor<'_>) -> Self {
+    pub(super) fn read(security: &JsonCursor<'_>) -> Self {
         let Some(sasl) = part(security, "sasl") else {
             security.missing(
                 "sasl",

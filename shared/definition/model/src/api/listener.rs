@@ -125,6 +125,18 @@ pub enum Qos {
     AtLeastOnce,
 }
 
+impl Qos {
+    /// Whether it promises that messages are not lost, or that they are not repeated.
+    pub fn is_strict(self) -> bool {
+        matches!(self, Self::AtMostOnce | Self::AtLeastOnce)
+    }
+
+    /// The canonical name.
+    pub fn as_str(self) -> &'static str {
+        self.label()
+    }
+}
+
 impl Label for Qos {
     const LABELS: &'static [(&'static str, Self)] = &[
         ("none", Self::None),

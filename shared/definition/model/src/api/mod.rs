@@ -12,6 +12,7 @@ mod http_configuration;
 mod kafka_configuration;
 mod kafka_oauth;
 mod listener;
+mod message;
 mod plan;
 mod property;
 mod resource;
@@ -42,6 +43,12 @@ pub use kafka_oauth::SaslExtension;
 pub use listener::{
     Cors, Entrypoint, HttpListener, HttpPath, KafkaListener, Listener, ListenerKind, Qos,
     SubscriptionListener, TcpListener, normalize_path,
+};
+pub use message::{
+    AmqpExchange, BrokerServer, HTTP_GET, HTTP_POST, HttpGetOptions, KAFKA, KafkaOptions, MOCK,
+    MQTT5, MessageConnector, MessageEndpoint, MessageEntrypoint, MockOptions, MqttOptions,
+    OffsetReset, RABBITMQ, RabbitMqOptions, SOLACE, SSE, SseOptions, TextField, WEBSOCKET,
+    incompatible_qos, jaas_credentials,
 };
 pub use plan::{Plan, PlanMode, PlanSecurity, PlanStatus, SecurityKind};
 pub use property::Property;

@@ -3,10 +3,12 @@
 
 use serde_json::{Map, Value};
 
+use super::message_fields as message;
 use crate::{
     api::{
-        CONSUL_DISCOVERY, DNS_DISCOVERY, HTTP_HEALTH_CHECK, HTTP_PROXY, KUBERNETES_DISCOVERY,
-        NATIVE_KAFKA, TCP_HEALTH_CHECK, TCP_PROXY,
+        CONSUL_DISCOVERY, DNS_DISCOVERY, HTTP_HEALTH_CHECK, HTTP_PROXY, KAFKA,
+        KUBERNETES_DISCOVERY, MOCK, MQTT5, NATIVE_KAFKA, RABBITMQ, SOLACE, TCP_HEALTH_CHECK,
+        TCP_PROXY,
     },
     asset::HTTP_DYNAMIC_PROPERTIES,
     read::field_path,
@@ -110,8 +112,11 @@ const CORS: Shape = Object(
 );
 
 const ENTRYPOINT: Shape = Object(
-    "type qos configuration",
-    &[("dlq", Object("endpoint", &[]))],
+    "type qos",
+    &[
+        ("dlq", Object("endpoint", &[])),
+        ("configuration", message::ENTRYPOINT),
+    ],
 );
 
 const GROUP: Shape = Object(
@@ -142,6 +147,11 @@ const TARGET: Shape = Plugin(&[
         Object("", &[("target", Object("host port secured", &[]))]),
     ),
     (NATIVE_KAFKA, Object("bootstrapServers", &[])),
+    (KAFKA, Object("bootstrapServers", &[])),
+    (MQTT5, Object("serverHost serverPort", &[])),
+    (RABBITMQ, Object("serverHost serverPort virtualHost", &[])),
+    (SOLACE, Object("url vpnName", &[])),
+    (MOCK, message::MOCK),
 ]);
 
 const CONNECTION: Shape = Plugin(&[
@@ -162,6 +172,10 @@ const CONNECTION: Shape = Plugin(&[
         Object("", &[("tcp", TCP), ("proxy", PROXY), ("ssl", SSL)]),
     ),
     (NATIVE_KAFKA, Object("", &[("security", KAFKA_SECURITY)])),
+    (KAFKA, message::KAFKA),
+    (MQTT5, message::MQTT5),
+    (RABBITMQ, message::RABBITMQ),
+    (SOLACE, message::SOLACE),
 ]);
 
 const HTTP: Shape = Object(
@@ -172,7 +186,7 @@ const HTTP: Shape = Object(
     &[],
 );
 
-const HEADER: Shape = Object("name value", &[]);
+pub(super) const HEADER: Shape = Object("name value", &[]);
 
 const PROXY: Shape = Object(
     "enabled useSystemProxy type host port username password",
@@ -208,7 +222,7 @@ const KAFKA_SECURITY: Shape = Object(
     ],
 );
 
-const KAFKA_MECHANISM: Shape = Object(
+pub(super) const KAFKA_MECHANISM: Shape = Object(
     "type username password tokenUrl clientId clientSecret scope token accessKey secretKey \
      sessionToken region scopes",
     &[(

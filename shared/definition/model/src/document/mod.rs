@@ -8,6 +8,7 @@ mod canonical;
 mod fields;
 mod formats;
 mod managed;
+mod message_fields;
 mod parse;
 mod plain;
 mod resource;

@@ -7,7 +7,8 @@ use tidegate_expression::Condition;
 use tidegate_model::Violation;
 use tidegate_model::api::Step;
 use tidegate_policy::{
-    Chain, CompileContext, CompiledStep, ConfigError, Needs, Phase, RegisteredPolicy,
+    Chain, CompileContext, CompiledPolicy, CompiledStep, ConfigError, Needs, Phase,
+    RegisteredPolicy,
 };
 
 use super::config_errors::collect_errors;
@@ -91,6 +92,11 @@ pub fn compile_wrapped_steps(
             }
             None => compile_step(step, &path, ctx),
         };
+        let result = result.and_then(|compiled| {
+            compiled
+                .map(|compiled| with_message_condition(compiled, step, &path, ctx.phase))
+                .transpose()
+        });
         let location = StepLocation {
             path: &path,
             policy: &step.policy,
@@ -209,6 +215,33 @@ fn compile_group(
         policy_id: tidegate_model::api::SHARED_POLICY_GROUP,
         policy: Group::compiled(chain),
         condition,
+    })
+}
+
+/// Makes a step of a message phase depend on its `messageCondition`.
+fn with_message_condition(
+    mut compiled: CompiledStep,
+    step: &Step,
+    path: &str,
+    phase: Phase,
+) -> Result<CompiledStep, Violation> {
+    // Kafka policies are bound once per connection, and have no message to evaluate it on.
+    let applies = phase.is_per_message() && !matches!(compiled.policy, CompiledPolicy::Kafka(_));
+    let Some(source) = step.message_condition.as_ref().filter(|_| applies) else {
+        return Ok(compiled);
+    };
+    let condition = compile_condition(source, &format!("{path}.messageCondition"))?;
+    compiled.needs |= condition.needs();
+    // A step has one condition, so the other goes to a group around it.
+    Ok(match compiled.condition.replace(condition) {
+        None => compiled,
+        Some(outer) => CompiledStep {
+            name: Arc::clone(&compiled.name),
+            policy_id: compiled.policy_id,
+            needs: outer.needs(),
+            condition: Some(outer),
+            policy: Group::compiled(Chain::new(vec![compiled])),
+        },
     })
 }
 

@@ -1,6 +1,8 @@
 //! The fields that accept secrets. A field is a path in a plugin's configuration, without list indexes.
 
-use tidegate_model::api::{CONSUL_DISCOVERY, HTTP_HEALTH_CHECK, HTTP_PROXY, NATIVE_KAFKA};
+use tidegate_model::api::{
+    CONSUL_DISCOVERY, HTTP_HEALTH_CHECK, HTTP_PROXY, KAFKA, MQTT5, NATIVE_KAFKA, RABBITMQ, SOLACE,
+};
 
 use crate::resources::find_resource;
 
@@ -8,6 +10,10 @@ use crate::resources::find_resource;
 const FIELDS: &[(&str, &[&str])] = &[
     (HTTP_PROXY, &["target", "headers.value"]),
     (NATIVE_KAFKA, &["bootstrapServers"]),
+    (KAFKA, &["bootstrapServers", "security.sasl.saslJaasConfig"]),
+    (MQTT5, SERVER_FIELDS),
+    (RABBITMQ, SERVER_FIELDS),
+    (SOLACE, SERVER_FIELDS),
     (HTTP_HEALTH_CHECK, &["target", "headers.value"]),
     (CONSUL_DISCOVERY, &["acl"]),
     ("aws-lambda", &["accessKey", "secretKey"]),
@@ -23,6 +29,16 @@ const FIELDS: &[(&str, &[&str])] = &[
     ),
     ("transform-queryparams", &["addQueryParameters.value"]),
 ];
+const SERVER_FIELDS: &[&str] = &[
+    "serverHost",
+    "serverPort",
+    "virtualHost",
+    "url",
+    "vpnName",
+    "security.auth.username",
+    "security.auth.password",
+];
+
 const SASL_FIELDS: &[&str] = &[
     "username",
     "password",
@@ -46,6 +62,11 @@ const STORE_FIELDS: &[&str] = &[
     "certContent",
     "keyPath",
     "keyContent",
+    // The older names in message endpoints.
+    "location",
+    "certificates",
+    "certificateChain",
+    "key",
 ];
 
 /// Whether `field` of the plugin `plugin` accepts secrets.
@@ -59,7 +80,8 @@ pub(super) fn accepts_secrets(plugin: &str, field: &str) -> bool {
         .find(|(name, _)| name.eq_ignore_ascii_case(plugin));
     let sasl = field.strip_prefix("security.sasl.mechanism.");
     listed.is_some_and(|(_, fields)| fields.contains(&field))
-        || (plugin == NATIVE_KAFKA && sasl.is_some_and(|field| SASL_FIELDS.contains(&field)))
+        || (matches!(plugin, NATIVE_KAFKA | KAFKA)
+            && sasl.is_some_and(|field| SASL_FIELDS.contains(&field)))
         || is_store_or_proxy_field(plugin, field)
 }
 
@@ -73,7 +95,10 @@ pub fn is_store_or_proxy_field(connector: &str, field: &str) -> bool {
     let fields = match (connector, part.to_ascii_lowercase().as_str()) {
         (HTTP_PROXY, "proxy") => PROXY_FIELDS,
         (HTTP_PROXY, "ssl.truststore" | "ssl.keystore")
-        | (NATIVE_KAFKA, "security.ssl.truststore" | "security.ssl.keystore") => STORE_FIELDS,
+        | (
+            NATIVE_KAFKA | KAFKA | MQTT5 | RABBITMQ | SOLACE,
+            "security.ssl.truststore" | "security.ssl.keystore",
+        ) => STORE_FIELDS,
         _ => &[],
     };
     fields.contains(&name)

@@ -5,7 +5,16 @@ use http::header::{CONTENT_ENCODING, CONTENT_LENGTH, CONTENT_TYPE};
 use http::{HeaderMap, HeaderValue};
 use tidegate_policy::{AsyncPolicy, Compiled, Content, Exchange, Needs, Phase, Progress, Services};
 
-/// The request or the response.
+/// The phases of a policy that works on requests, responses and messages.
+pub(crate) const WITH_MESSAGES: &[Phase] = &[
+    Phase::Request,
+    Phase::Response,
+    Phase::MessageRequest,
+    Phase::MessageResponse,
+];
+
+/// The request or the response. In a message phase, bodies and media types are those of the current message, which
+/// is a request if it is published.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum MessageSide {
     Request,
@@ -38,6 +47,9 @@ impl MessageSide {
 
     /// Returns the media type as text, without checking its form.
     pub(crate) fn content_type(self, exchange: &Exchange) -> Option<&str> {
+        if let Some(message) = &exchange.message {
+            return message.headers.text(CONTENT_TYPE.as_str());
+        }
         self.headers(exchange)
             .get(CONTENT_TYPE)
             .and_then(|value| value.to_str().ok())
@@ -45,15 +57,21 @@ impl MessageSide {
 
     /// Returns the body, unless there is none or it is empty.
     pub(crate) fn body(self, exchange: &Exchange) -> Option<&Bytes> {
-        let content = match self {
-            Self::Request => &exchange.request.content,
-            Self::Response => &exchange.response.content,
+        let content = match (&exchange.message, self) {
+            (Some(message), _) => &message.content,
+            (None, Self::Request) => &exchange.request.content,
+            (None, Self::Response) => &exchange.response.content,
         };
         content.bytes().filter(|bytes| !bytes.is_empty())
     }
 
     /// Replaces the body, and drops the headers that described the old one.
     pub(crate) fn replace_body(self, exchange: &mut Exchange, body: Bytes) {
+        if let Some(message) = &mut exchange.message {
+            message.headers.remove(CONTENT_LENGTH.as_str());
+            message.headers.remove(CONTENT_ENCODING.as_str());
+            return message.content.set(body);
+        }
         let headers = self.headers_mut(exchange);
         headers.remove(CONTENT_LENGTH);
         headers.remove(CONTENT_ENCODING);
@@ -71,6 +89,12 @@ impl MessageSide {
         media_type: HeaderValue,
     ) -> Result<(), String> {
         self.replace_body(exchange, body.into());
+        if let Some(message) = &mut exchange.message {
+            message
+                .headers
+                .set(CONTENT_TYPE.as_str(), Bytes::from_owner(media_type));
+            return Ok(());
+        }
         let headers = self.headers_mut(exchange);
         match headers.try_insert(CONTENT_TYPE, media_type) {
             Ok(_) => Ok(()),
@@ -119,5 +143,17 @@ impl<P: EitherHalf> AsyncPolicy for OnEitherHalf<P> {
         services: &'a Services,
     ) -> Progress<'a> {
         self.0.run(MessageSide::Response, exchange, services)
+    }
+
+    fn on_message<'a>(
+        &'a self,
+        phase: Phase,
+        exchange: &'a mut Exchange,
+        services: &'a Services,
+    ) -> Progress<'a> {
+        match phase {
+            Phase::MessageRequest => self.on_request(exchange, services),
+            _ => self.on_response(exchange, services),
+        }
     }
 }

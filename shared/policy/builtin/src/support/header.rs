@@ -6,7 +6,7 @@ use std::borrow::Cow;
 use http::{HeaderMap, HeaderName, HeaderValue};
 use schemars::JsonSchema;
 use serde::Deserialize;
-use tidegate_expression::{Needs, SECRETS, Scope, Template};
+use tidegate_expression::{Needs, SECRETS, Scope, Template, Text};
 use tidegate_policy::ConfigError;
 
 /// A header with a value that may contain expressions.
@@ -25,6 +25,7 @@ pub struct HeaderConfig {
 #[derive(Clone, Debug)]
 pub(crate) struct CompiledHeader {
     name: HeaderName,
+    spelling: Text,
     source: Source,
 }
 
@@ -59,7 +60,11 @@ pub(crate) fn compile_headers(
             })?),
             None => Source::Computed(template),
         };
-        compiled.push(CompiledHeader { name, source });
+        compiled.push(CompiledHeader {
+            name,
+            spelling: header.name.trim().into(),
+            source,
+        });
     }
     Ok((compiled.into(), needs))
 }
@@ -124,6 +129,11 @@ impl CompiledHeader {
     /// The header that is set.
     pub(crate) fn name(&self) -> &HeaderName {
         &self.name
+    }
+
+    /// Its name as it is configured: brokers keep the case.
+    pub(crate) fn spelling(&self) -> &Text {
+        &self.spelling
     }
 
     /// Replaces all values of the header.

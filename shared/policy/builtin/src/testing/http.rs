@@ -8,7 +8,7 @@ use http::uri::PathAndQuery;
 use serde_json::Value;
 use tidegate_expression::{Ambient, ValueMap};
 use tidegate_policy::{
-    ApiInfo, Exchange, ExchangeRequest, Failure, NodeInfo, Outcome, Phase, Services,
+    ApiInfo, Exchange, ExchangeRequest, Failure, Message, NodeInfo, Outcome, Phase, Services,
 };
 
 use super::compile::chain;
@@ -61,6 +61,18 @@ pub(crate) fn exchange() -> Exchange {
         zone: None,
     };
     Exchange::new(request, Arc::new(api), Arc::new(node), &services())
+}
+
+/// The test exchange with a current message.
+pub(crate) fn message_exchange(content: &[u8], headers: &[(&str, &str)]) -> Exchange {
+    let mut message = Message::new(Some(content.to_vec().into()), &FixedAmbient);
+    message.headers = headers
+        .iter()
+        .map(|(name, value)| (*name, value.as_bytes().to_vec()))
+        .collect();
+    let mut exchange = exchange();
+    exchange.message = Some(Box::new(message));
+    exchange
 }
 
 /// Compiles and runs one step.

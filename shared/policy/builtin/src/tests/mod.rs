@@ -2,3 +2,4 @@
 
 mod definitions;
 mod large_bodies;
+mod messages;

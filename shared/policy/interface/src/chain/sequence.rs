@@ -50,7 +50,7 @@ impl Chain {
     /// Runs the steps until one stops the chain. Inline steps allocate no future unless they are
     /// offloaded.
     ///
-    /// Phases other than request and response have no exchange and continue immediately. Dropping
+    /// The phases of native connections have no exchange and continue immediately. Dropping
     /// the future stops the chain between two steps or inside an asynchronous one.
     pub async fn run(&self, phase: Phase, exchange: &mut Exchange, services: &Services) -> Outcome {
         for step in &self.steps {

@@ -68,7 +68,10 @@ impl CompiledStep {
         match phase {
             Phase::Request => policy.on_request(exchange, services).outcome().await,
             Phase::Response => policy.on_response(exchange, services).outcome().await,
-            _ => Outcome::Continue,
+            Phase::MessageRequest | Phase::MessageResponse => {
+                policy.on_message(phase, exchange, services).outcome().await
+            }
+            Phase::Connect | Phase::Interact => Outcome::Continue,
         }
     }
 
@@ -80,6 +83,9 @@ impl CompiledStep {
         match (&self.policy, phase) {
             (CompiledPolicy::Inline(policy), Phase::Request) => policy.on_request(exchange),
             (CompiledPolicy::Inline(policy), Phase::Response) => policy.on_response(exchange),
+            (CompiledPolicy::Inline(policy), _) if phase.is_per_message() => {
+                policy.on_message(exchange)
+            }
             _ => Outcome::Continue,
         }
     }

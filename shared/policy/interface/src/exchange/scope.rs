@@ -1,5 +1,6 @@
 //! Expression variables, resolved directly from the exchange without building maps.
 
+use crate::Message;
 use http::{HeaderMap, HeaderValue};
 use indexmap::IndexMap;
 use tidegate_expression::{Ambient, Key, Lookup, Scope, Segment, Text, Value, ValueMap};
@@ -14,6 +15,10 @@ impl Scope for Exchange {
             "request" => request(&self.request, path),
             "response" => response(self, path),
             "context" => context(self, path),
+            "message" => self
+                .message
+                .as_deref()
+                .map_or(Lookup::Undefined, |found| message(found, path)),
             "api" => self.api.lookup(path),
             "properties" => in_map(&self.api.properties, path, 0),
             "endpoints" => in_map(&self.api.endpoints, path, 0),
@@ -72,6 +77,48 @@ fn response(exchange: &Exchange, path: &[Segment]) -> Lookup {
         Some(name) => content(&response.content, name),
         None => Lookup::NoProperty(0),
     }
+}
+
+fn message(message: &Message, path: &[Segment]) -> Lookup {
+    let Some(name) = path.first().and_then(Segment::as_key) else {
+        return Lookup::NoProperty(0);
+    };
+    let value: Value = match (name, path.get(1).and_then(Segment::as_key)) {
+        ("id", _) => message.id.clone().into(),
+        ("correlationId", _) => message.correlation_id().into(),
+        ("timestamp", _) => message.timestamp_ms.into(),
+        ("sourceTimestamp", _) => message.source_timestamp_ms.into(),
+        ("contentLength", _) => message.payload().len().into(),
+        // A failure ends the stream, so no step sees an error message.
+        ("error", _) => false.into(),
+        ("headers", Some(header)) => {
+            let values = message.headers.get_all(header);
+            return values_of(values.map(|value| header_text(value)), path);
+        }
+        ("headers", None) => {
+            let headers = message.headers.iter();
+            grouped(headers.map(|(name, value)| (name.as_str(), header_text(value)))).into()
+        }
+        ("metadata", _) => message
+            .metadata
+            .iter()
+            .cloned()
+            .collect::<ValueMap>()
+            .into(),
+        ("attributes", Some(key)) => return Lookup::found(message.attributes.get(key).cloned(), 2),
+        ("attributes", None) => {
+            let attributes = message.attributes.iter();
+            attributes
+                .map(|(name, value)| (name, value.clone()))
+                .collect::<ValueMap>()
+                .into()
+        }
+        ("attributeNames", _) => {
+            Value::list(message.attributes.iter().map(|(name, _)| name.into()))
+        }
+        _ => return content(&message.content, name),
+    };
+    Lookup::found(value, 1)
 }
 
 fn content(content: &Content, name: &str) -> Lookup {

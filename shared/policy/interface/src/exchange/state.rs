@@ -3,6 +3,7 @@
 use std::cell::RefCell;
 use std::sync::Arc;
 
+use crate::{EntrypointInfo, Message};
 use bytes::Bytes;
 use tidegate_expression::{Ambient, Condition, EvalCost, Needs, Value};
 
@@ -50,6 +51,10 @@ pub struct Exchange {
     /// Expiry of the client's token in milliseconds since the Unix epoch, if it has one.
     /// Connections may outlive it.
     pub token_expiry_ms: Option<u64>,
+    /// The entrypoint, if the request is for a message API.
+    pub entrypoint: Option<&'static EntrypointInfo>,
+    /// The current message; present only while the steps of a message phase run.
+    pub message: Option<Box<Message>>,
     /// In a cell, because flows are chosen while parts of the exchange are borrowed.
     pub(super) failed_conditions: RefCell<Option<Box<FailedConditions>>>,
     pub(super) ambient: Arc<dyn Ambient>,
@@ -79,6 +84,8 @@ impl Exchange {
             error: None,
             anonymous: None,
             token_expiry_ms: None,
+            entrypoint: None,
+            message: None,
             failed_conditions: RefCell::default(),
             ambient: Arc::clone(&services.ambient),
         }
@@ -107,7 +114,13 @@ impl Exchange {
         let response = length(needs.response_content, &self.response.content);
         let attributes = match needs.cost {
             EvalCost::Negligible => 0,
-            EvalCost::Linear | EvalCost::Superlinear => self.attributes.text_bytes(),
+            EvalCost::Linear | EvalCost::Superlinear => {
+                let message = self.message.as_deref();
+                let message = message.map_or(0, |message| {
+                    message.payload().len() + message.attributes.text_bytes()
+                });
+                self.attributes.text_bytes() + message
+            }
         };
         CostEstimate::for_expressions(needs, request + response + attributes)
     }

@@ -3,12 +3,13 @@
 use aws_lc_rs::hmac;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use http::HeaderMap;
 use http::header::{AUTHORIZATION, DATE};
 use http::{HeaderName, HeaderValue, StatusCode};
 use tidegate_expression::Template;
 use tidegate_policy::{
-    CompileContext, Compiled, ConfigError, Exchange, Failure, InlinePolicy, Outcome, Phase,
-    PolicyKind,
+    CompileContext, Compiled, ConfigError, Exchange, ExchangeRequest, Failure, InlinePolicy,
+    Outcome, Phase, PolicyKind,
 };
 
 use super::config::GenerateHttpSignatureConfig;
@@ -28,7 +29,7 @@ pub struct GenerateHttpSignature;
 
 impl PolicyKind for GenerateHttpSignature {
     const NAME: &'static str = "generate-http-signature";
-    const PHASES: &'static [Phase] = &[Phase::Request];
+    const PHASES: &'static [Phase] = &[Phase::Request, Phase::MessageResponse];
     type Config = GenerateHttpSignatureConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
@@ -82,8 +83,11 @@ struct Signing {
 
 impl Signing {
     /// Writes the parameters of the signature, without the name of the scheme.
-    fn parameters(&self, exchange: &Exchange) -> Result<String, Box<Failure>> {
-        let request = &exchange.request;
+    fn parameters(
+        &self,
+        request: &ExchangeRequest,
+        exchange: &Exchange,
+    ) -> Result<String, Box<Failure>> {
         let text = |template: &Template, name: &str| match template.evaluate_text(exchange) {
             Ok(Some(text)) if !text.is_empty() => Ok(text.into_owned()),
             Ok(_) => Err(signing_failure(format!("{name} evaluates to nothing"))),
@@ -123,8 +127,12 @@ impl Signing {
         Ok(parameters)
     }
 
-    fn header(&self, exchange: &Exchange) -> Result<(HeaderName, HeaderValue), Box<Failure>> {
-        let parameters = self.parameters(exchange)?;
+    fn header(
+        &self,
+        request: &ExchangeRequest,
+        exchange: &Exchange,
+    ) -> Result<(HeaderName, HeaderValue), Box<Failure>> {
+        let parameters = self.parameters(request, exchange)?;
         let (name, value) = match self.scheme {
             SignatureScheme::Authorization => (AUTHORIZATION, format!("Signature {parameters}")),
             SignatureScheme::Signature => (SIGNATURE, parameters),
@@ -151,12 +159,37 @@ fn signing_failure(cause: impl std::fmt::Display) -> Box<Failure> {
 
 impl InlinePolicy for Signing {
     fn on_request(&self, exchange: &mut Exchange) -> Outcome {
-        match self.header(exchange) {
+        match self.header(&exchange.request, exchange) {
             Ok((name, value)) => {
                 exchange.request.headers.set(name, value);
                 Outcome::Continue
             }
             Err(failure) => Outcome::Fail(failure),
         }
+    }
+
+    /// Signs the message as if it were the request, with its own headers and time.
+    fn on_message(&self, exchange: &mut Exchange) -> Outcome {
+        let Some(message) = &exchange.message else {
+            return Outcome::Continue;
+        };
+        let headers = message.headers.iter().filter_map(|(name, value)| {
+            Some((name.parse().ok()?, HeaderValue::from_bytes(value).ok()?))
+        });
+        let request = ExchangeRequest {
+            headers: headers.collect::<HeaderMap>().into(),
+            timestamp_ms: message.timestamp_ms,
+            ..exchange.request.clone()
+        };
+        let (name, value) = match self.header(&request, exchange) {
+            Ok(header) => header,
+            Err(failure) => return Outcome::Fail(failure),
+        };
+        if let Some(message) = &mut exchange.message {
+            message
+                .headers
+                .set(name.as_str(), value.as_bytes().to_vec());
+        }
+        Outcome::Continue
     }
 }

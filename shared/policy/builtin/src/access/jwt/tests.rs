@@ -101,7 +101,7 @@ impl Fixture {
                 assert_eq!(failure.message.as_deref(), Some("Unauthorized"));
                 Some(failure.key.unwrap().to_string())
             }
-            Outcome::Respond(_) => panic!("answered"),
+            other => panic!("{other:?}"),
         }
     }
 }

@@ -124,7 +124,7 @@ fn run(configuration: &Value, exchange: &mut Exchange) -> Option<Box<Failure>> {
     match block_on(chain.run(Phase::Request, exchange, &services())) {
         Outcome::Continue => None,
         Outcome::Fail(failure) => Some(failure),
-        Outcome::Respond(_) => panic!("answered"),
+        other => panic!("{other:?}"),
     }
 }
 

@@ -255,7 +255,7 @@ fn uncounted_request_follows_limiter_decision() {
                     Some("RATE_LIMIT_BLOCK_ON_INTERNAL_ERROR")
                 );
             }
-            other @ Outcome::Respond(_) => panic!("{other:?}"),
+            other => panic!("{other:?}"),
         }
         let headers = &exchange.response.headers;
         assert_eq!(headers["x-rate-limit-remaining"], "5");

@@ -1,9 +1,17 @@
 //! Compiles and runs the `cloud-events` policy.
 
-use tidegate_expression::Needs;
-use tidegate_policy::{CompileContext, Compiled, ConfigError, InlinePolicy, Phase, PolicyKind};
+use http::StatusCode;
+use serde_json::Map;
+use tidegate_expression::{EvalCost, Needs, Template};
+use tidegate_policy::{
+    CompileContext, Compiled, ConfigError, Exchange, Failure, InlinePolicy, Outcome, Phase,
+    PolicyKind,
+};
 
-use super::config::CloudEventsConfig;
+use super::{config::CloudEventsConfig, event};
+
+/// Error key for an event that lacks a required attribute, or whose expression fails.
+pub const FAILURE_KEY: &str = "CLOUD_EVENTS_TRANSFORMATION_ERROR";
 
 /// Longest name of an attribute that producers should use (CloudEvents §3).
 const NAME_BYTES_MAX: usize = 20;
@@ -37,9 +45,10 @@ impl PolicyKind for CloudEvents {
             ("source", &config.source),
             ("subject", &config.subject),
         ];
-        for (path, source) in fields {
+        let mut attributes = Vec::new();
+        for (name, source) in fields {
             if let Some(source) = source {
-                ConfigError::template(path, source)?;
+                attributes.push((name.to_owned(), ConfigError::template(name, source)?));
             }
         }
         for (name, source) in &config.extensions {
@@ -55,14 +64,52 @@ impl PolicyKind for CloudEvents {
                 );
                 return Err(ConfigError::new(path, format!("{name:?}"), expected));
             }
-            ConfigError::template(path, source)?;
+            attributes.push((name.clone(), ConfigError::template(path, source)?));
         }
-        Ok(Compiled::inline(ValidatedOnly, Needs::NONE))
+        // The content is copied, whatever the expressions read.
+        let copying = Needs {
+            cost: EvalCost::Linear,
+            ..Needs::NONE
+        };
+        let needs = attributes
+            .iter()
+            .fold(copying, |needs, (_, value)| needs | value.needs());
+        Ok(Compiled::inline(Attributes(attributes), needs))
     }
 }
 
-/// Placeholder for a validated configuration. No HTTP phase runs it.
+/// The configured attributes of events, by name.
 #[derive(Debug)]
-struct ValidatedOnly;
+struct Attributes(Vec<(String, Template)>);
 
-impl InlinePolicy for ValidatedOnly {}
+impl Attributes {
+    fn apply(&self, exchange: &mut Exchange) -> Result<(), String> {
+        let mut attributes = Map::new();
+        for (name, template) in &self.0 {
+            let value = template
+                .evaluate_text(exchange)
+                .map_err(|error| format!("{name}: {error}"))?;
+            attributes.extend(
+                value
+                    .filter(|value| !value.is_empty())
+                    .map(|value| (name.clone(), value.into())),
+            );
+        }
+        let message = exchange.message.as_deref_mut();
+        message.map_or(Ok(()), |message| event::wrap(message, attributes))
+    }
+}
+
+impl InlinePolicy for Attributes {
+    fn on_message(&self, exchange: &mut Exchange) -> Outcome {
+        match self.apply(exchange) {
+            Ok(()) => Outcome::Continue,
+            Err(cause) => Outcome::fail(
+                Failure::new(StatusCode::INTERNAL_SERVER_ERROR)
+                    .with_key(FAILURE_KEY)
+                    .with_message("Unable to transform the message into a CloudEvent")
+                    .with_cause(cause),
+            ),
+        }
+    }
+}

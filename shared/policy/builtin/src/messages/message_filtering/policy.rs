@@ -1,7 +1,9 @@
 //! Compiles and runs the `message-filtering` policy.
 
-use tidegate_expression::Needs;
-use tidegate_policy::{CompileContext, Compiled, ConfigError, InlinePolicy, Phase, PolicyKind};
+use tidegate_expression::{Ambient, Condition, EvalCost, Lookup, Scope, Segment, Template};
+use tidegate_policy::{
+    CompileContext, Compiled, ConfigError, Exchange, InlinePolicy, Outcome, Phase, PolicyKind,
+};
 
 use super::config::MessageFilteringConfig;
 
@@ -18,13 +20,68 @@ impl PolicyKind for MessageFiltering {
         if config.filter.trim().is_empty() {
             return Err(ConfigError::new("filter", "nothing", "a condition"));
         }
-        ConfigError::condition("filter", &config.filter)?;
-        Ok(Compiled::inline(ValidatedOnly, Needs::NONE))
+        let condition = ConfigError::condition("filter", &config.filter)?;
+        let mut needs = condition.needs();
+        let indirect = Template::compile(config.filter.trim()).ok();
+        let indirect =
+            indirect.filter(|template| !template.is_literal() && !condition.mentions("message"));
+        if indirect.is_some() {
+            // The condition that it yields may be any.
+            needs.cost = EvalCost::Superlinear;
+        }
+        let filter = Filter {
+            condition,
+            indirect,
+            acknowledge: config.ack_filtered_message.unwrap_or(true),
+            filters_on_error: config.filter_message_on_filtering_error.unwrap_or(true),
+        };
+        Ok(Compiled::inline(filter, needs))
     }
 }
 
-/// Placeholder for a validated configuration. No HTTP phase runs it.
 #[derive(Debug)]
-struct ValidatedOnly;
+struct Filter {
+    condition: Condition,
+    /// The filter as a source of conditions, if it does not read the message itself.
+    indirect: Option<Template>,
+    acknowledge: bool,
+    filters_on_error: bool,
+}
 
-impl InlinePolicy for ValidatedOnly {}
+impl Filter {
+    /// Returns whether the message passes; `None` if the condition cannot be evaluated.
+    fn passes(&self, exchange: &Exchange) -> Option<bool> {
+        self.condition.evaluate(exchange).ok().or_else(|| {
+            let source = self.indirect.as_ref()?.evaluate_text(exchange).ok()??;
+            let condition = Condition::compile(&source).ok()?;
+            condition.evaluate(&ConsumerScope(exchange)).ok()
+        })
+    }
+}
+
+impl InlinePolicy for Filter {
+    fn on_message(&self, exchange: &mut Exchange) -> Outcome {
+        match self.passes(exchange).unwrap_or(!self.filters_on_error) {
+            true => Outcome::Continue,
+            false => Outcome::Filter {
+                acknowledge: self.acknowledge,
+            },
+        }
+    }
+}
+
+/// The scope of a condition that a consumer may have written, which must not read properties or secrets.
+struct ConsumerScope<'e>(&'e Exchange);
+
+impl Scope for ConsumerScope<'_> {
+    fn lookup(&self, variable: &str, path: &[Segment]) -> Lookup {
+        match variable {
+            "message" | "subscription" => self.0.lookup(variable, path),
+            _ => Lookup::Undefined,
+        }
+    }
+
+    fn ambient(&self) -> &dyn Ambient {
+        self.0.ambient()
+    }
+}

@@ -7,6 +7,7 @@ use tidegate_policy::{
 
 use super::config::AssignMetricsConfig;
 use crate::support::failures::internal_error;
+use crate::support::half::WITH_MESSAGES;
 
 /// Maximum number of fields that policies may add to one record.
 pub(crate) const METRICS_MAX: usize = 256;
@@ -17,7 +18,7 @@ pub struct AssignMetrics;
 
 impl PolicyKind for AssignMetrics {
     const NAME: &'static str = "policy-assign-metrics";
-    const PHASES: &'static [Phase] = &[Phase::Request, Phase::Response];
+    const PHASES: &'static [Phase] = WITH_MESSAGES;
     type Config = AssignMetricsConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
@@ -70,6 +71,10 @@ impl InlinePolicy for Metrics {
     }
 
     fn on_response(&self, exchange: &mut Exchange) -> Outcome {
+        self.apply(exchange)
+    }
+
+    fn on_message(&self, exchange: &mut Exchange) -> Outcome {
         self.apply(exchange)
     }
 }

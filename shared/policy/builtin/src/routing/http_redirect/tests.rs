@@ -24,7 +24,7 @@ fn redirect(configuration: &Value, path: &str) -> Option<(u16, String)> {
             let location = response.headers["location"].to_str().unwrap().to_owned();
             Some((response.status.as_u16(), location))
         }
-        Outcome::Fail(failure) => panic!("{failure:?}"),
+        other => panic!("{other:?}"),
     }
 }
 

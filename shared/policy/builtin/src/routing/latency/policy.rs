@@ -18,7 +18,11 @@ pub struct Latency;
 
 impl PolicyKind for Latency {
     const NAME: &'static str = "latency";
-    const PHASES: &'static [Phase] = &[Phase::Request];
+    const PHASES: &'static [Phase] = &[
+        Phase::Request,
+        Phase::MessageRequest,
+        Phase::MessageResponse,
+    ];
     type Config = LatencyConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
@@ -55,5 +59,14 @@ impl AsyncPolicy for Wait {
             sleep.await;
             Outcome::Continue
         })
+    }
+
+    fn on_message<'a>(
+        &'a self,
+        _phase: Phase,
+        exchange: &'a mut Exchange,
+        services: &'a Services,
+    ) -> Progress<'a> {
+        self.on_request(exchange, services)
     }
 }

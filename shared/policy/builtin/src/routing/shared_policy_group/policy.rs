@@ -136,6 +136,15 @@ impl AsyncPolicy for Group {
     ) -> Progress<'a> {
         self.run(Phase::Response, exchange, services)
     }
+
+    fn on_message<'a>(
+        &'a self,
+        phase: Phase,
+        exchange: &'a mut Exchange,
+        services: &'a Services,
+    ) -> Progress<'a> {
+        self.run(phase, exchange, services)
+    }
 }
 
 /// The phase of the steps of a group.

@@ -3,13 +3,14 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use super::message::{self, MessageChanges};
 use bytes::Bytes;
 use http::header::{HOST, HeaderName};
 use http::{HeaderMap, HeaderValue, StatusCode};
 use serde::Deserialize;
 use serde_json::{Map, Value as Json, json};
 use tidegate_expression::{Text, Value, ValueMap};
-use tidegate_policy::{Exchange, Failure};
+use tidegate_policy::{Exchange, Failure, Message};
 
 use super::http_client::Replay;
 use super::policy::Script;
@@ -51,6 +52,7 @@ pub(super) struct Changes {
     removed: Vec<String>,
     /// All custom metrics, if the script changed one.
     metrics: Option<Map<String, Json>>,
+    message: Option<MessageChanges>,
 }
 
 /// A script's view of an exchange. Bodies may be large, so they are serialised on the script's
@@ -60,6 +62,7 @@ pub(super) struct Input {
     context: Json,
     request: Option<Bytes>,
     response: Option<Bytes>,
+    message: Option<Box<Message>>,
     replay: Replay,
 }
 
@@ -70,6 +73,7 @@ impl Input {
             context: exchange_context(exchange, script),
             request: exchange.request.content.bytes().cloned(),
             response: exchange.response.content.bytes().cloned(),
+            message: exchange.message.clone(),
             replay: replay.clone(),
         }
     }
@@ -80,6 +84,7 @@ impl Input {
             let text = body.as_deref().map(String::from_utf8_lossy);
             self.context[half]["content"] = json!(text);
         }
+        self.context["message"] = json!(self.message.as_deref().map(message::describe));
         self.context["replay"] = self.replay.to_json();
         self.context.to_string()
     }
@@ -166,6 +171,9 @@ impl Changes {
 
     /// Puts headers, parameters, status and attributes into the exchange.
     pub(super) fn apply(&self, exchange: &mut Exchange) -> Result<(), String> {
+        if let (Some(changes), Some(message)) = (&self.message, &mut exchange.message) {
+            changes.apply(message)?;
+        }
         if let Some(list) = &self.request_headers {
             let mut headers = parsed(list)?;
             if !self.is_host_set && !exchange.request.headers.contains_key(HOST) {
@@ -239,7 +247,7 @@ pub(super) fn parsed(list: &[(String, String)]) -> Result<HeaderMap, String> {
     Ok(headers)
 }
 
-fn to_value(value: &Json) -> Value {
+pub(super) fn to_value(value: &Json) -> Value {
     match value {
         Json::String(text) => Value::from(text.as_str()),
         other => tidegate_expression::parse_json(other.to_string().as_bytes()).unwrap_or_default(),

@@ -5,6 +5,7 @@ mod config;
 mod data;
 mod engine;
 mod http_client;
+mod message;
 #[cfg(test)]
 mod object_model_tests;
 mod policy;

@@ -19,7 +19,7 @@ use super::{
     prelude,
     threads::{AbandonedCount, THREADS},
 };
-use crate::support::half::{EitherHalf, MessageSide, on_either_half};
+use crate::support::half::{EitherHalf, MessageSide, WITH_MESSAGES, on_either_half};
 
 /// Error key for a script that throws, is interrupted, or produces something that cannot be sent.
 pub const FAILURE_KEY: &str = "JAVASCRIPT_EXECUTION_FAILURE";
@@ -30,7 +30,7 @@ pub struct Javascript;
 
 impl PolicyKind for Javascript {
     const NAME: &'static str = "javascript";
-    const PHASES: &'static [Phase] = &[Phase::Request, Phase::Response];
+    const PHASES: &'static [Phase] = WITH_MESSAGES;
     type Config = JavascriptConfig;
 
     fn compile(config: Self::Config, ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
@@ -40,12 +40,15 @@ impl PolicyKind for Javascript {
         let (request_content, response_content) = (request_content?, response_content?);
         let is_older_form = script.is_none();
         let (head, body) = match (script, ctx.phase) {
-            // The body can be replaced only if it was read.
-            (script @ Some(_), _) if config.read_content && config.override_content => {
+            // A body can be replaced only if it was read. A message always is.
+            (script @ Some(_), _)
+                if config.override_content
+                    && (config.read_content || ctx.phase.is_per_message()) =>
+            {
                 (None, script)
             }
             (script @ Some(_), _) => (script, None),
-            (None, Phase::Response) => (response, response_content),
+            (None, Phase::Response | Phase::MessageResponse) => (response, response_content),
             (None, _) => (request, request_content),
         };
         let reads_content = match is_older_form {

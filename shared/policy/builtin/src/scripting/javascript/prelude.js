@@ -388,6 +388,33 @@
     console: { log: ignore, info: ignore, warn: ignore, error: ignore, debug: ignore },
   });
 
+  let messageChanges = () => null;
+  //#if message
+  // Brokers keep the case of names, so a header keeps the spelling that it first had.
+  const spellings = new Map();
+  class MessageHeaders extends Headers {
+    add(name, value) {
+      if (!spellings.has(this.normal(name))) spellings.set(this.normal(name), text(name));
+      return super.add(name, value);
+    }
+  }
+  if (data.message) {
+    const headers = new MessageHeaders(data.message.headers);
+    const { content } = data.message;
+    const own = collections(data.message.attributes);
+    const attribute = (name, ...value) => (value.length ? own.put(name, value[0]) : own.get(name) ?? own.get(PREFIX + name));
+    collections(data.message.metadata);
+    globalThis.message = Object.assign(bean(Object.assign(data.message, { headers: indexed(headers) })), {
+      attribute, getAttribute: attribute, setAttribute: attribute, removeAttribute: (name) => own.remove(name),
+    });
+    messageChanges = () => ({
+      headers: Values.changes(headers)?.map(([name, value]) => [spellings.get(name), value]),
+      content: data.message.content === content ? null : textOrNull(data.message.content),
+      attributes: own,
+    });
+  }
+  //#end
+
   // Calls of `httpClient`, each with a function that waits for it.
   const calls = [];
   //#if httpClient Request(
@@ -472,6 +499,7 @@
       status: response.status === status ? null : Number(response.status) | 0,
       attributes: changed,
       removed,
+      message: messageChanges(),
       metrics: stringify(metrics?.customMetrics) === metricsBefore ? null : metrics.customMetrics,
     });
   };

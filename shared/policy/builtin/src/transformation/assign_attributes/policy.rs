@@ -7,6 +7,7 @@ use tidegate_policy::{
 
 use super::config::AssignAttributesConfig;
 use crate::support::failures::internal_error;
+use crate::support::half::WITH_MESSAGES;
 
 /// The `policy-assign-attributes` policy.
 #[derive(Debug)]
@@ -14,7 +15,7 @@ pub struct AssignAttributes;
 
 impl PolicyKind for AssignAttributes {
     const NAME: &'static str = "policy-assign-attributes";
-    const PHASES: &'static [Phase] = &[Phase::Request, Phase::Response];
+    const PHASES: &'static [Phase] = WITH_MESSAGES;
     type Config = AssignAttributesConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
@@ -66,7 +67,11 @@ impl Assignments {
                     continue;
                 }
             };
-            if !exchange.attributes.set(name, value) {
+            let attributes = match &mut exchange.message {
+                Some(message) => &mut message.attributes,
+                None => &mut exchange.attributes,
+            };
+            if !attributes.set(name, value) {
                 return internal_error("too many attributes");
             }
         }
@@ -80,6 +85,10 @@ impl InlinePolicy for Assignments {
     }
 
     fn on_response(&self, exchange: &mut Exchange) -> Outcome {
+        self.apply(exchange)
+    }
+
+    fn on_message(&self, exchange: &mut Exchange) -> Outcome {
         self.apply(exchange)
     }
 }

@@ -10,7 +10,7 @@ use tidegate_policy::{
 
 use super::config::AssignContentConfig;
 use crate::support::freemarker::body_error;
-use crate::support::half::MessageSide;
+use crate::support::half::{MessageSide, WITH_MESSAGES};
 
 /// The `policy-assign-content` policy.
 #[derive(Debug)]
@@ -18,7 +18,7 @@ pub struct AssignContent;
 
 impl PolicyKind for AssignContent {
     const NAME: &'static str = "policy-assign-content";
-    const PHASES: &'static [Phase] = &[Phase::Request, Phase::Response];
+    const PHASES: &'static [Phase] = WITH_MESSAGES;
     type Config = AssignContentConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
@@ -58,5 +58,9 @@ impl InlinePolicy for Step {
 
     fn on_response(&self, exchange: &mut Exchange) -> Outcome {
         self.apply(exchange, MessageSide::Response)
+    }
+
+    fn on_message(&self, exchange: &mut Exchange) -> Outcome {
+        self.on_request(exchange)
     }
 }

@@ -7,6 +7,7 @@ use tidegate_policy::{
 
 use super::config::{AvroConversion, AvroJsonConfig, SchemaLocation, SerializationFormat};
 use crate::support::avro::{JsonForm, Schema};
+use crate::support::half::WITH_MESSAGES;
 use crate::transformation::conversion::{Conversion, ConversionJob, conversion_step};
 use crate::transformation::data_schema::DataSchema;
 
@@ -19,7 +20,7 @@ pub struct AvroJson;
 
 impl PolicyKind for AvroJson {
     const NAME: &'static str = "avro-json";
-    const PHASES: &'static [Phase] = &[Phase::Request, Phase::Response];
+    const PHASES: &'static [Phase] = WITH_MESSAGES;
     type Config = AvroJsonConfig;
 
     fn compile(config: Self::Config, ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {

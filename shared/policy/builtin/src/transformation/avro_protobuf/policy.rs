@@ -10,6 +10,7 @@ use super::config::{
 };
 use crate::support::avro;
 use crate::support::avro::JsonForm;
+use crate::support::half::WITH_MESSAGES;
 use crate::support::schema_registry::RegisteredSchema;
 use crate::transformation::conversion::{Conversion, ConversionJob, conversion_step};
 use crate::transformation::data_schema::DataSchema;
@@ -30,7 +31,7 @@ pub struct AvroProtobuf;
 
 impl PolicyKind for AvroProtobuf {
     const NAME: &'static str = "avro-protobuf";
-    const PHASES: &'static [Phase] = &[Phase::Request, Phase::Response];
+    const PHASES: &'static [Phase] = WITH_MESSAGES;
     type Config = AvroProtobufConfig;
 
     fn compile(config: Self::Config, ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {

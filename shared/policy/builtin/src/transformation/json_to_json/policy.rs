@@ -14,7 +14,7 @@ use tidegate_policy::{
 };
 
 use super::config::JsonToJsonConfig;
-use crate::support::half::{EitherHalf, MessageSide, on_either_half};
+use crate::support::half::{EitherHalf, MessageSide, WITH_MESSAGES, on_either_half};
 
 /// Error key for an invalid specification or body. The reference engine documents another key but
 /// sends this one.
@@ -30,7 +30,7 @@ pub struct JsonToJson;
 
 impl PolicyKind for JsonToJson {
     const NAME: &'static str = "json-to-json";
-    const PHASES: &'static [Phase] = &[Phase::Request, Phase::Response];
+    const PHASES: &'static [Phase] = WITH_MESSAGES;
     type Config = JsonToJsonConfig;
 
     fn compile(config: Self::Config, ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
@@ -87,9 +87,12 @@ impl EitherHalf for Step {
         exchange: &'a mut Exchange,
         services: &'a Services,
     ) -> Progress<'a> {
+        // Most messages have no media type.
         let is_json = half
             .content_type(exchange)
-            .is_some_and(|content_type| content_type.to_ascii_lowercase().contains("json"));
+            .map_or(exchange.message.is_some(), |content_type| {
+                content_type.to_ascii_lowercase().contains("json")
+            });
         let Some(body) = half.body(exchange).filter(|_| is_json).cloned() else {
             return Progress::CONTINUE;
         };

@@ -12,7 +12,7 @@ use tidegate_policy::{
 use super::config::JsonXmlConfig;
 use super::write;
 use crate::support::failures::internal_error;
-use crate::support::half::{EitherHalf, MessageSide, on_either_half};
+use crate::support::half::{EitherHalf, MessageSide, WITH_MESSAGES, on_either_half};
 
 /// Error key for a body that is not a JSON object or cannot be represented as XML.
 pub const FAILURE_KEY: &str = "JSON_INVALID_PAYLOAD";
@@ -23,7 +23,7 @@ pub struct JsonXml;
 
 impl PolicyKind for JsonXml {
     const NAME: &'static str = "json-xml";
-    const PHASES: &'static [Phase] = &[Phase::Request, Phase::Response];
+    const PHASES: &'static [Phase] = WITH_MESSAGES;
     type Config = JsonXmlConfig;
 
     fn compile(config: Self::Config, ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {

@@ -10,6 +10,7 @@ use super::config::{
     SchemaLocation, SerializationFormat,
 };
 use super::schema::Schema;
+use crate::support::half::WITH_MESSAGES;
 use crate::transformation::conversion::{Conversion, ConversionJob, conversion_step};
 use crate::transformation::data_schema::DataSchema;
 
@@ -65,7 +66,7 @@ impl SchemaSettings {
 
 impl PolicyKind for ProtobufJson {
     const NAME: &'static str = "protobuf-json";
-    const PHASES: &'static [Phase] = &[Phase::Request, Phase::Response];
+    const PHASES: &'static [Phase] = WITH_MESSAGES;
     type Config = ProtobufJsonConfig;
 
     fn compile(config: Self::Config, ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {

@@ -7,6 +7,7 @@ use tidegate_policy::{
 };
 
 use super::config::TransformHeadersConfig;
+use crate::support::half::WITH_MESSAGES;
 use crate::support::header::{CompiledHeader, compile_headers, compile_names};
 
 /// Error key used when a value cannot be evaluated or set.
@@ -18,7 +19,7 @@ pub struct TransformHeaders;
 
 impl PolicyKind for TransformHeaders {
     const NAME: &'static str = "transform-headers";
-    const PHASES: &'static [Phase] = &[Phase::Request, Phase::Response];
+    const PHASES: &'static [Phase] = WITH_MESSAGES;
     type Config = TransformHeadersConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
@@ -70,6 +71,29 @@ impl Transformation {
         }
         Ok(())
     }
+
+    fn apply_to_message(&self, exchange: &mut Exchange) -> Result<(), String> {
+        for (headers, replaces) in [(&self.set, true), (&self.add, false)] {
+            for header in headers {
+                let value = header.value(exchange)?;
+                if let (Some(value), Some(message)) = (value, &mut exchange.message) {
+                    if replaces {
+                        message.headers.remove(header.spelling());
+                    }
+                    message
+                        .headers
+                        .append(header.spelling().clone(), value.as_bytes().to_vec());
+                }
+            }
+        }
+        if let Some(message) = &mut exchange.message {
+            let is_in = |names: &[HeaderName], name: &str| names.iter().any(|known| known == name);
+            message.headers.retain(|name| {
+                (self.keep.is_empty() || is_in(&self.keep, name)) && !is_in(&self.remove, name)
+            });
+        }
+        Ok(())
+    }
 }
 
 impl InlinePolicy for Transformation {
@@ -89,6 +113,10 @@ impl InlinePolicy for Transformation {
 
     fn on_response(&self, exchange: &mut Exchange) -> Outcome {
         outcome(self.apply(exchange, |exchange| &mut exchange.response.headers))
+    }
+
+    fn on_message(&self, exchange: &mut Exchange) -> Outcome {
+        outcome(self.apply_to_message(exchange))
     }
 }
 

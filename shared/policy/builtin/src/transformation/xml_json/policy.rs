@@ -9,7 +9,7 @@ use tidegate_policy::{
 use super::config::XmlJsonConfig;
 use super::parse;
 use crate::support::failures::internal_error;
-use crate::support::half::{EitherHalf, MessageSide, on_either_half};
+use crate::support::half::{EitherHalf, MessageSide, WITH_MESSAGES, on_either_half};
 use crate::support::xml_text::decode;
 
 /// Error key for a body that is not valid XML.
@@ -21,7 +21,7 @@ pub struct XmlJson;
 
 impl PolicyKind for XmlJson {
     const NAME: &'static str = "xml-json";
-    const PHASES: &'static [Phase] = &[Phase::Request, Phase::Response];
+    const PHASES: &'static [Phase] = WITH_MESSAGES;
     type Config = XmlJsonConfig;
 
     fn compile(_config: Self::Config, ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {

@@ -3,6 +3,7 @@
 use std::error::Error;
 use std::sync::Arc;
 
+use bytes::Bytes;
 use http::StatusCode;
 use jsonschema::{Draft, Retrieve, Uri};
 use serde_json::Value;
@@ -14,7 +15,7 @@ use tidegate_policy::{
 
 use super::config::JsonValidationConfig;
 use crate::support::failures::{continue_with_error, internal_error};
-use crate::support::half::{EitherHalf, MessageSide, on_either_half};
+use crate::support::half::{EitherHalf, MessageSide, WITH_MESSAGES, on_either_half};
 use crate::support::schema_registry::Referenced;
 use crate::validation::json_schema::Schema;
 
@@ -30,7 +31,7 @@ pub struct JsonValidation;
 
 impl PolicyKind for JsonValidation {
     const NAME: &'static str = "json-validation";
-    const PHASES: &'static [Phase] = &[Phase::Request, Phase::Response];
+    const PHASES: &'static [Phase] = WITH_MESSAGES;
     type Config = JsonValidationConfig;
 
     fn compile(config: Self::Config, ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
@@ -133,6 +134,18 @@ const RESPONSE_REJECTION: Rejection = Rejection {
     message: "Internal Error",
 };
 
+const PUBLISH_REJECTION: Rejection = Rejection {
+    format_key: "JSON_INVALID_MESSAGE_REQUEST_FORMAT",
+    payload_key: "JSON_INVALID_MESSAGE_REQUEST_PAYLOAD",
+    ..REQUEST_REJECTION
+};
+
+const SUBSCRIBE_REJECTION: Rejection = Rejection {
+    format_key: "JSON_INVALID_MESSAGE_RESPONSE_FORMAT",
+    payload_key: "JSON_INVALID_MESSAGE_RESPONSE_PAYLOAD",
+    ..RESPONSE_REJECTION
+};
+
 /// Why a body is rejected.
 enum BodyError {
     /// It is not JSON.
@@ -157,8 +170,13 @@ impl EitherHalf for Validation {
         exchange: &'a mut Exchange,
         services: &'a Services,
     ) -> Progress<'a> {
-        // As in the reference engine, a message without a body is not validated.
-        let Some(body) = half.body(exchange).cloned() else {
+        // As in the reference engine, a missing body is not validated. An empty message would reach the broker.
+        let is_published = half == MessageSide::Request && exchange.message.is_some();
+        let Some(body) = half
+            .body(exchange)
+            .cloned()
+            .or(is_published.then(Bytes::new))
+        else {
             return Progress::CONTINUE;
         };
         Progress::waiting(async move {
@@ -183,9 +201,11 @@ impl Validation {
         let Err(error) = checked else {
             return Outcome::Continue;
         };
-        let rejection = match half {
-            MessageSide::Request => &REQUEST_REJECTION,
-            MessageSide::Response => &RESPONSE_REJECTION,
+        let rejection = match (half, exchange.message.is_some()) {
+            (MessageSide::Request, false) => &REQUEST_REJECTION,
+            (MessageSide::Response, false) => &RESPONSE_REJECTION,
+            (MessageSide::Request, true) => &PUBLISH_REJECTION,
+            (MessageSide::Response, true) => &SUBSCRIBE_REJECTION,
         };
         let (key, cause) = match error {
             BodyError::Format(cause) => (rejection.format_key, cause),

@@ -22,7 +22,10 @@ const HANDSHAKE_VERSION: i16 = 1;
 const AUTHENTICATE_VERSION: i16 = 1;
 
 /// Logs in and returns the session lifetime, if it is limited.
-pub(crate) async fn log_in(
+///
+/// # Errors
+/// The connection fails, or the broker rejects the login.
+pub async fn log_in(
     credentials: &Credentials,
     broker: &mut impl RoundTrip,
     passwords: &SaltedPasswords,

@@ -83,7 +83,7 @@ struct IssuedToken {
 
 /// Error obtaining a token.
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum TokenError {
+pub enum TokenError {
     #[error("invalid authorisation server URL")]
     Url(#[from] http::Error),
     #[error("the request to the authorisation server failed")]

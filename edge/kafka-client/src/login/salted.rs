@@ -14,7 +14,7 @@ const PASSWORDS_MAX: usize = 1024;
 
 /// The salted passwords of one endpoint.
 #[derive(Debug, Default)]
-pub(crate) struct SaltedPasswords(Mutex<Cache>);
+pub struct SaltedPasswords(Mutex<Cache>);
 
 type Cache = HashMap<SaltParams, Arc<OnceCell<SaltedPassword>>, RandomState>;
 

@@ -16,10 +16,10 @@ use super::{
 
 /// The login of one connection.
 #[derive(Debug)]
-pub(crate) struct BoundLogin {
+pub struct BoundLogin {
     pub(super) bound: BoundCredentials,
     /// Host name of the broker.
-    pub(crate) host: Arc<str>,
+    pub host: Arc<str>,
     pub(super) passwords: Arc<SaltedPasswords>,
 }
 
@@ -32,8 +32,9 @@ pub(super) enum BoundCredentials {
 }
 
 /// Error logging in to a broker.
+#[expect(missing_docs, reason = "the messages describe the variants")]
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum LoginError {
+pub enum LoginError {
     #[error("the connection failed")]
     Io(#[from] io::Error),
     #[error("cannot obtain a token")]
@@ -65,7 +66,7 @@ impl BoundLogin {
     ///
     /// # Errors
     /// The broker rejects the login, or no token is available.
-    pub(crate) async fn log_in(
+    pub async fn log_in(
         &self,
         broker: &mut impl RoundTrip,
         services: &Services,

@@ -23,7 +23,7 @@ pub(super) struct AwsCredentials {
 
 /// Error signing the connect request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-pub(crate) enum SigningError {
+pub enum SigningError {
     /// Neither the login nor the broker's host name specifies the region.
     #[error("cannot determine the AWS region of the broker")]
     Region,

@@ -14,10 +14,9 @@ mod sasl_exchange;
 mod tests;
 mod token;
 
-#[cfg(test)]
-pub(crate) use self::sasl_exchange::log_in;
-pub(crate) use self::{
+pub use self::{
     bound::{BoundLogin, LoginError},
     compile::{Login, RoundTrip},
     salted::SaltedPasswords,
+    sasl_exchange::log_in,
 };

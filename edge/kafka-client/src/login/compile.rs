@@ -20,14 +20,14 @@ use super::{
 
 /// A broker connection for sequential request-response exchanges. If a client owns it, the client's
 /// requests wait meanwhile.
-pub(crate) trait RoundTrip {
+pub trait RoundTrip {
     /// Sends a request and waits for its response; frames have no length prefix.
-    async fn round_trip(&mut self, request: Frame) -> io::Result<Bytes>;
+    fn round_trip(&mut self, request: Frame) -> impl Future<Output = io::Result<Bytes>>;
 }
 
 /// The login of one endpoint, compiled.
 #[derive(Debug)]
-pub(crate) struct Login {
+pub struct Login {
     method: LoginMethod,
     /// SASL extensions of OAUTHBEARER, by key.
     extensions: Vec<(String, CredentialTemplate)>,
@@ -65,11 +65,10 @@ enum LoginMethod {
 impl Login {
     /// Compiles the login of the endpoint at `path`. Templates that depend on no client are
     /// evaluated now, with `scope`.
-    pub(crate) fn compile(
-        sasl: &KafkaSasl,
-        path: &str,
-        scope: &dyn Scope,
-    ) -> Result<Self, ApiRejection> {
+    ///
+    /// # Errors
+    /// The mechanism is not supported, or an expression is invalid.
+    pub fn compile(sasl: &KafkaSasl, path: &str, scope: &dyn Scope) -> Result<Self, ApiRejection> {
         let path = format!("{path}.security.sasl.mechanism");
         let template = |field: &str, text: &str| compile_field(&path, field, text, scope);
         let optional =
@@ -136,18 +135,36 @@ impl Login {
         })
     }
 
+    /// Creates a login with a user name and a password that are not templates.
+    pub fn with_password(mechanism: PasswordMechanism, user: String, password: String) -> Self {
+        let (user, password) = (
+            CredentialTemplate::Known(user),
+            CredentialTemplate::Known(password),
+        );
+        Self {
+            method: LoginMethod::Password {
+                mechanism,
+                user,
+                password,
+            },
+            extensions: Vec::new(),
+            tokens: TokenSources::default(),
+            passwords: Arc::default(),
+        }
+    }
+
     /// Returns true if both log in the same way for every client.
-    pub(crate) fn is_same(&self, other: &Self) -> bool {
+    pub fn is_same(&self, other: &Self) -> bool {
         self.method == other.method && self.extensions == other.extensions
     }
 
     /// Whether clients log in to the brokers themselves.
-    pub(crate) fn is_delegated(&self) -> bool {
+    pub fn is_delegated(&self) -> bool {
         matches!(self.method, LoginMethod::Delegated)
     }
 
     /// Returns true if the edge can log in without a client.
-    pub(crate) fn has_own_credentials(&self) -> bool {
+    pub fn has_own_credentials(&self) -> bool {
         self.bind(&Arc::from(""), None).is_ok()
     }
 
@@ -156,7 +173,7 @@ impl Login {
     ///
     /// # Errors
     /// An expression yields no value, or needs a client.
-    pub(crate) fn bind(
+    pub fn bind(
         &self,
         host: &Arc<str>,
         client: Option<&KafkaConnection>,

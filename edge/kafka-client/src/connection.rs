@@ -1,0 +1,170 @@
+//! One connection to a broker, with one request in flight.
+
+use std::{fmt, io, sync::Arc, time::Duration};
+
+use bytes::{Buf as _, Bytes};
+use tidegate_edge_transport::io::{Io, connect};
+use tidegate_kafka_codec::{
+    Frame, correlation,
+    typed::{self, Request, messages},
+};
+use tidegate_policy::Services;
+use tokio::{
+    io::{AsyncReadExt as _, AsyncWriteExt as _},
+    time::{Instant, timeout},
+};
+
+use crate::{
+    ClientConfig, ClientError,
+    login::{LoginError, RoundTrip},
+};
+
+const CLIENT_ID: &str = "tidegate";
+const LOGIN_TIMEOUT: Duration = Duration::from_secs(10);
+/// A fetch response always includes its first batch, whatever size was requested.
+const RESPONSE_BYTES_MAX: u32 = 64 * 1024 * 1024;
+
+/// Where a broker listens.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub(crate) struct Address {
+    pub(crate) host: Arc<str>,
+    pub(crate) port: u16,
+}
+
+impl Address {
+    /// Reads an address of a response.
+    pub(crate) fn new(host: &str, port: i32) -> Self {
+        Self {
+            host: host.into(),
+            port: u16::try_from(port).unwrap_or(0),
+        }
+    }
+
+    fn describe(&self, error: impl fmt::Display) -> Arc<str> {
+        format!("{}:{}: {error}", self.host, self.port).into()
+    }
+}
+
+/// A request with the version in which this client sends it.
+pub(crate) trait Versioned: Request {
+    const VERSION: i16;
+}
+
+macro_rules! versions {
+    ($($request:ident: $version:literal),* $(,)?) => {
+        $(impl Versioned for messages::$request {
+            const VERSION: i16 = $version;
+        })*
+    };
+}
+
+// Produce 7 and Fetch 10 are the first with zstd.
+versions! {
+    FetchRequest: 10,
+    FindCoordinatorRequest: 2,
+    HeartbeatRequest: 2,
+    InitProducerIdRequest: 1,
+    JoinGroupRequest: 3,
+    LeaveGroupRequest: 2,
+    ListOffsetsRequest: 4,
+    MetadataRequest: 7,
+    OffsetCommitRequest: 6,
+    OffsetFetchRequest: 5,
+    ProduceRequest: 7,
+    SyncGroupRequest: 2,
+}
+
+/// A connection that is logged in. After an error or a cancelled request it must be dropped.
+#[derive(Debug)]
+pub(crate) struct Connection {
+    io: Io,
+    correlation: i32,
+    /// When it is replaced, if the broker limits its session (KIP-368).
+    expires: Option<Instant>,
+}
+
+impl Connection {
+    pub(crate) async fn open(
+        address: &Address,
+        config: &ClientConfig,
+        services: &Services,
+    ) -> Result<Self, ClientError> {
+        let failed = |error: &dyn fmt::Display| ClientError::Connect(address.describe(error));
+        let tls = match &config.tls {
+            Some(tls) => Some(tls.current().await),
+            None => None,
+        };
+        let io = connect(&address.host, address.port, tls)
+            .await
+            .map_err(|error| failed(&error))?;
+        let mut connection = Self {
+            io,
+            correlation: 0,
+            expires: None,
+        };
+        let login = config
+            .login
+            .bind(&address.host, None)
+            .map_err(|error| ClientError::Login(error.to_string().into()))?;
+        let logged_in = timeout(LOGIN_TIMEOUT, login.log_in(&mut connection, services)).await;
+        let lifetime = logged_in
+            .map_err(|error| failed(&error))?
+            .map_err(|error| match error {
+                LoginError::Io(error) => failed(&error),
+                other => ClientError::Login(address.describe(other)),
+            })?;
+        connection.expires = lifetime.map(|lifetime| Instant::now() + lifetime.mul_f32(0.8));
+        Ok(connection)
+    }
+
+    /// Whether an idle connection can take another request.
+    pub(crate) fn is_usable(&mut self) -> bool {
+        self.expires.is_none_or(|expires| Instant::now() < expires) && !self.io.is_readable()
+    }
+
+    pub(crate) async fn send<R: Versioned>(
+        &mut self,
+        address: &Address,
+        request: &R,
+        limit: Duration,
+    ) -> Result<R::Response, ClientError> {
+        self.correlation = self.correlation.wrapping_add(1);
+        let frame = typed::request(R::VERSION, self.correlation, CLIENT_ID, request)
+            .map_err(ClientError::protocol)?;
+        let response = timeout(limit, self.round_trip(frame))
+            .await
+            .unwrap_or_else(|elapsed| Err(elapsed.into()));
+        let response =
+            response.map_err(|error| ClientError::Disconnected(address.describe(error)))?;
+        if correlation(&response).ok() != Some(self.correlation) {
+            return Err(ClientError::protocol("the response is for another request"));
+        }
+        typed::read_response::<R>(R::VERSION, &response).map_err(ClientError::protocol)
+    }
+}
+
+impl RoundTrip for Connection {
+    async fn round_trip(&mut self, request: Frame) -> io::Result<Bytes> {
+        let length = request.pieces().first().cloned().unwrap_or_default();
+        self.io
+            .write_all_buf(&mut length.chain(request.content()))
+            .await?;
+        self.io.flush().await?;
+        drop(request);
+
+        let length = self.io.read_u32().await?;
+        if length > RESPONSE_BYTES_MAX {
+            return Err(io::Error::other(
+                "the response is too large; check the port and security.protocol",
+            ));
+        }
+        let mut response = Vec::with_capacity(length as usize);
+        let mut rest = (&mut self.io).take(length.into());
+        while rest.limit() > 0 {
+            if rest.read_buf(&mut response).await? == 0 {
+                return Err(io::ErrorKind::UnexpectedEof.into());
+            }
+        }
+        Ok(response.into())
+    }
+}

@@ -1,0 +1,20 @@
+//! A consumer that reads only as fast as its caller.
+//!
+//! The caller's task fetches records ([`Consumer::next`]). A second task keeps the membership of the group and commits,
+//! so that a slow caller causes no rebalance. They share an `Assignment`.
+
+mod assignment;
+mod assignor;
+mod fetch;
+mod group;
+mod ledger;
+mod membership;
+mod options;
+mod reader;
+mod start;
+
+pub use self::{
+    assignment::Receipt,
+    options::{Commits, ConsumerOptions, Topics},
+    reader::{Consumed, Consumer},
+};

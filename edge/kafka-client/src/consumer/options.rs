@@ -1,0 +1,118 @@
+//! What a consumer reads, and when it commits.
+
+use std::{collections::BTreeSet, sync::Arc};
+
+use tidegate_kafka_codec::typed::{ResponseError, messages::TopicName};
+use tidegate_model::api::OffsetReset;
+use tidegate_pattern::Pattern;
+
+use crate::{Client, ClientError, Cursor, Partition, metadata::USUAL_AGE, partition::topic_name};
+
+/// The settings of one consumer.
+#[derive(Debug)]
+pub struct ConsumerOptions {
+    /// The topics to read.
+    pub topics: Topics,
+    /// The consumer group.
+    pub group: String,
+    /// When offsets are committed.
+    pub commits: Commits,
+    /// Where to start without a cursor and without committed offsets.
+    pub offset_reset: OffsetReset,
+    /// Where to resume. Partitions that it lacks start at the group's offset, or else at their oldest record.
+    pub cursor: Option<Cursor>,
+}
+
+/// The topics of a consumer.
+#[derive(Debug)]
+pub enum Topics {
+    /// These.
+    Named {
+        /// Their names.
+        names: Vec<String>,
+        /// Whether the cluster may create those that are missing.
+        may_create: bool,
+    },
+    /// All that match, now or later.
+    Matching(Arc<Pattern>),
+}
+
+/// When a consumer commits.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Commits {
+    /// Never. It does not join the group, and reads all partitions.
+    Never,
+    /// Before it returns a record: none is returned twice.
+    BeforeDelivery,
+    /// When a record and all before it are acknowledged: none is lost.
+    AfterAcknowledgement,
+}
+
+impl Topics {
+    /// Returns all partitions, sorted.
+    pub(super) async fn partitions(&self, client: &Client) -> Result<Vec<Partition>, ClientError> {
+        match self {
+            Self::Named { names, may_create } => {
+                let mut partitions = Vec::new();
+                for topic in names
+                    .iter()
+                    .map(|name| topic_name(name))
+                    .collect::<BTreeSet<_>>()
+                {
+                    partitions.extend(numbered(
+                        &topic,
+                        client
+                            .partition_count(&topic, USUAL_AGE, *may_create)
+                            .await?,
+                    ));
+                }
+                Ok(partitions)
+            }
+            Self::Matching(pattern) => {
+                let names = client.topic_names().await?.into_iter();
+                existing_partitions(
+                    client,
+                    names
+                        .filter(|name| pattern.is_match(name).unwrap_or(false))
+                        .collect(),
+                )
+                .await
+            }
+        }
+    }
+
+    /// Whether a topic that is missing may appear in a moment.
+    pub(super) fn may_create(&self) -> bool {
+        matches!(
+            self,
+            Self::Named {
+                may_create: true,
+                ..
+            }
+        )
+    }
+}
+
+/// Returns the partitions of those topics that exist and may be read, sorted.
+pub(super) async fn existing_partitions(
+    client: &Client,
+    topics: BTreeSet<TopicName>,
+) -> Result<Vec<Partition>, ClientError> {
+    let mut partitions = Vec::new();
+    for topic in topics {
+        match client.partition_count(&topic, USUAL_AGE, false).await {
+            Err(ClientError::Broker(
+                ResponseError::UnknownTopicOrPartition | ResponseError::TopicAuthorizationFailed,
+            )) => {}
+            count => partitions.extend(numbered(&topic, count?)),
+        }
+    }
+    Ok(partitions)
+}
+
+fn numbered(topic: &TopicName, count: i32) -> impl Iterator<Item = Partition> {
+    (0..count).map(|index| Partition {
+        topic: topic.clone(),
+        index,
+    })
+}

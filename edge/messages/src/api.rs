@@ -1,0 +1,75 @@
+//! The part of a compiled API that only message APIs have.
+
+use std::{
+    sync::{Arc, OnceLock},
+    time::Duration,
+};
+
+use http::HeaderName;
+use tidegate_edge_core::compile::{ApiRejection, NodeInfo};
+use tidegate_expression::Scope;
+use tidegate_model::api::{Api, Failover};
+use tidegate_policy::{EntrypointInfo, ExchangeRequest};
+
+use crate::{
+    endpoint::Endpoints,
+    entrypoint::Entrypoints,
+    observe::{ApiCounters, Reporting},
+};
+
+/// The entrypoints and endpoints of a message API. All workers share it.
+#[derive(Debug)]
+pub struct MessageApi {
+    pub(crate) entrypoints: Entrypoints,
+    pub(crate) endpoints: Endpoints,
+    pub(crate) failover: Option<Failover>,
+    pub(crate) reporting: Reporting,
+    /// The headers that carry the API keys of its plans.
+    pub(crate) key_headers: Vec<HeaderName>,
+    pub(crate) counters: OnceLock<Arc<ApiCounters>>,
+}
+
+impl MessageApi {
+    /// Compiles a definition whose properties are decrypted. Addresses and credentials are evaluated in `scope`.
+    ///
+    /// # Errors
+    /// An entrypoint, an endpoint or the analytics settings are invalid.
+    pub fn compile(
+        api: &Api,
+        key_headers: Vec<HeaderName>,
+        node: &NodeInfo,
+        scope: &dyn Scope,
+    ) -> Result<Self, ApiRejection> {
+        Ok(Self {
+            entrypoints: Entrypoints::compile(&api.listeners)?,
+            endpoints: Endpoints::compile(&api.endpoint_groups, node, scope)?,
+            failover: api.failover.clone().filter(|failover| failover.enabled),
+            reporting: Reporting::compile(&api.analytics)?,
+            key_headers,
+            counters: OnceLock::new(),
+        })
+    }
+
+    /// Returns the entrypoint that serves a request, if the API has one for it.
+    pub fn entrypoint(&self, request: &ExchangeRequest) -> Option<&'static EntrypointInfo> {
+        self.entrypoints.select(request)
+    }
+
+    /// Returns how many endpoints one operation may try.
+    pub(crate) fn attempts_max(&self) -> usize {
+        1 + self
+            .failover
+            .as_ref()
+            .map_or(0, |failover| failover.max_retries as usize)
+    }
+
+    /// Returns the time that each of them has.
+    pub(crate) fn attempt_timeout(&self) -> Duration {
+        // Below the default request timeout, so that the client learns that the broker is the cause.
+        let millis = self
+            .failover
+            .as_ref()
+            .map_or(25_000, |failover| failover.slow_call_duration_ms);
+        Duration::from_millis(millis.into())
+    }
+}

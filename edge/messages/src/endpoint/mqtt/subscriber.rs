@@ -1,0 +1,151 @@
+//! The task of one MQTT subscriber.
+
+use std::{cell::RefCell, collections::VecDeque, pin::pin, sync::Arc, time::Duration};
+
+use rumqttc::{
+    AsyncClient, ConnectionError, DisconnectReasonCode, Event, EventLoop, ManualAck, Outgoing,
+    Packet, Publish, StateError, SubscribeReasonCode,
+};
+use tidegate_expression::{Ambient, Text};
+use tidegate_policy::Message;
+use tokio::{sync::oneshot, time::timeout};
+
+use crate::endpoint::{
+    EndpointError,
+    feed::{Acknowledged, Feed},
+};
+
+/// Time for the last acknowledgements and the DISCONNECT packet.
+const CLOSE_TIMEOUT: Duration = Duration::from_secs(2);
+
+/// The packet ID of a message; `None` at QoS 0.
+type PacketId = Option<u16>;
+type Subscribed = oneshot::Sender<Result<(), EndpointError>>;
+
+pub(super) struct Subscriber {
+    client: AsyncClient,
+    feed: Feed<PacketId>,
+    /// In the order of arrival, which is the order that acknowledgements must have, each with whether it is due.
+    unacknowledged: RefCell<VecDeque<(u16, ManualAck, bool)>>,
+    ambient: Arc<dyn Ambient>,
+}
+
+impl Subscriber {
+    pub(super) fn new(
+        client: AsyncClient,
+        feed: Feed<PacketId>,
+        ambient: Arc<dyn Ambient>,
+    ) -> Self {
+        Self {
+            client,
+            feed,
+            unacknowledged: RefCell::default(),
+            ambient,
+        }
+    }
+
+    /// Runs until the connection fails or the client leaves. `subscribed` gets the broker's verdict.
+    pub(super) async fn run(
+        self,
+        mut events: Box<EventLoop>,
+        acknowledged: Acknowledged<PacketId>,
+        subscribed: Subscribed,
+    ) {
+        // Polling the event loop is not cancelled before the end: it may be within a packet.
+        let mut receiving = pin!(self.receive(&mut events, subscribed));
+        tokio::select! {
+            result = &mut receiving => {
+                if let Err(error) = result {
+                    self.feed.fail(lost(error)).await;
+                }
+            }
+            () = self.acknowledge(acknowledged) => {
+                // The connection is dropped either way.
+                let _ = self.client.try_disconnect();
+                let _ = timeout(CLOSE_TIMEOUT, receiving).await;
+            }
+        }
+    }
+
+    async fn receive(
+        &self,
+        events: &mut EventLoop,
+        subscribed: Subscribed,
+    ) -> Result<(), ConnectionError> {
+        let mut subscribed = Some(subscribed);
+        loop {
+            let verdict = match events.poll().await? {
+                Event::Incoming(Packet::Publish(publish)) => {
+                    // A resumed session sends its messages before the SUBACK, and they need a reader.
+                    subscribed.take().map(|subscribed| subscribed.send(Ok(())));
+                    let ack = self.client.prepare_ack(&publish);
+                    let id = ack.is_some().then_some(publish.pkid);
+                    self.unacknowledged
+                        .borrow_mut()
+                        .extend(ack.map(|ack| (publish.pkid, ack, false)));
+                    self.feed.deliver(self.message(publish), id).await;
+                    continue;
+                }
+                Event::Incoming(Packet::SubAck(response)) => match response.return_codes.first() {
+                    Some(SubscribeReasonCode::Success(_)) => Ok(()),
+                    other => Err(EndpointError::rejected(format_args!(
+                        "the broker rejected the subscription: {other:?}"
+                    ))),
+                },
+                Event::Outgoing(Outgoing::Disconnect) => return Ok(()),
+                _ => continue,
+            };
+            subscribed.take().map(|subscribed| subscribed.send(verdict));
+        }
+    }
+
+    /// Sends acknowledgements until the client has left.
+    async fn acknowledge(&self, mut acknowledged: Acknowledged<PacketId>) {
+        while let Some(id) = acknowledged.recv().await {
+            let mut queue = self.unacknowledged.borrow_mut();
+            if let Some((_, _, is_due)) = queue.iter_mut().find(|(known, ..)| Some(*known) == id) {
+                *is_due = true;
+            }
+            while let Some((_, ack, _)) = queue.pop_front_if(|(_, _, is_due)| *is_due) {
+                // The queue of requests is longer than the window, so this fails only without a connection.
+                let _ = self.client.try_manual_ack(ack);
+            }
+        }
+    }
+
+    fn message(&self, publish: Publish) -> Message {
+        let mut message = Message::new(Some(publish.payload), &*self.ambient);
+        let properties = publish.properties.unwrap_or_default();
+        message.headers = properties.user_properties.into_iter().collect();
+        if let Some(content_type) = properties.content_type {
+            message.headers.set("content-type", content_type);
+        }
+        let response_topic = properties
+            .response_topic
+            .map(|topic| ("responseTopic", topic.into()));
+        let metadata = [
+            (
+                "topic",
+                String::from_utf8_lossy(&publish.topic).into_owned().into(),
+            ),
+            ("qos", (publish.qos as i64).into()),
+            ("retain", publish.retain.into()),
+        ];
+        message.metadata = metadata
+            .into_iter()
+            .chain(response_topic)
+            .map(|(name, value)| (Text::constant(name), value))
+            .collect();
+        message
+    }
+}
+
+fn lost(error: ConnectionError) -> EndpointError {
+    match error {
+        ConnectionError::MqttState(StateError::ServerDisconnect {
+            reason_code: DisconnectReasonCode::SessionTakenOver,
+            ..
+        }) => EndpointError::SessionTakenOver,
+        other => EndpointError::disconnected(other),
+    }
+}

@@ -1,0 +1,7 @@
+//! The `rabbitmq` endpoint, over AMQP 0-9-1. A worker has one connection for its subscribers, each with a channel, and
+//! one for its publishers, so that a broker which blocks publishers still delivers.
+
+mod connector;
+mod convert;
+
+pub(super) use connector::{RabbitMq, TOPICS};

@@ -1,0 +1,105 @@
+//! Converts between messages and those of AMQP 1.0.
+
+use bytes::Bytes;
+use fe2o3_amqp::types::{
+    messaging::{
+        AmqpValue, ApplicationProperties, Body, Data, Header, Message as AmqpMessage, Properties,
+    },
+    primitives::{SimpleValue, Value},
+};
+use tidegate_expression::{Ambient, Text};
+use tidegate_policy::Message;
+
+use crate::endpoint::EndpointError;
+
+const CONTENT_TYPE: &str = "content-type";
+
+pub(super) fn outgoing(message: &Message, durable: bool) -> AmqpMessage<Data> {
+    let mut headers = ApplicationProperties::default();
+    for (name, _) in message.headers.iter() {
+        // A property has one value.
+        let values: Vec<_> = message
+            .headers
+            .get_all(name)
+            .map(|value| String::from_utf8_lossy(value))
+            .collect();
+        headers.insert(name.to_string(), values.join(", ").into());
+    }
+    let media_type = message
+        .headers
+        .text(CONTENT_TYPE)
+        .filter(|media_type| media_type.is_ascii());
+    AmqpMessage::builder()
+        .header(Header {
+            durable,
+            ..Header::default()
+        })
+        .properties(Properties {
+            content_type: media_type.map(Into::into),
+            ..Properties::default()
+        })
+        .application_properties(headers)
+        .data(message.payload().to_vec())
+        .build()
+}
+
+pub(super) fn incoming(
+    amqp: AmqpMessage<Body<Value>>,
+    topic: &Text,
+    ambient: &dyn Ambient,
+) -> Result<Message, EndpointError> {
+    let content = match amqp.body {
+        Body::Data(sections) => Some(
+            sections
+                .into_iter()
+                .flat_map(|Data(bytes)| bytes.into_vec())
+                .collect(),
+        ),
+        Body::Value(AmqpValue(Value::String(text))) => Some(Bytes::from(text)),
+        Body::Value(AmqpValue(Value::Binary(bytes))) => Some(bytes.into_vec().into()),
+        Body::Value(AmqpValue(Value::Null)) | Body::Empty => None,
+        Body::Value(_) | Body::Sequence(_) => {
+            return Err(EndpointError::rejected(
+                "a message is neither text nor bytes",
+            ));
+        }
+    };
+    let mut message = Message::new(content, ambient);
+    let headers = amqp
+        .application_properties
+        .into_iter()
+        .flat_map(|headers| headers.0);
+    message.headers = headers
+        .filter_map(|(name, value)| Some((name, scalar(value)?)))
+        .collect();
+    let properties = amqp.properties.unwrap_or_default();
+    if let Some(media_type) = properties.content_type {
+        message.headers.set(CONTENT_TYPE, media_type.into_inner());
+    }
+    if let Some(created) = properties
+        .creation_time
+        .and_then(|time| u64::try_from(time.milliseconds()).ok())
+    {
+        message.source_timestamp_ms = created;
+    }
+    message.metadata.push((
+        Text::constant("topic"),
+        properties
+            .to
+            .map_or_else(|| topic.clone(), Text::from)
+            .into(),
+    ));
+    Ok(message)
+}
+
+fn scalar(value: SimpleValue) -> Option<Vec<u8>> {
+    let text = match value {
+        SimpleValue::Binary(bytes) => return Some(bytes.into_vec()),
+        SimpleValue::String(text) => text,
+        SimpleValue::Symbol(text) => text.into_inner(),
+        SimpleValue::Null => return None,
+        // Numbers and booleans.
+        other => serde_json::to_string(&other).ok()?,
+    };
+    Some(text.into_bytes())
+}

@@ -1,0 +1,147 @@
+//! `http-get`: responds with the messages that arrive within a time.
+
+use std::{num::NonZeroU32, pin::pin, rc::Rc, time::Duration};
+
+use futures::StreamExt as _;
+use http::{
+    HeaderValue, StatusCode,
+    header::{ACCEPT, CACHE_CONTROL, CONTENT_TYPE, VARY},
+};
+use percent_encoding::percent_decode_str;
+use tidegate_expression::Text;
+use tidegate_model::api::{HttpGetOptions, Qos};
+use tidegate_policy::{CostEstimate, Exchange, Failure};
+
+use super::{
+    accept,
+    page::{Format, Page},
+};
+use crate::{
+    CloseReason, MessageRequest, MessageResponse, MessageWorker,
+    endpoint::{Delivery, Event, Receipt},
+    failures::{failure, unauthorized},
+    pipeline::{Events, SubscribeOptions, subscribe},
+};
+
+pub(super) async fn serve(
+    worker: &Rc<MessageWorker>,
+    mut request: MessageRequest,
+    options: HttpGetOptions,
+    qos: Qos,
+    exchange: &mut Exchange,
+) -> Result<MessageResponse, Box<Failure>> {
+    let position = accept::preferred(&exchange.request.headers, &Format::MEDIA_TYPES);
+    let position = position.ok_or_else(|| {
+        failure(
+            StatusCode::NOT_ACCEPTABLE,
+            "UNSUPPORTED_MEDIA_TYPE",
+            "Accept must allow application/json, application/xml or text/plain",
+        )
+    })?;
+    let mut page = Page::new(options, parameter(exchange, "cursor"), limit(exchange)?);
+    let subscription = SubscribeOptions {
+        qos,
+        cursor: page.cursor.as_deref(),
+        is_polling: true,
+    };
+    let mut events = subscribe(worker, &request, subscription, exchange).await?;
+
+    let mut receipts = Vec::new();
+    let bytes_max = worker.parts.message_bytes_max;
+    tokio::select! {
+        result = collect(&mut events, &mut page, &mut receipts, bytes_max) => result?,
+        // To a client that must reconnect, the messages so far are a page like any other.
+        reason = &mut request.closing => if reason == CloseReason::Unauthorized {
+            return Err(unauthorized());
+        },
+    }
+    if let Some(error) = &page.error {
+        exchange
+            .reporting_mut()
+            .tolerated_errors
+            .extend(error.cause.clone());
+    }
+
+    let format = Format::ALL[position];
+    let rendering =
+        worker
+            .parts
+            .services
+            .run_or_offload(CostEstimate::for_bytes(page.bytes), &(), move |()| {
+                page.render(format)
+            });
+    exchange.response.content.set(rendering.await?.into());
+    exchange.response.status = StatusCode::OK;
+    let headers = &mut exchange.response.headers;
+    headers.set(
+        CONTENT_TYPE,
+        HeaderValue::from_static(format.content_type()),
+    );
+    headers.set(CACHE_CONTROL, HeaderValue::from_static("no-store"));
+    headers.append(VARY, ACCEPT.into());
+    Ok(MessageResponse::Complete(Some(Box::new(move || {
+        receipts.into_iter().for_each(Receipt::acknowledge)
+    }))))
+}
+
+fn parameter(exchange: &Exchange, name: &str) -> Option<Text> {
+    exchange
+        .request
+        .query
+        .values(name)
+        .flatten()
+        .find(|value| !value.is_empty())
+        .map(|value| Text::from(&*percent_decode_str(value).decode_utf8_lossy()))
+}
+
+fn limit(exchange: &Exchange) -> Result<Option<u32>, Box<Failure>> {
+    let limit = parameter(exchange, "limit")
+        .map(|limit| limit.parse().map(NonZeroU32::get))
+        .transpose();
+    limit.map_err(|_invalid| {
+        failure(
+            StatusCode::BAD_REQUEST,
+            "INVALID_LIMIT",
+            "limit must be a whole number from 1",
+        )
+    })
+}
+
+/// Fills a page up to its count, its time or `bytes_max`. A failure after the start is part of the page.
+async fn collect(
+    events: &mut Events,
+    page: &mut Page,
+    receipts: &mut Vec<Receipt>,
+    bytes_max: usize,
+) -> Result<(), Box<Failure>> {
+    // The time counts from the start of the subscription, so that joining a group does not use it up.
+    if let Some(Event::Position(Some(start))) = events.next().await.transpose()? {
+        page.next_cursor.get_or_insert(start);
+    }
+    let mut deadline = pin!(tokio::time::sleep(Duration::from_millis(
+        page.options.duration_ms.into()
+    )));
+    while !page.is_full() && page.bytes < bytes_max {
+        let event = tokio::select! {
+            biased;
+            () = &mut deadline => None,
+            event = events.next() => event,
+        };
+        match event {
+            None => break,
+            Some(Err(failure)) => page.error = Some(failure),
+            Some(Ok(Event::Position(position))) => {
+                page.next_cursor = position.or(page.next_cursor.take())
+            }
+            Some(Ok(Event::Message(Delivery { message, receipt }))) => {
+                page.push(*message);
+                match receipt {
+                    // The broker would send no more than its window. These brokers have no strict level here.
+                    Receipt::Windowed(_) => receipt.acknowledge(),
+                    Receipt::None | Receipt::Kafka(_) => receipts.push(receipt),
+                }
+            }
+        }
+    }
+    Ok(())
+}

@@ -1,0 +1,59 @@
+//! `http-post`: publishes the body of a request.
+
+use std::rc::Rc;
+
+use bytes::Bytes;
+use http::{HeaderName, StatusCode, header};
+use tidegate_edge_core::access_log::CREDENTIAL_HEADERS;
+use tidegate_policy::{Exchange, Failure, Message};
+
+use crate::{MessageRequest, MessageResponse, MessageWorker, pipeline::Publisher};
+
+/// Headers that are not copied besides credentials: they describe the request only. The key header is listed for APIs
+/// whose plans do not read it.
+static OMITTED: [HeaderName; 8] = [
+    header::CONNECTION,
+    header::CONTENT_LENGTH,
+    header::EXPECT,
+    header::TE,
+    header::TRAILER,
+    header::TRANSFER_ENCODING,
+    header::UPGRADE,
+    HeaderName::from_static("x-gravitee-api-key"),
+];
+
+/// Responds with 202 once the broker has the message.
+pub(super) async fn serve(
+    worker: &Rc<MessageWorker>,
+    request: &MessageRequest,
+    copies_headers: bool,
+    exchange: &mut Exchange,
+) -> Result<MessageResponse, Box<Failure>> {
+    let content = exchange
+        .request
+        .content
+        .bytes()
+        .cloned()
+        .unwrap_or_default();
+    let mut message = Message::new(Some(content), &*worker.parts.services.ambient);
+    if copies_headers {
+        let is_omitted = |name| {
+            [&OMITTED[..], &CREDENTIAL_HEADERS, &request.api.key_headers]
+                .iter()
+                .any(|names| names.contains(name))
+        };
+        let headers = exchange
+            .request
+            .headers
+            .iter()
+            .filter(|(name, _)| !is_omitted(*name));
+        message.headers = headers
+            .map(|(name, value)| (name.as_str(), Bytes::copy_from_slice(value.as_bytes())))
+            .collect();
+    }
+    Publisher::new(worker, request, exchange)
+        .publish(message, exchange)
+        .await?;
+    exchange.response.status = StatusCode::ACCEPTED;
+    Ok(MessageResponse::Complete(None))
+}

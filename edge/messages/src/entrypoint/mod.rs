@@ -1,0 +1,12 @@
+//! The protocols that clients of message APIs speak.
+
+mod accept;
+mod http_get;
+mod http_post;
+mod page;
+mod select;
+mod sse;
+mod sse_event;
+mod websocket;
+
+pub(crate) use select::{Entrypoints, serve};

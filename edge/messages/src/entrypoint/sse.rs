@@ -1,0 +1,163 @@
+//! `sse`: streams messages as server-sent events.
+
+use std::{
+    cell::RefCell,
+    pin::Pin,
+    rc::Rc,
+    task::{Context, Poll},
+    time::Duration,
+};
+
+use bytes::Bytes;
+use futures::{FutureExt as _, StreamExt as _, future::LocalBoxFuture};
+use http::{
+    HeaderName, HeaderValue, StatusCode,
+    header::{CACHE_CONTROL, CONTENT_TYPE},
+};
+use http_body::Frame;
+use tidegate_edge_transport::{
+    body::{Body, BodyError},
+    timers::Deadline,
+};
+use tidegate_model::api::{Qos, SseOptions};
+use tidegate_policy::{Exchange, Failure};
+
+use super::sse_event::{GO_AWAY, HEARTBEAT, write_failure, write_message};
+use crate::{
+    CloseReason, MessageRequest, MessageResponse, MessageWorker,
+    endpoint::{Event, Receipt},
+    failures::unauthorized,
+    pipeline::{Events, SubscribeOptions, subscribe},
+};
+
+static LAST_EVENT_ID: HeaderName = HeaderName::from_static("last-event-id");
+/// Events that are ready are written together, up to this size.
+const CHUNK_BYTES: usize = 32 * 1024;
+/// Each client gets its own delay, so that they do not all reconnect at once after an edge restarts.
+const RETRY_MS: std::ops::Range<u32> = 1000..5000;
+
+pub(super) async fn serve(
+    worker: &Rc<MessageWorker>,
+    request: MessageRequest,
+    options: SseOptions,
+    qos: Qos,
+    exchange: &mut Exchange,
+) -> Result<MessageResponse, Box<Failure>> {
+    let cursor = exchange
+        .request
+        .headers
+        .find(&LAST_EVENT_ID)
+        .filter(|id| qos.is_strict() && !id.is_empty());
+    let cursor = cursor.map(|id| String::from_utf8_lossy(id).into_owned());
+    let events = subscribe(
+        worker,
+        &request,
+        SubscribeOptions {
+            qos,
+            cursor: cursor.as_deref(),
+            is_polling: false,
+        },
+        exchange,
+    )
+    .await?;
+
+    exchange.response.status = StatusCode::OK;
+    let headers = &mut exchange.response.headers;
+    headers.set(
+        CONTENT_TYPE,
+        HeaderValue::from_static("text/event-stream; charset=utf-8"),
+    );
+    headers.set(CACHE_CONTROL, HeaderValue::from_static("no-cache"));
+    headers.set(
+        HeaderName::from_static("x-accel-buffering"),
+        HeaderValue::from_static("no"),
+    );
+
+    let unwritten = Rc::<RefCell<Vec<Receipt>>>::default();
+    let stream = EventStream {
+        options,
+        events: Some(events),
+        closing: request.closing,
+        heartbeat: Deadline::new(),
+        unwritten: Rc::clone(&unwritten),
+        out: format!("retry: {}\n\n", rand::random_range(RETRY_MS)),
+    };
+    let acknowledge = move || unwritten.take().into_iter().for_each(Receipt::acknowledge);
+    Ok(MessageResponse::Stream(
+        Body::stream(stream).confirmed(acknowledge),
+    ))
+}
+
+/// The response body. It is polled only while the socket takes more, which is the back-pressure on the broker.
+struct EventStream {
+    options: SseOptions,
+    /// `None` after the last event.
+    events: Option<Events>,
+    closing: LocalBoxFuture<'static, CloseReason>,
+    heartbeat: Deadline,
+    /// The receipts of the messages that were yielded but not written yet.
+    unwritten: Rc<RefCell<Vec<Receipt>>>,
+    /// The next chunk.
+    out: String,
+}
+
+impl EventStream {
+    /// Adds the events that are ready to the next chunk; returns whether the stream has ended.
+    fn gather(&mut self, cx: &mut Context<'_>) -> bool {
+        let Some(events) = &mut self.events else {
+            return true;
+        };
+        if let Poll::Ready(reason) = self.closing.poll_unpin(cx) {
+            match reason {
+                CloseReason::Reconnect => self.out.push_str(GO_AWAY),
+                CloseReason::Unauthorized => write_failure(&mut self.out, &unauthorized()),
+            }
+            return true;
+        }
+        while self.out.len() < CHUNK_BYTES {
+            match events.poll_next_unpin(cx) {
+                Poll::Pending => break,
+                Poll::Ready(None) => return true,
+                Poll::Ready(Some(Ok(Event::Position(_)))) => {}
+                Poll::Ready(Some(Ok(Event::Message(delivery)))) => {
+                    write_message(&mut self.out, &delivery.message, self.options);
+                    self.unwritten.borrow_mut().push(delivery.receipt);
+                }
+                Poll::Ready(Some(Err(failure))) => {
+                    tracing::warn!(
+                        key = failure.key.as_deref(),
+                        cause = failure.cause,
+                        "an event stream failed"
+                    );
+                    write_failure(&mut self.out, &failure);
+                    return true;
+                }
+            }
+        }
+        false
+    }
+}
+
+impl http_body::Body for EventStream {
+    type Data = Bytes;
+    type Error = BodyError;
+
+    fn poll_frame(
+        mut self: Pin<&mut Self>,
+        cx: &mut Context<'_>,
+    ) -> Poll<Option<Result<Frame<Bytes>, BodyError>>> {
+        if self.gather(cx) {
+            self.events = None;
+        }
+        if self.out.is_empty() {
+            if self.events.is_none() {
+                return Poll::Ready(None);
+            }
+            std::task::ready!(self.heartbeat.poll_expired(cx));
+            self.out.push_str(HEARTBEAT);
+        }
+        self.heartbeat
+            .arm(Duration::from_millis(self.options.heartbeat_ms.into()));
+        Poll::Ready(Some(Ok(Frame::data(std::mem::take(&mut self.out).into()))))
+    }
+}

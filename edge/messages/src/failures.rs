@@ -1,0 +1,60 @@
+//! The failures of message APIs, as clients see them. Brokers' own messages go to the log only.
+
+use http::StatusCode;
+use tidegate_policy::Failure;
+
+use crate::endpoint::EndpointError;
+
+const CONNECTION_FAILED: &str = "FAILURE_ENDPOINT_CONNECTION_FAILED";
+
+/// Whether a failure shows that no broker could be used, which counts for the circuit breaker.
+pub fn is_endpoint_failure(failure: &Failure) -> bool {
+    failure.key.as_deref() == Some(CONNECTION_FAILED)
+}
+
+pub(crate) fn failure(status: StatusCode, key: &'static str, message: &str) -> Box<Failure> {
+    Box::new(Failure::new(status).with_key(key).with_message(message))
+}
+
+pub(crate) fn unauthorized() -> Box<Failure> {
+    failure(
+        StatusCode::UNAUTHORIZED,
+        "SUBSCRIPTION_ENDED",
+        "The subscription or the token is no longer valid",
+    )
+}
+
+impl From<EndpointError> for Box<Failure> {
+    fn from(error: EndpointError) -> Self {
+        let internal = StatusCode::INTERNAL_SERVER_ERROR;
+        let mut failure = match &error {
+            EndpointError::Unreachable(_)
+            | EndpointError::Disconnected(_)
+            | EndpointError::SessionTakenOver => {
+                failure(internal, CONNECTION_FAILED, "Endpoint connection failed")
+            }
+            EndpointError::Rejected(_) => failure(
+                internal,
+                "FAILURE_ENDPOINT_REJECTED",
+                "The endpoint rejected the operation",
+            ),
+            EndpointError::InvalidConfiguration(_) => failure(
+                internal,
+                "FAILURE_ENDPOINT_CONFIGURATION_INVALID",
+                "Invalid configuration",
+            ),
+            EndpointError::InvalidCursor(reason) => failure(
+                StatusCode::BAD_REQUEST,
+                "INVALID_CURSOR",
+                &format!("Invalid cursor: {reason}"),
+            ),
+            EndpointError::TooLarge => failure(
+                StatusCode::PAYLOAD_TOO_LARGE,
+                "MESSAGE_TOO_LARGE",
+                "The message is too large",
+            ),
+        };
+        failure.cause = Some(error.to_string());
+        failure
+    }
+}

@@ -1,0 +1,27 @@
+//! Message APIs: HTTP, SSE and WebSocket clients in front of Kafka, MQTT, RabbitMQ and Solace.
+//!
+//! The HTTP data plane routes a request, checks its plan and runs its request steps. In place of calling an endpoint, it
+//! then passes the request to [`MessageWorker::serve`]. An *entrypoint* speaks to the client, an *endpoint* to a broker,
+//! and a *pipeline* between them runs the steps of each message.
+//!
+//! Messages are pulled from the client's socket back to the broker, so a slow client holds a bounded number of them.
+
+#![warn(missing_docs)]
+
+mod api;
+mod endpoint;
+mod entrypoint;
+mod failures;
+mod observe;
+mod pipeline;
+mod request;
+mod worker;
+
+pub use self::{
+    api::MessageApi,
+    observe::MessageMetrics,
+    pipeline::MessageFlows,
+    request::{CloseReason, MessageRequest, MessageResponse},
+    worker::{MessageWorker, WorkerParts},
+};
+pub use failures::is_endpoint_failure;

@@ -1,0 +1,178 @@
+//! Writes sampled messages to the access log.
+
+use std::sync::Arc;
+
+use tidegate_edge_core::access_log::{AccessLog, AccessRecord, LoggedMessage, MessageLog};
+use tidegate_expression::Value;
+use tidegate_policy::{Exchange, Failure, LogMask, Message, Services};
+use tidegate_tracer::SpanContext;
+
+use crate::{MessageApi, MessageRequest, endpoint::Operation};
+
+/// Where a message is seen: as the client has it, or as the broker has it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Side {
+    Entrypoint,
+    Endpoint,
+}
+
+/// Logs the messages of one request in one direction.
+#[derive(Debug)]
+pub(crate) struct MessageLogger {
+    log: AccessLog,
+    api: Arc<MessageApi>,
+    operation: Operation,
+    client_identifier: String,
+    /// Whether the request meets the API's logging condition.
+    is_logged: bool,
+    masks: Vec<Arc<dyn LogMask>>,
+}
+
+impl MessageLogger {
+    pub(crate) fn new(
+        log: AccessLog,
+        request: &MessageRequest,
+        operation: Operation,
+        exchange: &Exchange,
+    ) -> Self {
+        Self {
+            log,
+            api: Arc::clone(&request.api),
+            operation,
+            client_identifier: request.client_identifier.clone(),
+            is_logged: request.is_logged,
+            masks: exchange
+                .reporting
+                .as_ref()
+                .map(|reporting| reporting.masks.clone())
+                .unwrap_or_default(),
+        }
+    }
+
+    /// Whether the current message meets the logging conditions.
+    pub(crate) async fn accepts(&self, exchange: &mut Exchange, services: &Services) -> bool {
+        match &self.api.reporting.condition {
+            Some(condition) if self.is_logged => exchange
+                .evaluate_condition(condition, services)
+                .await
+                .unwrap_or(false),
+            _ => self.is_logged,
+        }
+    }
+
+    /// Returns the record of the current message at one side. Its content is included if `is_accepted` and that side is
+    /// logged; otherwise there is a record only for what policies have reported.
+    pub(crate) fn record(
+        &self,
+        exchange: &Exchange,
+        (side, connector): (Side, &'static str),
+        is_accepted: bool,
+    ) -> Option<Box<AccessRecord>> {
+        let message = exchange.message.as_deref()?;
+        let is_logged = is_accepted && self.api.reporting.logs(self.operation, side);
+        if !is_logged && exchange.reporting.is_none() {
+            return None;
+        }
+        let mut logged = MessageLog {
+            correlation_id: message.correlation_id(),
+            operation: self.operation.name(),
+            connector_type: if side == Side::Entrypoint {
+                "entrypoint"
+            } else {
+                "endpoint"
+            },
+            connector_id: connector,
+            id: message.id.as_deref().map(str::to_owned),
+            content_length: message.payload().len(),
+            content: LoggedMessage::default(),
+            metadata: None,
+        };
+        if is_logged {
+            self.add_content(&mut logged, message);
+        }
+        let mut record = Box::new(AccessRecord {
+            message: Some(Box::new(logged)),
+            ..self.request_fields(exchange)
+        });
+        if let Some(reporting) = &exchange.reporting {
+            record.set_custom_metrics(reporting);
+            record.error_message =
+                Some(reporting.tolerated_errors.join("; ")).filter(|errors| !errors.is_empty());
+        }
+        Some(record)
+    }
+
+    /// Writes a record with the span and the failure of its message.
+    pub(crate) fn write(
+        &self,
+        mut record: Box<AccessRecord>,
+        span: Option<&SpanContext>,
+        failure: Option<&Failure>,
+    ) {
+        (record.trace_id, record.span_id) = (
+            span.map(SpanContext::trace_id),
+            span.map(SpanContext::span_id),
+        );
+        if let Some(failure) = failure {
+            record.status = failure.status.as_u16();
+            record.error_key = failure.key.as_deref().map(str::to_owned);
+            record.error_message.clone_from(&failure.cause);
+        }
+        // Samples are dropped while the writer is behind.
+        let _ = self.log.record(record);
+    }
+
+    fn add_content(&self, logged: &mut MessageLog, message: &Message) {
+        let content = &self.api.reporting.content;
+        if content.headers {
+            let headers = message
+                .headers
+                .iter()
+                .map(|(name, value)| (name.as_str(), &value[..]));
+            logged.content.set_headers(headers, &self.api.key_headers);
+        }
+        let start =
+            &message.payload()[..logged.content_length.min(LoggedMessage::PAYLOAD_BYTES_MAX)];
+        logged.content.body = content
+            .payload
+            .then(|| String::from_utf8_lossy(start).into_owned());
+        logged
+            .content
+            .mask(&self.masks, message.headers.text("content-type"));
+        let text = |value: &Value| value.to_text().unwrap_or_default().to_string();
+        logged.metadata = content.metadata.then(|| {
+            message
+                .metadata
+                .iter()
+                .map(|(name, value)| (name.to_string(), text(value)))
+                .collect()
+        });
+    }
+
+    fn request_fields(&self, exchange: &Exchange) -> AccessRecord {
+        let (request, subscription) = (&exchange.request, exchange.subscription.as_deref());
+        AccessRecord {
+            timestamp: exchange
+                .message
+                .as_ref()
+                .map_or(0, |message| message.timestamp_ms),
+            request_id: request.id.to_string(),
+            transaction_id: request.transaction_id.to_string(),
+            api_id: Some(exchange.api.id.as_str().into()),
+            api_name: Some(exchange.api.name.as_str().into()),
+            api_type: Some("MESSAGE"),
+            plan_id: exchange.plan.as_ref().map(|plan| plan.id.as_str().into()),
+            application_id: subscription
+                .map(|subscription| subscription.application.as_str().into()),
+            subscription_id: subscription.map(|subscription| subscription.id.as_str().into()),
+            client_identifier: Some(self.client_identifier.clone()),
+            http_method: request.method.to_string(),
+            host: request.host().to_owned(),
+            uri: request.path.raw().to_owned(),
+            scheme: request.scheme,
+            status: 200,
+            gateway: exchange.node.id.as_str().into(),
+            ..AccessRecord::default()
+        }
+    }
+}

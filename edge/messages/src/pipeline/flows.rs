@@ -1,0 +1,76 @@
+//! The flows that a request has matched, for their message steps.
+
+use tidegate_edge_core::flow::{Flows, Selection};
+use tidegate_policy::{Chain, Exchange, Outcome, Phase, Services};
+
+use crate::endpoint::Operation;
+
+/// The matched flows that have message steps, each as its set and its position there.
+#[derive(Clone, Debug, Default)]
+pub struct MessageFlows {
+    /// By operation, in the order in which they run.
+    chains: [Vec<(Flows, usize)>; 2],
+}
+
+impl MessageFlows {
+    /// Collects the flows of the organisation, the plan and the API. As for requests and responses, the organisation's
+    /// are closest to the client.
+    pub fn new(
+        platform: (&Flows, &Selection),
+        plan: (&Flows, &Selection),
+        api: (&Flows, &Selection),
+    ) -> Self {
+        let collect = |operation, sets: [(&Flows, &Selection); 3]| {
+            let all = sets.into_iter().flat_map(|(flows, selection)| {
+                selection.iter().map(move |position| (flows, position))
+            });
+            let with_steps =
+                all.filter(|(flows, position)| !chain(flows, *position, operation).is_empty());
+            with_steps
+                .map(|(flows, position)| (flows.clone(), position))
+                .collect()
+        };
+        Self {
+            chains: [
+                collect(Operation::Publish, [platform, plan, api]),
+                collect(Operation::Subscribe, [plan, api, platform]),
+            ],
+        }
+    }
+
+    pub(super) fn has_steps(&self, operation: Operation) -> bool {
+        !self.chains[operation as usize].is_empty()
+    }
+
+    /// Runs the steps of an operation on the current message, until one stops it.
+    pub(super) async fn run(
+        &self,
+        operation: Operation,
+        exchange: &mut Exchange,
+        services: &Services,
+    ) -> Outcome {
+        let phase = if operation == Operation::Publish {
+            Phase::MessageRequest
+        } else {
+            Phase::MessageResponse
+        };
+        for (flows, position) in &self.chains[operation as usize] {
+            let outcome = chain(flows, *position, operation)
+                .run(phase, exchange, services)
+                .await;
+            if !outcome.is_continue() {
+                return outcome;
+            }
+        }
+        Outcome::Continue
+    }
+}
+
+fn chain(flows: &Flows, position: usize, operation: Operation) -> &Chain {
+    let flow = &flows.as_slice()[position];
+    if operation == Operation::Publish {
+        &flow.publish
+    } else {
+        &flow.subscribe
+    }
+}

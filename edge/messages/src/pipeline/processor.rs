@@ -1,0 +1,190 @@
+//! Runs the steps of each message of one request in one direction, and counts, logs and traces it.
+
+use std::{cell::Cell, rc::Rc, sync::Arc};
+
+use tidegate_edge_core::access_log::AccessRecord;
+use tidegate_policy::{ApiInfo, Exchange, Failure, Outcome as StepOutcome, Services};
+use tidegate_tracer::Span;
+
+use super::MessageFlows;
+use crate::{
+    MessageApi, MessageRequest, MessageWorker,
+    endpoint::{Operation, Route},
+    observe::{MessageLogger, MessageSpans, Outcome, Sampler, Side},
+};
+
+pub(super) struct Processor {
+    pub(super) worker: Rc<MessageWorker>,
+    pub(super) api: Arc<MessageApi>,
+    operation: Operation,
+    flows: MessageFlows,
+    newer_info: Rc<Cell<Option<Arc<ApiInfo>>>>,
+    sampler: Sampler,
+    logger: Option<MessageLogger>,
+    spans: Option<MessageSpans>,
+}
+
+/// What is recorded of one message while it is processed.
+#[derive(Default)]
+pub(super) struct Observation {
+    span: Option<Box<(Span, Services)>>,
+    /// Whether it is sampled, and if so, whether it meets the logging conditions.
+    is_accepted: Option<bool>,
+    /// Its record from before its steps.
+    arrival: Option<Box<AccessRecord>>,
+}
+
+impl Processor {
+    pub(super) fn new(
+        worker: &Rc<MessageWorker>,
+        request: &MessageRequest,
+        operation: Operation,
+        exchange: &Exchange,
+    ) -> Self {
+        let reporting = &request.api.reporting;
+        // Steps may report metrics of a message that is not logged.
+        let may_log =
+            reporting.is_enabled && (request.is_logged || request.flows.has_steps(operation));
+        let log = worker.parts.access_log.as_ref().filter(|_| may_log);
+        Self {
+            worker: Rc::clone(worker),
+            api: Arc::clone(&request.api),
+            operation,
+            flows: request.flows.clone(),
+            newer_info: Rc::clone(&request.newer_info),
+            sampler: Sampler::new(reporting.sampling),
+            logger: log.map(|log| MessageLogger::new(log.clone(), request, operation, exchange)),
+            spans: request
+                .trace
+                .clone()
+                .map(|(server, scope)| MessageSpans { server, scope }),
+        }
+    }
+
+    /// Whether messages pass unchanged and unobserved, so that they need no exchange.
+    pub(super) fn is_passthrough(&self) -> bool {
+        !self.flows.has_steps(self.operation)
+            && self.logger.is_none()
+            && self
+                .spans
+                .as_ref()
+                .is_none_or(|spans| spans.scope.is_none())
+    }
+
+    /// Runs the steps of the current message, which has come from a connector of the type `source`.
+    pub(super) async fn run(
+        &mut self,
+        exchange: &mut Exchange,
+        source: &'static str,
+    ) -> (StepOutcome, Observation) {
+        if let Some(info) = self.newer_info.take() {
+            // The other direction of a WebSocket needs it too.
+            self.newer_info.set(Some(Arc::clone(&info)));
+            exchange.api = info;
+        }
+        let services = &self.worker.parts.services;
+        let mut observation = Observation::default();
+        let is_sampled = self.sampler.sample();
+        if let (Some(spans), Some(message)) = (&self.spans, &exchange.message)
+            && (is_sampled || self.api.reporting.sampling.is_none())
+        {
+            observation.span = spans.start(self.operation, message, services).map(Box::new);
+        }
+        if let Some(logger) = self.logger.as_ref().filter(|_| is_sampled) {
+            let is_accepted = Box::pin(logger.accepts(exchange, services)).await;
+            observation.is_accepted = Some(is_accepted);
+            observation.arrival = logger.record(exchange, (self.sides().0, source), is_accepted);
+        }
+        let services = observation
+            .span
+            .as_deref()
+            .map_or(services, |(_, services)| services);
+        let outcome = self.flows.run(self.operation, exchange, services).await;
+        if let (Operation::Publish, Some(spans), Some(message)) =
+            (self.operation, &self.spans, &mut exchange.message)
+        {
+            spans.inject(observation.span.as_deref().map(|(span, _)| span), message);
+        }
+        (outcome, observation)
+    }
+
+    /// Records the end of the current message, which has gone to a connector of the type `target` unless it was stopped.
+    pub(super) fn finish(
+        &self,
+        observation: Observation,
+        exchange: &mut Exchange,
+        (target, route): (&'static str, Option<&Route>),
+        result: Result<Outcome, &Failure>,
+    ) {
+        let Some(message) = exchange.message.as_deref() else {
+            return;
+        };
+        self.count(result.unwrap_or(Outcome::Failed), message.payload().len());
+        let span = self.spans.as_ref().zip(observation.span);
+        let span = span.map(|(spans, started)| {
+            spans.finish(started.0, (self.operation, route), message, result.err())
+        });
+        if let (Some(logger), Some(is_accepted)) = (&self.logger, observation.is_accepted) {
+            let is_delivered = matches!(result, Ok(Outcome::Delivered));
+            let departure = logger.record(
+                exchange,
+                (self.sides().1, target),
+                is_accepted && is_delivered,
+            );
+            for record in observation.arrival.into_iter().chain(departure) {
+                logger.write(record, span.as_ref(), result.err());
+            }
+        }
+        // Both would otherwise grow for as long as the stream lasts.
+        exchange.reporting = None;
+        if let Some(failed) = exchange.take_failed_conditions() {
+            failed.listed.iter().for_each(|(path, error)| tracing::debug!(%path, error = %error.redacted(), "a condition failed on a message"));
+        }
+    }
+
+    pub(super) fn count(&self, outcome: Outcome, bytes: usize) {
+        if let Some(counters) = self.api.counters.get() {
+            counters.count(self.operation, outcome, bytes);
+        }
+    }
+
+    /// Returns the sides at which messages arrive and leave.
+    fn sides(&self) -> (Side, Side) {
+        match self.operation {
+            Operation::Publish => (Side::Entrypoint, Side::Endpoint),
+            Operation::Subscribe => (Side::Endpoint, Side::Entrypoint),
+        }
+    }
+}
+
+/// Returns the routes of an operation, in the order to try them.
+pub(super) async fn routes(
+    api: &Arc<MessageApi>,
+    operation: Operation,
+    exchange: &mut Exchange,
+    services: &Services,
+) -> Result<Vec<Route>, Box<Failure>> {
+    let effort = exchange.effort(api.endpoints.needs);
+    let resolving = exchange.run_or_offload(services, effort, api, move |api, exchange| {
+        api.endpoints
+            .routes(operation, api.attempts_max(), exchange)
+    });
+    resolving.await?
+}
+
+/// Converts the outcome of the steps of a message.
+pub(super) fn outcome_of(
+    outcome: StepOutcome,
+    exchange: &Exchange,
+) -> Result<Outcome, Box<Failure>> {
+    match outcome {
+        StepOutcome::Continue => Ok(Outcome::Delivered),
+        StepOutcome::Filter { .. } | StepOutcome::Respond(_) => Ok(Outcome::Filtered),
+        StepOutcome::Fail(mut failure) => {
+            if let Some(secrets) = &exchange.api.secrets {
+                failure.mask(secrets.masker());
+            }
+            Err(failure)
+        }
+    }
+}

@@ -1,0 +1,64 @@
+//! What the HTTP data plane passes to a message API, and gets back.
+
+use std::{cell::Cell, fmt, rc::Rc, sync::Arc};
+
+use futures::future::LocalBoxFuture;
+use tidegate_edge_core::spans::SpanScope;
+use tidegate_edge_transport::{body::Body, upstream::UpgradedIo};
+use tidegate_policy::ApiInfo;
+use tidegate_tracer::Parent;
+
+use crate::{MessageApi, MessageFlows};
+
+/// A request that has passed its plan and its request steps.
+pub struct MessageRequest {
+    /// Its API.
+    pub api: Arc<MessageApi>,
+    /// The flows that it has matched.
+    pub flows: MessageFlows,
+    /// Names the consumer group or the queue. Requests with the same one share the messages.
+    pub client_identifier: String,
+    /// Resolves when a stream must end.
+    pub closing: LocalBoxFuture<'static, CloseReason>,
+    /// Where `closing` puts newer properties, dictionaries and secrets for the steps of later messages.
+    pub newer_info: Rc<Cell<Option<Arc<ApiInfo>>>>,
+    /// Whether it meets the API's logging condition.
+    pub is_logged: bool,
+    /// Its server span, if the API is traced, with the scope of its spans if it is sampled.
+    pub trace: Option<(Parent, Option<Rc<SpanScope>>)>,
+}
+
+/// The rest of a response whose status and headers are in the exchange.
+pub enum MessageResponse {
+    /// The content is in the exchange too. Call the function once it is written, to acknowledge its messages.
+    Complete(Option<Box<dyn FnOnce()>>),
+    /// A body that may never end.
+    Stream(Body),
+    /// A WebSocket.
+    Upgrade(UpgradedIo),
+}
+
+/// Why the edge ends a stream.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum CloseReason {
+    /// The edge drains, or the API or the subscription has changed. The client should connect again.
+    Reconnect,
+    /// The subscription is closed, or it or the client's token has expired.
+    Unauthorized,
+}
+
+impl fmt::Debug for MessageRequest {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter
+            .debug_struct("MessageRequest")
+            .finish_non_exhaustive()
+    }
+}
+
+impl fmt::Debug for MessageResponse {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter
+            .debug_struct("MessageResponse")
+            .finish_non_exhaustive()
+    }
+}

@@ -1,0 +1,84 @@
+//! The message APIs of one worker thread.
+
+use std::{cell::RefCell, collections::HashMap, rc::Rc, sync::Arc};
+
+use tidegate_edge_core::access_log::AccessLog;
+use tidegate_policy::{Exchange, Failure, Services};
+use tokio_util::task::TaskTracker;
+
+use crate::{
+    MessageMetrics, MessageRequest, MessageResponse,
+    endpoint::{Connector, Endpoint},
+    entrypoint,
+};
+
+/// Dependencies of a [`MessageWorker`].
+#[derive(Debug)]
+pub struct WorkerParts {
+    /// The services of policies.
+    pub services: Services,
+    /// The counters of the edge.
+    pub metrics: MessageMetrics,
+    /// The access log, if enabled.
+    pub access_log: Option<AccessLog>,
+    /// The largest message, in either direction.
+    pub message_bytes_max: usize,
+}
+
+/// Serves the requests of message APIs on one thread, and owns that thread's connections to brokers.
+#[derive(Debug)]
+pub struct MessageWorker {
+    pub(crate) parts: WorkerParts,
+    /// The tasks of subscriptions, which still commit and leave their groups after their clients have gone.
+    pub(crate) tasks: TaskTracker,
+    /// By the ID of their endpoint.
+    connectors: RefCell<HashMap<u64, Rc<dyn Connector>>>,
+}
+
+impl MessageWorker {
+    /// Creates a worker, which connects to brokers on first use.
+    pub fn new(parts: WorkerParts) -> Rc<Self> {
+        Rc::new(Self {
+            parts,
+            tasks: TaskTracker::new(),
+            connectors: RefCell::default(),
+        })
+    }
+
+    /// Serves a request at the entrypoint that its exchange names. For `http-post` its content must be buffered.
+    /// `is_served` tells which APIs still exist.
+    ///
+    /// # Errors
+    /// The request, or its one message, has failed before a response began.
+    pub async fn serve(
+        self: &Rc<Self>,
+        request: MessageRequest,
+        exchange: &mut Exchange,
+        is_served: impl Fn(&str) -> bool,
+    ) -> Result<MessageResponse, Box<Failure>> {
+        request
+            .api
+            .counters
+            .get_or_init(|| self.parts.metrics.api(&exchange.api.id, is_served));
+        entrypoint::serve(self, request, exchange).await
+    }
+
+    /// Whether a subscription is open or still closing.
+    pub fn is_busy(&self) -> bool {
+        !self.tasks.is_empty()
+    }
+
+    /// Returns this thread's client of an endpoint. It is dropped when the endpoint is.
+    pub(crate) fn connector(self: &Rc<Self>, endpoint: &Endpoint) -> Rc<dyn Connector> {
+        let mut connectors = self.connectors.borrow_mut();
+        let connector = connectors.entry(endpoint.id).or_insert_with(|| {
+            let (worker, id, dropped) = (Rc::clone(self), endpoint.id, endpoint.dropped());
+            tokio::task::spawn_local(async move {
+                dropped.await;
+                worker.connectors.borrow_mut().remove(&id);
+            });
+            Arc::clone(&endpoint.broker).connector(self)
+        });
+        Rc::clone(connector)
+    }
+}

@@ -1,0 +1,62 @@
+//! The `message` of a script in a message phase.
+
+use serde::Deserialize;
+use serde_json::{Map, Value as Json, json};
+use tidegate_expression::{Text, Value};
+use tidegate_policy::{Attributes, Message};
+
+use super::data::to_value;
+use crate::support::json::to_json;
+
+/// The state of the message after a script. Headers and content that are unchanged are absent, so
+/// that bytes which are not UTF-8 stay as they are.
+#[derive(Debug, Deserialize)]
+pub(super) struct MessageChanges {
+    headers: Option<Vec<(String, String)>>,
+    content: Option<String>,
+    attributes: Map<String, Json>,
+}
+
+/// Returns what a script sees of a message.
+pub(super) fn describe(message: &Message) -> Json {
+    let entry = |name: &Text, value: &Value| (name.to_string(), to_json(value));
+    let metadata = message
+        .metadata
+        .iter()
+        .map(|(name, value)| entry(name, value));
+    let attributes = message
+        .attributes
+        .iter()
+        .map(|(name, value)| entry(&name, value));
+    json!({
+        "id": message.id.as_deref(),
+        "correlationId": message.correlation_id(),
+        "timestamp": message.timestamp_ms,
+        "sourceTimestamp": message.source_timestamp_ms,
+        "content": String::from_utf8_lossy(message.payload()),
+        "headers": message.headers.texts().collect::<Vec<_>>(),
+        "metadata": metadata.collect::<Map<_, _>>(),
+        "attributes": attributes.collect::<Map<_, _>>(),
+    })
+}
+
+impl MessageChanges {
+    pub(super) fn apply(&self, message: &mut Message) -> Result<(), String> {
+        if let Some(headers) = &self.headers {
+            message.headers = headers.iter().cloned().collect();
+        }
+        if let Some(content) = &self.content {
+            message.content.set(content.clone().into());
+        }
+        message.attributes = Attributes::default();
+        for (name, value) in &self.attributes {
+            if !message
+                .attributes
+                .set(&Text::from(name.as_str()), to_value(value))
+            {
+                return Err("too many attributes".to_owned());
+            }
+        }
+        Ok(())
+    }
+}

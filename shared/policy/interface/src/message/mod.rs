@@ -1,0 +1,7 @@
+//! One message of a message API, as policies see and change it.
+
+mod headers;
+mod state;
+
+pub use headers::MessageHeaders;
+pub use state::{EntrypointInfo, Message};
