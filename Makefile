@@ -42,14 +42,16 @@ test: setup ## Run all tests
 	@$(call fetch,schemathesis)
 	@$(call fetch,consul)
 	@$(call fetch,kafka)
+	@$(call fetch,brokers)
 	@$(call fetch,vault)
 	@$(call fetch,kubernetes)
 	cargo test --locked --workspace --no-fail-fast
 
-peers: setup build ## Run what other projects test of their Kafka clients on a cluster and through the gateway, and the examples with grpcurl and the Collector; takes minutes
+peers: setup build ## Run what other projects test of their Kafka clients on a cluster and through the gateway, the examples with grpcurl and the Collector, and Artemis; takes minutes
 	PATH="$$(dirname "$$(sh deploy/setup-from-conda.sh grpcurl)"):$$(dirname "$$(sh deploy/setup-collector.sh)"):$$PATH" \
 		cargo test --locked --package tidegate-cli --test system tour:: -- --ignored
 	cargo test --locked --package tidegate-cli --test system kafka::peers -- --ignored --test-threads=1
+	cargo test --locked --package tidegate-cli --test system message_apis:: -- --ignored
 
 lint: setup ## Check format, lints, dependencies and the project's own rules; changes nothing
 	cargo fmt --all --check
@@ -66,9 +68,9 @@ fmt: ## Format the code
 fix: fmt ## Run every tool that rewrites files
 	cargo xtask docs
 
-bench: setup release ## Compare with peers on this machine; writes benches/results.md. SUBJECT=http, "http tracing", kafka or "control PART…" for a part
+bench: setup release ## Compare with peers on this machine; writes benches/results.md. SUBJECT=http, "http tracing", kafka, messages or "control PART…" for a part
 	sh deploy/setup-peers.sh
-	for subject in $(if $(SUBJECT),"$(SUBJECT)",http "http tracing" kafka control); do \
+	for subject in $(if $(SUBJECT),"$(SUBJECT)",http "http tracing" kafka messages control); do \
 		$${CARGO_TARGET_DIR:-target}/release/tidegate-benches $$subject || exit 1; done
 
 phases: setup ## Measure the phases of a request, and 10,000 APIs on one edge; writes benches/results.md

@@ -20,6 +20,7 @@ mod identity;
 mod kafka;
 mod keys;
 mod lifecycle;
+mod message_apis;
 mod messages;
 mod monitoring;
 mod packaging;

@@ -4,7 +4,10 @@ use std::{path::Path, process::Command};
 
 use crate::definitions::TIDEGATE;
 use anyhow::{Context as _, ensure};
-use tidegate_testkit::{System, kafka::own_address};
+use tidegate_testkit::{
+    System,
+    kafka::{Kafka, Listener, own_address},
+};
 
 /// A command of the tour and its whole output. `…` stands for any text within a line, and alone for any number of lines.
 #[derive(Debug, Default)]
@@ -83,6 +86,17 @@ fn a_secret_is_read_and_rotated_as_written() -> anyhow::Result<()> {
     std::fs::write(&file, settings)?;
     let system = System::start_in(TIDEGATE, directory.path(), &["--edge-config", &file])?;
     run_page_on(&system, "docs/secrets.md", 5, &[])
+}
+
+#[test]
+fn messages_are_published_and_read_as_written() -> anyhow::Result<()> {
+    let servers = Kafka::shared()?.bootstrap(Listener::Plaintext);
+    run_page_on(
+        &System::start(TIDEGATE, &[])?,
+        "docs/messages.md",
+        4,
+        &[("127.0.0.1:9092", &servers)],
+    )
 }
 
 #[test]

@@ -148,19 +148,69 @@ impl Connection {
         Ok(line.trim_end_matches(['\r', '\n']).to_owned())
     }
 
+    /// Reads one chunk of a body; `None` after the last.
+    ///
+    /// # Errors
+    /// Fails if the connection ends before.
+    pub fn chunk(&mut self) -> anyhow::Result<Option<Vec<u8>>> {
+        let line = self.line()?;
+        let size = usize::from_str_radix(line.split(';').next().unwrap_or(""), 16)
+            .with_context(|| format!("no chunk size: {line:?}"))?;
+        if size == 0 {
+            while !self.line()?.is_empty() {}
+            return Ok(None);
+        }
+        let chunk = self.bytes(size)?;
+        self.line()?;
+        Ok(Some(chunk))
+    }
+
     fn chunks(&mut self) -> anyhow::Result<Vec<u8>> {
         let mut body = Vec::new();
-        loop {
-            let line = self.line()?;
-            let size = usize::from_str_radix(line.split(';').next().unwrap_or(""), 16)
-                .with_context(|| format!("no chunk size: {line:?}"))?;
-            body.extend(self.bytes(size)?);
-            if size == 0 {
-                while !self.line()?.is_empty() {}
-                return Ok(body);
-            }
-            self.line()?;
+        while let Some(chunk) = self.chunk()? {
+            body.extend(chunk);
         }
+        Ok(body)
+    }
+
+    /// Sends a GET that leaves the connection open.
+    ///
+    /// # Errors
+    /// Fails if the connection is gone.
+    pub fn send_get(
+        &mut self,
+        host: SocketAddr,
+        target: &str,
+        headers: &[(&str, &str)],
+    ) -> anyhow::Result<()> {
+        let mut head = format!("GET {target} HTTP/1.1\r\nHost: {host}\r\n");
+        head.extend(
+            headers
+                .iter()
+                .flat_map(|(name, value)| [name, ": ", value, "\r\n"]),
+        );
+        self.send((head + "\r\n").as_bytes())
+    }
+
+    /// Whether a read would return at once.
+    ///
+    /// # Errors
+    /// Fails if the socket cannot be configured.
+    pub fn is_readable(&mut self) -> anyhow::Result<bool> {
+        self.reader.get_ref().set_nonblocking(true)?;
+        let would_block = self
+            .reader
+            .fill_buf()
+            .is_err_and(|error| error.kind() == std::io::ErrorKind::WouldBlock);
+        self.reader.get_ref().set_nonblocking(false)?;
+        Ok(!would_block)
+    }
+
+    /// Returns the socket and what was read beyond the head, for another protocol.
+    #[must_use]
+    pub fn upgrade(self) -> (TcpStream, Vec<u8>) {
+        let read = self.reader.buffer().to_vec();
+        (self.reader.into_inner(), read)
     }
 }
 

@@ -1,18 +1,22 @@
 //! A whole running system, a raw HTTP client, stand-in upstreams, Kafka clusters, other servers, and waiting for
 //! conditions. For tests only; everything is blocking and plain, so that a test reads as a list of steps.
 
+mod broker;
 pub mod http;
+mod install;
 pub mod kafka;
 mod kubernetes;
 pub mod otlp;
 pub mod released;
 mod server;
+pub mod sse;
 mod system;
 mod traffic;
 mod upstream;
 mod vault;
 mod wait;
 
+pub use broker::Broker;
 pub use kubernetes::{Kubernetes, ServiceAccount};
 pub use server::Server;
 pub use system::{CommandOutput, EdgeAddresses, Stopped, System};

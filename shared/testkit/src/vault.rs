@@ -13,6 +13,7 @@ use tempfile::TempDir;
 
 use crate::{
     TEST_TIMEOUT, eventually, http,
+    install::installed,
     kafka::{STDIN_BOUND_WRAPPER, own_address},
     wait_for,
 };
@@ -43,7 +44,7 @@ impl Vault {
     /// # Errors
     /// Fails if it cannot be installed or does not start.
     pub fn start() -> anyhow::Result<Self> {
-        let (program, directory, host) = (program()?, tempfile::tempdir()?, own_address());
+        let (program, directory, host) = (installed("vault")?, tempfile::tempdir()?, own_address());
         let free = (TcpListener::bind((host, 0))?, TcpListener::bind((host, 0))?);
         let (plain, tls) = (free.0.local_addr()?, free.1.local_addr()?);
         drop(free);
@@ -191,14 +192,6 @@ impl Drop for Vault {
         let _ = self.process.kill();
         let _ = self.process.wait();
     }
-}
-
-fn program() -> anyhow::Result<PathBuf> {
-    let script = concat!(env!("CARGO_MANIFEST_DIR"), "/../../deploy/setup-vault.sh");
-    let mut command = Command::new("sh");
-    let output = command.arg(script).stderr(Stdio::inherit()).output()?;
-    ensure!(output.status.success(), "Vault cannot be installed");
-    Ok(PathBuf::from(String::from_utf8(output.stdout)?.trim()))
 }
 
 fn configure(directory: &Path, plain: SocketAddr, tls: SocketAddr) -> anyhow::Result<()> {

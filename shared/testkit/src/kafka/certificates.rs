@@ -8,13 +8,13 @@ use rcgen::{
 };
 
 /// The CA that brokers and clients trust.
-pub(super) const AUTHORITY: &str = "ca.pem";
+pub(crate) const AUTHORITY: &str = "ca.pem";
 /// One certificate for all brokers, after its key.
-pub(super) const BROKERS: &str = "brokers.pem";
+pub(crate) const BROKERS: &str = "brokers.pem";
 /// The certificate of a client, after its key.
-pub(super) const CLIENT: &str = "client.pem";
+pub(crate) const CLIENT: &str = "client.pem";
 
-pub(super) fn write(directory: &Path, brokers: &[Ipv4Addr]) -> anyhow::Result<()> {
+pub(crate) fn write(directory: &Path, brokers: &[Ipv4Addr]) -> anyhow::Result<()> {
     let mut params = named("Kafka of a test", Vec::new())?;
     params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
     let authority = CertifiedIssuer::self_signed(params, KeyPair::generate()?)?;

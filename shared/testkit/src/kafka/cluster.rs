@@ -3,8 +3,8 @@
 use std::{
     fs,
     net::{Ipv4Addr, SocketAddr},
-    path::{Path, PathBuf},
-    process::{Command, Stdio},
+    path::PathBuf,
+    process::Stdio,
     sync::atomic::{AtomicU8, Ordering},
     time::Duration,
 };
@@ -17,7 +17,7 @@ use nix::{
 use tempfile::TempDir;
 
 use super::{broker::Broker, certificates, properties};
-use crate::{TEST_TIMEOUT, wait_for};
+use crate::{TEST_TIMEOUT, install::installed, wait_for};
 
 /// Timeout for a broker's first response.
 pub(super) const RESPONSE_TIMEOUT: Duration = Duration::from_secs(2);
@@ -222,13 +222,7 @@ impl Kafka {
 /// # Errors
 /// Fails if something cannot be downloaded.
 pub fn tools() -> anyhow::Result<PathBuf> {
-    let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../deploy/setup-kafka.sh");
-    let output = Command::new("sh")
-        .arg(script)
-        .stderr(Stdio::inherit())
-        .output()?;
-    ensure!(output.status.success(), "Kafka cannot be installed");
-    Ok(PathBuf::from(String::from_utf8(output.stdout)?.trim()))
+    installed("kafka")
 }
 
 /// Returns a unique loopback address, whose ports are all free.

@@ -2,7 +2,7 @@
 
 mod api;
 mod broker;
-mod certificates;
+pub(crate) mod certificates;
 mod cluster;
 mod properties;
 mod shared;

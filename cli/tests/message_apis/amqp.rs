@@ -1,0 +1,136 @@
+//! The `rabbitmq` endpoint, and the `solace` endpoint on other brokers of AMQP 1.0.
+
+use anyhow::ensure;
+use base64::{Engine as _, engine::general_purpose::STANDARD};
+use serde_json::{Value, json};
+use tidegate_testkit::{Broker, TEST_TIMEOUT, eventually, http};
+
+use super::fixture::{
+    Api, Edge, assert_keeps_messages, assert_round_trip, contents, numbers, security,
+};
+
+fn rabbitmq_api(name: &str, broker: &Broker, tls: bool) -> Api {
+    let own = json!({"serverHost": broker.host(), "serverPort": if tls { Broker::TLS_PORT } else { Broker::PORT }});
+    let side = json!({"enabled": true, "routingKey": "a.b", "exchange": {"name": name}});
+    Api::new(
+        name,
+        "rabbitmq",
+        &own,
+        &json!({"consumer": side, "producer": side, "security": security(broker, tls)}),
+    )
+}
+
+fn solace_api(name: &str, broker: &Broker, tls: bool, topic: &str) -> Api {
+    let (scheme, port) = if tls {
+        ("amqps", Broker::TLS_PORT)
+    } else {
+        ("amqp", Broker::PORT)
+    };
+    let own = json!({"url": format!("{scheme}://{}:{port}", broker.host())});
+    let side = json!({"enabled": true, "topics": [topic]});
+    Api::new(
+        name,
+        "solace",
+        &own,
+        &json!({"consumer": side, "producer": side, "security": security(broker, tls)}),
+    )
+}
+
+/// Calls RabbitMQ's HTTP API.
+fn manage(broker: &Broker, method: &str, path: &str, body: &Value) -> anyhow::Result<String> {
+    let login = format!(
+        "Basic {}",
+        STANDARD.encode(format!("{}:{}", Broker::USER, Broker::PASSWORD))
+    );
+    let headers = [
+        ("Authorization", &*login),
+        ("Content-Type", "application/json"),
+    ];
+    let address = (broker.host(), Broker::MANAGEMENT_PORT).into();
+    let response = http::request(
+        address,
+        method,
+        &format!("/api/{path}"),
+        &headers,
+        body.to_string().as_bytes(),
+    )?;
+    ensure!(response.status / 100 == 2, "{path}: {}", response.text());
+    Ok(response.text())
+}
+
+/// One test, because the broker takes long to start.
+#[test]
+fn rabbitmq_serves_both_protocols_and_keeps_messages_over_a_restart() -> anyhow::Result<()> {
+    let mut broker = Broker::rabbitmq()?;
+    let edge = Edge::start(&[
+        rabbitmq_api("plain", &broker, false),
+        rabbitmq_api("tls", &broker, true),
+        rabbitmq_api("wrong", &broker, false).shared("/security/auth/password", "wrong"),
+        solace_api("queue", &broker, true, "/queues/jobs"),
+    ])?;
+    assert_round_trip(&edge, "/plain")?;
+    assert_round_trip(&edge, "/tls")?;
+    assert_keeps_messages(&edge, "/plain")?;
+    assert_eq!(edge.post("/wrong", &[], "a")?.status, 500);
+
+    let mut stream = edge.subscribe("/tls", "other")?;
+    let message = json!({"routing_key": "a.b", "payload": "foreign", "payload_encoding": "string", "properties": {"headers": {"count": 7}}});
+    manage(&broker, "POST", "exchanges/%2F/tls/publish", &message)?;
+    let event = stream.event()?;
+    assert!(
+        event.data == "foreign" && event.comments.contains(&"count: 7".to_owned()),
+        "{event:?}"
+    );
+
+    exchanges_over_amqp_1(&edge, &broker)?;
+
+    edge.subscribe_and_leave("/plain", "durable")?;
+    edge.publish("/plain", "before")?;
+    broker.kill()?;
+    broker.resume()?;
+    eventually("the broker", TEST_TIMEOUT, || {
+        edge.publish("/plain", "after").map(|()| true)
+    })?;
+    assert_eq!(
+        contents(&edge.page("/plain?limit=2", "durable")?),
+        ["before", "after"]
+    );
+    Ok(())
+}
+
+fn exchanges_over_amqp_1(edge: &Edge, broker: &Broker) -> anyhow::Result<()> {
+    manage(broker, "PUT", "queues/%2F/jobs", &json!({"durable": true}))?;
+    assert_eq!(
+        edge.post("/queue", &[("Tenant", "acme")], "job")?.status,
+        202
+    );
+    let taking = json!({"count": 1, "ackmode": "ack_requeue_false", "encoding": "auto"});
+    let taken: Value =
+        serde_json::from_str(&manage(broker, "POST", "queues/%2F/jobs/get", &taking)?)?;
+    assert!(
+        taken[0]["payload"] == "job" && taken[0]["properties"]["headers"]["tenant"] == "acme",
+        "{taken}"
+    );
+
+    numbers(0..100)
+        .iter()
+        .try_for_each(|number| edge.publish("/queue", number))?;
+    assert_eq!(
+        edge.subscribe("/queue", "me")?.messages(100)?,
+        numbers(0..100)
+    );
+    Ok(())
+}
+
+#[test]
+#[ignore = "downloads Artemis; make peers runs it"]
+fn solace_topics_work_on_artemis() -> anyhow::Result<()> {
+    let broker = Broker::artemis()?;
+    let wrong =
+        solace_api("wrong", &broker, false, "news").shared("/security/auth/password", "wrong");
+    let edge = Edge::start(&[solace_api("news", &broker, false, "news/sport"), wrong])?;
+    assert_round_trip(&edge, "/news")?;
+    assert_keeps_messages(&edge, "/news")?;
+    assert_eq!(edge.post("/wrong", &[], "a")?.status, 500);
+    Ok(())
+}

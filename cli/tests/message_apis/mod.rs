@@ -1,0 +1,11 @@
+//! Message APIs: HTTP, SSE and WebSocket clients in front of real brokers.
+
+mod amqp;
+mod entrypoints;
+mod fixture;
+mod flows;
+mod kafka;
+mod kafka_delivery;
+mod lifecycle;
+mod mqtt;
+mod telemetry;

@@ -1,0 +1,107 @@
+//! The `mqtt5` endpoint, on Mosquitto.
+
+use std::collections::BTreeSet;
+
+use serde_json::json;
+use tidegate_testkit::{Broker, TEST_TIMEOUT, eventually};
+
+use super::fixture::{Api, Edge, assert_keeps_messages, assert_round_trip, numbers, security};
+
+fn mqtt_api(name: &str, broker: &Broker, tls: bool) -> Api {
+    let own = json!({"serverHost": broker.host(), "serverPort": if tls { Broker::TLS_PORT } else { Broker::PORT }});
+    let side = json!({"enabled": true, "topic": name});
+    Api::new(
+        name,
+        "mqtt5",
+        &own,
+        &json!({"consumer": side, "producer": side, "security": security(broker, tls)}),
+    )
+}
+
+#[test]
+fn messages_pass_with_and_without_tls() -> anyhow::Result<()> {
+    let broker = Broker::mosquitto()?;
+    let wrong = mqtt_api("wrong", &broker, false).shared("/security/auth/password", "wrong");
+    let edge = Edge::start(&[
+        mqtt_api("plain", &broker, false),
+        mqtt_api("tls", &broker, true),
+        wrong,
+    ])?;
+    assert_round_trip(&edge, "/plain")?;
+    assert_round_trip(&edge, "/tls")?;
+    assert_keeps_messages(&edge, "/plain")?;
+    assert_eq!(edge.post("/wrong", &[], "a")?.status, 500);
+    Ok(())
+}
+
+#[test]
+fn other_clients_see_the_same_messages_and_a_request_cannot_add_wildcards() -> anyhow::Result<()> {
+    let broker = Broker::mosquitto()?;
+    let topic = "rooms/{#request.params['room'][0]}";
+    let rooms = mqtt_api("rooms", &broker, false)
+        .shared("/consumer/topic", topic)
+        .shared("/producer/topic", topic);
+    let edge = Edge::start(&[rooms.shared("/producer/retained", true)])?;
+    let mut stream = edge.subscribe("/rooms?room=hall", "me")?;
+    broker.mqtt_client(
+        "mosquitto_pub",
+        &[
+            "-t",
+            "rooms/hall",
+            "-m",
+            "21",
+            "-D",
+            "publish",
+            "user-property",
+            "unit",
+            "C",
+        ],
+    )?;
+    let event = stream.event()?;
+    assert!(
+        event.data == "21" && event.comments.contains(&"unit: C".to_owned()),
+        "{event:?}"
+    );
+
+    edge.publish("/rooms?room=attic", "17")?;
+    let retained = broker.mqtt_client(
+        "mosquitto_sub",
+        &["-t", "rooms/#", "-v", "-C", "1", "-W", "120"],
+    )?;
+    assert_eq!(retained, "rooms/attic 17\n");
+    assert!(edge.subscribe("/rooms?room=+", "me").is_err());
+    Ok(())
+}
+
+#[test]
+fn connections_of_one_client_share_its_messages() -> anyhow::Result<()> {
+    let broker = Broker::mosquitto()?;
+    let edge = Edge::start(&[mqtt_api("news", &broker, false).qos("none")])?;
+    let mut streams = [
+        edge.subscribe("/news", "me")?,
+        edge.subscribe("/news", "me")?,
+    ];
+    numbers(0..10)
+        .iter()
+        .try_for_each(|number| edge.publish("/news", number))?;
+    let shares = [streams[0].messages(5)?, streams[1].messages(5)?];
+    assert_eq!(BTreeSet::from_iter(shares.concat()).len(), 10, "{shares:?}");
+    Ok(())
+}
+
+#[test]
+fn a_stream_outlasts_a_broker_restart() -> anyhow::Result<()> {
+    let mut broker = Broker::mosquitto()?;
+    let edge = Edge::start(&[mqtt_api("news", &broker, false).shared("/reconnectAttempts", 10)])?;
+    let mut stream = edge.subscribe("/news", "me")?;
+    edge.publish("/news", "before")?;
+    assert_eq!(stream.messages(1)?, ["before"]);
+    broker.kill()?;
+    assert_eq!(edge.post("/news", &[], "lost")?.status, 500);
+    broker.resume()?;
+    // The broker has lost the session, and with it what is published before the edge has subscribed again.
+    eventually("a message after the restart", TEST_TIMEOUT, || {
+        edge.publish("/news", "after")?;
+        Ok(stream.block()?.is_some_and(|event| event.data == "after"))
+    })
+}
