@@ -6,6 +6,7 @@
 mod control;
 mod http;
 mod kafka;
+mod messages;
 mod page;
 mod peer;
 mod process;
@@ -30,6 +31,8 @@ enum Subject {
     },
     /// Kafka gateway against direct broker access and Kroxylicious
     Kafka,
+    /// Message APIs against a bridge on Vert.x and the Java Kafka client
+    Messages,
     /// Control plane: against etcd, with many edges, and with a large data set
     Control {
         /// Parts to measure (default: all).
@@ -43,6 +46,7 @@ fn main() -> anyhow::Result<()> {
     match Arguments::parse().subject {
         Subject::Http { task } => http::run(task),
         Subject::Kafka => kafka::run(),
+        Subject::Messages => messages::run(),
         Subject::Control { parts, extent } => control::run(&parts, &extent),
     }
 }

@@ -27,9 +27,19 @@ fn ticks_per_second() -> anyhow::Result<f64> {
 
 /// Resident memory of a process, in MiB.
 pub(crate) fn resident_mib(pid: u32) -> anyhow::Result<f64> {
+    Ok(status_field(pid, "VmRSS:")? / 1024.0)
+}
+
+/// Number of threads of a process.
+pub(crate) fn threads(pid: u32) -> anyhow::Result<f64> {
+    status_field(pid, "Threads:")
+}
+
+fn status_field(pid: u32, name: &str) -> anyhow::Result<f64> {
     let status = fs::read_to_string(format!("/proc/{pid}/status"))?;
-    let line = status.lines().find_map(|line| line.strip_prefix("VmRSS:"));
-    let kib = line.and_then(|line| line.split_whitespace().next());
-    let kib: f64 = kib.context("status has VmRSS")?.parse()?;
-    Ok(kib / 1024.0)
+    let line = status.lines().find_map(|line| line.strip_prefix(name));
+    let number = line.and_then(|line| line.split_whitespace().next());
+    Ok(number
+        .with_context(|| format!("status has {name}"))?
+        .parse()?)
 }

@@ -29,6 +29,8 @@ pub(crate) struct Target {
     address: SocketAddr,
     path: String,
     headers: Vec<(String, String)>,
+    /// A script for wrk.
+    script: Option<&'static str>,
     pid: u32,
 }
 
@@ -40,6 +42,7 @@ impl Target {
             address,
             path: path.to_owned(),
             headers: Vec::new(),
+            script: None,
             pid,
         }
     }
@@ -64,6 +67,12 @@ impl Target {
 
     pub(crate) fn with_header(mut self, name: &str, value: &str) -> Self {
         self.headers.push((name.to_owned(), value.to_owned()));
+        self
+    }
+
+    /// Returns the same target for POST requests with 1 KiB.
+    pub(crate) fn posting(mut self) -> Self {
+        self.script = Some(concat!(env!("CARGO_MANIFEST_DIR"), "/src/http/post.lua"));
         self
     }
 
@@ -124,6 +133,7 @@ impl Benchmark for Target {
         let before = process::cpu_us(self.pid)?;
         let mut command = Command::new("wrk");
         command.args(["-t1", "-c", CONNECTIONS, "-d", DURATION, "--latency"]);
+        command.args(self.script.iter().flat_map(|script| ["-s", script]));
         command.args(self.header_arguments()).arg(self.url());
         let output = command.output().context("wrk is missing: make setup")?;
         let cpu_us = process::cpu_us(self.pid)? - before;

@@ -12,4 +12,5 @@ mod report;
 mod run;
 mod tracing;
 
+pub(crate) use load::Target;
 pub(crate) use run::{Task, run};

@@ -1,0 +1,7 @@
+//! Compares message APIs with a bridge on Vert.x and the Java Kafka client.
+
+mod gateways;
+mod load;
+mod run;
+
+pub(crate) use run::run;
