@@ -45,7 +45,8 @@ def topics():
     """Creates, describes, changes and grows topics."""
     orders = name("orders")
     admin.create_topics({orders: {"num_partitions": 3}, name("spare"): {"num_partitions": 1}}, wait_for_metadata=True)
-    admin.alter_configs([ConfigResource("TOPIC", orders, {"max.message.bytes": "2000000"})])
+    # The client would check the name with any broker, also one that does not know the topic yet.
+    admin.alter_configs([ConfigResource("TOPIC", orders, {"max.message.bytes": "2000000"})], raise_on_unknown=False)
     admin.create_partitions({name("spare"): 5})
 
     def look():

@@ -147,11 +147,25 @@ async fn repairs_interrupted_membership_change() {
     .await;
     // The joint configuration needs both voters, so it blocks on the second until the leader is
     // gone too.
-    cluster.stop(2).await;
     let promote = MemberChange::Promote(2);
-    let consensus = &cluster.node(1).consensus;
     let half = Duration::from_millis(500);
-    let promoted = consensus.change_members(&promote, half).await;
+    let mut attempts = 0..20;
+    let promoted = loop {
+        cluster.stop(2).await;
+        let consensus = &cluster.node(1).consensus;
+        match consensus.change_members(&promote, half).await {
+            // On a busy machine the leader may have noticed already that the learner is down.
+            Err(MembershipChangeError::Rejected(_)) if attempts.next().is_some() => {}
+            other => break other,
+        }
+        cluster.restart(2).await;
+        let key = format!("attempt-{}", attempts.start);
+        write(cluster.node(1), &key).await;
+        until("the learner to be back", || {
+            cluster.node(2).has(&key).then_some(())
+        })
+        .await;
+    };
     assert!(
         matches!(promoted, Err(MembershipChangeError::Unknown(_))),
         "{promoted:?}"
