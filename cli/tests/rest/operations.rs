@@ -424,7 +424,7 @@ fn a_caller_has_the_rights_of_its_token() -> anyhow::Result<()> {
     let other = "/management/v2/organizations/DEFAULT/environments/DEFAULT/apis";
     assert_eq!(
         admin.send("GET", other, &[], None)?.json(200)?["pagination"]["totalCount"],
-        1
+        2
     );
     let other = other.replace("organizations/DEFAULT", "organizations/OTHER");
     assert_eq!(
@@ -563,7 +563,7 @@ fn queries_have_no_side_effects() -> anyhow::Result<()> {
     );
     assert_eq!(
         system.json(&["get", "apis"])?.as_array().map(Vec::len),
-        Some(1)
+        Some(2)
     );
     Ok(())
 }

@@ -160,12 +160,12 @@ fn omits_stopped_planless_and_non_http_apis() {
     stopped.started = false;
     let mut planless = definition("planless", "/2");
     planless["plans"][0]["status"] = json!("closed");
-    let mut message = definition("message", "/3");
-    message["type"] = json!("message");
+    let mut native = definition("native", "/3");
+    native["type"] = json!("native");
     let objects = vec![
         Arc::new(stopped),
         object(planless),
-        object(message),
+        object(native),
         object(definition("served", "/4")),
     ];
     let compiled = compile(&snapshot(objects, vec![]), None, &node(&[]));

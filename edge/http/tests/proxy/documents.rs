@@ -308,7 +308,10 @@ fn rejection_names_unsupported_construct() {
     let base = include_str!("../documents/operator.yaml");
     let steps = "request:\n            - policy: ai-prompt-guard\n";
     let cases = [
-        (base.replace("type: PROXY", "type: MESSAGE"), "type"),
+        (
+            base.replace("type: PROXY", "type: MESSAGE"),
+            "endpointGroups[0].type",
+        ),
         (
             base.replace("\"KEY_LESS\"", "\"[[ secret `shop/security` ]]\""),
             "plans[0].security.type",

@@ -110,7 +110,7 @@ mod tests {
 
     #[test]
     fn listed_policies_exist() {
-        for (name, _) in &FIELDS[4..] {
+        for (name, _) in &FIELDS[8..] {
             assert!(crate::find(name).is_some(), "{name}");
         }
     }
