@@ -73,6 +73,11 @@ fn rabbitmq_serves_both_protocols_and_keeps_messages_over_a_restart() -> anyhow:
     assert_keeps_messages(&edge, "/plain")?;
     assert_eq!(edge.post("/wrong", &[], "a")?.status, 500);
 
+    assert_eq!(
+        edge.post("/plain", &[], &"x".repeat(1_000_001))?.status,
+        413
+    );
+
     let mut stream = edge.subscribe("/tls", "other")?;
     let message = json!({"routing_key": "a.b", "payload": "foreign", "payload_encoding": "string", "properties": {"headers": {"count": 7}}});
     manage(&broker, "POST", "exchanges/%2F/tls/publish", &message)?;

@@ -123,3 +123,15 @@ fn impossible_combinations_are_reported_and_not_deployed() -> anyhow::Result<()>
     }
     Ok(())
 }
+
+#[test]
+fn a_page_ends_before_the_request_times_out() -> anyhow::Result<()> {
+    let system = System::start_with(
+        TIDEGATE,
+        &["--no-sample"],
+        &[("TIDEGATE_REQUEST_TIMEOUT", "10s")],
+    )?;
+    let edge = Edge::of(system, &[Api::idle("idle")])?;
+    assert_eq!(edge.page("/idle", "me")?["items"], json!([]));
+    Ok(())
+}

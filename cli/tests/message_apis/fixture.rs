@@ -22,7 +22,7 @@ pub(super) struct Api(pub(super) Value);
 impl Api {
     pub(super) fn new(name: &str, kind: &str, own: &Value, shared: &Value) -> Self {
         let entrypoints = json!([
-            {"type": "http-get", "configuration": {"headersInPayload": true, "metadataInPayload": true, "messagesLimitDurationMs": 25_000}},
+            {"type": "http-get", "configuration": {"headersInPayload": true, "metadataInPayload": true, "messagesLimitDurationMs": 60_000}},
             {"type": "sse", "configuration": {"headersAsComment": true, "metadataAsComment": true, "heartbeatIntervalInMs": 2000}},
             {"type": "websocket"},
             {"type": "http-post", "configuration": {"requestHeadersToMessage": true}},

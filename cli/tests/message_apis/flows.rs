@@ -1,7 +1,7 @@
 //! Policies on messages, and on the requests of message APIs.
 
 use serde_json::{Value, json};
-use tidegate_testkit::http;
+use tidegate_testkit::{TEST_TIMEOUT, http, sse::EventStream, wait_for};
 
 use super::fixture::{Api, Edge, contents};
 use crate::secrets::fixture::step;
@@ -90,13 +90,28 @@ fn requests_have_policies_cors_and_response_templates() -> anyhow::Result<()> {
     }));
 
     let origin = "https://shop.example";
-    let stream =
-        tidegate_testkit::sse::EventStream::open(edge.address, "/idle", &[("Origin", origin)])?;
+    let stream = EventStream::open(edge.address, "/idle", &[("Origin", origin)])?;
     assert!(
         stream
             .headers
             .contains(&("access-control-allow-origin".into(), origin.into())),
         "{stream:?}"
     );
+    Ok(())
+}
+
+#[test]
+fn a_heartbeat_has_the_position_beyond_filtered_messages() -> anyhow::Result<()> {
+    let filter = step(
+        "message-filtering",
+        &json!({"filter": "{#message.id == 'none'}"}),
+    );
+    let endless = Api::new("news", "mock", &json!({"messageInterval": 50}), &json!({}));
+    let edge = Edge::start(&[endless.qos("at-least-once").steps("subscribe", &[filter])])?;
+    let mut stream = edge.subscribe("/news", "me")?;
+    let heartbeat = wait_for("a position", TEST_TIMEOUT, || {
+        Ok(stream.block()?.filter(|event| !event.id.is_empty()))
+    })?;
+    assert_eq!((&*heartbeat.kind, &*heartbeat.data), ("", ""));
     Ok(())
 }

@@ -192,7 +192,13 @@ fn a_cursor_resumes_all_partitions_and_a_bad_one_is_rejected() -> anyhow::Result
     let mut resumed = EventStream::open(edge.address, "/news", &[("Last-Event-ID", cursor)])?;
     assert_eq!(with_first(resumed.messages(18)?), numbers(0..30));
 
-    for bad in ["x", "paged@0#999", "paged@9#1", "unchosen@0#0"] {
+    for bad in [
+        "x",
+        "paged@0#999",
+        "paged@9#1",
+        "paged@0#1~other",
+        "unchosen@0#0",
+    ] {
         let response = http::get(
             edge.address,
             &format!("/news?cursor={}", STANDARD.encode(bad)),

@@ -221,3 +221,31 @@ fn a_client_that_does_not_read_holds_back_only_itself() -> anyhow::Result<()> {
     assert!((1..COUNT as u64 / 2).contains(&taken), "{taken}");
     Ok(())
 }
+
+#[test]
+fn a_cursor_holds_while_a_broken_connection_still_has_the_partition() -> anyhow::Result<()> {
+    let cluster = Cluster::shared("broken", 1)?;
+    cluster.run("produce 0 3 1")?;
+    let edge = Edge::start(&[kafka_api("news", &cluster).qos("at-least-once")])?;
+    let identifier = "broken";
+    let mut broken = edge.subscribe("/news", identifier)?;
+    let last_seen = broken.event()?.id;
+    broken.messages(2)?;
+    let mut resumed = EventStream::open(
+        edge.address,
+        "/news",
+        &[(CLIENT, identifier), ("Last-Event-ID", &last_seen)],
+    )?;
+    // The first position comes once it has joined, with or without the partition.
+    let first = wait_for("a position", TEST_TIMEOUT, || {
+        Ok(resumed.block()?.filter(|event| !event.id.is_empty()))
+    })?;
+    drop(broken);
+    let next = if first.kind == "message" {
+        first
+    } else {
+        resumed.event()?
+    };
+    assert_eq!(next.data, "1");
+    Ok(())
+}

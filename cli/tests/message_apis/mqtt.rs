@@ -74,7 +74,7 @@ fn other_clients_see_the_same_messages_and_a_request_cannot_add_wildcards() -> a
 }
 
 #[test]
-fn connections_of_one_client_share_its_messages() -> anyhow::Result<()> {
+fn connections_without_a_session_share_the_messages_of_their_client() -> anyhow::Result<()> {
     let broker = Broker::mosquitto()?;
     let edge = Edge::start(&[mqtt_api("news", &broker, false).qos("none")])?;
     let mut streams = [
@@ -86,6 +86,21 @@ fn connections_of_one_client_share_its_messages() -> anyhow::Result<()> {
         .try_for_each(|number| edge.publish("/news", number))?;
     let shares = [streams[0].messages(5)?, streams[1].messages(5)?];
     assert_eq!(BTreeSet::from_iter(shares.concat()).len(), 10, "{shares:?}");
+    Ok(())
+}
+
+#[test]
+fn a_session_belongs_to_the_newest_request_and_loses_nothing() -> anyhow::Result<()> {
+    let broker = Broker::mosquitto()?;
+    let edge = Edge::start(&[mqtt_api("news", &broker, false)])?;
+    let mut older = edge.subscribe("/news", "me")?;
+    let mut newer = edge.subscribe("/news", "me")?;
+    let event = older.event()?;
+    assert!(event.data.contains("SESSION_TAKEN_OVER"), "{event:?}");
+    numbers(0..4)
+        .iter()
+        .try_for_each(|number| edge.publish("/news", number))?;
+    assert_eq!(newer.messages(4)?, numbers(0..4));
     Ok(())
 }
 

@@ -1,7 +1,7 @@
 //! The cached brokers, topics and partition leaders of a cluster.
 
 use std::{
-    cell::RefCell,
+    cell::{Ref, RefCell},
     collections::{BTreeMap, HashMap},
     time::Duration,
 };
@@ -27,9 +27,12 @@ pub(crate) const USUAL_AGE: Duration = Duration::from_secs(30);
 pub(crate) const FRESH: Duration = Duration::from_millis(40);
 /// The cache is emptied beyond this many topics, since requests can choose them.
 const TOPICS_MAX: usize = 10_000;
+/// How much of the cluster's ID a cursor has.
+const CLUSTER_TAG_BYTES: usize = 8;
 
 #[derive(Debug, Default)]
 pub(crate) struct MetadataCache {
+    cluster: RefCell<String>,
     brokers: RefCell<BTreeMap<i32, Address>>,
     topics: RefCell<HashMap<TopicName, Topic>>,
     /// The names of all topics, for patterns.
@@ -46,6 +49,26 @@ struct Topic {
 }
 
 impl MetadataCache {
+    /// Returns the end of the cluster's ID, which is random and so tells clusters apart.
+    pub(crate) fn cluster(&self) -> Ref<'_, String> {
+        self.cluster.borrow()
+    }
+
+    /// Returns the first partition from `start` on, in a circle, that has a leader; else `start`.
+    pub(crate) fn next_with_leader(&self, topic: &TopicName, start: i32, count: i32) -> i32 {
+        let has_leader = |index: &i32| {
+            self.leader(&Partition {
+                topic: topic.clone(),
+                index: *index,
+            })
+            .is_ok()
+        };
+        (start..count)
+            .chain(0..start)
+            .find(has_leader)
+            .unwrap_or(start)
+    }
+
     pub(crate) fn brokers(&self) -> Vec<Address> {
         self.brokers.borrow().values().cloned().collect()
     }
@@ -96,6 +119,10 @@ impl MetadataCache {
     }
 
     fn store_brokers(&self, response: &MetadataResponse) {
+        let id = response.cluster_id.as_deref().unwrap_or_default();
+        self.cluster.replace(
+            id[id.floor_char_boundary(id.len().saturating_sub(CLUSTER_TAG_BYTES))..].to_owned(),
+        );
         let brokers = response.brokers.iter();
         self.brokers.replace(
             brokers

@@ -18,10 +18,14 @@ pub struct Partition {
 /// The offset of the next record to read, by partition.
 pub(crate) type Offsets = BTreeMap<Partition, i64>;
 
-/// The last record that was read in each partition, written as `orders@0#41,1#7;audit@2#900`. In a partition where none
-/// was read, the offset is the one before the start, which may be -1.
+/// The last record that was read in each partition, written as `orders@0#41,1#7;audit@2#900~CLUSTER`. In a partition where
+/// none was read, the offset is the one before the start, which may be -1.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Cursor(pub(crate) Offsets);
+pub struct Cursor {
+    pub(crate) offsets: Offsets,
+    /// The end of the ID of the cluster that it is for. Gravitee's message IDs lack it.
+    pub(crate) cluster: Option<String>,
+}
 
 pub(crate) fn topic_name(name: &str) -> TopicName {
     TopicName(name.to_owned().into())
@@ -45,10 +49,11 @@ pub(crate) fn by_topic<'p, P, T>(
         .collect()
 }
 
-/// Writes sorted partitions, each with the offset of its next record, as a [`Cursor`].
+/// Writes partitions, each with the offset of its next record, as a [`Cursor`]; nothing if there is none.
 pub(crate) fn write_cursor<'p>(
     out: &mut impl fmt::Write,
     offsets: impl Iterator<Item = (&'p Partition, i64)>,
+    cluster: &str,
 ) -> fmt::Result {
     let mut topic = None;
     for (partition, next) in offsets {
@@ -59,7 +64,7 @@ pub(crate) fn write_cursor<'p>(
         }
         write!(out, "{}#{}", partition.index, next - 1)?;
     }
-    Ok(())
+    topic.map_or(Ok(()), |_| write!(out, "~{cluster}"))
 }
 
 impl fmt::Display for Partition {
@@ -72,8 +77,13 @@ impl FromStr for Cursor {
     type Err = ClientError;
 
     fn from_str(text: &str) -> Result<Self, ClientError> {
+        let (text, cluster) = text
+            .split_once('~')
+            .map_or((text, None), |(text, cluster)| {
+                (text, Some(cluster.to_owned()))
+            });
         parse(text)
-            .map(Self)
+            .map(|offsets| Self { offsets, cluster })
             .ok_or_else(|| ClientError::InvalidCursor("it is not the ID of a message".into()))
     }
 }
@@ -108,13 +118,14 @@ mod tests {
 
     #[test]
     fn a_cursor_survives_a_round_trip() {
-        let text = "audit@2#900;orders@0#41,1#-1";
-        let Cursor(offsets) = text.parse().unwrap();
+        let text = "audit@2#900;orders@0#41,1#-1~abc";
+        let Cursor { offsets, cluster } = text.parse().unwrap();
         assert_eq!(Vec::from_iter(offsets.values().copied()), [901, 42, 0]);
         let mut written = String::new();
         write_cursor(
             &mut written,
             offsets.iter().map(|(partition, next)| (partition, *next)),
+            &cluster.unwrap(),
         )
         .unwrap();
         assert_eq!(written, text);

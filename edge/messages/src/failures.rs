@@ -28,11 +28,14 @@ impl From<EndpointError> for Box<Failure> {
     fn from(error: EndpointError) -> Self {
         let internal = StatusCode::INTERNAL_SERVER_ERROR;
         let mut failure = match &error {
-            EndpointError::Unreachable(_)
-            | EndpointError::Disconnected(_)
-            | EndpointError::SessionTakenOver => {
+            EndpointError::Unreachable(_) | EndpointError::Disconnected(_) => {
                 failure(internal, CONNECTION_FAILED, "Endpoint connection failed")
             }
+            EndpointError::SessionTakenOver => failure(
+                StatusCode::CONFLICT,
+                "SESSION_TAKEN_OVER",
+                "Another request with this client identifier has subscribed",
+            ),
             EndpointError::Rejected(_) => failure(
                 internal,
                 "FAILURE_ENDPOINT_REJECTED",

@@ -23,6 +23,8 @@ pub struct WorkerParts {
     pub access_log: Option<AccessLog>,
     /// The largest message, in either direction.
     pub message_bytes_max: usize,
+    /// The time until the head of a response, if it is limited.
+    pub request_timeout: Option<std::time::Duration>,
 }
 
 /// Serves the requests of message APIs on one thread, and owns that thread's connections to brokers.

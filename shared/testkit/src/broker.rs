@@ -67,7 +67,7 @@ impl Broker {
         })
     }
 
-    /// Starts RabbitMQ, which speaks AMQP 0-9-1 and 1.0.
+    /// Starts RabbitMQ, which speaks AMQP 0-9-1 and 1.0, and takes messages of up to 1,000,000 bytes.
     ///
     /// # Errors
     /// Fails if it cannot be installed or does not start.
@@ -101,7 +101,8 @@ impl Broker {
                     Self::USER,
                     Self::PASSWORD
                 ),
-                "distribution.listener.interface = 127.0.0.1\n".to_owned(),
+                "distribution.listener.interface = 127.0.0.1\nmax_message_size = 1000000\n"
+                    .to_owned(),
             ];
             fs::write(directory.join("rabbitmq.conf"), settings.join("\n"))?;
             Ok(fs::write(

@@ -99,6 +99,7 @@ impl Gateway {
             access_log: parts.access_log.clone(),
             message_bytes_max: usize::try_from(context.settings.content_bytes_max)
                 .unwrap_or(usize::MAX),
+            request_timeout: context.settings.request_timeout,
         });
         Self {
             messages,

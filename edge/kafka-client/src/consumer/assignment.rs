@@ -27,6 +27,8 @@ pub(super) struct Assignment {
     pub(super) epoch: u64,
     /// Sorted. A position in it is called a slot.
     pub(super) partitions: Vec<(Partition, Ledger)>,
+    /// The part of its cursor that names partitions of other members.
+    pub(super) unassigned: Offsets,
     /// Whether records may be delivered; false during a rebalance.
     pub(super) is_active: bool,
     /// Why the membership has ended.
@@ -41,7 +43,8 @@ impl Shared {
 }
 
 impl Assignment {
-    pub(super) fn replace(&mut self, offsets: Offsets) {
+    pub(super) fn replace(&mut self, offsets: Offsets, unassigned: Offsets) {
+        self.unassigned = unassigned;
         self.partitions = offsets
             .into_iter()
             .map(|(partition, offset)| (partition, Ledger::new(offset)))

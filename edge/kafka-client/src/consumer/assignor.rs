@@ -36,18 +36,25 @@ pub(super) fn assign(
 }
 
 pub(super) fn write_subscription(partitions: &[Partition]) -> Bytes {
-    write(partitions, |_, _| {})
+    let mut out = write(partitions, |_, _| {});
+    // The user data is the number of partitions: a member that rejoins starts a rebalance only if its subscription differs.
+    out.put_i32(4);
+    put_count(&mut out, partitions.len());
+    out.into()
 }
 
 pub(super) fn write_assignment(partitions: &[Partition]) -> Bytes {
-    write(partitions, |out, indexes| {
+    let mut out = write(partitions, |out, indexes| {
         put_count(out, indexes.len());
         indexes.iter().for_each(|index| out.put_i32(*index));
-    })
+    });
+    // No user data.
+    out.put_i32(-1);
+    out.into()
 }
 
 /// Writes a list of topics, each followed by what `after_name` makes of its partitions.
-fn write(partitions: &[Partition], after_name: impl Fn(&mut Vec<u8>, &[i32])) -> Bytes {
+fn write(partitions: &[Partition], after_name: impl Fn(&mut Vec<u8>, &[i32])) -> Vec<u8> {
     let topics = by_topic(
         partitions
             .iter()
@@ -62,9 +69,7 @@ fn write(partitions: &[Partition], after_name: impl Fn(&mut Vec<u8>, &[i32])) ->
         out.put_slice(name.as_bytes());
         after_name(&mut out, &indexes);
     }
-    // No user data.
-    out.put_i32(-1);
-    out.into()
+    out
 }
 
 fn put_count(out: &mut Vec<u8>, count: usize) {

@@ -103,9 +103,14 @@ impl Membership {
             // Otherwise the next member would start at the end again, and miss what arrived in between.
             shared.group.commit(&uncommitted).await?;
         }
-        self.start.seeks.clear();
+        // The member that has the other partitions may be this client's broken connection, which acknowledges messages
+        // that never arrive.
+        let may_repeat = shared.commits == Commits::AfterAcknowledgement;
+        self.start
+            .seeks
+            .retain(|partition, _| may_repeat && !offsets.contains_key(partition));
         self.committed.clone_from(&offsets);
-        shared.update(|assignment| assignment.replace(offsets));
+        shared.update(|assignment| assignment.replace(offsets, self.start.seeks.clone()));
         Ok(())
     }
 

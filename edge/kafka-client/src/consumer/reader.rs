@@ -137,14 +137,20 @@ impl Consumer {
     /// Returns its position as the text of a [`Cursor`](crate::Cursor); empty if it has no partition.
     pub fn cursor(&self) -> String {
         let assignment = self.handle.shared.assignment.borrow();
+        let assigned = assignment
+            .partitions
+            .iter()
+            .map(|(partition, ledger)| (partition, ledger.position));
+        let unassigned = assignment
+            .unassigned
+            .iter()
+            .map(|(partition, offset)| (partition, *offset));
         let mut text = String::with_capacity(64);
         // Writing to a string does not fail.
         let _ = write_cursor(
             &mut text,
-            assignment
-                .partitions
-                .iter()
-                .map(|(partition, ledger)| (partition, ledger.position)),
+            assigned.chain(unassigned),
+            &self.handle.shared.client.metadata.cluster(),
         );
         text
     }

@@ -13,7 +13,7 @@ use tidegate_model::api::OffsetReset;
 
 use super::{Commits, ConsumerOptions, assignment::Shared};
 use crate::{
-    Client, ClientError, Partition,
+    Client, ClientError, Cursor, Partition,
     client::REQUEST_TIMEOUT,
     error::check,
     metadata::FRESH,
@@ -52,8 +52,8 @@ impl Start {
         };
         match &options.cursor {
             Some(cursor) => {
-                check_cursor(client, &cursor.0, partitions).await?;
-                start.seeks.clone_from(&cursor.0);
+                check_cursor(client, cursor, partitions).await?;
+                start.seeks.clone_from(&cursor.offsets);
             }
             None if options.offset_reset == OffsetReset::Latest => {
                 start.latest = list_offsets(client, partitions, LATEST).await?
@@ -99,9 +99,20 @@ impl Start {
 
 async fn check_cursor(
     client: &Client,
-    cursor: &Offsets,
+    Cursor {
+        offsets: cursor,
+        cluster,
+    }: &Cursor,
     partitions: &[Partition],
 ) -> Result<(), ClientError> {
+    if cluster
+        .as_ref()
+        .is_some_and(|cluster| *cluster != *client.metadata.cluster())
+    {
+        return Err(ClientError::InvalidCursor(
+            "it is for another cluster".into(),
+        ));
+    }
     let named: Vec<_> = cursor.keys().cloned().collect();
     if named
         .iter()

@@ -175,10 +175,14 @@ impl TopicSender {
     /// Splits records into batches by partition, and those that do not fit.
     fn split(&mut self, records: Vec<Pending>, count: i32) -> (BTreeMap<i32, Batch>, Vec<Pending>) {
         self.round = self.round.wrapping_add(1);
+        let keyless =
+            self.client
+                .metadata
+                .next_with_leader(&self.topic, self.round.rem_euclid(count), count);
         let (mut batches, mut deferred) = (BTreeMap::<i32, Batch>::new(), Vec::new());
         for pending in records {
             let key = pending.record.key.as_ref();
-            let index = key.map_or(self.round.rem_euclid(count), |key| partition_of(key, count));
+            let index = key.map_or(keyless, |key| partition_of(key, count));
             let batch = batches.entry(index).or_default();
             let bytes = batch.bytes + pending.bytes();
             batch.is_closed |=

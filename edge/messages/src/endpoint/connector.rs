@@ -61,8 +61,6 @@ pub(crate) struct SubscribeRequest<'a> {
     pub(crate) cursor: Option<&'a str>,
     /// Whether the client polls. With a cursor it then owns its position, and the broker's is left alone.
     pub(crate) is_polling: bool,
-    /// Whether a newer connection of the same client has taken over its session.
-    pub(crate) is_displaced: bool,
     /// The attributes of the request.
     pub(crate) attributes: &'a Attributes,
 }
@@ -152,10 +150,7 @@ impl Receipt {
 impl EndpointError {
     /// Whether another endpoint, or this one later, may succeed.
     pub(crate) fn is_outage(&self) -> bool {
-        matches!(
-            self,
-            Self::Unreachable(_) | Self::Disconnected(_) | Self::SessionTakenOver
-        )
+        matches!(self, Self::Unreachable(_) | Self::Disconnected(_))
     }
 
     pub(super) fn unreachable(cause: impl Display) -> Self {

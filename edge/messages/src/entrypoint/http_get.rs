@@ -50,6 +50,7 @@ pub(super) async fn serve(
     let bytes_max = worker.parts.message_bytes_max;
     tokio::select! {
         result = collect(&mut events, &mut page, &mut receipts, bytes_max) => result?,
+        () = tokio::time::sleep(time_left(worker, exchange)) => {}
         // To a client that must reconnect, the messages so far are a page like any other.
         reason = &mut request.closing => if reason == CloseReason::Unauthorized {
             return Err(unauthorized());
@@ -82,6 +83,22 @@ pub(super) async fn serve(
     Ok(MessageResponse::Complete(Some(Box::new(move || {
         receipts.into_iter().for_each(Receipt::acknowledge)
     }))))
+}
+
+/// Returns how long a page may still be collected. The request must not time out, because it may hold messages that are
+/// acknowledged already.
+fn time_left(worker: &MessageWorker, exchange: &Exchange) -> Duration {
+    let elapsed_ms = worker
+        .parts
+        .services
+        .ambient
+        .now_ms()
+        .saturating_sub(exchange.request.timestamp_ms);
+    let limit = worker
+        .parts
+        .request_timeout
+        .map_or(Duration::MAX, |limit| limit / 5 * 4);
+    limit.saturating_sub(Duration::from_millis(elapsed_ms))
 }
 
 fn parameter(exchange: &Exchange, name: &str) -> Option<Text> {

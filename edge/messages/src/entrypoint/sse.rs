@@ -19,10 +19,11 @@ use tidegate_edge_transport::{
     body::{Body, BodyError},
     timers::Deadline,
 };
+use tidegate_expression::Text;
 use tidegate_model::api::{Qos, SseOptions};
 use tidegate_policy::{Exchange, Failure};
 
-use super::sse_event::{GO_AWAY, HEARTBEAT, write_failure, write_message};
+use super::sse_event::{GO_AWAY, HEARTBEAT, write_failure, write_id, write_message};
 use crate::{
     CloseReason, MessageRequest, MessageResponse, MessageWorker,
     endpoint::{Event, Receipt},
@@ -80,6 +81,7 @@ pub(super) async fn serve(
         closing: request.closing,
         heartbeat: Deadline::new(),
         unwritten: Rc::clone(&unwritten),
+        position: None,
         out: format!("retry: {}\n\n", rand::random_range(RETRY_MS)),
     };
     let acknowledge = move || unwritten.take().into_iter().for_each(Receipt::acknowledge);
@@ -97,6 +99,8 @@ struct EventStream {
     heartbeat: Deadline,
     /// The receipts of the messages that were yielded but not written yet.
     unwritten: Rc<RefCell<Vec<Receipt>>>,
+    /// Where the client would resume, if that is beyond its last message. It is sent with the next heartbeat.
+    position: Option<Text>,
     /// The next chunk.
     out: String,
 }
@@ -108,6 +112,9 @@ impl EventStream {
             return true;
         };
         if let Poll::Ready(reason) = self.closing.poll_unpin(cx) {
+            self.position
+                .iter()
+                .for_each(|id| write_id(&mut self.out, id));
             match reason {
                 CloseReason::Reconnect => self.out.push_str(GO_AWAY),
                 CloseReason::Unauthorized => write_failure(&mut self.out, &unauthorized()),
@@ -118,8 +125,11 @@ impl EventStream {
             match events.poll_next_unpin(cx) {
                 Poll::Pending => break,
                 Poll::Ready(None) => return true,
-                Poll::Ready(Some(Ok(Event::Position(_)))) => {}
+                Poll::Ready(Some(Ok(Event::Position(position)))) => {
+                    self.position = position.or(self.position.take())
+                }
                 Poll::Ready(Some(Ok(Event::Message(delivery)))) => {
+                    self.position = None;
                     write_message(&mut self.out, &delivery.message, self.options);
                     self.unwritten.borrow_mut().push(delivery.receipt);
                 }
@@ -154,6 +164,9 @@ impl http_body::Body for EventStream {
                 return Poll::Ready(None);
             }
             std::task::ready!(self.heartbeat.poll_expired(cx));
+            if let Some(id) = self.position.take() {
+                write_id(&mut self.out, &id);
+            }
             self.out.push_str(HEARTBEAT);
         }
         self.heartbeat

@@ -18,7 +18,7 @@ pub(super) fn write_lines(out: &mut String, prefix: &str, mut text: &str) {
     out.extend([prefix, text, "\n"]);
 }
 
-fn write_id(out: &mut String, id: &str) {
+pub(super) fn write_id(out: &mut String, id: &str) {
     out.push_str("id: ");
     out.extend(id.split(['\r', '\n', '\0']));
     out.push('\n');

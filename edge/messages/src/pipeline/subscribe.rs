@@ -96,7 +96,7 @@ pub(crate) async fn subscribe(
     if let Some(exchange) = &mut source.exchange {
         exchange.reporting = None;
     }
-    source.open(options.cursor, false).await?;
+    source.open(options.cursor).await?;
     let next = |mut source: Box<Source>| async move {
         Ok(source.next().await?.map(|event| (event, source)))
     };
@@ -122,7 +122,7 @@ struct Source {
 }
 
 impl Source {
-    async fn open(&mut self, cursor: Option<&str>, is_displaced: bool) -> Result<(), Box<Failure>> {
+    async fn open(&mut self, cursor: Option<&str>) -> Result<(), Box<Failure>> {
         let attempt = async |route: &Route| {
             let request = SubscribeRequest {
                 api: &self.api,
@@ -131,7 +131,6 @@ impl Source {
                 qos: self.qos,
                 cursor,
                 is_polling: self.is_polling,
-                is_displaced,
                 attributes: &self.attributes,
             };
             self.processor
@@ -161,7 +160,6 @@ impl Source {
     /// Opens the subscription again after it has lost its broker, from the position that the broker has.
     async fn reopen(&mut self, error: EndpointError) -> Result<(), Box<Failure>> {
         self.subscription = stream::empty().boxed_local();
-        let is_displaced = matches!(error, EndpointError::SessionTakenOver);
         // Clients that poll or have a cursor know their position better than the broker does.
         let may_reopen = error.is_outage() && !self.is_polling && !self.qos.is_strict();
         let attempts = if may_reopen {
@@ -170,14 +168,10 @@ impl Source {
             0
         };
         let mut result = Err(error.into());
-        for attempt in 0..attempts.max(is_displaced.into()) {
-            if !is_displaced {
-                tokio::time::sleep(
-                    RECONNECT_BACKOFF.mul_f32(rand::random_range(1.0..1.5)) * (1 << attempt.min(4)),
-                )
-                .await;
-            }
-            result = self.open(None, is_displaced).await;
+        for attempt in 0..attempts {
+            let jittered = RECONNECT_BACKOFF.mul_f32(rand::random_range(1.0..1.5));
+            tokio::time::sleep(jittered * (1 << attempt.min(4))).await;
+            result = self.open(None).await;
             if result.is_ok() {
                 break;
             }

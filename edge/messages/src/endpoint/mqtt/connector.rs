@@ -12,9 +12,15 @@ use tidegate_expression::{Ambient, Text};
 use tidegate_model::api::{BrokerServer, MqttOptions, Qos};
 use tidegate_policy::{Attributes, Message};
 use tokio::sync::oneshot;
-use tokio_util::task::{AbortOnDropHandle, TaskTracker};
+use tokio_util::{
+    io::InspectReader,
+    task::{AbortOnDropHandle, TaskTracker},
+};
 
-use super::{session::EmptySessions, subscriber::Subscriber};
+use super::{
+    session::{EmptySessions, Takeover},
+    subscriber::Subscriber,
+};
 use crate::MessageWorker;
 use crate::endpoint::{
     Connector, EndpointError, SubscribeRequest, Subscription,
@@ -73,7 +79,11 @@ impl Mqtt {
     }
 
     /// Returns the options of a client; without a `session` it has a random ID and a clean session.
-    fn client_options(self: &Arc<Self>, session: Option<&str>) -> ClientOptions {
+    fn client_options(
+        self: &Arc<Self>,
+        session: Option<&str>,
+        takeover: Takeover,
+    ) -> ClientOptions {
         // Every broker accepts 23 letters and digits.
         let id = session.map_or_else(
             || format!("tg{:016x}", rand::random::<u64>()),
@@ -82,8 +92,13 @@ impl Mqtt {
         let mut options = ClientOptions::new(id, (self.server.host.as_str(), self.server.port));
         let mqtt = Arc::clone(self);
         options.set_socket_connector(move |_address, _options| {
-            let mqtt = Arc::clone(&mqtt);
-            async move { mqtt.server.connect().await }
+            let (mqtt, takeover) = (Arc::clone(&mqtt), takeover.clone());
+            async move {
+                let socket = mqtt.server.connect().await?;
+                Ok(InspectReader::new(socket, move |read: &[u8]| {
+                    takeover.inspect(read)
+                }))
+            }
         });
         if let Some((user, password)) = &self.server.login {
             options.set_credentials(user, password.expose().clone());
@@ -124,7 +139,9 @@ impl Mqtt {
     }
 
     async fn publisher(self: &Arc<Self>) -> Result<Publisher, EndpointError> {
-        let (client, mut events, limit) = self.connect(self.client_options(None)).await?;
+        let (client, mut events, limit) = self
+            .connect(self.client_options(None, Takeover::default()))
+            .await?;
         // After an error the task ends, which fails the messages in flight. The next one connects again.
         let task = tokio::task::spawn_local(async move { while events.poll().await.is_ok() {} });
         Ok(Publisher {
@@ -199,9 +216,13 @@ impl Connector for MqttConnector {
         async move {
             let topic = check_topic(request.topics.first().map_or("", Text::as_str))?;
             let name = request.state_name("");
-            // The newest connection of a client has its session. Older ones stay members of its shared subscription.
-            let has_session = request.qos != Qos::None && !request.is_displaced;
-            let mut options = self.mqtt.client_options(has_session.then_some(&name));
+            // One session per client, which its newest request takes over. Brokers would also queue messages for a second
+            // one while nothing reads it.
+            let has_session = request.qos != Qos::None;
+            let takeover = Takeover::default();
+            let mut options = self
+                .mqtt
+                .client_options(has_session.then_some(&name), takeover.clone());
             options
                 .set_ack_mode(AckMode::Manual)
                 .set_receive_maximum(Some(WINDOW))
@@ -219,7 +240,7 @@ impl Connector for MqttConnector {
                 .map_err(EndpointError::invalid)?;
             let (feed, acknowledged, subscription) = feed();
             let (subscribed, result) = oneshot::channel();
-            let subscriber = Subscriber::new(client, feed, Arc::clone(&self.ambient));
+            let subscriber = Subscriber::new(client, feed, takeover, Arc::clone(&self.ambient));
             self.tasks
                 .spawn_local(subscriber.run(events, acknowledged, subscribed));
             result.await.map_err(|_ended| {

@@ -1,11 +1,37 @@
 //! The client's side of a subscriber's session.
 
-use std::future::ready;
+use std::{
+    future::ready,
+    sync::{
+        Arc,
+        atomic::{AtomicBool, Ordering::Relaxed},
+    },
+};
 
 use futures::future::BoxFuture;
 use rumqttc::{
     PersistedAckMode, PersistedSession, SessionStore, SessionStoreError, SessionStoreKey,
 };
+
+/// A DISCONNECT with the reason "session taken over" and no property length (MQTT 5.0 §3.14.2.2.1), as Mosquitto sends it.
+const TAKEOVER_PACKET: [u8; 3] = [0xe0, 0x01, 0x8e];
+
+/// Tells whether a connection has ended with that packet. The library cannot decode it, and reports a lost connection.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Takeover(Arc<AtomicBool>);
+
+impl Takeover {
+    /// Call with all that is read from the broker.
+    pub(super) fn inspect(&self, read: &[u8]) {
+        if !read.is_empty() {
+            self.0.store(read.ends_with(&TAKEOVER_PACKET), Relaxed);
+        }
+    }
+
+    pub(super) fn has_happened(&self) -> bool {
+        self.0.load(Relaxed)
+    }
+}
 
 /// Restores every session as empty, so that any edge can resume it: a subscriber publishes nothing and does not use QoS 2.
 /// Without a store, the library would not subscribe on a resumed session.

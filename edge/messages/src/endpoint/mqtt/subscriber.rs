@@ -10,6 +10,7 @@ use tidegate_expression::{Ambient, Text};
 use tidegate_policy::Message;
 use tokio::{sync::oneshot, time::timeout};
 
+use super::session::Takeover;
 use crate::endpoint::{
     EndpointError,
     feed::{Acknowledged, Feed},
@@ -25,6 +26,7 @@ type Subscribed = oneshot::Sender<Result<(), EndpointError>>;
 pub(super) struct Subscriber {
     client: AsyncClient,
     feed: Feed<PacketId>,
+    takeover: Takeover,
     /// In the order of arrival, which is the order that acknowledgements must have, each with whether it is due.
     unacknowledged: RefCell<VecDeque<(u16, ManualAck, bool)>>,
     ambient: Arc<dyn Ambient>,
@@ -34,11 +36,13 @@ impl Subscriber {
     pub(super) fn new(
         client: AsyncClient,
         feed: Feed<PacketId>,
+        takeover: Takeover,
         ambient: Arc<dyn Ambient>,
     ) -> Self {
         Self {
             client,
             feed,
+            takeover,
             unacknowledged: RefCell::default(),
             ambient,
         }
@@ -56,7 +60,7 @@ impl Subscriber {
         tokio::select! {
             result = &mut receiving => {
                 if let Err(error) = result {
-                    self.feed.fail(lost(error)).await;
+                    self.feed.fail(lost(error, &self.takeover)).await;
                 }
             }
             () = self.acknowledge(acknowledged) => {
@@ -140,12 +144,13 @@ impl Subscriber {
     }
 }
 
-fn lost(error: ConnectionError) -> EndpointError {
+fn lost(error: ConnectionError, takeover: &Takeover) -> EndpointError {
     match error {
         ConnectionError::MqttState(StateError::ServerDisconnect {
             reason_code: DisconnectReasonCode::SessionTakenOver,
             ..
         }) => EndpointError::SessionTakenOver,
+        _ if takeover.has_happened() => EndpointError::SessionTakenOver,
         other => EndpointError::disconnected(other),
     }
 }

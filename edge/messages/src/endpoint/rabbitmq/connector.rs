@@ -95,9 +95,17 @@ impl Exchange {
     }
 
     fn name(&self, attributes: &Attributes) -> Result<ShortString, EndpointError> {
-        let name = attribute(attributes, self.attributes)
-            .and_then(Value::to_text)
-            .or_else(|| self.name.clone());
+        let computed = attribute(attributes, self.attributes).and_then(Value::to_text);
+        // The broker's own exchanges carry its logs and traces.
+        if computed
+            .as_ref()
+            .is_some_and(|name| name.starts_with("amq."))
+        {
+            return Err(EndpointError::invalid(
+                "an attribute names an exchange of the broker",
+            ));
+        }
+        let name = computed.or_else(|| self.name.clone());
         short(
             &name
                 .filter(|name| !name.is_empty())
@@ -314,7 +322,8 @@ impl Connector for RabbitConnector {
                 .channel
                 .basic_publish(name, key, Default::default(), message.payload(), properties)
                 .await?
-                .await?;
+                .await
+                .map_err(|error| convert::publish_error(error, message))?;
             confirmation
                 .is_ack()
                 .then_some(())

@@ -114,6 +114,19 @@ fn scalar(value: &AMQPValue) -> Option<Vec<u8>> {
     Some(text.into_bytes())
 }
 
+/// An oversized message closes the channel, and all that are in flight get its error. The size tells whose it is.
+pub(super) fn publish_error(error: lapin::Error, message: &Message) -> EndpointError {
+    let text = error.to_string();
+    match text
+        .split_once("message size ")
+        .and_then(|(_, rest)| rest.split(' ').next()?.parse::<usize>().ok())
+    {
+        Some(size) if size == message.payload().len() => EndpointError::TooLarge,
+        Some(_) => EndpointError::disconnected(error),
+        None => error.into(),
+    }
+}
+
 impl From<lapin::Error> for EndpointError {
     fn from(error: lapin::Error) -> Self {
         match error.kind() {

@@ -73,7 +73,8 @@ struct OpenSession {
 }
 
 struct Publisher {
-    senders: HashMap<String, Sender>,
+    /// Each has its own lock, so that a link without credit holds up no other.
+    senders: HashMap<String, Rc<Mutex<Option<Sender>>>>,
     open: OpenSession,
 }
 
@@ -254,27 +255,32 @@ impl Connector for SolaceConnector {
             };
             let shared = self.publisher.get(is_usable, open).await?;
 
-            let mut publisher = shared.lock().await;
+            let slot = Rc::clone(
+                shared
+                    .lock()
+                    .await
+                    .senders
+                    .entry(address.clone())
+                    .or_default(),
+            );
+            let mut slot = slot.lock().await;
             // Taken out, so that a link which fails or is interrupted is not used again.
-            let mut sender = match publisher.senders.remove(&address) {
+            let mut sender = match slot.take() {
                 Some(sender) => sender,
                 None => {
                     let name = format!("tidegate-{:016x}", rand::random::<u64>());
-                    Box::pin(Sender::attach(
-                        &mut publisher.open.session,
-                        name,
-                        address.as_str(),
-                    ))
-                    .await
-                    .map_err(EndpointError::rejected)?
+                    let session = &mut shared.lock().await.open.session;
+                    Box::pin(Sender::attach(session, name, address.as_str()))
+                        .await
+                        .map_err(EndpointError::rejected)?
                 }
             };
             let outcome = sender
                 .send_batchable(convert::outgoing(message, self.solace.is_persistent))
                 .await
                 .map_err(EndpointError::disconnected)?;
-            publisher.senders.insert(address, sender);
-            drop(publisher);
+            *slot = Some(sender);
+            drop(slot);
             let outcome = outcome.await.map_err(EndpointError::disconnected)?;
             // Released means that no subscriber takes it, which the other brokers do not report either.
             (outcome.is_accepted() || outcome.is_released())
@@ -337,7 +343,7 @@ async fn receive(
             .map_err(EndpointError::disconnected)?
             .into_parts();
         feed.deliver(
-            convert::incoming(message, topic, ambient)?,
+            convert::incoming(message, topic, ambient),
             (index, delivery),
         )
         .await;

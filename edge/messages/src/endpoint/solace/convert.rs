@@ -10,8 +10,6 @@ use fe2o3_amqp::types::{
 use tidegate_expression::{Ambient, Text};
 use tidegate_policy::Message;
 
-use crate::endpoint::EndpointError;
-
 const CONTENT_TYPE: &str = "content-type";
 
 pub(super) fn outgoing(message: &Message, durable: bool) -> AmqpMessage<Data> {
@@ -47,7 +45,7 @@ pub(super) fn incoming(
     amqp: AmqpMessage<Body<Value>>,
     topic: &Text,
     ambient: &dyn Ambient,
-) -> Result<Message, EndpointError> {
+) -> Message {
     let content = match amqp.body {
         Body::Data(sections) => Some(
             sections
@@ -58,11 +56,10 @@ pub(super) fn incoming(
         Body::Value(AmqpValue(Value::String(text))) => Some(Bytes::from(text)),
         Body::Value(AmqpValue(Value::Binary(bytes))) => Some(bytes.into_vec().into()),
         Body::Value(AmqpValue(Value::Null)) | Body::Empty => None,
-        Body::Value(_) | Body::Sequence(_) => {
-            return Err(EndpointError::rejected(
-                "a message is neither text nor bytes",
-            ));
-        }
+        Body::Value(AmqpValue(value)) => Some(structured(&value)),
+        Body::Sequence(sections) => Some(structured(&Value::List(
+            sections.into_iter().flat_map(|section| section.0).collect(),
+        ))),
     };
     let mut message = Message::new(content, ambient);
     let headers = amqp
@@ -89,7 +86,14 @@ pub(super) fn incoming(
             .map_or_else(|| topic.clone(), Text::from)
             .into(),
     ));
-    Ok(message)
+    message
+}
+
+/// Writes a map or a list as JSON, or as text for people if JSON cannot hold it. Failing would block the subscription.
+fn structured(value: &Value) -> Bytes {
+    serde_json::to_string(value)
+        .unwrap_or_else(|_keys| format!("{value:?}"))
+        .into()
 }
 
 fn scalar(value: SimpleValue) -> Option<Vec<u8>> {
@@ -102,4 +106,21 @@ fn scalar(value: SimpleValue) -> Option<Vec<u8>> {
         other => serde_json::to_string(&other).ok()?,
     };
     Some(text.into_bytes())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Value, structured};
+
+    #[test]
+    fn a_map_becomes_json() {
+        let entry = (
+            Value::String("sizes".into()),
+            Value::List(vec![Value::Int(1), Value::Bool(true)]),
+        );
+        assert_eq!(
+            structured(&Value::Map([entry].into_iter().collect())),
+            r#"{"sizes":[1,true]}"#
+        );
+    }
 }
