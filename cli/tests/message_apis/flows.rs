@@ -1,7 +1,7 @@
 //! Policies on messages, and on the requests of message APIs.
 
 use serde_json::{Value, json};
-use tidegate_testkit::{TEST_TIMEOUT, http, sse::EventStream, wait_for};
+use tidegate_testkit::{TEST_TIMEOUT, eventually, http, sse::EventStream, wait_for};
 
 use super::fixture::{Api, Edge, contents};
 use crate::secrets::fixture::step;
@@ -83,11 +83,10 @@ fn requests_have_policies_cors_and_response_templates() -> anyhow::Result<()> {
     assert_eq!(http::get(edge.address, "/news")?.status, 203);
     let templated = http::get(edge.address, "/news?cursor=x")?;
     assert_eq!((templated.status, &*templated.text()), (410, "start again"));
-    // A new window may begin within the test.
-    assert!((0..5).any(|_| {
-        edge.post("/news", &[], "a")
-            .is_ok_and(|response| response.status == 429)
-    }));
+    // The edge admits requests while it waits too long for the counter's owner.
+    eventually("the limit", TEST_TIMEOUT, || {
+        Ok(edge.post("/news", &[], "a")?.status == 429)
+    })?;
 
     let origin = "https://shop.example";
     let stream = EventStream::open(edge.address, "/idle", &[("Origin", origin)])?;

@@ -11,7 +11,7 @@ use tidegate_testkit::{
     sse::EventStream,
 };
 
-use super::fixture::{Api, Edge, assert_round_trip, contents, numbers};
+use super::fixture::{Api, CLIENT, Edge, assert_round_trip, contents, numbers};
 use crate::secrets::fixture::{SecretFiles, secret, step};
 
 /// A topic, and librdkafka as its other client.
@@ -189,7 +189,11 @@ fn a_cursor_resumes_all_partitions_and_a_bad_one_is_rejected() -> anyhow::Result
         with_first(contents(&second).into_iter().map(str::to_owned).collect()),
         numbers(0..30)
     );
-    let mut resumed = EventStream::open(edge.address, "/news", &[("Last-Event-ID", cursor)])?;
+    let mut resumed = EventStream::open(
+        edge.address,
+        "/news",
+        &[(CLIENT, "resumed"), ("Last-Event-ID", cursor)],
+    )?;
     assert_eq!(with_first(resumed.messages(18)?), numbers(0..30));
 
     for bad in [
