@@ -223,7 +223,8 @@ async fn bad_exchanges_leak_nothing() -> Outcome {
         let path = format!("/{}", endpoint.name);
         view_signer.put_api_with(endpoint.name, &path, &serve(endpoint).await?, &limits)?;
     }
-    let unused_address = TcpListener::bind("127.0.0.1:0").await?.local_addr()?;
+    // Not on 127.0.0.1, where the next listener may get the same port.
+    let unused_address = TcpListener::bind("127.0.0.2:0").await?.local_addr()?;
     view_signer.put_api_with(
         "down",
         "/down",
