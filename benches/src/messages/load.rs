@@ -97,7 +97,7 @@ pub(super) fn idle_cost(gateway: &Gateway, target: &str, count: u32) -> anyhow::
     let threads = process::threads(gateway.pid)? - threads;
     // Streams that have failed would cost nothing.
     for stream in &mut streams {
-        ensure!(stream.is_idle()?, "a stream of {} has ended", gateway.name);
+        ensure!(stream.is_idle()?, "{} closed a stream", gateway.name);
     }
     Ok((kib, threads))
 }

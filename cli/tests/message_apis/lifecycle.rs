@@ -42,7 +42,7 @@ fn closing_a_subscription_closes_its_streams() -> anyhow::Result<()> {
     ])?;
     let event = stream.event()?;
     assert!(
-        event.kind == "error" && event.data.contains("SUBSCRIPTION_ENDED"),
+        event.kind == "error" && event.data.contains("NO_LONGER_AUTHORIZED"),
         "{event:?}"
     );
     assert_eq!(close_code(&mut socket)?, 1008);

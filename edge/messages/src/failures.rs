@@ -19,7 +19,7 @@ pub(crate) fn failure(status: StatusCode, key: &'static str, message: &str) -> B
 pub(crate) fn unauthorized() -> Box<Failure> {
     failure(
         StatusCode::UNAUTHORIZED,
-        "SUBSCRIPTION_ENDED",
+        "NO_LONGER_AUTHORIZED",
         "The subscription or the token is no longer valid",
     )
 }

@@ -87,7 +87,7 @@ impl EventStream {
     pub fn event(&mut self) -> anyhow::Result<Event> {
         let start = Instant::now();
         loop {
-            let event = self.block()?.context("the stream has ended")?;
+            let event = self.block()?.context("the server closed the stream")?;
             if !event.kind.is_empty() {
                 return Ok(event);
             }

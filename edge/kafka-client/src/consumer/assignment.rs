@@ -5,7 +5,7 @@ use std::{cell::RefCell, rc::Rc};
 use tokio::sync::Notify;
 use tokio_util::sync::DropGuard;
 
-use super::{Commits, group::Group, ledger::Ledger};
+use super::{Commits, group::Group, offset_tracker::OffsetTracker};
 use crate::{Client, ClientError, Partition, partition::Offsets};
 
 #[derive(Debug)]
@@ -26,12 +26,12 @@ pub(super) struct Assignment {
     /// Counts assignments, so that records and receipts of an earlier one are ignored.
     pub(super) epoch: u64,
     /// Sorted. A position in it is called a slot.
-    pub(super) partitions: Vec<(Partition, Ledger)>,
+    pub(super) partitions: Vec<(Partition, OffsetTracker)>,
     /// The part of its cursor that names partitions of other members.
     pub(super) unassigned: Offsets,
     /// Whether records may be delivered; false during a rebalance.
     pub(super) is_active: bool,
-    /// Why the membership has ended.
+    /// The error that stopped the membership task.
     pub(super) failure: Option<ClientError>,
 }
 
@@ -47,23 +47,27 @@ impl Assignment {
         self.unassigned = unassigned;
         self.partitions = offsets
             .into_iter()
-            .map(|(partition, offset)| (partition, Ledger::new(offset)))
+            .map(|(partition, offset)| (partition, OffsetTracker::new(offset)))
             .collect();
         self.epoch += 1;
         self.is_active = true;
     }
 
-    /// Returns the ledger of a slot, if records of this epoch may be delivered.
-    pub(super) fn active(&mut self, epoch: u64, slot: usize) -> Option<&mut (Partition, Ledger)> {
+    /// Returns the tracker of a slot, if records of this epoch may be delivered.
+    pub(super) fn active(
+        &mut self,
+        epoch: u64,
+        slot: usize,
+    ) -> Option<&mut (Partition, OffsetTracker)> {
         self.partitions
             .get_mut(slot)
             .filter(|_| self.is_active && self.epoch == epoch)
     }
 
-    pub(super) fn offsets(&self, offset: impl Fn(&Ledger) -> i64) -> Offsets {
+    pub(super) fn offsets(&self, offset: impl Fn(&OffsetTracker) -> i64) -> Offsets {
         self.partitions
             .iter()
-            .map(|(partition, ledger)| (partition.clone(), offset(ledger)))
+            .map(|(partition, tracker)| (partition.clone(), offset(tracker)))
             .collect()
     }
 }
@@ -97,9 +101,9 @@ impl Drop for Receipt {
         let shared = &self.handle.shared;
         let mut assignment = shared.assignment.borrow_mut();
         if assignment.epoch == self.epoch
-            && let Some((_, ledger)) = assignment.partitions.get_mut(self.slot)
+            && let Some((_, tracker)) = assignment.partitions.get_mut(self.slot)
         {
-            ledger.settle(self.offset, self.is_acknowledged);
+            tracker.settle(self.offset, self.is_acknowledged);
             shared.settled.notify_one();
         }
     }

@@ -6,7 +6,8 @@ use tokio::time::{Instant, sleep, sleep_until, timeout};
 use tokio_util::sync::CancellationToken;
 
 use super::{
-    Commits, Topics, assignment::Shared, group::SESSION_TIMEOUT_MS, ledger::Ledger, start::Start,
+    Commits, Topics, assignment::Shared, group::SESSION_TIMEOUT_MS, offset_tracker::OffsetTracker,
+    start::Start,
 };
 use crate::{ClientError, Partition, partition::Offsets, retry::retry};
 
@@ -131,7 +132,7 @@ impl Membership {
             .shared
             .assignment
             .borrow()
-            .offsets(Ledger::acknowledged);
+            .offsets(OffsetTracker::acknowledged);
         offsets.retain(|partition, offset| self.committed.get(partition) != Some(offset));
         self.shared.group.commit(&offsets).await?;
         self.committed.extend(offsets);
@@ -142,7 +143,10 @@ impl Membership {
     async fn revoke(&mut self) {
         let shared = Rc::clone(&self.shared);
         shared.update(|assignment| assignment.is_active = false);
-        let positions = shared.assignment.borrow().offsets(|ledger| ledger.position);
+        let positions = shared
+            .assignment
+            .borrow()
+            .offsets(|tracker| tracker.position);
         let saved = match shared.commits {
             Commits::Never => {
                 self.start.seeks.extend(positions);
@@ -157,7 +161,7 @@ impl Membership {
                         .borrow()
                         .partitions
                         .iter()
-                        .any(|(_, ledger)| ledger.has_pending())
+                        .any(|(_, tracker)| tracker.has_pending())
                 };
                 let settled = async {
                     while has_pending() {

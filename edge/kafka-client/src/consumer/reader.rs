@@ -140,7 +140,7 @@ impl Consumer {
         let assigned = assignment
             .partitions
             .iter()
-            .map(|(partition, ledger)| (partition, ledger.position));
+            .map(|(partition, tracker)| (partition, tracker.position));
         let unassigned = assignment
             .unassigned
             .iter()
@@ -188,13 +188,13 @@ impl Consumer {
         let Some((slot, batch, records)) = &mut self.current else {
             return Ok(None);
         };
-        if let Some((partition, ledger)) = assignment.active(self.epoch, *slot) {
+        if let Some((partition, tracker)) = assignment.active(self.epoch, *slot) {
             let mut record = Record::default();
             while !batch.is_control() && records.read(&mut record)? {
                 // A fetch returns whole batches, also from before its offset.
                 let offset = batch.offset(&record);
-                if offset >= ledger.position {
-                    ledger.deliver(offset);
+                if offset >= tracker.position {
+                    tracker.deliver(offset);
                     let receipt = Receipt {
                         handle: Rc::clone(&self.handle),
                         epoch: self.epoch,
@@ -211,7 +211,7 @@ impl Consumer {
                     }));
                 }
             }
-            ledger.position = ledger.position.max(batch.next_offset());
+            tracker.position = tracker.position.max(batch.next_offset());
         }
         self.current = None;
         Ok(None)
@@ -235,11 +235,11 @@ impl Consumer {
         let shared = &self.handle.shared;
         let assignment = shared.assignment.borrow();
         let requests = self.idle.drain(..).filter_map(|(slot, failing_since)| {
-            let (partition, ledger) = assignment.partitions.get(slot)?;
+            let (partition, tracker) = assignment.partitions.get(slot)?;
             Some(Request {
                 slot,
                 partition: partition.clone(),
-                offset: ledger.position,
+                offset: tracker.position,
                 failing_since,
             })
         });
@@ -274,14 +274,14 @@ impl Consumer {
                     served.push((slot, None));
                 }
                 Ok(Fetched::Reset(offset)) => {
-                    if let Some((_, ledger)) = self
+                    if let Some((_, tracker)) = self
                         .handle
                         .shared
                         .assignment
                         .borrow_mut()
                         .active(self.epoch, slot)
                     {
-                        ledger.position = offset;
+                        tracker.position = offset;
                     }
                     self.idle.push_back((slot, None));
                 }

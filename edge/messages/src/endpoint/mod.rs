@@ -2,7 +2,7 @@
 
 mod compiled;
 mod connector;
-mod feed;
+mod delivery_channel;
 mod groups;
 mod kafka;
 mod mock;

@@ -130,9 +130,9 @@ impl Server {
 }
 
 /// A connection that is opened on first use, and again after it has failed.
-pub(super) struct Reused<T>(Mutex<Option<Rc<T>>>);
+pub(super) struct SharedConnection<T>(Mutex<Option<Rc<T>>>);
 
-impl<T> Reused<T> {
+impl<T> SharedConnection<T> {
     pub(super) fn new() -> Self {
         Self(Mutex::new(None))
     }
@@ -152,8 +152,8 @@ impl<T> Reused<T> {
     }
 }
 
-impl<T> std::fmt::Debug for Reused<T> {
+impl<T> std::fmt::Debug for SharedConnection<T> {
     fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        formatter.write_str("Reused")
+        formatter.write_str("SharedConnection")
     }
 }

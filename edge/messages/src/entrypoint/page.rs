@@ -38,7 +38,7 @@ pub(super) struct Page {
     messages: Vec<Message>,
     /// The size of the messages.
     pub(super) bytes: usize,
-    /// What has ended it early.
+    /// The failure that cut it short.
     pub(super) error: Option<Box<Failure>>,
 }
 
@@ -198,7 +198,7 @@ fn is_xml_character(character: char) -> bool {
 }
 
 fn xml_text(text: &str) -> String {
-    // A parser would turn a raw carriage return into a line feed.
+    // A parser would turn a raw carriage return into a line deliveries.
     escape(text)
         .replace('\r', "&#13;")
         .replace(|character| !is_xml_character(character), "\u{fffd}")

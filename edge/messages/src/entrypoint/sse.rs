@@ -106,7 +106,7 @@ struct EventStream {
 }
 
 impl EventStream {
-    /// Adds the events that are ready to the next chunk; returns whether the stream has ended.
+    /// Adds the events that are ready to the next chunk; returns whether that chunk is the last.
     fn gather(&mut self, cx: &mut Context<'_>) -> bool {
         let Some(events) = &mut self.events else {
             return true;

@@ -189,13 +189,13 @@ impl Source {
             Err(EndpointError::TooLarge.into())
         } else if self.exchange.is_none() {
             self.processor.count(Outcome::Delivered, bytes);
-            Ok(Verdict::Deliver(message))
+            Ok(StepDecision::Deliver(message))
         } else {
             Box::pin(self.run_steps(message)).await
         };
         match result {
-            Ok(Verdict::Deliver(message)) => Ok(Event::Message(Delivery { message, receipt })),
-            Ok(Verdict::Filter { id, acknowledge }) => {
+            Ok(StepDecision::Deliver(message)) => Ok(Event::Message(Delivery { message, receipt })),
+            Ok(StepDecision::Filter { id, acknowledge }) => {
                 if acknowledge {
                     receipt.acknowledge();
                 }
@@ -211,9 +211,9 @@ impl Source {
         }
     }
 
-    async fn run_steps(&mut self, message: Box<Message>) -> Result<Verdict, Box<Failure>> {
+    async fn run_steps(&mut self, message: Box<Message>) -> Result<StepDecision, Box<Failure>> {
         let Some(exchange) = self.exchange.as_deref_mut() else {
-            return Ok(Verdict::Deliver(message));
+            return Ok(StepDecision::Deliver(message));
         };
         let route = &self.routes[self.route];
         exchange.message = Some(message);
@@ -228,8 +228,8 @@ impl Source {
         );
         let message = exchange.message.take().unwrap_or_default();
         Ok(match result? {
-            Outcome::Delivered => Verdict::Deliver(message),
-            Outcome::Filtered | Outcome::Failed => Verdict::Filter {
+            Outcome::Delivered => StepDecision::Deliver(message),
+            Outcome::Filtered | Outcome::Failed => StepDecision::Filter {
                 id: message.id,
                 acknowledge,
             },
@@ -238,7 +238,7 @@ impl Source {
 }
 
 /// What the steps have decided about a message.
-enum Verdict {
+enum StepDecision {
     Deliver(Box<Message>),
     Filter { id: Option<Text>, acknowledge: bool },
 }

@@ -25,8 +25,8 @@ use crate::MessageWorker;
 use crate::endpoint::{
     Connector, EndpointError, SubscribeRequest, Subscription,
     connector::Broker,
-    feed::{WINDOW, feed},
-    server::{DeployScope, Reused, Server},
+    delivery_channel::{WINDOW, delivery_channel},
+    server::{DeployScope, Server, SharedConnection},
     topics::{TopicRules, attribute_names},
 };
 
@@ -53,7 +53,7 @@ pub(in crate::endpoint) struct Mqtt {
 #[derive(Debug)]
 struct MqttConnector {
     mqtt: Arc<Mqtt>,
-    publisher: Reused<Publisher>,
+    publisher: SharedConnection<Publisher>,
     ambient: Arc<dyn Ambient>,
     tasks: TaskTracker,
     packet_bytes_max: u32,
@@ -195,7 +195,7 @@ impl Broker for Mqtt {
     fn connector(self: Arc<Self>, worker: &MessageWorker) -> Rc<dyn Connector> {
         Rc::new(MqttConnector {
             mqtt: self,
-            publisher: Reused::new(),
+            publisher: SharedConnection::new(),
             ambient: Arc::clone(&worker.parts.services.ambient),
             tasks: worker.tasks.clone(),
             packet_bytes_max: u32::try_from(worker.parts.message_bytes_max + TEXT_BYTES_MAX)
@@ -238,12 +238,13 @@ impl Connector for MqttConnector {
                 .subscribe(format!("$share/{name}/{topic}"), qos)
                 .await
                 .map_err(EndpointError::invalid)?;
-            let (feed, acknowledged, subscription) = feed();
+            let (deliveries, acknowledged, subscription) = delivery_channel();
             let (subscribed, result) = oneshot::channel();
-            let subscriber = Subscriber::new(client, feed, takeover, Arc::clone(&self.ambient));
+            let subscriber =
+                Subscriber::new(client, deliveries, takeover, Arc::clone(&self.ambient));
             self.tasks
                 .spawn_local(subscriber.run(events, acknowledged, subscribed));
-            result.await.map_err(|_ended| {
+            result.await.map_err(|_exited| {
                 EndpointError::disconnected("the broker closed the connection")
             })??;
             Ok(subscription)

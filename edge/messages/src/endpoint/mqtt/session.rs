@@ -16,7 +16,7 @@ use rumqttc::{
 /// A DISCONNECT with the reason "session taken over" and no property length (MQTT 5.0 §3.14.2.2.1), as Mosquitto sends it.
 const TAKEOVER_PACKET: [u8; 3] = [0xe0, 0x01, 0x8e];
 
-/// Tells whether a connection has ended with that packet. The library cannot decode it, and reports a lost connection.
+/// Records whether that packet was the last of a connection. The library cannot decode it, and reports a lost connection.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Takeover(Arc<AtomicBool>);
 

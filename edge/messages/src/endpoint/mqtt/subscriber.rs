@@ -13,7 +13,7 @@ use tokio::{sync::oneshot, time::timeout};
 use super::session::Takeover;
 use crate::endpoint::{
     EndpointError,
-    feed::{Acknowledged, Feed},
+    delivery_channel::{Acknowledged, DeliverySender},
 };
 
 /// Time for the last acknowledgements and the DISCONNECT packet.
@@ -25,7 +25,7 @@ type Subscribed = oneshot::Sender<Result<(), EndpointError>>;
 
 pub(super) struct Subscriber {
     client: AsyncClient,
-    feed: Feed<PacketId>,
+    deliveries: DeliverySender<PacketId>,
     takeover: Takeover,
     /// In the order of arrival, which is the order that acknowledgements must have, each with whether it is due.
     unacknowledged: RefCell<VecDeque<(u16, ManualAck, bool)>>,
@@ -35,20 +35,20 @@ pub(super) struct Subscriber {
 impl Subscriber {
     pub(super) fn new(
         client: AsyncClient,
-        feed: Feed<PacketId>,
+        deliveries: DeliverySender<PacketId>,
         takeover: Takeover,
         ambient: Arc<dyn Ambient>,
     ) -> Self {
         Self {
             client,
-            feed,
+            deliveries,
             takeover,
             unacknowledged: RefCell::default(),
             ambient,
         }
     }
 
-    /// Runs until the connection fails or the client leaves. `subscribed` gets the broker's verdict.
+    /// Runs until the connection fails or the client leaves. `subscribed` gets the broker's response.
     pub(super) async fn run(
         self,
         mut events: Box<EventLoop>,
@@ -60,7 +60,7 @@ impl Subscriber {
         tokio::select! {
             result = &mut receiving => {
                 if let Err(error) = result {
-                    self.feed.fail(lost(error, &self.takeover)).await;
+                    self.deliveries.fail(lost(error, &self.takeover)).await;
                 }
             }
             () = self.acknowledge(acknowledged) => {
@@ -78,7 +78,7 @@ impl Subscriber {
     ) -> Result<(), ConnectionError> {
         let mut subscribed = Some(subscribed);
         loop {
-            let verdict = match events.poll().await? {
+            let result = match events.poll().await? {
                 Event::Incoming(Packet::Publish(publish)) => {
                     // A resumed session sends its messages before the SUBACK, and they need a reader.
                     subscribed.take().map(|subscribed| subscribed.send(Ok(())));
@@ -87,7 +87,7 @@ impl Subscriber {
                     self.unacknowledged
                         .borrow_mut()
                         .extend(ack.map(|ack| (publish.pkid, ack, false)));
-                    self.feed.deliver(self.message(publish), id).await;
+                    self.deliveries.deliver(self.message(publish), id).await;
                     continue;
                 }
                 Event::Incoming(Packet::SubAck(response)) => match response.return_codes.first() {
@@ -99,7 +99,7 @@ impl Subscriber {
                 Event::Outgoing(Outgoing::Disconnect) => return Ok(()),
                 _ => continue,
             };
-            subscribed.take().map(|subscribed| subscribed.send(verdict));
+            subscribed.take().map(|subscribed| subscribed.send(result));
         }
     }
 

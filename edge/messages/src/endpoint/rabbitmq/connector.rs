@@ -23,8 +23,8 @@ use crate::{
     endpoint::{
         Connector, EndpointError, SubscribeRequest, Subscription,
         connector::Broker,
-        feed::{Acknowledged, Feed, WINDOW, feed},
-        server::{DeployScope, Reused, Server},
+        delivery_channel::{Acknowledged, DeliverySender, WINDOW, delivery_channel},
+        server::{DeployScope, Server, SharedConnection},
         topics::{TopicRules, attribute, attribute_names},
     },
 };
@@ -63,9 +63,9 @@ struct Exchange {
 #[derive(Debug)]
 struct RabbitConnector {
     rabbit: Arc<RabbitMq>,
-    subscribers: Reused<Connection>,
-    publishers: Reused<Connection>,
-    publisher: Reused<Publisher>,
+    subscribers: SharedConnection<Connection>,
+    publishers: SharedConnection<Connection>,
+    publisher: SharedConnection<Publisher>,
     ambient: Arc<dyn Ambient>,
     tasks: TaskTracker,
 }
@@ -198,7 +198,10 @@ impl RabbitMq {
 
     /// Opens a channel on a shared connection. A connection that has no channel left is replaced, and stays open for
     /// those that it has.
-    async fn channel(&self, shared: &Reused<Connection>) -> Result<Channel, EndpointError> {
+    async fn channel(
+        &self,
+        shared: &SharedConnection<Connection>,
+    ) -> Result<Channel, EndpointError> {
         let connection = shared
             .get(
                 |connection| connection.status().connected(),
@@ -225,9 +228,9 @@ impl Broker for RabbitMq {
     fn connector(self: Arc<Self>, worker: &MessageWorker) -> Rc<dyn Connector> {
         Rc::new(RabbitConnector {
             rabbit: self,
-            subscribers: Reused::new(),
-            publishers: Reused::new(),
-            publisher: Reused::new(),
+            subscribers: SharedConnection::new(),
+            publishers: SharedConnection::new(),
+            publisher: SharedConnection::new(),
             ambient: Arc::clone(&worker.parts.services.ambient),
             tasks: worker.tasks.clone(),
         })
@@ -275,11 +278,11 @@ impl Connector for RabbitConnector {
                 .basic_consume(queue, "".into(), Default::default(), FieldTable::default())
                 .await?;
 
-            let (feed, acknowledged, subscription) = feed();
+            let (deliveries, acknowledged, subscription) = delivery_channel();
             self.tasks.spawn_local(consume(
                 channel,
                 consumer,
-                feed,
+                deliveries,
                 acknowledged,
                 Arc::clone(&self.ambient),
             ));
@@ -337,7 +340,7 @@ impl Connector for RabbitConnector {
 async fn consume(
     channel: Channel,
     mut consumer: Consumer,
-    feed: Feed<Acker>,
+    deliveries: DeliverySender<Acker>,
     mut acknowledged: Acknowledged<Acker>,
     ambient: Arc<dyn Ambient>,
 ) {
@@ -345,7 +348,8 @@ async fn consume(
         loop {
             match consumer.next().await {
                 Some(Ok(mut delivery)) => {
-                    feed.deliver(convert::message(&mut delivery, &*ambient), delivery.acker)
+                    deliveries
+                        .deliver(convert::message(&mut delivery, &*ambient), delivery.acker)
                         .await
                 }
                 Some(Err(error)) => return error.into(),
@@ -360,7 +364,7 @@ async fn consume(
         }
     };
     tokio::select! {
-        error = receiving => feed.fail(error).await,
+        error = receiving => deliveries.fail(error).await,
         () = acknowledging => {}
     }
     // It may be closed already.

@@ -31,8 +31,8 @@ use crate::{
     endpoint::{
         Connector, EndpointError, SubscribeRequest, Subscription,
         connector::Broker,
-        feed::{Acknowledged, Feed, WINDOW, feed},
-        server::{DeployScope, Reused, Server},
+        delivery_channel::{Acknowledged, DeliverySender, WINDOW, delivery_channel},
+        server::{DeployScope, Server, SharedConnection},
         topics::TopicRules,
     },
 };
@@ -60,7 +60,7 @@ pub(in crate::endpoint) struct Solace {
 #[derive(Debug)]
 struct SolaceConnector {
     solace: Arc<Solace>,
-    publisher: Reused<Mutex<Publisher>>,
+    publisher: SharedConnection<Mutex<Publisher>>,
     ambient: Arc<dyn Ambient>,
     tasks: TaskTracker,
     message_bytes_max: u64,
@@ -169,7 +169,7 @@ impl Broker for Solace {
     fn connector(self: Arc<Self>, worker: &MessageWorker) -> Rc<dyn Connector> {
         Rc::new(SolaceConnector {
             solace: self,
-            publisher: Reused::new(),
+            publisher: SharedConnection::new(),
             ambient: Arc::clone(&worker.parts.services.ambient),
             tasks: worker.tasks.clone(),
             message_bytes_max: worker.parts.message_bytes_max as u64,
@@ -221,11 +221,11 @@ impl Connector for SolaceConnector {
                     self.attach(&mut open, topic, &request).await?,
                 ));
             }
-            let (feed, acknowledged, subscription) = feed();
+            let (deliveries, acknowledged, subscription) = delivery_channel();
             self.tasks.spawn_local(consume(
                 open,
                 receivers,
-                feed,
+                deliveries,
                 acknowledged,
                 Arc::clone(&self.ambient),
             ));
@@ -295,7 +295,7 @@ impl Connector for SolaceConnector {
 async fn consume(
     mut open: OpenSession,
     mut receivers: Vec<(Text, Receiver)>,
-    feed: Feed<Delivered>,
+    deliveries: DeliverySender<Delivered>,
     mut acknowledged: Acknowledged<Delivered>,
     ambient: Arc<dyn Ambient>,
 ) {
@@ -307,7 +307,7 @@ async fn consume(
         .iter_mut()
         .enumerate()
         .map(|(index, (topic, receiver))| {
-            receive(index, topic, receiver, &feed, &*ambient).boxed_local()
+            receive(index, topic, receiver, &deliveries, &*ambient).boxed_local()
         });
     let acknowledging = async {
         while let Some((index, delivery)) = acknowledged.recv().await {
@@ -316,7 +316,7 @@ async fn consume(
         }
     };
     tokio::select! {
-        (Err(error), ..) = select_all(receiving) => feed.fail(error).await,
+        (Err(error), ..) = select_all(receiving) => deliveries.fail(error).await,
         () = acknowledging => {}
     }
     let closing = async {
@@ -333,7 +333,7 @@ async fn receive(
     index: usize,
     topic: &Text,
     receiver: &mut Receiver,
-    feed: &Feed<Delivered>,
+    deliveries: &DeliverySender<Delivered>,
     ambient: &dyn Ambient,
 ) -> Result<Infallible, EndpointError> {
     loop {
@@ -342,10 +342,11 @@ async fn receive(
             .await
             .map_err(EndpointError::disconnected)?
             .into_parts();
-        feed.deliver(
-            convert::incoming(message, topic, ambient),
-            (index, delivery),
-        )
-        .await;
+        deliveries
+            .deliver(
+                convert::incoming(message, topic, ambient),
+                (index, delivery),
+            )
+            .await;
     }
 }

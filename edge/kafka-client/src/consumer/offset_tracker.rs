@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 /// The state of one partition. Records are delivered in order, and acknowledged in any order.
 #[derive(Debug)]
-pub(super) struct Ledger {
+pub(super) struct OffsetTracker {
     /// The offset of the next record to deliver.
     pub(super) position: i64,
     /// Delivered, and neither acknowledged nor abandoned.
@@ -13,7 +13,7 @@ pub(super) struct Ledger {
     abandoned: Option<i64>,
 }
 
-impl Ledger {
+impl OffsetTracker {
     pub(super) fn new(position: i64) -> Self {
         Self {
             position,
@@ -52,31 +52,31 @@ impl Ledger {
 
 #[cfg(test)]
 mod tests {
-    use super::Ledger;
+    use super::OffsetTracker;
 
-    fn delivered(offsets: &[i64]) -> Ledger {
-        let mut ledger = Ledger::new(offsets[0]);
-        offsets.iter().for_each(|offset| ledger.deliver(*offset));
-        ledger
+    fn delivered(offsets: &[i64]) -> OffsetTracker {
+        let mut tracker = OffsetTracker::new(offsets[0]);
+        offsets.iter().for_each(|offset| tracker.deliver(*offset));
+        tracker
     }
 
     #[test]
     fn commits_only_the_contiguous_prefix() {
         // Compaction leaves gaps.
-        let mut ledger = delivered(&[5, 6, 9]);
+        let mut tracker = delivered(&[5, 6, 9]);
         for (acknowledged, expected) in [(9, 5), (5, 6), (6, 10)] {
-            ledger.settle(acknowledged, true);
-            assert_eq!(ledger.acknowledged(), expected);
+            tracker.settle(acknowledged, true);
+            assert_eq!(tracker.acknowledged(), expected);
         }
     }
 
     #[test]
     fn never_commits_past_an_abandoned_record() {
-        let mut ledger = delivered(&[0, 1, 2, 3]);
+        let mut tracker = delivered(&[0, 1, 2, 3]);
         for (offset, is_acknowledged) in [(0, true), (2, false), (1, false), (3, true)] {
-            ledger.settle(offset, is_acknowledged);
+            tracker.settle(offset, is_acknowledged);
         }
-        assert_eq!(ledger.acknowledged(), 1);
-        assert!(!ledger.has_pending());
+        assert_eq!(tracker.acknowledged(), 1);
+        assert!(!tracker.has_pending());
     }
 }

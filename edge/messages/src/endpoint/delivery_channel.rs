@@ -10,7 +10,7 @@ use super::{Delivery, EndpointError, Event, Receipt, Subscription, connector::st
 pub(super) const WINDOW: u16 = 32;
 
 /// The task's side. `A` identifies a message to its broker.
-pub(super) struct Feed<A> {
+pub(super) struct DeliverySender<A> {
     messages: mpsc::Sender<Result<(Box<Message>, A), EndpointError>>,
 }
 
@@ -18,25 +18,25 @@ pub(super) struct Feed<A> {
 /// and all its receipts are dropped.
 pub(super) type Acknowledged<A> = mpsc::UnboundedReceiver<A>;
 
-pub(super) fn feed<A: 'static>() -> (Feed<A>, Acknowledged<A>, Subscription) {
+pub(super) fn delivery_channel<A: 'static>() -> (DeliverySender<A>, Acknowledged<A>, Subscription) {
     let (sender, mut receiver) =
         mpsc::channel::<Result<(Box<Message>, A), EndpointError>>(WINDOW.into());
     let (acknowledge, acknowledged) = mpsc::unbounded_channel();
     let messages = stream::poll_fn(move |cx| receiver.poll_recv(cx)).map(move |received| {
         let (message, id) = received?;
         let acknowledge = acknowledge.clone();
-        // If the task has ended, the broker delivers the message again.
+        // If the task has exited, the broker delivers the message again.
         let receipt = Receipt::Windowed(Box::new(move || drop(acknowledge.send(id))));
         Ok(Event::Message(Delivery { message, receipt }))
     });
     (
-        Feed { messages: sender },
+        DeliverySender { messages: sender },
         acknowledged,
         started(None, messages),
     )
 }
 
-impl<A> Feed<A> {
+impl<A> DeliverySender<A> {
     /// Passes a message on, waiting while the client is behind.
     pub(super) async fn deliver(&self, message: Message, id: A) {
         // If the client has left, the message stays unacknowledged.
