@@ -3,16 +3,7 @@
 # conda-forge if they are missing.
 set -eu
 cd "$(dirname "$0")/.."
-ruff=0.16.9
-shellcheck=0.11.0
-prefix="${XDG_CACHE_HOME:-$HOME/.cache}/tidegate/linters-$ruff-$shellcheck"
-
-if [ ! -e "$prefix/complete" ]; then
-    rm -rf "$prefix"
-    micromamba create --yes --quiet --prefix "$prefix" --override-channels --channel conda-forge \
-        "ruff==$ruff" "shellcheck==$shellcheck" >&2
-    touch "$prefix/complete"
-fi
+prefix=$(sh deploy/conda-install.sh ruff==0.16.9 shellcheck==0.11.0)
 
 files() {
     git ls-files --cached --others --exclude-standard "$1" | grep -vxFf deploy/unlinted-scripts.txt

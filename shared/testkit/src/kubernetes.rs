@@ -20,6 +20,7 @@ use tempfile::TempDir;
 
 use crate::{
     TEST_TIMEOUT, eventually,
+    install::installed,
     kafka::{REMOVE_AT_EXIT, STDIN_BOUND_WRAPPER, own_address},
 };
 
@@ -151,7 +152,7 @@ impl Kubernetes {
     }
 
     fn start() -> anyhow::Result<Self> {
-        let programs = programs()?;
+        let programs = installed("kubernetes")?;
         // On an address of its own, no other test takes a port before the server listens on it.
         let host = own_address();
         let free = || TcpListener::bind((host, 0));
@@ -226,13 +227,4 @@ impl Kubernetes {
         self.processes.push(process);
         Ok(())
     }
-}
-
-/// Returns the directory of the programs, after installing them if they are missing.
-fn programs() -> anyhow::Result<PathBuf> {
-    let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../deploy/setup-kubernetes.sh");
-    let mut command = Command::new("sh");
-    let output = command.arg(script).stderr(Stdio::inherit()).output()?;
-    ensure!(output.status.success(), "it cannot be installed");
-    Ok(PathBuf::from(String::from_utf8(output.stdout)?.trim()))
 }
