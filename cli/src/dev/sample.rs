@@ -73,7 +73,7 @@ spec:
 apiVersion: tidegate/v1
 kind: Api
 metadata:
-  name: Events
+  name: SampleEvents
 spec:
   type: message
   apiVersion: '1.0'
@@ -81,7 +81,7 @@ spec:
   listeners:
     - type: http
       paths:
-        - path: /events
+        - path: /sample-events
       entrypoints:
         - type: sse
         - type: http-get

@@ -38,7 +38,7 @@ pub(super) fn banner(layout: &Layout, plan: &Plan) -> String {
     if let Some(edge) = plan.edges.iter().find(|edge| edge.takes_untagged()) {
         lines.push(format!("  curl http://{}/echo/hello", edge.http));
         lines.push(format!(
-            "  curl -N -H 'Accept: text/event-stream' http://{}/events",
+            "  curl -N -H 'Accept: text/event-stream' http://{}/sample-events",
             edge.http
         ));
     }
