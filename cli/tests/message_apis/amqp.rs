@@ -8,6 +8,7 @@ use tidegate_testkit::{Broker, TEST_TIMEOUT, eventually, http};
 use super::fixture::{
     Api, Edge, assert_keeps_messages, assert_round_trip, contents, numbers, security,
 };
+use crate::secrets::fixture::step;
 
 fn rabbitmq_api(name: &str, broker: &Broker, tls: bool) -> Api {
     let own = json!({"serverHost": broker.host(), "serverPort": if tls { Broker::TLS_PORT } else { Broker::PORT }});
@@ -62,10 +63,13 @@ fn manage(broker: &Broker, method: &str, path: &str, body: &Value) -> anyhow::Re
 #[test]
 fn rabbitmq_serves_both_protocols_and_keeps_messages_over_a_restart() -> anyhow::Result<()> {
     let mut broker = Broker::rabbitmq()?;
+    let exchange = json!({"attributes": [{"name": "gravitee.attribute.rabbitmq.exchange", "value": "{#request.params['to'][0]}"}]});
     let edge = Edge::start(&[
         rabbitmq_api("plain", &broker, false),
         rabbitmq_api("tls", &broker, true),
         rabbitmq_api("wrong", &broker, false).shared("/security/auth/password", "wrong"),
+        rabbitmq_api("chosen", &broker, false)
+            .steps("request", &[step("policy-assign-attributes", &exchange)]),
         solace_api("queue", &broker, true, "/queues/jobs"),
     ])?;
     assert_round_trip(&edge, "/plain")?;
@@ -86,6 +90,10 @@ fn rabbitmq_serves_both_protocols_and_keeps_messages_over_a_restart() -> anyhow:
         event.data == "foreign" && event.comments.contains(&"count: 7".to_owned()),
         "{event:?}"
     );
+
+    edge.publish("/chosen?to=tls", "redirected")?;
+    assert_eq!(stream.messages(1)?, ["redirected"]);
+    assert_eq!(edge.post("/chosen?to=amq.topic", &[], "a")?.status, 500);
 
     exchanges_over_amqp_1(&edge, &broker)?;
 

@@ -11,7 +11,7 @@ use crate::definitions::TIDEGATE;
 fn the_sample_streams_events_without_a_broker() -> anyhow::Result<()> {
     let edge = Edge::of(System::start(TIDEGATE, &[])?, &[])?;
     assert_eq!(
-        edge.subscribe("/events", "me")?.messages(2)?,
+        edge.subscribe("/sample-events", "me")?.messages(2)?,
         ["hello", "hello"]
     );
     Ok(())

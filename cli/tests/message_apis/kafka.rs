@@ -145,8 +145,9 @@ fn attributes_choose_topic_and_key_but_no_broker() -> anyhow::Result<()> {
     for key in keys {
         edge.publish(&format!("/news?topic=chosen&key={key}"), "edge")?;
     }
-    let places: BTreeSet<_> = chosen
-        .consume("chosen", 10)?
+    let records = chosen.consume("chosen", 10)?;
+    assert_eq!(records.len(), 2 * keys.len(), "{records:?}");
+    let places: BTreeSet<_> = records
         .into_iter()
         .map(|(key, _, partition)| (key, partition))
         .collect();

@@ -227,25 +227,26 @@ fn a_cursor_holds_while_a_broken_connection_still_has_the_partition() -> anyhow:
     let cluster = Cluster::shared("broken", 1)?;
     cluster.run("produce 0 3 1")?;
     let edge = Edge::start(&[kafka_api("news", &cluster).qos("at-least-once")])?;
-    let identifier = "broken";
-    let mut broken = edge.subscribe("/news", identifier)?;
-    let last_seen = broken.event()?.id;
-    broken.messages(2)?;
-    let mut resumed = EventStream::open(
-        edge.address,
-        "/news",
-        &[(CLIENT, identifier), ("Last-Event-ID", &last_seen)],
-    )?;
-    // The first position comes once it has joined, with or without the partition.
-    let first = wait_for("a position", TEST_TIMEOUT, || {
-        Ok(resumed.block()?.filter(|event| !event.id.is_empty()))
-    })?;
-    drop(broken);
-    let next = if first.kind == "message" {
-        first
-    } else {
-        resumed.event()?
-    };
-    assert_eq!(next.data, "1");
-    Ok(())
+    // Member IDs are random, and decide which of the two gets the partition.
+    for attempt in 0..30 {
+        let identifier = &*format!("broken-{attempt}");
+        let mut broken = edge.subscribe("/news", identifier)?;
+        let last_seen = broken.event()?.id;
+        broken.messages(2)?;
+        let mut resumed = EventStream::open(
+            edge.address,
+            "/news",
+            &[(CLIENT, identifier), ("Last-Event-ID", &last_seen)],
+        )?;
+        // The first position comes once it has joined. Without the partition it comes in a heartbeat.
+        let first = wait_for("a position", TEST_TIMEOUT, || {
+            Ok(resumed.block()?.filter(|event| !event.id.is_empty()))
+        })?;
+        if first.kind.is_empty() {
+            drop(broken);
+            assert_eq!(resumed.messages(2)?, ["1", "2"]);
+            return Ok(());
+        }
+    }
+    anyhow::bail!("the broken connection never kept the partition")
 }

@@ -8,4 +8,5 @@ mod kafka;
 mod kafka_delivery;
 mod lifecycle;
 mod mqtt;
+mod options;
 mod telemetry;

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use serde_json::json;
-use tidegate_testkit::{Broker, TEST_TIMEOUT, eventually};
+use tidegate_testkit::{Broker, TEST_TIMEOUT, eventually, http};
 
 use super::fixture::{Api, Edge, assert_keeps_messages, assert_round_trip, numbers, security};
 
@@ -69,7 +69,11 @@ fn other_clients_see_the_same_messages_and_a_request_cannot_add_wildcards() -> a
         &["-t", "rooms/#", "-v", "-C", "1", "-W", "120"],
     )?;
     assert_eq!(retained, "rooms/attic 17\n");
-    assert!(edge.subscribe("/rooms?room=+", "me").is_err());
+    let wildcard = http::get(edge.address, "/rooms?room=+")?;
+    assert_eq!(
+        (wildcard.status, &*wildcard.text()),
+        (500, "Invalid configuration")
+    );
     Ok(())
 }
 
