@@ -91,7 +91,7 @@ fn requests_are_routed_by_host_and_rule_and_their_identifier_is_limited() -> any
         .set("/endpointGroups/0/name", "eu")
         .set("/endpointGroups/0/endpoints/0/name", "second")
         .0;
-    let rules = json!({"rules": [{"pattern": "/eu", "url": "{#endpoints['eu']}"}]});
+    let rules = json!({"rules": [{"pattern": "/eu", "url": "{#endpoints['eu']}"}, {"pattern": ".*", "url": "{#endpoints['default']}"}]});
     let mut api =
         Api::mock("news", "default", 1).steps("request", &[step("dynamic-routing", &rules)]);
     let groups = api.0["spec"]["endpointGroups"].as_array_mut().unwrap();
