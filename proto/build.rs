@@ -11,10 +11,12 @@ const FILES: &[&str] = &[
     "tidegate/admin/v1/cluster.proto",
     "tidegate/admin/v1/debug.proto",
     "tidegate/admin/v1/edge.proto",
+    "tidegate/admin/v1/notifier.proto",
     "tidegate/admin/v1/quota.proto",
     "tidegate/admin/v1/subscription.proto",
     "tidegate/admin/v1/token.proto",
     "tidegate/admin/v1/watch.proto",
+    "tidegate/admin/v1/webhook.proto",
     "tidegate/join/v1/join.proto",
     "tidegate/quota/v1/quota.proto",
     "tidegate/raft/v1/raft.proto",
@@ -22,6 +24,7 @@ const FILES: &[&str] = &[
     "tidegate/report/v1/kafka.proto",
     "tidegate/report/v1/secrets.proto",
     "tidegate/report/v1/trace.proto",
+    "tidegate/report/v1/webhooks.proto",
     "tidegate/sync/v1/sync.proto",
 ];
 

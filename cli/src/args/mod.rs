@@ -10,6 +10,7 @@ mod examples;
 mod global;
 mod groups;
 mod nouns;
+mod webhooks;
 
 pub(crate) use apply::{ApplyArgs, DeleteArgs, DiffArgs, FilesArgs, ManagedArgs};
 pub(crate) use command::{Cli, Command, FormatArgument};
@@ -23,3 +24,4 @@ pub(crate) use nouns::{
     KeyCommand, NewSubscription, NewToken, PlanArgs, PlanCommand, QuotaCommand, Role,
     RotateCommand, SubscriptionCommand, SubscriptionId, TokenCommand,
 };
+pub(crate) use webhooks::{WebhookArgs, WebhookCommand};

@@ -4,7 +4,7 @@ use std::{ffi::OsString, path::PathBuf};
 
 use clap::{ArgGroup, Subcommand, ValueEnum};
 
-use super::{examples, global::duration};
+use super::{WebhookArgs, WebhookCommand, examples, global::duration};
 use crate::timestamp;
 
 #[derive(Debug, Subcommand)]
@@ -228,7 +228,7 @@ pub(crate) enum ApplicationCommand {
 pub(crate) enum SubscriptionCommand {
     /// Subscribe an application to a plan, or import subscriptions from a file; prints new API keys once
     #[command(after_help = examples::SUBSCRIBE)]
-    Create(NewSubscription),
+    Create(Box<NewSubscription>),
     /// List subscriptions
     List {
         /// Only subscriptions to this API
@@ -248,8 +248,8 @@ pub(crate) enum SubscriptionCommand {
     Resume(SubscriptionId),
     /// Close a subscription permanently
     Close(SubscriptionId),
-    /// Change the dates of a subscription
-    #[command(group = ArgGroup::new("dates").required(true).multiple(true))]
+    /// Change the dates or the webhook of a subscription
+    #[command(group = ArgGroup::new("changes").required(true).multiple(true).args(WEBHOOK_FLAGS))]
     Update {
         #[command(flatten)]
         subscription: SubscriptionId,
@@ -258,7 +258,7 @@ pub(crate) enum SubscriptionCommand {
             long,
             value_name = "TIME",
             value_parser = timestamp::parse_or_none,
-            group = "dates"
+            group = "changes"
         )]
         starting_at: Option<u64>,
         /// End of validity, or `none`
@@ -266,11 +266,24 @@ pub(crate) enum SubscriptionCommand {
             long,
             value_name = "TIME",
             value_parser = timestamp::parse_or_none,
-            group = "dates"
+            group = "changes"
         )]
         ending_at: Option<u64>,
+        #[command(flatten)]
+        webhook: WebhookArgs,
     },
+    #[command(flatten)]
+    Webhook(WebhookCommand),
 }
+
+const WEBHOOK_FLAGS: [&str; 6] = [
+    "callback_url",
+    "channel",
+    "header",
+    "retries",
+    "rate",
+    "consumer_configuration",
+];
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct NewSubscription {
@@ -304,12 +317,15 @@ pub(crate) struct NewSubscription {
         long,
         short,
         value_name = "FILE",
-        conflicts_with_all = ["api", "plan", "app", "starting_at", "ending_at", "api_key", "metadata", "accept"]
+        conflicts_with_all = ["api", "plan", "app", "starting_at", "ending_at", "api_key", "metadata", "accept"],
+        conflicts_with_all = WEBHOOK_FLAGS
     )]
     pub file: Option<PathBuf>,
+    #[command(flatten)]
+    pub webhook: WebhookArgs,
 }
 
-fn pair(text: &str) -> Result<(String, String), &'static str> {
+pub(super) fn pair(text: &str) -> Result<(String, String), &'static str> {
     let pair = text.split_once('=').filter(|(name, _)| !name.is_empty());
     let (name, value) = pair.ok_or("expected a name and a value, such as team=blue")?;
     Ok((name.to_owned(), value.to_owned()))

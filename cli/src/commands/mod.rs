@@ -20,6 +20,7 @@ mod keys;
 pub(crate) mod kinds;
 mod lint;
 mod login;
+mod notifiers;
 mod pages;
 mod plans;
 mod quotas;
@@ -31,5 +32,7 @@ mod subscriptions;
 pub(crate) mod tokens;
 mod wait;
 mod watch;
+mod webhook_configuration;
+mod webhooks;
 
 pub(crate) use dispatch::run;

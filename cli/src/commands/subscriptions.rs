@@ -11,10 +11,10 @@ use super::{
     idempotency::idempotency_key,
     kinds::{Kind, KindClient},
     pages::{PAGE_SIZE, all_pages},
-    subscription_file,
+    subscription_file, webhook_configuration, webhooks,
 };
 use crate::{
-    args::{DeleteArgs, Global, NewSubscription, SubscriptionCommand, SubscriptionId},
+    args::{DeleteArgs, Global, NewSubscription, SubscriptionCommand, SubscriptionId, WebhookArgs},
     connection::{self, Cluster},
     failure::Failure,
     output, render,
@@ -62,7 +62,7 @@ pub(super) async fn run(global: &Global, command: SubscriptionCommand) -> Result
     match command {
         SubscriptionCommand::Create(args) => match &args.file {
             Some(file) => subscription_file::create(global, file).await,
-            None => create(global, args).await,
+            None => create(global, *args).await,
         },
         SubscriptionCommand::List { api, app } => {
             output::list(global.output, KIND.columns, list(global, api, app).await?)
@@ -71,12 +71,22 @@ pub(super) async fn run(global: &Global, command: SubscriptionCommand) -> Result
             subscription: SubscriptionId { id },
             starting_at,
             ending_at,
+            webhook,
         } => {
+            let current = match webhook == WebhookArgs::default() {
+                true => None,
+                false => Subscriptions
+                    .get(global, id.clone())
+                    .await?
+                    .get("consumerConfiguration")
+                    .cloned(),
+            };
             let request = UpdateSubscriptionRequest {
                 environment: global.environment.clone(),
                 id,
                 starting_ms: starting_at,
                 ending_ms: ending_at,
+                consumer_configuration: webhook_configuration::build(webhook, current)?,
                 idempotency_key: idempotency_key(),
                 ..UpdateSubscriptionRequest::default()
             };
@@ -101,6 +111,7 @@ pub(super) async fn run(global: &Global, command: SubscriptionCommand) -> Result
                 .into_inner();
             print_with_key(global, &accepted)
         }
+        SubscriptionCommand::Webhook(command) => webhooks::run(global, command).await,
         change => change_state(global, change).await,
     }
 }
@@ -116,6 +127,7 @@ async fn create(global: &Global, args: NewSubscription) -> Result<(), Failure> {
         api_key: args.api_key.unwrap_or_default(),
         metadata: args.metadata.into_iter().collect(),
         accept: args.accept,
+        consumer_configuration: webhook_configuration::build(args.webhook, None)?,
         idempotency_key: idempotency_key(),
     };
     let created = client(global)
@@ -135,6 +147,9 @@ pub(super) fn print_with_key(
     if !created.api_key.is_empty() {
         output::note("keep the API key: it is not shown again");
     }
+    if !created.signing_secret.is_empty() {
+        output::note(webhooks::KEEP_SECRET);
+    }
     Ok(())
 }
 
@@ -151,12 +166,13 @@ async fn change_state(global: &Global, command: SubscriptionCommand) -> Result<(
         SubscriptionCommand::Create(_)
         | SubscriptionCommand::List { .. }
         | SubscriptionCommand::Update { .. }
+        | SubscriptionCommand::Webhook(_)
         | SubscriptionCommand::Accept(_) => return Ok(()),
     };
     output::one(global.output, &render::subscription(&changed?.into_inner()))
 }
 
-fn action(global: &Global, id: String) -> SubscriptionActionRequest {
+pub(super) fn action(global: &Global, id: String) -> SubscriptionActionRequest {
     SubscriptionActionRequest {
         environment: global.environment.clone(),
         id,

@@ -184,6 +184,7 @@ pub(super) fn start_control(
             .arg("--ca-file")
             .arg(layout.ca_certificate());
     }
+    allow_loopback_webhooks(&mut command, settings.as_deref());
     Process::spawn(layout, &name, command, settings)
 }
 
@@ -226,7 +227,18 @@ pub(super) fn start_edge(
     if !edge.tags.is_empty() {
         command.arg(format!("--tags={}", edge.tags));
     }
+    allow_loopback_webhooks(&mut command, settings.as_deref());
     Process::spawn(layout, &name, command, settings)
+}
+
+/// Lets webhooks call this machine, unless the user has listed networks.
+fn allow_loopback_webhooks(command: &mut Command, settings: Option<&SettingsFile>) {
+    const SETTING: &str = "webhook-allowed-networks";
+    if std::env::var_os("TIDEGATE_WEBHOOK_ALLOWED_NETWORKS").is_none()
+        && !settings.is_some_and(|file| file.has(SETTING))
+    {
+        command.arg(format!("--{SETTING}=127.0.0.0/8,::1"));
+    }
 }
 
 /// A program that is installed beside this one.

@@ -59,6 +59,10 @@ impl SettingsFile {
         })
     }
 
+    pub(super) fn has(&self, key: &str) -> bool {
+        self.keys.iter().any(|known| known == key)
+    }
+
     /// Adds the file to a complete command, and warns once of each setting that a flag of the command overrides.
     pub(super) fn pass_to(&mut self, command: &mut Command) {
         let arguments = command

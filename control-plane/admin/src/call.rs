@@ -1,8 +1,8 @@
 //! Per-call context and input validation shared by all handlers.
 
-use std::time::SystemTime;
+use std::time::{Duration, SystemTime};
 
-use tidegate_control_auth::{Deadline, Identity};
+use tidegate_control_auth::{Deadline, Identity, Role};
 use tidegate_model::{Violation, check_name};
 use tonic::{Request, Status};
 
@@ -25,6 +25,21 @@ pub(crate) struct Call {
 }
 
 impl Call {
+    /// Returns the context of a write that the control plane makes by itself, with `actor` as its author.
+    pub(crate) fn internal(actor: &str, timeout: Duration) -> Self {
+        let identity = Identity {
+            token_id: String::new(),
+            name: actor.to_owned(),
+            role: Role::Admin,
+            expires_ms: None,
+        };
+        Self {
+            identity,
+            deadline: Deadline::after(timeout),
+            started: SystemTime::now(),
+        }
+    }
+
     /// Reads the extensions that the authentication layer added to the request.
     pub(crate) fn of<T>(request: &Request<T>) -> Result<Self, Status> {
         let extensions = request.extensions();

@@ -3,6 +3,7 @@
 use tidegate_consensus::{ProposeError, ReadError as ReadIndexError};
 use tidegate_control_auth::{RandomError, keys::KeyError};
 use tidegate_model::{ErrorKind, Violation};
+use tidegate_sealing::SealError;
 use tidegate_state::{ReadError, code};
 use tidegate_wire::status;
 use tonic::Status;
@@ -257,6 +258,12 @@ impl From<AdminError> for Status {
 impl From<Violation> for AdminError {
     fn from(violation: Violation) -> Self {
         Self::Invalid(vec![violation])
+    }
+}
+
+impl From<SealError> for AdminError {
+    fn from(error: SealError) -> Self {
+        Self::Internal(error.to_string())
     }
 }
 

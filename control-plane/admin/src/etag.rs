@@ -5,7 +5,7 @@
 
 use bytes::Bytes;
 use prost::Message as _;
-use tidegate_state::{ApiRecord, SubscriptionRecord};
+use tidegate_state::{ApiRecord, SubscriptionRecord, WebhookRecord};
 
 use super::{AdminError, EditConflict};
 
@@ -21,6 +21,15 @@ pub(crate) fn of_api(record: &ApiRecord, started: bool) -> String {
 pub(crate) fn of_subscription(record: &SubscriptionRecord) -> String {
     let edited = SubscriptionRecord {
         object_hash: Bytes::new(),
+        // A lease that moves is no edit.
+        webhook: record.webhook.clone().map(|webhook| {
+            Box::new(WebhookRecord {
+                edge_id: String::new(),
+                process_id: String::new(),
+                epoch: 0,
+                ..*webhook
+            })
+        }),
         ..record.clone()
     };
     of(&[&edited.encode_to_vec()])

@@ -24,6 +24,7 @@ mod etag;
 mod join;
 mod lookup;
 mod mint;
+mod notifiers;
 mod page;
 mod quotas;
 mod resource;
@@ -32,6 +33,7 @@ mod store;
 mod subscriptions;
 mod tokens;
 mod watch;
+mod webhooks;
 mod write_queue;
 
 pub use self::{

@@ -15,9 +15,10 @@ use tidegate_proto::admin::v1::{
     api_service_server::ApiServiceServer, application_service_server::ApplicationServiceServer,
     asset_service_server::AssetServiceServer, cluster_service_server::ClusterServiceServer,
     debug_service_server::DebugServiceServer, edge_service_server::EdgeServiceServer,
-    quota_service_server::QuotaServiceServer,
+    notifier_service_server::NotifierServiceServer, quota_service_server::QuotaServiceServer,
     subscription_service_server::SubscriptionServiceServer,
     token_service_server::TokenServiceServer, watch_service_server::WatchServiceServer,
+    webhook_service_server::WebhookServiceServer,
 };
 use tidegate_telemetry::tasks::Tasks;
 use tidegate_tracer::Tracer;
@@ -32,11 +33,13 @@ use crate::{
     edges::EdgeService,
     join,
     mint::SecretDeriver,
+    notifiers::NotifierService,
     quotas::QuotaService,
     store::Store,
     subscriptions::SubscriptionService,
     tokens::TokenService,
     watch::WatchService,
+    webhooks::{Leases, WebhookService},
 };
 
 /// Maximum size of an API message: several 4 MiB documents, or the response to them.
@@ -68,8 +71,8 @@ impl fmt::Debug for AdminParts {
 }
 
 /// Returns all services, to be mounted behind [`tidegate_control_auth::AuthLayer`]. Response
-/// streams run as tasks of `calls`.
-pub fn routes(parts: AdminParts, calls: &Tasks) -> Routes {
+/// streams run as tasks of `calls`, and the leases of webhooks as one of `tasks`.
+pub fn routes(parts: AdminParts, calls: &Tasks, tasks: &Tasks) -> Routes {
     let store = Store::new(parts.consensus, parts.tracer);
     let mint = SecretDeriver::new(Arc::clone(&parts.cluster.key));
     let edges = || Arc::clone(&parts.edges);
@@ -78,7 +81,7 @@ pub fn routes(parts: AdminParts, calls: &Tasks) -> Routes {
     let apis = ApiService::new(
         store.clone(),
         edges(),
-        parts.property_keys,
+        parts.property_keys.clone(),
         calls.clone(),
         parts.restricted_domains,
     );
@@ -89,7 +92,17 @@ pub fn routes(parts: AdminParts, calls: &Tasks) -> Routes {
         .max_decoding_message_size(API_MESSAGE_BYTES_MAX)
         .max_encoding_message_size(API_MESSAGE_BYTES_MAX);
     let applications = ApplicationService::new(store.clone());
-    let subscriptions = SubscriptionService::new(store.clone(), mint.clone(), edges());
+    let subscriptions = SubscriptionService {
+        store: store.clone(),
+        mint: mint.clone(),
+        keys: parts.property_keys,
+        edges: edges(),
+    };
+    let (webhooks, notifiers) = (
+        WebhookService(subscriptions.clone()),
+        NotifierService(store.clone()),
+    );
+    tasks.spawn("webhook leases", Leases::new(store.clone(), edges()).run());
     let rotation = Rotation::new(parts.keys, signing(), parts.tls.clone());
     let cluster = ClusterService::new(store.clone(), edges(), parts.peers, signing(), rotation);
     let tokens = TokenService::new(store.clone(), mint, parts.tls);
@@ -102,6 +115,8 @@ pub fn routes(parts: AdminParts, calls: &Tasks) -> Routes {
         .add_service(assets)
         .add_service(ApplicationServiceServer::new(applications))
         .add_service(SubscriptionServiceServer::new(subscriptions))
+        .add_service(WebhookServiceServer::new(webhooks))
+        .add_service(NotifierServiceServer::new(notifiers))
         .add_service(ClusterServiceServer::new(cluster))
         .add_service(TokenServiceServer::new(tokens))
         .add_service(DebugServiceServer::new(debug))

@@ -10,7 +10,8 @@ use tidegate_tracer::Tracer;
 use tokio::{sync::Semaphore, time::timeout_at};
 
 use super::{
-    AdminError, Call, IdempotentRequest, deployment_spans::DeploymentSpans, write_queue::KeyedLock,
+    AdminError, Call, IdempotentRequest, deployment_spans::DeploymentSpans, notifiers,
+    write_queue::KeyedLock,
 };
 
 /// Maximum attempts of a write whose preconditions keep failing. Each failure means that another
@@ -372,7 +373,11 @@ where
 {
     let (base_txn, prepare) = (Arc::clone(base_txn), Arc::clone(prepare));
     move |state| match query::recorded_reply(state, &base_txn)? {
-        None => Ok(Preparation::Propose(prepare(state)?)),
+        None => {
+            let mut write = prepare(state)?;
+            notifiers::add_notifications(state, &base_txn, &mut write.ops)?;
+            Ok(Preparation::Propose(write))
+        }
         Some(reply) => Ok(Preparation::Recorded(attempt_outcome(reply)?)),
     }
 }

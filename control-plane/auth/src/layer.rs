@@ -64,15 +64,20 @@ impl Deadline {
         }
     }
 
+    /// Returns the deadline of work that no client has requested.
+    pub fn after(timeout: Duration) -> Self {
+        Self {
+            at: Instant::now() + timeout,
+            is_explicit: false,
+        }
+    }
+
     /// Returns this deadline if the client set it, or else `timeout` from now.
     pub fn or(self, timeout: Duration) -> Self {
         if self.is_explicit {
             self
         } else {
-            Self {
-                at: Instant::now() + timeout,
-                is_explicit: false,
-            }
+            Self::after(timeout)
         }
     }
 

@@ -150,6 +150,23 @@ const RULES: &[(&str, &[(&str, Access)])] = &[
             ("ListAssetDeployments", Access::Read),
         ],
     ),
+    (
+        "tidegate.admin.v1.NotifierService",
+        &[
+            ("GetNotifier", Access::Read),
+            ("ListNotifiers", Access::Read),
+            ("DeleteNotifier", Access::Write),
+        ],
+    ),
+    (
+        "tidegate.admin.v1.WebhookService",
+        &[
+            ("RestartWebhook", Access::Write),
+            ("ReplayWebhook", Access::Write),
+            ("RotateSigningSecret", Access::Write),
+            ("ListDeliveries", Access::Read),
+        ],
+    ),
     ("tidegate.admin.v1.WatchService", &[("Watch", Access::Read)]),
     (
         // The request itself carries a token or the edge's key.

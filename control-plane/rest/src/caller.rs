@@ -9,7 +9,7 @@ use tidegate_proto::admin::v1::{
     WhoAmIRequest, api_service_client::ApiServiceClient,
     application_service_client::ApplicationServiceClient,
     subscription_service_client::SubscriptionServiceClient,
-    token_service_client::TokenServiceClient,
+    token_service_client::TokenServiceClient, webhook_service_client::WebhookServiceClient,
 };
 use tidegate_wire::problem::Problem;
 use tonic::{
@@ -99,6 +99,10 @@ impl Caller {
     pub(crate) fn applications(&self) -> ApplicationServiceClient<Client> {
         ApplicationServiceClient::new(self.client.clone())
             .max_decoding_message_size(MESSAGE_BYTES_MAX)
+    }
+
+    pub(crate) fn webhooks(&self) -> WebhookServiceClient<Client> {
+        WebhookServiceClient::new(self.client.clone())
     }
 
     pub(crate) fn subscriptions(&self) -> SubscriptionServiceClient<Client> {

@@ -60,6 +60,8 @@ pub enum Index {
     DocumentName = 16,
     /// `<kind>/<secondary key>` of a document → document ID.
     DocumentKey = 17,
+    /// (Empty owner, ID of an accepted subscription with a webhook) → nothing.
+    Webhook = 18,
 }
 
 impl Index {
@@ -82,6 +84,7 @@ impl Index {
             Index::Feed => 15,
             Index::DocumentName => 16,
             Index::DocumentKey => 17,
+            Index::Webhook => 18,
         }
     }
 }

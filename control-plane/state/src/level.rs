@@ -45,9 +45,13 @@ pub const FALLBACKS: u32 = 5;
 /// Level from which [`Documents`](crate::Documents) can be written. Each kind of them may need a higher one.
 pub const DOCUMENTS: u32 = 5;
 
+/// Level from which subscriptions can have a webhook.
+pub const WEBHOOKS: u32 = 5;
+
 /// Returns the level that introduced an operation or the fields that it uses.
 pub fn required(op: &Op) -> u32 {
     match op {
+        Op::PutSubscription(op) if op.record.webhook.is_some() => WEBHOOKS,
         Op::PutSubscription(op) if op.record.keys.iter().any(|key| !key.scram.is_empty()) => {
             SCRAM_KEYS
         }

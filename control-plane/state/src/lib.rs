@@ -54,7 +54,8 @@ pub use record::{
     ApiRecord, ApplicationRecord, AssetKind, AssetRecord, AuthorityRecord, ClusterRecord,
     DeploymentRecord, DynamicValuesRecord, EdgeRejection, EnvironmentRecord, IdentityRecord,
     KeyRecord, KeysetRecord, LiveRecord, ManifestRecord, NodeRecord, Role, SigningKeyRecord,
-    Stored, SubscriptionRecord, SubscriptionStatus, TagSet, TokenRecord, ViewRecord,
+    SigningSecretRecord, Stored, SubscriptionRecord, SubscriptionStatus, TagSet, TokenRecord,
+    ViewRecord, WebhookRecord,
 };
 pub use rejection::code;
 pub use reply::Reply;

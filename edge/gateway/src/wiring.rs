@@ -17,15 +17,18 @@ use crate::{
 /// Returns the data planes of an edge, and the state that control-plane queries read.
 pub(crate) fn data_planes(config: &Config) -> (DataPlanes, QuerySources) {
     let (live, sessions) = (Arc::<LiveConfig>::default(), KafkaSessions::default());
+    let http = http(config);
+    let webhooks = Arc::clone(&http.gateway.webhooks);
     let planes = DataPlanes::new(vec![
-        Box::new(HttpDataPlane::new(http(config), Arc::clone(&live))),
+        Box::new(HttpDataPlane::new(http, Arc::clone(&live))),
         Box::new(TcpDataPlane::new(tcp(config))),
         Box::new(KafkaDataPlane::new(kafka(config), sessions.clone())),
     ]);
     let sources = QuerySources {
-        trace_config: live,
+        live,
         trace_settings: gateway_settings(config),
         sessions,
+        webhooks,
     };
     (planes, sources)
 }
@@ -103,6 +106,8 @@ fn gateway_settings(config: &Config) -> GatewaySettings {
             .as_ref()
             .and_then(|settings| settings.trusted_clients.clone()),
         services: service_settings(config),
+        webhook_networks: config.webhook_networks.clone(),
+        webhooks: defaults.webhooks,
     }
 }
 

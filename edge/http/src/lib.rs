@@ -18,6 +18,8 @@ pub mod path_mapping;
 pub mod request_id;
 pub mod routing;
 pub mod trace;
+pub use tidegate_edge_messages::Webhooks;
+
 pub use self::{
     data_plane::{HttpDataPlane, HttpSettings},
     exchange::{Gateway, GatewayParts, GatewaySettings},

@@ -12,15 +12,17 @@ use tidegate_model::api::{Api, Failover};
 use tidegate_policy::{EntrypointInfo, ExchangeRequest};
 
 use crate::{
-    endpoint::Endpoints,
+    endpoint::{Endpoints, Operation},
     entrypoint::Entrypoints,
     observe::{ApiCounters, Reporting},
+    webhook::WebhookEntrypoint,
 };
 
 /// The entrypoints and endpoints of a message API. All workers share it.
 #[derive(Debug)]
 pub struct MessageApi {
     pub(crate) entrypoints: Entrypoints,
+    pub(crate) webhook: Option<WebhookEntrypoint>,
     pub(crate) endpoints: Endpoints,
     pub(crate) failover: Option<Failover>,
     pub(crate) reporting: Reporting,
@@ -42,6 +44,7 @@ impl MessageApi {
     ) -> Result<Self, ApiRejection> {
         Ok(Self {
             entrypoints: Entrypoints::compile(&api.listeners)?,
+            webhook: WebhookEntrypoint::compile(api, node)?,
             endpoints: Endpoints::compile(&api.endpoint_groups, node, scope)?,
             failover: api.failover.clone().filter(|failover| failover.enabled),
             reporting: Reporting::compile(&api.analytics)?,
@@ -53,6 +56,11 @@ impl MessageApi {
     /// Returns the entrypoint that serves a request, if the API has one for it.
     pub fn entrypoint(&self, request: &ExchangeRequest) -> Option<&'static EntrypointInfo> {
         self.entrypoints.select(request)
+    }
+
+    /// Whether it has an endpoint to read from. Those of other tenants do not count.
+    pub fn can_subscribe(&self) -> bool {
+        self.endpoints.supports(Operation::Subscribe)
     }
 
     /// Returns how many endpoints one operation may try.

@@ -12,6 +12,16 @@ pub fn is_endpoint_failure(failure: &Failure) -> bool {
     failure.key.as_deref() == Some(CONNECTION_FAILED)
 }
 
+/// Describes a failure for operators.
+pub(crate) fn describe(failure: &Failure) -> String {
+    let detail = failure.cause.as_deref().or(failure.message.as_deref());
+    let parts = [
+        Some(failure.key.as_deref().unwrap_or(failure.status.as_str())),
+        detail,
+    ];
+    parts.into_iter().flatten().collect::<Vec<_>>().join(": ")
+}
+
 pub(crate) fn failure(status: StatusCode, key: &'static str, message: &str) -> Box<Failure> {
     Box::new(Failure::new(status).with_key(key).with_message(message))
 }

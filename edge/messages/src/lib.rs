@@ -1,8 +1,10 @@
-//! Message APIs: HTTP, SSE and WebSocket clients in front of Kafka, MQTT, RabbitMQ and Solace.
+//! Message APIs: HTTP, SSE and WebSocket clients, and webhooks, in front of Kafka, MQTT, RabbitMQ and Solace.
 //!
 //! The HTTP data plane routes a request, checks its plan and runs its request steps. In place of calling an endpoint, it
 //! then passes the request to [`MessageWorker::serve`]. An *entrypoint* speaks to the client, an *endpoint* to a broker,
 //! and a *pipeline* between them runs the steps of each message.
+//!
+//! A webhook has no request: the data plane starts [`MessageWorker::push`] for each lease of this edge.
 //!
 //! Messages are pulled from the client's socket back to the broker, so a slow client holds a bounded number of them.
 
@@ -15,6 +17,7 @@ mod failures;
 mod observe;
 mod pipeline;
 mod request;
+mod webhook;
 mod worker;
 
 pub use self::{
@@ -22,6 +25,9 @@ pub use self::{
     observe::MessageMetrics,
     pipeline::MessageFlows,
     request::{CloseReason, MessageRequest, MessageResponse},
+    webhook::{
+        Attempt, DeliveryState, PushRequest, PushTask, WEBHOOK_ENTRYPOINT, WebhookChange, Webhooks,
+    },
     worker::{MessageWorker, WorkerParts},
 };
 pub use failures::is_endpoint_failure;

@@ -7,7 +7,7 @@ use tidegate_policy::{Exchange, Failure, Services};
 use tokio_util::task::TaskTracker;
 
 use crate::{
-    MessageMetrics, MessageRequest, MessageResponse,
+    MessageApi, MessageMetrics, MessageRequest, MessageResponse,
     endpoint::{Connector, Endpoint},
     entrypoint,
 };
@@ -58,11 +58,19 @@ impl MessageWorker {
         exchange: &mut Exchange,
         is_served: impl Fn(&str) -> bool,
     ) -> Result<MessageResponse, Box<Failure>> {
-        request
-            .api
-            .counters
-            .get_or_init(|| self.parts.metrics.api(&exchange.api.id, is_served));
+        self.register(&request.api, &exchange.api.id, is_served);
         entrypoint::serve(self, request, exchange).await
+    }
+
+    /// Runs a task that a draining worker waits for.
+    pub fn spawn(&self, task: impl Future<Output = ()> + 'static) {
+        self.tasks.spawn_local(task);
+    }
+
+    /// Gives an API its counters. `is_served` tells which APIs still exist.
+    pub fn register(&self, api: &MessageApi, id: &str, is_served: impl Fn(&str) -> bool) {
+        api.counters
+            .get_or_init(|| self.parts.metrics.api(id, is_served));
     }
 
     /// Whether a subscription is open or still closing.

@@ -93,6 +93,7 @@ pub fn subscription(id: &str, api: &str, plan: &str, key: &str) -> SubscriptionO
             expires_ms: None,
             scram: None,
         }]),
+        webhook: None,
     }
 }
 

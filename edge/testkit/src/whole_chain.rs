@@ -121,6 +121,7 @@ fn subscription(id: &str, plan: &str) -> SubscriptionObject {
             expires_ms: None,
             scram: None,
         }]),
+        webhook: None,
     }
 }
 

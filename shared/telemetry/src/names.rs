@@ -106,6 +106,8 @@ pub const EDGE_TCP_ACCESS_LOG_DROPPED: &str = "tidegate_edge_tcp_access_log_drop
 pub const EDGE_MESSAGES: &str = "tidegate_edge_messages";
 /// Payload bytes that message APIs have passed on, by API and operation.
 pub const EDGE_MESSAGE_BYTES: &str = "tidegate_edge_message_bytes";
+/// Requests to the callbacks of webhooks, by API and outcome.
+pub const EDGE_WEBHOOK_ATTEMPTS: &str = "tidegate_edge_webhook_attempts";
 /// Subscriptions of clients to message endpoints that are open now, by API.
 pub const EDGE_MESSAGE_SUBSCRIBERS: &str = "tidegate_edge_message_subscribers";
 /// Connections of Kafka clients open now, by API.

@@ -3,7 +3,7 @@
 use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
 
 use super::Kind;
-use crate::commands::{apis, applications, assets, edges, plans, subscriptions, tokens};
+use crate::commands::{apis, applications, assets, edges, notifiers, plans, subscriptions, tokens};
 
 /// Every kind, in the order of `--help`.
 pub(crate) const KINDS: &[&Kind] = &[
@@ -16,6 +16,7 @@ pub(crate) const KINDS: &[&Kind] = &[
     &assets::SHARED_POLICY_GROUP,
     &assets::DICTIONARY,
     &assets::ORGANIZATION,
+    &notifiers::KIND,
 ];
 
 /// Returns the kind with this name or alias, ignoring case.

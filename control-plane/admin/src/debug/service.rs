@@ -125,6 +125,8 @@ impl DebugService {
             answer::Kind::Endpoints(_)
             | answer::Kind::KafkaSessions(_)
             | answer::Kind::Secrets(_)
+            | answer::Kind::Webhooks(_)
+            | answer::Kind::Deliveries(_)
             | answer::Kind::Challenge(_)
             | answer::Kind::Busy(_) => None,
         };

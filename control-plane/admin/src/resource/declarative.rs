@@ -2,6 +2,7 @@
 
 use serde_json::Value;
 use tidegate_model::{ApiId, Notice, Violation, check_name};
+use tidegate_sealing::SealingKey;
 use tidegate_state::{Collection as _, NamedRecord as _, Op, Resource, StateReader};
 
 use super::{Kind, Record};
@@ -20,6 +21,8 @@ pub(crate) struct Request<'a> {
     pub is_dry_run: bool,
     /// Manager of the described resources; may be empty.
     pub managed_by: &'a str,
+    /// Seals the secrets of the environment.
+    pub key: &'a SealingKey,
 }
 
 /// The fields that documents of every kind have.

@@ -23,5 +23,5 @@ pub(crate) use self::{
     kind::{Kind, Record},
     read::{ResourceRef, find, list},
     registry::plain_kinds,
-    write::{create, delete, put, require_revision, update},
+    write::{check_level, create, delete, put, require_revision, update},
 };

@@ -3,6 +3,7 @@
 use bytes::Bytes;
 use serde_json::Value;
 use tidegate_model::document::{PlainDocument, PlainKind, set_manager};
+use tidegate_sealing::SealingKey;
 use tidegate_state::{DocumentRecord, Documents, StateReader};
 
 use super::{Declarative, Header, Kind, Prepared, Request};
@@ -29,6 +30,11 @@ pub(crate) trait PlainHooks: Sync {
     /// Returns the secondary keys of a valid document. Each is unique in the kind, and at most 512 bytes long.
     fn keys(&self, _canonical: &Value) -> Vec<String> {
         Vec::new()
+    }
+
+    /// Encrypts the secrets in the valid document of the resource `id`, before it is compared or stored.
+    fn seal(&self, _key: &SealingKey, _id: &str, _canonical: &mut Value) -> Result<(), AdminError> {
+        Ok(())
     }
 
     /// See [`Kind::on_put`].
@@ -149,6 +155,7 @@ impl Declarative for Plain {
             .cloned()
             .unwrap_or_else(|| mint::resource_id(self.name(), seed));
         let mut canonical = document.canonical.clone();
+        self.0.seal(request.key, &id, &mut canonical)?;
         set_manager(&mut canonical, before, request.managed_by)?;
         Ok(Prepared {
             record: self.record(&id, &document.name, &mut canonical)?,

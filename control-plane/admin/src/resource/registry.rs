@@ -4,6 +4,7 @@ use super::plain::{Plain, PlainHooks};
 
 /// A kind comes after the kinds that it refers to: `apply` stores in this order, and prunes in reverse.
 const PLAIN_KINDS: &[&dyn PlainHooks] = &[
+    &crate::notifiers::Notifiers,
     #[cfg(test)]
     &super::test_kind::Notebooks,
     #[cfg(test)]

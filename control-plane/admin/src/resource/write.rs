@@ -55,7 +55,11 @@ pub(crate) fn put<K: Kind>(
 ) -> Result<(), AdminError> {
     let collection = kind.collection();
     let op = collection.put_op(environment, record.clone());
-    check_level(state, kind.name(), level::required(&op))?;
+    check_level(
+        state,
+        &format!("the kind {}", kind.name()),
+        level::required(&op),
+    )?;
     let revision = stored.map_or(0, |stored| stored.revision);
     let precondition = collection.precondition(environment, record.id(), revision);
     write.preconditions.push(precondition);
@@ -93,14 +97,17 @@ pub(crate) fn require_revision<K: Kind>(
 
 /// The replicated rules check the level too, but a node of an older release stops on an entry that it cannot decode. So
 /// the operation must not reach the log.
-fn check_level(state: &dyn StateReader, kind: &str, needed: u32) -> Result<(), AdminError> {
+pub(crate) fn check_level(
+    state: &dyn StateReader,
+    what: &str,
+    needed: u32,
+) -> Result<(), AdminError> {
     if needed <= 1 {
         return Ok(());
     }
     let level = query::feature_level(state)?;
     if needed > level {
-        let message =
-            format!("the kind {kind} needs feature level {needed}, the cluster has {level}");
+        let message = format!("{what} needs feature level {needed}, the cluster has {level}");
         return Err(AdminError::precondition("FEATURE_LEVEL", message));
     }
     Ok(())

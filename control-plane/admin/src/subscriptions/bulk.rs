@@ -14,6 +14,7 @@ use super::{
     metadata::check_metadata,
     render::{self, Names},
     service::SubscriptionService,
+    webhook::Submitted,
 };
 use crate::{AdminError, Call, IdempotentRequest, environment};
 
@@ -39,25 +40,32 @@ impl SubscriptionService {
         let requests = body.subscriptions.iter_mut();
         let metadata = requests.map(|request| request.metadata.drain().collect());
         let metadata: Vec<Metadata> = metadata.collect();
+        let environment = environment(&body.environment)?;
+        let webhooks = self.take_webhooks(&mut body, &environment)?;
         // A hash map is encoded in any order, so the digest needs the sorted pairs.
         let content = [body.encode_to_vec(), format!("{metadata:?}").into_bytes()].concat();
         let key = &body.idempotency_key;
         let idempotency = IdempotentRequest::new(call, "CreateSubscriptions", key, &content)?;
-        let environment = environment(&body.environment)?;
 
         let seed = idempotency.seed();
         let new_key = self.mint.secrets("api-key", &seed)?;
-        let requests = body.subscriptions.into_iter().zip(metadata);
-        let requested = requests.enumerate().map(|(index, (request, metadata))| {
-            let location = format!("subscriptions[{index}]");
-            check(&request, &metadata).map_err(|error| error.at(&location))?;
-            let key = match request.api_key.as_str() {
-                "" => new_key(index),
-                custom => custom.to_owned(),
-            };
-            let seed = format!("{seed}/{index}");
-            Ok::<_, AdminError>(NewSubscription::new(request, metadata, key, seed, location))
-        });
+        let requests = body.subscriptions.into_iter().zip(metadata).zip(webhooks);
+        let mut signing_secrets = Vec::new();
+        let requested = requests
+            .enumerate()
+            .map(|(index, ((request, metadata), webhook))| {
+                let location = format!("subscriptions[{index}]");
+                check(&request, &metadata).map_err(|error| error.at(&location))?;
+                let key = match request.api_key.as_str() {
+                    "" => new_key(index),
+                    custom => custom.to_owned(),
+                };
+                let seed = format!("{seed}/{index}");
+                let mut new = NewSubscription::new(request, metadata, key, seed, location.clone());
+                let secret = self.add_webhook(&environment, &mut new, webhook);
+                signing_secrets.push(secret.map_err(|error| error.at(&location))?);
+                Ok::<_, AdminError>(new)
+            });
         let requested: Arc<[NewSubscription]> = requested.collect::<Result<_, AdminError>>()?;
 
         let (target, shared) = (environment.clone(), Arc::clone(&requested));
@@ -70,18 +78,42 @@ impl SubscriptionService {
         let existing = existing(&committed)?;
         let work = move |state: &dyn StateReader| {
             let mut names = Names::new(state, &environment);
-            let responses = requested.iter().enumerate().map(|(position, new)| {
-                let existed = existing.get(&position);
-                let id = existed.cloned().unwrap_or_else(|| new.id());
-                let (_, response) = render::with_key(&mut names, &id, &new.key, &new.seed)?;
-                Ok::<_, AdminError>(CreateSubscriptionResponse {
-                    existed: existed.is_some(),
-                    ..response
-                })
-            });
+            let responses = requested.iter().zip(signing_secrets).enumerate().map(
+                |(position, (new, secret))| {
+                    let existed = existing.get(&position);
+                    let id = existed.cloned().unwrap_or_else(|| new.id());
+                    let (_, response) = render::with_key(&mut names, &id, &new.key, &new.seed)?;
+                    Ok::<_, AdminError>(CreateSubscriptionResponse {
+                        existed: existed.is_some(),
+                        signing_secret: if existed.is_some() {
+                            String::new()
+                        } else {
+                            secret
+                        },
+                        ..response
+                    })
+                },
+            );
             responses.collect::<Result<Vec<_>, _>>()
         };
         self.store.read_after(call, &committed, work).await
+    }
+
+    fn take_webhooks(
+        &self,
+        body: &mut CreateSubscriptionsRequest,
+        environment: &str,
+    ) -> Result<Vec<Option<Submitted>>, AdminError> {
+        let webhooks = body
+            .subscriptions
+            .iter_mut()
+            .enumerate()
+            .map(|(index, request)| {
+                let submitted =
+                    Submitted::take(&mut request.consumer_configuration, &self.keys, environment);
+                submitted.map_err(|error| error.at(&format!("subscriptions[{index}]")))
+            });
+        webhooks.collect()
     }
 }
 

@@ -7,13 +7,14 @@ use serde_json::Value;
 use tidegate_proto::admin::v1::CreateSubscriptionRequest;
 use tidegate_state::{
     ApplicationRecord, Applications, KeyRecord, Resource, ResourceKind, StateReader,
-    SubscriptionRecord, SubscriptionStatus, op::PutApplication, query,
+    SubscriptionRecord, SubscriptionStatus, WebhookRecord, op::PutApplication, query,
 };
 
 use super::{
     keys,
     lifecycle::{check_period, put, security_of},
     rotate::{holders, reject_invalidated_key},
+    webhook,
 };
 use crate::{
     AdminError, Committed, PreparedWrite,
@@ -37,6 +38,8 @@ pub(super) struct NewSubscription {
     is_accepted: bool,
     /// Scoped idempotency key, from which IDs are derived.
     pub seed: String,
+    /// Its webhook, sealed, if the request has one.
+    pub webhook: Option<Box<WebhookRecord>>,
     /// Location in the request, for errors; empty if the request has only this subscription.
     location: String,
 }
@@ -61,6 +64,7 @@ impl NewSubscription {
             is_custom_key: !request.api_key.is_empty(),
             is_accepted: request.accept,
             seed,
+            webhook: None,
             location,
         }
     }
@@ -88,6 +92,7 @@ impl NewSubscription {
             keys: Vec::new(),
             metadata: self.metadata.clone(),
             object_hash: Bytes::new(),
+            webhook: self.webhook.clone(),
         }
     }
 }
@@ -150,7 +155,7 @@ struct Creation<'a> {
     applications: BTreeMap<String, Resource<ApplicationRecord>>,
     /// Subscriptions that have a custom key, by key hash.
     holders: BTreeMap<String, Vec<SubscriptionRecord>>,
-    /// Subscriptions to write, by IDs of application and plan.
+    /// Subscriptions to write, by the ID of their application, and of their plan or, for a webhook, their own.
     changed: BTreeMap<String, BTreeMap<String, Changed>>,
     existing: Existing,
 }
@@ -187,7 +192,15 @@ impl Creation<'_> {
         let plan: &Value = plan.ok_or_else(|| AdminError::not_found("plan", &new.plan))?;
         let record = new.record(&api.id, plan, &application.id);
         let plans = self.changed.entry(application.id.clone()).or_default();
-        let open = match plans.get(&record.plan_id) {
+        // An application may have several webhooks on one plan, such as one per channel.
+        let is_repeatable = record.webhook.is_some() && self.origin == Origin::New;
+        let slot = if is_repeatable {
+            record.id.clone()
+        } else {
+            record.plan_id.clone()
+        };
+        let open = match plans.get(&slot) {
+            _ if is_repeatable => None,
             Some(changed) => Some(changed.clone()),
             None => open_subscription(
                 state,
@@ -200,6 +213,7 @@ impl Creation<'_> {
         let (mut changed, gets_key) = match (open, self.origin) {
             (None, _) => {
                 let gets_key = check_new(new, plan, &record, application, self.origin)?;
+                webhook::check_plan(state, plan, &record)?;
                 let revision = 0;
                 (Changed { record, revision }, gets_key)
             }
@@ -224,7 +238,7 @@ impl Creation<'_> {
             }
             changed.record.keys.push(key);
         }
-        plans.insert(changed.record.plan_id.clone(), changed);
+        plans.insert(slot, changed);
         Ok(())
     }
 
@@ -380,6 +394,7 @@ pub(super) fn check_subscribable(
     }
     let security = security_of(plan);
     match security.as_str() {
+        _ if webhook::is_push(plan) => Ok(String::new()),
         "" | "key-less" | "keyless" => Err(AdminError::precondition(
             "PLAN_NOT_SUBSCRIBABLE",
             format!("plan {name:?} needs no subscription"),

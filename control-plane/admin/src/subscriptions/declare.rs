@@ -12,7 +12,7 @@ use tidegate_state::{Applications, StateReader, SubscriptionRecord, Subscription
 
 use super::{
     create::{NewSubscription, Origin, create, open_subscription},
-    lifecycle::{Period, security_of, status_name, update},
+    lifecycle::{Period, change, security_of, status_name},
 };
 use crate::{
     AdminError, PreparedWrite,
@@ -45,7 +45,8 @@ pub(crate) fn declare(
                 starting_ms: None,
                 ending_ms: Some(document.ending_ms.unwrap_or_default()),
             };
-            let write = update(state, environment, &id, period, None)?;
+            let stored = lookup::subscription(state, environment, &id)?;
+            let write = change(state, environment, &stored, |record| period.set(record))?;
             match write.ops.is_empty() {
                 true => (id, Outcome::Unchanged, write),
                 false => (id, Outcome::Updated, write),

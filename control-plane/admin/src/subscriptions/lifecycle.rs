@@ -1,7 +1,5 @@
 //! Subscription lifecycle. Prepares writes, each with the object that edges receive.
 
-use std::collections::BTreeMap;
-
 use aws_lc_rs::digest;
 use bytes::Bytes;
 use serde_json::Value;
@@ -12,11 +10,13 @@ use tidegate_state::{
     ApplicationRecord, Applications, Resource, ResourceKind, StateReader, SubscriptionRecord,
     SubscriptionStatus, op::PutSubscription, query,
 };
+use tidegate_telemetry::clock::now_ms;
 
 use super::{
     create::{Origin, bump_revision, check_subscribable, reject_duplicate},
     keys,
     rotate::reject_invalidated_key,
+    webhook,
 };
 use crate::{
     AdminError, PreparedWrite,
@@ -171,7 +171,7 @@ pub(super) struct Period {
 }
 
 impl Period {
-    fn set(self, record: &mut SubscriptionRecord) -> Result<(), AdminError> {
+    pub(super) fn set(self, record: &mut SubscriptionRecord) -> Result<(), AdminError> {
         let optional = |value: u64| Some(value).filter(|ms| *ms != 0);
         if let Some(value) = self.starting_ms {
             record.starting_ms = optional(value);
@@ -181,23 +181,6 @@ impl Period {
         }
         check_period(record)
     }
-}
-
-/// Prepares an update of the validity period and, if set, the metadata.
-pub(super) fn update(
-    state: &dyn StateReader,
-    environment: &str,
-    id: &str,
-    period: Period,
-    metadata: Option<&BTreeMap<String, String>>,
-) -> Result<PreparedWrite, AdminError> {
-    let stored = lookup::subscription(state, environment, id)?;
-    change(state, environment, &stored, |record| {
-        if let Some(metadata) = metadata {
-            record.metadata.clone_from(metadata);
-        }
-        period.set(record)
-    })
 }
 
 /// Prepares moving a subscription to another plan of its API with the same security type.
@@ -230,7 +213,9 @@ pub(super) fn transfer(
         let message = format!("the plan has the security {security}, not {before}");
         return Err(AdminError::precondition("PLAN_SECURITY", message));
     }
-    reject_duplicate(state, environment, &api.value.id, &plan_id, &application.id)?;
+    if record.webhook.is_none() {
+        reject_duplicate(state, environment, &api.value.id, &plan_id, &application.id)?;
+    }
     let mut write = change(state, environment, &stored, |record| {
         record.plan_id = plan_id;
         Ok(())
@@ -241,7 +226,7 @@ pub(super) fn transfer(
 }
 
 /// Prepares an edit of a stored subscription. The write is empty if nothing changes.
-pub(super) fn change(
+pub(crate) fn change(
     state: &dyn StateReader,
     environment: &str,
     stored: &Resource<SubscriptionRecord>,
@@ -270,9 +255,17 @@ pub(super) fn change(
 pub(super) fn put(
     write: &mut PreparedWrite,
     environment: &str,
-    record: SubscriptionRecord,
+    mut record: SubscriptionRecord,
     application: &ApplicationRecord,
 ) -> Result<(), AdminError> {
+    if record.status() == SubscriptionStatus::Accepted
+        && let Some(webhook) = record
+            .webhook
+            .as_mut()
+            .filter(|webhook| webhook.accepted_ms == 0)
+    {
+        webhook.accepted_ms = now_ms();
+    }
     let object = match record.status() {
         SubscriptionStatus::Accepted => Some(object(&record, application)?),
         SubscriptionStatus::Pending
@@ -319,6 +312,10 @@ pub(super) fn object(
         starting_ms: record.starting_ms,
         ending_ms: record.ending_ms,
         metadata: record.metadata.clone(),
+        webhook: record
+            .webhook
+            .as_ref()
+            .map(|found| Box::new(webhook::object(found, record.starting_ms))),
         keys: keys
             .map(|key| KeyObject {
                 id: key.id.clone(),
@@ -347,7 +344,7 @@ pub(super) fn check_period(record: &SubscriptionRecord) -> Result<(), AdminError
     }
 }
 
-pub(super) fn status_name(status: SubscriptionStatus) -> &'static str {
+pub(crate) fn status_name(status: SubscriptionStatus) -> &'static str {
     match status {
         SubscriptionStatus::Pending => "pending",
         SubscriptionStatus::Accepted => "accepted",

@@ -11,10 +11,13 @@ mod render;
 mod rotate;
 mod search;
 mod service;
+mod webhook;
 
 pub(crate) use self::service::SubscriptionService;
 pub(super) use self::{
     declare::declare,
+    lifecycle::{change, status_name},
     propagate::{propagate_application, propagate_remaining},
     render::plan_names,
+    webhook::{restart, signing_secret, since_ms},
 };

@@ -12,7 +12,7 @@ use tidegate_state::{
     SubscriptionStatus, query,
 };
 
-use super::keys;
+use super::{keys, webhook};
 use crate::{
     AdminError,
     apis::{plan_id, text},
@@ -99,6 +99,7 @@ pub(super) fn subscription(
         api_name: api.map(|api| api.name.clone()).unwrap_or_default(),
         plan_name: plan.cloned().unwrap_or_default(),
         application_name: application.cloned().unwrap_or_default(),
+        webhook: record.webhook.as_deref().map(webhook::render),
     })
 }
 
@@ -122,7 +123,7 @@ pub(super) fn with_key(
         api_key: found.map(|_| key.to_owned()).unwrap_or_default(),
         key: found.map(|found| self::key(subscription_id, found)),
         subscription: Some(subscription(names, &stored)?),
-        existed: false,
+        ..CreateSubscriptionResponse::default()
     };
     Ok((stored.value, response))
 }

@@ -3,6 +3,7 @@
 use std::{collections::BTreeMap, slice, sync::Arc};
 
 use prost::Message as _;
+use tidegate_control_auth::keys::PropertyKeys;
 use tidegate_control_distribution::edges::EdgeDirectory;
 use tidegate_proto::admin::v1::{
     AcceptSubscriptionRequest, ApiKey, CreateSubscriptionRequest, CreateSubscriptionResponse,
@@ -26,6 +27,7 @@ use super::{
     render::{self, Names},
     rotate::{self, KeyInvalidation},
     search,
+    webhook::{Submitted, signing_secret},
 };
 use crate::{
     AdminError, Call, Committed, IdempotentRequest, Page, SecretDeriver, Store, await_propagation,
@@ -33,20 +35,36 @@ use crate::{
 };
 
 /// Serves `tidegate.admin.v1.SubscriptionService`.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(crate) struct SubscriptionService {
-    pub(super) store: Store,
-    pub(super) mint: SecretDeriver,
-    edges: Arc<EdgeDirectory>,
+    pub(crate) store: Store,
+    pub(crate) mint: SecretDeriver,
+    pub(crate) keys: PropertyKeys,
+    pub(crate) edges: Arc<EdgeDirectory>,
 }
 
 impl SubscriptionService {
-    pub(crate) fn new(store: Store, mint: SecretDeriver, edges: Arc<EdgeDirectory>) -> Self {
-        Self { store, mint, edges }
+    /// Gives a new subscription its webhook, and returns its signing secret; empty without a webhook.
+    pub(super) fn add_webhook(
+        &self,
+        environment: &str,
+        new: &mut NewSubscription,
+        submitted: Option<Submitted>,
+    ) -> Result<String, AdminError> {
+        let Some(submitted) = submitted else {
+            return Ok(String::new());
+        };
+        let secret = signing_secret(&self.mint, &new.seed)?;
+        new.webhook = Some(Box::new(submitted.create(
+            &self.keys.key(environment)?,
+            &new.id(),
+            &secret,
+        )?));
+        Ok(secret)
     }
 
     /// Reads the subscription after a write, and waits briefly for the change to reach the edges.
-    async fn read_result(
+    pub(crate) async fn read_result(
         &self,
         call: &Call,
         committed: &Committed,
@@ -171,21 +189,27 @@ impl subscription_service_server::SubscriptionService for SubscriptionService {
         let mut body = request.into_inner();
         let metadata: BTreeMap<String, String> = body.metadata.drain().collect();
         check_metadata(&metadata)?;
+        let environment = environment(&body.environment)?;
+        let submitted =
+            Submitted::take(&mut body.consumer_configuration, &self.keys, &environment)?;
         // A hash map encodes in arbitrary order, so hash the sorted pairs.
         let content = [body.encode_to_vec(), format!("{metadata:?}").into_bytes()].concat();
         let idempotency =
             IdempotentRequest::new(&call, "CreateSubscription", &body.idempotency_key, &content)?;
-        let environment = environment(&body.environment)?;
         let key = self.new_key(&body.api_key, &idempotency)?;
         let (seed, location) = (idempotency.seed(), String::new());
-        let new = NewSubscription::new(body, metadata, key.clone(), seed, location);
+        let mut new = NewSubscription::new(body, metadata, key.clone(), seed, location);
+        let signing_secret = self.add_webhook(&environment, &mut new, submitted)?;
         let (target, id) = (environment.clone(), new.id());
         let prepare = move |state: &dyn StateReader| {
             create::create(state, &target, slice::from_ref(&new), Origin::New)
         };
         let committed = self.store.write(&call, &idempotency, prepare).await?;
-        self.key_response(&call, &committed, environment, id, (key, &idempotency))
-            .await
+        let mut response = self
+            .key_response(&call, &committed, environment, id, (key, &idempotency))
+            .await?;
+        response.get_mut().signing_secret = signing_secret;
+        Ok(response)
     }
 
     async fn create_subscriptions(
@@ -312,17 +336,29 @@ impl subscription_service_server::SubscriptionService for SubscriptionService {
         let metadata = body.metadata.take();
         let metadata = metadata.map(|provided| provided.entries.into_iter().collect());
         metadata.as_ref().map_or(Ok(()), check_metadata)?;
+        let environment = environment(&body.environment)?;
+        let submitted =
+            Submitted::take(&mut body.consumer_configuration, &self.keys, &environment)?;
         let content = [body.encode_to_vec(), format!("{metadata:?}").into_bytes()].concat();
         let idempotency =
             IdempotentRequest::new(&call, "UpdateSubscription", &body.idempotency_key, &content)?;
-        let environment = environment(&body.environment)?;
+        let keys = self.keys.clone();
         let (target, id) = (environment.clone(), body.id.clone());
         let period = Period {
             starting_ms: body.starting_ms,
             ending_ms: body.ending_ms,
         };
         let prepare = move |state: &dyn StateReader| {
-            lifecycle::update(state, &target, &body.id, period, metadata.as_ref())
+            let stored = lookup::subscription(state, &target, &body.id)?;
+            lifecycle::change(state, &target, &stored, |record| {
+                if let Some(metadata) = &metadata {
+                    record.metadata.clone_from(metadata);
+                }
+                if let Some(submitted) = &submitted {
+                    submitted.update(&keys.key(&target)?, record)?;
+                }
+                period.set(record)
+            })
         };
         let committed = self.store.write(&call, &idempotency, prepare).await?;
         let (_, message) = self.read_result(&call, &committed, environment, id).await?;

@@ -8,6 +8,7 @@ mod keys;
 mod plans;
 mod subscriptions;
 mod verify;
+mod webhooks;
 
 use schemars::JsonSchema;
 use serde::Deserialize;
@@ -27,6 +28,7 @@ pub(crate) fn all()
         ("Deployments", deployments::operations()?),
         ("Plans", plans::operations()?),
         ("Subscriptions", subscriptions::operations()?),
+        ("Webhooks", webhooks::operations()?),
         ("API keys", keys::operations()?),
         ("Applications", applications::operations()?),
     ])

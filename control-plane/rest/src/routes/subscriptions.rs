@@ -13,7 +13,11 @@ use tidegate_proto::admin::v1::{
 };
 use tidegate_wire::problem::Problem;
 
-use super::{OfApi, Operations, keys::ApiKey};
+use super::{
+    OfApi, Operations,
+    keys::ApiKey,
+    webhooks::{ConsumerConfiguration, Webhook},
+};
 use crate::{
     caller::Caller,
     input::{Input, Nothing, Presence, RequestPart},
@@ -47,7 +51,7 @@ pub(super) fn operations() -> Operations {
         Operation::new(
             "updateApiSubscription",
             (Method::PUT, ONE),
-            "Changes when a subscription is valid, and its metadata",
+            "Changes when a subscription is valid, its metadata and its webhook",
             update,
         )?,
     ];
@@ -134,6 +138,8 @@ pub(super) struct Subscription {
     /// The key created by this request.
     #[serde(skip_serializing_if = "Option::is_none")]
     api_key: Option<ApiKey>,
+    #[serde(flatten)]
+    webhook: Option<Webhook>,
 }
 
 impl Entity for Subscription {}
@@ -199,6 +205,7 @@ impl From<proto::Subscription> for Subscription {
             created_at: Timestamp(found.created_ms),
             updated_at: Timestamp(found.updated_ms),
             api_key: None,
+            webhook: found.webhook.map(Webhook::from),
         }
     }
 }
@@ -209,10 +216,15 @@ impl From<proto::CreateSubscriptionResponse> for Subscription {
         let key = created
             .key
             .map(|key| ApiKey::with_secret(key, &subscription, created.api_key));
-        Self {
+        let mut subscription = Self {
             api_key: key,
             ..subscription.into()
+        };
+        if let Some(webhook) = &mut subscription.webhook {
+            webhook.signing_secret =
+                Some(created.signing_secret).filter(|secret| !secret.is_empty());
         }
+        subscription
     }
 }
 
@@ -321,6 +333,9 @@ struct NewSubscription {
     custom_api_key: Option<String>,
     #[serde(default)]
     metadata: HashMap<String, String>,
+    /// Required for a push plan.
+    #[serde(default)]
+    consumer_configuration: Option<ConsumerConfiguration>,
 }
 
 impl RequestPart for NewSubscription {}
@@ -336,6 +351,7 @@ async fn create(
         application: input.body.application_id,
         api_key: input.body.custom_api_key.unwrap_or_default(),
         metadata: input.body.metadata,
+        consumer_configuration: ConsumerConfiguration::to_field(input.body.consumer_configuration),
         // As in Gravitee: a caller who may subscribe applications to an API may also accept subscriptions to it.
         accept: true,
         idempotency_key: caller.idempotency_key.clone(),
@@ -357,6 +373,9 @@ struct SubscriptionUpdate {
     /// Replaces the existing metadata.
     #[serde(default)]
     metadata: Option<HashMap<String, String>>,
+    /// Replaces the configuration of a webhook; a change also clears its failure.
+    #[serde(default)]
+    consumer_configuration: Option<ConsumerConfiguration>,
 }
 
 impl RequestPart for SubscriptionUpdate {}
@@ -376,6 +395,7 @@ async fn update(
             .body
             .metadata
             .map(|entries| SubscriptionMetadata { entries }),
+        consumer_configuration: ConsumerConfiguration::to_field(input.body.consumer_configuration),
         idempotency_key: caller.idempotency_key.clone(),
     };
     let updated = caller.subscriptions().update_subscription(request).await?;
@@ -445,7 +465,7 @@ async fn transfer(
 }
 
 /// Builds the lifecycle request for the subscription in `path`.
-async fn action_request(
+pub(super) async fn action_request(
     caller: &Caller,
     path: &OfSubscription,
 ) -> Result<SubscriptionActionRequest, Problem> {

@@ -88,7 +88,20 @@ impl Config {
         if let Some(domains) = &self.restricted_domains {
             line("restricted-domains", format!("{:?}", domains.to_string()));
         }
-        text + &self.describe_export()
+        text + &self.describe_notifications() + &self.describe_export()
+    }
+
+    fn describe_notifications(&self) -> String {
+        let networks =
+            Some(self.notifications.networks.to_string()).filter(|networks| !networks.is_empty());
+        let networks =
+            networks.map(|networks| format!("webhook-allowed-networks = {networks:?}\n"));
+        let smtp = self
+            .notifications
+            .smtp
+            .as_ref()
+            .map(|smtp| format!("# smtp-url: {smtp:?}\n"));
+        networks.into_iter().chain(smtp).collect()
     }
 
     fn describe_export(&self) -> String {

@@ -8,7 +8,13 @@ use super::{error::ConfigError, raw::RawConfig, settings::Config, validate::data
 use crate::node::NodeFile;
 
 /// Settings with comma-separated values, which a file may write as arrays.
-pub(super) const LISTS: &[&str] = &["hosts", "peers", "rest-origins", "restricted-domains"];
+pub(super) const LISTS: &[&str] = &[
+    "hosts",
+    "peers",
+    "rest-origins",
+    "restricted-domains",
+    "webhook-allowed-networks",
+];
 
 impl Config {
     /// Merges `flags` (which already hold the environment) over the file and validates the result.

@@ -6,6 +6,7 @@ mod describe;
 mod error;
 mod join;
 mod load;
+mod notifications;
 mod peers;
 mod raw;
 mod settings;

@@ -102,6 +102,28 @@ pub(crate) struct RawConfig {
         hide_env_values = true
     )]
     pub system_proxy: Option<String>,
+    /// Private networks to which webhook notifiers may send, comma-separated, such as `10.1.0.0/16`.
+    #[arg(
+        long,
+        env = "TIDEGATE_WEBHOOK_ALLOWED_NETWORKS",
+        value_name = "NETWORKS"
+    )]
+    pub webhook_allowed_networks: Option<String>,
+    /// Mail server for notifiers: `smtps://[user:password@]host[:port]`, `smtp://…` for STARTTLS, or
+    /// `smtp://…?tls=none`. Use the same value on all nodes.
+    #[arg(
+        long,
+        env = "TIDEGATE_SMTP_URL",
+        value_name = "URL",
+        hide_env_values = true
+    )]
+    pub smtp_url: Option<String>,
+    /// Sender of e-mail; needed with `--smtp-url`.
+    #[arg(long, env = "TIDEGATE_SMTP_FROM", value_name = "ADDRESS")]
+    pub smtp_from: Option<String>,
+    /// PEM file with authorities of the mail server, which are trusted besides the system's.
+    #[arg(long, env = "TIDEGATE_SMTP_CA_FILE", value_name = "FILE")]
+    pub smtp_ca_file: Option<PathBuf>,
     /// Domains that the hosts of HTTP APIs must belong to, comma-separated; paths without a host
     /// get the first. Use the same value on all nodes.
     #[arg(long, env = "TIDEGATE_RESTRICTED_DOMAINS", value_name = "DOMAINS")]
@@ -145,6 +167,12 @@ impl RawConfig {
             edges_max: self.edges_max.or(fallback.edges_max),
             allow_link_local: self.allow_link_local.or(fallback.allow_link_local),
             system_proxy: self.system_proxy.or(fallback.system_proxy),
+            webhook_allowed_networks: self
+                .webhook_allowed_networks
+                .or(fallback.webhook_allowed_networks),
+            smtp_url: self.smtp_url.or(fallback.smtp_url),
+            smtp_from: self.smtp_from.or(fallback.smtp_from),
+            smtp_ca_file: self.smtp_ca_file.or(fallback.smtp_ca_file),
             restricted_domains: self.restricted_domains.or(fallback.restricted_domains),
             log_format: self.log_format.or(fallback.log_format),
             opentelemetry: self.opentelemetry.or(fallback.opentelemetry),

@@ -81,6 +81,8 @@ pub(crate) struct Config {
     pub log_format: LogFormat,
     /// Outbound HTTP settings for dynamic value providers.
     pub egress: EgressConfig,
+    /// Where notifications may be sent.
+    pub notifications: tidegate_control_notify::Settings,
     /// Domains that API hosts are restricted to.
     pub restricted_domains: Option<Arc<RestrictedDomains>>,
     /// Free space below which writes are rejected.

@@ -225,7 +225,11 @@ fn description_round_trips() {
         system_proxy: Some("http://[::1]:3128".to_owned()),
         restricted_domains: Some("api.example.com, example.org:8443".to_owned()),
         log_format: Some("json".to_owned()),
-        // Shown only as a comment: its headers are credentials.
+        webhook_allowed_networks: Some("10.1.0.0/16, ::1".to_owned()),
+        // Shown only as comments: they have credentials.
+        smtp_url: None,
+        smtp_from: None,
+        smtp_ca_file: None,
         opentelemetry: None,
     };
     let alone = RawConfig {

@@ -85,6 +85,7 @@ impl Config {
                 allows_link_local: raw.allow_link_local.unwrap_or(false),
                 proxy: system_proxy(raw.system_proxy.as_deref())?,
             },
+            notifications: super::notifications::settings(raw)?,
             restricted_domains: domains(raw.restricted_domains.as_deref())?,
             disk_reserve_mib: raw.disk_reserve_mib.unwrap_or(DISK_RESERVE_MIB),
             edges_max: edges_max(raw.edges_max)?,

@@ -9,6 +9,7 @@ use anyhow::Context as _;
 use tidegate_consensus::Consensus;
 use tidegate_control_auth::{
     AuthLayer, Authenticator,
+    keys::PropertyKeys,
     tls::{self, Port},
 };
 use tidegate_control_distribution::{dynamic_values, edges::EdgeDirectory, sync};
@@ -216,6 +217,13 @@ impl Node {
         self.file.mark_joined()?;
         dynamic_values::start(consensus.clone(), self.config.egress.clone(), &self.tasks)
             .context("cannot create the client for dynamic value providers")?;
+        let keys = PropertyKeys::new(Arc::clone(&self.trust.cluster.key));
+        tidegate_control_notify::start(
+            consensus.clone(),
+            keys,
+            self.config.notifications.clone(),
+            &self.tasks,
+        );
         let authenticator = Authenticator::new(Arc::new(consensus.state()));
         let exporter = self.exporter.as_ref();
         let sources = Arc::new(metrics::Sources {

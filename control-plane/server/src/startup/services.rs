@@ -100,7 +100,7 @@ impl Node {
             restricted_domains: config.restricted_domains.clone(),
             tracer,
         };
-        Ok(tidegate_control_admin::routes(admin, calls)
+        Ok(tidegate_control_admin::routes(admin, calls, tasks)
             .add_service(sync::service(parts, tasks))
             .add_service(tidegate_control_quota::service(quota_parts, tasks))
             .add_service(health_service)

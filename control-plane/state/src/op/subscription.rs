@@ -286,6 +286,12 @@ fn index(
             listed.clone(),
         );
     }
+    if any.webhook.is_some() {
+        let is_accepted =
+            after.is_some_and(|record| record.status() == SubscriptionStatus::Accepted);
+        let member = key::index_member(Index::Webhook, environment, "", id);
+        overlay.write(Table::Index, member, is_accepted.then(Bytes::new));
+    }
     let keys_before = before
         .map(|record| record.keys.as_slice())
         .unwrap_or_default();

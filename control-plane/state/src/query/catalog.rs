@@ -226,6 +226,19 @@ pub fn subscriptions_of_api(
     )
 }
 
+/// Lists the accepted subscriptions that have a webhook, by ID.
+///
+/// # Errors
+/// When the state cannot be read.
+pub fn webhook_subscriptions(
+    reader: &dyn StateReader,
+    environment: &str,
+    after: Option<&str>,
+    limit: usize,
+) -> Result<Page<Resource<SubscriptionRecord>>, ReadError> {
+    members(reader, Index::Webhook, environment, "", after, limit)
+}
+
 /// Lists the subscriptions of an application by ID.
 ///
 /// # Errors

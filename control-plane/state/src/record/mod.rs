@@ -8,6 +8,7 @@ mod identity;
 mod stored;
 mod subscription;
 mod view;
+mod webhook;
 
 pub use api::{ApiRecord, DeploymentRecord, EdgeRejection};
 pub use asset::{AssetKind, AssetRecord, DynamicValuesRecord};
@@ -18,3 +19,4 @@ pub use identity::{
 pub use stored::Stored;
 pub use subscription::{ApplicationRecord, KeyRecord, SubscriptionRecord, SubscriptionStatus};
 pub use view::{LiveRecord, ManifestRecord, TagSet, ViewRecord};
+pub use webhook::{SigningSecretRecord, WebhookRecord};

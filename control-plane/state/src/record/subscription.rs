@@ -4,6 +4,8 @@ use std::collections::BTreeMap;
 
 use bytes::Bytes;
 
+use super::WebhookRecord;
+
 /// A consumer of APIs.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
 pub struct ApplicationRecord {
@@ -89,6 +91,9 @@ pub struct SubscriptionRecord {
     /// Hash of the object for views; empty if it belongs in none. Maintained by the state machine.
     #[prost(bytes = "bytes", tag = "10")]
     pub object_hash: Bytes,
+    /// Its webhook, if its plan is a push plan.
+    #[prost(message, optional, boxed, tag = "11")]
+    pub webhook: Option<Box<WebhookRecord>>,
 }
 
 impl SubscriptionRecord {

@@ -3,20 +3,20 @@
 use std::sync::Arc;
 
 use tidegate_expression::{Scope, Text};
-use tidegate_model::{Api, ApiObject};
+use tidegate_model::{Api, ApiObject, api::PlanMode};
 use tidegate_policy::ApiInfo;
 
 use super::{
     ApiRejection, NodeInfo, Shared,
     flows::{FlowContext, compile_flows},
     metadata::{deploy_scope, info_with_resources, stale_properties},
-    plans::{compile_plans, is_served},
+    plans::{compile_plans, compile_push_plans, is_served},
     scope::DeployScope,
     shared::ApiGroups,
 };
 use crate::{
     flow::{FlowMode, Flows},
-    plan::CompiledPlan,
+    plan::{CompiledPlan, PushPlan},
     trace::Recorder,
 };
 
@@ -66,10 +66,13 @@ impl<'a> ApiContext<'a> {
         stale_properties(self.api)
     }
 
-    /// Whether the API has a plan that this edge serves.
+    /// Whether the API has a standard plan that this edge serves.
     #[must_use]
     pub fn has_served_plan(&self) -> bool {
-        self.api.plans.iter().any(|plan| is_served(plan, self.node))
+        self.api
+            .plans
+            .iter()
+            .any(|plan| is_served(plan, PlanMode::Standard, self.node))
     }
 
     /// Builds the resources of the API, and returns them with the API metadata that expressions and
@@ -87,6 +90,14 @@ impl<'a> ApiContext<'a> {
     /// The security, the selection rule or a flow of a plan is invalid.
     pub fn plans(&self, mode: FlowMode) -> Result<Vec<CompiledPlan>, ApiRejection> {
         compile_plans(&self.api.plans, mode, self.node, &self.flow_context())
+    }
+
+    /// Compiles the push plans that this edge serves.
+    ///
+    /// # Errors
+    /// A flow of a plan is invalid.
+    pub fn push_plans(&self, mode: FlowMode) -> Result<Box<[PushPlan]>, ApiRejection> {
+        compile_push_plans(&self.api.plans, mode, self.node, &self.flow_context())
     }
 
     /// Compiles the API's own flows.

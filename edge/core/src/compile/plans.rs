@@ -22,7 +22,7 @@ use super::{
 };
 use crate::{
     flow::FlowMode,
-    plan::{ApiKeyLocation, CompiledPlan, Security, SecurityChain},
+    plan::{ApiKeyLocation, CompiledPlan, PushPlan, Security, SecurityChain},
     traffic::Traffic,
 };
 
@@ -55,9 +55,9 @@ pub(super) fn compile_access_config(
     }))
 }
 
-/// Whether clients of this edge may use a plan.
-pub(super) fn is_served(plan: &Plan, node: &NodeInfo) -> bool {
-    plan.status.is_served() && plan.mode == PlanMode::Standard && node.tags.accepts_plan(&plan.tags)
+/// Whether a plan has this mode, and this edge serves it.
+pub(super) fn is_served(plan: &Plan, mode: PlanMode, node: &NodeInfo) -> bool {
+    plan.status.is_served() && plan.mode == mode && node.tags.accepts_plan(&plan.tags)
 }
 
 pub(super) fn compile_plans(
@@ -67,12 +67,38 @@ pub(super) fn compile_plans(
     ctx: &FlowContext<'_>,
 ) -> Result<Vec<CompiledPlan>, ApiRejection> {
     let served = plans.iter().enumerate();
-    let served = served.filter(|(_, plan)| is_served(plan, node));
+    let served = served.filter(|(_, plan)| is_served(plan, PlanMode::Standard, node));
     let compiled = served.map(|(index, plan)| {
         let path = format!("plans[{index}]");
         compile_plan(plan, &path, mode, &node.keys, ctx)
     });
     compiled.collect()
+}
+
+pub(super) fn compile_push_plans(
+    plans: &[Plan],
+    mode: FlowMode,
+    node: &NodeInfo,
+    ctx: &FlowContext<'_>,
+) -> Result<Box<[PushPlan]>, ApiRejection> {
+    let served = plans
+        .iter()
+        .enumerate()
+        .filter(|(_, plan)| is_served(plan, PlanMode::Push, node));
+    let compiled = served.map(|(index, plan)| {
+        Ok(PushPlan {
+            info: plan_info(plan),
+            flows: compile_flows(&plan.flows, &format!("plans[{index}].flows"), mode, ctx)?,
+        })
+    });
+    compiled.collect()
+}
+
+fn plan_info(plan: &Plan) -> Arc<PlanInfo> {
+    Arc::new(PlanInfo {
+        id: plan.id.as_str().into(),
+        name: plan.name.as_str().into(),
+    })
 }
 
 fn compile_plan(
@@ -115,10 +141,7 @@ fn compile_plan(
         Some(rule) => Some(condition(rule, &format!("{path}.selectionRule"))?),
     };
     Ok(CompiledPlan {
-        info: Arc::new(PlanInfo {
-            id: plan.id.as_str().into(),
-            name: plan.name.as_str().into(),
-        }),
+        info: plan_info(plan),
         security,
         selection_rule,
         flows: compile_flows(&plan.flows, &format!("{path}.flows"), mode, ctx)?,

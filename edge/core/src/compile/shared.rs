@@ -188,6 +188,16 @@ impl Shared {
         })
     }
 
+    /// The key that opens the credentials of webhooks, once the edge has it.
+    pub fn sealing_key(&self) -> Option<&Arc<SealingKey>> {
+        self.property_key.as_ref()
+    }
+
+    /// Whether both have the same version of the organisation's flows.
+    pub fn has_same_platform(&self, other: &Self) -> bool {
+        self.platform.object == other.platform.object
+    }
+
     /// The organisation's flows for this edge.
     pub fn platform(&self) -> &Flows {
         &self.platform.flows

@@ -204,7 +204,7 @@ impl HttpCheck {
 /// Resolves an absolute URL with the endpoint's own connector settings.
 fn absolute_target(template: &UpstreamTarget, text: &str) -> Option<(Arc<UpstreamTarget>, Uri)> {
     let uri: Uri = text.parse().ok()?;
-    let target = retarget(template, &uri, template.options().addresses)?;
+    let target = retarget(template, &uri, template.options().addresses.clone())?;
     let path = TargetPath::new(uri.path(), uri.query());
     Some((target, upstream_uri(&path, "", None)?))
 }

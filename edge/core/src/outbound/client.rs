@@ -143,7 +143,7 @@ impl PooledClient {
         options.connect_timeout = call.connect_timeout;
         options.read_timeout = call.timeout;
         options.idle_timeout = call.timeout;
-        options.addresses = self.settings.addresses;
+        options.addresses = self.settings.addresses.clone();
         options.tls = key.is_tls.then(|| TlsOptions {
             verification: if call.verify_peer {
                 Verification::Full

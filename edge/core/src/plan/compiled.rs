@@ -24,6 +24,15 @@ pub struct CompiledPlan {
     pub traffic: Traffic,
 }
 
+/// A plan whose messages the edge sends to its subscribers. No request can select it.
+#[derive(Debug)]
+pub struct PushPlan {
+    /// Plan metadata for expressions, policies and logs.
+    pub info: Arc<PlanInfo>,
+    /// The plan's flows.
+    pub flows: Flows,
+}
+
 /// How the clients of a plan identify themselves.
 #[derive(Debug)]
 pub enum Security {

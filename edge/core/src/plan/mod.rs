@@ -12,11 +12,11 @@ mod tests;
 pub use self::{
     api_key::{API_KEY_BYTES_MAX, ApiKeyHasher, KeyHash, parse_key_hash},
     chain::{SecurityChain, anonymous_subscription},
-    compiled::{CompiledPlan, Security},
+    compiled::{CompiledPlan, PushPlan, Security},
     error_keys::{API_KEY_INVALID, PLAN_RESOLUTION_FAILURE, PLAN_UNRESOLVABLE},
     key_location::ApiKeyLocation,
     subscriptions::{
         ApiSubscriptions, SubscriptionEntry, SubscriptionRejection, SubscriptionsByApi, by_api,
-        pinned_certificates,
+        pinned_certificates, subscription_info,
     },
 };

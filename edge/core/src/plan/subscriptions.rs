@@ -45,14 +45,8 @@ pub struct SubscriptionEntry {
 
 impl SubscriptionEntry {
     fn new(source_index: usize, source: &SubscriptionObject) -> Self {
-        let info = SubscriptionInfo {
-            id: source.id.to_shared().into(),
-            application: source.application.to_shared().into(),
-            client_id: source.client_id.as_deref().map(Text::from),
-            metadata: source.metadata.clone(),
-        };
         Self {
-            info: Arc::new(info),
+            info: Arc::new(subscription_info(source)),
             expires_ms: None,
             plan: source.plan.to_shared().into(),
             valid_ms: source.starting_ms.unwrap_or(0)..source.ending_ms.unwrap_or(u64::MAX),
@@ -62,6 +56,17 @@ impl SubscriptionEntry {
 
     fn is_active(&self, now_ms: u64) -> bool {
         self.valid_ms.contains(&now_ms)
+    }
+}
+
+/// Returns a subscription as expressions and logs see it.
+#[must_use]
+pub fn subscription_info(source: &SubscriptionObject) -> SubscriptionInfo {
+    SubscriptionInfo {
+        id: source.id.to_shared().into(),
+        application: source.application.to_shared().into(),
+        client_id: source.client_id.as_deref().map(Text::from),
+        metadata: source.metadata.clone(),
     }
 }
 

@@ -105,6 +105,7 @@ fn a_subscription_counts_from_its_start_until_before_its_end() {
             expires_ms: None,
             scram: None,
         }]),
+        webhook: None,
     })]);
     assert_eq!(rejected, []);
     let plan = Text::constant("p");

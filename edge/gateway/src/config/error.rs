@@ -41,6 +41,8 @@ pub(crate) enum ConfigError {
     TrustedClients(#[source] ForwardingError),
     #[error("invalid Kafka host name pattern")]
     KafkaNames(#[from] NamingError),
+    #[error("--webhook-allowed-networks")]
+    WebhookNetworks(#[from] tidegate_model::InvalidNetwork),
     #[error("--join")]
     Join(#[from] InvalidBundle),
     #[error(transparent)]

@@ -61,6 +61,7 @@ pub(super) const LISTS: &[&str] = &[
     "tcp",
     "trusted-proxies",
     "via",
+    "webhook-allowed-networks",
 ];
 
 /// Policy setting that is safe only if the proxies that set this header are listed as trusted.
@@ -125,6 +126,7 @@ impl Config {
                 },
                 system_proxy: raw.system_proxy.as_deref().map(system_proxy).transpose()?,
             },
+            webhook_networks: raw.webhook_allowed_networks.unwrap_or_default().parse()?,
             access_log: access_log(raw.access_log.as_deref()),
             access_log_sample_rate: access_log_sample_rate(raw.access_log_sample_rate)?,
             limits,

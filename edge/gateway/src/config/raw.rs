@@ -128,6 +128,13 @@ pub(crate) struct RawConfig {
     /// Lets policies call link-local addresses, where clouds serve the machine's credentials.
     #[arg(long, env = "TIDEGATE_ALLOW_LINK_LOCAL", value_name = "BOOL")]
     pub(crate) allow_link_local: Option<bool>,
+    /// Private networks that webhooks may call, comma-separated, such as `10.1.0.0/16`.
+    #[arg(
+        long,
+        env = "TIDEGATE_WEBHOOK_ALLOWED_NETWORKS",
+        value_name = "NETWORKS"
+    )]
+    pub(crate) webhook_allowed_networks: Option<String>,
     /// Proxy for calls that use the system proxy: an `http`, `socks4` or `socks5` URL, with
     /// credentials if needed.
     #[arg(
@@ -286,6 +293,9 @@ impl RawConfig {
             technical: self.technical.or(other.technical),
             workers: self.workers.or(other.workers),
             tenant: self.tenant.or(other.tenant),
+            webhook_allowed_networks: self
+                .webhook_allowed_networks
+                .or(other.webhook_allowed_networks),
             allow_link_local: self.allow_link_local.or(other.allow_link_local),
             system_proxy: self.system_proxy.or(other.system_proxy),
             discovery_token_urls: self.discovery_token_urls.or(other.discovery_token_urls),

@@ -11,7 +11,7 @@ use tidegate_edge_core::{
 use tidegate_edge_http::forwarded_headers::Forwarding;
 use tidegate_edge_transport::trusted_proxies::TrustedProxies;
 use tidegate_identity::{JoinBundle, PeerKind};
-use tidegate_model::Secret;
+use tidegate_model::{AllowedNetworks, Secret};
 
 use super::{error::ConfigError, listen::Listen, load::read};
 use crate::secrets::SettingSecrets;
@@ -31,6 +31,7 @@ pub(crate) struct Config {
     pub(crate) keys: ApiKeyLocation,
     pub(crate) forwarding: Forwarding,
     pub(crate) outbound: OutboundSettings,
+    pub(crate) webhook_networks: AllowedNetworks,
     pub(crate) token_rule: TokenRule,
     /// The directories whose files definitions may name; `None` for all.
     pub(crate) store_dirs: Option<Vec<PathBuf>>,

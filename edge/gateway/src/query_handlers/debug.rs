@@ -53,7 +53,7 @@ fn start(
     let request = debug_request.request.unwrap_or_default();
     let request =
         to_http_request(request).ok_or_else(|| unreadable(&"the request is malformed"))?;
-    let active = sources.trace_config.load();
+    let active = sources.live.load();
     let active =
         active.ok_or_else(|| rejection("NOT_READY", "the edge has no configuration yet"))?;
     let api = object.id.to_string();

@@ -2,13 +2,13 @@
 
 use std::sync::Arc;
 
-use tidegate_edge_http::{GatewaySettings, LiveConfig};
+use tidegate_edge_http::{GatewaySettings, LiveConfig, Webhooks};
 use tidegate_edge_kafka::KafkaSessions;
 use tidegate_proto::sync::v1::{Answer, Ask, answer, ask};
 use tidegate_view::VerifiedDebugRequest;
 use tokio::sync::Semaphore;
 
-use super::{debug, endpoints, kafka, secrets};
+use super::{debug, endpoints, kafka, secrets, webhooks};
 use crate::{activation::Activation, node_state::NodeState};
 
 /// Maximum number of concurrent debug requests; each uses a thread, and operators need no more.
@@ -17,12 +17,14 @@ const TRACES_MAX: usize = 2;
 /// The state behind the queries that the sync protocol defines for one data plane only.
 #[derive(Debug)]
 pub(crate) struct QuerySources {
-    /// The configuration beside which a draft is traced.
-    pub(crate) trace_config: Arc<LiveConfig>,
+    /// The active configuration of HTTP and message APIs.
+    pub(crate) live: Arc<LiveConfig>,
     /// The settings with which a draft is traced.
     pub(crate) trace_settings: GatewaySettings,
     /// The open sessions of clients.
     pub(crate) sessions: KafkaSessions,
+    /// The state of webhooks.
+    pub(crate) webhooks: Arc<Webhooks>,
 }
 
 /// Handlers for control-plane queries.
@@ -72,6 +74,13 @@ impl QueryHandlers {
                 let store = &self.activation.secrets().store;
                 Some(answer::Kind::Secrets(secrets::report(store)))
             }
+            Some(ask::Kind::Webhooks(_)) => Some(answer::Kind::Webhooks(webhooks::report(
+                &self.sources.webhooks,
+                &self.sources.live,
+            ))),
+            Some(ask::Kind::Deliveries(request)) => Some(answer::Kind::Deliveries(
+                webhooks::deliveries(&self.sources.webhooks, &request.subscription_id),
+            )),
             // The session handles these itself, or turns them into verified debug requests.
             Some(ask::Kind::Challenge(_) | ask::Kind::Debug(_)) | None => None,
         };

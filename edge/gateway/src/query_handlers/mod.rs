@@ -6,5 +6,6 @@ mod endpoints;
 mod kafka;
 mod secrets;
 mod trace;
+mod webhooks;
 
 pub(crate) use self::dispatch::{QueryHandlers, QuerySources};

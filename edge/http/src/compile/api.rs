@@ -6,7 +6,7 @@ use http::HeaderName;
 use tidegate_edge_core::{
     compile::{ApiContext, ApiRejection, NodeInfo, Shared, flow_mode, rejection},
     flow::Flows,
-    plan::{CompiledPlan, Security, SecurityChain},
+    plan::{CompiledPlan, PushPlan, Security, SecurityChain},
     spans::ApiTracing,
     trace::Recorder,
 };
@@ -53,6 +53,8 @@ pub struct CompiledApi {
     pub acceptors: Box<[Acceptor]>,
     /// Its plans.
     pub security: SecurityChain,
+    /// Its push plans, if it has a webhook entrypoint.
+    pub push_plans: Box<[PushPlan]>,
     /// Its own flows.
     pub flows: Flows,
     /// Whether a request that matches no flow is rejected.
@@ -85,6 +87,15 @@ impl CompiledApi {
     pub fn passthrough_plan(&self) -> Option<&CompiledPlan> {
         let plan = self.security.plans().first();
         plan.filter(|_| self.is_passthrough)
+    }
+
+    /// Whether this edge can deliver its webhooks.
+    pub(super) fn can_push(&self) -> bool {
+        !self.push_plans.is_empty()
+            && self
+                .messages
+                .as_deref()
+                .is_some_and(MessageApi::can_subscribe)
     }
 
     fn inspects_nothing(&self) -> bool {
@@ -129,14 +140,22 @@ fn compile_decrypted(
     previous: Option<&CompiledApi>,
     trace: Option<&Arc<Recorder>>,
 ) -> Result<Option<CompiledApi>, ApiRejection> {
-    let acceptors = acceptors(api, node);
-    if api.kind == ApiKind::Native || acceptors.is_empty() {
+    let (mut acceptors, has_webhook) = (acceptors(api, node), api.webhook().is_some());
+    if api.kind == ApiKind::Native || (acceptors.is_empty() && !has_webhook) {
         return Ok(None);
     }
     let ctx = ApiContext::new(object, api, node, shared, trace);
     let info = ctx.metadata()?;
     let mode = flow_mode(api.flow_execution.mode);
+    let push_plans = if has_webhook {
+        ctx.push_plans(mode)?
+    } else {
+        Box::default()
+    };
     if !ctx.has_served_plan() {
+        acceptors = Box::default();
+    }
+    if acceptors.is_empty() && push_plans.is_empty() {
         return Ok(None);
     }
     let plans = ctx.plans(mode)?;
@@ -165,6 +184,7 @@ fn compile_decrypted(
         acceptors,
         tracing: ApiTracing::of(api, &plans),
         security: SecurityChain::new(plans).with_recorder(trace.cloned()),
+        push_plans,
         flows: ctx.flows(mode)?,
         is_match_required: api.flow_execution.match_required,
         endpoints,
@@ -208,6 +228,7 @@ pub(super) fn compile_unavailable(
         acceptors,
         tracing: ApiTracing::of(&api, &[]),
         security: SecurityChain::new(Vec::new()),
+        push_plans: Box::default(),
         flows: Flows::default(),
         is_match_required: false,
         endpoints: Endpoints::default(),

@@ -68,6 +68,7 @@ pub(crate) fn compile_draft(
         revision: active.revision,
         root: active.root,
         environment: active.environment.clone(),
+        push_apis: Box::default(),
         apis: apis.into(),
         routes,
         hasher: Arc::clone(&active.hasher),

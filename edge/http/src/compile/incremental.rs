@@ -112,6 +112,9 @@ pub fn compile(
         revision: snapshot.revision,
         root: snapshot.root,
         environment: snapshot.environment.clone(),
+        push_apis: (0..apis.len())
+            .filter(|position| apis[*position].api.can_push())
+            .collect(),
         apis: apis.into(),
         routes,
         hasher,

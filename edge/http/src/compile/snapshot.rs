@@ -25,10 +25,12 @@ pub struct CompiledSnapshot {
     /// Environment of the view.
     pub environment: String,
     pub(super) apis: Box<[ServedApi]>,
+    /// The positions of the APIs whose webhooks it can deliver.
+    pub(super) push_apis: Box<[usize]>,
     pub(super) routes: Arc<Routes>,
     pub(super) hasher: Arc<ApiKeyHasher>,
     pub(super) pepper_digest: [u8; 32],
-    pub(super) shared: Shared,
+    pub(crate) shared: Shared,
 }
 
 /// An API with the subscriptions to it.
@@ -100,8 +102,21 @@ impl CompiledSnapshot {
             .is_some_and(|served| !served.api.is_unavailable)
     }
 
+    /// The APIs whose webhooks this edge can deliver; none until it has the key for their credentials.
+    pub fn push_apis(&self) -> impl Iterator<Item = &ServedApi> {
+        let positions = self
+            .push_apis
+            .iter()
+            .filter(|_| self.shared.sealing_key().is_some());
+        positions.filter_map(|position| self.apis.get(*position))
+    }
+
+    pub(crate) fn position(&self, id: &str) -> Option<usize> {
+        position_of(&self.apis, id)
+    }
+
     pub(crate) fn find(&self, id: &str) -> Option<&ServedApi> {
-        self.apis.get(position_of(&self.apis, id)?)
+        self.apis.get(self.position(id)?)
     }
 }
 

@@ -65,6 +65,7 @@ fn subscription(id: &str, hash: &str) -> Arc<SubscriptionObject> {
             expires_ms: None,
             scram: None,
         }]),
+        webhook: None,
     })
 }
 

@@ -421,7 +421,7 @@ fn destination<'s>(
         Some(routed) => {
             let text = text_of(routed)?;
             // A policy chose the target, possibly from client input.
-            let allowed = gateway.context.settings.services.outbound.addresses;
+            let allowed = gateway.context.settings.services.outbound.addresses.clone();
             gateway.random(|random| endpoints.route(&text, random, allowed))
         }
     }

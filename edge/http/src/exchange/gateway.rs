@@ -28,7 +28,7 @@ use super::{
     pipeline::RequestPipeline,
     settings::{GatewayParts, GatewaySettings},
     spans::RequestSpans,
-    transaction_ids,
+    transaction_ids, webhooks,
     worker_snapshot::{Route, WorkerSnapshot},
 };
 use crate::{
@@ -54,6 +54,8 @@ pub struct Gateway {
     pub(super) messages: Rc<MessageWorker>,
     /// Cancelled when the worker drains.
     pub(super) draining: CancellationToken,
+    /// The number of workers, which share the webhooks.
+    pub(super) workers: usize,
 }
 
 /// Services that phases use besides the exchange. Each worker has its own copies, so that counting
@@ -104,6 +106,7 @@ impl Gateway {
         Self {
             messages,
             draining: CancellationToken::new(),
+            workers: parts.workers,
             live: parts.live,
             current: RefCell::default(),
             pools,
@@ -351,6 +354,10 @@ impl Handler for Gateway {
         in_flight.finish(is_head)
     }
 
+    fn start(self: Rc<Self>) {
+        tokio::task::spawn_local(webhooks::supervise(self));
+    }
+
     fn rejected(&self, reason: Rejection) {
         self.metrics.rejected(reason);
     }
@@ -360,6 +367,7 @@ impl Handler for Gateway {
     }
 
     fn drain(&self) {
+        self.context.settings.webhooks.drain();
         self.draining.cancel();
     }
 

@@ -18,6 +18,7 @@ mod spans;
 mod timeout;
 mod traced;
 mod transaction_ids;
+mod webhooks;
 mod worker_snapshot;
 
 pub(crate) use self::traced::TraceOutcome;

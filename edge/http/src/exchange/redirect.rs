@@ -90,7 +90,7 @@ impl SentRequest {
                     break;
                 }
                 // Like a policy's call, it must not reach addresses that only the edge can.
-                let allowed = gateway.context.settings.services.outbound.addresses;
+                let allowed = gateway.context.settings.services.outbound.addresses.clone();
                 let Some(redirected) = retarget(&target, request.uri(), allowed) else {
                     break;
                 };

@@ -3,7 +3,9 @@
 use std::{sync::Arc, time::Duration};
 
 use tidegate_edge_core::{access_log::AccessLog, compile::NodeInfo, outbound::ServiceSettings};
+use tidegate_edge_messages::Webhooks;
 use tidegate_edge_transport::trusted_proxies::TrustedProxies;
+use tidegate_model::AllowedNetworks;
 
 use crate::{LiveConfig, forwarded_headers::Forwarding, metrics::WorkerMetrics};
 
@@ -20,6 +22,10 @@ pub struct GatewaySettings {
     pub trusted_tracing_clients: Option<TrustedProxies>,
     /// Settings of the policy services.
     pub services: ServiceSettings,
+    /// The addresses that webhooks may call.
+    pub webhook_networks: AllowedNetworks,
+    /// The state of webhooks, shared by all workers.
+    pub webhooks: Arc<Webhooks>,
 }
 
 impl Default for GatewaySettings {
@@ -32,6 +38,8 @@ impl Default for GatewaySettings {
             forwarding: Forwarding::default(),
             trusted_tracing_clients: None,
             services: ServiceSettings::default(),
+            webhook_networks: AllowedNetworks::default(),
+            webhooks: Arc::default(),
         }
     }
 }

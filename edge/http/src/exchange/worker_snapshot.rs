@@ -78,14 +78,24 @@ impl WorkerSnapshot {
             let other = router.find(host, &read);
             other.filter(|other| other.target == found.target)?;
         }
-        let index = found.target as usize;
+        self.route_at(found.target as usize, found.context_path)
+    }
+
+    /// Returns the route to an API for a webhook, which has no context path.
+    pub(super) fn route_to(&self, api: &str) -> Option<Route<'_>> {
+        self.route_at(self.snapshot.as_ref()?.position(api)?, "/")
+    }
+
+    #[inline]
+    fn route_at<'s>(&'s self, index: usize, context_path: &'s str) -> Option<Route<'s>> {
+        let snapshot = self.snapshot.as_deref()?;
         let served = snapshot.apis().get(index)?;
         let local = self.apis.get(index)?.get_or_init(|| WorkerApi::new(served));
         Some(Route {
             served,
             snapshot,
             info: &local.info,
-            context_path: found.context_path,
+            context_path,
             local,
         })
     }

@@ -13,6 +13,7 @@ pub(super) struct Shared {
     pub(super) client: Rc<Client>,
     pub(super) group: Group,
     pub(super) commits: Commits,
+    pub(super) fetch_bytes_max: i32,
     pub(super) assignment: RefCell<Assignment>,
     /// Wakes the reader when the assignment changes.
     pub(super) changed: Notify,

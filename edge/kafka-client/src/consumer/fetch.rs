@@ -29,8 +29,6 @@ use crate::{
     retry::backoff,
 };
 
-/// Maximum size of a response, unless its first batch is larger. It bounds what a slow client holds per broker.
-const FETCH_BYTES_MAX: i32 = 1024 * 1024;
 /// How long the broker holds a fetch while it has no records. Long, because most clients are idle.
 const FETCH_WAIT_MS: u16 = 10_000;
 
@@ -92,13 +90,13 @@ async fn send(
             .with_fetch_offset(request.offset);
         (
             &request.partition,
-            part.with_partition_max_bytes(FETCH_BYTES_MAX),
+            part.with_partition_max_bytes(shared.fetch_bytes_max),
         )
     });
     let request = FetchRequest::default()
         .with_max_wait_ms(FETCH_WAIT_MS.into())
         .with_min_bytes(1)
-        .with_max_bytes(FETCH_BYTES_MAX)
+        .with_max_bytes(shared.fetch_bytes_max)
         .with_topics(by_topic(parts, |name, parts| {
             FetchTopic::default()
                 .with_topic(name)

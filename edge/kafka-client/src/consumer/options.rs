@@ -21,6 +21,12 @@ pub struct ConsumerOptions {
     pub offset_reset: OffsetReset,
     /// Where to resume. Partitions that it lacks start at the group's offset, or else at their oldest record.
     pub cursor: Option<Cursor>,
+    /// Moves the group to the first records at or after this time, in Unix milliseconds.
+    pub seek_ms: Option<u64>,
+    /// The time that [`OffsetReset::Latest`] stands for, instead of now.
+    pub latest_ms: Option<u64>,
+    /// The size of a fetch from one broker. A larger batch still comes whole.
+    pub fetch_bytes_max: i32,
 }
 
 /// The topics of a consumer.

@@ -83,6 +83,7 @@ impl Consumer {
             client: Rc::clone(client),
             group: Group::new(Rc::clone(client), options.group),
             commits: options.commits,
+            fetch_bytes_max: options.fetch_bytes_max,
             assignment: Default::default(),
             changed: Notify::new(),
             settled: Notify::new(),

@@ -55,8 +55,11 @@ impl Start {
                 check_cursor(client, cursor, partitions).await?;
                 start.seeks.clone_from(&cursor.offsets);
             }
+            None if options.seek_ms.is_some() => {
+                start.seeks = offsets_at(client, partitions, options.seek_ms).await?
+            }
             None if options.offset_reset == OffsetReset::Latest => {
-                start.latest = list_offsets(client, partitions, LATEST).await?
+                start.latest = offsets_at(client, partitions, options.latest_ms).await?
             }
             None => {}
         }
@@ -139,7 +142,22 @@ async fn check_cursor(
     Ok(())
 }
 
-/// Returns one end of each partition. After an error, their leaders are fetched again for the next attempt.
+/// Returns the offsets of the first records at or after a time, or else the ends of the partitions.
+async fn offsets_at(
+    client: &Client,
+    partitions: &[Partition],
+    time_ms: Option<u64>,
+) -> Result<Offsets, ClientError> {
+    // The ends first, so that a record which arrives between the two requests is not skipped.
+    let mut offsets = list_offsets(client, partitions, LATEST).await?;
+    if let Some(time_ms) = time_ms.and_then(|time_ms| i64::try_from(time_ms).ok()) {
+        let found = list_offsets(client, partitions, time_ms).await?;
+        offsets.extend(found.into_iter().filter(|(_, offset)| *offset >= 0));
+    }
+    Ok(offsets)
+}
+
+/// Returns one end of each partition, or its offset at a timestamp. After an error, their leaders are fetched again for the next attempt.
 pub(super) async fn list_offsets(
     client: &Client,
     partitions: &[Partition],

@@ -152,6 +152,7 @@ fn subscription(plan: &str, key: &str) -> SubscriptionObject {
             expires_ms: None,
             scram: Some(sealed),
         }]),
+        webhook: None,
     }
 }
 

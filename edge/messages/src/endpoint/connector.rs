@@ -63,6 +63,17 @@ pub(crate) struct SubscribeRequest<'a> {
     pub(crate) is_polling: bool,
     /// The attributes of the request.
     pub(crate) attributes: &'a Attributes,
+    /// Present for a webhook.
+    pub(crate) push: Option<PushStart>,
+}
+
+/// Where a webhook starts, on a broker that can seek by time. In Unix milliseconds.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct PushStart {
+    /// The time that counts as the latest, if the broker has no position for it.
+    pub(crate) since_ms: u64,
+    /// The time to go back to, whatever position the broker has.
+    pub(crate) replay_from_ms: Option<u64>,
 }
 
 /// The messages for one client. It ends after its first error.

@@ -55,6 +55,9 @@ const BASE64: GeneralPurpose = GeneralPurpose::new(
 );
 /// A zero byte and the ID of a schema.
 const CONFLUENT_HEADER_BYTES: usize = 5;
+const STREAM_FETCH_BYTES: i32 = 1024 * 1024;
+/// A webhook sends one request per record, so larger fetches would only cost memory.
+const PUSH_FETCH_BYTES: i32 = 32 * 1024;
 
 #[derive(Debug)]
 pub(super) struct Cluster {
@@ -140,6 +143,17 @@ impl Cluster {
             },
             offset_reset,
             cursor: request.cursor.map(|id| self.cursor_of(id)).transpose()?,
+            seek_ms: request.push.and_then(|push| push.replay_from_ms),
+            // Without commits it would go back there each time.
+            latest_ms: request
+                .push
+                .filter(|_| request.qos != Qos::None)
+                .map(|push| push.since_ms),
+            fetch_bytes_max: if request.push.is_some() {
+                PUSH_FETCH_BYTES
+            } else {
+                STREAM_FETCH_BYTES
+            },
         })
     }
 
@@ -174,7 +188,8 @@ impl Cluster {
             .into_iter()
             .map(|header| (text(&header.name), header.value.unwrap_or_default()))
             .collect();
-        let key = record.key.map(|key| ("key", text(&key).into()));
+        let key = record.key.as_ref().map(|key| ("key", text(key).into()));
+        message.key = record.key;
         let place = [
             ("topic", partition.topic.as_str().into()),
             ("partition", partition.index.into()),
@@ -306,7 +321,11 @@ impl Connector for KafkaConnector {
             .or_else(|| attribute(attributes, RECORD_KEY));
         let bytes = |text: &str| Bytes::copy_from_slice(text.as_bytes());
         let record = Record {
-            key: key.and_then(Value::to_text).as_deref().map(bytes),
+            key: key
+                .and_then(Value::to_text)
+                .as_deref()
+                .map(bytes)
+                .or_else(|| message.key.clone()),
             value: message.content.bytes().cloned(),
             headers: message
                 .headers

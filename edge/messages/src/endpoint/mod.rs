@@ -15,7 +15,8 @@ mod topics;
 pub(crate) use self::{
     compiled::Endpoint,
     connector::{
-        Connector, Delivery, EndpointError, Event, Receipt, SubscribeRequest, Subscription,
+        Connector, Delivery, EndpointError, Event, PushStart, Receipt, SubscribeRequest,
+        Subscription,
     },
     groups::{Endpoints, Route},
     topics::Operation,

@@ -43,6 +43,7 @@ pub(super) async fn serve(
         qos,
         cursor: page.cursor.as_deref(),
         is_polling: true,
+        push: None,
     };
     let mut events = subscribe(worker, &request, subscription, exchange).await?;
 

@@ -57,6 +57,7 @@ pub(super) async fn serve(
             qos,
             cursor: cursor.as_deref(),
             is_polling: false,
+            push: None,
         },
         exchange,
     )

@@ -79,6 +79,7 @@ pub(super) async fn serve(
                     qos,
                     cursor: None,
                     is_polling: false,
+                    push: None,
                 },
                 exchange,
             )

@@ -29,6 +29,25 @@ pub(crate) enum Outcome {
 
 const OUTCOMES: [&str; 3] = ["delivered", "filtered", "failed"];
 
+/// What has followed from one request to the callback of a webhook.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum AttemptOutcome {
+    Delivered,
+    Retried,
+    DeadLettered,
+    Skipped,
+    /// The subscription has failed.
+    Failed,
+}
+
+impl AttemptOutcome {
+    const NAMES: [&str; 5] = ["delivered", "retried", "dead-lettered", "skipped", "failed"];
+
+    pub(crate) fn name(self) -> &'static str {
+        Self::NAMES[self as usize]
+    }
+}
+
 /// The counters of all message APIs of an edge. Clones share them.
 #[derive(Clone, Debug, Default)]
 pub struct MessageMetrics(Arc<PerApi<ApiCounters>>);
@@ -39,6 +58,7 @@ pub(crate) struct ApiCounters {
     messages: [[AtomicU64; OUTCOMES.len()]; 2],
     bytes: [AtomicU64; 2],
     subscribers: AtomicU64,
+    attempts: [AtomicU64; AttemptOutcome::NAMES.len()],
 }
 
 /// Counts a subscriber until it is dropped.
@@ -57,6 +77,10 @@ impl ApiCounters {
         if let Outcome::Delivered = outcome {
             self.bytes[operation as usize].fetch_add(bytes as u64, Relaxed);
         }
+    }
+
+    pub(crate) fn count_attempt(&self, outcome: AttemptOutcome) {
+        self.attempts[outcome as usize].fetch_add(1, Relaxed);
     }
 
     pub(crate) fn subscriber(self: &Arc<Self>) -> Subscriber {
@@ -114,6 +138,21 @@ impl Collector for MessageMetrics {
             family
                 .encode_family(&[("api", api), ("operation", operation.name())])?
                 .encode_counter::<NoLabelSet, _, u64>(&bytes, None)?;
+        }
+
+        let help = "Requests to the callbacks of webhooks, by API and outcome";
+        let mut family = encoder.encode_descriptor(
+            names::EDGE_WEBHOOK_ATTEMPTS,
+            help,
+            None,
+            MetricType::Counter,
+        )?;
+        for (api, counters) in &apis {
+            for (outcome, count) in AttemptOutcome::NAMES.iter().zip(&counters.attempts) {
+                family
+                    .encode_family(&[("api", api.as_str()), ("outcome", *outcome)])?
+                    .encode_counter::<NoLabelSet, _, u64>(&count.load(Relaxed), None)?;
+            }
         }
 
         let help = "Subscriptions of clients to message endpoints that are open now, by API";

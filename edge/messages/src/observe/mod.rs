@@ -8,7 +8,7 @@ mod spans;
 pub use metrics::MessageMetrics;
 pub(crate) use {
     log::{MessageLogger, Side},
-    metrics::{ApiCounters, Outcome, Subscriber},
+    metrics::{ApiCounters, AttemptOutcome, Outcome, Subscriber},
     settings::{Reporting, Sampler},
     spans::MessageSpans,
 };

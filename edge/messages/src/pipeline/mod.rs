@@ -8,6 +8,6 @@ mod subscribe;
 
 pub use flows::MessageFlows;
 pub(crate) use {
-    publish::Publisher,
+    publish::{Publisher, publish_unprocessed},
     subscribe::{Events, SubscribeOptions, subscribe},
 };

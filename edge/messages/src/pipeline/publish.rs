@@ -1,16 +1,16 @@
 //! Takes the messages of a client to a broker.
 
-use std::rc::Rc;
+use std::{rc::Rc, sync::Arc};
 
 use futures::future::try_join_all;
-use tidegate_policy::{Exchange, Failure, Message, Reporting};
+use tidegate_policy::{Attributes, Exchange, Failure, Message, Reporting};
 
 use super::{
     failover::first_reachable,
     processor::{Processor, outcome_of, routes},
 };
 use crate::{
-    MessageRequest, MessageWorker,
+    MessageApi, MessageRequest, MessageWorker,
     endpoint::{EndpointError, Operation, Route},
     observe::Outcome,
 };
@@ -78,21 +78,42 @@ impl Publisher {
         let message = message
             .filter(|message| message.payload().len() <= worker.parts.message_bytes_max)
             .ok_or(EndpointError::TooLarge)?;
-        let attempt = async |route: &Route| {
-            let connector = worker.connector(&route.endpoint);
-            let publish = |topic| connector.publish(topic, message, &exchange.attributes);
-            match &route.topics[..] {
-                // An empty routing key is valid, and other connectors reject it.
-                [] => publish("").await,
-                [topic] => publish(topic).await,
-                topics => try_join_all(topics.iter().map(|topic| publish(topic)))
-                    .await
-                    .map(drop),
-            }
-        };
+        let attempt =
+            async |route: &Route| publish_on(worker, route, message, &exchange.attributes).await;
         let result = first_reachable(api, &routes, false, attempt).await;
         *used = Some(routes.swap_remove(result.as_ref().map_or(0, |((), position)| *position)));
         result.map(drop)
+    }
+}
+
+/// Publishes the current message as it is, without its steps.
+pub(crate) async fn publish_unprocessed(
+    worker: &Rc<MessageWorker>,
+    api: &Arc<MessageApi>,
+    exchange: &mut Exchange,
+) -> Result<(), Box<Failure>> {
+    let routes = routes(api, Operation::Publish, exchange, &worker.parts.services).await?;
+    let message = exchange.message.as_deref().ok_or(EndpointError::TooLarge)?;
+    let attempt =
+        async |route: &Route| publish_on(worker, route, message, &exchange.attributes).await;
+    first_reachable(api, &routes, true, attempt).await.map(drop)
+}
+
+async fn publish_on(
+    worker: &Rc<MessageWorker>,
+    route: &Route,
+    message: &Message,
+    attributes: &Attributes,
+) -> Result<(), EndpointError> {
+    let connector = worker.connector(&route.endpoint);
+    let publish = |topic| connector.publish(topic, message, attributes);
+    match &route.topics[..] {
+        // An empty routing key is valid, and other connectors reject it.
+        [] => publish("").await,
+        [topic] => publish(topic).await,
+        topics => try_join_all(topics.iter().map(|topic| publish(topic)))
+            .await
+            .map(drop),
     }
 }
 

@@ -17,7 +17,9 @@ use super::{
 };
 use crate::{
     MessageRequest, MessageWorker,
-    endpoint::{Delivery, EndpointError, Event, Operation, Route, SubscribeRequest, Subscription},
+    endpoint::{
+        Delivery, EndpointError, Event, Operation, PushStart, Route, SubscribeRequest, Subscription,
+    },
     failures::failure,
     observe::{Outcome, Subscriber},
 };
@@ -35,6 +37,8 @@ pub(crate) struct SubscribeOptions<'a> {
     pub(crate) qos: Qos,
     pub(crate) cursor: Option<&'a str>,
     pub(crate) is_polling: bool,
+    /// Present for a webhook.
+    pub(crate) push: Option<PushStart>,
 }
 
 /// Opens a subscription on the first endpoint that can be reached.
@@ -92,6 +96,7 @@ pub(crate) async fn subscribe(
         attributes: exchange.attributes.clone(),
         qos: options.qos,
         is_polling: options.is_polling,
+        push: options.push,
     };
     if let Some(exchange) = &mut source.exchange {
         exchange.reporting = None;
@@ -118,6 +123,7 @@ struct Source {
     attributes: Attributes,
     qos: Qos,
     is_polling: bool,
+    push: Option<PushStart>,
     _subscriber: Option<Subscriber>,
 }
 
@@ -132,6 +138,7 @@ impl Source {
                 cursor,
                 is_polling: self.is_polling,
                 attributes: &self.attributes,
+                push: self.push,
             };
             self.processor
                 .worker
@@ -160,8 +167,9 @@ impl Source {
     /// Opens the subscription again after it has lost its broker, from the position that the broker has.
     async fn reopen(&mut self, error: EndpointError) -> Result<(), Box<Failure>> {
         self.subscription = stream::empty().boxed_local();
-        // Clients that poll or have a cursor know their position better than the broker does.
-        let may_reopen = error.is_outage() && !self.is_polling && !self.qos.is_strict();
+        // Clients that poll or have a cursor know their position better than the broker does. A webhook has its own retries.
+        let may_reopen =
+            error.is_outage() && self.push.is_none() && !self.is_polling && !self.qos.is_strict();
         let attempts = if may_reopen {
             self.routes[self.route].endpoint.broker.reconnect_attempts()
         } else {
@@ -202,8 +210,9 @@ impl Source {
                 Ok(Event::Position(id.filter(|_| acknowledge)))
             }
             Err(failure) => {
-                // Unless the level promises it, a message that always fails must not block those behind it.
-                if self.qos != Qos::AtLeastOnce {
+                // Unless the level promises it, a message that always fails must not block those behind it. A webhook
+                // resumes at it after a restart.
+                if self.qos != Qos::AtLeastOnce && self.push.is_none() {
                     receipt.acknowledge();
                 }
                 Err(failure)

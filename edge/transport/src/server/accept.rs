@@ -42,7 +42,7 @@ const DRAIN_POLL: Duration = Duration::from_millis(20);
 
 /// State shared by the connections of one worker.
 pub(crate) struct Worker<H> {
-    pub(super) handler: H,
+    pub(super) handler: Rc<H>,
     pub(super) limits: Limits,
     pub(super) draining: Cell<bool>,
     connections: Cell<usize>,
@@ -73,6 +73,8 @@ pub(crate) async fn run<H: Handler>(
         client_verifier,
     } = listeners;
     crate::h1::start_batching();
+    let handler = Rc::new(handler);
+    Rc::clone(&handler).start();
     let worker = Rc::new(Worker {
         handler,
         limits,

@@ -22,6 +22,9 @@ pub trait Handler: 'static {
         connection: &Rc<ConnectionInfo>,
     ) -> impl Future<Output = Reply>;
 
+    /// Called on the worker's runtime before the first connection, to start background work.
+    fn start(self: Rc<Self>) {}
+
     /// Called when a message or connection is rejected before it reaches the handler.
     fn rejected(&self, _reason: Rejection) {}
 

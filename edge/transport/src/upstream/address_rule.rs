@@ -2,13 +2,13 @@
 
 use std::net::SocketAddr;
 
-use tidegate_model::is_link_local;
+use tidegate_model::{AllowedNetworks, is_link_local};
 
 use super::UpstreamError;
 
 /// Which addresses a target may be connected to. Checked on what a name resolves to, right before the
 /// connection: a check of the name alone would miss names that point there.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub enum AddressRule {
     /// Every address.
     #[default]
@@ -16,19 +16,22 @@ pub enum AddressRule {
     /// Everything but link-local addresses, where clouds serve the credentials of the machine:
     /// 169.254.0.0/16, fe80::/10 and fd00:ec2::254.
     NotLinkLocal,
+    /// Public addresses and these networks, for hosts that consumers choose. It also holds behind a proxy.
+    Public(AllowedNetworks),
 }
 
 impl AddressRule {
     /// Keeps the addresses that may be called.
     pub(super) fn filter(
-        self,
+        &self,
         mut addresses: Vec<SocketAddr>,
     ) -> Result<Vec<SocketAddr>, UpstreamError> {
-        if self == AddressRule::Any {
-            return Ok(addresses);
-        }
         let first = addresses.first().map(SocketAddr::ip);
-        addresses.retain(|address| !is_link_local(address.ip()));
+        addresses.retain(|address| match self {
+            Self::Any => true,
+            Self::NotLinkLocal => !is_link_local(address.ip()),
+            Self::Public(networks) => networks.allows(address.ip()),
+        });
         match first {
             Some(first) if addresses.is_empty() => Err(UpstreamError::Forbidden(first)),
             _ => Ok(addresses),

@@ -1,7 +1,7 @@
 //! Opens connections to a target: name lookup, TCP, TLS, within the target's connect timeout.
 
 use std::io;
-use std::net::SocketAddr;
+use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 
 use futures::StreamExt as _;
@@ -11,7 +11,7 @@ use tokio_rustls::TlsConnector;
 
 use super::proxy::tunnel;
 use super::resolve::Resolver;
-use super::{TimeoutPhase, UpstreamError, UpstreamTarget};
+use super::{AddressRule, TargetOptions, TimeoutPhase, UpstreamError, UpstreamTarget};
 use crate::io::Io;
 
 /// Maximum addresses tried for one connection.
@@ -51,16 +51,12 @@ async fn connect_untimed(
             connect_any(&options.addresses.filter(addresses)?, attempt_delay).await
         }
         Some(proxy) => {
-            // The proxy resolves names, so only IP literals can be checked here.
-            if let Ok(address) = options.host.parse() {
-                let address = SocketAddr::new(address, options.port);
-                options.addresses.filter(vec![address])?;
-            }
+            let host = tunnel_host(options, resolver).await?;
             let addresses = resolve(resolver, &proxy.host, proxy.port).await?;
             let stream = connect_any(&addresses, attempt_delay)
                 .await
                 .map_err(UpstreamError::Connect)?;
-            Ok(tunnel(stream, proxy, &options.host, options.port).await?)
+            Ok(tunnel(stream, proxy, &host, options.port).await?)
         }
     }
     .map_err(UpstreamError::Connect)?;
@@ -79,6 +75,27 @@ async fn connect_untimed(
     let is_http2 = stream.get_ref().1.alpn_protocol() == Some(b"h2");
     let io = Io::Tls(Box::new(tokio_rustls::TlsStream::Client(stream)));
     Ok(Connected { io, is_http2 })
+}
+
+/// Returns the host that a proxy is asked to connect to.
+async fn tunnel_host(
+    options: &TargetOptions,
+    resolver: &Resolver,
+) -> Result<String, UpstreamError> {
+    // Otherwise the proxy resolves the name, which this edge may not be able to.
+    if !matches!(options.addresses, AddressRule::Public(_))
+        && options.host.parse::<IpAddr>().is_err()
+    {
+        return Ok(options.host.clone());
+    }
+    let addresses = options
+        .addresses
+        .filter(resolve(resolver, &options.host, options.port).await?)?;
+    // Many proxies have no route to IPv6.
+    let preferred = addresses.iter().min_by_key(|address| address.is_ipv6());
+    Ok(preferred
+        .map(|address| address.ip().to_string())
+        .unwrap_or_default())
 }
 
 async fn resolve(
@@ -141,6 +158,55 @@ mod tests {
         let connecting = connect_any(&addresses, attempt_delay);
         let stream = tokio::time::timeout(Duration::from_secs(5), connecting).await;
         assert_eq!(stream.unwrap().unwrap().peer_addr().unwrap(), alive);
+    }
+
+    #[tokio::test]
+    async fn the_rule_applies_to_the_address_that_is_connected_to() {
+        let allowed = TcpListener::bind("127.0.0.2:0").await.unwrap();
+        let port = allowed.local_addr().unwrap().port();
+        let resolver = Resolver::with_lookup(|host| {
+            let last: &[u8] = if &*host == "mixed.test" {
+                &[1, 2]
+            } else {
+                &[1]
+            };
+            let addresses = last
+                .iter()
+                .map(|last| SocketAddr::from(([127, 0, 0, *last], 0)));
+            Box::pin(std::future::ready(Ok(addresses.collect())))
+        });
+        let options = |host| TargetOptions {
+            addresses: AddressRule::Public("127.0.0.2".parse().unwrap()),
+            ..TargetOptions::new(host, port)
+        };
+        let check = async {
+            for host in ["private.test", "127.0.0.1", "::ffff:127.0.0.1"] {
+                let direct =
+                    connect(&UpstreamTarget::intern(options(host)).unwrap(), &resolver).await;
+                assert!(matches!(direct, Err(UpstreamError::Forbidden(_))), "{host}");
+                assert!(
+                    matches!(
+                        tunnel_host(&options(host), &resolver).await,
+                        Err(UpstreamError::Forbidden(_))
+                    ),
+                    "{host}"
+                );
+            }
+            assert_eq!(
+                tunnel_host(&options("mixed.test"), &resolver)
+                    .await
+                    .unwrap(),
+                "127.0.0.2"
+            );
+            let _connected = connect(
+                &UpstreamTarget::intern(options("mixed.test")).unwrap(),
+                &resolver,
+            )
+            .await
+            .unwrap();
+            allowed.accept().await.unwrap();
+        };
+        tokio::task::LocalSet::new().run_until(check).await;
     }
 
     #[tokio::test]

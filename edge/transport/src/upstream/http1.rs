@@ -66,7 +66,9 @@ pub(super) async fn send(
         Err(failure) => failure,
     };
     let is_connection_loss = matches!(failure.error, UpstreamError::Io(_) | UpstreamError::Closed);
-    let is_retryable = parts.method.is_idempotent() || failure.is_unsent;
+    let is_retryable = parts.method.is_idempotent()
+        || failure.is_unsent
+        || pool.target.options().tolerates_duplicates;
     let copy = copy.filter(|_| is_connection_loss && failure.no_response_bytes && is_retryable);
     match copy.or(failure.unread_body.map(|body| *body)) {
         Some(body) => {

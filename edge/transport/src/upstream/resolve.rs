@@ -83,7 +83,7 @@ impl Default for Resolver {
 }
 
 impl Resolver {
-    fn with_lookup(
+    pub(super) fn with_lookup(
         resolve_fn: impl Fn(Box<str>) -> LocalBoxFuture<'static, io::Result<Vec<SocketAddr>>> + 'static,
     ) -> Self {
         Self {

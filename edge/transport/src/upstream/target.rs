@@ -45,6 +45,8 @@ pub struct TargetOptions {
     pub idle_timeout: Duration,
     /// Whether connections are kept for later requests.
     pub keep_alive: bool,
+    /// Whether a request of any method is sent again if a kept connection closes without a response.
+    pub tolerates_duplicates: bool,
     /// How long an unused connection is kept.
     pub keep_alive_timeout: Duration,
     /// Maximum connections to this target across all workers. With HTTP/2, each worker may have one
@@ -102,6 +104,7 @@ impl TargetOptions {
             read_timeout: Duration::from_millis(10_000),
             idle_timeout: Duration::from_millis(60_000),
             keep_alive: true,
+            tolerates_duplicates: false,
             keep_alive_timeout: Duration::from_millis(30_000),
             connections_max: 100,
             proxy: None,

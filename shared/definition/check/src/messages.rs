@@ -2,12 +2,14 @@
 //!
 //! Problems block the deployment, but not the saving: earlier releases stored these configurations unchecked.
 
+use std::collections::HashSet;
+
 use tidegate_expression::Template;
 use tidegate_model::{
     Notice, Violation,
     api::{
-        Api, ApiKind, Entrypoint, HTTP_GET, HTTP_POST, Listener, MessageEndpoint, SSE, TextField,
-        incompatible_qos,
+        Api, ApiKind, Endpoint, Entrypoint, HTTP_GET, HTTP_POST, Listener, MessageEndpoint,
+        RABBITMQ, SSE, TextField, WEBHOOK, incompatible_qos,
     },
 };
 
@@ -16,26 +18,18 @@ const REQUEST_VARIABLES: [&str; 5] = ["request", "response", "context", "subscri
 
 /// Lists what keeps a message API from being deployed.
 pub(crate) fn undeployable(api: &Api) -> Vec<Violation> {
-    let mut reasons = Vec::new();
-    for (index, listener) in api.listeners.iter().enumerate() {
-        if let Listener::Subscription(_) = listener {
-            let expected = "http: edges do not deliver to webhooks yet";
-            reasons.push(Violation::new(
-                format!("listeners[{index}].type"),
-                "subscription",
-                expected,
-            ));
-        }
-    }
+    let mut reasons = webhook_violations(api);
     let default_group = api.endpoint_groups.first();
     for (path, entrypoint) in entrypoints(api) {
-        reasons.extend(
-            entrypoint
-                .message_configuration(&path)
-                .err()
-                .into_iter()
-                .flatten(),
-        );
+        if entrypoint.kind != WEBHOOK {
+            reasons.extend(
+                entrypoint
+                    .message_configuration(&path)
+                    .err()
+                    .into_iter()
+                    .flatten(),
+            );
+        }
         if let Some(group) =
             default_group.filter(|group| incompatible_qos(&group.kind, entrypoint.qos).is_some())
         {
@@ -64,6 +58,68 @@ pub(crate) fn undeployable(api: &Api) -> Vec<Violation> {
     reasons
 }
 
+fn webhook_violations(api: &Api) -> Vec<Violation> {
+    let Some((path, entrypoint)) = api.webhook() else {
+        return Vec::new();
+    };
+    let mut reasons = entrypoint.webhook_options(&path).err().unwrap_or_default();
+    if let Some(target) = &entrypoint.dead_letter_endpoint
+        && let Some(expected) = dead_letter_problem(api, target)
+    {
+        reasons.push(Violation::new(
+            format!("{path}.dlq.endpoint"),
+            target,
+            expected,
+        ));
+    }
+    reasons
+}
+
+/// Returns what is expected of the dead-letter endpoint or group `target`, if it is unfit.
+fn dead_letter_problem(api: &Api, target: &str) -> Option<&'static str> {
+    let definitions = api.endpoint_groups.iter().flat_map(|group| {
+        group
+            .endpoints
+            .iter()
+            .map(move |endpoint| (group, endpoint))
+    });
+    let all: Vec<_> = definitions
+        .zip(endpoints(api).collect::<Result<Vec<_>, _>>().ok()?)
+        .collect();
+    let is_target = |group: &str, endpoint: &str| group == target || endpoint == target;
+    // RabbitMQ routes by the exchange too.
+    let read: HashSet<_> = all
+        .iter()
+        .filter(|((group, _), _)| group.kind != RABBITMQ)
+        .flat_map(|((_, endpoint), parsed)| places(endpoint, parsed.consumer.as_deref()))
+        .collect();
+    let mut writers = all
+        .iter()
+        .filter(|((group, endpoint), parsed)| {
+            is_target(&group.name, &endpoint.name) && parsed.producer.is_some()
+        })
+        .peekable();
+    if writers.peek().is_none() {
+        return Some("an endpoint that has producer.enabled");
+    }
+    let mut written =
+        writers.flat_map(|((_, endpoint), parsed)| places(endpoint, parsed.producer.as_deref()));
+    written
+        .any(|place| read.contains(&place))
+        .then_some("an endpoint that writes no topic which the API reads")
+}
+
+/// Returns each topic with the address of its broker.
+fn places<'a>(
+    endpoint: &'a Endpoint,
+    topics: Option<&'a [TextField]>,
+) -> impl Iterator<Item = (String, &'a String)> {
+    topics
+        .into_iter()
+        .flatten()
+        .map(|topic| (endpoint.configuration.to_string(), topic.source.expose()))
+}
+
 /// Reports an entrypoint that no endpoint can serve.
 pub(crate) fn check(api: &Api, notices: &mut Vec<Notice>) {
     if api.kind != ApiKind::Message {
@@ -77,7 +133,7 @@ pub(crate) fn check(api: &Api, notices: &mut Vec<Notice>) {
     for (path, entrypoint) in entrypoints(api) {
         let side = match entrypoint.kind.as_str() {
             HTTP_POST if !has_producer => "producer",
-            HTTP_GET | SSE if !has_consumer => "consumer",
+            HTTP_GET | SSE | WEBHOOK if !has_consumer => "consumer",
             _ if !has_consumer && !has_producer => "consumer",
             _ => continue,
         };
@@ -89,7 +145,7 @@ pub(crate) fn check(api: &Api, notices: &mut Vec<Notice>) {
 fn entrypoints(api: &Api) -> impl Iterator<Item = (String, &Entrypoint)> {
     let listeners = api.listeners.iter().enumerate();
     listeners
-        .filter(|(_, listener)| matches!(listener, Listener::Http(_)))
+        .filter(|(_, listener)| matches!(listener, Listener::Http(_) | Listener::Subscription(_)))
         .flat_map(|(index, listener)| {
             let entrypoints = listener.entrypoints().iter().enumerate();
             entrypoints.map(move |(position, entrypoint)| {

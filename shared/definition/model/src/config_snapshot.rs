@@ -10,6 +10,7 @@ use tidegate_secret::ApiSecrets;
 
 use crate::{
     ApiId, ApplicationId, DefinitionText, Epoch, PlanId, Revision, Secret, SubscriptionId,
+    webhook::WebhookObject,
 };
 
 /// Rejection code of an object whose secret is missing, denied or empty. The edge retries by itself.
@@ -208,6 +209,9 @@ pub struct SubscriptionObject {
     /// Keys that are not revoked.
     #[serde(default, skip_serializing_if = "<[_]>::is_empty")]
     pub keys: Box<[KeyObject]>,
+    /// Its webhook, if its plan is a push plan.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub webhook: Option<Box<WebhookObject>>,
 }
 
 /// An API key, as its hash.

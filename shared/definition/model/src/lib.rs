@@ -16,6 +16,8 @@ pub mod document;
 mod error_kind;
 mod id;
 mod limits;
+mod networks;
+pub mod notifier;
 mod openapi;
 mod read;
 mod schedule;
@@ -25,6 +27,7 @@ pub mod tags;
 pub mod text;
 pub mod validate;
 mod violation;
+pub mod webhook;
 
 pub use address::is_link_local;
 pub use api::Api;
@@ -45,6 +48,7 @@ pub use id::{
     ApiId, ApplicationId, DeploymentNumber, EdgeId, EnvironmentId, Epoch, ID_CHARACTERS_MAX,
     IdError, KeyId, NameError, PlanId, Revision, SubscriptionId, check_name,
 };
+pub use networks::{AllowedNetworks, InvalidNetwork};
 pub use openapi::{OPENAPI_BYTES_MAX, OpenapiImport, import_openapi, openapi, parse_openapi};
 pub use schedule::{Schedule, ScheduleError};
 pub use secret::Secret;

@@ -205,6 +205,16 @@ impl<'a> JsonCursor<'a> {
         fields
     }
 
+    /// Reports every field that is not among `known`.
+    pub(crate) fn reject_unknown_fields(&self, known: &[&str]) {
+        let names = self.value.as_object().into_iter().flat_map(Map::keys);
+        for name in names.filter(|name| !known.contains(&name.as_str())) {
+            let expected = format!("one of the fields {}", known.join(", "));
+            self.collector
+                .add(Violation::new(self.path_of(name), "", expected));
+        }
+    }
+
     /// Returns the field `name`. Null counts as absent.
     pub(crate) fn field(&self, name: &str) -> Option<JsonCursor<'a>> {
         let value = self

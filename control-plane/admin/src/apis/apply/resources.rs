@@ -38,6 +38,7 @@ impl ParsedApply {
             deploys: self.deploy,
             is_dry_run: self.dry_run,
             managed_by: &self.managed_by,
+            key: &self.key,
         };
         let seed = format!("{}/{index}", self.seed);
         resource::apply(request, write, kind, document, &seed)

@@ -2,6 +2,7 @@
 
 mod flows;
 mod phases;
+mod push;
 mod response;
 
 pub(super) use phases::{Interruption, RequestPipeline};

@@ -357,7 +357,7 @@ impl<'s> RequestPipeline<'s> {
 }
 
 /// The failure of an API that requires a matching flow.
-fn no_flow_matches() -> Interruption {
+pub(super) fn no_flow_matches() -> Interruption {
     let failure = Failure::new(StatusCode::NOT_FOUND);
     Box::new(failure.with_key("FLOW_EXECUTION_FLOW_MATCHED_FAILURE")).into()
 }

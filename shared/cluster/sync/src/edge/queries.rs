@@ -51,7 +51,13 @@ impl Queries {
                 self.verify_debug_request(query.id, signed, trust, now_ms)?
             }
             Some(ask::Kind::Challenge(_)) => Effect::Challenge(query.id),
-            Some(ask::Kind::Endpoints(_) | ask::Kind::KafkaSessions(_) | ask::Kind::Secrets(_))
+            Some(
+                ask::Kind::Endpoints(_)
+                | ask::Kind::KafkaSessions(_)
+                | ask::Kind::Secrets(_)
+                | ask::Kind::Webhooks(_)
+                | ask::Kind::Deliveries(_),
+            )
             | None => Effect::Query(query),
         });
         Ok(())

@@ -107,6 +107,8 @@ pub struct Entrypoint {
     pub qos: Qos,
     /// The endpoint or group that takes messages which cannot be delivered.
     pub dead_letter_endpoint: Option<String>,
+    /// The failures after which they go there, unchecked; null if it is absent.
+    pub dead_letter_on: Value,
     /// The connector's own configuration.
     pub configuration: Value,
 }
@@ -300,6 +302,9 @@ impl Entrypoint {
         Some(Self {
             kind: at.required_text("type", limits::NAME),
             qos: at.label("qos", Qos::default()),
+            dead_letter_on: dead_letter
+                .as_ref()
+                .map_or(Value::Null, |dlq| dlq.value()["on"].clone()),
             dead_letter_endpoint: dead_letter.and_then(|dlq| dlq.text("endpoint", limits::NAME)),
             configuration: at.object("configuration"),
         })

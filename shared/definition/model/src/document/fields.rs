@@ -114,7 +114,7 @@ const CORS: Shape = Object(
 const ENTRYPOINT: Shape = Object(
     "type qos",
     &[
-        ("dlq", Object("endpoint", &[])),
+        ("dlq", Object("endpoint on", &[])),
         ("configuration", message::ENTRYPOINT),
     ],
 );
@@ -188,7 +188,7 @@ const HTTP: Shape = Object(
 
 pub(super) const HEADER: Shape = Object("name value", &[]);
 
-const PROXY: Shape = Object(
+pub(super) const PROXY: Shape = Object(
     "enabled useSystemProxy type host port username password",
     &[],
 );

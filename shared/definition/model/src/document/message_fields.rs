@@ -1,10 +1,10 @@
 //! The known fields of the entrypoints and endpoints of message APIs. Source: Gravitee APIM 4.6.
 
 use super::fields::{
-    HEADER, KAFKA_MECHANISM,
+    HEADER, KAFKA_MECHANISM, PROXY,
     Shape::{self, Each, Object, Plugin},
 };
-use crate::api::{HTTP_GET, HTTP_POST, SSE, WEBSOCKET};
+use crate::api::{HTTP_GET, HTTP_POST, SSE, WEBHOOK, WEBSOCKET};
 
 pub(super) const ENTRYPOINT: Shape = Plugin(&[
     (
@@ -31,6 +31,22 @@ pub(super) const ENTRYPOINT: Shape = Plugin(&[
     (
         WEBSOCKET,
         Object("", &[("publisher", SWITCH), ("subscriber", SWITCH)]),
+    ),
+    (
+        WEBHOOK,
+        Object(
+            "interruptConsumptionOnServerError interruptConsumptionOnException",
+            &[
+                (
+                    "http",
+                    Object(
+                        "connectTimeout readTimeout idleTimeout maxConcurrentConnections",
+                        &[],
+                    ),
+                ),
+                ("proxy", PROXY),
+            ],
+        ),
     ),
 ]);
 

@@ -12,7 +12,7 @@ use crate::violation::Violation;
 /// Returns the violation for a recognised but unsupported document.
 #[must_use]
 pub fn unsupported(kind: &str, name: &str) -> Violation {
-    let expected = "Api, Application, SharedPolicyGroup, Dictionary or Organization: other kinds are not supported yet";
+    let expected = "Api, Application, SharedPolicyGroup, Dictionary, Organization or Notifier: other kinds are not supported yet";
     Violation::new("kind", format!("{kind} {name:?}"), expected)
 }
 

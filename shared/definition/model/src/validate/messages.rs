@@ -39,7 +39,7 @@ fn check_template(template: &ResponseTemplate, path: &str, collector: &Violation
 
 /// Checks a configured header. Expressions are evaluated later, but their source must be a valid
 /// header value too.
-pub(super) fn check_header(name: &str, value: &str, path: &str, collector: &ViolationCollector) {
+pub(crate) fn check_header(name: &str, value: &str, path: &str, collector: &ViolationCollector) {
     if !name.is_empty() && !is_token(name) {
         collector.report_text(path, name, "the name of a header");
     }

@@ -15,6 +15,8 @@ pub struct Message {
     pub headers: MessageHeaders,
     /// What the broker says about it, such as its topic and offset.
     pub metadata: Vec<(Text, Value)>,
+    /// The key of the Kafka record that it has come from.
+    pub key: Option<Bytes>,
     /// Its payload; a Kafka tombstone has none.
     pub content: Content,
     /// The attributes that policies have set on it.

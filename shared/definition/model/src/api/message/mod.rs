@@ -5,6 +5,7 @@ mod entrypoint;
 mod kafka;
 mod options;
 mod server;
+mod webhook;
 
 pub use self::{
     endpoint::{
@@ -16,4 +17,5 @@ pub use self::{
     kafka::{KafkaOptions, OffsetReset, jaas_credentials},
     options::{AmqpExchange, MockOptions, MqttOptions, RabbitMqOptions},
     server::{BrokerServer, TextField},
+    webhook::{FailureClass, WEBHOOK, WebhookOptions},
 };

@@ -1,4 +1,4 @@
-//! Operator-API messages as JSON values: the stable shape of `-o json`.
+//! Resources and reports as JSON values.
 
 use std::time::Duration;
 
@@ -58,26 +58,6 @@ pub(crate) const ASSET_COLUMNS: &[Column] = &[
     wide("FETCHED", "fetchedAt"),
     wide("ETAG", "etag"),
     column("ID", "id"),
-];
-
-pub(crate) const SUBSCRIPTION_COLUMNS: &[Column] = &[
-    column("ID", "id"),
-    column("STATUS", "status"),
-    column("API", "apiName"),
-    column("PLAN", "planName"),
-    column("APPLICATION", "applicationName"),
-    wide("STARTS", "startingAt"),
-    wide("ENDS", "endingAt"),
-];
-
-/// Columns of [`created_subscription`].
-pub(crate) const CREATED_SUBSCRIPTION_COLUMNS: &[Column] = &[
-    column("APPLICATION", "applicationName"),
-    column("API", "apiName"),
-    column("PLAN", "planName"),
-    column("STATUS", "status"),
-    column("API KEY", "apiKey"),
-    wide("ID", "id"),
 ];
 
 pub(crate) const KEY_COLUMNS: &[Column] = &[
@@ -321,7 +301,7 @@ pub(crate) fn deployment(deployment: &pb::Deployment) -> Value {
     field_aliases::add(value)
 }
 
-pub(crate) fn rejection(rejection: &pb::EdgeRefusal) -> Value {
+fn rejection(rejection: &pb::EdgeRefusal) -> Value {
     json!({
         "edge": rejection.edge_id,
         "code": rejection.code,
@@ -342,40 +322,6 @@ pub(crate) fn application(application: &pb::Application) -> Value {
         "createdAt": timestamp::to_text(application.created_ms),
         "updatedAt": timestamp::to_text(application.updated_ms),
     })
-}
-
-pub(crate) fn subscription(subscription: &pb::Subscription) -> Value {
-    json!({
-        "id": subscription.id,
-        "status": strip_enum_prefix(subscription.status().as_str_name(), "SUBSCRIPTION_STATUS_"),
-        "api": subscription.api_id,
-        "plan": subscription.plan_id,
-        "application": subscription.application_id,
-        "apiName": subscription.api_name,
-        "planName": subscription.plan_name,
-        "applicationName": subscription.application_name,
-        "startingAt": timestamp::to_text(subscription.starting_ms),
-        "endingAt": timestamp::to_text(subscription.ending_ms),
-        "metadata": sorted(&subscription.metadata, |value| json!(value)),
-        "etag": subscription.etag,
-        "createdAt": timestamp::to_text(subscription.created_ms),
-        "updatedAt": timestamp::to_text(subscription.updated_ms),
-    })
-}
-
-/// A subscription with its newly created key, if any.
-pub(crate) fn created_subscription(created: &pb::CreateSubscriptionResponse) -> Value {
-    let mut value = created
-        .subscription
-        .as_ref()
-        .map_or_else(|| json!({}), subscription);
-    if !created.api_key.is_empty() {
-        value["apiKey"] = json!(created.api_key);
-    }
-    if let Some(key) = &created.key {
-        value["keyId"] = json!(key.id);
-    }
-    value
 }
 
 pub(crate) fn key(key: &pb::ApiKey) -> Value {
@@ -566,12 +512,12 @@ fn text(text: &str) -> Option<&str> {
     (!text.is_empty()).then_some(text)
 }
 
-fn strip_enum_prefix<'a>(name: &'a str, prefix: &str) -> &'a str {
+pub(super) fn strip_enum_prefix<'a>(name: &'a str, prefix: &str) -> &'a str {
     name.strip_prefix(prefix).unwrap_or(name)
 }
 
 /// Sorts a protobuf map by key, so that `-o json` is deterministic.
-fn sorted<T>(
+pub(super) fn sorted<T>(
     map: &std::collections::HashMap<String, T>,
     value: impl Fn(&T) -> Value,
 ) -> Map<String, Value> {

@@ -1,0 +1,10 @@
+//! Notifiers, and the notifications that a write adds to their outbox.
+
+mod events;
+mod kind;
+mod notifications;
+mod service;
+
+pub(crate) use self::{
+    kind::Notifiers, notifications::add_notifications, service::NotifierService,
+};

@@ -1,0 +1,41 @@
+//! Why a notification was not sent.
+
+use std::{error::Error, iter::successors, net::IpAddr};
+
+/// Maximum length of a stored error.
+const CHARS_MAX: usize = 300;
+
+/// None includes a URL, which may hold a token.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum SendError {
+    #[error("the leader has no smtp-url setting")]
+    NoSmtp,
+    #[error("cannot build the message")]
+    Message(#[source] Box<dyn Error + Send + Sync>),
+    #[error("cannot send the e-mail: {0}")]
+    Smtp(lettre::transport::smtp::Error),
+    #[error("the secret cannot be decrypted")]
+    Secret,
+    #[error("calls to {0} are not allowed; see the setting webhook-allowed-networks")]
+    Forbidden(IpAddr),
+    #[error("cannot resolve the host name")]
+    Resolve(#[source] std::io::Error),
+    #[error("cannot call the webhook")]
+    Http(#[source] reqwest::Error),
+    #[error("the webhook responded with status {0}")]
+    Status(u16),
+    #[error("no response in time")]
+    Timeout,
+}
+
+impl SendError {
+    /// Returns the error with its first cause, on one line.
+    pub(crate) fn summary(&self) -> String {
+        let cause = successors(self.source(), |error| (*error).source()).last();
+        let text = cause.map_or_else(|| self.to_string(), |cause| format!("{self}: {cause}"));
+        text.chars()
+            .filter(|c| !c.is_control())
+            .take(CHARS_MAX)
+            .collect()
+    }
+}

@@ -1,0 +1,18 @@
+//! Notifications: a write stores them in the [`outbox`] in the log entry of their event, and the leader sends them.
+//!
+//! A notification is deleted after it is sent, so a leader change may repeat it, with the same ID, but never loses it.
+
+#![warn(missing_docs)]
+
+mod email;
+mod error;
+pub mod outbox;
+mod queue;
+mod scheduler;
+mod smtp;
+mod webhook;
+
+pub use self::{
+    scheduler::{Settings, start},
+    smtp::{InvalidSmtp, Smtp},
+};

@@ -1,0 +1,149 @@
+//! The stored notifications that are not sent yet: one queue per notifier, with one batch per write.
+
+use serde::{Deserialize, Serialize};
+use tidegate_model::notifier::{Event, NOTIFIER, Notifier};
+use tidegate_state::{
+    Collection as _, DocumentRecord, Documents, Op, ReadError, StateReader, Table, level,
+};
+
+/// The stored notifiers.
+pub const NOTIFIERS: Documents<'static> = Documents {
+    kind: NOTIFIER.name,
+    level: level::DOCUMENTS,
+    is_global: false,
+};
+
+/// The ID of a batch is `<queue>/<UUID version 7>`, so a queue is listed in the order of time.
+pub(crate) const BATCHES: Documents<'static> = Documents {
+    kind: "notification",
+    level: level::DOCUMENTS,
+    is_global: true,
+};
+
+/// The events of one write for one notifier.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct Batch {
+    pub(crate) id: String,
+    pub(crate) environment: String,
+    pub(crate) notifier: String,
+    pub(crate) events: Vec<Event>,
+    /// How many of them are known to be sent.
+    pub(crate) sent: usize,
+    /// Why the next one could not be sent; empty if no attempt has failed.
+    pub error: String,
+}
+
+impl Batch {
+    /// Creates a batch at the end of the queue of the notifier with the ID `notifier`.
+    #[must_use]
+    pub fn new(environment: &str, notifier: &str, events: Vec<Event>) -> Self {
+        Self {
+            id: format!(
+                "{}/{}",
+                queue_of(environment, notifier),
+                uuid::Uuid::now_v7().simple()
+            ),
+            environment: environment.to_owned(),
+            notifier: notifier.to_owned(),
+            events,
+            sent: 0,
+            error: String::new(),
+        }
+    }
+
+    /// Returns the operation that stores it.
+    #[must_use]
+    pub fn put_op(&self) -> Op {
+        // Serialising texts and numbers does not fail.
+        let document = serde_json::to_vec(self).unwrap_or_default().into();
+        BATCHES.put_op(
+            "",
+            DocumentRecord {
+                id: self.id.clone(),
+                name: self.id.clone(),
+                keys: Vec::new(),
+                document,
+            },
+        )
+    }
+
+    /// Returns the ID of one of its events, which is the same for all attempts.
+    pub(crate) fn message_id(&self, position: usize) -> String {
+        format!(
+            "msg_{}_{position}",
+            self.id.rsplit('/').next().unwrap_or_default()
+        )
+    }
+}
+
+/// Returns the name of a notifier's queue.
+#[must_use]
+pub fn queue_of(environment: &str, notifier: &str) -> String {
+    blake3::hash(format!("{environment}/{notifier}").as_bytes()).to_hex()[..32].to_owned()
+}
+
+/// Returns the oldest batch of a queue, with its revision.
+///
+/// # Errors
+/// The state cannot be read.
+pub fn oldest(state: &dyn StateReader, queue: &str) -> Result<Option<(Batch, u64)>, ReadError> {
+    let first = BATCHES.list(state, "", Some(queue), 1)?.items.pop();
+    let first = first.filter(|first| first.value.id.starts_with(queue));
+    first
+        .map(|first| {
+            Ok((
+                serde_json::from_slice(&first.value.document).map_err(corrupt)?,
+                first.revision,
+            ))
+        })
+        .transpose()
+}
+
+/// Returns the IDs of the oldest batches of a queue.
+pub(crate) fn batch_ids(
+    state: &dyn StateReader,
+    queue: &str,
+    limit: usize,
+) -> Result<Vec<String>, ReadError> {
+    let ids = BATCHES
+        .names(state, "", Some(queue), limit)?
+        .items
+        .into_iter()
+        .map(|(_, id)| id);
+    Ok(ids.take_while(|id| id.starts_with(queue)).collect())
+}
+
+/// Returns the queues that are not empty, with one read for each.
+pub(crate) fn queues(state: &dyn StateReader) -> Result<Vec<String>, ReadError> {
+    let mut queues: Vec<String> = Vec::new();
+    // A tilde sorts after the slash of every ID.
+    while let Some((_, id)) = BATCHES
+        .names(
+            state,
+            "",
+            queues.last().map(|last| format!("{last}~")).as_deref(),
+            1,
+        )?
+        .items
+        .pop()
+    {
+        queues.push(id.split('/').next().unwrap_or_default().to_owned());
+    }
+    Ok(queues)
+}
+
+/// Parses a stored notifier.
+///
+/// # Errors
+/// It is corrupt.
+pub fn read_notifier(record: &DocumentRecord) -> Result<Notifier, ReadError> {
+    let document = serde_json::from_slice(&record.document).map_err(corrupt)?;
+    Notifier::read(&document).map_err(|_violations| corrupt("invalid notifier"))
+}
+
+fn corrupt(detail: impl std::fmt::Display) -> ReadError {
+    ReadError::Corrupt {
+        table: Table::Resource,
+        detail: detail.to_string(),
+    }
+}

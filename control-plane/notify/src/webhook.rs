@@ -1,0 +1,94 @@
+//! Sends an event as a signed POST, to allowed addresses only.
+
+use std::net::{IpAddr, SocketAddr};
+
+use reqwest::{header::CONTENT_TYPE, redirect::Policy};
+use tidegate_model::{AllowedNetworks, notifier::Event};
+use tidegate_telemetry::clock::now_ms;
+use tidegate_webhook::{ID, SIGNATURE, SigningSecret, TIMESTAMP, sign};
+use url::{Host, Url};
+
+use crate::error::SendError;
+
+/// One notification for a webhook.
+pub(crate) struct Notification<'a> {
+    pub(crate) id: &'a str,
+    pub(crate) event: &'a Event,
+    /// `API` or `APPLICATION`.
+    pub(crate) scope: &'static str,
+}
+
+pub(crate) async fn send(
+    url: &Url,
+    secret: &SigningSecret,
+    networks: &AllowedNetworks,
+    notification: Notification<'_>,
+) -> Result<(), SendError> {
+    let Notification { id, event, scope } = notification;
+    let mut document =
+        serde_json::to_value(event).map_err(|error| SendError::Message(error.into()))?;
+    document["scope"] = scope.into();
+    let (body, timestamp) = (document.to_string(), (now_ms() / 1000).to_string());
+    let request = client(url, &allowed(resolve(url).await?, networks)?)
+        .map_err(SendError::Http)?
+        .post(url.clone())
+        .header(CONTENT_TYPE, "application/json")
+        .header("X-Gravitee-Event", <&str>::from(event.event))
+        .header("X-Gravitee-Event-Scope", scope)
+        .header(SIGNATURE, sign([secret], id, &timestamp, body.as_bytes()))
+        .header(ID, id)
+        .header(TIMESTAMP, timestamp)
+        .body(body);
+    let response = request
+        .send()
+        .await
+        .map_err(|error| SendError::Http(error.without_url()))?;
+    match response.status() {
+        status if status.is_success() => Ok(()),
+        status => Err(SendError::Status(status.as_u16())),
+    }
+}
+
+/// Returns a client that connects to `addresses` only: a second lookup could give others.
+fn client(url: &Url, addresses: &[SocketAddr]) -> reqwest::Result<reqwest::Client> {
+    let builder = reqwest::Client::builder()
+        .user_agent("tidegate")
+        .redirect(Policy::none())
+        .no_proxy()
+        .resolve_to_addrs(url.host_str().unwrap_or_default(), addresses);
+    // A minimal container has no system certificates to load.
+    if url.scheme() == "http" {
+        builder.tls_certs_only([])
+    } else {
+        builder
+    }
+    .build()
+}
+
+async fn resolve(url: &Url) -> Result<Vec<SocketAddr>, SendError> {
+    let port = url.port_or_known_default().unwrap_or_default();
+    let address: IpAddr = match url.host().unwrap_or(Host::Domain("")) {
+        Host::Ipv4(address) => address.into(),
+        Host::Ipv6(address) => address.into(),
+        Host::Domain(name) => {
+            return Ok(tokio::net::lookup_host((name, port))
+                .await
+                .map_err(SendError::Resolve)?
+                .collect());
+        }
+    };
+    Ok(vec![SocketAddr::new(address, port)])
+}
+
+fn allowed(
+    addresses: Vec<SocketAddr>,
+    networks: &AllowedNetworks,
+) -> Result<Vec<SocketAddr>, SendError> {
+    let (allowed, forbidden): (Vec<_>, Vec<_>) = addresses
+        .into_iter()
+        .partition(|address| networks.allows(address.ip()));
+    match forbidden.first() {
+        Some(address) if allowed.is_empty() => Err(SendError::Forbidden(address.ip())),
+        _ => Ok(allowed),
+    }
+}

@@ -1,0 +1,44 @@
+//! The webhook of a subscription to a push plan.
+
+/// How the messages of a subscription are delivered, and by which edge. Needs [`level::WEBHOOKS`](crate::level::WEBHOOKS).
+#[derive(Clone, PartialEq, Eq, prost::Message)]
+pub struct WebhookRecord {
+    /// The consumer configuration, sealed JSON.
+    #[prost(string, tag = "1")]
+    pub configuration: String,
+    /// The same without its credentials, JSON.
+    #[prost(string, tag = "2")]
+    pub masked_configuration: String,
+    /// The signing secrets, newest first.
+    #[prost(message, repeated, tag = "3")]
+    pub secrets: Vec<SigningSecretRecord>,
+    /// Why it has failed; empty unless it has.
+    #[prost(string, tag = "4")]
+    pub failure_cause: String,
+    /// The edge that holds the lease; empty until one is chosen.
+    #[prost(string, tag = "5")]
+    pub edge_id: String,
+    /// The process of that edge.
+    #[prost(string, tag = "6")]
+    pub process_id: String,
+    /// The fencing token of the lease: reports with another one are ignored.
+    #[prost(uint64, tag = "7")]
+    pub epoch: u64,
+    /// When the subscription was accepted, in Unix milliseconds; 0 before that.
+    #[prost(uint64, tag = "8")]
+    pub accepted_ms: u64,
+    /// The start of a replay that the holder has not begun yet, in Unix milliseconds.
+    #[prost(uint64, optional, tag = "9")]
+    pub replay_from_ms: Option<u64>,
+}
+
+/// A secret that signs the requests of a webhook.
+#[derive(Clone, PartialEq, Eq, prost::Message)]
+pub struct SigningSecretRecord {
+    /// The secret, sealed.
+    #[prost(string, tag = "1")]
+    pub sealed: String,
+    /// When it no longer signs, in Unix milliseconds.
+    #[prost(uint64, optional, tag = "2")]
+    pub expires_ms: Option<u64>,
+}

@@ -1,0 +1,144 @@
+//! Passes a webhook through the request steps of its flows, as a request without a client.
+
+use std::{
+    net::{Ipv4Addr, SocketAddr},
+    pin::pin,
+    sync::Arc,
+    time::Instant,
+};
+
+use http::StatusCode;
+use tidegate_edge_core::{clock::now_ms, plan::subscription_info, spans::Redactor};
+use tidegate_edge_messages::{MessageRequest, PushRequest, PushTask, WEBHOOK_ENTRYPOINT};
+use tidegate_edge_transport::{
+    body::Body,
+    message::{Request, RequestParts},
+    server::ConnectionInfo,
+};
+use tidegate_policy::{ApiInfo, Failure};
+
+use super::task::NewerInfo;
+use crate::exchange::{
+    Gateway,
+    failures::request_timeout,
+    gateway::Arrival,
+    pipeline::{Interruption, RequestPipeline},
+    timeout::with_timeout,
+    worker_snapshot::Route,
+};
+
+pub(super) async fn admit(
+    gateway: &Gateway,
+    task: &PushTask,
+    channel: &str,
+    newer_info: &NewerInfo,
+) -> Result<PushRequest, Box<Failure>> {
+    let (snapshot, subscription) = (gateway.current(), &task.subscription);
+    let found = snapshot
+        .route_to(subscription.api.as_str())
+        .and_then(|route| {
+            let plan = route
+                .served
+                .api
+                .push_plans
+                .iter()
+                .find(|plan| plan.info.id.as_str() == subscription.plan.as_str())?;
+            Some((route, plan))
+        });
+    // The configuration has just changed, and the supervisor is about to stop this task.
+    let (route, plan) = found.ok_or_else(|| Failure::new(StatusCode::SERVICE_UNAVAILABLE))?;
+    gateway
+        .messages
+        .register(&task.api, subscription.api.as_str(), |id| {
+            route.snapshot.serves(id)
+        });
+
+    let mut pipeline = begin(gateway, &route, channel);
+    let exchange = &mut pipeline.exchange;
+    exchange.entrypoint = Some(&WEBHOOK_ENTRYPOINT);
+    exchange.plan = Some(Arc::clone(&plan.info));
+    exchange.subscription = Some(Arc::new(subscription_info(subscription)));
+
+    let entered = with_timeout(
+        gateway.context.settings.request_timeout,
+        pin!(pipeline.enter_push(gateway, plan)),
+    )
+    .await;
+    let flows = entered.unwrap_or_else(|_elapsed| Err(request_timeout().into()));
+    let flows = flows.map_err(|interruption| failure_of(interruption, &route.served.info))?;
+    let (api, services, mut exchange) = (
+        &route.served.api,
+        &gateway.context.services,
+        Box::new(pipeline.exchange),
+    );
+    let is_logged = match api
+        .analytics
+        .logging
+        .as_ref()
+        .map(|logging| logging.condition())
+    {
+        Some(Some(condition)) => exchange
+            .evaluate_condition(condition, services)
+            .await
+            .unwrap_or(false),
+        logging => logging.is_some(),
+    };
+    let request = MessageRequest {
+        api: Arc::clone(&task.api),
+        flows,
+        client_identifier: subscription.id.as_str().to_owned(),
+        closing: Box::pin(std::future::pending()),
+        newer_info: newer_info.clone(),
+        is_logged,
+        trace: None,
+    };
+    let tracing = gateway
+        .tracing(api)
+        .map(|(tracer, tracing)| (tracer.clone(), Redactor::of(&exchange.request, tracing)));
+    Ok(PushRequest {
+        request,
+        exchange,
+        tracing,
+    })
+}
+
+fn begin<'s>(gateway: &Gateway, route: &Route<'s>, channel: &str) -> RequestPipeline<'s> {
+    let parts = RequestParts {
+        uri: channel.parse().unwrap_or_default(),
+        ..RequestParts::default()
+    };
+    let unspecified = SocketAddr::from((Ipv4Addr::UNSPECIFIED, 0));
+    let connection = ConnectionInfo {
+        remote: unspecified,
+        local: unspecified,
+        tls: None,
+        server_id: "",
+    };
+    let arrival = Arrival {
+        instant: Instant::now(),
+        timestamp_ms: now_ms(),
+    };
+    RequestPipeline::begin(
+        gateway,
+        route,
+        Request {
+            parts: Box::new(parts),
+            body: Body::Empty,
+        },
+        &connection,
+        arrival,
+    )
+}
+
+fn failure_of(interruption: Interruption, api: &ApiInfo) -> Box<Failure> {
+    let mut failure = match interruption {
+        Interruption::Failed(failure) => failure,
+        Interruption::Responded(response) => {
+            Box::new(Failure::new(response.status).with_message("a request step has responded"))
+        }
+    };
+    if let Some(secrets) = &api.secrets {
+        failure.mask(secrets.masker());
+    }
+    failure
+}

@@ -1,0 +1,61 @@
+//! When a subscription tries its broker again.
+
+use std::time::Duration;
+
+use http::StatusCode;
+use tidegate_policy::Failure;
+
+use crate::is_endpoint_failure;
+
+const FIRST: Duration = Duration::from_millis(500);
+const LONGEST: Duration = Duration::from_secs(15);
+/// The retries of an error that is no outage, which take over a minute.
+const ERROR_RETRIES_MAX: u32 = 9;
+
+/// The failures since the last progress.
+#[derive(Debug, Default)]
+pub(super) struct Backoff {
+    pause: Duration,
+    errors: u32,
+}
+
+impl Backoff {
+    /// Whether to try again. An outage always is. A missing topic or permission, a limit or a failed call of a step
+    /// may pass, but needs a person if it does not.
+    pub(super) fn retries(&mut self, failure: &Failure) -> bool {
+        if is_endpoint_failure(failure) {
+            self.errors = 0;
+            return true;
+        }
+        self.errors += 1;
+        let may_pass = failure.status.is_server_error()
+            || matches!(
+                failure.status,
+                StatusCode::CONFLICT | StatusCode::TOO_MANY_REQUESTS
+            );
+        may_pass && self.errors <= ERROR_RETRIES_MAX
+    }
+
+    /// Waits twice as long as before, up to a maximum, with jitter.
+    pub(super) async fn wait(&mut self) {
+        self.pause = (self.pause * 2).clamp(FIRST, LONGEST);
+        tokio::time::sleep(self.pause.mul_f32(rand::random_range(0.8..1.2))).await;
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::endpoint::EndpointError;
+
+    #[test]
+    fn only_an_outage_is_retried_without_a_limit() {
+        let retries = |error: EndpointError| {
+            let (failure, mut backoff) = (Box::<Failure>::from(error), Backoff::default());
+            (0..100).take_while(|_| backoff.retries(&failure)).count()
+        };
+        assert_eq!(retries(EndpointError::Unreachable(String::new())), 100);
+        assert_eq!(retries(EndpointError::Rejected(String::new())), 9);
+        assert_eq!(retries(EndpointError::TooLarge), 0);
+    }
+}

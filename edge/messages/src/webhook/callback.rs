@@ -1,0 +1,178 @@
+//! The callback of one subscription: its decrypted configuration, and one signed request to it.
+
+use std::{
+    num::NonZeroU32,
+    time::{Duration, SystemTime},
+};
+
+use base64::{Engine as _, engine::general_purpose::STANDARD};
+use bytes::Bytes;
+use governor::{DefaultDirectRateLimiter, Quota, RateLimiter, clock::Clock as _};
+use http::{HeaderMap, HeaderName, HeaderValue, StatusCode, header::AUTHORIZATION};
+use tidegate_edge_core::clock::now_ms;
+use tidegate_edge_transport::upstream::{TlsOptions, UpstreamPools, tls_options};
+use tidegate_model::{
+    AllowedNetworks,
+    webhook::{CallbackAuth, ConsumerConfiguration, DeliveryRate, RetryPolicy, WebhookObject},
+};
+use tidegate_sealing::SealingKey;
+use tidegate_webhook::{Credential, ID, SIGNATURE, SigningSecret, TIMESTAMP, sign};
+
+use super::{
+    WebhookEntrypoint, client::Destination, headers, oauth::TokenSource, outcome::AttemptError,
+};
+
+/// The attempts that may follow each other at once are those of this time, because timers are coarse.
+const BURST: Duration = Duration::from_millis(10);
+
+#[derive(Debug)]
+pub(super) struct Callback {
+    pub(super) channel: String,
+    pub(super) destination: Destination,
+    /// The subscription's headers, with fixed credentials.
+    pub(super) headers: HeaderMap,
+    pub(super) retry: RetryPolicy,
+    pub(super) tokens: Option<TokenSource>,
+    /// Newest first, each with its expiry in Unix milliseconds.
+    secrets: Vec<(SigningSecret, u64)>,
+    limiter: Option<DefaultDirectRateLimiter>,
+}
+
+impl Callback {
+    /// Decrypts and compiles the webhook of the subscription `id`. A key store can make that slow.
+    pub(super) fn compile(
+        id: &str,
+        webhook: &WebhookObject,
+        key: &SealingKey,
+        entrypoint: &WebhookEntrypoint,
+        networks: &AllowedNetworks,
+    ) -> Result<Self, String> {
+        let json = Credential::Configuration(id)
+            .open(key, &webhook.configuration)
+            .map_err(|error| error.to_string())?;
+        let configuration =
+            ConsumerConfiguration::read(&serde_json::from_str(&json).unwrap_or_default());
+        let configuration = configuration.map_err(|violations| {
+            violations
+                .iter()
+                .take(1)
+                .map(ToString::to_string)
+                .collect::<String>()
+        })?;
+        let tls = tls_options(&configuration.ssl, "entrypointConfiguration")
+            .map_err(|error| format!("{}: {error}", error.path()))?;
+
+        let mut headers = headers::collect(
+            configuration
+                .headers
+                .iter()
+                .map(|(name, value)| (name.as_str(), value.expose().as_bytes())),
+        );
+        let (fixed, tokens) = match &configuration.auth {
+            CallbackAuth::None => (None, None),
+            CallbackAuth::Basic(login) => (
+                headers::authorization("Basic", &STANDARD.encode(login.expose())),
+                None,
+            ),
+            CallbackAuth::Bearer(token) => (headers::authorization("Bearer", token.expose()), None),
+            CallbackAuth::OAuth2(credentials) => {
+                // The authorisation server is often a public one, also if the callback has a private authority.
+                let tls = TlsOptions {
+                    adds_system_roots: true,
+                    ..tls.clone()
+                };
+                (
+                    None,
+                    Some(TokenSource::new(
+                        Destination::new(&credentials.endpoint, &tls, entrypoint, networks)?,
+                        credentials,
+                    )),
+                )
+            }
+        };
+        if let Some(value) = fixed {
+            headers.insert(AUTHORIZATION, value);
+        }
+        headers
+            .values_mut()
+            .for_each(|value| value.set_sensitive(true));
+        let secrets = webhook.secrets.iter().map(|secret| {
+            let opened = Credential::SubscriptionSecret(id)
+                .open(key, &secret.sealed)
+                .ok()?;
+            Some((opened.parse().ok()?, secret.expires_ms.unwrap_or(u64::MAX)))
+        });
+        Ok(Self {
+            destination: Destination::new(&configuration.url, &tls, entrypoint, networks)?,
+            channel: configuration.channel,
+            headers,
+            retry: configuration.retry,
+            tokens,
+            secrets: secrets
+                .collect::<Option<_>>()
+                .ok_or("a signing secret cannot be decrypted")?,
+            limiter: configuration.rate.and_then(quota).map(RateLimiter::direct),
+        })
+    }
+
+    /// Waits until the rate allows another attempt.
+    pub(super) async fn ready(&self) {
+        while let Some((limiter, Err(not_until))) = self
+            .limiter
+            .as_ref()
+            .map(|limiter| (limiter, limiter.check()))
+        {
+            tokio::time::sleep(not_until.wait_time_from(limiter.clock().now())).await;
+        }
+    }
+
+    /// Authenticates, signs and sends one request, and returns its successful status.
+    pub(super) async fn send(
+        &self,
+        pools: &UpstreamPools,
+        id: &str,
+        mut headers: HeaderMap,
+        body: Bytes,
+    ) -> Result<StatusCode, AttemptError> {
+        let token = match &self.tokens {
+            Some(tokens) => Some((tokens, tokens.header(pools).await?)),
+            None => None,
+        };
+        if let Some((_, header)) = &token {
+            headers.insert(AUTHORIZATION, header.clone());
+        }
+        let now_ms = now_ms();
+        let secrets = self
+            .secrets
+            .iter()
+            .filter(|(_, expires_ms)| now_ms < *expires_ms)
+            .map(|(secret, _)| secret);
+        let timestamp = (now_ms / 1000).to_string();
+        let signature = sign(secrets, id, &timestamp, &body);
+        for (name, value) in [(ID, id), (TIMESTAMP, &timestamp), (SIGNATURE, &signature)] {
+            if let Ok(value) = HeaderValue::from_str(value) {
+                headers.insert(HeaderName::from_static(name), value);
+            }
+        }
+        let (response, _) = self.destination.post(pools, headers, body).await?;
+        if let Some((tokens, header)) =
+            token.filter(|_| response.status == StatusCode::UNAUTHORIZED)
+        {
+            tokens.invalidate(&header).await;
+        }
+        match response.status {
+            status if status.is_success() => Ok(status),
+            status => Err(AttemptError::Status {
+                status,
+                retry_after: headers::retry_after(&response.headers, SystemTime::now()),
+            }),
+        }
+    }
+}
+
+fn quota(rate: DeliveryRate) -> Option<Quota> {
+    let interval = rate.period / rate.limit.get();
+    let burst = u32::try_from(BURST.as_nanos().checked_div(interval.as_nanos())?).ok()?;
+    let burst = NonZeroU32::new(burst).unwrap_or(NonZeroU32::MIN);
+    Some(Quota::with_period(interval)?.allow_burst(burst))
+}

@@ -1,0 +1,246 @@
+//! Reads the messages of one subscription from its broker, and passes them to their deliveries.
+
+use std::{
+    rc::Rc,
+    sync::Arc,
+    time::{Duration, Instant},
+};
+
+use futures::{StreamExt as _, stream::FuturesOrdered};
+use tidegate_edge_core::spans::Redactor;
+use tidegate_edge_transport::upstream::UpstreamPools;
+use tidegate_model::{AllowedNetworks, SubscriptionObject, webhook::WebhookObject};
+use tidegate_policy::{Exchange, Failure};
+use tidegate_sealing::SealingKey;
+use tidegate_tracer::Tracer;
+use tokio_util::sync::CancellationToken;
+
+use super::{
+    DeliveryState, WebhookEntrypoint,
+    backoff::Backoff,
+    callback::Callback,
+    delivery::{Deliverer, Undelivered},
+};
+use crate::{
+    MessageApi, MessageRequest, MessageWorker,
+    endpoint::{Delivery, Event, PushStart, Receipt},
+    failures::describe,
+    pipeline::{Events, SubscribeOptions, subscribe},
+};
+
+/// A subscription that was open for this long has made progress, also without a message.
+const STABLE_TIME: Duration = Duration::from_secs(60);
+
+/// One version of a subscription whose lease this edge holds.
+#[derive(Debug)]
+pub struct PushTask {
+    /// Its API.
+    pub api: Arc<MessageApi>,
+    /// The subscription.
+    pub subscription: Arc<SubscriptionObject>,
+    /// Opens its credentials.
+    pub key: Arc<SealingKey>,
+    /// Where its progress is recorded.
+    pub state: Arc<DeliveryState>,
+    /// The connections of the worker.
+    pub pools: UpstreamPools,
+    /// The addresses that may be called.
+    pub networks: AllowedNetworks,
+    /// Cancelled when no further request may start.
+    pub stop: CancellationToken,
+}
+
+/// A subscription that has passed the request steps of its flows.
+#[derive(Debug)]
+pub struct PushRequest {
+    /// What a request would bring.
+    pub request: MessageRequest,
+    /// The exchange that the steps have left.
+    pub exchange: Box<Exchange>,
+    /// Present if the API is traced.
+    pub tracing: Option<(Tracer, Redactor)>,
+}
+
+/// Why messages no longer flow.
+enum Interruption {
+    Undelivered(Undelivered),
+    /// Of the broker, a request step or the steps of a message.
+    Failure(Box<Failure>),
+}
+
+const STOPPED: Interruption = Interruption::Undelivered(Undelivered::Stopped);
+
+impl PushTask {
+    pub(super) fn report_outage(&self, cause: &str) {
+        if self.state.set_outage(cause.to_owned()) {
+            tracing::warn!(
+                subscription = self.subscription.id.as_str(),
+                cause,
+                "a webhook is interrupted; trying again"
+            );
+        }
+    }
+}
+
+impl MessageWorker {
+    /// Delivers a subscription until it must stop or has failed; an outage of its broker is retried without a limit.
+    /// `admit` runs the request steps for its channel, each time before it subscribes.
+    pub async fn push(
+        self: &Rc<Self>,
+        task: &PushTask,
+        admit: impl AsyncFn(&str) -> Result<PushRequest, Box<Failure>>,
+    ) {
+        let (Some(webhook), Some(entrypoint)) = (&task.subscription.webhook, &task.api.webhook)
+        else {
+            return;
+        };
+        let _delivering = task.state.delivering.lock().await;
+        if task.state.has_failed() {
+            return;
+        }
+        if let Undelivered::Failed(cause) = self.consume(task, webhook, entrypoint, admit).await {
+            tracing::warn!(
+                subscription = task.subscription.id.as_str(),
+                cause,
+                "a webhook has failed"
+            );
+            task.state.fail(webhook.lease.epoch, cause);
+        }
+    }
+
+    async fn consume(
+        self: &Rc<Self>,
+        task: &PushTask,
+        webhook: &WebhookObject,
+        entrypoint: &WebhookEntrypoint,
+        admit: impl AsyncFn(&str) -> Result<PushRequest, Box<Failure>>,
+    ) -> Undelivered {
+        let callback = match task.stop.run_until_cancelled(self.compile(task)).await {
+            Some(Ok(callback)) => callback,
+            Some(Err(cause)) => return Undelivered::Failed(cause),
+            None => return Undelivered::Stopped,
+        };
+        let (options, mut backoff) = (&entrypoint.options, Backoff::default());
+        loop {
+            let open = async {
+                let PushRequest {
+                    request,
+                    mut exchange,
+                    tracing,
+                } = admit(&callback.channel).await?;
+                let push = Some(PushStart {
+                    since_ms: webhook.since_ms,
+                    replay_from_ms: task.state.replay_from_ms(),
+                });
+                let subscription = SubscribeOptions {
+                    qos: options.qos,
+                    cursor: None,
+                    is_polling: false,
+                    push,
+                };
+                let mut events = subscribe(self, &request, subscription, &mut exchange).await?;
+                // The first event comes when messages can flow.
+                events.next().await.transpose()?;
+                let exchange = Some(exchange).filter(|_| options.dead_letter_endpoint.is_some());
+                Ok((
+                    events,
+                    Deliverer {
+                        worker: self,
+                        task,
+                        options,
+                        callback: &callback,
+                        exchange,
+                        tracing,
+                    },
+                ))
+            };
+            let interruption = match task.stop.run_until_cancelled(Box::pin(open)).await {
+                None => STOPPED,
+                Some(Err(failure)) => Interruption::Failure(failure),
+                Some(Ok((events, deliverer))) => {
+                    task.state.connected(webhook.lease.epoch);
+                    let since = Instant::now();
+                    let interruption = deliverer.pump(events, &mut backoff).await;
+                    if since.elapsed() > STABLE_TIME {
+                        backoff = Backoff::default();
+                    }
+                    interruption
+                }
+            };
+            match interruption {
+                Interruption::Undelivered(undelivered) => return undelivered,
+                Interruption::Failure(failure) if backoff.retries(&failure) => {
+                    task.report_outage(&describe(&failure))
+                }
+                Interruption::Failure(failure) => return Undelivered::Failed(describe(&failure)),
+            }
+            task.stop.run_until_cancelled(backoff.wait()).await;
+        }
+    }
+
+    /// Compiles the callback off the worker, because a subscriber's key store may take long to open.
+    async fn compile(&self, task: &PushTask) -> Result<Callback, String> {
+        let mut backoff = Backoff::default();
+        loop {
+            let (subscription, api, key, networks) = (
+                Arc::clone(&task.subscription),
+                Arc::clone(&task.api),
+                Arc::clone(&task.key),
+                task.networks.clone(),
+            );
+            let compile = move || {
+                let (webhook, entrypoint) = subscription
+                    .webhook
+                    .as_ref()
+                    .zip(api.webhook.as_ref())
+                    .ok_or("no webhook")?;
+                Callback::compile(
+                    subscription.id.as_str(),
+                    webhook,
+                    &key,
+                    entrypoint,
+                    &networks,
+                )
+            };
+            match self.parts.services.compute(compile).await {
+                Ok(compiled) => return compiled,
+                Err(_overloaded) => backoff.wait().await,
+            }
+        }
+    }
+}
+
+impl Deliverer<'_> {
+    /// Delivers some messages at once, and acknowledges them in the order of their arrival.
+    async fn pump(&self, mut events: Events, backoff: &mut Backoff) -> Interruption {
+        let (mut deliveries, mut interruption) = (FuturesOrdered::new(), None);
+        let (mut stopped, mut has_more) = (std::pin::pin!(self.task.stop.cancelled()), true);
+        loop {
+            if let Some(interruption) = interruption.take_if(|_| deliveries.is_empty()) {
+                return interruption;
+            }
+            let has_room = has_more
+                && interruption.is_none()
+                && deliveries.len() < self.options.concurrency as usize;
+            tokio::select! {
+                biased;
+                () = &mut stopped, if interruption.is_none() => interruption = Some(STOPPED),
+                Some((result, receipt)) = deliveries.next() => match result {
+                    Ok(()) => {
+                        Receipt::acknowledge(receipt);
+                        *backoff = Backoff::default();
+                    }
+                    Err(undelivered) => return Interruption::Undelivered(undelivered),
+                },
+                event = events.next(), if has_room => match event {
+                    Some(Ok(Event::Message(Delivery { message, receipt }))) => {
+                        deliveries.push_back(async move { (self.deliver(message).await, receipt) });
+                    }
+                    Some(Ok(Event::Position(_))) => {}
+                    Some(Err(failure)) => interruption = Some(Interruption::Failure(failure)),
+                    None => has_more = false,
+                },
+            }
+        }
+    }
+}

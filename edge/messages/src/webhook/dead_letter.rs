@@ -1,0 +1,89 @@
+//! Publishes a message that cannot be delivered to the dead-letter endpoint.
+
+use http::StatusCode;
+use tidegate_policy::{Attributes, Message};
+
+use super::{
+    Attempt,
+    backoff::Backoff,
+    delivery::{Deliverer, Undelivered},
+    headers::metadata,
+};
+use crate::{failures::describe, pipeline::publish_unprocessed};
+
+impl Deliverer<'_> {
+    /// Tries until the endpoint has the message. `last` is its last attempt, and `first_ms` the time of its first.
+    pub(super) async fn dead_letter(
+        &self,
+        mut message: Box<Message>,
+        last: &Attempt,
+        first_ms: u64,
+    ) -> Result<(), Undelivered> {
+        let (Some(mut exchange), Some(endpoint)) =
+            (self.exchange.clone(), &self.options.dead_letter_endpoint)
+        else {
+            return Err(Undelivered::Failed(last.error.clone()));
+        };
+        self.describe_failure(&mut message, last, first_ms);
+        // An attribute that has chosen the topic to read would send the message back there.
+        (exchange.attributes, message.attributes) = <(Attributes, Attributes)>::default();
+        exchange
+            .attributes
+            .set_platform("request.endpoint", format!("{endpoint}:"));
+        exchange.message = Some(message);
+        let publish = async {
+            let mut backoff = Backoff::default();
+            while let Err(failure) =
+                publish_unprocessed(self.worker, &self.task.api, &mut exchange).await
+            {
+                let cause = format!(
+                    "{}, and the dead-letter endpoint failed: {}",
+                    last.error,
+                    describe(&failure)
+                );
+                if failure.status == StatusCode::PAYLOAD_TOO_LARGE {
+                    return Err(Undelivered::Failed(cause));
+                }
+                self.task.report_outage(&cause);
+                backoff.wait().await;
+            }
+            self.task.state.set_outage(String::new());
+            Ok(())
+        };
+        self.task
+            .stop
+            .run_until_cancelled(publish)
+            .await
+            .unwrap_or(Err(Undelivered::Stopped))
+    }
+
+    fn describe_failure(&self, message: &mut Message, last: &Attempt, first_ms: u64) {
+        let subscription = &self.task.subscription;
+        let headers = [
+            ("api", Some(subscription.api.as_str().to_owned())),
+            ("subscription", Some(subscription.id.as_str().to_owned())),
+            ("webhook-id", Some(last.webhook_id.to_string())),
+            ("attempts", Some(last.number.to_string())),
+            (
+                "status",
+                (last.status != 0).then(|| last.status.to_string()),
+            ),
+            ("error", Some(last.error.clone())),
+            ("first-attempt", Some(first_ms.to_string())),
+            ("last-attempt", Some(last.started_ms.to_string())),
+            (
+                "topic",
+                metadata(message, "topic").or_else(|| metadata(message, "routingKey")),
+            ),
+            ("partition", metadata(message, "partition")),
+            ("offset", metadata(message, "offset")),
+        ];
+        for (name, value) in headers {
+            let name = format!("tidegate-dlq-{name}");
+            message.headers.remove(&name);
+            value
+                .into_iter()
+                .for_each(|value| message.headers.append(name.as_str(), value));
+        }
+    }
+}

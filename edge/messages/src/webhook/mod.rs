@@ -1,0 +1,24 @@
+//! The `webhook` entrypoint: it sends the messages of a subscription to its callback.
+//!
+//! `consume` reads the broker, `delivery` sends one message until `outcome` has a final decision, and `callback` makes
+//! one request. `state` is what the control plane can query.
+
+mod backoff;
+mod callback;
+mod client;
+mod consume;
+mod dead_letter;
+mod delivery;
+mod entrypoint;
+mod headers;
+mod oauth;
+mod outcome;
+mod spans;
+mod state;
+
+pub(crate) use self::entrypoint::WebhookEntrypoint;
+pub use self::{
+    consume::{PushRequest, PushTask},
+    entrypoint::WEBHOOK_ENTRYPOINT,
+    state::{Attempt, DeliveryState, WebhookChange, Webhooks},
+};

@@ -1,0 +1,124 @@
+//! Access tokens for a callback, by the client credentials grant (RFC 6749 §4.4).
+
+use std::time::Duration;
+
+use bytes::Bytes;
+use http::{
+    HeaderMap, HeaderValue,
+    header::{ACCEPT, CONTENT_TYPE},
+};
+use serde_json::Value;
+use tidegate_edge_transport::upstream::UpstreamPools;
+use tidegate_model::{Secret, webhook::ClientCredentials};
+use tokio::{sync::Mutex, time::Instant};
+use url::form_urlencoded::Serializer;
+
+use super::{
+    client::Destination,
+    headers::authorization,
+    outcome::{AttemptError, is_transient},
+};
+
+/// Fetches and caches the token of one subscription.
+#[derive(Debug)]
+pub(super) struct TokenSource {
+    endpoint: Destination,
+    form: Secret<Bytes>,
+    /// Locked during a fetch, so that parallel deliveries share it.
+    cached: Mutex<Option<Token>>,
+}
+
+#[derive(Debug)]
+struct Token {
+    header: HeaderValue,
+    /// `None` if it is used until the callback rejects it.
+    renew_at: Option<Instant>,
+}
+
+impl TokenSource {
+    pub(super) fn new(endpoint: Destination, credentials: &ClientCredentials) -> Self {
+        let mut form = Serializer::new(String::new());
+        form.append_pair("grant_type", "client_credentials")
+            .append_pair("client_id", &credentials.client_id)
+            .append_pair("client_secret", credentials.client_secret.expose());
+        if !credentials.scopes.is_empty() {
+            form.append_pair("scope", &credentials.scopes.join(" "));
+        }
+        Self {
+            endpoint,
+            form: Secret::new(form.finish().into()),
+            cached: Mutex::default(),
+        }
+    }
+
+    /// Returns the value of `Authorization`.
+    pub(super) async fn header(&self, pools: &UpstreamPools) -> Result<HeaderValue, AttemptError> {
+        let mut cached = self.cached.lock().await;
+        let token = match cached
+            .take()
+            .filter(|token| token.renew_at.is_none_or(|at| Instant::now() < at))
+        {
+            Some(token) => token,
+            None => Box::pin(self.fetch(pools)).await?,
+        };
+        Ok(cached.insert(token).header.clone())
+    }
+
+    /// Discards a token that the callback has rejected, unless another delivery has already replaced it.
+    pub(super) async fn invalidate(&self, rejected: &HeaderValue) {
+        self.cached
+            .lock()
+            .await
+            .take_if(|token| token.header == rejected);
+    }
+
+    async fn fetch(&self, pools: &UpstreamPools) -> Result<Token, AttemptError> {
+        let failed = |cause: String, is_transient| AttemptError::Token {
+            cause,
+            is_transient,
+        };
+        let headers = [
+            (CONTENT_TYPE, "application/x-www-form-urlencoded"),
+            (ACCEPT, "application/json"),
+        ];
+        let headers: HeaderMap = headers
+            .into_iter()
+            .map(|(name, value)| (name, HeaderValue::from_static(value)))
+            .collect();
+        let started = Instant::now();
+        let posted = self
+            .endpoint
+            .post(pools, headers, self.form.expose().clone())
+            .await;
+        let (response, body) = posted.map_err(|error| {
+            failed(
+                error.to_string(),
+                matches!(error, AttemptError::NoResponse(_)),
+            )
+        })?;
+        if !response.status.is_success() {
+            return Err(failed(
+                format!("status {}", response.status.as_u16()),
+                is_transient(response.status),
+            ));
+        }
+        let body: Value = body
+            .and_then(|body| serde_json::from_slice(&body).ok())
+            .unwrap_or_default();
+        let header = body["access_token"]
+            .as_str()
+            .and_then(|token| authorization("Bearer", token));
+        // Some servers send the number as a text.
+        let seconds = body["expires_in"]
+            .as_u64()
+            .or_else(|| body["expires_in"].as_str()?.parse().ok());
+        Ok(Token {
+            header: header.ok_or_else(|| {
+                failed("the response has no usable access_token".to_owned(), true)
+            })?,
+            renew_at: seconds
+                .map(Duration::from_secs)
+                .and_then(|lifetime| started.checked_add(lifetime - lifetime / 10)),
+        })
+    }
+}

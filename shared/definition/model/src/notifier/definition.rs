@@ -1,0 +1,221 @@
+//! The `Notifier` resource.
+
+use serde_json::Value;
+use url::Url;
+
+use super::{Event, EventType, Named};
+use crate::{
+    Secret, Violation,
+    document::PlainKind,
+    limits,
+    read::{JsonCursor, Label as _, ViolationCollector},
+    webhook::read_url,
+};
+
+const FILTER_ITEMS_MAX: usize = 500;
+const RECIPIENTS_MAX: usize = 50;
+/// RFC 5321 §4.5.3.1.3, without the brackets.
+const ADDRESS_CHARS_MAX: usize = 254;
+
+/// The names and the validation of the kind.
+pub const NOTIFIER: PlainKind = PlainKind {
+    name: "notifier",
+    manifest_kind: "Notifier",
+    validate: |spec| {
+        let collector = ViolationCollector::default();
+        let at = JsonCursor::root(spec, &collector);
+        at.reject_unknown_fields(&["events", "apis", "applications", "email", "webhook"]);
+        Notifier::read_at(&at);
+        collector.finish(()).err().unwrap_or_default()
+    },
+};
+
+/// Selects events, and names where they are sent. An empty list selects all.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Notifier {
+    /// The types of events.
+    pub events: Vec<EventType>,
+    /// The APIs, by ID or name.
+    pub apis: Vec<String>,
+    /// The applications, by ID or name.
+    pub applications: Vec<String>,
+    /// Where the events go.
+    pub channel: Channel,
+}
+
+/// Where a notifier sends its events.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Channel {
+    /// To these e-mail addresses.
+    Email(Vec<String>),
+    /// To a URL, signed.
+    Webhook {
+        /// The URL.
+        url: Url,
+        /// The signing secret; sealed once it is stored.
+        secret: Secret<String>,
+    },
+}
+
+impl Notifier {
+    /// Reads a canonical document.
+    ///
+    /// # Errors
+    /// Lists every violation.
+    pub fn read(document: &Value) -> Result<Self, Vec<Violation>> {
+        let collector = ViolationCollector::default();
+        let notifier = Self::read_at(&JsonCursor::root(document, &collector));
+        collector.finish(notifier)?.ok_or_else(Vec::new)
+    }
+
+    fn read_at(at: &JsonCursor<'_>) -> Option<Self> {
+        let event = |item: JsonCursor<'_>| {
+            let event = item.value().as_str().and_then(EventType::from_label);
+            if event.is_none() {
+                item.fail(EventType::names());
+            }
+            event
+        };
+        Some(Self {
+            events: at
+                .list("events", FILTER_ITEMS_MAX)
+                .into_iter()
+                .filter_map(event)
+                .collect(),
+            apis: at.texts("apis", FILTER_ITEMS_MAX, limits::NAME),
+            applications: at.texts("applications", FILTER_ITEMS_MAX, limits::NAME),
+            channel: read_channel(at)?,
+        })
+    }
+
+    /// Whether it reports an event.
+    #[must_use]
+    pub fn selects(&self, event: &Event) -> bool {
+        let lists = |names: &[String], resource: Option<&Named>| {
+            names.is_empty()
+                || resource.is_some_and(|resource| {
+                    names.contains(&resource.id) || names.contains(&resource.name)
+                })
+        };
+        (self.events.is_empty() || self.events.contains(&event.event))
+            && lists(&self.apis, Some(&event.api))
+            && lists(&self.applications, event.application.as_ref())
+    }
+}
+
+fn read_channel(at: &JsonCursor<'_>) -> Option<Channel> {
+    match (at.field("email"), at.field("webhook")) {
+        (Some(email), None) => {
+            email.fields()?;
+            email.reject_unknown_fields(&["to"]);
+            let recipients = email.list("to", RECIPIENTS_MAX);
+            if recipients.is_empty() {
+                email.missing("to", "a list of e-mail addresses");
+            }
+            Some(Channel::Email(
+                recipients.iter().filter_map(read_address).collect(),
+            ))
+        }
+        (None, Some(webhook)) => {
+            webhook.fields()?;
+            webhook.reject_unknown_fields(&["url", "secret"]);
+            let secret = Secret::new(webhook.required_text("secret", limits::NAME));
+            Some(Channel::Webhook {
+                url: read_url(&webhook, "url")?,
+                secret,
+            })
+        }
+        (Some(_), Some(webhook)) => {
+            webhook.fail("email or webhook, not both");
+            None
+        }
+        (None, None) => {
+            at.missing("email", "email or webhook");
+            None
+        }
+    }
+}
+
+fn read_address(at: &JsonCursor<'_>) -> Option<String> {
+    let address = at.as_text(ADDRESS_CHARS_MAX)?;
+    let is_atom = |atom: &str, symbols: &str| {
+        !atom.is_empty()
+            && atom
+                .chars()
+                .all(|c| c.is_alphanumeric() || symbols.contains(c))
+    };
+    let is_valid = address.split_once('@').is_some_and(|(user, domain)| {
+        user.split('.')
+            .all(|atom| is_atom(atom, "!#$%&'*+-/=?^_`{|}~"))
+            && domain.split('.').all(|label| is_atom(label, "-"))
+    });
+    if !is_valid {
+        at.fail("one e-mail address, such as team@example.org");
+    }
+    Some(address)
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn violations_name_the_field() {
+        for (spec, path) in [
+            (json!({}), "email"),
+            (json!({"email": {"to": []}}), "email.to"),
+            (
+                json!({"email": {"to": ["a@example.org\r\nBcc: b@example.org"]}}),
+                "email.to[0]",
+            ),
+            (
+                json!({"email": {"to": ["a@example.org"]}, "events": ["API_BURNT"]}),
+                "events[0]",
+            ),
+            (
+                json!({"email": {"to": ["a@example.org"]}, "api": "Orders"}),
+                "api",
+            ),
+            (
+                json!({"webhook": {"url": "https://example.org"}}),
+                "webhook.secret",
+            ),
+            (json!({"email": {}, "webhook": {}}), "webhook"),
+        ] {
+            let paths: Vec<_> = (NOTIFIER.validate)(&spec)
+                .into_iter()
+                .map(|found| found.path)
+                .collect();
+            assert_eq!(paths, [path], "{spec}");
+        }
+    }
+
+    #[test]
+    fn every_filter_must_select_an_event() {
+        let event = json!({"event": "API_DEPLOYED", "environment": "DEFAULT", "timestamp": 1, "actor": "admin", "api": {"id": "1", "name": "Orders"}});
+        let event: Event = serde_json::from_value(event).unwrap();
+        for (mut spec, is_selected) in [
+            (json!({}), true),
+            (
+                json!({"events": ["api-deployed"], "apis": ["Orders"]}),
+                true,
+            ),
+            (json!({"apis": ["1"]}), true),
+            (json!({"apis": ["Other"]}), false),
+            (
+                json!({"apis": ["Orders"], "events": ["API_STOPPED"]}),
+                false,
+            ),
+            (json!({"applications": ["shop"]}), false),
+        ] {
+            spec["email"] = json!({"to": ["team@example.org"]});
+            assert_eq!(
+                Notifier::read(&spec).unwrap().selects(&event),
+                is_selected,
+                "{spec}"
+            );
+        }
+    }
+}

@@ -1,0 +1,116 @@
+//! The events that notifiers report. Source of their names: Gravitee APIM 4.6.
+
+use serde::{Deserialize, Serialize};
+
+use crate::read::Label;
+
+/// What has happened.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(into = "&str", try_from = "String")]
+pub enum EventType {
+    /// An API key was given an expiry time.
+    ApiKeyExpired,
+    /// An API key was renewed.
+    ApiKeyRenewed,
+    /// An API key was revoked.
+    ApiKeyRevoked,
+    /// A subscription was requested.
+    SubscriptionNew,
+    /// A subscription was accepted.
+    SubscriptionAccepted,
+    /// A subscription was rejected.
+    SubscriptionRejected,
+    /// A subscription was paused.
+    SubscriptionPaused,
+    /// A subscription was resumed.
+    SubscriptionResumed,
+    /// A subscription was transferred.
+    SubscriptionTransferred,
+    /// A subscription was closed.
+    SubscriptionClosed,
+    /// A webhook subscription has failed.
+    SubscriptionFailed,
+    /// An API was started.
+    ApiStarted,
+    /// An API was stopped.
+    ApiStopped,
+    /// An API was updated.
+    ApiUpdated,
+    /// An API was deployed.
+    ApiDeployed,
+    /// An API was deprecated.
+    ApiDeprecated,
+}
+
+impl Label for EventType {
+    const LABELS: &'static [(&'static str, Self)] = &[
+        ("APIKEY_EXPIRED", Self::ApiKeyExpired),
+        ("APIKEY_RENEWED", Self::ApiKeyRenewed),
+        ("APIKEY_REVOKED", Self::ApiKeyRevoked),
+        ("SUBSCRIPTION_NEW", Self::SubscriptionNew),
+        ("SUBSCRIPTION_ACCEPTED", Self::SubscriptionAccepted),
+        ("SUBSCRIPTION_REJECTED", Self::SubscriptionRejected),
+        ("SUBSCRIPTION_PAUSED", Self::SubscriptionPaused),
+        ("SUBSCRIPTION_RESUMED", Self::SubscriptionResumed),
+        ("SUBSCRIPTION_TRANSFERRED", Self::SubscriptionTransferred),
+        ("SUBSCRIPTION_CLOSED", Self::SubscriptionClosed),
+        ("SUBSCRIPTION_FAILED", Self::SubscriptionFailed),
+        ("API_STARTED", Self::ApiStarted),
+        ("API_STOPPED", Self::ApiStopped),
+        ("API_UPDATED", Self::ApiUpdated),
+        ("API_DEPLOYED", Self::ApiDeployed),
+        ("API_DEPRECATED", Self::ApiDeprecated),
+    ];
+}
+
+impl From<EventType> for &str {
+    fn from(event: EventType) -> Self {
+        event.label()
+    }
+}
+
+impl TryFrom<String> for EventType {
+    type Error = &'static str;
+
+    fn try_from(name: String) -> Result<Self, Self::Error> {
+        Self::from_label(&name).ok_or("unknown event")
+    }
+}
+
+/// One event, as it is stored and as a webhook notifier sends it. It holds no credential.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct Event {
+    /// What has happened.
+    pub event: EventType,
+    /// The environment.
+    pub environment: String,
+    /// When, in Unix milliseconds.
+    pub timestamp: u64,
+    /// The name of the token that has caused it, or of a part of the control plane.
+    pub actor: String,
+    /// The API.
+    pub api: Named,
+    /// The application, for the events of subscriptions and keys.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub application: Option<Named>,
+    /// The plan, likewise.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub plan: Option<Named>,
+    /// The subscription, likewise.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub subscription: Option<Named>,
+    /// Why the subscription has failed.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub failure_cause: Option<String>,
+}
+
+/// A resource that an event is about.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Named {
+    /// Its ID.
+    pub id: String,
+    /// Its name; empty if it has none.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub name: String,
+}

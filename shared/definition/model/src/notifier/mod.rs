@@ -1,0 +1,9 @@
+//! Notifiers, which tell people and systems about events.
+
+mod definition;
+mod event;
+
+pub use self::{
+    definition::{Channel, NOTIFIER, Notifier},
+    event::{Event, EventType, Named},
+};

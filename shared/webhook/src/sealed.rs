@@ -1,0 +1,45 @@
+//! Binds a sealed credential to its resource, so that a copy does not open elsewhere.
+
+use tidegate_sealing::{OpenError, PropertyRef, SealError, SealingKey};
+
+/// A credential, with the ID of the resource that has it.
+#[derive(Clone, Copy, Debug)]
+pub enum Credential<'a> {
+    /// The consumer configuration of a subscription.
+    Configuration(&'a str),
+    /// A signing secret of a subscription.
+    SubscriptionSecret(&'a str),
+    /// The signing secret of a notifier.
+    NotifierSecret(&'a str),
+}
+
+impl Credential<'_> {
+    /// Seals a value of this credential.
+    ///
+    /// # Errors
+    /// As [`SealingKey::seal`].
+    pub fn seal(self, key: &SealingKey, value: &str) -> Result<String, SealError> {
+        self.as_property(|property| key.seal(property, value))
+    }
+
+    /// Opens a value of this credential.
+    ///
+    /// # Errors
+    /// As [`SealingKey::open`].
+    pub fn open(self, key: &SealingKey, sealed: &str) -> Result<String, OpenError> {
+        self.as_property(|property| key.open(property, sealed))
+    }
+
+    fn as_property<T>(self, work: impl FnOnce(PropertyRef<'_>) -> T) -> T {
+        let property = match self {
+            Self::Configuration(id) => format!("subscription-configuration/{id}"),
+            Self::SubscriptionSecret(id) => format!("subscription-secret/{id}"),
+            Self::NotifierSecret(id) => format!("notifier-secret/{id}"),
+        };
+        // No API has the empty ID, so no definition can decrypt it as a property.
+        work(PropertyRef {
+            api: "",
+            property: &property,
+        })
+    }
+}
