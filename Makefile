@@ -43,6 +43,7 @@ test: setup ## Run all tests
 	@$(call fetch,consul)
 	@$(call fetch,kafka)
 	@$(call fetch,brokers)
+	@$(call fetch,mailpit)
 	@$(call fetch,vault)
 	@$(call fetch,kubernetes)
 	cargo test --locked --workspace --no-fail-fast
@@ -68,9 +69,9 @@ fmt: ## Format the code
 fix: fmt ## Run every tool that rewrites files
 	cargo xtask docs
 
-bench: setup release ## Compare with peers on this machine; writes benches/results.md. SUBJECT=http, "http tracing", kafka, messages or "control PART…" for a part
+bench: setup release ## Compare with peers on this machine; writes benches/results.md. SUBJECT=http, "http tracing", kafka, messages, webhooks or "control PART…" for a part
 	sh deploy/setup-peers.sh
-	for subject in $(if $(SUBJECT),"$(SUBJECT)",http "http tracing" kafka messages control); do \
+	for subject in $(if $(SUBJECT),"$(SUBJECT)",http "http tracing" kafka messages webhooks control); do \
 		$${CARGO_TARGET_DIR:-target}/release/tidegate-benches $$subject || exit 1; done
 
 phases: setup ## Measure the phases of a request, and 10,000 APIs on one edge; writes benches/results.md

@@ -4,7 +4,7 @@ import json
 import sys
 import time
 
-from confluent_kafka import Consumer, ConsumerGroupState, Producer
+from confluent_kafka import Consumer, ConsumerGroupState, Producer, TopicPartition
 from confluent_kafka.admin import AdminClient, NewTopic
 
 SERVERS, COMMAND, TOPIC = sys.argv[1:4]
@@ -47,6 +47,25 @@ def consume(group, count):
     records = consumer.consume(int(count), 120)
     consumer.close()
     print(json.dumps([[(record.key() or b"").decode(), record.value().decode(), record.partition()] for record in records]))
+
+
+def read_all():
+    """Prints key, value and headers of every record of a topic with one partition."""
+    consumer = Consumer({**CLUSTER, "group.id": "read-all", "enable.auto.commit": False})
+    _, end = consumer.get_watermark_offsets(TopicPartition(TOPIC, 0), 120)
+    consumer.assign([TopicPartition(TOPIC, 0, 0)])
+    records = consumer.consume(end, 120) if end else []
+    consumer.close()
+    headers = [{name: value.decode() for name, value in record.headers() or []} for record in records]
+    print(json.dumps([[(r.key() or b"").decode(), r.value().decode(), h] for r, h in zip(records, headers, strict=True)]))
+
+
+def committed(group, partitions):
+    """Prints the offsets of a group."""
+    consumer = Consumer({**CLUSTER, "group.id": group, "enable.auto.commit": False})
+    found = consumer.committed([TopicPartition(TOPIC, number) for number in range(int(partitions))], 120)
+    consumer.close()
+    print(json.dumps([partition.offset for partition in found]))
 
 
 def members(group, count):

@@ -10,3 +10,4 @@ mod lifecycle;
 mod mqtt;
 mod options;
 mod telemetry;
+mod webhooks;

@@ -10,38 +10,38 @@ use serde_json::{Value, json};
 use tidegate_testkit::System;
 
 /// The default environment.
-pub(super) const BASE: &str = "/management/v2/environments/DEFAULT";
+pub(crate) const BASE: &str = "/management/v2/environments/DEFAULT";
 
 /// A client of the REST API of a system.
-pub(super) struct Rest<'a> {
-    pub(super) system: &'a System,
+pub(crate) struct Rest<'a> {
+    pub(crate) system: &'a System,
     /// curl's authentication arguments, such as `--oauth2-bearer` and a token.
-    pub(super) credentials: Vec<String>,
+    pub(crate) credentials: Vec<String>,
 }
 
 /// An HTTP response.
 #[derive(Debug)]
-pub(super) struct RestResponse {
-    pub(super) status: u16,
+pub(crate) struct RestResponse {
+    pub(crate) status: u16,
     /// Names in lower case.
-    pub(super) headers: Vec<(String, String)>,
-    pub(super) text: String,
+    pub(crate) headers: Vec<(String, String)>,
+    pub(crate) text: String,
 }
 
 impl RestResponse {
-    pub(super) fn header(&self, name: &str) -> Option<&str> {
+    pub(crate) fn header(&self, name: &str) -> Option<&str> {
         let found = self.headers.iter().find(|(known, _)| known == name);
         found.map(|(_, value)| value.as_str())
     }
 
     /// Checks the status and returns the JSON body.
-    pub(super) fn json(&self, status: u16) -> anyhow::Result<Value> {
+    pub(crate) fn json(&self, status: u16) -> anyhow::Result<Value> {
         ensure!(self.status == status, "expected {status}: {self:?}");
         serde_json::from_str(&self.text).with_context(|| format!("{self:?}"))
     }
 
     /// Checks the status and returns the technical code.
-    pub(super) fn code(&self, status: u16) -> anyhow::Result<String> {
+    pub(crate) fn code(&self, status: u16) -> anyhow::Result<String> {
         let problem = self.json(status)?;
         ensure!(problem["httpStatus"] == status, "{problem}");
         Ok(problem["technicalCode"]
@@ -52,12 +52,12 @@ impl RestResponse {
 }
 
 impl<'a> Rest<'a> {
-    pub(super) fn admin(system: &'a System) -> anyhow::Result<Self> {
+    pub(crate) fn admin(system: &'a System) -> anyhow::Result<Self> {
         let token = std::fs::read_to_string(system.data_dir().join("admin-token"))?;
         Ok(Self::with_token(system, token.trim()))
     }
 
-    pub(super) fn with_token(system: &'a System, token: &str) -> Self {
+    pub(crate) fn with_token(system: &'a System, token: &str) -> Self {
         let credentials = ["--oauth2-bearer", token].map(str::to_owned).to_vec();
         Self {
             system,
@@ -65,7 +65,7 @@ impl<'a> Rest<'a> {
         }
     }
 
-    pub(super) fn send(
+    pub(crate) fn send(
         &self,
         method: &str,
         path: &str,
@@ -99,15 +99,15 @@ impl<'a> Rest<'a> {
         parse(&output_text).with_context(|| format!("{method} {path}: {output:?}"))
     }
 
-    pub(super) fn get(&self, path: &str) -> anyhow::Result<RestResponse> {
+    pub(crate) fn get(&self, path: &str) -> anyhow::Result<RestResponse> {
         self.send("GET", &format!("{BASE}{path}"), &[], None)
     }
 
-    pub(super) fn post(&self, path: &str, body: &Value) -> anyhow::Result<RestResponse> {
+    pub(crate) fn post(&self, path: &str, body: &Value) -> anyhow::Result<RestResponse> {
         self.json("POST", path, &[], body)
     }
 
-    pub(super) fn json(
+    pub(crate) fn json(
         &self,
         method: &str,
         path: &str,
@@ -127,7 +127,7 @@ impl<'a> Rest<'a> {
 
 impl Rest<'_> {
     /// Deploys the draft of an API and returns the deployment event.
-    pub(super) fn deploy(&self, api: &str, label: &str) -> anyhow::Result<Value> {
+    pub(crate) fn deploy(&self, api: &str, label: &str) -> anyhow::Result<Value> {
         let label = json!({"deploymentLabel": label});
         self.post(&format!("/apis/{api}/deployments"), &label)?
             .json(202)

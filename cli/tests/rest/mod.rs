@@ -1,5 +1,5 @@
 //! End-to-end tests of the REST API with curl. Effects are verified through gRPC and on an edge.
 
-mod client;
+pub(crate) mod client;
 mod operations;
 mod parameters;

@@ -40,7 +40,7 @@ impl Broker {
     pub const PORT: u16 = 15_001;
     /// The port with TLS, which Artemis lacks.
     pub const TLS_PORT: u16 = 15_002;
-    /// The port of RabbitMQ's HTTP API.
+    /// The port of the HTTP API of RabbitMQ and Mailpit.
     pub const MANAGEMENT_PORT: u16 = 15_003;
     /// The only user.
     pub const USER: &str = "ann";
@@ -132,6 +132,27 @@ impl Broker {
             Self::PORT
         );
         Self::start("artemis", script, |_, _| Ok(()))
+    }
+
+    /// Starts the mail server Mailpit, which requires STARTTLS and a login on [`Broker::PORT`].
+    ///
+    /// # Errors
+    /// Fails if it cannot be installed or does not start.
+    pub fn mailpit() -> anyhow::Result<Self> {
+        let script = format!(
+            "exec mailpit --smtp \"$HOST:{}\" --listen \"$HOST:{}\" --database mail.db --disable-version-check --smtp-disable-rdns \
+             --smtp-auth-file users --smtp-tls-cert {BROKERS} --smtp-tls-key {BROKERS} --smtp-require-starttls",
+            Self::PORT,
+            Self::MANAGEMENT_PORT
+        );
+        let server = Self::start("mailpit", script, |_, directory| {
+            Ok(fs::write(
+                directory.join("users"),
+                format!("{}:{}\n", Self::USER, Self::PASSWORD),
+            )?)
+        })?;
+        server.wait_for_port(Self::MANAGEMENT_PORT)?;
+        Ok(server)
     }
 
     fn start(

@@ -2,6 +2,7 @@
 //! conditions. For tests only; everything is blocking and plain, so that a test reads as a list of steps.
 
 mod broker;
+pub mod callback;
 pub mod http;
 mod install;
 pub mod kafka;
@@ -11,6 +12,7 @@ pub mod released;
 mod server;
 pub mod sse;
 mod system;
+mod tls;
 mod traffic;
 mod upstream;
 mod vault;

@@ -17,8 +17,6 @@ use hyper_util::{
     rt::{TokioExecutor, TokioIo},
     server::conn::auto,
 };
-use rustls::{RootCertStore, ServerConfig, crypto::aws_lc_rs, server::WebPkiClientVerifier};
-use rustls_pki_types::{CertificateDer, PrivateKeyDer, pem::PemObject as _};
 use tokio::{
     io::{AsyncRead, AsyncWrite},
     net::TcpListener,
@@ -27,7 +25,7 @@ use tokio::{
 use tokio_rustls::TlsAcceptor;
 
 use super::{Received, Span};
-use crate::{TEST_TIMEOUT, wait_for};
+use crate::{TEST_TIMEOUT, tls::mutual_tls, wait_for};
 
 /// What a receiver does with a request.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -67,19 +65,7 @@ impl Receiver {
     /// # Errors
     /// Fails if the certificate is invalid, or no port can be bound.
     pub fn start_with_tls(pem: &str) -> anyhow::Result<Self> {
-        let provider = Arc::new(aws_lc_rs::default_provider());
-        let certificate = CertificateDer::from_pem_slice(pem.as_bytes())?;
-        let mut roots = RootCertStore::empty();
-        roots.add(certificate.clone())?;
-        let clients =
-            WebPkiClientVerifier::builder_with_provider(roots.into(), Arc::clone(&provider));
-        let mut config = ServerConfig::builder_with_provider(provider)
-            .with_safe_default_protocol_versions()?
-            .with_client_cert_verifier(clients.build()?)
-            .with_single_cert(
-                vec![certificate],
-                PrivateKeyDer::from_pem_slice(pem.as_bytes())?,
-            )?;
+        let mut config = mutual_tls(pem)?;
         config.alpn_protocols = vec![b"h2".to_vec(), b"http/1.1".to_vec()];
         Self::serve(Some(Arc::new(config).into()))
     }
