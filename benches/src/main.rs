@@ -33,6 +33,8 @@ enum Subject {
     Kafka,
     /// Message APIs against a bridge on Vert.x and the Java Kafka client
     Messages,
+    /// Webhooks against the same bridge
+    Webhooks,
     /// Control plane: against etcd, with many edges, and with a large data set
     Control {
         /// Parts to measure (default: all).
@@ -47,6 +49,7 @@ fn main() -> anyhow::Result<()> {
         Subject::Http { task } => http::run(task),
         Subject::Kafka => kafka::run(),
         Subject::Messages => messages::run(),
+        Subject::Webhooks => messages::webhooks::run(),
         Subject::Control { parts, extent } => control::run(&parts, &extent),
     }
 }

@@ -30,6 +30,11 @@ pub(crate) fn resident_mib(pid: u32) -> anyhow::Result<f64> {
     Ok(status_field(pid, "VmRSS:")? / 1024.0)
 }
 
+/// The most resident memory that a process has had, in MiB.
+pub(crate) fn peak_resident_mib(pid: u32) -> anyhow::Result<f64> {
+    Ok(status_field(pid, "VmHWM:")? / 1024.0)
+}
+
 /// Number of threads of a process.
 pub(crate) fn threads(pid: u32) -> anyhow::Result<f64> {
     status_field(pid, "Threads:")

@@ -21,22 +21,16 @@ pub(super) struct Gateway {
 impl Gateway {
     /// Starts an edge with one worker, which also serves a mock endpoint without messages at `/mock`.
     pub(super) fn edge(servers: &str) -> anyhow::Result<Self> {
-        let program = std::env::current_exe()?.with_file_name("tidegate");
-        let variables = [("TIDEGATE_WORKERS", "1"), ("TIDEGATE_ACCESS_LOG", "off")];
-        let system = System::start_with(
-            program.to_str().context("the path is UTF-8")?,
-            &["--no-sample"],
-            &variables,
-        )?;
+        let system = start_system()?;
         for topic in TOPICS {
             system.deploy(
                 "api.json",
-                &definition(topic, "kafka", &json!({"bootstrapServers": servers})),
+                &definition(topic, "kafka", &json!({"bootstrapServers": servers})).to_string(),
             )?;
         }
         system.deploy(
             "api.json",
-            &definition("mock", "mock", &json!({"messageInterval": 3_600_000})),
+            &definition("mock", "mock", &json!({"messageInterval": 3_600_000})).to_string(),
         )?;
         Ok(Self {
             name: "Tidegate",
@@ -72,9 +66,20 @@ impl Gateway {
     }
 }
 
-fn definition(topic: &str, kind: &str, configuration: &Value) -> String {
+/// Starts a system whose edge has one worker.
+pub(super) fn start_system() -> anyhow::Result<System> {
+    let program = std::env::current_exe()?.with_file_name("tidegate");
+    let variables = [("TIDEGATE_WORKERS", "1"), ("TIDEGATE_ACCESS_LOG", "off")];
+    System::start_with(
+        program.to_str().context("the path is UTF-8")?,
+        &["--no-sample"],
+        &variables,
+    )
+}
+
+pub(super) fn definition(topic: &str, kind: &str, configuration: &Value) -> Value {
     let side = json!({"enabled": true, "topics": [topic], "autoOffsetReset": "earliest"});
-    let definition = json!({
+    json!({
         "apiVersion": "tidegate/v1", "kind": "Api", "metadata": {"name": topic},
         "spec": {
             "type": "message", "apiVersion": "1.0",
@@ -85,6 +90,5 @@ fn definition(topic: &str, kind: &str, configuration: &Value) -> String {
             }],
             "plans": [{"name": "Free", "security": {"type": "key-less"}, "status": "published"}],
         },
-    });
-    definition.to_string()
+    })
 }

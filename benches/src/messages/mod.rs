@@ -3,5 +3,6 @@
 mod gateways;
 mod load;
 mod run;
+pub(crate) mod webhooks;
 
 pub(crate) use run::run;

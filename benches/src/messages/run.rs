@@ -20,7 +20,7 @@ const ROUNDS: usize = 5;
 pub(crate) fn run() -> anyhow::Result<()> {
     let (_, files_max) = getrlimit(Resource::RLIMIT_NOFILE)?;
     setrlimit(Resource::RLIMIT_NOFILE, files_max, files_max)?;
-    let kafka = start_kafka()?;
+    let kafka = start_kafka(BACKLOG)?;
     let servers = kafka.bootstrap(Listener::Plaintext);
     let mut page = format!(
         "`make bench SUBJECT=messages` on {}. One broker, one partition, messages of 1 KiB, QoS `auto`, {ROUNDS} rounds\n\
@@ -73,7 +73,8 @@ pub(crate) fn run() -> anyhow::Result<()> {
     page::publish("Message APIs", &page)
 }
 
-fn start_kafka() -> anyhow::Result<Kafka> {
+/// Starts a broker with `backlog` records of 1 KiB in the topic `feed`.
+pub(super) fn start_kafka(backlog: u32) -> anyhow::Result<Kafka> {
     let kafka = Kafka::start_for_load(&[1], "log.retention.check.interval.ms=5000\n")?;
     let tool = |class: &str, arguments: String| {
         kafka.tool(
@@ -92,7 +93,7 @@ fn start_kafka() -> anyhow::Result<Kafka> {
     }
     tool(
         "ProducerPerformance",
-        format!("--topic feed --num-records {BACKLOG} --record-size 1024 --throughput -1"),
+        format!("--topic feed --num-records {backlog} --record-size 1024 --throughput -1"),
     )?;
     Ok(kafka)
 }
