@@ -100,6 +100,11 @@ fn messages_are_published_and_read_as_written() -> anyhow::Result<()> {
 }
 
 #[test]
+fn a_webhook_is_delivered_as_written() -> anyhow::Result<()> {
+    run_page("docs/webhooks.md", 8)
+}
+
+#[test]
 #[ignore = "needs grpcurl, which `make peers` installs"]
 fn the_grpc_api_is_called_as_written() -> anyhow::Result<()> {
     run_page("docs/control-plane.md", 8)

@@ -33,7 +33,7 @@ pub(super) const RESTORE: &str = "Example:
   tidegate cluster restore full.backup --data-dir /var/lib/tidegate \\
     --cluster-key cluster.key --root-key root.key";
 
-pub(super) const SUBSCRIBE: &str = "Examples:\n  tidegate subscription create --api Orders --plan Gold --app shop\n  tidegate subscription create --api Orders --plan Gold --app shop --api-key my-own-key-123\n  tidegate subscription create --api Orders --plan Push --app shop --callback-url https://shop.example/hook\n  tidegate subscription create -f subscriptions.json\n\nThe file contains JSON objects with the fields api, plan and app, and optionally apiKey,\nstartingAt, endingAt and metadata.";
+pub(super) const SUBSCRIBE: &str = "Examples:\n  tidegate subscription create --api Orders --plan Gold --app shop\n  tidegate subscription create --api Orders --plan Gold --app shop --api-key my-own-key-123\n  tidegate subscription create --api Orders --plan Push --app shop --callback-url URL\n  tidegate subscription create -f subscriptions.json\n\nThe file contains JSON objects with the fields api, plan and app, and optionally apiKey,\nstartingAt, endingAt and metadata.";
 
 pub(super) const TOKEN: &str = "Examples:
   tidegate token create ada --role admin --write ada.token
