@@ -3,31 +3,32 @@
 use std::net::Ipv4Addr;
 
 use serde_json::json;
-use tidegate_testkit::callback::{Callback, Reply};
+use tidegate_testkit::callback::{Call, Callback, Reply};
 
 use super::fixture::{Subscription, mock, start};
 
+/// Issues numbered tokens at `/token`. `/hook` accepts the first token twice, and later ones always.
+fn provider() -> impl FnMut(&Call) -> Reply {
+    let (mut issued, mut uses) = (0, 0);
+    move |call| match (call.target.as_str(), call.header("authorization")) {
+        ("/token", _) => {
+            issued += 1;
+            Reply::Body(
+                json!({"access_token": format!("t{issued}"), "expires_in": 3600}).to_string(),
+            )
+        }
+        ("/hook", "Bearer t1") => {
+            uses += 1;
+            Reply::Status(if uses <= 2 { 200 } else { 401 })
+        }
+        ("/hook", _) => Reply::Status(200),
+        _ => Reply::Status(401),
+    }
+}
+
 #[test]
 fn a_token_is_cached_and_renewed_once_when_it_is_rejected() -> anyhow::Result<()> {
-    let (mut issued, mut uses) = (0, 0);
-    let callback =
-        Callback::start(
-            move |call| match (call.target.as_str(), call.header("authorization")) {
-                ("/token", _) => {
-                    issued += 1;
-                    Reply::Body(
-                        json!({"access_token": format!("t{issued}"), "expires_in": 3600})
-                            .to_string(),
-                    )
-                }
-                ("/hook", "Bearer t1") => {
-                    uses += 1;
-                    Reply::Status(if uses <= 2 { 200 } else { 401 })
-                }
-                ("/hook", _) => Reply::Status(200),
-                _ => Reply::Status(401),
-            },
-        )?;
+    let callback = Callback::start(provider())?;
     let own = ["Authorization", "webhook-id", "webhook-signature"];
     let headers = own.map(|name| json!({"name": name, "value": "of the producer"}));
     let api = mock("news", 4).set(

@@ -20,10 +20,10 @@ use crate::{
     secrets::fixture::deploy,
 };
 
-/// Returns key, value and headers of all records.
-pub(super) fn records(
-    cluster: &Cluster,
-) -> anyhow::Result<Vec<(String, String, BTreeMap<String, String>)>> {
+/// Key, value and headers.
+type Record = (String, String, BTreeMap<String, String>);
+
+pub(super) fn records(cluster: &Cluster) -> anyhow::Result<Vec<Record>> {
     Ok(serde_json::from_str(&cluster.run("read_all")?)?)
 }
 

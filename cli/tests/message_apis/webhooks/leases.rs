@@ -131,8 +131,13 @@ fn killed_edges_and_brokers_lose_no_record() -> anyhow::Result<()> {
 #[ignore = "takes minutes; `make chaos` runs it"]
 fn soak_killed_edges_and_brokers_lose_no_record() -> anyhow::Result<()> {
     let seed = rand::random();
-    eprintln!("seed {seed}");
-    run_faults(seed, 15)
+    // A failed assertion prints the name of its thread.
+    let run = std::thread::Builder::new()
+        .name(format!("seed {seed}"))
+        .spawn(move || run_faults(seed, 15))?;
+    run.join()
+        .unwrap()
+        .map_err(|error| error.context(format!("seed {seed}")))
 }
 
 /// Rejects one record in ten for good, and fails the first attempt of some others. `accepted` gets those it has taken.
