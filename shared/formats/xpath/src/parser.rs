@@ -7,6 +7,8 @@ use crate::{Axis, Expr, NodeTest, Operator, Path, Step};
 
 /// Maximum nesting depth of an expression.
 const DEPTH_MAX: usize = 60;
+/// Maximum number of binary operators. Each can deepen the tree, which is evaluated and dropped recursively.
+const OPERATORS_MAX: usize = 500;
 
 /// The declarations in scope at an expression, the innermost last.
 pub type Namespaces = [Declaration];
@@ -72,6 +74,7 @@ fn uri_of(prefix: &str, namespaces: &Namespaces) -> Result<Str, String> {
 struct Parser<'a> {
     tokens: Vec<Token>,
     at: usize,
+    operators: usize,
     namespaces: &'a Namespaces,
 }
 
@@ -116,6 +119,7 @@ impl<'a> Parser<'a> {
         Ok(Self {
             tokens: tokens(source)?,
             at: 0,
+            operators: 0,
             namespaces,
         })
     }
@@ -186,9 +190,17 @@ impl<'a> Parser<'a> {
         let mut left = self.level(tighter, depth)?;
         while let Some((_, operator)) = operators.iter().find(|(text, _)| self.eat(text)) {
             let right = self.level(tighter, depth)?;
-            left = Expr::Binary(*operator, Box::new(left), Box::new(right));
+            left = self.binary(*operator, left, right)?;
         }
         Ok(left)
+    }
+
+    fn binary(&mut self, operator: Operator, left: Expr, right: Expr) -> Result<Expr, String> {
+        self.operators += 1;
+        if self.operators > OPERATORS_MAX {
+            return Err(format!("more than {OPERATORS_MAX} operators"));
+        }
+        Ok(Expr::Binary(operator, Box::new(left), Box::new(right)))
     }
 
     fn unary(&mut self, depth: usize) -> Result<Expr, String> {
@@ -199,7 +211,7 @@ impl<'a> Parser<'a> {
         let mut left = self.operand(depth)?;
         while self.eat("|") {
             let right = self.operand(depth)?;
-            left = Expr::Binary(Operator::Union, Box::new(left), Box::new(right));
+            left = self.binary(Operator::Union, left, right)?;
         }
         Ok(if is_negative {
             Expr::Negate(Box::new(left))

@@ -190,6 +190,17 @@ mod tests {
     }
 
     #[test]
+    fn a_long_chain_of_operators_is_rejected_before_it_overflows_the_stack() {
+        check(
+            &format!("1{}", "+1".repeat(500)),
+            &XPathValue::Number(501.0),
+        );
+        for link in ["+1", "|a"] {
+            assert!(XPath::compile(&format!("a{}", link.repeat(100_000))).is_err());
+        }
+    }
+
+    #[test]
     fn a_name_without_a_prefix_matches_in_every_namespace() {
         let nodes =
             |texts: &[&str]| XPathValue::Nodes(texts.iter().map(|&text| text.to_owned()).collect());
