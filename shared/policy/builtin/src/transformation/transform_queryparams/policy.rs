@@ -15,6 +15,7 @@ const VALUE: &AsciiSet = &CONTROLS
     .add(b'"')
     .add(b'#')
     .add(b'&')
+    .add(b';')
     .add(b'<')
     .add(b'>');
 

@@ -65,6 +65,7 @@ fn values_stay_raw_but_cannot_end_the_query_or_begin_a_parameter() {
         ("x y", "n=x%20y"),
         ("%20+=", "n=%20+="),
         ("a&admin=1#f", "n=a%26admin=1%23f"),
+        ("a;admin=1", "n=a%3Badmin=1"),
         ("é\n", "n=%C3%A9%0A"),
         ("", "n="),
     ] {
