@@ -18,10 +18,10 @@ use tonic::{Request, Response, Status};
 use super::{
     bundle,
     render::{render, wire_role},
-    validate::{LIST_MAX, check, require_other_admin},
+    validate::{check, require_other_admin},
 };
 use crate::{
-    AdminError, Call, IdempotentRequest, PreparedWrite, SecretDeriver, Store, environment,
+    AdminError, Call, IdempotentRequest, PreparedWrite, SecretDeriver, Store, environment, page,
 };
 
 /// Default lifetime of a join token, which is normally used immediately.
@@ -151,11 +151,12 @@ impl token_service_server::TokenService for TokenService {
     ) -> Result<Response<ListTokensResponse>, Status> {
         let call = Call::of(&request)?;
         let work = |state: &dyn StateReader, revision| {
-            let found = query::tokens(state, None, LIST_MAX)?;
-            Ok(ListTokensResponse {
-                revision,
-                tokens: found.items.iter().map(render).collect(),
-            })
+            let mut tokens = Vec::new();
+            page::for_each(
+                |after| query::tokens(state, after, query::PAGE_MAX),
+                |stored| tokens.push(render(&stored)),
+            )?;
+            Ok(ListTokensResponse { revision, tokens })
         };
         Ok(Response::new(
             self.store.read_with_revision(&call, work).await?,

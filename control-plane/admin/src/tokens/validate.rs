@@ -19,8 +19,6 @@ const TTL_SECONDS_MAX: u64 = 10 * 365 * 86_400;
 const USES_MAX: u32 = 100_000;
 /// Maximum region length in characters.
 const REGION_CHARS_MAX: usize = 64;
-/// Maximum number of tokens listed.
-pub(super) const LIST_MAX: usize = query::PAGE_MAX;
 
 pub(super) fn check(request: &CreateTokenRequest) -> Result<Role, AdminError> {
     bounded_name("name", &request.name, 1, NAME_CHARS_MAX)?;
@@ -81,7 +79,7 @@ pub(super) fn require_other_admin(
     let now = now_ms();
     let mut after = None;
     loop {
-        let page = query::tokens(state, after.as_deref(), LIST_MAX)?;
+        let page = query::tokens(state, after.as_deref(), query::PAGE_MAX)?;
         let other = page.items.iter().find(|Resource { value: other, .. }| {
             let can_replace = match other.expires_ms {
                 None => true,

@@ -220,3 +220,27 @@ async fn revocation_closes_watch() {
     });
     assert_eq!(ended.await.unwrap().code(), Code::Unauthenticated);
 }
+
+#[tokio::test]
+async fn token_list_is_complete_beyond_one_page() {
+    let directory = tempfile::tempdir().unwrap();
+    let node = Node::start(directory.path()).unwrap();
+    let mut admin = node.admin().await.unwrap();
+    let mut tasks = tokio::task::JoinSet::new();
+    for _ in 0..20 {
+        let mut tokens = admin.tokens.clone();
+        tasks.spawn(async move {
+            for _ in 0..50 {
+                let request = CreateTokenRequest {
+                    name: "reader".to_owned(),
+                    role: Role::Viewer.into(),
+                    ..CreateTokenRequest::default()
+                };
+                tokens.create_token(request).await.unwrap();
+            }
+        });
+    }
+    tasks.join_all().await;
+    let listed = admin.tokens.list_tokens(ListTokensRequest {}).await;
+    assert_eq!(listed.unwrap().into_inner().tokens.len(), 1001);
+}
