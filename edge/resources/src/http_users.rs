@@ -120,6 +120,7 @@ impl AuthenticationProvider for HttpUsers {
             let response = services.http.send(call).await;
             let response =
                 response.map_err(|error| ResourceError::Unavailable(error.to_string()))?;
+            let status = response.status();
             let effort =
                 CostEstimate::for_expressions(self.condition.needs(), response.body().len());
             let evaluating = services.run_or_offload(effort, &self.condition, move |condition| {
@@ -127,8 +128,15 @@ impl AuthenticationProvider for HttpUsers {
                 condition.holds(&scope)
             });
             let is_valid = evaluating.await;
-            let is_valid = is_valid.map_err(|error| ResourceError::Unavailable(error.to_string()));
-            Ok(is_valid?.then(|| Identity {
+            let is_valid =
+                is_valid.map_err(|error| ResourceError::Unavailable(error.to_string()))?;
+            if !is_valid && status.is_server_error() {
+                return Err(ResourceError::Unavailable(format!(
+                    "the service responded with status {}",
+                    status.as_u16()
+                )));
+            }
+            Ok(is_valid.then(|| Identity {
                 user: user.to_owned(),
                 attributes: BTreeMap::new(),
             }))

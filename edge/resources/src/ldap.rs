@@ -35,6 +35,8 @@ const IDLE_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Result code of a login with a wrong password (RFC 4511 §A.2).
 const INVALID_CREDENTIALS: u32 = 49;
+/// Result code of a search that has more results than were requested.
+const SIZE_LIMIT_EXCEEDED: u32 = 4;
 
 /// One directory.
 #[derive(Debug)]
@@ -179,10 +181,13 @@ impl LdapUsers {
             .with_timeout(self.timeout)
             // Two results show that the name is not unique.
             .with_search_options(SearchOptions::new().sizelimit(2));
-        let (found, _) = operation
+        let result = operation
             .search(&self.base, Scope::Subtree, &filter, &self.attributes)
-            .await?
-            .success()?;
+            .await?;
+        if result.1.rc == SIZE_LIMIT_EXCEEDED {
+            return Ok(None);
+        }
+        let (found, _) = result.success()?;
         let mut found = found.into_iter();
         let (Some(entry), None) = (found.next(), found.next()) else {
             return Ok(None);

@@ -22,8 +22,9 @@ use tidegate_edge_resources::{EdgeLimiter, RedisLimiter, build};
 use tidegate_expression::{Ambient, Lookup, Scope, Segment};
 use tidegate_model::api::Resource;
 use tidegate_policy::{
-    Decision, LaneTask, LimitRequest, Limiter as _, Mode, Overloaded, ResourceError, Resources,
-    Services, SlowLane, Take, Unreachable, Window,
+    BoxFuture, CallError, Decision, HttpClient, LaneTask, LimitRequest, Limiter as _, Mode,
+    OutboundCall, Overloaded, ResourceError, Resources, Services, SlowLane, Take, Unreachable,
+    Window,
 };
 use tidegate_testkit::Server;
 
@@ -482,6 +483,59 @@ fn ldap_authenticates_by_password() {
             "{failed:?}"
         );
     });
+}
+
+#[test]
+fn a_name_with_many_entries_is_rejected_and_no_outage() {
+    let server = Server::directory().unwrap();
+    let configuration = json!({
+        "contextSourceUrl": format!("ldap://127.0.0.1:{}", server.port()), "contextSourceBase": "dc=example,dc=org",
+        "userSearchBase": "", "userSearchFilter": "(|(uid={0})(objectClass=*))",
+        "contextSourceUsername": "cn=admin,dc=example,dc=org", "contextSourcePassword": "admin-secret"
+    });
+    let built = resources("auth-provider-ldap-resource", configuration);
+    let users = built.authentication("r").unwrap();
+    assert!(
+        run(async { users.authenticate("ann", "secret", &services()).await })
+            .unwrap()
+            .is_none()
+    );
+}
+
+#[test]
+fn a_failing_http_service_is_an_outage_and_no_wrong_password() {
+    #[derive(Debug)]
+    struct Responding(u16);
+    impl HttpClient for Responding {
+        fn send(
+            &self,
+            _call: OutboundCall,
+        ) -> BoxFuture<'_, Result<http::Response<Bytes>, CallError>> {
+            Box::pin(async {
+                Ok(http::Response::builder()
+                    .status(self.0)
+                    .body(Bytes::new())
+                    .unwrap())
+            })
+        }
+    }
+    let built = resources(
+        "auth-provider-http-resource",
+        json!({"url": "http://users.test/login"}),
+    );
+    let users = built.authentication("r").unwrap();
+    for (status, expected) in [(200, Some(true)), (401, Some(false)), (503, None)] {
+        let services = Services {
+            http: Rc::new(Responding(status)),
+            ..services()
+        };
+        let result = run(users.authenticate("ann", "secret", &services));
+        assert_eq!(
+            result.ok().map(|found| found.is_some()),
+            expected,
+            "{status}"
+        );
+    }
 }
 
 #[test]
