@@ -11,6 +11,7 @@ const FILES: &[&str] = &[
     "tidegate/admin/v1/cluster.proto",
     "tidegate/admin/v1/debug.proto",
     "tidegate/admin/v1/edge.proto",
+    "tidegate/admin/v1/environment.proto",
     "tidegate/admin/v1/notifier.proto",
     "tidegate/admin/v1/quota.proto",
     "tidegate/admin/v1/subscription.proto",

@@ -156,6 +156,7 @@ fn flag_of(field: &str) -> Option<&'static str> {
         "spelling" => "--format",
         "starting_ms" => "--starting-at",
         "tags" => "--tags",
+        "target_environment" => "--to",
         _ => return None,
     })
 }

@@ -13,6 +13,7 @@ mod dev;
 mod dynamic_values;
 mod edges;
 mod encrypted_properties;
+mod environments;
 mod failures;
 mod gitops;
 mod gravitee;

@@ -27,6 +27,11 @@ fn deployments_are_awaited_and_rolled_back_as_written() -> anyhow::Result<()> {
 }
 
 #[test]
+fn an_api_is_promoted_as_written() -> anyhow::Result<()> {
+    run_page("docs/environments.md", 3)
+}
+
+#[test]
 fn a_draft_is_debugged_as_written() -> anyhow::Result<()> {
     run_page("docs/debug.md", 4)
 }

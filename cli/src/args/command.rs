@@ -8,6 +8,7 @@ use super::{
     deployed::ResourceRef,
     dev::DevArgs,
     documents::{EditArgs, ExportArgs, ImportArgs},
+    environments::{EnvironmentCommand, PromoteArgs},
     examples,
     global::Global,
     groups,
@@ -134,6 +135,9 @@ pub(crate) enum Command {
     Debug(DebugArgs),
     /// Roll back to an earlier deployment
     Rollback(RollbackArgs),
+    /// Copy a deployed API to its draft in another environment
+    #[command(after_help = examples::PROMOTE)]
+    Promote(PromoteArgs),
     /// Start serving a stopped API, or fetching a dictionary
     Start(ResourceRef),
     /// Stop serving an API, or fetching a dictionary
@@ -155,6 +159,9 @@ pub(crate) enum Command {
     /// Manage the control plane: members, health, backups
     #[command(subcommand)]
     Cluster(ClusterCommand),
+    /// Create or list environments
+    #[command(subcommand, aliases = ["environments", "env"])]
+    Environment(EnvironmentCommand),
     /// List plans, or change the state of one
     #[command(subcommand, alias = "plans")]
     Plan(PlanCommand),

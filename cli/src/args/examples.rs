@@ -22,6 +22,11 @@ pub(super) const DEPLOY: &str = "Examples:
   tidegate deploy Orders --label v7 --wait
   tidegate deploy Colours --kind dictionary";
 
+pub(super) const PROMOTE: &str = "Examples:
+  tidegate promote Orders --env staging --to production --dry-run
+  tidegate promote Orders --env staging --to production
+  tidegate deploy Orders --env production";
+
 pub(super) const DEBUG: &str = "Examples:\n  tidegate debug Orders --request order.http\n  tidegate debug Orders --request order.http --edge fra-1 -o wide\n\nThe file contains a request such as GET /orders/7, or the output of curl -v.";
 
 pub(super) const BACKUP: &str = "Examples:

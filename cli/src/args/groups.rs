@@ -17,12 +17,13 @@ const GROUPS: &[(&str, &[&str])] = &[
     (
         "Deployments",
         &[
-            "deploy", "history", "rollback", "compare", "debug", "start", "stop", "undeploy",
+            "deploy", "history", "rollback", "compare", "promote", "debug", "start", "stop",
+            "undeploy",
         ],
     ),
     ("Access", &["app", "subscription", "key", "plan"]),
     ("Monitoring", &["edges", "watch", "quota", "kafka", "tags"]),
-    ("Cluster", &["cluster", "token"]),
+    ("Cluster", &["cluster", "environment", "token"]),
     ("Local", &["dev", "login", "whoami", "logout", "completion"]),
 ];
 

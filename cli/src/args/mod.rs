@@ -6,6 +6,7 @@ mod deploy;
 mod deployed;
 mod dev;
 mod documents;
+mod environments;
 mod examples;
 mod global;
 mod groups;
@@ -18,6 +19,7 @@ pub(crate) use deploy::{DebugArgs, DeployArgs, RollbackArgs};
 pub(crate) use deployed::{ResourceRef, WaitArgs};
 pub(crate) use dev::DevArgs;
 pub(crate) use documents::{EditArgs, ExportArgs, ImportArgs, Version};
+pub(crate) use environments::{EnvironmentCommand, PromoteArgs};
 pub(crate) use global::{Format, Global};
 pub(crate) use nouns::{
     ApplicationCommand, BackupArgs, BackupCommand, ClusterCommand, EdgesCommand, KafkaCommand,

@@ -4,8 +4,8 @@ use clap::CommandFactory as _;
 
 use super::{
     apis, applications, apply, assets, cluster, completion, debug, deployments, edges, edit,
-    explain, export, import, kafka, keys, lint, login, plans, quotas, resources, subscriptions,
-    tokens, watch,
+    environments, explain, export, import, kafka, keys, lint, login, plans, quotas, resources,
+    subscriptions, tokens, watch,
 };
 use crate::{
     args::{Cli, Command},
@@ -39,6 +39,7 @@ pub(crate) async fn run(cli: Cli) -> Result<(), Failure> {
         Command::Compare { api, from, to } => deployments::compare(global, api, from, to).await,
         Command::Debug(args) => debug::debug(global, args).await,
         Command::Rollback(args) => deployments::rollback(global, args).await,
+        Command::Promote(args) => environments::promote(global, args).await,
         Command::Start(what) => apis::start(global, what).await,
         Command::Stop(what) => apis::stop(global, what).await,
         Command::Edges { command } => edges::run(global, command).await,
@@ -46,6 +47,7 @@ pub(crate) async fn run(cli: Cli) -> Result<(), Failure> {
         Command::Quota(command) => quotas::run(global, command).await,
         Command::Kafka(command) => kafka::run(global, command).await,
         Command::Cluster(command) => cluster::run(global, command).await,
+        Command::Environment(command) => environments::run(global, command).await,
         Command::Plan(command) => plans::run(global, command).await,
         Command::App(command) => applications::run(global, command).await,
         Command::Subscription(command) => subscriptions::run(global, command).await,

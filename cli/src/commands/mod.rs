@@ -11,6 +11,7 @@ mod deployments;
 mod dispatch;
 mod edges;
 mod edit;
+mod environments;
 mod explain;
 mod export;
 mod idempotency;

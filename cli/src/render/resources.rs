@@ -81,6 +81,7 @@ pub(crate) const EDGE_COLUMNS: &[Column] = &[
     wide("NODE", "nodeId"),
     wide("VERSION", "version"),
     wide("LAST SEEN", "lastSeenAt"),
+    wide("ENVIRONMENT", "environment"),
 ];
 
 pub(crate) const SECRET_COLUMNS: &[Column] = &[

@@ -19,6 +19,7 @@ mod deployment_spans;
 mod document_text;
 mod edges;
 mod entitlement;
+mod environments;
 mod error;
 mod etag;
 mod join;

@@ -15,6 +15,7 @@ use tidegate_proto::admin::v1::{
     api_service_server::ApiServiceServer, application_service_server::ApplicationServiceServer,
     asset_service_server::AssetServiceServer, cluster_service_server::ClusterServiceServer,
     debug_service_server::DebugServiceServer, edge_service_server::EdgeServiceServer,
+    environment_service_server::EnvironmentServiceServer,
     notifier_service_server::NotifierServiceServer, quota_service_server::QuotaServiceServer,
     subscription_service_server::SubscriptionServiceServer,
     token_service_server::TokenServiceServer, watch_service_server::WatchServiceServer,
@@ -31,6 +32,7 @@ use crate::{
     cluster::{ClusterService, Rotation},
     debug::DebugService,
     edges::EdgeService,
+    environments::EnvironmentService,
     join,
     mint::SecretDeriver,
     notifiers::NotifierService,
@@ -78,14 +80,20 @@ pub fn routes(parts: AdminParts, calls: &Tasks, tasks: &Tasks) -> Routes {
     let edges = || Arc::clone(&parts.edges);
     let signing = || Arc::clone(&parts.signing);
 
-    let apis = ApiService::new(
+    let apis = Arc::new(ApiService::new(
         store.clone(),
         edges(),
         parts.property_keys.clone(),
         calls.clone(),
         parts.restricted_domains,
-    );
-    let apis = ApiServiceServer::new(apis)
+    ));
+    let environments = EnvironmentService {
+        store: store.clone(),
+        mint: mint.clone(),
+        keys: parts.property_keys.clone(),
+        apis: Arc::clone(&apis),
+    };
+    let apis = ApiServiceServer::from_arc(apis)
         .max_decoding_message_size(API_MESSAGE_BYTES_MAX)
         .max_encoding_message_size(API_MESSAGE_BYTES_MAX);
     let assets = AssetServiceServer::new(AssetService::new(store.clone(), edges()))
@@ -113,6 +121,7 @@ pub fn routes(parts: AdminParts, calls: &Tasks, tasks: &Tasks) -> Routes {
 
     Routes::new(apis)
         .add_service(assets)
+        .add_service(EnvironmentServiceServer::new(environments))
         .add_service(ApplicationServiceServer::new(applications))
         .add_service(SubscriptionServiceServer::new(subscriptions))
         .add_service(WebhookServiceServer::new(webhooks))

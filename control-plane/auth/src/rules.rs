@@ -151,6 +151,14 @@ const RULES: &[(&str, &[(&str, Access)])] = &[
         ],
     ),
     (
+        "tidegate.admin.v1.EnvironmentService",
+        &[
+            ("CreateEnvironment", Access::Write),
+            ("ListEnvironments", Access::Read),
+            ("PromoteApi", Access::Write),
+        ],
+    ),
+    (
         "tidegate.admin.v1.NotifierService",
         &[
             ("GetNotifier", Access::Read),

@@ -3,7 +3,9 @@
 use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
 
 use super::Kind;
-use crate::commands::{apis, applications, assets, edges, notifiers, plans, subscriptions, tokens};
+use crate::commands::{
+    apis, applications, assets, edges, environments, notifiers, plans, subscriptions, tokens,
+};
 
 /// Every kind, in the order of `--help`.
 pub(crate) const KINDS: &[&Kind] = &[
@@ -17,6 +19,7 @@ pub(crate) const KINDS: &[&Kind] = &[
     &assets::DICTIONARY,
     &assets::ORGANIZATION,
     &notifiers::KIND,
+    &environments::KIND,
 ];
 
 /// Returns the kind with this name or alias, ignoring case.

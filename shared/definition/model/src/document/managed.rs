@@ -45,6 +45,13 @@ pub fn set_manager(
     Ok(())
 }
 
+/// Removes the manager from a canonical document.
+pub fn clear_manager(document: &mut Value) {
+    if let Value::Object(fields) = document {
+        write(fields, "");
+    }
+}
+
 fn write(document: &mut Map<String, Value>, manager: &str) {
     if manager.is_empty() && !document.contains_key(METADATA) {
         return;

@@ -1,0 +1,26 @@
+//! Arguments of `environment` and `promote`.
+
+use clap::{Args, Subcommand};
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum EnvironmentCommand {
+    /// Create an environment; it cannot be renamed or deleted
+    Create {
+        /// Up to 64 letters, digits, '-', '_' or '.'
+        id: String,
+    },
+    /// List environments
+    List,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct PromoteArgs {
+    /// ID or name of a deployed API
+    pub api: String,
+    /// Environment whose draft is created or replaced
+    #[arg(long, value_name = "ENVIRONMENT")]
+    pub to: String,
+    /// Show what would change, and store nothing
+    #[arg(long)]
+    pub dry_run: bool,
+}

@@ -1,0 +1,100 @@
+//! `environment create|list` and `promote`.
+
+use serde_json::{Value, json};
+use tidegate_proto::admin::v1::{
+    CreateEnvironmentRequest, ListEnvironmentsRequest, PromoteApiRequest,
+    environment_service_client::EnvironmentServiceClient,
+};
+
+use super::{
+    apis::MESSAGE_BYTES_MAX,
+    apply,
+    idempotency::idempotency_key,
+    kinds::{Kind, KindClient},
+    resources,
+};
+use crate::{
+    args::{DeleteArgs, EnvironmentCommand, Format, Global, PromoteArgs},
+    connection::{self, Cluster},
+    failure::Failure,
+    output::{self, Column, column},
+};
+
+pub(super) const KIND: Kind = Kind {
+    aliases: &["environments"],
+    ..Kind::new("environment", COLUMNS, &Environments)
+};
+
+const COLUMNS: &[Column] = &[column("ID", "id")];
+
+#[derive(Debug)]
+struct Environments;
+
+#[tonic::async_trait(?Send)]
+impl KindClient for Environments {
+    async fn list(&self, global: &Global) -> Result<Vec<Value>, Failure> {
+        let mut client = client(global).await?;
+        let listed = client.list_environments(ListEnvironmentsRequest {}).await?;
+        let environments = listed.into_inner().environments.into_iter();
+        Ok(environments.map(|one| json!({"id": one.id})).collect())
+    }
+
+    async fn get(&self, _global: &Global, _name: String) -> Result<Value, Failure> {
+        Err(Failure::usage(
+            "environments can only be listed: tidegate get environments",
+        ))
+    }
+
+    async fn delete(&self, _global: &Global, _args: DeleteArgs) -> Result<(), Failure> {
+        Err(Failure::usage("an environment cannot be deleted"))
+    }
+}
+
+pub(super) async fn run(global: &Global, command: EnvironmentCommand) -> Result<(), Failure> {
+    match command {
+        EnvironmentCommand::Create { id } => {
+            let request = CreateEnvironmentRequest {
+                id,
+                idempotency_key: idempotency_key(),
+            };
+            let created = client(global).await?.create_environment(request).await?;
+            output::done(global.output, KIND.name, &created.get_ref().id, "created")
+        }
+        EnvironmentCommand::List => resources::get(global, &KIND, None).await,
+    }
+}
+
+pub(super) async fn promote(global: &Global, args: PromoteArgs) -> Result<(), Failure> {
+    let request = PromoteApiRequest {
+        environment: global.environment.clone(),
+        api: args.api,
+        target_environment: args.to.clone(),
+        dry_run: args.dry_run,
+        idempotency_key: idempotency_key(),
+    };
+    let response = client(global)
+        .await?
+        .promote_api(request)
+        .await?
+        .into_inner();
+    apply::print(global, &response, args.dry_run)?;
+    let is_text = matches!(global.output, Format::Table | Format::Wide);
+    for result in response.results.iter().filter(|_| is_text) {
+        if !result.diff.is_empty() {
+            output::line(result.diff.trim_end())?;
+        }
+        if !args.dry_run && result.awaits_deployment && output::is_stderr_terminal() {
+            let (name, target) = (&result.name, &args.to);
+            output::note(&format!(
+                "to publish it: tidegate deploy {name:?} --env {target}"
+            ));
+        }
+    }
+    Ok(())
+}
+
+async fn client(global: &Global) -> Result<EnvironmentServiceClient<Cluster>, Failure> {
+    let client = EnvironmentServiceClient::new(connection::connect(global).await?);
+    // The diff of a dry run may be larger than the default message size.
+    Ok(client.max_decoding_message_size(MESSAGE_BYTES_MAX))
+}

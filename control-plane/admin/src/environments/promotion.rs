@@ -1,0 +1,99 @@
+//! Turns the live deployment of an API into a document to apply in another environment.
+
+use serde_json::Value;
+use tidegate_model::{
+    ApiId,
+    document::{self, DocumentFormat, ExportInfo, clear_manager},
+};
+use tidegate_proto::admin::v1::SourceDocument;
+use tidegate_sealing::{PropertyRef, SealingKey, is_sealed};
+use tidegate_state::{StateReader, query};
+
+use crate::{
+    AdminError,
+    apis::{historic_document, text},
+    lookup,
+};
+
+/// A request to promote an API.
+#[derive(Debug)]
+pub(super) struct Promotion {
+    pub source: String,
+    pub target: String,
+    /// ID or name in `source`.
+    pub api: String,
+    /// Property key of `source`.
+    pub key: SealingKey,
+}
+
+impl Promotion {
+    /// Returns the document to apply in the target. Its encrypted properties are in plaintext.
+    pub(super) fn document(&self, state: &dyn StateReader) -> Result<SourceDocument, AdminError> {
+        lookup::environment(state, &self.source)?;
+        lookup::environment(state, &self.target)?;
+        let api = lookup::api(state, &self.source, &self.api)?.value;
+        if api.deployed_number == 0 {
+            let message = format!("API {:?} has no deployment to promote", api.name);
+            return Err(AdminError::precondition("NOTHING_TO_PROMOTE", message));
+        }
+        let deployment = lookup::deployment(state, &self.source, &api, api.deployed_number)?;
+        let mut document = historic_document(state, &deployment.document_hash)?;
+        open_properties(&mut document, &api.id, &self.key)?;
+        // Otherwise `apply --prune` of the source's manager would delete the copy.
+        clear_manager(&mut document);
+        replace_ids(&mut document);
+        // If the target holds the original, that has no cross ID to be matched by.
+        let cross_id = text(&document, "crossId").unwrap_or_default().to_owned();
+        if ApiId::parse(cross_id.as_str()).is_ok()
+            && query::api(state, &self.target, &cross_id)?.is_some()
+        {
+            document["id"] = Value::from(cross_id);
+        }
+        let content = document::export(&document, DocumentFormat::Native, &ExportInfo::default());
+        Ok(SourceDocument {
+            name: format!("deployment {} in {}", api.deployed_number, self.source),
+            content: content.into(),
+        })
+    }
+}
+
+/// Replaces the IDs of the API and its plans with cross IDs, by which the target finds its own.
+/// Equal IDs would collide in a cache or broker that both environments use.
+fn replace_ids(document: &mut Value) {
+    let replace = |object: &mut Value| {
+        let id = object
+            .as_object_mut()
+            .and_then(|fields| fields.shift_remove("id"));
+        if let Some(id) = id.filter(|_| text(object, "crossId").is_none()) {
+            object["crossId"] = id;
+        }
+    };
+    replace(document);
+    let plans = document.get_mut("plans").and_then(Value::as_array_mut);
+    plans.into_iter().flatten().for_each(replace);
+}
+
+/// Decrypts the properties of `api`, and marks them for encryption with the target's key.
+fn open_properties(document: &mut Value, api: &str, key: &SealingKey) -> Result<(), AdminError> {
+    let properties = document.get_mut("properties").and_then(Value::as_array_mut);
+    for property in properties.into_iter().flatten() {
+        let Some(sealed) = text(property, "value").filter(|value| is_sealed(value)) else {
+            continue;
+        };
+        let name = match &property["key"] {
+            Value::String(name) => name.clone(),
+            other => other.to_string(),
+        };
+        let location = PropertyRef {
+            api,
+            property: &name,
+        };
+        let plaintext = key
+            .open(location, sealed)
+            .map_err(|error| AdminError::Internal(format!("property {name:?}: {error}")))?;
+        property["value"] = Value::from(plaintext);
+        property["encrypted"] = Value::from(false);
+        property["encryptable"] = Value::from(true);
+    }
+    Ok(())
+}
