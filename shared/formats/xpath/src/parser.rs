@@ -8,7 +8,7 @@ use crate::{Axis, Expr, NodeTest, Operator, Path, Step};
 /// Maximum nesting depth of an expression.
 const DEPTH_MAX: usize = 60;
 /// Maximum number of binary operators. Each can deepen the tree, which is evaluated and dropped recursively.
-const OPERATORS_MAX: usize = 500;
+const OPERATORS_MAX: usize = 200;
 
 /// The declarations in scope at an expression, the innermost last.
 pub type Namespaces = [Declaration];

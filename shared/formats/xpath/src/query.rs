@@ -192,8 +192,8 @@ mod tests {
     #[test]
     fn a_long_chain_of_operators_is_rejected_before_it_overflows_the_stack() {
         check(
-            &format!("1{}", "+1".repeat(500)),
-            &XPathValue::Number(501.0),
+            &format!("1{}", "+1".repeat(200)),
+            &XPathValue::Number(201.0),
         );
         for link in ["+1", "|a"] {
             assert!(XPath::compile(&format!("a{}", link.repeat(100_000))).is_err());
