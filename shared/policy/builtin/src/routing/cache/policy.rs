@@ -156,10 +156,15 @@ impl Step {
             .map_or("", |subscription| subscription.application.as_str());
         let custom = custom.as_deref().unwrap_or_default();
         let hosts = hosts(request);
+        // Environments may share a Redis server and API IDs. `DEFAULT` keeps the released keys.
+        let (environment, separator) = match exchange.api.environment.as_str() {
+            "DEFAULT" => ("", ""),
+            other => (other, "/"),
+        };
         // The client controls the hosts, path and query, and possibly the custom key. Length
         // prefixes keep them unambiguous.
         let mut key = format!(
-            "{}_{application}_{}_{custom}_{}_{hosts}_{}_{}",
+            "{environment}{separator}{}_{application}_{}_{custom}_{}_{hosts}_{}_{}",
             exchange.api.id,
             custom.len(),
             hosts.len(),

@@ -60,6 +60,16 @@ fn readme_example_serves_second_request_from_cache() {
 }
 
 #[test]
+fn environments_do_not_share_responses() {
+    let cache = Arc::<FakeCache>::default();
+    for (environment, calls) in [("DEFAULT", 1), ("prod", 1), ("prod", 0)] {
+        let mut exchange = with_cache(&cache);
+        Arc::get_mut(&mut exchange.api).unwrap().environment = environment.into();
+        assert_eq!(pass(&simple(), &mut exchange, OK), calls, "{environment}");
+    }
+}
+
+#[test]
 fn does_not_cache_when_condition_offload_is_overloaded() {
     let condition = "{#upstreamResponse.content != ''}";
     let configuration = json!({"cacheName": "responses", "responseCondition": condition});
