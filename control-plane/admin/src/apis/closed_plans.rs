@@ -115,7 +115,7 @@ fn stays_closed(path: String, plan: &Value) -> Notice {
     Notice::new(STAYS_CLOSED, path, message)
 }
 
-/// The fields by which [`assign_ids`](super::definition::assign_ids) recognises a plan.
+/// The fields by which [`assign_ids`](super::ids::assign_ids) recognises a plan.
 fn identity(plan: &Value) -> Value {
     json!({
         "id": plan.get("id"),

@@ -8,6 +8,7 @@ mod deploy;
 mod domains;
 mod draft;
 mod history;
+mod ids;
 mod plans;
 mod progress;
 mod render;

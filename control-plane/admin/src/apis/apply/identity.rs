@@ -15,7 +15,8 @@ use tidegate_state::{ApiRecord, Resource, query};
 use super::{
     super::{
         closed_plans,
-        definition::{assign_ids, plan_id, plans_of, text, updated},
+        definition::{plan_id, plans_of, text, updated},
+        ids::assign_ids,
     },
     batch::Batch,
     properties,
