@@ -76,6 +76,15 @@ pub(crate) struct Global {
 }
 
 impl Global {
+    /// Returns what a suggested command needs appended to work in the same environment.
+    pub(crate) fn environment_flag(&self) -> String {
+        let implied = std::env::var("TIDEGATE_ENVIRONMENT");
+        match implied.as_deref().unwrap_or("DEFAULT") == self.environment {
+            true => String::new(),
+            false => format!(" --env {}", self.environment),
+        }
+    }
+
     /// Returns options that connect to the given nodes.
     pub(crate) fn for_nodes(
         server: Vec<String>,

@@ -37,7 +37,7 @@ pub(super) async fn apply(global: &Global, args: ApplyArgs) -> Result<(), Failur
     if !args.deploy
         && !args.dry_run
         && output::is_stderr_terminal()
-        && let Some(next) = deploy_hint(&response)
+        && let Some(next) = deploy_hint(&response, &global.environment_flag())
     {
         output::note(&next);
     }
@@ -92,12 +92,15 @@ async fn with_deletions_approved(
 }
 
 /// Returns a hint on how to deploy drafts, since applying alone does not change the edges.
-fn deploy_hint(response: &ApplyResponse) -> Option<String> {
+fn deploy_hint(response: &ApplyResponse, environment_flag: &str) -> Option<String> {
     let results = response.results.iter();
     let mut drafts = results.filter(|one| one.awaits_deployment);
     let first = drafts.next()?;
     Some(match drafts.next() {
-        None => format!("to publish it: tidegate deploy {:?}", first.name),
+        None => format!(
+            "to publish it: tidegate deploy {:?}{environment_flag}",
+            first.name
+        ),
         Some(_) => "to publish them: run the command again with --deploy".to_owned(),
     })
 }
@@ -197,13 +200,13 @@ mod tests {
                 ..ApplyResult::default()
             };
             let results = results.iter().map(result).collect();
-            deploy_hint(&ApplyResponse { results })
+            deploy_hint(&ApplyResponse { results }, " --env prod")
         };
         assert_eq!(next(&[("Stopped", false)]), None);
         let one = next(&[("Stopped", false), ("New", true)]);
         assert_eq!(
             one.as_deref(),
-            Some("to publish it: tidegate deploy \"New\"")
+            Some("to publish it: tidegate deploy \"New\" --env prod")
         );
         let two = next(&[("New", true), ("Newer", true)]);
         assert!(two.unwrap().contains("--deploy"));

@@ -37,9 +37,9 @@ pub(super) async fn run(global: &Global, args: ImportArgs) -> Result<(), Failure
     if output::is_stderr_terminal()
         && let Some(api) = response.results.first()
     {
-        let name = &api.name;
+        let (name, flag) = (&api.name, global.environment_flag());
         output::note(&format!(
-            "to publish it: add a plan with tidegate edit {name:?}, then tidegate start {name:?}"
+            "to publish it: add a plan with tidegate edit {name:?}{flag}, then tidegate start {name:?}{flag}"
         ));
     }
     Ok(())

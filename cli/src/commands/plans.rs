@@ -84,7 +84,10 @@ pub(super) async fn run(global: &Global, command: PlanCommand) -> Result<(), Fai
     };
     output::one(global.output, &render::plan(&plan.into_inner()))?;
     if output::is_stderr_terminal() {
-        output::note(&format!("to publish it: tidegate deploy {api:?}"));
+        output::note(&format!(
+            "to publish it: tidegate deploy {api:?}{}",
+            global.environment_flag()
+        ));
     }
     Ok(())
 }
