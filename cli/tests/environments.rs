@@ -158,6 +158,39 @@ fn a_promoted_api_does_not_inherit_its_manager() -> anyhow::Result<()> {
 }
 
 #[test]
+fn promoting_a_rollback_closes_no_plan_permanently() -> anyhow::Result<()> {
+    let system = System::start(TIDEGATE, &["--no-sample", "--edges", "0"])?;
+    system.ok(&["environment", "create", "prod"])?;
+    let upstream = Upstream::start("shop")?;
+    let first = keyless("Shop", "/shop", upstream.address());
+    let second =
+        format!("{first}    - {{name: Gold, security: {{type: api-key}}, status: published}}\n");
+    for definition in [first, second] {
+        system.ok(&[
+            "apply",
+            "-f",
+            &system.write("shop.yaml", &definition)?,
+            "--deploy",
+        ])?;
+    }
+    promote(&system, "Shop")?;
+    for (number, expected) in [
+        ("1", json!(["published"])),
+        ("2", json!(["published", "published"])),
+    ] {
+        system.ok(&["rollback", "Shop", "--to", number])?;
+        promote(&system, "Shop")?;
+        let plans = prod_json(&system, &["plan", "list", "--api", "Shop"])?;
+        let plans = plans.as_array().context("plans")?.iter();
+        assert_eq!(
+            plans.map(|plan| plan["status"].clone()).collect::<Value>(),
+            expected
+        );
+    }
+    Ok(())
+}
+
+#[test]
 fn errors_name_their_cause() -> anyhow::Result<()> {
     let system = System::start(TIDEGATE, &["--no-sample", "--edges", "0"])?;
     system.ok(&["environment", "create", "prod"])?;
@@ -170,6 +203,7 @@ fn errors_name_their_cause() -> anyhow::Result<()> {
         ("promote Shop --to prod", "no deployment to promote"),
         ("promote Shop --to DEFAULT", "--to"),
         ("promote Shop --to prd", "prd"),
+        ("token create --kind edge --env prd", "prd"),
         ("promote Shoe --to prod", "Shoe"),
     ] {
         let error = system.fails(&command.split(' ').collect::<Vec<_>>())?;

@@ -11,7 +11,7 @@ use tidegate_state::{StateReader, query};
 
 use crate::{
     AdminError,
-    apis::{historic_document, text},
+    apis::{historic_document, plan_id, text},
     lookup,
 };
 
@@ -39,6 +39,14 @@ impl Promotion {
         let deployment = lookup::deployment(state, &self.source, &api, api.deployed_number)?;
         let mut document = historic_document(state, &deployment.document_hash)?;
         open_properties(&mut document, &api.id, &self.key)?;
+        if let Some(plans) = document.get_mut("plans").and_then(Value::as_array_mut) {
+            // The target would close them permanently, although the rollback can be undone.
+            plans.retain(|plan| {
+                !api.rolled_back_plan_ids
+                    .iter()
+                    .any(|id| plan_id(plan) == Some(id))
+            });
+        }
         // Otherwise `apply --prune` of the source's manager would delete the copy.
         clear_manager(&mut document);
         replace_ids(&mut document);

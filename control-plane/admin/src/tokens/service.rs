@@ -21,7 +21,8 @@ use super::{
     validate::{check, require_other_admin},
 };
 use crate::{
-    AdminError, Call, IdempotentRequest, PreparedWrite, SecretDeriver, Store, environment, page,
+    AdminError, Call, IdempotentRequest, PreparedWrite, SecretDeriver, Store, environment, lookup,
+    page,
 };
 
 /// Default lifetime of a join token, which is normally used immediately.
@@ -51,6 +52,9 @@ fn prepare_token(
         let message =
             "the cluster is at an older feature level: tidegate cluster raise-level first";
         return Err(AdminError::precondition("FEATURE_LEVEL", message));
+    }
+    if !record.environment.is_empty() {
+        lookup::environment(state, &record.environment)?;
     }
     let mut write = PreparedWrite::default();
     // The ID and secret are derived from the idempotency key, so the token exists only if
