@@ -37,15 +37,18 @@ const HEALTH_TIMEOUT: Duration = Duration::from_secs(1);
 /// Adds the bearer token and the deadline to every call.
 #[derive(Debug, Clone)]
 pub(crate) struct Bearer {
-    token: MetadataValue<Ascii>,
+    /// Absent while logging in.
+    token: Option<MetadataValue<Ascii>>,
     timeout: Option<Duration>,
 }
 
 impl Interceptor for Bearer {
     fn call(&mut self, mut request: Request<()>) -> Result<Request<()>, Status> {
-        request
-            .metadata_mut()
-            .insert("authorization", self.token.clone());
+        if let Some(token) = &self.token {
+            request
+                .metadata_mut()
+                .insert("authorization", token.clone());
+        }
         if let Some(timeout) = self.timeout {
             request.set_timeout(timeout);
         }
@@ -59,6 +62,9 @@ pub(crate) struct Login {
     pub servers: Vec<String>,
     pub ca_pem: String,
     pub token: String,
+    /// Whether the token is that of a session, which `tidegate logout` ends.
+    #[serde(default)]
+    pub is_session: bool,
     /// Where this was found, for errors.
     #[serde(skip)]
     pub origin: String,
@@ -100,6 +106,7 @@ pub(crate) async fn connect_as(
         .parse()
         .map_err(|_invalid| Failure::usage("the token contains invalid characters"))?;
     token.set_sensitive(true);
+    let token = (!login.token.is_empty()).then_some(token);
     let cluster = |channel| Ok(InterceptedService::new(channel, Bearer { token, timeout }));
     let has_choice = login.servers.len() > 1;
     let (mut reasons, mut not_serving) = (Vec::new(), None);
@@ -196,11 +203,36 @@ pub(crate) fn resolve_for_login(global: &Global) -> Result<Login, Failure> {
     let ca_pem = global.ca.as_deref().map(read).transpose()?;
     let token = global.token_file.as_deref().map(read).transpose()?;
     let token = token.map(|token| token.trim().to_owned());
-    let servers = servers(global);
     if ca_pem.is_some() && token.is_none() {
         // Never send a saved token to a cluster with a different CA.
         return Err(Failure::usage("--ca also needs --token-file"));
     }
+    let login = resolve_nodes(global, ca_pem)?;
+    Ok(match token {
+        Some(token) => Login {
+            token,
+            is_session: false,
+            ..login
+        },
+        None => login,
+    })
+}
+
+/// Like [`resolve_for_login`], but for starting a session, which neither needs nor sends a token.
+pub(crate) fn resolve_without_token(global: &Global) -> Result<Login, Failure> {
+    let login = match &global.endpoints {
+        Some(path) => from_endpoints(path)?,
+        None => resolve_nodes(global, global.ca.as_deref().map(read).transpose()?)?,
+    };
+    Ok(Login {
+        token: String::new(),
+        ..login
+    })
+}
+
+/// Completes the given addresses and CA from the default login.
+fn resolve_nodes(global: &Global, ca_pem: Option<String>) -> Result<Login, Failure> {
+    let servers = servers(global);
     let is_complete = ca_pem.is_some() && !servers.is_empty();
     let mut login = match is_complete {
         true => Login::default(),
@@ -211,7 +243,6 @@ pub(crate) fn resolve_for_login(global: &Global) -> Result<Login, Failure> {
         "--server".clone_into(&mut login.origin);
     }
     login.ca_pem = ca_pem.unwrap_or(login.ca_pem);
-    login.token = token.unwrap_or(login.token);
     if login.servers.is_empty() {
         return Err(Failure::usage(
             "no cluster configured: start one with `tidegate dev`, or pass --server, --ca and \
@@ -219,7 +250,9 @@ pub(crate) fn resolve_for_login(global: &Global) -> Result<Login, Failure> {
         ));
     }
     if login.ca_pem.is_empty() {
-        return Err(Failure::usage("--server also needs --ca and --token-file"));
+        return Err(Failure::usage(
+            "--server also needs --ca and --token-file (or `tidegate login` with --ca and --user or --oidc)",
+        ));
     }
     Ok(login)
 }
@@ -292,6 +325,7 @@ fn from_endpoints(path: &Path) -> Result<Login, Failure> {
             .collect(),
         ca_pem: read(&endpoints.ca_file)?,
         token: read(&endpoints.admin_token_file)?.trim().to_owned(),
+        is_session: false,
         origin: path.display().to_string(),
     })
 }
@@ -315,6 +349,20 @@ pub(crate) fn save_login(global: &Global, login: &Login) -> Result<PathBuf, Fail
         .map_err(|error| Failure::failed(format!("cannot write the login: {error}")))?;
     private_file::write(&path, text.as_bytes())?;
     Ok(path)
+}
+
+/// Returns the login that [`save_login`] has saved, whatever other flags and variables select.
+pub(crate) fn saved_login(global: &Global) -> Result<Option<Login>, Failure> {
+    load_login(&login_file(named_context(global))?)
+}
+
+/// Returns a variable that is set, and whose token takes precedence over the saved login.
+pub(crate) fn overriding_variable(global: &Global) -> Option<&'static str> {
+    let endpoints = named_context(global)
+        .is_none()
+        .then_some(ENDPOINTS_VARIABLE);
+    let mut variables = endpoints.into_iter().chain(["TIDEGATE_TOKEN_FILE"]);
+    variables.find(|name| std::env::var_os(name).is_some_and(|value| !value.is_empty()))
 }
 
 /// Removes a saved login. Returns `None` if there is none.

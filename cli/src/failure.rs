@@ -15,6 +15,7 @@ pub(crate) struct Failure {
 #[derive(Debug, Clone, Copy)]
 enum Kind {
     Failed,
+    Denied,
     Usage,
     Unreachable,
     Differs,
@@ -50,6 +51,11 @@ impl Failure {
         matches!(self.kind, Kind::Unreachable)
     }
 
+    /// Returns whether the caller lacks a permission.
+    pub(crate) fn is_denied(&self) -> bool {
+        matches!(self.kind, Kind::Denied)
+    }
+
     /// No control-plane node could be reached (exit code 3).
     pub(crate) fn unreachable(message: impl Into<String>) -> Self {
         Self {
@@ -68,11 +74,19 @@ impl Failure {
 
     pub(crate) fn exit_code(&self) -> ExitCode {
         ExitCode::from(match self.kind {
-            Kind::Failed => 1,
+            Kind::Failed | Kind::Denied => 1,
             Kind::Usage => 2,
             Kind::Unreachable => 3,
             Kind::Differs => 4,
         })
+    }
+}
+
+/// Returns `None` if the caller lacks the permission for a call that only adds details.
+pub(crate) fn if_permitted<T>(result: Result<T, impl Into<Failure>>) -> Result<Option<T>, Failure> {
+    match result.map_err(Into::into) {
+        Err(failure) if failure.is_denied() => Ok(None),
+        result => result.map(Some),
     }
 }
 
@@ -94,6 +108,8 @@ impl From<Status> for Failure {
         let timed_out = status.message() == "Timeout expired";
         let kind = if timed_out || status.code() == Code::Unavailable {
             Kind::Unreachable
+        } else if status.code() == Code::PermissionDenied {
+            Kind::Denied
         } else {
             Kind::Failed
         };
@@ -142,10 +158,12 @@ impl From<Status> for Failure {
 /// The flag that sets a field of a request.
 fn flag_of(field: &str) -> Option<&'static str> {
     Some(match field {
+        "anchor" => "--anchor",
         "api_key" => "--api-key",
         "client_certificate" => "--client-certificate",
         "client_id" => "--client-id",
         "description" => "--description",
+        "display_name" => "--display-name",
         "ending_ms" => "--ending-at",
         "environment" => "--environment",
         "expires_ms" => "--at",
@@ -153,6 +171,7 @@ fn flag_of(field: &str) -> Option<&'static str> {
         "label" => "--label",
         "managed_by" => "--managed-by",
         "message" => "--message",
+        "previous_owner_role" => "--previous-role",
         "spelling" => "--format",
         "starting_ms" => "--starting-at",
         "tags" => "--tags",
@@ -174,7 +193,7 @@ fn hint_for(key: &str) -> Option<&'static str> {
         "NO_LEADER" => "`tidegate cluster doctor` shows which nodes are missing",
         "ETAG_CONFLICT" => "export it again, repeat your change on that, and apply it",
         "TOKEN_MISSING" | "TOKEN_INVALID" | "TOKEN_EXPIRED" => {
-            "log in with a token that is valid: tidegate login --token-file FILE"
+            "log in again: tidegate login --token-file FILE, --user NAME or --oidc"
         }
         _ => return None,
     })

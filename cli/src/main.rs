@@ -8,6 +8,7 @@ mod dev;
 mod failure;
 mod field_aliases;
 mod output;
+mod password;
 mod private_file;
 mod render;
 mod request_file;

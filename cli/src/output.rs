@@ -150,7 +150,7 @@ pub(crate) fn require_confirmation(global: &Global, what: &str) -> Result<(), Fa
 }
 
 /// Returns whether the user can be prompted.
-fn is_interactive() -> bool {
+pub(crate) fn is_interactive() -> bool {
     io::stdin().is_terminal() && is_stderr_terminal()
 }
 
@@ -222,7 +222,11 @@ fn table(columns: &[Column], rows: &[Value], all: bool) -> String {
         .set_content_arrangement(ContentArrangement::Disabled);
     table.set_header(shown.iter().map(|column| column.heading));
     for row in rows {
-        table.add_row(shown.iter().map(|column| column.cell(&row[column.field])));
+        table.add_row(
+            shown
+                .iter()
+                .map(|column| printable(&column.cell(&row[column.field]))),
+        );
     }
     for column in table.column_iter_mut() {
         column.set_padding((0, 2));
@@ -243,11 +247,17 @@ fn fields(value: &Value) -> String {
     let lines = fields.iter().map(|(name, value)| {
         if is_nested(value) {
             let block = tidegate_model::document::to_yaml(value);
-            let lines: Vec<_> = block.lines().map(|line| format!("  {line}")).collect();
+            let lines: Vec<_> = block
+                .lines()
+                .map(|line| format!("  {}", printable(line)))
+                .collect();
             return format!("{name}:\n{}", lines.join("\n"));
         }
         let name = format!("{name}:");
-        format!("{name:<pad$} {}", cell(value), pad = width + 1)
+        // Further lines are indented, so that they cannot be taken for fields.
+        let lines: Vec<_> = cell(value).lines().map(printable).collect();
+        let text = lines.join(&format!("\n{}", " ".repeat(width + 2)));
+        format!("{name:<pad$} {text}", pad = width + 1)
     });
     lines.collect::<Vec<_>>().join("\n")
 }
@@ -270,6 +280,11 @@ fn flat(value: &Value) -> String {
         .map(|(name, value)| format!("{name}={}", cell(value)))
         .collect::<Vec<_>>()
         .join(" ")
+}
+
+/// Replaces control characters with spaces, so that text from others cannot forge lines or control the terminal.
+pub(crate) fn printable(text: &str) -> String {
+    text.replace(char::is_control, " ")
 }
 
 /// Formats a value on one line, or a dash if it is empty.
@@ -308,6 +323,13 @@ mod tests {
             text,
             "CREATED               NAME\n2027-01-31T12:00:00Z  a.b"
         );
+    }
+
+    #[test]
+    fn text_cannot_control_the_terminal_or_forge_lines() {
+        let row = json!({"name": "a\u{1b}b\nc"});
+        assert_eq!(fields(&row), "name: a b\n      c");
+        assert_eq!(table(COLUMNS, &[row], false), "NAME\na b c");
     }
 
     #[test]

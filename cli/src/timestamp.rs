@@ -1,5 +1,7 @@
 //! Conversions between RFC 3339 and the operator API's Unix milliseconds.
 
+use std::time::{SystemTime, UNIX_EPOCH};
+
 use time::{
     OffsetDateTime,
     format_description::{
@@ -52,6 +54,22 @@ pub(crate) fn parse_or_none(text: &str) -> Result<u64, String> {
     }
 }
 
+/// As [`parse`]; a duration such as `2h` is the time that long ago. Never returns 0, which means unset.
+pub(crate) fn parse_past(text: &str) -> Result<u64, String> {
+    let unix_ms = match humantime::parse_duration(text) {
+        Ok(ago) => {
+            let now = SystemTime::now()
+                .duration_since(UNIX_EPOCH)
+                .unwrap_or_default();
+            u64::try_from(now.saturating_sub(ago).as_millis()).unwrap_or(LAST_MS)
+        }
+        Err(_not_a_duration) => {
+            parse_ms(text).map_err(|time| format!("expected a duration such as 2h, or {time}"))?
+        }
+    };
+    Ok(unix_ms.max(1))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -68,6 +86,14 @@ mod tests {
         assert_eq!(parse("2023-11-14T23:13:20+01:00"), Ok(1_700_000_000_000));
         assert_eq!(parse(" 2023-11-14 23:13:20+0100"), Ok(1_700_000_000_000));
         assert_eq!(to_text(0), None);
+    }
+
+    #[test]
+    fn a_past_time_is_a_time_or_a_duration() {
+        assert_eq!(parse_past("2023-11-14T22:13:20Z"), Ok(1_700_000_000_000));
+        assert!(parse_past("2h").unwrap() < parse_past("1h").unwrap());
+        assert_eq!(parse_past("1000years"), Ok(1));
+        assert!(parse_past("yesterday").is_err());
     }
 
     #[test]

@@ -210,6 +210,9 @@ fn errors_name_their_cause() -> anyhow::Result<()> {
         assert!(error.contains(cause), "{command}: {error}");
     }
     let listed = system.json(&["environment", "list"])?;
-    assert_eq!(listed, json!([{"id": "DEFAULT"}, {"id": "prod"}]));
+    assert_eq!(
+        listed,
+        json!([{"id": "DEFAULT", "requiresReview": false}, {"id": "prod", "requiresReview": false}])
+    );
     Ok(())
 }

@@ -4,6 +4,7 @@ use clap::{Parser, Subcommand, ValueEnum};
 
 use super::{
     apply::{ApplyArgs, DeleteArgs, DiffArgs, FilesArgs},
+    audit::AuditCommand,
     deploy::{DebugArgs, DeployArgs, RollbackArgs},
     deployed::ResourceRef,
     dev::DevArgs,
@@ -12,10 +13,14 @@ use super::{
     examples,
     global::Global,
     groups,
+    members::MemberCommand,
     nouns::{
         ApplicationCommand, ClusterCommand, EdgesCommand, KafkaCommand, KeyCommand, PlanCommand,
         QuotaCommand, SubscriptionCommand, TokenCommand,
     },
+    reviews::ReviewCommand,
+    roles::{GroupCommand, RoleCommand},
+    users::{LoginArgs, UserCommand},
 };
 use crate::commands::kinds::{self, Kind};
 
@@ -55,16 +60,34 @@ pub(crate) enum FormatArgument {
 pub(crate) enum Command {
     /// Run a local system for evaluation or development
     Dev(DevArgs),
-    /// Verify --server, --ca and --token-file, and save them
+    /// Save a login with a token, a password or OpenID Connect
     #[command(after_help = examples::LOGIN)]
-    Login,
-    /// Remove the saved login
+    Login(LoginArgs),
+    /// Remove the saved login, and end its session
     Logout,
     /// Show the current cluster and identity
     Whoami,
     /// Manage bearer tokens
     #[command(subcommand, alias = "tokens")]
     Token(TokenCommand),
+    /// Manage users and their passwords
+    #[command(subcommand, alias = "users")]
+    User(UserCommand),
+    /// Manage groups of users
+    #[command(subcommand, alias = "groups")]
+    Group(GroupCommand),
+    /// Manage roles, which are sets of permissions
+    #[command(subcommand, alias = "roles")]
+    Role(RoleCommand),
+    /// Grant roles to users and groups, or transfer ownership
+    #[command(subcommand, alias = "members")]
+    Member(MemberCommand),
+    /// List or verify the audit log
+    #[command(subcommand)]
+    Audit(AuditCommand),
+    /// Ask for the review of a draft, or accept or reject it
+    #[command(subcommand)]
+    Review(ReviewCommand),
     /// Create or update resources from files
     #[command(after_help = examples::APPLY)]
     Apply(ApplyArgs),
@@ -159,7 +182,7 @@ pub(crate) enum Command {
     /// Manage the control plane: members, health, backups
     #[command(subcommand)]
     Cluster(ClusterCommand),
-    /// Create or list environments
+    /// Create, list or configure environments
     #[command(subcommand, aliases = ["environments", "env"])]
     Environment(EnvironmentCommand),
     /// List plans, or change the state of one
@@ -263,6 +286,28 @@ mod tests {
             if let Err(error) = Cli::try_parse_from(words.split(' ')) {
                 panic!("{words}: {error}");
             }
+        }
+    }
+
+    #[test]
+    fn access_commands_reject_ambiguous_flags() {
+        for (words, is_valid) in [
+            ("member list", true),
+            ("member list --of ada --organization", false),
+            ("member add ada", false),
+            ("member add ada --api a --all-apis", false),
+            ("member transfer ada --application a", true),
+            ("token create --user ada", false),
+            ("token create ci", false),
+            ("token create ci --user ada --kind admin", false),
+            ("login --user ada --oidc", false),
+            ("login --password-stdin", false),
+            ("user create ada --password-stdin --no-password", false),
+            ("user update ada", false),
+            ("environment update prod --review off", true),
+        ] {
+            let parsed = Cli::try_parse_from(format!("tidegate {words}").split(' '));
+            assert_eq!(parsed.is_ok(), is_valid, "{words}");
         }
     }
 

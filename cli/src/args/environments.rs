@@ -11,6 +11,14 @@ pub(crate) enum EnvironmentCommand {
     },
     /// List environments
     List,
+    /// Change the settings of an environment
+    Update {
+        /// Environment ID
+        id: String,
+        /// Whether a draft needs an accepted review before it is deployed
+        #[arg(long, value_parser = ["on", "off"])]
+        review: String,
+    },
 }
 
 #[derive(Debug, Args)]

@@ -2,7 +2,9 @@
 
 pub(super) const LOGIN: &str = "Examples:
   tidegate login --server 10.0.0.1,10.0.0.2 --ca ca.pem --token-file admin-token
-  tidegate login --context staging --server 10.1.0.1 --ca staging.pem --token-file token";
+  tidegate login --context staging --server 10.1.0.1 --ca staging.pem --token-file token
+  tidegate login --server 10.0.0.1 --ca ca.pem --user ada
+  tidegate login --server 10.0.0.1 --ca ca.pem --oidc";
 
 pub(super) const APPLY: &str = "Examples:\n  tidegate apply -f orders.yaml                   # stores a draft; edges are unchanged\n  tidegate apply -f orders.yaml --deploy --wait   # also deploys it to the edges\n  tidegate apply -f definitions --managed-by shop --prune";
 
@@ -42,5 +44,20 @@ pub(super) const SUBSCRIBE: &str = "Examples:\n  tidegate subscription create --
 
 pub(super) const TOKEN: &str = "Examples:
   tidegate token create ada --role admin --write ada.token
+  tidegate token create pipeline --user ada --write pipeline.token
   tidegate token create --kind edge --tags eu --write fra-1.join
   tidegate token create --kind node --write node.join";
+
+pub(super) const ROLE: &str = "Examples:
+  tidegate role create planner --scope api --permission DEFINITION=R --permission PLAN=CRUD
+  tidegate role create eu-publisher --scope environment --permission API=CRUD --tag eu
+  tidegate describe role API:PRIMARY_OWNER   # shows all permissions of the scope";
+
+pub(super) const MEMBER: &str = "Examples:
+  tidegate member add ada --group payments
+  tidegate member add group:payments --api Orders --role OWNER
+  tidegate member add ada --in-environment --env staging --role API_PUBLISHER";
+
+pub(super) const AUDIT: &str = "Examples:
+  tidegate audit list --api Orders --since 2h -o wide
+  tidegate audit list --organization --actor ada -o json";

@@ -18,11 +18,15 @@ const GROUPS: &[(&str, &[&str])] = &[
         "Deployments",
         &[
             "deploy", "history", "rollback", "compare", "promote", "debug", "start", "stop",
-            "undeploy",
+            "undeploy", "review",
         ],
     ),
     ("Access", &["app", "subscription", "key", "plan"]),
-    ("Monitoring", &["edges", "watch", "quota", "kafka", "tags"]),
+    ("Users", &["user", "group", "role", "member"]),
+    (
+        "Monitoring",
+        &["edges", "watch", "quota", "kafka", "tags", "audit"],
+    ),
     ("Cluster", &["cluster", "environment", "token"]),
     ("Local", &["dev", "login", "whoami", "logout", "completion"]),
 ];

@@ -1,6 +1,7 @@
 //! Command-line argument types.
 
 mod apply;
+mod audit;
 mod command;
 mod deploy;
 mod deployed;
@@ -10,10 +11,15 @@ mod environments;
 mod examples;
 mod global;
 mod groups;
+mod members;
 mod nouns;
+mod reviews;
+mod roles;
+mod users;
 mod webhooks;
 
 pub(crate) use apply::{ApplyArgs, DeleteArgs, DiffArgs, FilesArgs, ManagedArgs};
+pub(crate) use audit::{AuditCommand, AuditFilter};
 pub(crate) use command::{Cli, Command, FormatArgument};
 pub(crate) use deploy::{DebugArgs, DeployArgs, RollbackArgs};
 pub(crate) use deployed::{ResourceRef, WaitArgs};
@@ -21,9 +27,13 @@ pub(crate) use dev::DevArgs;
 pub(crate) use documents::{EditArgs, ExportArgs, ImportArgs, Version};
 pub(crate) use environments::{EnvironmentCommand, PromoteArgs};
 pub(crate) use global::{Format, Global};
+pub(crate) use members::{MemberCommand, TargetArgs};
 pub(crate) use nouns::{
     ApplicationCommand, BackupArgs, BackupCommand, ClusterCommand, EdgesCommand, KafkaCommand,
     KeyCommand, NewSubscription, NewToken, PlanArgs, PlanCommand, QuotaCommand, Role,
     RotateCommand, SubscriptionCommand, SubscriptionId, TokenCommand,
 };
+pub(crate) use reviews::{ReviewArgs, ReviewCommand};
+pub(crate) use roles::{GroupCommand, NewRole, RoleCommand};
+pub(crate) use users::{LoginArgs, NewUser, UserCommand};
 pub(crate) use webhooks::{WebhookArgs, WebhookCommand};

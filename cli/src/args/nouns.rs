@@ -389,8 +389,16 @@ pub(crate) struct NewToken {
     #[arg(required_if_eq_any = [("role", "admin"), ("role", "viewer")])]
     pub name: Option<String>,
     /// Role of the token
-    #[arg(long, visible_alias = "kind", value_enum)]
-    pub role: Role,
+    #[arg(
+        long,
+        visible_alias = "kind",
+        value_enum,
+        required_unless_present = "user"
+    )]
+    pub role: Option<Role>,
+    /// User that the token acts as, instead of having a role
+    #[arg(long, requires = "name", conflicts_with_all = ["role", "tags", "region", "relays", "uses", "control"])]
+    pub user: Option<String>,
     /// Lifetime, such as 24h; defaults to one hour for edges and nodes, and to no expiry otherwise
     #[arg(long, value_name = "TIME", value_parser = duration)]
     pub ttl: Option<std::time::Duration>,

@@ -17,7 +17,7 @@ use super::{
 use crate::{
     args::{DeleteArgs, FormatArgument, Global, ResourceRef, Version},
     connection::{self, Cluster},
-    failure::Failure,
+    failure::{Failure, if_permitted},
     output, render,
 };
 
@@ -40,7 +40,12 @@ struct Apis;
 #[tonic::async_trait(?Send)]
 impl KindClient for Apis {
     async fn list(&self, global: &Global) -> Result<Vec<Value>, Failure> {
-        Ok(all(global).await?.iter().map(render::api).collect())
+        let mut rows: Vec<_> = all(global).await?.iter().map(render::api).collect();
+        // ListApis omits groups, and an empty list would say that there are none.
+        for row in rows.iter_mut().filter_map(Value::as_object_mut) {
+            row.shift_remove("groups");
+        }
+        Ok(rows)
     }
 
     async fn get(&self, global: &Global, name: String) -> Result<Value, Failure> {
@@ -55,13 +60,12 @@ impl KindClient for Apis {
             page_size: RECENT_DEPLOYMENTS,
             page_token: String::new(),
         };
-        let recent = client(global)
-            .await?
-            .list_deployments(request)
-            .await?
-            .into_inner();
+        let recent = if_permitted(client(global).await?.list_deployments(request).await)?;
         let mut value = render::api(&api);
-        value["deployments"] = recent.deployments.iter().map(render::deployment).collect();
+        if let Some(recent) = recent {
+            let deployments = &recent.get_ref().deployments;
+            value["deployments"] = deployments.iter().map(render::deployment).collect();
+        }
         value["document"] = serde_json::from_slice(&api.document)
             .unwrap_or_else(|_not_json| json!(String::from_utf8_lossy(&api.document)));
         Ok(value)

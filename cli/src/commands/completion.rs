@@ -9,6 +9,7 @@ use tokio::time::timeout;
 use super::{
     apis, applications, edges,
     kinds::{self, Kind},
+    roles, user_groups, users,
 };
 use crate::{
     args::{Cli, Global},
@@ -55,8 +56,14 @@ fn with_names(command: Command) -> Command {
             let path = (noun.as_str(), verb.as_str(), argument.get_id().as_str());
             let subject = match path {
                 (_, _, "api") => Subject::Of(&apis::KIND),
-                (_, _, "app") | ("app", "delete", "name") => Subject::Of(&applications::KIND),
+                (_, _, "app" | "application") | ("app", "delete", "name") => {
+                    Subject::Of(&applications::KIND)
+                }
                 (_, _, "edge") | ("edges", _, "name") => Subject::Of(&edges::KIND),
+                (_, "create", "name") => return argument,
+                (_, _, "user") | ("user" | "member", _, "name") => Subject::Of(&users::KIND),
+                (_, _, "group") | ("group", _, "name") => Subject::Of(&user_groups::KIND),
+                ("role", _, "name") => Subject::Of(&roles::KIND),
                 ("tidegate", _, "name" | "name_behind_kind") => Subject::OfGivenKind,
                 _ => return argument,
             };

@@ -3,9 +3,9 @@
 use clap::CommandFactory as _;
 
 use super::{
-    apis, applications, apply, assets, cluster, completion, debug, deployments, edges, edit,
-    environments, explain, export, import, kafka, keys, lint, login, plans, quotas, resources,
-    subscriptions, tokens, watch,
+    apis, applications, apply, assets, audit, cluster, completion, debug, deployments, edges, edit,
+    environments, explain, export, import, kafka, keys, lint, login, members, plans, quotas,
+    resources, reviews, roles, subscriptions, tokens, user_groups, users, watch,
 };
 use crate::{
     args::{Cli, Command},
@@ -20,10 +20,16 @@ pub(crate) async fn run(cli: Cli) -> Result<(), Failure> {
     match cli.command {
         Command::Dev(args) => dev::run(args).await,
         Command::SampleUpstream { listen } => dev::sample_upstream::run(listen).await,
-        Command::Login => login::login(global).await,
-        Command::Logout => login::logout(global),
+        Command::Login(args) => login::login(global, args).await,
+        Command::Logout => login::logout(global).await,
         Command::Whoami => login::whoami(global).await,
         Command::Token(command) => tokens::run(global, command).await,
+        Command::User(command) => users::run(global, command).await,
+        Command::Group(command) => user_groups::run(global, command).await,
+        Command::Role(command) => roles::run(global, command).await,
+        Command::Member(command) => members::run(global, command).await,
+        Command::Audit(command) => audit::run(global, command).await,
+        Command::Review(command) => reviews::run(global, command).await,
         Command::Apply(args) => apply::apply(global, args).await,
         Command::Import(args) => import::run(global, args).await,
         Command::Diff(args) => apply::diff(global, args).await,

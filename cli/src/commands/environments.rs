@@ -1,6 +1,7 @@
-//! `environment create|list` and `promote`.
+//! `environment create|list|update` and `promote`.
 
 use serde_json::{Value, json};
+use tidegate_model::access::{ENVIRONMENT, requires_review};
 use tidegate_proto::admin::v1::{
     CreateEnvironmentRequest, ListEnvironmentsRequest, PromoteApiRequest,
     environment_service_client::EnvironmentServiceClient,
@@ -11,6 +12,7 @@ use super::{
     apply,
     idempotency::idempotency_key,
     kinds::{Kind, KindClient},
+    plain_client::PlainClient,
     resources,
 };
 use crate::{
@@ -22,10 +24,19 @@ use crate::{
 
 pub(super) const KIND: Kind = Kind {
     aliases: &["environments"],
-    ..Kind::new("environment", COLUMNS, &Environments)
+    completes: true,
+    plain: Some(&ENVIRONMENT),
+    ..Kind::new(ENVIRONMENT.name, COLUMNS, &Environments)
 };
 
-const COLUMNS: &[Column] = &[column("ID", "id")];
+const COLUMNS: &[Column] = &[column("ID", "id"), column("REVIEW", "requiresReview")];
+
+const SETTINGS: PlainClient = PlainClient {
+    kind: &ENVIRONMENT,
+    summarise: |environment, _, document| {
+        environment["requiresReview"] = json!(requires_review(document));
+    },
+};
 
 #[derive(Debug)]
 struct Environments;
@@ -36,17 +47,17 @@ impl KindClient for Environments {
         let mut client = client(global).await?;
         let listed = client.list_environments(ListEnvironmentsRequest {}).await?;
         let environments = listed.into_inner().environments.into_iter();
-        Ok(environments.map(|one| json!({"id": one.id})).collect())
+        Ok(environments
+            .map(|one| json!({"id": one.id, "requiresReview": one.requires_review}))
+            .collect())
     }
 
-    async fn get(&self, _global: &Global, _name: String) -> Result<Value, Failure> {
-        Err(Failure::usage(
-            "environments can only be listed: tidegate get environments",
-        ))
+    async fn get(&self, global: &Global, name: String) -> Result<Value, Failure> {
+        SETTINGS.get(global, name).await
     }
 
-    async fn delete(&self, _global: &Global, _args: DeleteArgs) -> Result<(), Failure> {
-        Err(Failure::usage("an environment cannot be deleted"))
+    async fn delete(&self, global: &Global, args: DeleteArgs) -> Result<(), Failure> {
+        SETTINGS.delete(global, args).await
     }
 }
 
@@ -61,6 +72,11 @@ pub(super) async fn run(global: &Global, command: EnvironmentCommand) -> Result<
             output::done(global.output, KIND.name, &created.get_ref().id, "created")
         }
         EnvironmentCommand::List => resources::get(global, &KIND, None).await,
+        EnvironmentCommand::Update { id, review } => {
+            SETTINGS
+                .set(global, id, "review", json!(review == "on"))
+                .await
+        }
     }
 }
 

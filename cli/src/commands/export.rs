@@ -13,7 +13,10 @@ use tidegate_model::{
     slug,
 };
 
-use super::kinds::{KINDS, Kind};
+use super::{
+    apis,
+    kinds::{KINDS, Kind},
+};
 use crate::{
     args::{ExportArgs, Global, ResourceRef, Version},
     failure::Failure,
@@ -47,7 +50,7 @@ pub(super) async fn definition(
         Some(plain) if version == Version::DRAFT => {
             let resource = client.get(global, what.name).await?;
             let etag = resource["etag"].as_str().map(str::to_owned);
-            Ok(manifest(plain, &resource, etag)?.into_bytes())
+            Ok(manifest(plain, &resource["document"], etag)?.into_bytes())
         }
         _ => client.export(global, what.name, version).await,
     }
@@ -60,7 +63,15 @@ async fn write_all(global: &Global, folder: &Path) -> Result<(), Failure> {
         let Some(subfolder) = kind.folder else {
             continue;
         };
-        for (name, text) in manifests(global, kind).await? {
+        let exported = match manifests(global, kind).await {
+            // A team member may read APIs without reading what the whole environment shares.
+            Err(failure) if failure.is_denied() && kind.name != apis::KIND.name => {
+                output::note(&format!("warning: {subfolder} left out: {failure}"));
+                continue;
+            }
+            exported => exported?,
+        };
+        for (name, text) in exported {
             add(&mut files, subfolder, &name, text);
         }
     }
@@ -102,17 +113,22 @@ async fn manifests(global: &Global, kind: &Kind) -> Result<Vec<(String, String)>
     for row in kind.client.list(global).await? {
         let text = |field: &str| row[field].as_str().unwrap_or_default().to_owned();
         let resource = kind.client.get(global, text("id")).await?;
-        manifests.push((text("name"), manifest(plain, &resource, None)?));
+        manifests.push((text("name"), manifest(plain, &resource["document"], None)?));
     }
     Ok(manifests)
 }
 
-fn manifest(kind: &PlainKind, resource: &Value, etag: Option<String>) -> Result<String, Failure> {
+/// Returns the manifest of a canonical document, in YAML.
+pub(super) fn manifest(
+    kind: &PlainKind,
+    document: &Value,
+    etag: Option<String>,
+) -> Result<String, Failure> {
     let metadata = ExportInfo {
         etag,
         ..ExportInfo::default()
     };
-    export_manifest(kind.manifest_kind, &resource["document"], &metadata)
+    export_manifest(kind.manifest_kind, document, &metadata)
         .ok_or_else(|| Failure::failed("the control plane sent no document"))
 }
 

@@ -1,47 +1,121 @@
 //! `login`, `logout` and `whoami`.
 
-use serde_json::json;
-use tidegate_proto::admin::v1::{WhoAmIRequest, token_service_client::TokenServiceClient};
+use std::time::Duration;
 
+use serde_json::json;
+use tidegate_proto::admin::v1::{
+    Identity, LoginRequest, LogoutRequest, WhoAmIRequest, login_service_client::LoginServiceClient,
+    token_service_client::TokenServiceClient,
+};
+use tokio::time::{sleep, timeout};
+use tonic::Code;
+
+use super::oidc_login;
 use crate::{
-    args::Global,
+    args::{Global, LoginArgs},
     connection::{self, Login},
     failure::Failure,
-    output, render,
+    output, password, render,
 };
 
-/// Verifies the credentials against the cluster, then saves them.
-pub(super) async fn login(global: &Global) -> Result<(), Failure> {
-    let login = connection::resolve_for_login(global)?;
-    let identity = identity(global, &login).await?;
+/// Maximum wait for a follower to apply a new session.
+const SESSION_WAIT: Duration = Duration::from_secs(2);
+const SESSION_POLL_INTERVAL: Duration = Duration::from_millis(50);
+
+/// Starts a session, or verifies a token against the cluster, then saves the credentials.
+pub(super) async fn login(global: &Global, args: LoginArgs) -> Result<(), Failure> {
+    let (login, name) = if args.user.is_some() || args.oidc {
+        start_session(global, &args).await?
+    } else {
+        let login = connection::resolve_for_login(global)?;
+        let name = identity(global, &login).await?.name;
+        (login, name)
+    };
     let path = connection::save_login(global, &login)?;
-    output::note(&format!(
-        "logged in as {}, saved in {}",
-        identity["name"].as_str().unwrap_or_default(),
-        path.display()
-    ));
+    let name = output::printable(&name);
+    output::note(&format!("logged in as {name}, saved in {}", path.display()));
+    if login.is_session
+        && let Some(variable) = connection::overriding_variable(global)
+    {
+        output::note(&format!(
+            "warning: commands do not use this login while {variable} is set"
+        ));
+    }
     Ok(())
 }
 
-pub(super) fn logout(global: &Global) -> Result<(), Failure> {
-    output::note(&match connection::remove_login(global)? {
-        Some(path) => format!("removed {}; the token stays valid", path.display()),
-        None => "no saved login".to_owned(),
-    });
+/// Returns the login of a new session, and the name of its user.
+async fn start_session(global: &Global, args: &LoginArgs) -> Result<(Login, String), Failure> {
+    let nodes = connection::resolve_without_token(global)?;
+    let password = args
+        .user
+        .as_ref()
+        .map(|_| password::existing(args.password_stdin))
+        .transpose()?;
+    let mut client =
+        LoginServiceClient::new(connection::connect_as(&nodes, Some(global.timeout)).await?);
+    let session = match args.user.clone().zip(password) {
+        Some((user, password)) => client
+            .login(LoginRequest { user, password })
+            .await?
+            .into_inner(),
+        None => oidc_login::run(client, args).await?,
+    };
+    let login = Login {
+        token: session.token,
+        is_session: true,
+        ..nodes
+    };
+    // A follower may not have applied the session yet. Waiting helps the next command; the session is valid either way.
+    let applied = async {
+        while identity(global, &login).await.is_err() {
+            sleep(SESSION_POLL_INTERVAL).await;
+        }
+    };
+    let _ = timeout(SESSION_WAIT, applied).await;
+    Ok((login, session.user))
+}
+
+/// Removes the saved login, even if it is corrupt or its session cannot be ended.
+pub(super) async fn logout(global: &Global) -> Result<(), Failure> {
+    let saved = connection::saved_login(global).ok().flatten();
+    let Some(path) = connection::remove_login(global)? else {
+        output::note("no saved login");
+        return Ok(());
+    };
+    let outcome = match saved.filter(|login| login.is_session) {
+        None => "the token stays valid".to_owned(),
+        Some(login) => match end_session(global, &login).await {
+            Ok(()) => "the session has ended".to_owned(),
+            Err(failure) => format!("the session stays valid until it expires: {failure}"),
+        },
+    };
+    output::note(&format!("removed {}; {outcome}", path.display()));
     Ok(())
+}
+
+async fn end_session(global: &Global, login: &Login) -> Result<(), Failure> {
+    let cluster = connection::connect_as(login, Some(global.timeout)).await?;
+    match LoginServiceClient::new(cluster)
+        .logout(LogoutRequest {})
+        .await
+    {
+        // An expired or revoked session has ended already.
+        Err(status) if status.code() != Code::Unauthenticated => Err(status.into()),
+        _ => Ok(()),
+    }
 }
 
 pub(super) async fn whoami(global: &Global) -> Result<(), Failure> {
     let login = connection::resolve(global)?;
-    let mut value = identity(global, &login).await?;
+    let mut value = render::identity(&identity(global, &login).await?, login.is_session);
     value["servers"] = json!(login.servers);
     value["login"] = json!(login.origin);
     output::one(global.output, &value)
 }
 
-async fn identity(global: &Global, login: &Login) -> Result<serde_json::Value, Failure> {
+async fn identity(global: &Global, login: &Login) -> Result<Identity, Failure> {
     let cluster = connection::connect_as(login, Some(global.timeout)).await?;
     let mut tokens = TokenServiceClient::new(cluster);
-    let identity = tokens.who_am_i(WhoAmIRequest {}).await?.into_inner();
-    Ok(render::identity(&identity))
+    Ok(tokens.who_am_i(WhoAmIRequest {}).await?.into_inner())
 }

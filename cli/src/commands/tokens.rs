@@ -70,7 +70,7 @@ pub(crate) async fn revoke(global: &Global, id: &str) -> Result<(), Failure> {
 /// Creates a token. Also used by `tidegate dev`.
 pub(crate) async fn issue(global: &Global, new: &NewToken) -> Result<CreateTokenResponse, Failure> {
     let mut tokens = TokenServiceClient::new(connection::connect(global).await?);
-    let role = wire_role(new.role);
+    let role = new.role.map_or(WireRole::Unspecified, wire_role);
     let name = new.name.clone().unwrap_or_else(|| match role {
         WireRole::Node => "nodes".to_owned(),
         _ => "edges".to_owned(),
@@ -86,6 +86,7 @@ pub(crate) async fn issue(global: &Global, new: &NewToken) -> Result<CreateToken
         environment: global.environment.clone(),
         control: new.control.clone(),
         relays: new.relays,
+        user: new.user.clone().unwrap_or_default(),
     };
     Ok(tokens.create_token(request).await?.into_inner())
 }

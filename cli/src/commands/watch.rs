@@ -117,9 +117,9 @@ fn print(format: Format, event: &WatchEvent) -> Result<bool, Failure> {
             value["time"].as_str().unwrap_or("-"),
             value["operation"].as_str().unwrap_or("-"),
             event.kind,
-            event.name,
+            output::printable(&event.name),
             event.id,
-            event.actor,
+            output::printable(&event.actor),
         )),
     }
 }

@@ -152,7 +152,8 @@ async fn write_join_bundle(
 ) -> Result<String, Failure> {
     let new = NewToken {
         name: Some("dev".to_owned()),
-        role: Role::Edge,
+        role: Some(Role::Edge),
+        user: None,
         ttl: None,
         tags: Vec::new(),
         region: String::new(),

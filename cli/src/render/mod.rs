@@ -1,15 +1,19 @@
 //! Operator-API messages as JSON values: the stable shape of `-o json`.
 
+mod access;
+mod audit;
 mod resources;
 mod subscription;
 
 pub(crate) use self::{
+    access::{GROUP_PREFIX, MEMBERSHIP_COLUMNS, USER_COLUMNS, membership, review, user},
+    audit::{AUDIT_COLUMNS, audit_record},
     resources::{
         API_COLUMNS, APPLICATION_COLUMNS, ASSET_COLUMNS, DEPLOYMENT_COLUMNS, EDGE_COLUMNS,
         KAFKA_SESSION_COLUMNS, KEY_COLUMNS, PLAN_COLUMNS, QUOTA_COLUMNS, SECRET_COLUMNS,
         TAG_COLUMNS, TOKEN_COLUMNS, api, application, apply_result, asset, asset_kind, deployment,
         described_edge, described_quota, difference, edge, identity, kafka_session, key,
-        kind_of_manifest, plan, quota, tag, token, watch_event,
+        kind_of_manifest, plan, quota, tag, text, token, watch_event,
     },
     subscription::{
         CREATED_SUBSCRIPTION_COLUMNS, SUBSCRIPTION_COLUMNS, created_subscription, subscription,

@@ -20,6 +20,8 @@ pub(crate) const API_COLUMNS: &[Column] = &[
     wide("TAGS", "tags"),
     wide("ETAG", "etag"),
     wide("ID", "id"),
+    wide("OWNER", "primaryOwner"),
+    wide("REVIEW", "reviewState"),
 ];
 
 pub(crate) const PLAN_COLUMNS: &[Column] = &[
@@ -100,6 +102,7 @@ pub(crate) const TOKEN_COLUMNS: &[Column] = &[
     column("USES LEFT", "usesLeft"),
     wide("TAGS", "tags"),
     wide("CREATED", "createdAt"),
+    column("USER", "user"),
 ];
 
 pub(crate) const TAG_COLUMNS: &[Column] = &[
@@ -264,6 +267,9 @@ pub(crate) fn api(api: &pb::Api) -> Value {
         "etag": api.etag,
         "createdAt": timestamp::to_text(api.created_ms),
         "updatedAt": timestamp::to_text(api.updated_ms),
+        "primaryOwner": api.primary_owner.as_ref().map(super::access::member),
+        "groups": api.groups,
+        "reviewState": text(&api.review_state),
     });
     if let Some(feed) = &api.feed {
         let mut fetched = json!({});
@@ -446,21 +452,32 @@ pub(crate) fn token(token: &pb::Token) -> Value {
     json!({
         "id": token.id,
         "name": token.name,
-        "role": strip_enum_prefix(token.role().as_str_name(), "ROLE_").to_lowercase(),
+        "role": token_role(token.role(), &token.user, token.is_session),
         "tags": token.tags,
         "createdAt": timestamp::to_text(token.created_ms),
         "expiresAt": timestamp::to_text(token.expires_ms),
         "usesLeft": token.uses_left,
+        "user": text(&token.user),
     })
 }
 
-pub(crate) fn identity(identity: &pb::Identity) -> Value {
+pub(crate) fn identity(identity: &pb::Identity, is_session: bool) -> Value {
     json!({
         "id": identity.token_id,
         "name": identity.name,
-        "role": strip_enum_prefix(identity.role().as_str_name(), "ROLE_").to_lowercase(),
+        "role": token_role(identity.role(), &identity.user, is_session),
         "expiresAt": timestamp::to_text(identity.expires_ms),
+        "user": text(&identity.user),
     })
+}
+
+/// Returns the role of a token, or `user` or `session` for one that acts as a user.
+fn token_role(role: pb::Role, user: &str, is_session: bool) -> String {
+    match (user, is_session) {
+        ("", _) => strip_enum_prefix(role.as_str_name(), "ROLE_").to_lowercase(),
+        (_, true) => "session".to_owned(),
+        (_, false) => "user".to_owned(),
+    }
 }
 
 pub(crate) fn tag(tag: &pb::TagUse) -> Value {
@@ -509,7 +526,8 @@ pub(crate) fn watch_event(event: &pb::WatchEvent) -> Value {
     })
 }
 
-fn text(text: &str) -> Option<&str> {
+/// Returns `None` for an empty string, which JSON shows as null.
+pub(crate) fn text(text: &str) -> Option<&str> {
     (!text.is_empty()).then_some(text)
 }
 

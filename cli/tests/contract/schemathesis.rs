@@ -61,6 +61,7 @@ fn schemathesis(configuration: &str, arguments: &[&str]) -> anyhow::Result<()> {
     for application in ["shop", "spare"] {
         system.ok(&["app", "create", application])?;
     }
+    system.ok(&["user", "create", "ada", "--no-password"])?;
     let nowhere = system.address("control", 0, "grpc")?;
     system.deploy("spare.yaml", &keyless("Spare", "/spare", nowhere))?;
     let subscribe = [

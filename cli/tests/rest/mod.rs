@@ -3,3 +3,5 @@
 pub(crate) mod client;
 mod operations;
 mod parameters;
+mod sessions;
+mod teams;

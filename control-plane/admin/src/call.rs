@@ -1,12 +1,21 @@
 //! Per-call context and input validation shared by all handlers.
 
-use std::time::{Duration, SystemTime};
+use std::{
+    sync::Arc,
+    time::{Duration, SystemTime},
+};
 
-use tidegate_control_auth::{Deadline, Identity, Role};
+use tidegate_control_access::Principal;
+use tidegate_control_auth::{Deadline, Identity, Requirement, Role};
 use tidegate_model::{Violation, check_name};
+use tidegate_state::StateReader;
+use tidegate_telemetry::clock::now_ms;
 use tonic::{Request, Status};
 
-use super::AdminError;
+use super::{
+    AdminError,
+    authorization::{HasSubject, UserCall},
+};
 
 /// Environment used when a request names none.
 pub const ENVIRONMENT_DEFAULT: &str = "DEFAULT";
@@ -22,6 +31,20 @@ pub(crate) struct Call {
     pub deadline: Deadline,
     /// When its handler started.
     pub started: SystemTime,
+    authority: Authority,
+}
+
+/// What limits a call.
+#[derive(Debug, Clone)]
+enum Authority {
+    /// The role of its token, which the authentication layer has checked.
+    Token,
+    /// The memberships of its user.
+    User(Arc<UserCall>),
+    /// Nothing: it records a login, whose credentials were verified.
+    Login,
+    /// Nothing: the control plane makes it by itself.
+    Internal,
 }
 
 impl Call {
@@ -37,21 +60,76 @@ impl Call {
             identity,
             deadline: Deadline::after(timeout),
             started: SystemTime::now(),
+            authority: Authority::Internal,
+        }
+    }
+
+    /// Returns the context of the write that starts the session `token_id` of a verified user.
+    pub(crate) fn login(user: &str, token_id: &str, deadline: Deadline) -> Self {
+        let identity = Identity {
+            token_id: token_id.to_owned(),
+            name: user.to_owned(),
+            role: Role::User,
+            expires_ms: None,
+        };
+        Self {
+            identity,
+            deadline,
+            started: SystemTime::now(),
+            authority: Authority::Login,
         }
     }
 
     /// Reads the extensions that the authentication layer added to the request.
-    pub(crate) fn of<T>(request: &Request<T>) -> Result<Self, Status> {
+    pub(crate) fn of<T: HasSubject>(request: &Request<T>) -> Result<Self, Status> {
         let extensions = request.extensions();
-        match (extensions.get::<Identity>(), extensions.get::<Deadline>()) {
-            (Some(identity), Some(deadline)) => Ok(Self {
-                identity: identity.clone(),
-                deadline: *deadline,
-                started: SystemTime::now(),
-            }),
+        let (Some(identity), Some(deadline)) =
+            (extensions.get::<Identity>(), extensions.get::<Deadline>())
+        else {
             // Only reachable if a service is mounted without the authentication layer: fail closed.
-            _ => Err(Status::unauthenticated("the call carries no identity")),
-        }
+            return Err(Status::unauthenticated("the call carries no identity"));
+        };
+        let authority = identity.user().map_or(Authority::Token, |_| {
+            let requirement = extensions
+                .get()
+                .copied()
+                .unwrap_or(Requirement::Administrator);
+            Authority::User(Arc::new(UserCall {
+                requirement,
+                subject: request.get_ref().subject(),
+            }))
+        });
+        Ok(Self {
+            identity: identity.clone(),
+            deadline: *deadline,
+            started: SystemTime::now(),
+            authority,
+        })
+    }
+
+    /// Returns whether its writes are recorded in the audit log.
+    pub(crate) fn is_audited(&self) -> bool {
+        !matches!(self.authority, Authority::Internal)
+    }
+
+    /// Returns whether the caller's memberships limit it.
+    pub(crate) fn is_restricted(&self) -> bool {
+        matches!(self.authority, Authority::User(_))
+    }
+
+    /// Requires that the caller may make this call on `state`, and returns the caller's rights there.
+    pub(crate) fn authorize<'a>(
+        &self,
+        state: &'a dyn StateReader,
+    ) -> Result<Principal<'a>, AdminError> {
+        let Authority::User(call) = &self.authority else {
+            return Ok(Principal::unrestricted(state));
+        };
+        // This state may be newer than the one that the token was checked on.
+        self.identity.check(state, now_ms())?;
+        let principal = self.identity.principal(state)?;
+        call.check(state, &principal)?;
+        Ok(principal)
     }
 }
 

@@ -1,7 +1,8 @@
 //! Errors of the operator API and their mapping to gRPC statuses.
 
 use tidegate_consensus::{ProposeError, ReadError as ReadIndexError};
-use tidegate_control_auth::{RandomError, keys::KeyError};
+use tidegate_control_access::AccessError;
+use tidegate_control_auth::{AuthError, PasswordError, RandomError, keys::KeyError};
 use tidegate_model::{ErrorKind, Violation};
 use tidegate_sealing::SealError;
 use tidegate_state::{ReadError, code};
@@ -32,6 +33,9 @@ pub(crate) enum AdminError {
         name: String,
         location: String,
     },
+    /// The caller is rejected.
+    #[error(transparent)]
+    Auth(#[from] AuthError),
     /// The request is invalid.
     #[error("{}", summary(.0))]
     Invalid(Vec<Violation>),
@@ -187,6 +191,7 @@ impl AdminError {
     fn kind(&self) -> ErrorKind {
         match self {
             Self::NotFound { .. } => ErrorKind::NotFound,
+            Self::Auth(error) => error.kind(),
             Self::Invalid(_) => ErrorKind::InvalidArgument,
             Self::FailedPrecondition { .. } => ErrorKind::FailedPrecondition,
             Self::Exists { .. } => ErrorKind::AlreadyExists,
@@ -205,6 +210,7 @@ impl AdminError {
     fn key(&self) -> &'static str {
         match self {
             Self::NotFound { .. } => "NOT_FOUND",
+            Self::Auth(error) => error.key(),
             Self::Invalid(_) => "INVALID",
             Self::FailedPrecondition { key, .. }
             | Self::Exists { key, .. }
@@ -258,6 +264,21 @@ impl From<AdminError> for Status {
 impl From<Violation> for AdminError {
     fn from(violation: Violation) -> Self {
         Self::Invalid(vec![violation])
+    }
+}
+
+impl From<AccessError> for AdminError {
+    fn from(error: AccessError) -> Self {
+        match error {
+            AccessError::Read(error) => Self::Read(error),
+            AccessError::Denied(message) => Self::Auth(AuthError::Denied(message)),
+        }
+    }
+}
+
+impl From<PasswordError> for AdminError {
+    fn from(error: PasswordError) -> Self {
+        Self::Internal(error.to_string())
     }
 }
 

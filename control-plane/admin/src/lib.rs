@@ -2,7 +2,7 @@
 //!
 //! A read runs on a consistent snapshot after a read-index round. A write is prepared from the
 //! leader's applied state and proposed with the revisions it read; if one of them has changed, it
-//! is prepared again.
+//! is prepared again. The store authorises both, and adds audit records to writes.
 //!
 //! [`routes()`] builds all services, including the gRPC join service. The crate opens no port and
 //! reads no settings.
@@ -10,6 +10,8 @@
 mod apis;
 mod applications;
 mod assets;
+mod audit;
+mod authorization;
 mod await_propagation;
 mod call;
 mod client_address;
@@ -23,23 +25,30 @@ mod environments;
 mod error;
 mod etag;
 mod join;
+mod login;
 mod lookup;
+mod members;
 mod mint;
 mod notifiers;
 mod page;
 mod quotas;
 mod resource;
+mod reviews;
 mod routes;
 mod store;
 mod subscriptions;
 mod tokens;
+mod users;
 mod watch;
 mod webhooks;
 mod write_queue;
+mod write_rules;
 
 pub use self::{
     apis::{InvalidDomains, RestrictedDomains},
+    audit::AuditSettings,
     call::ENVIRONMENT_DEFAULT,
+    login::{ClaimMapping, OidcLogin, OidcUsers},
     routes::{AdminParts, routes},
     tokens::long_lived_join_tokens,
 };

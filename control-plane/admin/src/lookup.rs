@@ -24,6 +24,14 @@ pub(crate) fn check(kind: &'static str, text: &str) -> Result<(), AdminError> {
     Ok(())
 }
 
+/// Turns the error that a resource does not exist into `None`.
+pub(crate) fn existing<T>(found: Result<T, AdminError>) -> Result<Option<T>, AdminError> {
+    match found {
+        Err(AdminError::NotFound { .. }) => Ok(None),
+        found => found.map(Some),
+    }
+}
+
 /// Looks up the environment of a request.
 pub(crate) fn environment(
     state: &dyn StateReader,

@@ -1,6 +1,6 @@
 //! Builds the services of this crate. A new service is added here.
 
-use std::{fmt, sync::Arc};
+use std::{fmt, num::NonZeroU32, sync::Arc};
 
 use tidegate_consensus::Consensus;
 use tidegate_control_auth::{
@@ -13,13 +13,15 @@ use tidegate_control_peers::Peers;
 use tidegate_control_quota::Quotas;
 use tidegate_proto::admin::v1::{
     api_service_server::ApiServiceServer, application_service_server::ApplicationServiceServer,
-    asset_service_server::AssetServiceServer, cluster_service_server::ClusterServiceServer,
-    debug_service_server::DebugServiceServer, edge_service_server::EdgeServiceServer,
-    environment_service_server::EnvironmentServiceServer,
+    asset_service_server::AssetServiceServer, audit_service_server::AuditServiceServer,
+    cluster_service_server::ClusterServiceServer, debug_service_server::DebugServiceServer,
+    edge_service_server::EdgeServiceServer, environment_service_server::EnvironmentServiceServer,
+    login_service_server::LoginServiceServer, member_service_server::MemberServiceServer,
     notifier_service_server::NotifierServiceServer, quota_service_server::QuotaServiceServer,
+    resource_service_server::ResourceServiceServer, review_service_server::ReviewServiceServer,
     subscription_service_server::SubscriptionServiceServer,
-    token_service_server::TokenServiceServer, watch_service_server::WatchServiceServer,
-    webhook_service_server::WebhookServiceServer,
+    token_service_server::TokenServiceServer, user_service_server::UserServiceServer,
+    watch_service_server::WatchServiceServer, webhook_service_server::WebhookServiceServer,
 };
 use tidegate_telemetry::tasks::Tasks;
 use tidegate_tracer::Tracer;
@@ -29,17 +31,23 @@ use crate::{
     apis::{ApiService, RestrictedDomains},
     applications::ApplicationService,
     assets::AssetService,
+    audit::{AuditService, AuditSettings},
     cluster::{ClusterService, Rotation},
     debug::DebugService,
     edges::EdgeService,
     environments::EnvironmentService,
     join,
+    login::{LoginService, OidcLogin},
+    members::MemberService,
     mint::SecretDeriver,
     notifiers::NotifierService,
     quotas::QuotaService,
+    resource::ResourceService,
+    reviews::ReviewService,
     store::Store,
     subscriptions::SubscriptionService,
     tokens::TokenService,
+    users::{PasswordChecks, UserService},
     watch::WatchService,
     webhooks::{Leases, WebhookService},
 };
@@ -64,6 +72,11 @@ pub struct AdminParts {
     pub restricted_domains: Option<Arc<RestrictedDomains>>,
     /// Traces deployments; `None` without a collector.
     pub tracer: Option<Tracer>,
+    pub audit: AuditSettings,
+    /// Login attempts per minute for one user name.
+    pub login_rate_limit: NonZeroU32,
+    /// `None` without an OpenID provider.
+    pub oidc: Option<OidcLogin>,
 }
 
 impl fmt::Debug for AdminParts {
@@ -75,7 +88,7 @@ impl fmt::Debug for AdminParts {
 /// Returns all services, to be mounted behind [`tidegate_control_auth::AuthLayer`]. Response
 /// streams run as tasks of `calls`, and the leases of webhooks as one of `tasks`.
 pub fn routes(parts: AdminParts, calls: &Tasks, tasks: &Tasks) -> Routes {
-    let store = Store::new(parts.consensus, parts.tracer);
+    let store = Store::new(parts.consensus, parts.tracer, parts.audit);
     let mint = SecretDeriver::new(Arc::clone(&parts.cluster.key));
     let edges = || Arc::clone(&parts.edges);
     let signing = || Arc::clone(&parts.signing);
@@ -117,9 +130,10 @@ pub fn routes(parts: AdminParts, calls: &Tasks, tasks: &Tasks) -> Routes {
     let debug = DebugService::new(store.clone(), edges(), signing());
     let edges = EdgeService::new(store.clone(), edges());
     let quotas = QuotaService::new(store.clone(), parts.quotas);
-    let watch = WatchService::new(store, calls.clone());
+    let watch = WatchService::new(store.clone(), calls.clone());
 
-    Routes::new(apis)
+    access_routes(store, parts.login_rate_limit, parts.oidc)
+        .add_service(apis)
         .add_service(assets)
         .add_service(EnvironmentServiceServer::new(environments))
         .add_service(ApplicationServiceServer::new(applications))
@@ -133,4 +147,24 @@ pub fn routes(parts: AdminParts, calls: &Tasks, tasks: &Tasks) -> Routes {
         .add_service(QuotaServiceServer::new(quotas))
         .add_service(WatchServiceServer::new(watch))
         .add_service(join::service(parts.join, parts.last_seen))
+}
+
+/// Returns the services for users, their rights and the records of what they do.
+fn access_routes(store: Store, login_rate_limit: NonZeroU32, oidc: Option<OidcLogin>) -> Routes {
+    let passwords = Arc::new(PasswordChecks::new(login_rate_limit));
+    let login = LoginService::new(
+        store.clone(),
+        Arc::clone(&passwords),
+        login_rate_limit,
+        oidc,
+    );
+    Routes::new(LoginServiceServer::new(login))
+        .add_service(UserServiceServer::new(UserService {
+            store: store.clone(),
+            passwords,
+        }))
+        .add_service(MemberServiceServer::new(MemberService(store.clone())))
+        .add_service(ResourceServiceServer::new(ResourceService(store.clone())))
+        .add_service(ReviewServiceServer::new(ReviewService(store.clone())))
+        .add_service(AuditServiceServer::new(AuditService(store)))
 }

@@ -1,17 +1,19 @@
-//! State access for handlers: linearizable reads and optimistic writes.
+//! State access for handlers: linearizable reads and optimistic writes. Each authorises the call
+//! on the state that it uses.
 
 use std::sync::Arc;
 
 use bytes::Bytes;
 use tidegate_consensus::{Consensus, ProposeError};
+use tidegate_control_access::Principal;
 use tidegate_state::{Op, Precondition, Reply, ResourceKind, StateReader, Txn, query};
 use tidegate_telemetry::clock::now_ms;
 use tidegate_tracer::Tracer;
 use tokio::{sync::Semaphore, time::timeout_at};
 
 use super::{
-    AdminError, Call, IdempotentRequest, deployment_spans::DeploymentSpans, notifiers,
-    write_queue::KeyedLock,
+    AdminError, Call, IdempotentRequest, audit::AuditSettings, deployment_spans::DeploymentSpans,
+    write_queue::KeyedLock, write_rules,
 };
 
 /// Maximum attempts of a write whose preconditions keep failing. Each failure means that another
@@ -81,6 +83,7 @@ struct Shared {
     write_locks: KeyedLock,
     reads: Arc<Semaphore>,
     tracer: Option<Tracer>,
+    audit: AuditSettings,
 }
 
 impl std::fmt::Debug for Store {
@@ -90,11 +93,12 @@ impl std::fmt::Debug for Store {
 }
 
 impl Store {
-    pub(crate) fn new(consensus: Consensus, tracer: Option<Tracer>) -> Self {
+    pub(crate) fn new(consensus: Consensus, tracer: Option<Tracer>, audit: AuditSettings) -> Self {
         let shared = Shared {
             write_locks: KeyedLock::default(),
             reads: Arc::new(Semaphore::new(READS_MAX)),
             tracer,
+            audit,
         };
         Self {
             consensus,
@@ -110,6 +114,10 @@ impl Store {
             is_inline: true,
             ..self.clone()
         }
+    }
+
+    pub(crate) fn audit_settings(&self) -> AuditSettings {
+        self.shared.audit
     }
 
     pub(crate) fn consensus(&self) -> &Consensus {
@@ -137,13 +145,27 @@ impl Store {
         T: Send + 'static,
         F: FnOnce(&dyn StateReader, u64) -> Result<T, AdminError> + Send + 'static,
     {
+        self.read_as(call, |state, _principal, revision| work(state, revision))
+            .await
+    }
+
+    /// Like [`Store::read_with_revision`], but also passes the caller's rights, to filter by.
+    pub(crate) async fn read_as<T, F>(&self, call: &Call, work: F) -> Result<T, AdminError>
+    where
+        T: Send + 'static,
+        F: FnOnce(&dyn StateReader, &Principal<'_>, u64) -> Result<T, AdminError> + Send + 'static,
+    {
         self.consensus.read_index(call.deadline.remaining()).await?;
-        let state = self.consensus.state();
+        let (state, caller) = (self.consensus.state(), call.clone());
         let read = run_blocking(&self.shared.reads, move || {
             let view = state.snapshot();
             let applied = view.applied();
             let applied = applied.map_err(|error| AdminError::Internal(error.to_string()))?;
-            work(&view, applied.map_or(0, |mark| mark.index))
+            work(
+                &view,
+                &caller.authorize(&view)?,
+                applied.map_or(0, |mark| mark.index),
+            )
         });
         let read = timeout_at(call.deadline.at(), read).await;
         read.map_err(|_elapsed| AdminError::Deadline)?
@@ -154,7 +176,8 @@ impl Store {
         self.consensus.status().applied
     }
 
-    /// Runs `work` on a snapshot that includes `committed`.
+    /// Runs `work` on a snapshot that includes `committed`. The write has authorised the call, and
+    /// may have changed the caller's rights.
     pub(crate) async fn read_after<T, F>(
         &self,
         call: &Call,
@@ -170,11 +193,24 @@ impl Store {
             .consensus
             .applied(committed.revision, call.deadline.at());
         applied.await?;
-        self.read_local(call, work).await
+        self.read_in_time(call, work).await
     }
 
     /// Runs `work` on this node's applied state, which may be behind the leader.
     pub(crate) async fn read_local<T, F>(&self, call: &Call, work: F) -> Result<T, AdminError>
+    where
+        T: Send + 'static,
+        F: FnOnce(&dyn StateReader) -> Result<T, AdminError> + Send + 'static,
+    {
+        let restricted = call.is_restricted().then(|| call.clone());
+        let authorized = move |state: &dyn StateReader| {
+            restricted.map(|call| call.authorize(state)).transpose()?;
+            work(state)
+        };
+        self.read_in_time(call, authorized).await
+    }
+
+    async fn read_in_time<T, F>(&self, call: &Call, work: F) -> Result<T, AdminError>
     where
         T: Send + 'static,
         F: FnOnce(&dyn StateReader) -> Result<T, AdminError> + Send + 'static,
@@ -184,7 +220,8 @@ impl Store {
             .map_err(|_elapsed| AdminError::Deadline)?
     }
 
-    /// Like [`Store::read_local`], for streams that outlive any deadline.
+    /// Like [`Store::read_local`], for streams that outlive any deadline. `work` must authorise
+    /// the caller itself.
     pub(crate) async fn read_unbounded<T, F>(&self, work: F) -> Result<T, AdminError>
     where
         T: Send + 'static,
@@ -210,7 +247,34 @@ impl Store {
     where
         F: Fn(&dyn StateReader) -> Result<PreparedWrite, AdminError> + Send + Sync + 'static,
     {
-        let prepare = Arc::new(prepare);
+        self.write_as(call, idempotency, move |state, _principal| prepare(state))
+            .await
+    }
+
+    /// Like [`Store::write`], but also passes the caller's rights.
+    pub(crate) async fn write_as<F>(
+        &self,
+        call: &Call,
+        idempotency: &IdempotentRequest,
+        prepare: F,
+    ) -> Result<Committed, AdminError>
+    where
+        F: Fn(&dyn StateReader, &Principal<'_>) -> Result<PreparedWrite, AdminError>
+            + Send
+            + Sync
+            + 'static,
+    {
+        let (caller, audit) = (call.clone(), self.shared.audit);
+        let prepare = Arc::new(move |state: &dyn StateReader, txn: &Txn| {
+            let principal = caller.authorize(state)?;
+            write_rules::complete(
+                state,
+                (&caller, &principal),
+                txn,
+                audit,
+                prepare(state, &principal)?,
+            )
+        });
         let mut guard = None;
         for attempt in 0..ATTEMPTS_MAX {
             let base_txn = Arc::new(transaction(call, idempotency, attempt));
@@ -245,13 +309,13 @@ impl Store {
         prepare: &Arc<F>,
     ) -> Result<LeaderWrite, AdminError>
     where
-        F: Fn(&dyn StateReader) -> Result<PreparedWrite, AdminError> + Send + Sync + 'static,
+        F: Fn(&dyn StateReader, &Txn) -> Result<PreparedWrite, AdminError> + Send + Sync + 'static,
     {
         let Some(leadership) = self.consensus.leadership(call.deadline.remaining()).await else {
             return Ok(LeaderWrite::NotWritten);
         };
         let preparation = self
-            .read_local(call, prepare_attempt(base_txn, prepare))
+            .read_in_time(call, prepare_attempt(base_txn, prepare))
             .await;
         let Ok(Preparation::Propose(write)) = preparation else {
             return Ok(LeaderWrite::NotWritten);
@@ -283,9 +347,13 @@ impl Store {
         prepare: &Arc<F>,
     ) -> Result<AttemptOutcome, AdminError>
     where
-        F: Fn(&dyn StateReader) -> Result<PreparedWrite, AdminError> + Send + Sync + 'static,
+        F: Fn(&dyn StateReader, &Txn) -> Result<PreparedWrite, AdminError> + Send + Sync + 'static,
     {
-        match self.read(call, prepare_attempt(base_txn, prepare)).await? {
+        self.consensus.read_index(call.deadline.remaining()).await?;
+        match self
+            .read_in_time(call, prepare_attempt(base_txn, prepare))
+            .await?
+        {
             Preparation::Propose(write) if write.ops.is_empty() => {
                 Ok(AttemptOutcome::Done(Committed {
                     response: write.response,
@@ -369,15 +437,11 @@ fn prepare_attempt<F>(
     prepare: &Arc<F>,
 ) -> impl FnOnce(&dyn StateReader) -> Result<Preparation, AdminError> + Send + use<F>
 where
-    F: Fn(&dyn StateReader) -> Result<PreparedWrite, AdminError> + Send + Sync + 'static,
+    F: Fn(&dyn StateReader, &Txn) -> Result<PreparedWrite, AdminError> + Send + Sync + 'static,
 {
     let (base_txn, prepare) = (Arc::clone(base_txn), Arc::clone(prepare));
     move |state| match query::recorded_reply(state, &base_txn)? {
-        None => {
-            let mut write = prepare(state)?;
-            notifiers::add_notifications(state, &base_txn, &mut write.ops)?;
-            Ok(Preparation::Propose(write))
-        }
+        None => Ok(Preparation::Propose(prepare(state, &base_txn)?)),
         Some(reply) => Ok(Preparation::Recorded(attempt_outcome(reply)?)),
     }
 }

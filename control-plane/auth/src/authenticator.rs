@@ -3,16 +3,20 @@
 use std::{fmt, sync::Arc};
 
 use http::{HeaderMap, header::AUTHORIZATION};
-use tidegate_state::{StateReader, TokenRecord, query};
+use tidegate_control_access::{Principal, Target, User};
+use tidegate_state::{ReadError, StateReader, TokenRecord, query};
 use tidegate_telemetry::clock::now_ms;
 
-use crate::{AuthError, Role, Token, rules};
+use crate::{
+    AuthError, Requirement, Role, Token,
+    rules::{self, Rule},
+};
 
 /// A caller authenticated by a token.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Identity {
     pub token_id: String,
-    /// Token name, recorded as the author of the caller's writes.
+    /// Name of the user, or else of the token. It is recorded as the author of the caller's writes.
     pub name: String,
     pub role: Role,
     /// `None` when the token does not expire.
@@ -20,18 +24,30 @@ pub struct Identity {
 }
 
 impl Identity {
-    /// Checks that the token still exists and has not expired.
-    ///
-    /// # Errors
-    /// Fails if the token is revoked or expired, or if the state cannot be read.
-    pub fn check(&self, state: &dyn StateReader, now_ms: u64) -> Result<(), AuthError> {
-        let stored = query::token(state, &self.token_id).map_err(AuthError::Unreadable)?;
-        check_expiry(&stored.ok_or(AuthError::Invalid)?.value, now_ms)
+    /// Returns the name of the user that the caller acts as.
+    pub fn user(&self) -> Option<&str> {
+        (self.role == Role::User).then_some(&self.name)
     }
 
-    /// Returns whether the caller has read access.
-    pub fn may_read(&self) -> bool {
-        rules::Access::Read.allows(self.role)
+    /// Checks that the token still exists and has not expired, and that its user is enabled.
+    ///
+    /// # Errors
+    /// Fails otherwise, or if the state cannot be read.
+    pub fn check(&self, state: &dyn StateReader, now_ms: u64) -> Result<(), AuthError> {
+        let stored = query::token(state, &self.token_id)?;
+        check_valid(state, &stored.ok_or(AuthError::Invalid)?.value, now_ms)
+    }
+
+    /// Returns the caller's rights on `state`. A token with a role is limited only in the methods
+    /// that it may call.
+    ///
+    /// # Errors
+    /// Fails if the state cannot be read.
+    pub fn principal<'a>(&self, state: &'a dyn StateReader) -> Result<Principal<'a>, ReadError> {
+        self.user()
+            .map_or(Ok(Principal::unrestricted(state)), |name| {
+                Principal::user(state, name)
+            })
     }
 }
 
@@ -54,7 +70,7 @@ impl Authenticator {
 
     /// Identifies the caller by the `authorization` header.
     ///
-    /// This is one point read of a small table, so it does not need a blocking thread.
+    /// These are point reads of small records, so it does not need a blocking thread.
     ///
     /// # Errors
     /// Fails if the header is missing, repeated or malformed, or if the token is unknown or expired.
@@ -73,29 +89,63 @@ impl Authenticator {
         self.check(&token, now_ms())
     }
 
+    /// Returns whether the caller may read the status of the cluster, and so its metrics.
+    pub fn may_monitor(&self, identity: &Identity) -> bool {
+        self.authorize(identity, rules::MONITORING).is_ok()
+    }
+
+    /// Checks the part of a rule that does not depend on the request.
+    pub(crate) fn authorize(&self, identity: &Identity, rule: Rule) -> Result<(), AuthError> {
+        if !rule.access.allows(identity.role) {
+            return Err(AuthError::Role(identity.role));
+        }
+        let rights = || {
+            identity
+                .principal(&*self.state)?
+                .rights(&Target::Organization)
+        };
+        match rule.user {
+            _ if identity.role != Role::User => Ok(()),
+            Requirement::Administrator => Ok(rights()?.require_admin()?),
+            Requirement::Organization(name, action) => Ok(rights()?.require(name, action)?),
+            _ => Ok(()),
+        }
+    }
+
     /// Verifies a token and returns its identity.
     pub(crate) fn check(&self, token: &Token, now_ms: u64) -> Result<Identity, AuthError> {
-        let record = query::token(&*self.state, token.id())
-            .map_err(AuthError::Unreadable)?
+        let record = query::token(&*self.state, token.id())?
             .ok_or(AuthError::Invalid)?
             .value;
         if !token.matches(&record.secret_hash) {
             return Err(AuthError::Invalid);
         }
-        check_expiry(&record, now_ms)?;
+        check_valid(&*self.state, &record, now_ms)?;
         let role = Role::of(&record).ok_or(AuthError::Invalid)?;
         Ok(Identity {
             token_id: record.id,
-            name: record.name,
+            name: if role == Role::User {
+                record.user
+            } else {
+                record.name
+            },
             role,
             expires_ms: record.expires_ms,
         })
     }
 }
 
-fn check_expiry(token: &TokenRecord, now_ms: u64) -> Result<(), AuthError> {
-    match token.expires_ms {
-        Some(expires_ms) if expires_ms <= now_ms => Err(AuthError::Expired),
-        _ => Ok(()),
+fn check_valid(state: &dyn StateReader, token: &TokenRecord, now_ms: u64) -> Result<(), AuthError> {
+    if token
+        .expires_ms
+        .is_some_and(|expires_ms| expires_ms <= now_ms)
+    {
+        return Err(AuthError::Expired);
     }
+    if !token.user.is_empty()
+        && User::get(state, &token.user)?.is_none_or(|user| user.value.disabled)
+    {
+        return Err(AuthError::UserDisabled);
+    }
+    Ok(())
 }

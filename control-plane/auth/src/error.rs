@@ -1,11 +1,12 @@
 //! Authentication and authorisation errors, and their gRPC statuses.
 
+use tidegate_control_access::AccessError;
 use tidegate_model::ErrorKind;
 use tonic::Status;
 
 use crate::Role;
 
-/// Error that rejects a call before it reaches a service.
+/// Error that rejects a caller.
 #[derive(Debug, thiserror::Error)]
 pub enum AuthError {
     #[error("a bearer token is required")]
@@ -14,6 +15,17 @@ pub enum AuthError {
     Invalid,
     #[error("the bearer token has expired")]
     Expired,
+    #[error("the token's user is disabled")]
+    UserDisabled,
+    #[error("the user name or the password is wrong")]
+    LoginFailed,
+    #[error("the login was rejected: {0}")]
+    LoginRejected(String),
+    /// A user lacks the right that the message names.
+    #[error("{0}")]
+    Denied(String),
+    #[error("too many {0}; try again later")]
+    RateLimited(&'static str),
     #[error("the token's role {0} does not permit this call")]
     Role(Role),
     #[error("a client certificate is required: join first")]
@@ -33,30 +45,48 @@ pub enum AuthError {
     #[error("the node is busy; try again")]
     Overloaded,
     #[error("cannot verify tokens now")]
-    Unreadable(#[source] tidegate_state::ReadError),
+    Unreadable(#[from] tidegate_state::ReadError),
+}
+
+impl From<AccessError> for AuthError {
+    fn from(error: AccessError) -> Self {
+        match error {
+            AccessError::Denied(message) => Self::Denied(message),
+            AccessError::Read(error) => Self::Unreadable(error),
+        }
+    }
 }
 
 impl AuthError {
-    fn kind(&self) -> ErrorKind {
+    pub fn kind(&self) -> ErrorKind {
         match self {
             Self::Missing
             | Self::Invalid
             | Self::Expired
+            | Self::UserDisabled
+            | Self::LoginFailed
+            | Self::LoginRejected(_)
             | Self::CertificateMissing
             | Self::CertificateInvalid
             | Self::IdentityUnknown => ErrorKind::Unauthenticated,
-            Self::Role(_) | Self::Revoked | Self::UnknownMethod => ErrorKind::PermissionDenied,
-            Self::Overloaded => ErrorKind::ResourceExhausted,
+            Self::Role(_) | Self::Denied(_) | Self::Revoked | Self::UnknownMethod => {
+                ErrorKind::PermissionDenied
+            }
+            Self::Overloaded | Self::RateLimited(_) => ErrorKind::ResourceExhausted,
             Self::Unreadable(_) => ErrorKind::Internal,
         }
     }
 
     /// Returns the stable, machine-readable error key.
-    fn key(&self) -> &'static str {
+    pub fn key(&self) -> &'static str {
         match self {
             Self::Missing => "TOKEN_MISSING",
             Self::Invalid => "TOKEN_INVALID",
             Self::Expired => "TOKEN_EXPIRED",
+            Self::UserDisabled => "USER_DISABLED",
+            Self::LoginFailed | Self::LoginRejected(_) => "LOGIN_FAILED",
+            Self::Denied(_) => "PERMISSION_DENIED",
+            Self::RateLimited(_) => "RATE_LIMITED",
             Self::Role(_) => "ROLE_INSUFFICIENT",
             Self::CertificateMissing => "CERTIFICATE_MISSING",
             Self::CertificateInvalid => "CERTIFICATE_INVALID",

@@ -2,7 +2,8 @@
 //! authorisation.
 //!
 //! An admitted call carries a [`Deadline`] in its extensions and, unless its method is public, a
-//! [`crate::Identity`] or a [`crate::EdgeIdentity`]. A method without a rule is denied.
+//! [`crate::Identity`] or a [`crate::EdgeIdentity`]. A user's call also carries the
+//! [`Requirement`] of its method, which the store checks against the request. A method without a rule is denied.
 
 use std::{
     future::Future,
@@ -21,7 +22,7 @@ use tonic::{Status, body::Body};
 use tower::{Layer, Service};
 
 use crate::{
-    AuthError, Authenticator,
+    AuthError, Authenticator, RateLimit, Requirement,
     rules::{self, Access},
 };
 
@@ -118,10 +119,12 @@ pub struct AuthLayer {
 }
 
 impl AuthLayer {
-    pub fn new(authenticator: Authenticator) -> Self {
+    /// Creates the layer of one port. `rate_limit` counts the calls of each user, and of each token with a role.
+    pub fn new(authenticator: Authenticator, rate_limit: Option<Arc<RateLimit>>) -> Self {
         Self {
             admission: Arc::new(Admission {
                 authenticator,
+                rate_limit,
                 calls: Arc::new(Semaphore::new(CALLS_MAX)),
                 public_calls: Arc::new(Semaphore::new(PUBLIC_CALLS_MAX)),
             }),
@@ -143,6 +146,7 @@ impl<S> Layer<S> for AuthLayer {
 #[derive(Debug)]
 struct Admission {
     authenticator: Authenticator,
+    rate_limit: Option<Arc<RateLimit>>,
     calls: Arc<Semaphore>,
     public_calls: Arc<Semaphore>,
 }
@@ -157,8 +161,9 @@ struct CallPermit {
 
 impl Admission {
     fn admit(&self, request: &mut Request<Body>) -> Result<CallPermit, Status> {
-        let access =
+        let rule =
             rules::rule(request.uri().path()).ok_or_else(|| AuthError::UnknownMethod.status())?;
+        let access = rule.access;
         let (permits, timeout) = match access {
             Access::Public => (&self.public_calls, TIMEOUT_DEFAULT),
             _ => (&self.calls, Duration::MAX),
@@ -177,8 +182,20 @@ impl Admission {
             Access::Authenticated | Access::Read | Access::Write => {
                 let identity = self.authenticator.identify(request.headers());
                 let identity = identity.map_err(|error| error.status())?;
-                if !access.allows(identity.role) {
-                    return Err(AuthError::Role(identity.role).status());
+                // Each REST request begins with WhoAmI, which would halve the limit.
+                if let Some(limit) = self
+                    .rate_limit
+                    .as_ref()
+                    .filter(|_| access != Access::Authenticated)
+                {
+                    let caller = identity.user().ok_or(&identity.token_id);
+                    limit.check(caller).map_err(|error| error.status())?;
+                }
+                self.authenticator
+                    .authorize(&identity, rule)
+                    .map_err(|error| error.status())?;
+                if identity.user().is_some() {
+                    request.extensions_mut().insert::<Requirement>(rule.user);
                 }
                 request.extensions_mut().insert(identity);
             }
@@ -244,7 +261,7 @@ mod tests {
         let waiting = tower::service_fn(|_request: Request<Body>| {
             pending::<Result<Response<Body>, Infallible>>()
         });
-        let mut gated = AuthLayer::new(authenticator).layer(waiting);
+        let mut gated = AuthLayer::new(authenticator, None).layer(waiting);
         let mut call = |method: &'static str| {
             let mut request = Request::new(Body::empty());
             *request.uri_mut() = http::Uri::from_static(method);

@@ -15,6 +15,8 @@ pub enum Role {
     Edge,
     /// Only lets control-plane nodes join.
     Node,
+    /// Acts as a user, whose memberships decide.
+    User,
 }
 
 impl Role {
@@ -24,6 +26,7 @@ impl Role {
             Self::Viewer => "viewer",
             Self::Edge => "edge",
             Self::Node => "node",
+            Self::User => "user",
         }
     }
 
@@ -34,6 +37,7 @@ impl Role {
             StoredRole::Viewer => Some(Self::Viewer),
             StoredRole::Edge => Some(Self::Edge),
             StoredRole::Node => Some(Self::Node),
+            StoredRole::User => Some(Self::User),
             StoredRole::Unspecified => None,
         }
     }
@@ -45,6 +49,7 @@ impl Role {
             Self::Viewer => StoredRole::Viewer,
             Self::Edge => StoredRole::Edge,
             Self::Node => StoredRole::Node,
+            Self::User => StoredRole::User,
         }
     }
 }

@@ -67,6 +67,7 @@ fn body(event: &Event) -> String {
         ("Subscription", event.subscription.as_ref().map(named)),
         ("By", Some(event.actor.clone())),
         ("Cause", event.failure_cause.clone()),
+        ("Message", event.message.clone()),
         (
             "To resume it",
             failed.map(|subscription| format!("tidegate subscription restart {}", subscription.id)),

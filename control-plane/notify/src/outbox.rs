@@ -59,6 +59,7 @@ impl Batch {
         BATCHES.put_op(
             "",
             DocumentRecord {
+                owners: Vec::new(),
                 id: self.id.clone(),
                 name: self.id.clone(),
                 keys: Vec::new(),

@@ -1,13 +1,14 @@
 //! Caller credentials and the operator API client.
 
-use std::{convert::Infallible, time::Duration};
+use std::{convert::Infallible, net::SocketAddr, time::Duration};
 
 use base64::{Engine as _, engine::general_purpose::STANDARD};
-use http::{HeaderMap, HeaderName, Request, Response, header};
+use http::{HeaderMap, HeaderName, Request, Response, header, request::Parts};
 use tidegate_model::ErrorKind;
 use tidegate_proto::admin::v1::{
     WhoAmIRequest, api_service_client::ApiServiceClient,
-    application_service_client::ApplicationServiceClient,
+    application_service_client::ApplicationServiceClient, audit_service_client::AuditServiceClient,
+    member_service_client::MemberServiceClient, review_service_client::ReviewServiceClient,
     subscription_service_client::SubscriptionServiceClient,
     token_service_client::TokenServiceClient, webhook_service_client::WebhookServiceClient,
 };
@@ -20,7 +21,7 @@ use tonic::{
 };
 use tower::util::BoxCloneSyncService;
 
-use crate::input::invalid_field;
+use crate::{browser::session_token, input::invalid_field};
 
 /// The gRPC services behind their authentication layer, called in process.
 pub type AdminApi = BoxCloneSyncService<Request<Body>, Response<Body>, Infallible>;
@@ -56,13 +57,15 @@ impl Caller {
     /// Parses the credentials, idempotency key and precondition from the headers.
     pub(crate) fn new(
         admin: AdminApi,
-        headers: &HeaderMap,
+        request: &Parts,
         environment: String,
-        target: String,
     ) -> Result<Self, Problem> {
-        let credentials = Credentials {
-            authorization: authorization(headers)?,
+        let headers = &request.headers;
+        let client = match authorization(headers)? {
+            None => client(admin, request, session_token(request)?.as_deref())?,
+            authorization => Credentials::attach(admin, request, authorization),
         };
+        let target = request.uri.path_and_query().map(ToString::to_string);
         let idempotency_key = text(headers, &IDEMPOTENCY_KEY)?;
         if idempotency_key
             .is_some_and(|key| !(1..=128).contains(&key.len()) || key.contains(is_whitespace))
@@ -71,14 +74,14 @@ impl Caller {
             return Err(invalid_field(IDEMPOTENCY_KEY.as_str(), expected));
         }
         Ok(Self {
-            client: InterceptedService::new(admin, credentials),
+            client,
             environment,
             idempotency_key: idempotency_key.unwrap_or_default().to_owned(),
             if_match: text(headers, &header::IF_MATCH)?
                 .map(etag)
                 .transpose()?
                 .unwrap_or_default(),
-            target,
+            target: target.unwrap_or_default(),
         })
     }
 
@@ -109,12 +112,56 @@ impl Caller {
         SubscriptionServiceClient::new(self.client.clone())
             .max_decoding_message_size(MESSAGE_BYTES_MAX)
     }
+
+    pub(crate) fn members(&self) -> MemberServiceClient<Client> {
+        MemberServiceClient::new(self.client.clone())
+    }
+
+    pub(crate) fn reviews(&self) -> ReviewServiceClient<Client> {
+        ReviewServiceClient::new(self.client.clone())
+    }
+
+    pub(crate) fn audit(&self) -> AuditServiceClient<Client> {
+        AuditServiceClient::new(self.client.clone()).max_decoding_message_size(MESSAGE_BYTES_MAX)
+    }
 }
 
-/// Adds the client's token and a timeout to every call.
+/// Returns a client that makes the calls of `request` with `token`, or with none.
+pub(crate) fn client(
+    admin: AdminApi,
+    request: &Parts,
+    token: Option<&str>,
+) -> Result<Client, Problem> {
+    let bearer = token
+        .map(|token| format!("Bearer {token}").parse())
+        .transpose();
+    let bearer = bearer.map_err(|_not_visible| malformed_credentials())?;
+    Ok(Credentials::attach(admin, request, bearer))
+}
+
+/// Adds the client's token, its address and a timeout to every call.
 #[derive(Clone, Debug)]
 pub(crate) struct Credentials {
     authorization: Option<MetadataValue<Ascii>>,
+    /// The key of the rate limit on logins.
+    address: Option<SocketAddr>,
+}
+
+impl Credentials {
+    fn attach(
+        admin: AdminApi,
+        request: &Parts,
+        authorization: Option<MetadataValue<Ascii>>,
+    ) -> Client {
+        let address = request.extensions.get().copied();
+        InterceptedService::new(
+            admin,
+            Self {
+                authorization,
+                address,
+            },
+        )
+    }
 }
 
 impl Interceptor for Credentials {
@@ -122,6 +169,9 @@ impl Interceptor for Credentials {
         if let Some(authorization) = &self.authorization {
             let metadata = request.metadata_mut();
             metadata.insert("authorization", authorization.clone());
+        }
+        if let Some(address) = self.address {
+            request.extensions_mut().insert(address);
         }
         request.set_timeout(CALL_TIMEOUT);
         Ok(request)

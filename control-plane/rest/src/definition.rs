@@ -295,7 +295,14 @@ impl JsonSchema for ApiDefinition {
     }
 
     fn json_schema(_: &mut SchemaGenerator) -> Schema {
-        object(&api_properties(), &["name", "definitionVersion"])
+        let mut properties = api_properties();
+        // Without types: where they do not apply, an imported document's values are returned.
+        properties["primaryOwner"] =
+            json!({"description": "The owning user or group: id, displayName and type"});
+        properties["workflowState"] = json!({
+            "description": "State of the review: DRAFT, IN_REVIEW, REVIEW_OK or REQUEST_FOR_CHANGES",
+        });
+        object(&properties, &["name", "definitionVersion"])
     }
 }
 

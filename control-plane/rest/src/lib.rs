@@ -7,15 +7,17 @@
 //!
 //! A request passes from `server` through axum to `operation`, which validates it against the
 //! schemas, then to a handler in `routes`, which makes the gRPC calls. `openapi` describes the same
-//! operations.
+//! operations. `browser` has the login routes and the session cookie.
 
 #![warn(missing_docs)]
 
+mod browser;
 mod caller;
 mod definition;
 mod input;
 mod openapi;
 mod operation;
+mod ownership;
 mod page;
 mod response;
 mod router;

@@ -15,6 +15,7 @@ use tidegate_wire::problem::Problem;
 use tower_http::cors::{AllowOrigin, CorsLayer};
 
 use crate::{
+    browser,
     caller::{AdminApi, Caller, IDEMPOTENCY_KEY},
     input::{discard, invalid_field},
     openapi,
@@ -25,7 +26,7 @@ use crate::{
 /// Base paths of the environments.
 const BASES: [&str; 2] = ["/management/v2", "/management/v2/organizations/{orgId}"];
 /// The only organisation.
-const ORGANIZATION: &str = "DEFAULT";
+pub(crate) const ORGANIZATION: &str = "DEFAULT";
 /// Maximum number of allowed origins.
 const ORIGINS_MAX: usize = 100;
 
@@ -97,7 +98,7 @@ pub fn router(admin: &AdminApi, origins: Option<&Origins>) -> Result<Router, Rou
             add_operation(served, filter, admin.clone(), operation),
         );
     }
-    let mut router = Router::new();
+    let mut router = browser::router(admin.clone());
     for (path, served) in methods {
         for base in BASES {
             let path = format!("{base}/environments/{{envId}}{path}");
@@ -126,6 +127,7 @@ pub fn router(admin: &AdminApi, origins: Option<&Origins>) -> Result<Router, Rou
             }
         }
     }));
+    let router = router.layer(middleware::from_fn(browser::adapt_response));
     Ok(match origins {
         None => router,
         Some(origins) => router.layer(cors(origins)),
@@ -191,19 +193,13 @@ async fn admit(
             name => values.push((name.to_owned(), value.to_owned())),
         }
     }
-    let target = parts.uri.path_and_query().map(ToString::to_string);
-    let caller = Caller::new(
-        admin,
-        &parts.headers,
-        environment,
-        target.unwrap_or_default(),
-    )?;
+    let caller = Caller::new(admin, parts, environment)?;
     operation.admit(&caller, &parts.headers).await?;
     Ok((caller, values))
 }
 
 /// Detects a cross-site write (CSRF). The page could not read the response, but the browser would
-/// attach the password it has cached for this node.
+/// attach the password it has cached for this node. A login from another site is rejected too.
 fn is_cross_site_write(request: &Request, named: Option<&Origins>) -> bool {
     let site = request.headers().get("sec-fetch-site");
     let is_cross_site = site.is_some_and(|site| site != "same-origin" && site != "none");
@@ -384,6 +380,24 @@ mod tests {
             let response = router.clone().oneshot(request).await.unwrap();
             assert_eq!(response.status(), expected, "{method} {site} {origin}");
         }
+    }
+
+    #[tokio::test]
+    async fn login_passes_the_client_address_and_gets_no_basic_challenge() {
+        let address = std::net::SocketAddr::from(([127, 0, 0, 1], 4711));
+        let service = tower::service_fn(move |call: http::Request<tonic::body::Body>| async move {
+            assert_eq!(call.extensions().get(), Some(&address));
+            Ok(tonic::Status::unauthenticated("wrong password").into_http())
+        });
+        let request = Request::post("/auth/login")
+            .header(header::CONTENT_TYPE, "application/json")
+            .extension(address)
+            .body(Body::from(r#"{"user": "ada", "password": "wrong"}"#));
+        let router = router(&AdminApi::new(service), None).unwrap();
+        let response = router.oneshot(request.unwrap()).await.unwrap();
+        assert_eq!(response.status(), StatusCode::UNAUTHORIZED);
+        assert_eq!(response.headers()[header::WWW_AUTHENTICATE], "Bearer");
+        assert_eq!(response.headers()[header::CACHE_CONTROL], "no-store");
     }
 
     #[test]

@@ -1,6 +1,6 @@
 //! REST listener: TLS, HTTP/1.1 and HTTP/2, and per-client limits.
 
-use std::{sync::Arc, time::Duration};
+use std::{net::SocketAddr, sync::Arc, time::Duration};
 
 use axum::Router;
 use hyper_util::{
@@ -17,6 +17,7 @@ use tokio::{
 };
 use tokio_rustls::TlsAcceptor;
 use tokio_util::sync::CancellationToken;
+use tower::ServiceExt as _;
 
 /// Maximum concurrent connections; further ones wait in the backlog.
 const CONNECTIONS_MAX: u32 = 1024;
@@ -41,7 +42,7 @@ const ACCEPT_BACKOFF: Duration = Duration::from_millis(100);
 /// Serves `router` on `listener` until `drain` is cancelled. Then finishes in-flight requests and
 /// returns when their connections have closed, or after a timeout.
 ///
-/// The ALPN protocols of `tls` are set here.
+/// The ALPN protocols of `tls` are set here. Each request has the client's [`SocketAddr`] as an extension.
 pub async fn serve(
     listener: TcpListener,
     mut tls: ServerConfig,
@@ -60,9 +61,10 @@ pub async fn serve(
                 return;
             };
             match listener.accept().await {
-                Ok((stream, _)) => {
+                Ok((stream, address)) => {
                     let (acceptor, router) = (acceptor.clone(), router.clone());
-                    let connection = connection(stream, acceptor, router, drain.clone(), slot);
+                    let connection =
+                        connection(stream, address, acceptor, router, drain.clone(), slot);
                     tasks.spawn("rest_connection", connection);
                 }
                 Err(error) => {
@@ -83,6 +85,7 @@ pub async fn serve(
 
 async fn connection(
     stream: TcpStream,
+    address: SocketAddr,
     acceptor: TlsAcceptor,
     router: Router,
     drain: CancellationToken,
@@ -107,7 +110,11 @@ async fn connection(
         .keep_alive_interval(HEAD_TIMEOUT)
         .max_concurrent_streams(STREAMS_MAX)
         .max_header_list_size(u32::try_from(HEAD_BYTES_MAX).unwrap_or(u32::MAX));
-    let service = TowerToHyperService::new(router);
+    let service =
+        TowerToHyperService::new(router.map_request(move |mut request: http::Request<_>| {
+            request.extensions_mut().insert(address);
+            request
+        }));
     let serving = builder.serve_connection(TokioIo::new(stream), service);
     tokio::pin!(serving);
     let result = tokio::select! {

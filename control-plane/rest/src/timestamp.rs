@@ -20,6 +20,12 @@ impl Timestamp {
         (ms != 0).then_some(Self(ms))
     }
 
+    /// Returns the seconds from now until this time; 0 if it has passed.
+    pub(crate) fn seconds_left(self) -> i64 {
+        let at = i64::try_from(self.0 / 1000).unwrap_or(i64::MAX);
+        (at - OffsetDateTime::now_utc().unix_timestamp()).max(0)
+    }
+
     /// Whether the time is now or earlier.
     pub(crate) fn has_passed(self) -> bool {
         i128::from(self.0) * 1_000_000 <= OffsetDateTime::now_utc().unix_timestamp_nanos()

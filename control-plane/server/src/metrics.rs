@@ -59,7 +59,7 @@ pub(crate) fn router(sources: Arc<Sources>) -> Router {
 
 async fn show(State(sources): State<Arc<Sources>>, headers: HeaderMap) -> Response {
     match sources.authenticator.identify(&headers) {
-        Ok(identity) if identity.may_read() => {}
+        Ok(identity) if sources.authenticator.may_monitor(&identity) => {}
         Ok(_) => return StatusCode::FORBIDDEN.into_response(),
         Err(error) => return (StatusCode::UNAUTHORIZED, error.to_string()).into_response(),
     }

@@ -55,6 +55,7 @@ fn token(id: u8, role: Role, created_ms: u64, uses_left: Option<u32>) -> op::Put
         environment: "DEFAULT".into(),
         uses_left,
         relays: role == Role::Edge,
+        ..TokenRecord::default()
     };
     op::PutToken { record }
 }

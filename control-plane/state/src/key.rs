@@ -13,7 +13,8 @@
 //!
 //! Marks of quotas are watermarks in [`Table::Meta`], behind a name and a `0`: `quota-mark`:
 //! counter (16), window, u64 big-endian; `quota-end`, which orders them: end, u64 big-endian,
-//! counter, window; `quota-count`: tenant, u64 big-endian.
+//! counter, window; `quota-count`: tenant, u64 big-endian. The audit log is there too:
+//! `audit-head`, and `audit`, `0`, complement of the sequence, u64 big-endian (newest first).
 //!
 //! Environments and ids hold no control characters (the rules reject them), so a zero byte
 //! terminates each of them.
@@ -62,6 +63,12 @@ pub enum Index {
     DocumentKey = 17,
     /// (Empty owner, ID of an accepted subscription with a webhook) → nothing.
     Webhook = 18,
+    /// (User, token ID) → nothing. No environment.
+    TokenUser = 19,
+    /// Hash of an owner's resource key (32), resource key of a document → nothing. No environment.
+    DocumentOwner = 20,
+    /// (`api/<ID>` or `application/<ID>`, complement of an audit record's sequence) → nothing.
+    Audit = 21,
 }
 
 impl Index {
@@ -85,6 +92,9 @@ impl Index {
             Index::DocumentName => 16,
             Index::DocumentKey => 17,
             Index::Webhook => 18,
+            Index::TokenUser => 19,
+            Index::DocumentOwner => 20,
+            Index::Audit => 21,
         }
     }
 }
@@ -243,6 +253,14 @@ pub(crate) fn quota_count(tenant: u64) -> Bytes {
     [&b"quota-count\0"[..], &tenant.to_be_bytes()]
         .concat()
         .into()
+}
+
+/// Prefix of the index entries of the documents that the resource with the key `owner` owns.
+pub(crate) fn owned_prefix(owner: &[u8]) -> Bytes {
+    join(
+        &[Index::DocumentOwner.byte()],
+        &[blake3::hash(owner).as_bytes()],
+    )
 }
 
 /// Key of a live object.

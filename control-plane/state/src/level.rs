@@ -48,6 +48,12 @@ pub const DOCUMENTS: u32 = 5;
 /// Level from which subscriptions can have a webhook.
 pub const WEBHOOKS: u32 = 5;
 
+/// Level that introduces users, their tokens, memberships and reviews.
+pub const USERS: u32 = 5;
+
+/// Level that introduces the audit log.
+pub const AUDIT: u32 = 5;
+
 /// Returns the level that introduced an operation or the fields that it uses.
 pub fn required(op: &Op) -> u32 {
     match op {
@@ -61,6 +67,8 @@ pub fn required(op: &Op) -> u32 {
         {
             CLOSED_PLANS
         }
+        Op::PutToken(op) if !op.record.user.is_empty() => USERS,
+        Op::AppendAudit(_) => AUDIT,
         Op::PutFallback(_) => FALLBACKS,
         Op::PutApi(_)
         | Op::DeleteApi(_)

@@ -13,6 +13,7 @@
 #![warn(missing_docs)]
 
 mod apply;
+pub mod audit;
 mod bounded_log;
 mod bounds;
 mod collection;

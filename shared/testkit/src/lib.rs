@@ -7,6 +7,7 @@ pub mod http;
 mod install;
 pub mod kafka;
 mod kubernetes;
+pub mod oidc;
 pub mod otlp;
 pub mod released;
 mod server;

@@ -242,9 +242,20 @@ pub(super) const RULES: &[Rule] = &[
     },
     // The crates of a node are named `tidegate-control-*`, so that the log filter `tidegate_control` selects them all.
     Rule {
+        name: "tidegate-control-access",
+        workspace: &["tidegate-model", "tidegate-state"],
+        never: &["openraft", "rocksdb", "tokio"],
+    },
+    Rule {
+        name: "tidegate-control-oidc",
+        workspace: &[],
+        never: &["openraft", "rocksdb"],
+    },
+    Rule {
         name: "tidegate-control-auth",
         workspace: &[
             "tidegate-consensus",
+            "tidegate-control-access",
             "tidegate-identity",
             "tidegate-model",
             "tidegate-proto",
@@ -320,9 +331,11 @@ pub(super) const RULES: &[Rule] = &[
             "tidegate-backup",
             "tidegate-check",
             "tidegate-consensus",
+            "tidegate-control-access",
             "tidegate-control-auth",
             "tidegate-control-distribution",
             "tidegate-control-notify",
+            "tidegate-control-oidc",
             "tidegate-control-peers",
             "tidegate-control-quota",
             "tidegate-identity",
@@ -352,6 +365,7 @@ pub(super) const RULES: &[Rule] = &[
             "tidegate-control-auth",
             "tidegate-control-distribution",
             "tidegate-control-notify",
+            "tidegate-control-oidc",
             "tidegate-control-peers",
             "tidegate-control-quota",
             "tidegate-identity",

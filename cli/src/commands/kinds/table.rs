@@ -4,7 +4,8 @@ use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
 
 use super::Kind;
 use crate::commands::{
-    apis, applications, assets, edges, environments, notifiers, plans, subscriptions, tokens,
+    apis, applications, assets, edges, environments, notifiers, plans, roles, subscriptions,
+    tokens, user_groups, users,
 };
 
 /// Every kind, in the order of `--help`.
@@ -20,6 +21,9 @@ pub(crate) const KINDS: &[&Kind] = &[
     &assets::ORGANIZATION,
     &notifiers::KIND,
     &environments::KIND,
+    &users::KIND,
+    &user_groups::KIND,
+    &roles::KIND,
 ];
 
 /// Returns the kind with this name or alias, ignoring case.

@@ -79,6 +79,17 @@ fn restored_plans(draft: Option<&Value>, deployed: Option<&Value>) -> (Vec<Value
     (plans, closed)
 }
 
+/// Removes the plans from a definition, and returns them.
+pub(crate) fn take_plans(document: &mut Value) -> Vec<Value> {
+    match document
+        .as_object_mut()
+        .and_then(|fields| fields.shift_remove("plans"))
+    {
+        Some(Value::Array(plans)) => plans,
+        _ => Vec::new(),
+    }
+}
+
 /// Merges a new definition with the plans and preserved fields of `stored`.
 pub(super) fn updated(definition: &Value, stored: &Value) -> Value {
     let (Value::Object(definition), Value::Object(stored)) = (definition, stored) else {

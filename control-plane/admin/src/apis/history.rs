@@ -1,6 +1,7 @@
 //! Deployment history, diffs and exports.
 
 use serde_json::{Map, Value};
+use tidegate_control_access::{Principal, Target};
 use tidegate_model::{
     Api,
     deployment::differences,
@@ -17,7 +18,7 @@ use super::{
     definition::{deployed_part, text},
     render,
 };
-use crate::{AdminError, Page, document_text, etag, lookup};
+use crate::{AdminError, Page, document_text, etag, lookup, members};
 
 /// Unchanged lines around each change of a text diff.
 const CONTEXT_LINES: usize = 3;
@@ -174,12 +175,13 @@ fn in_order_of(like: &Value, value: &Value) -> Value {
 
 pub(super) fn export(
     state: &dyn StateReader,
+    principal: &Principal<'_>,
     environment: &str,
     request: &ExportApiRequest,
 ) -> Result<ExportApiResponse, AdminError> {
     let stored = lookup::api(state, environment, &request.api)?;
     let record = &stored.value;
-    let (canonical, etag) = match request.number {
+    let (mut canonical, etag) = match request.number {
         0 => (
             lookup::document(record)?,
             Some(etag::of_api(record, record.started)),
@@ -197,6 +199,13 @@ pub(super) fn export(
         proto::Spelling::Gko => (DocumentFormat::Gko, "yaml"),
         proto::Spelling::Openapi => return openapi_export(&canonical),
     };
+    members::add_to_export(
+        state,
+        principal,
+        &Target::api(environment, &record.id),
+        spelling,
+        &mut canonical,
+    )?;
     let api = render::api(state, environment, &stored)?;
     let metadata = ExportInfo {
         etag,

@@ -4,6 +4,7 @@ mod apply;
 mod claims;
 mod closed_plans;
 mod definition;
+mod delete;
 mod deploy;
 mod domains;
 mod draft;
@@ -20,7 +21,7 @@ mod service;
 pub use self::domains::{InvalidDomains, RestrictedDomains};
 pub(super) use self::{
     apply::DeployOutcome,
-    definition::{PlanStage, find_plan, plan_id, text},
+    definition::{PlanStage, find_plan, plan_id, take_plans, text},
     deploy::{DebugDraft, DeploymentAnnotation},
     draft::to_bytes,
     history::{History, deployments, historic_document, unified_diff},

@@ -1,6 +1,6 @@
 //! Watches the rollout of a deployment until every entitled edge has activated or rejected it.
 
-use std::{collections::BTreeSet, time::Duration};
+use std::{collections::BTreeSet, pin::pin, time::Duration};
 
 use tidegate_control_distribution::edges::{EdgeDirectory, ObjectStatus, object_status};
 use tidegate_model::{AssetKind, SECRET_UNAVAILABLE};
@@ -24,6 +24,8 @@ use crate::{
 /// An edge that is disconnected for longer is not waited for. An edge that switches nodes backs off
 /// for up to 5 s before each attempt.
 const ABSENT_AFTER: Duration = Duration::from_secs(10);
+/// How often a waiting watcher's token and rights are checked.
+const ACCESS_CHECK_INTERVAL: Duration = Duration::from_millis(500);
 /// Shown for a rejection whose message is neither listed nor recorded yet.
 const UNKNOWN_REASON: &str =
     "one of many objects that the edge rejected; see its log for the reason";
@@ -84,6 +86,7 @@ pub(super) async fn follow(
 ) {
     let mut last = None;
     let mut notifier = edges.change_notifier();
+    let mut rejected = pin!(until_rejected(&store, &call));
     loop {
         match current_progress(&store, &edges, &call, &target).await {
             Err(error) => {
@@ -105,12 +108,30 @@ pub(super) async fn follow(
         }
         tokio::select! {
             _ = out.closed() => return,
+            error = &mut rejected => {
+                let _ = out.send(Err(error.into())).await;
+                return;
+            }
             waited = timeout_at(call.deadline.at(), notifier.next()) => {
                 if waited.is_err() {
                     let _ = out.send(Err(AdminError::Deadline.into())).await;
                     return;
                 }
             }
+        }
+    }
+}
+
+/// Returns once the caller has lost the right to the call.
+async fn until_rejected(store: &Store, call: &Call) -> AdminError {
+    loop {
+        tokio::time::sleep(ACCESS_CHECK_INTERVAL).await;
+        let caller = call.identity.clone();
+        if let Err(error) = store
+            .read_local(call, move |state| Ok(caller.check(state, now_ms())?))
+            .await
+        {
+            return error;
         }
     }
 }

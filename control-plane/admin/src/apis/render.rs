@@ -1,6 +1,7 @@
 //! Converts stored records to API messages.
 
 use serde_json::Value;
+use tidegate_control_access::{Principal, Target};
 use tidegate_model::deployment::out_of_sync;
 use tidegate_proto::admin::v1::{
     Api, ApiState, Deployment, DeploymentState, EdgeRefusal, Notice, Plan,
@@ -11,8 +12,30 @@ use super::{
     claims,
     definition::{PlanStage, plan_id, text},
 };
-use crate::{AdminError, assets::fetched, document_text, etag, lookup};
+use crate::{
+    AdminError, assets::fetched, authorization::visibility, document_text, etag, lookup, members,
+    reviews,
+};
 
+/// Renders an API with its groups, and as much of its document as the caller may see.
+pub(super) fn api_for(
+    state: &dyn StateReader,
+    principal: &Principal<'_>,
+    environment: &str,
+    stored: &Resource<ApiRecord>,
+) -> Result<Api, AdminError> {
+    let groups = members::groups_of(state, &Target::api(environment, &stored.value.id))?;
+    visibility::redact(
+        principal,
+        environment,
+        Api {
+            groups,
+            ..api(state, environment, stored)?
+        },
+    )
+}
+
+/// Renders an API without its groups, and with its whole document.
 pub(super) fn api(
     state: &dyn StateReader,
     environment: &str,
@@ -58,6 +81,12 @@ pub(super) fn api(
             }
             false => None,
         },
+        primary_owner: Some(members::render_owner(
+            state,
+            &Target::api(environment, &record.id),
+        )?),
+        groups: Vec::new(),
+        review_state: reviews::state_name(state, environment, api)?.to_owned(),
     })
 }
 

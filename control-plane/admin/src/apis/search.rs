@@ -1,18 +1,60 @@
-//! API search with sorting and offset pagination.
+//! Lists and searches of the APIs that a caller may read.
 
-use tidegate_proto::admin::v1::{Api, ApiOrder, SearchApisRequest, SearchApisResponse};
+use tidegate_control_access::Principal;
+use tidegate_proto::admin::v1::{
+    Api, ApiOrder, ListApisRequest, ListApisResponse, SearchApisRequest, SearchApisResponse,
+};
 use tidegate_state::{ApiRecord, StateReader, query};
 
 use super::render;
-use crate::{AdminError, lookup, page};
+use crate::{AdminError, Page, authorization::visibility, lookup, page};
 
 /// Page size when reading APIs.
 const PAGE: usize = 500;
 /// Maximum number of IDs per request.
 const IDS_MAX: usize = 500;
 
+pub(super) fn list(
+    state: &dyn StateReader,
+    principal: &Principal<'_>,
+    environment: &str,
+    request: &ListApisRequest,
+    revision: u64,
+) -> Result<ListApisResponse, AdminError> {
+    let page = Page::parse(
+        request.page_size,
+        &request.page_token,
+        &["apis", environment],
+    )?;
+    lookup::environment(state, environment)?;
+    let (visible, after) = (
+        principal.visible_apis(environment, "DEFINITION")?,
+        page.after_id()?,
+    );
+    let all = || query::apis(state, environment, after.as_deref(), page.size);
+    let found = visibility::page(&visible, after.as_deref(), page.size, all, |id| {
+        query::api(state, environment, id)
+    })?;
+    let apis = found.items.iter().map(|api| {
+        // Lists omit documents: those of 500 APIs would not fit into one message.
+        Ok(Api {
+            document: Default::default(),
+            document_text: String::new(),
+            feed: None,
+            ..render::api(state, environment, api)?
+        })
+    });
+    Ok(ListApisResponse {
+        revision,
+        apis: apis.collect::<Result<_, AdminError>>()?,
+        next_page_token: page.next(found.next.as_deref()),
+    })
+}
+
+/// Searches with sorting and offset pagination.
 pub(super) fn search(
     state: &dyn StateReader,
+    principal: &Principal<'_>,
     environment: &str,
     request: &SearchApisRequest,
     revision: u64,
@@ -26,7 +68,10 @@ pub(super) fn search(
         ("", ApiOrder::Unspecified | ApiOrder::Name) => by_name(state, environment)?,
         (text, order) => by_text(state, environment, &text.to_lowercase(), order)?,
     };
-    found.retain(|(_, id)| request.ids.is_empty() || request.ids.contains(id));
+    let visible = principal.visible_apis(environment, "DEFINITION")?;
+    found.retain(|(_, id)| {
+        visible.contains(id) && (request.ids.is_empty() || request.ids.contains(id))
+    });
     found.sort();
     if request.descending {
         found.reverse();
@@ -36,7 +81,7 @@ pub(super) fn search(
         let stored = lookup::api(state, environment, &id)?;
         Ok(Api {
             document_text: String::new(),
-            ..render::api(state, environment, &stored)?
+            ..render::api_for(state, principal, environment, &stored)?
         })
     });
     Ok(SearchApisResponse {

@@ -4,6 +4,7 @@
 use std::{sync::Arc, time::Duration};
 
 use prost::Message as _;
+use tidegate_control_access::Principal;
 use tidegate_control_auth::keys::PropertyKeys;
 use tidegate_control_distribution::edges::EdgeDirectory;
 use tidegate_model::document::parse_value;
@@ -15,7 +16,7 @@ use tidegate_proto::admin::v1::{
     RestoreApiRequest, RollbackApiRequest, SearchApisRequest, SearchApisResponse, StartApiRequest,
     StopApiRequest, WatchDeploymentRequest, api_service_server,
 };
-use tidegate_state::{ResourceKind, StateReader, op::DeleteApi, query};
+use tidegate_state::StateReader;
 use tidegate_telemetry::tasks::Tasks;
 use tokio::sync::mpsc;
 use tokio_stream::wrappers::ReceiverStream;
@@ -23,14 +24,15 @@ use tonic::{Request, Response, Status};
 
 use super::{
     apply,
-    definition::{PlanStage, find_plan, text},
+    definition::{PlanStage, find_plan},
+    delete::delete,
     deploy::{self, DeploymentAnnotation},
     domains::RestrictedDomains,
     history, plans, progress, refresh_secret_rejections, render, rollback, search,
 };
 use crate::{
-    AdminError, Call, Committed, IdempotentRequest, Page, PreparedWrite, Store, client_address,
-    document_text, environment, etag, lookup, mint, subscriptions::propagate_remaining,
+    AdminError, Call, Committed, IdempotentRequest, Store, client_address, document_text,
+    environment, lookup, mint, subscriptions::propagate_remaining, write_rules,
 };
 
 /// Default timeout for watching a deployment.
@@ -66,6 +68,33 @@ impl ApiService {
         }
     }
 
+    /// Writes what an apply request asks for. A dry run only prepares the response.
+    async fn commit(
+        &self,
+        call: &Call,
+        idempotency: &IdempotentRequest,
+        parsed: apply::ParsedApply,
+        dry_run: bool,
+    ) -> Result<Committed, AdminError> {
+        let prepare = move |state: &dyn StateReader, principal: &Principal<'_>| {
+            apply::prepare(state, principal, &parsed)
+        };
+        if !dry_run {
+            return self.store.write_as(call, idempotency, prepare).await;
+        }
+        let read = self
+            .store
+            .read_as(call, move |state, principal, _revision| {
+                let write = prepare(state, principal)?;
+                write_rules::check_dry_run(state, principal, &write)?;
+                Ok(Committed {
+                    response: write.response,
+                    ..Committed::default()
+                })
+            });
+        read.await
+    }
+
     /// Reads the API that a write changed.
     async fn api_response(
         &self,
@@ -74,9 +103,10 @@ impl ApiService {
         environment: String,
         api: String,
     ) -> Result<Response<Api>, Status> {
+        let caller = call.identity.clone();
         let work = move |state: &dyn StateReader| {
             let stored = lookup::api(state, &environment, &api)?;
-            render::api(state, &environment, &stored)
+            render::api_for(state, &caller.principal(state)?, &environment, &stored)
         };
         Ok(Response::new(
             self.store.read_after(call, committed, work).await?,
@@ -195,16 +225,7 @@ impl api_service_server::ApiService for ApiService {
         let parsed = parsed
             .await
             .map_err(|error| AdminError::Internal(error.to_string()))??;
-        let prepare = move |state: &dyn StateReader| apply::prepare(state, &parsed);
-        let committed = if dry_run {
-            let response_data = self.store.read(&call, prepare).await?.response;
-            Committed {
-                response: response_data,
-                ..Committed::default()
-            }
-        } else {
-            self.store.write(&call, &idempotency, prepare).await?
-        };
+        let committed = self.commit(&call, &idempotency, parsed, dry_run).await?;
         let written = committed.clone();
         let target = environment.clone();
         let work = move |state: &dyn StateReader| {
@@ -246,11 +267,13 @@ impl api_service_server::ApiService for ApiService {
         let call = Call::of(&request)?;
         let body = request.into_inner();
         let environment = environment(&body.environment)?;
-        let work = move |state: &dyn StateReader| {
-            let stored = lookup::api(state, &environment, &body.api)?;
-            render::api(state, &environment, &stored)
-        };
-        Ok(Response::new(self.store.read(&call, work).await?))
+        let read = self
+            .store
+            .read_as(&call, move |state, principal, _revision| {
+                let stored = lookup::api(state, &environment, &body.api)?;
+                render::api_for(state, principal, &environment, &stored)
+            });
+        Ok(Response::new(read.await?))
     }
 
     async fn list_apis(
@@ -260,28 +283,12 @@ impl api_service_server::ApiService for ApiService {
         let call = Call::of(&request)?;
         let body = request.into_inner();
         let environment = environment(&body.environment)?;
-        let page = Page::parse(body.page_size, &body.page_token, &["apis", &environment])?;
-        let work = move |state: &dyn StateReader, revision| {
-            lookup::environment(state, &environment)?;
-            let found = query::apis(state, &environment, page.after_id()?.as_deref(), page.size)?;
-            let apis = found.items.iter().map(|api| {
-                // Lists omit documents: those of 500 APIs would not fit into one message.
-                Ok(Api {
-                    document: Default::default(),
-                    document_text: String::new(),
-                    feed: None,
-                    ..render::api(state, &environment, api)?
-                })
+        let read = self
+            .store
+            .read_as(&call, move |state, principal, revision| {
+                search::list(state, principal, &environment, &body, revision)
             });
-            Ok(ListApisResponse {
-                revision,
-                apis: apis.collect::<Result<_, AdminError>>()?,
-                next_page_token: page.next(found.next.as_deref()),
-            })
-        };
-        Ok(Response::new(
-            self.store.read_with_revision(&call, work).await?,
-        ))
+        Ok(Response::new(read.await?))
     }
 
     async fn search_apis(
@@ -291,12 +298,12 @@ impl api_service_server::ApiService for ApiService {
         let call = Call::of(&request)?;
         let body = request.into_inner();
         let environment = environment(&body.environment)?;
-        let work = move |state: &dyn StateReader, revision| {
-            search::search(state, &environment, &body, revision)
-        };
-        Ok(Response::new(
-            self.store.read_with_revision(&call, work).await?,
-        ))
+        let read = self
+            .store
+            .read_as(&call, move |state, principal, revision| {
+                search::search(state, principal, &environment, &body, revision)
+            });
+        Ok(Response::new(read.await?))
     }
 
     async fn delete_api(
@@ -324,8 +331,12 @@ impl api_service_server::ApiService for ApiService {
         let call = Call::of(&request)?;
         let body = request.into_inner();
         let environment = environment(&body.environment)?;
-        let work = move |state: &dyn StateReader| history::export(state, &environment, &body);
-        Ok(Response::new(self.store.read(&call, work).await?))
+        let read = self
+            .store
+            .read_as(&call, move |state, principal, _revision| {
+                history::export(state, principal, &environment, &body)
+            });
+        Ok(Response::new(read.await?))
     }
 
     async fn deploy_api(
@@ -523,45 +534,4 @@ impl api_service_server::ApiService for ApiService {
         self.store.write(&call, &idempotency, prepare).await?;
         Ok(Response::new(DeletePlanResponse {}))
     }
-}
-
-fn delete(
-    state: &dyn StateReader,
-    environment: &str,
-    request: &DeleteApiRequest,
-) -> Result<PreparedWrite, AdminError> {
-    let stored = lookup::api(state, environment, &request.api)?;
-    let record = &stored.value;
-    let resource = format!("API {:?}", record.name);
-    let current = etag::of_api(record, record.started);
-    etag::check(&resource, current, &request.if_match)?;
-    if !request.close_plans {
-        if record.started && record.deployed_number > 0 {
-            return Err(AdminError::precondition(
-                "API_STARTED",
-                "stop the API first, or close its plans",
-            ));
-        }
-        let document = lookup::document(record)?;
-        let plans = document.get("plans").and_then(serde_json::Value::as_array);
-        let live = plans
-            .into_iter()
-            .flatten()
-            .filter(|plan| PlanStage::of(plan).is_live());
-        let names: Vec<&str> = live.filter_map(|plan| text(plan, "name")).collect();
-        if !names.is_empty() {
-            return Err(AdminError::precondition(
-                "PLAN_OPEN",
-                format!("close these plans first: {}", names.join(", ")),
-            ));
-        }
-    }
-    let mut write = PreparedWrite::default();
-    write.require_revision(ResourceKind::Api, environment, &record.id, stored.revision);
-    let op = DeleteApi {
-        environment: environment.to_owned(),
-        id: record.id.clone(),
-    };
-    write.ops.push(op.into());
-    Ok(write)
 }

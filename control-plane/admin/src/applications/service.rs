@@ -1,6 +1,7 @@
 //! The gRPC service of applications.
 
 use prost::Message as _;
+use tidegate_control_access::Principal;
 use tidegate_proto::admin::v1::{
     Application, CreateApplicationRequest, DeleteApplicationRequest, DeleteApplicationResponse,
     GetApplicationRequest, ListApplicationsRequest, ListApplicationsResponse,
@@ -14,7 +15,9 @@ use tonic::{Request, Response, Status};
 
 use super::validate::validate;
 use crate::{
-    AdminError, Call, IdempotentRequest, Page, Store, environment, lookup, mint, page,
+    AdminError, Call, IdempotentRequest, Page, Store,
+    authorization::visibility,
+    environment, lookup, mint, page,
     resource::{self, Kind as _, ResourceRef, calls},
     subscriptions::propagate_remaining,
 };
@@ -87,13 +90,25 @@ impl application_service_server::ApplicationService for ApplicationService {
             &body.page_token,
             &["applications", &environment],
         )?;
-        let listed =
-            calls::list(&self.store, &call, environment, Applications, page, RENDER).await?;
-        Ok(Response::new(ListApplicationsResponse {
-            revision: listed.revision,
-            applications: listed.items,
-            next_page_token: listed.next_page_token,
-        }))
+        let read = self
+            .store
+            .read_as(&call, move |state, principal, revision| {
+                lookup::environment(state, &environment)?;
+                let (visible, after) = (
+                    principal.visible_applications(&environment, "DEFINITION")?,
+                    page.after_id()?,
+                );
+                let all = || Applications.list(state, &environment, after.as_deref(), page.size);
+                let found = visibility::page(&visible, after.as_deref(), page.size, all, |id| {
+                    Applications.get(state, &environment, id)
+                })?;
+                Ok(ListApplicationsResponse {
+                    revision,
+                    applications: found.items.iter().map(render).collect(),
+                    next_page_token: page.next(found.next.as_deref()),
+                })
+            });
+        Ok(Response::new(read.await?))
     }
 
     async fn search_applications(
@@ -103,11 +118,12 @@ impl application_service_server::ApplicationService for ApplicationService {
         let call = Call::of(&request)?;
         let body = request.into_inner();
         let environment = environment(&body.environment)?;
-        let work =
-            move |state: &dyn StateReader, revision| search(state, &environment, &body, revision);
-        Ok(Response::new(
-            self.store.read_with_revision(&call, work).await?,
-        ))
+        let read = self
+            .store
+            .read_as(&call, move |state, principal, revision| {
+                search(state, principal, &environment, &body, revision)
+            });
+        Ok(Response::new(read.await?))
     }
 
     async fn update_application(
@@ -193,19 +209,21 @@ fn updated(
 
 fn search(
     state: &dyn StateReader,
+    principal: &Principal<'_>,
     environment: &str,
     request: &SearchApplicationsRequest,
     revision: u64,
 ) -> Result<SearchApplicationsResponse, AdminError> {
     lookup::environment(state, environment)?;
     let needle = request.query.to_lowercase();
+    let visible = principal.visible_applications(environment, "DEFINITION")?;
     let mut found = Vec::new();
     page::for_each(
         // Names are indexed: only applications of the page are read.
         |after| Applications.names(state, environment, after, PAGE),
         |(name, id)| {
             let name = name.to_lowercase();
-            if name.contains(&needle) {
+            if visible.contains(&id) && name.contains(&needle) {
                 found.push((name, id));
             }
         },

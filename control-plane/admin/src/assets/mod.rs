@@ -15,5 +15,5 @@ pub(crate) use self::{
     groups::{Groups, NewGroup, References},
     kind::stored_kind,
     render::fetched,
-    service::AssetService,
+    service::{AssetService, kind_of},
 };

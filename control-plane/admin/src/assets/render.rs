@@ -3,12 +3,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Value;
+use tidegate_control_access::Principal;
 use tidegate_model::AssetKind;
 use tidegate_proto::admin::v1::{self as proto, Asset, Deployment, Feed};
 use tidegate_state::{AssetRecord, Resource, StateReader, key::Index, query};
 
 use super::{deploy, document_of, object, parse_definition, stored_kind};
-use crate::{AdminError, apis, document_text, resource::Kind as _};
+use crate::{AdminError, apis, document_text, resource::Kind as _, resource::ResourceRef};
 
 /// Maximum number of dependent APIs listed.
 const USERS_MAX: usize = 100;
@@ -16,15 +17,18 @@ const USERS_MAX: usize = 100;
 /// Renders an asset with its document and entries.
 pub(super) fn asset(
     state: &dyn StateReader,
-    environment: &str,
-    kind: AssetKind,
-    stored: &Resource<AssetRecord>,
+    principal: &Principal<'_>,
+    named: &ResourceRef<AssetKind>,
 ) -> Result<Asset, AdminError> {
+    let (environment, kind, stored) = (&named.environment, named.kind, &named.find(state)?);
     let record = &stored.value;
+    let visible = principal.visible_apis(environment, "DEFINITION")?;
+    let mut used_by = users(state, environment, kind, &record.id)?;
+    used_by.retain(|api| visible.contains(api));
     Ok(Asset {
         document: record.document.clone(),
         document_text: document_text::of(&record.document),
-        used_by: users(state, environment, kind, &record.id)?,
+        used_by,
         feed: fetched(state, environment, kind.as_str(), &record.id)?,
         ..summary(state, environment, kind, stored)?
     })

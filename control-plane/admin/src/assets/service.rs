@@ -51,8 +51,12 @@ impl asset_service_server::AssetService for AssetService {
         let call = Call::of(&request)?;
         let body = request.into_inner();
         let asset_ref = ResourceRef::parse(&body.environment, kind_of(body.kind())?, &body.asset)?;
-        let asset = calls::get(&self.store, &call, asset_ref, render::asset).await?;
-        Ok(Response::new(asset))
+        let read = self
+            .store
+            .read_as(&call, move |state, principal, _revision| {
+                render::asset(state, principal, &asset_ref)
+            });
+        Ok(Response::new(read.await?))
     }
 
     async fn list_assets(
@@ -175,7 +179,10 @@ impl asset_service_server::AssetService for AssetService {
         };
         let committed = self.store.write(&call, &idempotency, prepare).await?;
         self.wait_for_edges(&target, &committed).await;
-        let asset = calls::get_after(&self.store, &call, &committed, target, render::asset).await?;
+        let caller = call.identity.clone();
+        let work =
+            move |state: &dyn StateReader| render::asset(state, &caller.principal(state)?, &target);
+        let asset = self.store.read_after(&call, &committed, work).await?;
         Ok(Response::new(asset))
     }
 
@@ -226,7 +233,7 @@ fn export(
     resource::export(asset_ref.kind, &stored.value, earlier, request.spelling())
 }
 
-fn kind_of(kind: proto::AssetKind) -> Result<AssetKind, AdminError> {
+pub(crate) fn kind_of(kind: proto::AssetKind) -> Result<AssetKind, AdminError> {
     match kind {
         proto::AssetKind::SharedPolicyGroup => Ok(AssetKind::SharedPolicyGroup),
         proto::AssetKind::Dictionary => Ok(AssetKind::Dictionary),

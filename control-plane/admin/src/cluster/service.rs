@@ -21,7 +21,7 @@ use tokio_stream::wrappers::ReceiverStream;
 use tonic::{Request, Response, Status};
 
 use super::rotation::Rotation;
-use crate::{AdminError, Call, IdempotentRequest, Store};
+use crate::{AdminError, Call, IdempotentRequest, Store, audit::record_action};
 
 /// Serves `tidegate.admin.v1.ClusterService`.
 pub(crate) struct ClusterService {
@@ -61,6 +61,12 @@ impl ClusterService {
         }
     }
 
+    /// Records an action on the nodes with these IDs in the audit log.
+    async fn record(&self, call: &Call, event: &str, nodes: &[u64]) {
+        let ids: Vec<_> = nodes.iter().map(u64::to_string).collect();
+        record_action(&self.store, call, event, "", ("node", ids.join(","))).await;
+    }
+
     /// Transfers leadership, to the most up-to-date other voter if `to` is `None`.
     pub(super) async fn move_leader(&self, call: &Call, to: Option<u64>) -> Result<(), AdminError> {
         let moved = self.store.consensus().transfer_leader(to);
@@ -94,6 +100,9 @@ impl cluster_service_server::ClusterService for ClusterService {
         {
             return Err(AdminError::not_found("node", &to.to_string()).into());
         }
+        // Before the transfer, during which no write is accepted.
+        self.record(&call, "LEADER_TRANSFER_REQUESTED", to.as_slice())
+            .await;
         self.move_leader(&call, to).await?;
         Ok(Response::new(TransferLeaderResponse {}))
     }
@@ -172,7 +181,9 @@ impl cluster_service_server::ClusterService for ClusterService {
     ) -> Result<Response<Member>, Status> {
         let call = Call::of(&request)?;
         let address = request.into_inner().raft_address;
-        Ok(Response::new(self.add(&call, &address).await?))
+        let added = self.add(&call, &address).await?;
+        self.record(&call, "NODE_ADDED", &[added.id]).await;
+        Ok(Response::new(added))
     }
 
     async fn promote_member(
@@ -181,7 +192,9 @@ impl cluster_service_server::ClusterService for ClusterService {
     ) -> Result<Response<MembersResponse>, Status> {
         let call = Call::of(&request)?;
         let node = request.into_inner().node_id;
-        Ok(Response::new(self.promote(&call, node).await?))
+        let members = self.promote(&call, node).await?;
+        self.record(&call, "NODE_PROMOTED", &[node]).await;
+        Ok(Response::new(members))
     }
 
     async fn demote_member(
@@ -190,7 +203,9 @@ impl cluster_service_server::ClusterService for ClusterService {
     ) -> Result<Response<MembersResponse>, Status> {
         let call = Call::of(&request)?;
         let node = request.into_inner().node_id;
-        Ok(Response::new(self.demote(&call, node).await?))
+        let members = self.demote(&call, node).await?;
+        self.record(&call, "NODE_DEMOTED", &[node]).await;
+        Ok(Response::new(members))
     }
 
     async fn replace_member(
@@ -200,6 +215,8 @@ impl cluster_service_server::ClusterService for ClusterService {
         let call = Call::of(&request)?;
         let ReplaceMemberRequest { node_id, with_node } = request.into_inner();
         let replaced = self.replace(&call, node_id, with_node).await?;
+        self.record(&call, "NODE_REPLACED", &[node_id, with_node])
+            .await;
         Ok(Response::new(replaced))
     }
 
@@ -209,14 +226,19 @@ impl cluster_service_server::ClusterService for ClusterService {
     ) -> Result<Response<MembersResponse>, Status> {
         let call = Call::of(&request)?;
         let node = request.into_inner().node_id;
-        Ok(Response::new(self.remove(&call, node).await?))
+        let members = self.remove(&call, node).await?;
+        self.record(&call, "NODE_REMOVED", &[node]).await;
+        Ok(Response::new(members))
     }
 
     async fn repair_members(
         &self,
         request: Request<RepairMembersRequest>,
     ) -> Result<Response<MembersResponse>, Status> {
-        Ok(Response::new(self.repair(&Call::of(&request)?).await?))
+        let call = Call::of(&request)?;
+        let members = self.repair(&call).await?;
+        self.record(&call, "NODES_REPAIRED", &[]).await;
+        Ok(Response::new(members))
     }
 
     async fn raise_feature_level(

@@ -1,9 +1,14 @@
 //! The `EdgeService` handlers.
 
-use std::{collections::BTreeMap, sync::Arc, time::Duration};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+    time::Duration,
+};
 
 use prost::Message as _;
 use serde_json::Value;
+use tidegate_control_access::Principal;
 use tidegate_control_distribution::edges::{EdgeDirectory, QueryError};
 use tidegate_proto::{
     admin::v1::{
@@ -21,7 +26,10 @@ use tokio::time::{Instant, timeout_at};
 use tonic::{Request, Response, Status};
 
 use super::{render, secrets::secret_report};
-use crate::{AdminError, Call, IdempotentRequest, PreparedWrite, Store, environment, lookup};
+use crate::{
+    AdminError, Call, IdempotentRequest, PreparedWrite, Store,
+    authorization::visibility::sees_edges, environment, lookup,
+};
 
 /// Page size when counting tags.
 const PAGE: usize = 200;
@@ -46,6 +54,26 @@ impl EdgeService {
             .map_err(|_elapsed| AdminError::Deadline)?;
         edges.sort_by(|(_, a), (_, b)| a.edge_id.cmp(&b.edge_id));
         Ok(edges)
+    }
+
+    /// Lists the edges that the caller may see.
+    async fn list_visible(&self, call: &Call) -> Result<Vec<(u64, PeerEdge)>, AdminError> {
+        let (mut edges, caller) = (self.list(call).await?, call.identity.clone());
+        let work = move |state: &dyn StateReader| {
+            let principal = caller.principal(state)?;
+            for environment in edges
+                .iter()
+                .map(|(_, edge)| edge.environment.clone())
+                .collect::<BTreeSet<_>>()
+            {
+                if !sees_edges(&principal, &environment)? {
+                    edges.retain(|(_, edge)| edge.environment != environment);
+                }
+            }
+            Ok(edges)
+        };
+        // A local read: edges must be listed while there is no leader, too.
+        self.store.read_local(call, work).await
     }
 
     /// Queries an edge for the health of its endpoints. The result is not stored.
@@ -99,8 +127,7 @@ impl edge_service_server::EdgeService for EdgeService {
     ) -> Result<Response<ListEdgesResponse>, Status> {
         let call = Call::of(&request)?;
         let revision = self.store.local_revision();
-        let edges = self.list(&call).await?.into_iter();
-        // A local read: edges must be listed while there is no leader, too.
+        let edges = self.list_visible(&call).await?.into_iter();
         let work = |state: &dyn StateReader| {
             edges
                 .map(|(node, edge)| render::edge(state, node, edge))
@@ -119,8 +146,12 @@ impl edge_service_server::EdgeService for EdgeService {
         let content = body.encode_to_vec();
         let idempotency =
             IdempotentRequest::new(&call, "RevokeEdge", &body.idempotency_key, &content)?;
-        let prepare = move |state: &dyn StateReader| revocation(state, &body.id);
-        let committed = self.store.write(&call, &idempotency, prepare).await?;
+        let written = self
+            .store
+            .write_as(&call, &idempotency, move |state, principal| {
+                revocation(state, principal, &body.id)
+            });
+        let committed = written.await?;
         let response = RevokeEdgeResponse::decode(committed.response)
             .map_err(|error| AdminError::Internal(error.to_string()))?;
         Ok(Response::new(response))
@@ -130,7 +161,7 @@ impl edge_service_server::EdgeService for EdgeService {
         let call = Call::of(&request)?;
         let id = request.into_inner().id;
         let found = self
-            .list(&call)
+            .list_visible(&call)
             .await?
             .into_iter()
             .find(|(_, edge)| edge.edge_id == id);
@@ -244,14 +275,21 @@ fn plan_tags(summary: &Value) -> impl Iterator<Item = &str> {
 
 /// Prepares the revocation of an edge. The response reports whether its join token can still admit
 /// other edges.
-fn revocation(state: &dyn StateReader, name: &str) -> Result<PreparedWrite, AdminError> {
+fn revocation(
+    state: &dyn StateReader,
+    principal: &Principal<'_>,
+    name: &str,
+) -> Result<PreparedWrite, AdminError> {
     let id = format!("edge/{name}");
     let is_valid_name = !name.chars().any(char::is_control);
     let identity = match is_valid_name {
         true => query::identity(state, &id)?,
         false => None,
     };
-    let identity = identity.ok_or_else(|| AdminError::not_found("edge", name))?;
+    let identity = match identity {
+        Some(identity) if sees_edges(principal, &identity.value.environment)? => identity,
+        _ => return Err(AdminError::not_found("edge", name)),
+    };
     let token = query::token(state, &identity.value.token_id)?;
     let token_is_open = token.is_some_and(|token| {
         let expires_ms = token.value.expires_ms;

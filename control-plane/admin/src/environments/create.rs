@@ -1,6 +1,7 @@
 //! Prepares the write that creates an environment.
 
 use bytes::Bytes;
+use tidegate_model::Violation;
 use tidegate_state::{ResourceKind, StateReader, op::PutEnvironment, query};
 
 use crate::{AdminError, PreparedWrite, environment};
@@ -31,12 +32,17 @@ pub(super) fn prepare(
     Ok(write)
 }
 
-fn check(id: &str, existing: &[String]) -> Result<(), AdminError> {
+pub(super) fn check_id(field: &str, id: &str) -> Result<(), Violation> {
     // The ID is a segment of REST paths and a command-line value, so ".." and "-x" would not work.
     if !id.starts_with(|first: char| first.is_ascii_alphanumeric()) || environment(id).is_err() {
         let expected = "1 to 64 letters, digits, '-', '_' or '.', beginning with a letter or digit";
-        return Err(AdminError::field("id", expected));
+        return Err(Violation::new(field, "", expected));
     }
+    Ok(())
+}
+
+fn check(id: &str, existing: &[String]) -> Result<(), AdminError> {
+    check_id("id", id)?;
     if let Some(other) = existing.iter().find(|other| other.eq_ignore_ascii_case(id)) {
         return Err(AdminError::Exists {
             key: "ENVIRONMENT_EXISTS",

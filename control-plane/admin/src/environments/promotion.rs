@@ -1,8 +1,10 @@
 //! Turns the live deployment of an API into a document to apply in another environment.
 
 use serde_json::Value;
+use tidegate_control_access::{Principal, Target};
 use tidegate_model::{
     ApiId,
+    access::Action,
     document::{self, DocumentFormat, ExportInfo, clear_manager},
 };
 use tidegate_proto::admin::v1::SourceDocument;
@@ -27,9 +29,22 @@ pub(super) struct Promotion {
 }
 
 impl Promotion {
+    /// Requires that the caller may read the whole definition, which the copy would reveal.
+    pub(super) fn require_readable(
+        &self,
+        state: &dyn StateReader,
+        principal: &Principal<'_>,
+    ) -> Result<(), AdminError> {
+        lookup::environment(state, &self.source)?;
+        let api = Target::api(
+            &self.source,
+            &lookup::api(state, &self.source, &self.api)?.value.id,
+        );
+        Ok(principal.require(&api, "GATEWAY_DEFINITION", Action::Read)?)
+    }
+
     /// Returns the document to apply in the target. Its encrypted properties are in plaintext.
     pub(super) fn document(&self, state: &dyn StateReader) -> Result<SourceDocument, AdminError> {
-        lookup::environment(state, &self.source)?;
         lookup::environment(state, &self.target)?;
         let api = lookup::api(state, &self.source, &self.api)?.value;
         if api.deployed_number == 0 {

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
-use tidegate_control_auth::keys::PropertyKeys;
+use tidegate_control_auth::{Requirement, keys::PropertyKeys};
 use tidegate_proto::admin::v1::{
     ApplyRequest, ApplyResponse, CreateEnvironmentRequest, Environment, ListEnvironmentsRequest,
     ListEnvironmentsResponse, PromoteApiRequest, api_service_server::ApiService as _,
@@ -15,6 +15,7 @@ use tonic::{Request, Response, Status};
 use super::{create, promotion::Promotion};
 use crate::{
     AdminError, Call, IdempotentRequest, SecretDeriver, Store, apis::ApiService, environment,
+    reviews,
 };
 
 /// Serves `tidegate.admin.v1.EnvironmentService`.
@@ -41,7 +42,10 @@ impl environment_service_server::EnvironmentService for EnvironmentService {
             IdempotentRequest::new(&call, "CreateEnvironment", &idempotency_key, id.as_bytes())?;
         let pepper = self.mint.secret("pepper", &idempotency.seed());
         let pepper = Bytes::from(pepper.map_err(AdminError::from)?);
-        let created = Environment { id: id.clone() };
+        let created = Environment {
+            id: id.clone(),
+            requires_review: false,
+        };
         let prepare = move |state: &dyn StateReader| create::prepare(state, &id, pepper.clone());
         self.store.write(&call, &idempotency, prepare).await?;
         Ok(Response::new(created))
@@ -54,8 +58,14 @@ impl environment_service_server::EnvironmentService for EnvironmentService {
         let call = Call::of(&request)?;
         let work = |state: &dyn StateReader, revision| {
             let ids = create::ids(state)?.into_iter();
+            let environments = ids.map(|id| {
+                Ok(Environment {
+                    requires_review: reviews::is_required(state, &id)?,
+                    id,
+                })
+            });
             Ok(ListEnvironmentsResponse {
-                environments: ids.map(|id| Environment { id }).collect(),
+                environments: environments.collect::<Result<_, AdminError>>()?,
                 revision,
             })
         };
@@ -68,7 +78,7 @@ impl environment_service_server::EnvironmentService for EnvironmentService {
         request: Request<PromoteApiRequest>,
     ) -> Result<Response<ApplyResponse>, Status> {
         let call = Call::of(&request)?;
-        let (metadata, extensions, body) = request.into_parts();
+        let (metadata, mut extensions, body) = request.into_parts();
         let source = environment(&body.environment)?;
         let target = body.target_environment;
         if target.is_empty() || target == source || environment(&target).is_err() {
@@ -81,14 +91,21 @@ impl environment_service_server::EnvironmentService for EnvironmentService {
             target: target.clone(),
             api: body.api,
         };
-        let work = move |state: &dyn StateReader| promotion.document(state);
+        let document = self
+            .store
+            .read_as(&call, move |state, principal, _revision| {
+                promotion.require_readable(state, principal)?;
+                promotion.document(state)
+            });
         let apply = ApplyRequest {
             environment: target,
-            documents: vec![self.store.read(&call, work).await?],
+            documents: vec![document.await?],
             dry_run: body.dry_run,
             idempotency_key: body.idempotency_key,
             ..ApplyRequest::default()
         };
+        // The rest is an ordinary apply, under the caller's rights in the target.
+        extensions.insert(Requirement::PerResource);
         let request = Request::from_parts(metadata, extensions, apply);
         self.apis.apply(request).await
     }

@@ -34,7 +34,7 @@ fn is_deprecated(api: &ApiRecord) -> bool {
 }
 
 /// Returns the events of a subscription and its keys; `before` is `None` for a new one.
-pub(super) fn of_subscription(
+pub(crate) fn of_subscription(
     before: Option<&SubscriptionRecord>,
     after: &SubscriptionRecord,
 ) -> Vec<EventType> {

@@ -5,6 +5,7 @@ mod kind;
 mod notifications;
 mod service;
 
+pub(crate) use self::events::of_subscription as subscription_events;
 pub(crate) use self::{
     kind::Notifiers, notifications::add_notifications, service::NotifierService,
 };

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, btree_map::Entry};
 
+use tidegate_control_access::decode;
 use tidegate_control_notify::outbox::{Batch, NOTIFIERS, read_notifier};
 use tidegate_model::notifier::{Event, EventType, Named};
 use tidegate_state::{
@@ -9,7 +10,11 @@ use tidegate_state::{
 };
 
 use super::{events, kind::NOTIFIERS_MAX};
-use crate::{AdminError, lookup, subscriptions::plan_names};
+use crate::{
+    AdminError, lookup,
+    reviews::{REVIEWS, Review, State},
+    subscriptions::plan_names,
+};
 
 /// Appends one batch for each notifier that selects an event of `ops`. `txn` has their time and author.
 pub(crate) fn add_notifications(
@@ -62,6 +67,7 @@ fn environment_of(op: &Op) -> Option<&str> {
         Op::Deploy(op) => Some(&op.environment),
         Op::SetApiState(op) => Some(&op.environment),
         Op::PutSubscription(op) => Some(&op.environment),
+        Op::PutDocument(op) if op.kind == REVIEWS.kind => Some(&op.environment),
         _ => None,
     }
 }
@@ -115,6 +121,22 @@ impl EventReader<'_> {
             }
             Op::Deploy(op) => (&op.api_id, vec![EventType::ApiDeployed]),
             Op::PutSubscription(op) => return self.read_subscription(&op.record),
+            Op::PutDocument(op) if op.kind == REVIEWS.kind => {
+                let review: Review = decode(&op.record)?;
+                let event = match review.state {
+                    State::Draft => return Ok(()),
+                    State::InReview => EventType::AskForReview,
+                    State::ReviewOk => EventType::ReviewOk,
+                    State::RequestForChanges => EventType::RequestForChanges,
+                };
+                let message = Some(review.message).filter(|message| !message.is_empty());
+                let event = Event {
+                    message,
+                    ..self.event(event, &op.record.id)?
+                };
+                self.events.push(event);
+                return Ok(());
+            }
             Op::PutApplication(op) => {
                 self.applications
                     .insert(op.record.id.clone(), op.record.name.clone());
@@ -169,6 +191,7 @@ impl EventReader<'_> {
             plan: None,
             subscription: None,
             failure_cause: None,
+            message: None,
         })
     }
 

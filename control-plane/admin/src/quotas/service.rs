@@ -12,7 +12,7 @@ use tokio::time::timeout_at;
 use tonic::{Request, Response, Status};
 
 use super::names;
-use crate::{AdminError, Call, Store, environment, lookup};
+use crate::{AdminError, Call, Store, audit::record_action, environment, lookup};
 
 /// Serves `tidegate.admin.v1.QuotaService`.
 #[derive(Debug)]
@@ -113,8 +113,9 @@ impl quota_service_server::QuotaService for QuotaService {
     ) -> Result<Response<ResetQuotaResponse>, Status> {
         let call = Call::of(&request)?;
         let ResetQuotaRequest { environment, key } = request.into_inner();
+        let environment = self.environment(&call, &environment).await?;
         let request = GetQuotaRequest {
-            environment: self.environment(&call, &environment).await?,
+            environment: environment.clone(),
             key: key.clone(),
         };
         let work = |state: &dyn StateReader| Ok(query::feature_level(state)?);
@@ -134,6 +135,14 @@ impl quota_service_server::QuotaService for QuotaService {
             actor = call.identity.name,
             "quota counter reset"
         );
+        record_action(
+            &self.store,
+            &call,
+            "QUOTA_RESET",
+            &environment,
+            ("quota", before.id.clone()),
+        )
+        .await;
         Ok(Response::new(ResetQuotaResponse {
             before: Some(before),
         }))

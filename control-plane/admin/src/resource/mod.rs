@@ -12,6 +12,7 @@ mod kind;
 pub(crate) mod plain;
 mod read;
 mod registry;
+mod service;
 #[cfg(test)]
 pub(crate) mod test_kind;
 mod write;
@@ -23,5 +24,6 @@ pub(crate) use self::{
     kind::{Kind, Record},
     read::{ResourceRef, find, list},
     registry::plain_kinds,
+    service::ResourceService,
     write::{check_level, create, delete, put, require_revision, update},
 };

@@ -2,11 +2,14 @@
 
 use bytes::Bytes;
 use serde_json::Value;
-use tidegate_model::document::{PlainDocument, PlainKind, set_manager};
+use tidegate_model::{
+    Violation,
+    document::{PlainDocument, PlainKind, set_manager},
+};
 use tidegate_sealing::SealingKey;
-use tidegate_state::{DocumentRecord, Documents, StateReader};
+use tidegate_state::{DocumentRecord, Documents, Resource, StateReader};
 
-use super::{Declarative, Header, Kind, Prepared, Request};
+use super::{Declarative, Header, Kind, Prepared, Request, by_id_or_name, check_name_is_free};
 use crate::{AdminError, PreparedWrite, apis::to_bytes, mint};
 
 /// The hooks of one plain kind.
@@ -25,6 +28,16 @@ pub(crate) trait PlainHooks: Sync {
     /// Returns whether its resources belong to the cluster instead of an environment.
     fn is_global(&self) -> bool {
         false
+    }
+
+    /// Returns the ID of the resource `name`, if the kind's names are IDs. That is then its name too.
+    fn id_of(&self, _name: &str) -> Result<Option<String>, Violation> {
+        Ok(None)
+    }
+
+    /// Returns ID and document of each resource that exists without being stored.
+    fn implicit(&self, _state: &dyn StateReader) -> Result<Vec<(String, Value)>, AdminError> {
+        Ok(Vec::new())
     }
 
     /// Returns the secondary keys of a valid document. Each is unique in the kind, and at most 512 bytes long.
@@ -74,13 +87,20 @@ impl Plain {
         name: &str,
         canonical: &mut Value,
     ) -> Result<DocumentRecord, AdminError> {
-        canonical["id"] = id.into();
+        let is_named = self.0.id_of(name)?.is_some();
+        if let Some(fields) = canonical.as_object_mut().filter(|_| is_named) {
+            // A name may have characters that an ID in a manifest may not.
+            fields.shift_remove("id");
+        } else {
+            canonical["id"] = id.into();
+        }
         canonical["name"] = name.into();
         Ok(DocumentRecord {
             id: id.to_owned(),
             name: name.to_owned(),
             keys: self.0.keys(canonical),
             document: to_bytes(canonical)?,
+            owners: Vec::new(),
         })
     }
 }
@@ -142,6 +162,34 @@ impl Declarative for Plain {
         }
     }
 
+    fn target(
+        self,
+        request: Request<'_>,
+        header: Header<'_>,
+    ) -> Result<Option<Resource<DocumentRecord>>, AdminError> {
+        let Some(id) = self.0.id_of(header.name)? else {
+            let stored = by_id_or_name(request, self, header)?;
+            return check_name_is_free(request, self, header).map(|()| stored);
+        };
+        if let Some(other) = header.id.filter(|other| *other != id) {
+            return Err(Violation::new(
+                "id",
+                other,
+                format!("none, or the name: a {} cannot be renamed", self.name()),
+            )
+            .into());
+        }
+        by_id_or_name(
+            request,
+            self,
+            Header {
+                id: None,
+                name: &id,
+                ..header
+            },
+        )
+    }
+
     fn prepare(
         self,
         request: Request<'_>,
@@ -150,7 +198,11 @@ impl Declarative for Plain {
         before: Option<&Value>,
         seed: &str,
     ) -> Result<Prepared<Self>, AdminError> {
-        let id = stored.map(|stored| &stored.id).or(document.id.as_ref());
+        let name = self.0.id_of(&document.name)?;
+        let id = stored
+            .map(|stored| &stored.id)
+            .or(name.as_ref())
+            .or(document.id.as_ref());
         let id = id
             .cloned()
             .unwrap_or_else(|| mint::resource_id(self.name(), seed));
@@ -158,7 +210,7 @@ impl Declarative for Plain {
         self.0.seal(request.key, &id, &mut canonical)?;
         set_manager(&mut canonical, before, request.managed_by)?;
         Ok(Prepared {
-            record: self.record(&id, &document.name, &mut canonical)?,
+            record: self.record(&id, name.as_ref().unwrap_or(&document.name), &mut canonical)?,
             canonical: Some(canonical),
             definition: (),
             notices: Vec::new(),

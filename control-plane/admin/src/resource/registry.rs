@@ -3,7 +3,11 @@
 use super::plain::{Plain, PlainHooks};
 
 /// A kind comes after the kinds that it refers to: `apply` stores in this order, and prunes in reverse.
+/// Global kinds come first, and are never pruned: the files of one environment do not describe the cluster.
 const PLAIN_KINDS: &[&dyn PlainHooks] = &[
+    &crate::environments::Environments,
+    &crate::users::Roles,
+    &crate::users::Groups,
     &crate::notifiers::Notifiers,
     #[cfg(test)]
     &super::test_kind::Notebooks,

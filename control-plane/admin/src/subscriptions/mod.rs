@@ -5,6 +5,7 @@ mod create;
 mod declare;
 mod keys;
 mod lifecycle;
+mod list;
 mod metadata;
 mod propagate;
 mod render;
@@ -19,5 +20,6 @@ pub(super) use self::{
     lifecycle::{change, status_name},
     propagate::{propagate_application, propagate_remaining},
     render::plan_names,
+    rotate::find_key,
     webhook::{restart, signing_secret, since_ms},
 };

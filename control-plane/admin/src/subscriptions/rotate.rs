@@ -132,7 +132,7 @@ pub(super) fn reject_invalidated_key(
 }
 
 /// Finds a key by ID or value, and returns its subscription and key ID.
-pub(super) fn find_key(
+pub(crate) fn find_key(
     state: &dyn StateReader,
     environment: &str,
     key: &str,

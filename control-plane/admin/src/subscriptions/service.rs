@@ -14,15 +14,14 @@ use tidegate_proto::admin::v1::{
     SubscriptionActionRequest, TransferSubscriptionRequest, UpdateSubscriptionRequest,
     subscription_service_server,
 };
-use tidegate_state::{
-    Applications, Resource, StateReader, SubscriptionRecord, SubscriptionStatus, query,
-};
+use tidegate_state::{StateReader, SubscriptionRecord, SubscriptionStatus};
 use tonic::{Request, Response, Status};
 
 use super::{
     create::{self, NewSubscription, Origin},
     keys,
     lifecycle::{self, FirstKey, Period, Transition},
+    list,
     metadata::check_metadata,
     render::{self, Names},
     rotate::{self, KeyInvalidation},
@@ -31,7 +30,7 @@ use super::{
 };
 use crate::{
     AdminError, Call, Committed, IdempotentRequest, Page, SecretDeriver, Store, await_propagation,
-    environment, lookup, resource,
+    environment, lookup,
 };
 
 /// Serves `tidegate.admin.v1.SubscriptionService`.
@@ -244,12 +243,12 @@ impl subscription_service_server::SubscriptionService for SubscriptionService {
         let environment = environment(&body.environment)?;
         let list = ["subscriptions", &environment, &body.api, &body.application];
         let page = Page::parse(body.page_size, &body.page_token, &list)?;
-        let work = move |state: &dyn StateReader, revision| {
-            list_subscriptions(state, &environment, &body, &page, revision)
-        };
-        Ok(Response::new(
-            self.store.read_with_revision(&call, work).await?,
-        ))
+        let read = self
+            .store
+            .read_as(&call, move |state, principal, revision| {
+                list::list(state, principal, &environment, &body, &page, revision)
+            });
+        Ok(Response::new(read.await?))
     }
 
     async fn search_subscriptions(
@@ -481,65 +480,6 @@ impl subscription_service_server::SubscriptionService for SubscriptionService {
             KeyInvalidation::ExpiresAt(body.expires_ms),
         )
         .await
-    }
-}
-
-fn list_subscriptions(
-    state: &dyn StateReader,
-    environment: &str,
-    request: &ListSubscriptionsRequest,
-    page: &Page,
-    revision: u64,
-) -> Result<ListSubscriptionsResponse, AdminError> {
-    lookup::environment(state, environment)?;
-    let after = page.after_id()?;
-    let after = after.as_deref();
-    let application = match request.application.as_str() {
-        "" => None,
-        name => Some(
-            resource::find(state, environment, Applications, name)?
-                .value
-                .id,
-        ),
-    };
-    let api = match request.api.as_str() {
-        "" => None,
-        name => Some(lookup::api(state, environment, name)?.value.id),
-    };
-    let found = match (&application, &api) {
-        (Some(application), Some(api)) => {
-            let all = query::subscriptions_between(state, environment, api, application)?;
-            paginate(all, after, page.size)
-        }
-        (Some(id), None) => {
-            query::subscriptions_of_application(state, environment, id, after, page.size)?
-        }
-        (None, Some(id)) => query::subscriptions_of_api(state, environment, id, after, page.size)?,
-        (None, None) => query::subscriptions(state, environment, after, page.size)?,
-    };
-    let mut names = Names::new(state, environment);
-    let items = found.items.iter();
-    let subscriptions = items.map(|stored| render::subscription(&mut names, stored));
-    Ok(ListSubscriptionsResponse {
-        revision,
-        subscriptions: subscriptions.collect::<Result<_, _>>()?,
-        next_page_token: page.next(found.next.as_deref()),
-    })
-}
-
-/// Returns one page of subscriptions sorted by ID.
-fn paginate(
-    mut all: Vec<Resource<SubscriptionRecord>>,
-    after: Option<&str>,
-    size: usize,
-) -> query::Page<Resource<SubscriptionRecord>> {
-    all.retain(|subscription| after.is_none_or(|after| subscription.value.id.as_str() > after));
-    let has_more = all.len() > size;
-    all.truncate(size);
-    let last = all.last().filter(|_| has_more);
-    query::Page {
-        next: last.map(|last| last.value.id.clone()),
-        items: all,
     }
 }
 

@@ -12,7 +12,7 @@ use crate::AdminError;
 /// Maximum number of addresses in a bundle.
 const CONTROL_MAX: usize = 32;
 
-/// Builds the bundle of a new join token; `None` for admin and viewer tokens.
+/// Builds the bundle of a new join token; `None` for any other token.
 pub(super) fn make(
     request: &CreateTokenRequest,
     role: Role,
@@ -22,7 +22,7 @@ pub(super) fn make(
     tls: &Tls,
 ) -> Result<Option<JoinBundle>, AdminError> {
     let kind = match role {
-        Role::Admin | Role::Viewer => return Ok(None),
+        Role::Admin | Role::Viewer | Role::User => return Ok(None),
         Role::Edge => PeerKind::Edge,
         Role::Node => PeerKind::Node,
     };

@@ -5,6 +5,7 @@ mod bundle;
 mod long_lived;
 mod render;
 mod service;
+mod user_tokens;
 mod validate;
 
 pub use self::long_lived::long_lived_join_tokens;

@@ -10,7 +10,7 @@ pub(super) fn wire_role(role: Option<Role>) -> WireRole {
         Some(Role::Viewer) => WireRole::Viewer,
         Some(Role::Edge) => WireRole::Edge,
         Some(Role::Node) => WireRole::Node,
-        None => WireRole::Unspecified,
+        Some(Role::User) | None => WireRole::Unspecified,
     }
 }
 
@@ -24,5 +24,7 @@ pub(super) fn render(token: &Resource<TokenRecord>) -> WireToken {
         expires_ms: record.expires_ms.unwrap_or_default(),
         tags: record.tags.clone(),
         uses_left: record.uses_left,
+        user: record.user.clone(),
+        is_session: record.is_session,
     }
 }

@@ -2,10 +2,11 @@
 
 use bytes::Bytes;
 use prost::Message as _;
+use tidegate_control_access::Principal;
 use tidegate_control_auth::{Role, Token, tls::Tls};
 use tidegate_proto::admin::v1::{
     CreateTokenRequest, CreateTokenResponse, Identity, ListTokensRequest, ListTokensResponse,
-    RevokeTokenRequest, RevokeTokenResponse, WhoAmIRequest, token_service_server,
+    RevokeTokenRequest, RevokeTokenResponse, Role as WireRole, WhoAmIRequest, token_service_server,
 };
 use tidegate_state::{
     ResourceKind, StateReader, TokenRecord, level,
@@ -18,11 +19,11 @@ use tonic::{Request, Response, Status};
 use super::{
     bundle,
     render::{render, wire_role},
+    user_tokens,
     validate::{check, require_other_admin},
 };
 use crate::{
     AdminError, Call, IdempotentRequest, PreparedWrite, SecretDeriver, Store, environment, lookup,
-    page,
 };
 
 /// Default lifetime of a join token, which is normally used immediately.
@@ -45,6 +46,7 @@ impl TokenService {
 /// Prepares the write that stores a new token.
 fn prepare_token(
     state: &dyn StateReader,
+    principal: &Principal<'_>,
     record: &TokenRecord,
 ) -> Result<PreparedWrite, AdminError> {
     // An older node would drop the `relays` field from the token.
@@ -60,6 +62,9 @@ fn prepare_token(
     // The ID and secret are derived from the idempotency key, so the token exists only if
     // this call was already executed.
     if query::token(state, &record.id)?.is_none() {
+        if !record.user.is_empty() {
+            write = user_tokens::prepare(state, principal, &record.user)?;
+        }
         write.require_revision(ResourceKind::Token, "", &record.id, 0);
         write.ops.push(
             PutToken {
@@ -79,6 +84,7 @@ impl token_service_server::TokenService for TokenService {
     ) -> Result<Response<Identity>, Status> {
         let identity = Call::of(&request)?.identity;
         Ok(Response::new(Identity {
+            user: identity.user().unwrap_or_default().to_owned(),
             token_id: identity.token_id,
             name: identity.name,
             role: wire_role(Some(identity.role)).into(),
@@ -91,10 +97,16 @@ impl token_service_server::TokenService for TokenService {
         request: Request<CreateTokenRequest>,
     ) -> Result<Response<CreateTokenResponse>, Status> {
         let call = Call::of(&request)?;
-        let body = request.into_inner();
+        let mut body = request.into_inner();
         let content = body.encode_to_vec();
         let idempotency =
             IdempotentRequest::new(&call, "CreateToken", &body.idempotency_key, &content)?;
+        if body.user.is_empty() && body.role() == WireRole::Unspecified {
+            call.identity
+                .user()
+                .unwrap_or_default()
+                .clone_into(&mut body.user);
+        }
         let role = check(&body)?;
         let secret = self
             .mint
@@ -109,7 +121,7 @@ impl token_service_server::TokenService for TokenService {
         let ttl_ms = ttl_seconds.saturating_mul(1000);
         let environment = match role {
             Role::Edge => environment(&body.environment)?,
-            Role::Admin | Role::Viewer | Role::Node => String::new(),
+            Role::Admin | Role::Viewer | Role::Node | Role::User => String::new(),
         };
         let bundle = bundle::make(
             &body,
@@ -131,10 +143,16 @@ impl token_service_server::TokenService for TokenService {
             environment,
             uses_left: is_join_token.then(|| body.uses.max(1)),
             relays: body.relays,
+            user: body.user.to_lowercase(),
+            is_session: false,
         };
         let id = record.id.clone();
-        let prepare = move |state: &dyn StateReader| prepare_token(state, &record);
-        let committed = self.store.write(&call, &idempotency, prepare).await?;
+        let written = self
+            .store
+            .write_as(&call, &idempotency, move |state, principal| {
+                prepare_token(state, principal, &record)
+            });
+        let committed = written.await?;
         let work = move |state: &dyn StateReader| {
             let stored = query::token(state, &id)?;
             stored
@@ -154,17 +172,14 @@ impl token_service_server::TokenService for TokenService {
         request: Request<ListTokensRequest>,
     ) -> Result<Response<ListTokensResponse>, Status> {
         let call = Call::of(&request)?;
-        let work = |state: &dyn StateReader, revision| {
-            let mut tokens = Vec::new();
-            page::for_each(
-                |after| query::tokens(state, after, query::PAGE_MAX),
-                |stored| tokens.push(render(&stored)),
-            )?;
+        let read = self.store.read_as(&call, |state, principal, revision| {
+            let tokens = user_tokens::visible(state, principal)?
+                .iter()
+                .map(render)
+                .collect();
             Ok(ListTokensResponse { revision, tokens })
-        };
-        Ok(Response::new(
-            self.store.read_with_revision(&call, work).await?,
-        ))
+        });
+        Ok(Response::new(read.await?))
     }
 
     async fn revoke_token(

@@ -7,7 +7,7 @@ use tidegate_state::{Resource, ResourceKind, StateReader, TokenRecord, query};
 use tidegate_telemetry::clock::now_ms;
 
 use super::bundle;
-use crate::{AdminError, PreparedWrite, bounded_name};
+use crate::{AdminError, PreparedWrite, authorization::rely_on_admin_user, bounded_name};
 
 /// Maximum name length in characters.
 const NAME_CHARS_MAX: usize = 128;
@@ -23,6 +23,13 @@ const REGION_CHARS_MAX: usize = 64;
 pub(super) fn check(request: &CreateTokenRequest) -> Result<Role, AdminError> {
     bounded_name("name", &request.name, 1, NAME_CHARS_MAX)?;
     let role = match request.role() {
+        WireRole::Unspecified if !request.user.is_empty() => Role::User,
+        _ if !request.user.is_empty() => {
+            return Err(AdminError::field(
+                "role",
+                "none: the token has the rights of its user",
+            ));
+        }
         WireRole::Admin => Role::Admin,
         WireRole::Viewer => Role::Viewer,
         WireRole::Edge => Role::Edge,
@@ -65,7 +72,7 @@ pub(super) fn check(request: &CreateTokenRequest) -> Result<Role, AdminError> {
     Ok(role)
 }
 
-/// Ensures that another admin token remains, since otherwise no token could ever be created again.
+/// Ensures that another administrator remains, since otherwise no token could ever be created again.
 /// This also holds when two admins revoke each other concurrently. An expiring token does not
 /// replace a non-expiring one.
 pub(super) fn require_other_admin(
@@ -93,6 +100,7 @@ pub(super) fn require_other_admin(
         }
         match page.next {
             Some(next) => after = Some(next),
+            None if rely_on_admin_user(state, write, &[])? => return Ok(()),
             None => {
                 return Err(AdminError::precondition(
                     "LAST_ADMIN",

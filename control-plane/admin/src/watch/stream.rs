@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use tidegate_control_access::{MEMBERSHIPS, ROLES};
 use tidegate_control_auth::Identity;
 use tidegate_proto::admin::v1::{WatchEvent, watch_event::Operation};
 use tidegate_state::{
@@ -17,6 +18,7 @@ use tonic::Status;
 
 use crate::{
     AdminError, Store,
+    authorization::visibility::{Readable, sees_event},
     resource::{Kind, plain_kinds},
 };
 
@@ -35,7 +37,7 @@ const KINDS: &[&str] = &[
     "authority",
     "keyset",
     "view",
-    "environment",
+    "user",
     "shared-policy-group",
     "dictionary",
     "organization",
@@ -73,10 +75,11 @@ pub(super) async fn follow(
     let mut feed = store.consensus().events();
     let mut bookmarks = interval(BOOKMARK_INTERVAL);
     bookmarks.set_missed_tick_behavior(MissedTickBehavior::Delay);
+    let mut readable = None;
     loop {
         // Read first, so that all events up to it are in the state when it is queried.
         let applied = store.consensus().status().applied;
-        cursor = match catch_up(store, identity, filter, cursor, out).await? {
+        cursor = match catch_up(store, identity, filter, cursor, &mut readable, out).await? {
             Some(cursor) => cursor.max(EventCursor::after_revision(applied)),
             None => return Ok(()),
         };
@@ -102,32 +105,80 @@ async fn catch_up(
     identity: &Identity,
     filter: &Filter,
     mut cursor: EventCursor,
+    readable: &mut Option<(Readable, bool)>,
     out: &mpsc::Sender<Result<WatchEvent, Status>>,
 ) -> Result<Option<EventCursor>, Status> {
     loop {
-        let identity = identity.clone();
+        let (identity, filter, mut seen) = (identity.clone(), filter.clone(), readable.take());
         let work = move |state: &dyn StateReader| {
-            if let Err(rejection) = identity.check(state, now_ms()) {
-                return Ok(Err(rejection));
-            }
-            if query::events_pruned_to(state)? > cursor.revision {
-                return Err(AdminError::RevisionGone(cursor.revision));
-            }
-            Ok(Ok(query::events(state, cursor, PAGE)?))
+            Ok((
+                read_page(state, &identity, &filter, cursor, &mut seen)?,
+                seen,
+            ))
         };
-        let events = store.read_unbounded(work).await?;
-        let events = events.map_err(|rejection| rejection.status())?;
-        let last_page = events.len() < PAGE;
-        for (at, event) in events {
-            cursor = at;
-            if filter.accepts(&event) && out.send(Ok(render(event))).await.is_err() {
+        let (page, seen) = store.read_unbounded(work).await?;
+        (cursor, *readable) = (page.cursor, seen);
+        for event in page.events {
+            if out.send(Ok(render(event))).await.is_err() {
                 return Ok(None);
             }
         }
-        if last_page {
+        if page.is_last {
             return Ok(Some(cursor));
         }
     }
+}
+
+/// The events of one read that a watcher gets.
+struct EventPage {
+    events: Vec<Event>,
+    cursor: EventCursor,
+    is_last: bool,
+}
+
+/// Reads events after `cursor`. `readable` is what the watcher could read before them, and whether that has
+/// changed since; it is kept up to date.
+fn read_page(
+    state: &dyn StateReader,
+    identity: &Identity,
+    filter: &Filter,
+    cursor: EventCursor,
+    readable: &mut Option<(Readable, bool)>,
+) -> Result<EventPage, AdminError> {
+    identity.check(state, now_ms())?;
+    if query::events_pruned_to(state)? > cursor.revision {
+        return Err(AdminError::RevisionGone(cursor.revision));
+    }
+    let principal = identity.principal(state)?;
+    let current = || Readable::of(&principal, &filter.environment, "DEFINITION");
+    let (earlier, was_outdated) = readable
+        .take()
+        .map_or_else(|| current().map(|now| (now, false)), Ok)?;
+    let found = query::events(state, cursor, PAGE)?;
+    let changes_rights = found
+        .iter()
+        .any(|(_, event)| [MEMBERSHIPS.kind, ROLES.kind].contains(&kind_and_id(event).0));
+    let mut page = EventPage {
+        events: Vec::new(),
+        cursor,
+        is_last: found.len() < PAGE,
+    };
+    for (at, event) in found {
+        page.cursor = at;
+        if filter.accepts(&event)
+            && sees_event(state, &principal, &earlier, kind_and_id(&event).0, &event)?
+        {
+            page.events.push(event);
+        }
+    }
+    // Later pages may have the deletions that this state already reflects.
+    let is_outdated = was_outdated || changes_rights;
+    *readable = Some(if is_outdated && page.is_last {
+        (current()?, false)
+    } else {
+        (earlier, is_outdated)
+    });
+    Ok(page)
 }
 
 /// Returns the kind and ID shown to watchers. In the state, the IDs of assets and documents start

@@ -13,9 +13,10 @@ use tidegate_wire::problem::Problem;
 use super::{OfApi, Operations};
 use crate::{
     caller::Caller,
-    definition::{ApiDefinition, ManagementDocument, NewApiDefinition},
+    definition::{ApiDefinition, NewApiDefinition},
     input::{Input, Nothing, RequestPart, parse_document},
     operation::Operation,
+    ownership::{reset_derived_fields, shown_fields},
     page::{Page, Paging},
     response::{Created, Entity, Export, Found, Manifest, NoContent, internal},
     timestamp::Timestamp,
@@ -143,7 +144,7 @@ impl Api {
             }
         };
         Ok(Self {
-            definition: ApiDefinition(ManagementDocument::of(&api.document)?.api),
+            definition: ApiDefinition(shown_fields(&api)?),
             state,
             deployment_state,
             deployment_number: api.deployment_number,
@@ -264,8 +265,9 @@ async fn update(
     input: Input<OfApi, Nothing, NewApiDefinition>,
 ) -> Result<Found<Api>, Problem> {
     let mut fields = input.body.into_fields();
-    let id = find(&caller, &input.path.api_id).await?.id;
-    fields.insert("id".to_owned(), Value::String(id));
+    let stored = find(&caller, &input.path.api_id).await?;
+    reset_derived_fields(&mut fields, &stored)?;
+    fields.insert("id".to_owned(), Value::String(stored.id));
     let document = json!({"api": fields});
     let request = ApplyRequest {
         mode: ApplyMode::Update.into(),

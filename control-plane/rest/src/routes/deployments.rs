@@ -100,7 +100,7 @@ enum EventKind {
 #[derive(Debug, Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 struct Initiator {
-    /// Name of the token that was used.
+    /// Name of the user, or of the admin token.
     display_name: String,
 }
 

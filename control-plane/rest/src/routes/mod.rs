@@ -2,10 +2,13 @@
 
 mod apis;
 mod applications;
+mod audits;
 mod deployments;
 mod imports;
 mod keys;
+mod members;
 mod plans;
+mod reviews;
 mod subscriptions;
 mod verify;
 mod webhooks;
@@ -31,6 +34,9 @@ pub(crate) fn all()
         ("Webhooks", webhooks::operations()?),
         ("API keys", keys::operations()?),
         ("Applications", applications::operations()?),
+        ("Members", members::operations()?),
+        ("Reviews", reviews::operations()?),
+        ("Audit log", audits::operations()?),
     ])
 }
 

@@ -12,6 +12,7 @@ use tidegate_proto::admin::v1::{
     TransferSubscriptionRequest, UpdateSubscriptionRequest,
 };
 use tidegate_wire::problem::Problem;
+use tonic::Code;
 
 use super::{
     OfApi, Operations,
@@ -344,7 +345,7 @@ async fn create(
     caller: Caller,
     input: Input<OfApi, Nothing, NewSubscription>,
 ) -> Result<Created<Subscription>, Problem> {
-    let request = CreateSubscriptionRequest {
+    let mut request = CreateSubscriptionRequest {
         environment: caller.environment.clone(),
         api: input.path.api_id,
         plan: input.body.plan_id,
@@ -352,12 +353,20 @@ async fn create(
         api_key: input.body.custom_api_key.unwrap_or_default(),
         metadata: input.body.metadata,
         consumer_configuration: ConsumerConfiguration::to_field(input.body.consumer_configuration),
-        // As in Gravitee: a caller who may subscribe applications to an API may also accept subscriptions to it.
+        // As in Gravitee: a subscription that the API's own team creates needs no approval.
         accept: true,
         idempotency_key: caller.idempotency_key.clone(),
         ..CreateSubscriptionRequest::default()
     };
-    let created = caller.subscriptions().create_subscription(request).await?;
+    let mut subscriptions = caller.subscriptions();
+    let created = match subscriptions.create_subscription(request.clone()).await {
+        // A member of the application may subscribe it, but not accept the subscription.
+        Err(status) if status.code() == Code::PermissionDenied => {
+            request.accept = false;
+            subscriptions.create_subscription(request).await
+        }
+        result => result,
+    }?;
     Ok(Created(created.into_inner().into()))
 }
 

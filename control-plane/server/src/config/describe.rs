@@ -88,7 +88,7 @@ impl Config {
         if let Some(domains) = &self.restricted_domains {
             line("restricted-domains", format!("{:?}", domains.to_string()));
         }
-        text + &self.describe_notifications() + &self.describe_export()
+        text + &self.access.describe() + &self.describe_notifications() + &self.describe_export()
     }
 
     fn describe_notifications(&self) -> String {

@@ -2,6 +2,7 @@
 //!
 //! Precedence: flag, then `TIDEGATE_…` variable, then TOML file, then the default defined here.
 
+mod access;
 mod describe;
 mod error;
 mod join;

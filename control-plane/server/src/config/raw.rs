@@ -128,6 +128,23 @@ pub(crate) struct RawConfig {
     /// get the first. Use the same value on all nodes.
     #[arg(long, env = "TIDEGATE_RESTRICTED_DOMAINS", value_name = "DOMAINS")]
     pub restricted_domains: Option<String>,
+    /// How long audit records are kept, such as `90d`; 365 days by default, and `0` turns the log off. Use the same
+    /// value on all nodes.
+    #[arg(long, env = "TIDEGATE_AUDIT_RETENTION", value_name = "DURATION")]
+    pub audit_retention: Option<String>,
+    /// Size of the audit log above which its oldest records are deleted earlier; 256 by default. Use the same value on
+    /// all nodes.
+    #[arg(long, env = "TIDEGATE_AUDIT_MAX_MIB", value_name = "MIB")]
+    pub audit_max_mib: Option<u32>,
+    /// Login attempts per minute for one user name on this node; 10 by default. A client address gets ten times as many.
+    #[arg(long, env = "TIDEGATE_LOGIN_RATE_LIMIT", value_name = "N")]
+    pub login_rate_limit: Option<u32>,
+    /// Admin calls per second of one user or token on this node; no limit by default, or with `0`.
+    #[arg(long, env = "TIDEGATE_ADMIN_RATE_LIMIT", value_name = "N")]
+    pub admin_rate_limit: Option<u32>,
+    /// The OpenID provider; only in a file.
+    #[arg(skip)]
+    pub oidc: Option<super::access::RawOidc>,
     /// Format of log lines on standard error: `text` or `json`.
     #[arg(long, env = "TIDEGATE_LOG_FORMAT", value_name = "FORMAT")]
     pub log_format: Option<String>,
@@ -174,6 +191,11 @@ impl RawConfig {
             smtp_from: self.smtp_from.or(fallback.smtp_from),
             smtp_ca_file: self.smtp_ca_file.or(fallback.smtp_ca_file),
             restricted_domains: self.restricted_domains.or(fallback.restricted_domains),
+            audit_retention: self.audit_retention.or(fallback.audit_retention),
+            audit_max_mib: self.audit_max_mib.or(fallback.audit_max_mib),
+            login_rate_limit: self.login_rate_limit.or(fallback.login_rate_limit),
+            admin_rate_limit: self.admin_rate_limit.or(fallback.admin_rate_limit),
+            oidc: self.oidc.or(fallback.oidc),
             log_format: self.log_format.or(fallback.log_format),
             opentelemetry: self.opentelemetry.or(fallback.opentelemetry),
         }

@@ -7,7 +7,7 @@ use tidegate_control_distribution::dynamic_values::EgressConfig;
 use tidegate_rest::Origins;
 use tidegate_telemetry::LogFormat;
 
-use super::{join::JoinSource, peers::Peer};
+use super::{access::Access, join::JoinSource, peers::Peer};
 
 /// Timing profile of the consensus protocol.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -85,6 +85,7 @@ pub(crate) struct Config {
     pub notifications: tidegate_control_notify::Settings,
     /// Domains that API hosts are restricted to.
     pub restricted_domains: Option<Arc<RestrictedDomains>>,
+    pub access: Access,
     /// Free space below which writes are rejected.
     pub disk_reserve_mib: u64,
     /// Maximum number of edges served at a time.

@@ -226,7 +226,12 @@ fn description_round_trips() {
         restricted_domains: Some("api.example.com, example.org:8443".to_owned()),
         log_format: Some("json".to_owned()),
         webhook_allowed_networks: Some("10.1.0.0/16, ::1".to_owned()),
+        audit_retention: Some("400d".to_owned()),
+        audit_max_mib: Some(7),
+        login_rate_limit: Some(3),
+        admin_rate_limit: Some(50),
         // Shown only as comments: they have credentials.
+        oidc: None,
         smtp_url: None,
         smtp_from: None,
         smtp_ca_file: None,
@@ -258,4 +263,25 @@ fn description_hides_secrets() {
         text.contains("# join") && text.contains("# system-proxy"),
         "{text}"
     );
+}
+
+#[test]
+fn access_errors_name_the_setting() {
+    let oidc = "[oidc]\nclient-id = 'a'\n";
+    for (text, setting) in [
+        ("audit-retention = 'long'".to_owned(), "audit-retention"),
+        ("audit-max-mib = 0".to_owned(), "audit-max-mib"),
+        ("login-rate-limit = 0".to_owned(), "login-rate-limit"),
+        (
+            format!("{oidc}issuer = 'http://example.com'"),
+            "oidc.issuer",
+        ),
+        (
+            format!("{oidc}issuer = 'https://example.com'\nscopes = ['a b']"),
+            "oidc.scopes",
+        ),
+    ] {
+        let error = Config::validate(&parse_settings(&text, LISTS).unwrap()).unwrap_err();
+        assert!(error.to_string().starts_with(setting), "{error}");
+    }
 }

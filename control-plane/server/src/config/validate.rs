@@ -12,6 +12,7 @@ use tidegate_control_distribution::dynamic_values::{EgressConfig, InvalidProxy, 
 use tidegate_telemetry::LogFormat;
 
 use super::{
+    access::Access,
     error::ConfigError,
     join::JoinSource,
     peers::{self, PeersError},
@@ -87,6 +88,7 @@ impl Config {
             },
             notifications: super::notifications::settings(raw)?,
             restricted_domains: domains(raw.restricted_domains.as_deref())?,
+            access: Access::validate(raw)?,
             disk_reserve_mib: raw.disk_reserve_mib.unwrap_or(DISK_RESERVE_MIB),
             edges_max: edges_max(raw.edges_max)?,
             opentelemetry: raw

@@ -8,7 +8,7 @@ use std::{
 use anyhow::Context as _;
 use tidegate_consensus::Consensus;
 use tidegate_control_auth::{
-    AuthLayer, Authenticator,
+    AuthLayer, Authenticator, RateLimit,
     keys::PropertyKeys,
     tls::{self, Port},
 };
@@ -240,9 +240,14 @@ impl Node {
             exporter.export_metrics(move || sources.collect().map(Arc::new));
         }
         let services = self.services(live, calls, drain).await?;
+        let rate_limit = self
+            .config
+            .access
+            .admin_rate_limit
+            .map(|limit| Arc::new(RateLimit::per_second(limit, "calls")));
         // One layer per port, so that health checks on the REST port succeed however busy the gRPC
         // port is.
-        let auth_layer = || AuthLayer::new(authenticator.clone());
+        let auth_layer = || AuthLayer::new(authenticator.clone(), rate_limit.clone());
         let rest = self.serve_rest(rest, auth_layer().layer(services.clone()), metrics, drain)?;
         let grpc = ports::server()
             .layer(auth_layer())

@@ -99,6 +99,9 @@ impl Node {
             last_seen,
             restricted_domains: config.restricted_domains.clone(),
             tracer,
+            audit: config.access.audit,
+            login_rate_limit: config.access.login_rate_limit,
+            oidc: config.access.oidc_login()?,
         };
         Ok(tidegate_control_admin::routes(admin, calls, tasks)
             .add_service(sync::service(parts, tasks))

@@ -4,9 +4,11 @@ use std::slice;
 
 use super::{Collection, NamedRecord};
 use crate::{
-    ApplicationRecord, AssetKind, AssetRecord, DocumentRecord, Op, ResourceKind,
-    key::Index,
+    ApplicationRecord, AssetKind, AssetRecord, DocumentRecord, Op, Page, ReadError, Resource,
+    ResourceKind, StateReader, Table,
+    key::{self, Index},
     op::{DeleteApplication, DeleteAsset, DeleteDocument, PutApplication, PutAsset, PutDocument},
+    query,
 };
 
 /// The documents of one kind. All such kinds share one record type and two operations.
@@ -18,6 +20,27 @@ pub struct Documents<'a> {
     pub level: u32,
     /// Whether the documents belong to the cluster instead of an environment.
     pub is_global: bool,
+}
+
+impl Documents<'_> {
+    /// Lists the documents that the resource with the key `owner` owns, by ID, after the ID `after`.
+    ///
+    /// # Errors
+    /// When the state cannot be read.
+    pub fn owned_by(
+        self,
+        reader: &dyn StateReader,
+        environment: &str,
+        owner: &[u8],
+        after: Option<&str>,
+        limit: usize,
+    ) -> Result<Page<Resource<DocumentRecord>>, ReadError> {
+        let prefix = [key::owned_prefix(owner), self.resource_key(environment, "")].concat();
+        query::page_of(reader, Table::Index, &prefix.into(), after, limit)?.map(|id, _| {
+            let missing = || ReadError::corrupt(Table::Index, "an owned document is missing");
+            self.get(reader, environment, id)?.ok_or_else(missing)
+        })
+    }
 }
 
 impl Collection for Documents<'_> {

@@ -1,5 +1,7 @@
 //! The collection traits, and their reads.
 
+use bytes::Bytes;
+
 use crate::{
     Op, Page, Precondition, ReadError, Resource, StateReader, Table,
     key::{self, Index},
@@ -47,6 +49,15 @@ pub trait Collection: Copy {
     /// Returns the environment under which the resources are stored: empty for a kind that is global.
     fn scope(self, environment: &str) -> &str {
         environment
+    }
+
+    /// Returns the key under which a resource is stored.
+    fn resource_key(self, environment: &str, id: &str) -> Bytes {
+        key::resource(
+            Self::Record::KIND,
+            self.scope(environment),
+            &self.qualify(id),
+        )
     }
 
     /// Returns the precondition that a resource is at `revision`; 0 if it must not exist.

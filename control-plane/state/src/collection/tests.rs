@@ -74,6 +74,7 @@ impl Node {
 
 fn record(id: &str, name: &str, keys: &[&str]) -> DocumentRecord {
     DocumentRecord {
+        owners: Vec::new(),
         id: id.into(),
         name: name.into(),
         keys: keys.iter().copied().map(String::from).collect(),

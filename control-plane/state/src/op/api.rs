@@ -7,7 +7,7 @@ use crate::{
     bounds::SCAN_PAGE,
     code,
     key::{self, Index},
-    op::{asset, deployment, fallback, feed, live, subscription},
+    op::{asset, deployment, fallback, feed, live, ownership, subscription},
     rejection::{NAME_BYTES_MAX, OpError, check_id, check_text, reject},
     txn_overlay::TxnOverlay,
 };
@@ -116,6 +116,7 @@ pub(super) fn delete(overlay: &mut TxnOverlay<'_>, op: &DeleteApi) -> Result<(),
     if !record.claims.is_empty() {
         overlay.put_record(environment, "", &())?;
     }
+    ownership::delete_owned(overlay, &key::resource(ResourceKind::Api, environment, id))?;
     overlay.delete_record(ResourceKind::Api, environment, id);
     overlay.changed(ResourceKind::Api, environment, id, &record.name, true);
     Ok(())

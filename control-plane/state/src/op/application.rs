@@ -1,10 +1,10 @@
 //! Applications: the consumers of APIs.
 
 use crate::{
-    ApplicationRecord, Applications, code,
+    ApplicationRecord, Applications, Collection as _, code,
     collection::write::{self, Rules},
     key::Index,
-    op::subscription,
+    op::{ownership, subscription},
     rejection::OpError,
     txn_overlay::TxnOverlay,
 };
@@ -53,6 +53,7 @@ impl Rules for Applications {
         environment: &str,
         record: &ApplicationRecord,
     ) -> Result<(), OpError> {
+        ownership::delete_owned(overlay, &self.resource_key(environment, &record.id))?;
         let list = Index::SubscriptionByApplication;
         Ok(subscription::remove_all(
             overlay,

@@ -4,6 +4,7 @@ use super::{
     api::{self, DeleteApi, PutApi},
     application::{self, DeleteApplication, PutApplication},
     asset::{self, DeleteAsset, DeployAsset, PutAsset, WithdrawAsset},
+    audit::{self, AppendAudit},
     authority::{self, PutAuthority, PutSigningKey},
     cluster::{self, PutCluster, PutKeyset, SetFeatureLevel},
     deployment::{self, Deploy, SetApiState},
@@ -132,6 +133,9 @@ pub enum Op {
     /// Deletes a document of any kind.
     #[prost(message, tag = "51")]
     DeleteDocument(DeleteDocument),
+    /// Adds records to the audit log.
+    #[prost(message, tag = "52")]
+    AppendAudit(AppendAudit),
 }
 
 macro_rules! into_op {
@@ -181,6 +185,7 @@ into_op!(
     SetHighWaterMarks,
     PutDocument,
     DeleteDocument,
+    AppendAudit,
 );
 
 /// Wraps one operation, since protobuf cannot repeat a oneof.
@@ -188,7 +193,7 @@ into_op!(
 pub(crate) struct OpEnvelope {
     #[prost(
         oneof = "Op",
-        tags = "1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25, 26, 27, 30, 31, 32, 33, 40, 41, 45, 50, 51"
+        tags = "1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25, 26, 27, 30, 31, 32, 33, 40, 41, 45, 50, 51, 52"
     )]
     pub(crate) kind: Option<Op>,
 }
@@ -232,5 +237,6 @@ pub(crate) fn run(overlay: &mut TxnOverlay<'_>, op: &Op) -> Result<(), OpError> 
         Op::SetHighWaterMarks(op) => quota::set_marks(overlay, op),
         Op::PutDocument(op) => document::put(overlay, op),
         Op::DeleteDocument(op) => document::delete(overlay, op),
+        Op::AppendAudit(op) => Ok(audit::append(overlay, op)?),
     }
 }

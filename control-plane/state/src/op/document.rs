@@ -3,9 +3,10 @@
 use bytes::Bytes;
 
 use crate::{
-    Documents, code,
+    Collection as _, Documents, code,
     collection::write::{self, Rules},
     level,
+    op::ownership,
     rejection::{OpError, check_id, reject},
     txn_overlay::TxnOverlay,
 };
@@ -30,6 +31,10 @@ pub struct DocumentRecord {
     /// The content. The rules never parse it, so a kind can gain fields without a new feature level.
     #[prost(bytes = "bytes", tag = "4")]
     pub document: Bytes,
+    /// [Keys](crate::key::resource) of APIs, applications and documents. Each must exist, and the
+    /// document is deleted with any of them.
+    #[prost(bytes = "bytes", repeated, tag = "5")]
+    pub owners: Vec<Bytes>,
 }
 
 /// Creates or replaces a document.
@@ -65,6 +70,18 @@ pub struct DeleteDocument {
 
 impl Rules for Documents<'_> {
     const KEY_FIELD: &'static str = "record.keys";
+
+    fn on_delete(
+        self,
+        overlay: &mut TxnOverlay<'_>,
+        environment: &str,
+        record: &DocumentRecord,
+    ) -> Result<(), OpError> {
+        let key = self.resource_key(environment, &record.id);
+        // First, so that documents which own each other are deleted once.
+        ownership::reindex(overlay, &key, &record.owners, &[]);
+        ownership::delete_owned(overlay, &key)
+    }
 }
 
 pub(super) fn put(overlay: &mut TxnOverlay<'_>, op: &PutDocument) -> Result<(), OpError> {
@@ -73,6 +90,15 @@ pub(super) fn put(overlay: &mut TxnOverlay<'_>, op: &PutDocument) -> Result<(), 
         let message = format!("expected at most {KEYS_MAX} keys");
         return Err(reject(code::LIMIT, "record.keys", message));
     }
+    if op.record.owners.len() > KEYS_MAX {
+        let message = format!("expected at most {KEYS_MAX} owners");
+        return Err(reject(code::LIMIT, "record.owners", message));
+    }
+    ownership::require_owners(overlay, &op.record.owners)?;
+    let before = documents.get(overlay.state(), &op.environment, &op.record.id)?;
+    let before = before.map(|before| before.value.owners).unwrap_or_default();
+    let key = documents.resource_key(&op.environment, &op.record.id);
+    ownership::reindex(overlay, &key, &before, &op.record.owners);
     write::put(overlay, documents, &op.environment, &op.record)
 }
 

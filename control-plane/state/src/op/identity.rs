@@ -126,7 +126,7 @@ fn identity_id(
             "name",
             "nodes cannot choose their name",
         )),
-        Role::Admin | Role::Viewer | Role::Unspecified => {
+        Role::Admin | Role::Viewer | Role::User | Role::Unspecified => {
             let message = stored_message::WRONG_TOKEN_KIND;
             Err(reject(code::TOKEN_UNFIT, "token_id", message))
         }

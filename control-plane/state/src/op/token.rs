@@ -1,8 +1,10 @@
 //! Bearer tokens.
 
+use bytes::Bytes;
+
 use crate::{
-    ResourceKind, Role, TokenRecord, code,
-    key::Index,
+    ResourceKind, Role, Table, TokenRecord, code,
+    key::{self, Index},
     rejection::{NAME_BYTES_MAX, OpError, check_hash, check_id, check_text, reject},
     txn_overlay::{TxnOverlay, stored_hash},
 };
@@ -44,6 +46,10 @@ pub(super) fn put(overlay: &mut TxnOverlay<'_>, op: &PutToken) -> Result<(), OpE
         )
     })?;
     let before = overlay.record::<TokenRecord>("", &record.id)?;
+    if let Some(before) = &before {
+        list_for_user(overlay, &before.value, false);
+    }
+    list_for_user(overlay, record, true);
     let before = before
         .map(|before| secret_index(&before.value))
         .transpose()?;
@@ -65,12 +71,20 @@ pub(super) fn delete(overlay: &mut TxnOverlay<'_>, op: &DeleteToken) -> Result<(
         [&secret_index(&before.value)?],
         [],
     );
+    list_for_user(overlay, &before.value, false);
     overlay.delete_record(ResourceKind::Token, "", &op.id);
     overlay.changed(ResourceKind::Token, "", &op.id, &before.value.name, true);
     Ok(())
 }
 
+fn list_for_user(overlay: &mut TxnOverlay<'_>, token: &TokenRecord, is_listed: bool) {
+    if !token.user.is_empty() {
+        let entry = key::index_member(Index::TokenUser, "", &token.user, &token.id);
+        overlay.write(Table::Index, entry, is_listed.then(Bytes::new));
+    }
+}
+
 fn secret_index(record: &TokenRecord) -> Result<String, OpError> {
-    let hash = stored_hash(crate::Table::Resource, &record.secret_hash)?;
+    let hash = stored_hash(Table::Resource, &record.secret_hash)?;
     Ok(blake3::Hash::from(hash).to_hex().to_string())
 }

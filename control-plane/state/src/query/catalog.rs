@@ -326,3 +326,19 @@ pub fn tokens(
 ) -> Result<Page<Resource<TokenRecord>>, ReadError> {
     resources(reader, "", after, limit)
 }
+
+/// Lists the tokens of a user by ID, up to [`PAGE_MAX`](super::PAGE_MAX).
+///
+/// # Errors
+/// When the state cannot be read.
+pub fn tokens_of_user(
+    reader: &dyn StateReader,
+    user: &str,
+) -> Result<Vec<Resource<TokenRecord>>, ReadError> {
+    let prefix = key::index_member(Index::TokenUser, "", user, "");
+    let listed = page_of(reader, Table::Index, &prefix, None, super::PAGE_MAX)?;
+    let missing = || ReadError::corrupt(Table::Index, "a listed token is missing");
+    Ok(listed
+        .map(|id, _| token(reader, id)?.ok_or_else(missing))?
+        .items)
+}

@@ -17,7 +17,7 @@ pub use catalog::{
     environment, environments, holder_of_claim, subscription, subscription_by_key_hash,
     subscription_by_key_id, subscriptions, subscriptions_between, subscriptions_of_api,
     subscriptions_of_application, subscriptions_of_key, token, token_by_secret_hash, tokens,
-    webhook_subscriptions,
+    tokens_of_user, webhook_subscriptions,
 };
 pub use event::{EventCursor, events, events_pruned_to};
 pub use identity::{authorities, identities, identity, signing_key};

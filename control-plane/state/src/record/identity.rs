@@ -16,6 +16,8 @@ pub enum Role {
     Edge = 3,
     /// Only lets control-plane nodes join.
     Node = 4,
+    /// Acts as a user. Needs [`level::USERS`](crate::level::USERS).
+    User = 5,
 }
 
 /// A bearer token without its secret.
@@ -54,6 +56,12 @@ pub struct TokenRecord {
     /// For edges: whether they may act as relays. Needs [`level::RELAYS`](crate::level::RELAYS).
     #[prost(bool, tag = "11")]
     pub relays: bool,
+    /// For [`Role::User`]: the user.
+    #[prost(string, tag = "12")]
+    pub user: String,
+    /// Whether a login has created it.
+    #[prost(bool, tag = "13")]
+    pub is_session: bool,
 }
 
 /// An edge or node that has joined. Its permissions were copied from its token.

@@ -5,6 +5,7 @@
 
 #![warn(missing_docs)]
 
+pub mod access;
 mod address;
 pub mod api;
 pub mod asset;

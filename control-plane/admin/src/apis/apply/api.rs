@@ -1,6 +1,7 @@
 //! Adds one API document to a batch: its draft and its deployment.
 
 use serde_json::Value;
+use tidegate_control_access::Target;
 use tidegate_model::{Notice, Violation, document::ApiDocument};
 use tidegate_proto::admin::v1::{ApplyMode, ApplyResult, apply_result::Outcome};
 use tidegate_state::{ApiRecord, Op, Resource, ResourceKind};
@@ -15,7 +16,9 @@ use crate::{
         history::unified_diff,
         render,
     },
-    etag, lookup, mint,
+    etag, lookup,
+    members::Import,
+    mint,
 };
 
 /// The desired state of an API, with its stored version.
@@ -25,6 +28,7 @@ struct DesiredApi {
     /// The document, with all IDs assigned.
     document: Value,
     started: bool,
+    members: Import,
     notices: Vec<Notice>,
 }
 
@@ -90,6 +94,7 @@ impl<'a> Batch<'a> {
                 return Ok(None);
             }
         };
+        self.require_access(api, stored.as_ref())?;
         let seed = format!("{}/{index}", self.parsed.seed);
         let id = match (&stored, &api.id) {
             (Some(stored), _) => stored.value.id.clone(),
@@ -111,14 +116,15 @@ impl<'a> Batch<'a> {
             .map(|stored| lookup::document(&stored.value))
             .transpose()?;
         self.check_mode(api, stored.as_ref(), before.as_ref())?;
-        let (document, warnings) = match self.prepare(api, &id, &seed, before.as_ref())? {
+        let (canonical, members) = self.take_members(api, before.as_ref())?;
+        let (document, warnings) = match self.prepare(canonical, &id, &seed, before.as_ref())? {
             Ok(prepared) => prepared,
             Err(violations) => {
                 self.violations.extend(violations);
                 return Ok(None);
             }
         };
-        let mut notices = [api.notices.as_slice(), &warnings].concat();
+        let mut notices = [api.notices.as_slice(), &warnings, &members.notices].concat();
         // In create mode an API is started by a separate call, whatever the document says.
         let creates = self.parsed.mode == ApplyMode::Create;
         let started = match (api.desired_started.filter(|_| !creates), &stored) {
@@ -143,6 +149,7 @@ impl<'a> Batch<'a> {
             before,
             document,
             started,
+            members,
             notices,
         }))
     }
@@ -172,15 +179,31 @@ impl<'a> Batch<'a> {
             draft::put(&mut self.write, environment, checked, revision);
         }
         let deploys = self.add_deployment(checked, stored, unchanged)?;
+        let target = Target::api(&self.parsed.environment, id);
+        let members = desired.members.apply(
+            self.state,
+            self.principal,
+            &target,
+            stored.is_none(),
+            &mut self.write,
+        )?;
         let outcome = match stored {
             None => Outcome::Created,
-            Some(stored) if unchanged && stored.value.started == checked.record.started => {
+            Some(stored)
+                if unchanged
+                    && members.is_empty()
+                    && stored.value.started == checked.record.started =>
+            {
                 Outcome::Unchanged
             }
             Some(_) => Outcome::Updated,
         };
         let diff = match self.parsed.dry_run {
-            true => desired.diff(checked, source),
+            true => members
+                .iter()
+                .fold(desired.diff(checked, source), |diff, change| {
+                    diff + "# " + change + "\n"
+                }),
             false => String::new(),
         };
         let notices = desired.notices.iter().chain(&checked.notices);

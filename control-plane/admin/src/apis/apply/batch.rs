@@ -5,6 +5,7 @@ use std::{
     collections::{BTreeMap, BTreeSet},
 };
 
+use tidegate_control_access::Principal;
 use tidegate_model::{
     Violation,
     document::{SourceDocument, unsupported},
@@ -51,10 +52,13 @@ impl DeployOutcome {
 /// the same and adds diffs.
 pub(in crate::apis) fn prepare(
     state: &dyn StateReader,
+    principal: &Principal<'_>,
     parsed: &ParsedApply,
 ) -> Result<PreparedWrite, AdminError> {
     lookup::environment(state, &parsed.environment)?;
-    let mut batch = Batch::new(state, parsed);
+    let mut batch = Batch::new(state, principal, parsed);
+    // APIs may refer to the groups and roles of the same request.
+    batch.add_global(state)?;
     batch.prune_apis()?;
     let pruned = dry_run::after(state, &batch.write)?;
     let mut batch = Batch {
@@ -86,6 +90,8 @@ pub(in crate::apis) fn prepare(
 
 pub(super) struct Batch<'a> {
     pub(super) state: &'a dyn StateReader,
+    /// The caller's rights before the request.
+    pub(super) principal: &'a Principal<'a>,
     pub(super) parsed: &'a ParsedApply,
     pub(super) write: PreparedWrite,
     /// Results with their document index: assets are processed first, but reported in document
@@ -107,9 +113,14 @@ pub(super) struct Batch<'a> {
 }
 
 impl<'a> Batch<'a> {
-    fn new(state: &'a dyn StateReader, parsed: &'a ParsedApply) -> Self {
+    fn new(
+        state: &'a dyn StateReader,
+        principal: &'a Principal<'a>,
+        parsed: &'a ParsedApply,
+    ) -> Self {
         Self {
             state,
+            principal,
             parsed,
             write: PreparedWrite::default(),
             results: Vec::new(),
@@ -187,10 +198,10 @@ impl<'a> Batch<'a> {
             SourceDocument::Application(application) => {
                 self.add_resource(index, source, Applications, application)?;
             }
-            SourceDocument::Manifest(manifest) => self.add_manifest(index, source, manifest),
-            // Resources are inlined into the APIs that refer to them; subscriptions are processed
-            // last.
-            SourceDocument::Resource(_) | SourceDocument::Subscription(_) => {}
+            // Resources are inlined into the APIs that refer to them; the others have their own steps.
+            SourceDocument::Resource(_)
+            | SourceDocument::Subscription(_)
+            | SourceDocument::Manifest(_) => {}
             SourceDocument::LeftOut { kind, name, notice } => {
                 let result = ApplyResult {
                     kind: kind.clone(),

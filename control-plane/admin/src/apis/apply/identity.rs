@@ -4,8 +4,10 @@
 use std::collections::BTreeSet;
 
 use serde_json::Value;
+use tidegate_control_access::AccessError;
 use tidegate_model::{
     ApiId, Notice, Violation,
+    access::Action,
     deployment::{Difference, differences},
     document::{ApiDocument, set_manager},
 };
@@ -22,7 +24,9 @@ use super::{
     properties,
     request::ParsedApply,
 };
-use crate::{AdminError, EditConflict, etag, lookup, mint};
+use crate::{
+    AdminError, EditConflict, authorization::require_api, etag, lookup, members::Import, mint,
+};
 
 /// Maximum number of changes listed in a conflict.
 const CHANGES_MAX: usize = 20;
@@ -80,19 +84,71 @@ impl Batch<'_> {
         }
     }
 
-    /// Returns the document to store and its notices: with preserved fields, manager and IDs added,
-    /// and properties sealed.
-    pub(super) fn prepare(
+    /// Requires the rights without which errors and diffs would reveal the API that a document
+    /// replaces or copies. The operations are checked later.
+    pub(super) fn require_access(
         &self,
         api: &ApiDocument,
+        stored: Option<&Resource<ApiRecord>>,
+    ) -> Result<(), AdminError> {
+        let ParsedApply {
+            environment,
+            copied_from,
+            mode,
+            ..
+        } = self.parsed;
+        let replaced =
+            stored.map(|stored| (&stored.value.id, api.id.as_ref().unwrap_or(&api.name)));
+        for (id, name) in replaced
+            .into_iter()
+            .chain((!copied_from.is_empty()).then_some((copied_from, copied_from)))
+        {
+            let rights =
+                require_api(self.principal, environment, id, name).map_err(
+                    |error| match error {
+                        AdminError::NotFound { .. } if *mode != ApplyMode::Update => {
+                            AccessError::Denied(format!(
+                                "API {name:?} exists, and you are not a member of it"
+                            ))
+                            .into()
+                        }
+                        error => error,
+                    },
+                )?;
+            rights.require("DEFINITION", Action::Update)?;
+            rights.require("GATEWAY_DEFINITION", Action::Read)?;
+        }
+        Ok(())
+    }
+
+    /// Returns a document with its preserved fields, and without the entries that become memberships.
+    pub(super) fn take_members(
+        &self,
+        api: &ApiDocument,
+        before: Option<&Value>,
+    ) -> Result<(Value, Import), AdminError> {
+        let mut canonical = api.canonical.clone();
+        let replaced = before.filter(|_| self.parsed.mode == ApplyMode::Update);
+        if let Some(fields) = canonical.as_object_mut().filter(|_| replaced.is_some()) {
+            fields.shift_remove("members");
+        }
+        let members = Import::take(self.state, &mut canonical, before)?;
+        Ok((
+            replaced
+                .map(|before| updated(&canonical, before))
+                .unwrap_or(canonical),
+            members,
+        ))
+    }
+
+    /// Returns the document to store and its notices: with manager and IDs added, and properties sealed.
+    pub(super) fn prepare(
+        &self,
+        mut canonical: Value,
         id: &str,
         seed: &str,
         before: Option<&Value>,
     ) -> Result<Prepared, AdminError> {
-        let mut canonical = match (self.parsed.mode, before) {
-            (ApplyMode::Update, Some(before)) => updated(&api.canonical, before),
-            _ => api.canonical.clone(),
-        };
         if let Err(violation) = set_manager(&mut canonical, before, &self.parsed.managed_by) {
             return Ok(Err(vec![violation]));
         }

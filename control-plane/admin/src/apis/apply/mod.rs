@@ -18,6 +18,6 @@ mod subscription_documents;
 pub(crate) use self::batch::DeployOutcome;
 pub(super) use self::{
     batch::prepare,
-    request::parse,
+    request::{ParsedApply, parse},
     response::{complete, updated_applications},
 };

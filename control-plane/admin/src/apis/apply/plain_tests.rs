@@ -72,7 +72,11 @@ impl Cluster {
     fn decide(&self, request: &ApplyRequest) -> Result<PreparedWrite, AdminError> {
         let key = SealingKey::new(&[7; 32]).unwrap();
         let parsed = parse(ENV.into(), key, request, self.index.to_string())?;
-        prepare(&self.state, &parsed)
+        prepare(
+            &self.state,
+            &tidegate_control_access::Principal::unrestricted(&self.state),
+            &parsed,
+        )
     }
 
     fn apply(&mut self, request: &ApplyRequest) -> Result<Vec<ApplyResult>, AdminError> {

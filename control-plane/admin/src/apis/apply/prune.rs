@@ -56,11 +56,15 @@ impl Batch<'_> {
             return Ok(());
         };
         let is_managed = manager_filter(&parsed.managed_by);
+        let visible = self.principal.visible_apis(environment, "DEFINITION")?;
         let mut pruned = Vec::new();
         page::for_each(
             |after| query::apis(self.state, environment, after, PAGE),
             |api| {
-                if !described_ids.contains(&api.value.id) && is_managed(&api.value.document) {
+                if visible.contains(&api.value.id)
+                    && !described_ids.contains(&api.value.id)
+                    && is_managed(&api.value.document)
+                {
                     pruned.push(api);
                 }
             },

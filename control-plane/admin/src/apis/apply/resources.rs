@@ -3,9 +3,9 @@
 
 use tidegate_model::{
     Violation,
-    document::{Manifest, PlainDocument},
+    document::{Manifest, PlainDocument, SourceDocument},
 };
-use tidegate_state::StateReader;
+use tidegate_state::{Overlay, StateReader};
 
 use super::{batch::Batch, dry_run, request::ParsedApply};
 use crate::{
@@ -59,54 +59,77 @@ impl Batch<'_> {
         self.record(index, source, kind, applied)
     }
 
-    /// Validates a manifest of a plain kind, and keeps it for [`Batch::add_plain`].
-    pub(super) fn add_manifest(&mut self, index: usize, source: &str, manifest: &Manifest) {
-        let Some(kind) = plain_kinds().find(|kind| kind.manifest_kind() == manifest.kind) else {
-            self.violations.push(manifest.unsupported());
-            return;
-        };
-        match kind.0.definition().read(manifest) {
-            Ok(document) => self.pending.push(Pending {
+    /// Validates the manifests of plain kinds, and stores those of global kinds.
+    pub(super) fn add_global(&mut self, stored: &dyn StateReader) -> Result<(), AdminError> {
+        for (index, (source, document)) in self.parsed.documents.iter().enumerate() {
+            if let SourceDocument::Manifest(manifest) = document {
+                self.read_manifest(index, source, manifest);
+            }
+        }
+        let global: Vec<_> = self
+            .pending
+            .extract_if(.., |next| next.kind.0.is_global())
+            .collect();
+        self.store_plain(&mut Overlay::new(stored), &global)
+    }
+
+    fn read_manifest(&mut self, index: usize, source: &str, manifest: &Manifest) {
+        let kind = plain_kinds().find(|kind| kind.manifest_kind() == manifest.kind);
+        let read = kind
+            .ok_or_else(|| vec![manifest.unsupported()])
+            .and_then(|kind| Ok((kind, kind.0.definition().read(manifest)?)));
+        match read {
+            Ok((kind, document)) => self.pending.push(Pending {
                 index,
                 source: source.to_owned(),
                 kind,
                 document,
             }),
-            Err(violations) => self.violations.extend(violations),
+            Err(violations) => self
+                .violations
+                .extend(violations.into_iter().map(|found| found.in_source(source))),
         }
     }
 
-    /// Stores and prunes plain kinds. `stored` is the state before the request.
-    ///
-    /// Each step is prepared on the state that the earlier ones leave, so hooks see the other
-    /// resources of the request.
+    /// Stores and prunes the plain kinds of the environment. `stored` is the state before the request.
     pub(super) fn add_plain(&mut self, stored: &dyn StateReader) -> Result<(), AdminError> {
-        let parsed = self.parsed;
         let pending = std::mem::take(&mut self.pending);
-        let prunes = parsed.prunable.is_some() && plain_kinds().next().is_some();
-        if (pending.is_empty() && !prunes) || !self.violations.is_empty() {
+        if (pending.is_empty() && self.parsed.prunable.is_none()) || !self.violations.is_empty() {
             return Ok(());
         }
         let mut after = dry_run::after(stored, &self.write)?;
+        self.store_plain(&mut after, &pending)?;
+        for kind in plain_kinds().rev().filter(|kind| !kind.0.is_global()) {
+            for resource in self.undescribed(&after, kind)? {
+                let write = self.prune(&after, kind, &resource)?;
+                dry_run::merge(&mut after, &mut self.write, write)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Prepares each document on the state that the earlier ones leave, so hooks see the other
+    /// resources of the request.
+    fn store_plain(
+        &mut self,
+        after: &mut Overlay<&dyn StateReader>,
+        pending: &[Pending],
+    ) -> Result<(), AdminError> {
         for kind in plain_kinds() {
             for next in pending
                 .iter()
                 .filter(|next| next.kind.name() == kind.name())
             {
                 let mut write = PreparedWrite::default();
-                let applied = parsed.apply(&after, &mut write, next.index, kind, &next.document);
+                let applied =
+                    self.parsed
+                        .apply(after, &mut write, next.index, kind, &next.document);
                 if self
                     .record(next.index, &next.source, kind, applied)?
                     .is_some()
                 {
-                    dry_run::merge(&mut after, &mut self.write, write)?;
+                    dry_run::merge(after, &mut self.write, write)?;
                 }
-            }
-        }
-        for kind in plain_kinds().rev() {
-            for resource in self.undescribed(&after, kind)? {
-                let write = self.prune(&after, kind, &resource)?;
-                dry_run::merge(&mut after, &mut self.write, write)?;
             }
         }
         Ok(())

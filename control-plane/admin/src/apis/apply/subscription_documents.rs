@@ -1,13 +1,14 @@
 //! Applies subscription documents, which may refer to APIs of the same request.
 
+use tidegate_control_access::AccessError;
 use tidegate_model::{Violation, document::SourceDocument};
-use tidegate_state::StateReader;
+use tidegate_state::{StateReader, query};
 
 use super::{
     batch::{Batch, DeployOutcome},
     dry_run,
 };
-use crate::{AdminError, subscriptions};
+use crate::{AdminError, authorization::visibility, subscriptions};
 
 impl Batch<'_> {
     /// Adds subscriptions, on the state that results from the rest of the request. `stored` is the
@@ -30,6 +31,21 @@ impl Batch<'_> {
             let seed = format!("{}/{index}", parsed.seed);
             match subscriptions::declare(&after, &parsed.environment, document, seed) {
                 Ok((result, write)) => {
+                    // An unchanged subscription has no operation that would be checked.
+                    if let Some(found) =
+                        query::subscription(stored, &parsed.environment, &result.id)?
+                        && !visibility::sees_subscription(
+                            self.principal,
+                            &parsed.environment,
+                            &found.value,
+                        )?
+                    {
+                        let message = format!(
+                            "{source}: you may not read the subscription {:?}",
+                            document.name
+                        );
+                        return Err(AccessError::Denied(message).into());
+                    }
                     dry_run::merge(&mut after, &mut self.write, write)?;
                     self.push(index, source, result, DeployOutcome::Skipped);
                 }

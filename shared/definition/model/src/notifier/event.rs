@@ -40,6 +40,12 @@ pub enum EventType {
     ApiDeployed,
     /// An API was deprecated.
     ApiDeprecated,
+    /// The review of a draft was requested.
+    AskForReview,
+    /// A reviewer has accepted a draft.
+    ReviewOk,
+    /// A reviewer has requested changes.
+    RequestForChanges,
 }
 
 impl Label for EventType {
@@ -60,6 +66,9 @@ impl Label for EventType {
         ("API_UPDATED", Self::ApiUpdated),
         ("API_DEPLOYED", Self::ApiDeployed),
         ("API_DEPRECATED", Self::ApiDeprecated),
+        ("ASK_FOR_REVIEW", Self::AskForReview),
+        ("REVIEW_OK", Self::ReviewOk),
+        ("REQUEST_FOR_CHANGES", Self::RequestForChanges),
     ];
 }
 
@@ -87,7 +96,7 @@ pub struct Event {
     pub environment: String,
     /// When, in Unix milliseconds.
     pub timestamp: u64,
-    /// The name of the token that has caused it, or of a part of the control plane.
+    /// The name of the user or token that has caused it, or of a part of the control plane.
     pub actor: String,
     /// The API.
     pub api: Named,
@@ -103,6 +112,9 @@ pub struct Event {
     /// Why the subscription has failed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub failure_cause: Option<String>,
+    /// The message of a review.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub message: Option<String>,
 }
 
 /// A resource that an event is about.

@@ -1,0 +1,86 @@
+//! The role resource kind, and `role create|list|delete`.
+
+use std::collections::BTreeMap;
+
+use serde_json::{Value, json};
+use tidegate_model::access::ROLE;
+
+use super::{kinds::Kind, plain_client::PlainClient, resources};
+use crate::{
+    args::{Global, NewRole, RoleCommand},
+    failure::Failure,
+    output::{Column, column, wide},
+};
+
+pub(super) const KIND: Kind = Kind {
+    aliases: &["roles"],
+    completes: true,
+    plain: Some(&ROLE),
+    ..Kind::new(ROLE.name, COLUMNS, &CLIENT)
+};
+
+const COLUMNS: &[Column] = &[
+    column("NAME", "name"),
+    column("SCOPE", "scope"),
+    column("BUILT-IN", "builtIn"),
+    column("TAGS", "tags"),
+    column("ID", "id"),
+    column("DESCRIPTION", "description"),
+    wide("PERMISSIONS", "permissions"),
+];
+
+const CLIENT: PlainClient = PlainClient {
+    kind: &ROLE,
+    summarise: |role, resource, document| {
+        role["scope"] = json!(document["scope"].as_str().map(str::to_uppercase));
+        role["builtIn"] = json!(resource.etag.is_empty());
+        role["tags"] = json!(document["tags"].as_array().cloned().unwrap_or_default());
+        role["permissions"] = document["permissions"].clone();
+    },
+};
+
+pub(super) async fn run(global: &Global, command: RoleCommand) -> Result<(), Failure> {
+    match command {
+        RoleCommand::Create(new) => CLIENT.create(global, &document(new)).await,
+        RoleCommand::List => resources::get(global, &KIND, None).await,
+        RoleCommand::Delete { name } => CLIENT.remove(global, name).await,
+    }
+}
+
+fn document(new: NewRole) -> Value {
+    let mut permissions = BTreeMap::<_, String>::new();
+    for (name, actions) in new.permission {
+        permissions
+            .entry(name.to_uppercase())
+            .or_default()
+            .push_str(&actions.to_uppercase());
+    }
+    let scope = new.scope.to_uppercase();
+    let mut document = json!({"name": new.name, "scope": scope, "permissions": permissions});
+    if !new.tag.is_empty() {
+        document["tags"] = json!(new.tag);
+    }
+    if let Some(description) = new.description {
+        document["description"] = json!(description);
+    }
+    document
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_repeated_permission_has_all_its_actions() {
+        let permission = [("plan", "r"), ("PLAN", "U")].map(|(a, b)| (a.to_owned(), b.to_owned()));
+        let new = NewRole {
+            name: "planner".to_owned(),
+            scope: "api".to_owned(),
+            permission: permission.to_vec(),
+            tag: Vec::new(),
+            description: None,
+        };
+        let expected = json!({"name": "planner", "scope": "API", "permissions": {"PLAN": "RU"}});
+        assert_eq!(document(new), expected);
+    }
+}

@@ -1,0 +1,187 @@
+//! The user resource kind, and the `user` commands.
+
+use serde_json::{Value, json};
+use tidegate_proto::admin::v1::{
+    CreateUserRequest, DeleteUserRequest, GetUserRequest, ListUsersRequest, MemberKind, MemberRef,
+    SetPasswordRequest, UpdateUserRequest, User, user_service_client::UserServiceClient,
+};
+
+use super::{
+    idempotency::idempotency_key,
+    kinds::{Kind, KindClient},
+    members,
+    pages::{PAGE_SIZE, all_pages},
+    resources,
+};
+use crate::{
+    args::{DeleteArgs, Global, NewUser, UserCommand},
+    connection::{self, Cluster},
+    failure::{Failure, if_permitted},
+    output::{self, NestedTable},
+    password, render,
+};
+
+pub(super) const KIND: Kind = Kind {
+    aliases: &["users"],
+    completes: true,
+    nested_table: Some(NestedTable {
+        field: "memberships",
+        columns: render::MEMBERSHIP_COLUMNS,
+    }),
+    ..Kind::new("user", render::USER_COLUMNS, &Users)
+};
+
+#[derive(Debug)]
+struct Users;
+
+#[tonic::async_trait(?Send)]
+impl KindClient for Users {
+    async fn list(&self, global: &Global) -> Result<Vec<Value>, Failure> {
+        let mut client = client(global).await?;
+        let mut users = all_pages(async |page_token| {
+            let request = ListUsersRequest {
+                page_size: PAGE_SIZE,
+                page_token,
+            };
+            let page = client.list_users(request).await?.into_inner();
+            Ok((page.users, page.next_page_token))
+        })
+        .await?;
+        users.sort_by(|a, b| a.name.cmp(&b.name));
+        Ok(users.iter().map(render::user).collect())
+    }
+
+    async fn get(&self, global: &Global, name: String) -> Result<Value, Failure> {
+        Ok(render::user(&find(global, name).await?))
+    }
+
+    async fn describe(&self, global: &Global, name: String) -> Result<Value, Failure> {
+        let user = find(global, name).await?;
+        let mut value = render::user(&user);
+        let member = MemberRef {
+            kind: MemberKind::User.into(),
+            name: user.name,
+            ..MemberRef::default()
+        };
+        value["memberships"] = json!(if_permitted(
+            members::list(global, None, Some(member)).await
+        )?);
+        Ok(value)
+    }
+
+    async fn delete(&self, global: &Global, args: DeleteArgs) -> Result<(), Failure> {
+        delete(global, args.name).await
+    }
+}
+
+pub(super) async fn run(global: &Global, command: UserCommand) -> Result<(), Failure> {
+    let set_disabled = |user, disabled| UpdateUserRequest {
+        user,
+        disabled: Some(disabled),
+        ..UpdateUserRequest::default()
+    };
+    match command {
+        UserCommand::Create(new) => create(global, new).await,
+        UserCommand::List => resources::get(global, &KIND, None).await,
+        UserCommand::Show { name } => {
+            resources::describe(global, &KIND, name.unwrap_or_default()).await
+        }
+        UserCommand::Update { name, profile } => {
+            let request = UpdateUserRequest {
+                user: name,
+                display_name: profile.display_name,
+                email: profile.email,
+                ..UpdateUserRequest::default()
+            };
+            update(global, request, "updated").await
+        }
+        UserCommand::Disable { name } => update(global, set_disabled(name, true), "disabled").await,
+        UserCommand::Enable { name } => update(global, set_disabled(name, false), "enabled").await,
+        UserCommand::Password {
+            name,
+            password_stdin,
+        } => set_password(global, name, password_stdin).await,
+        UserCommand::Delete { name } => delete(global, name).await,
+    }
+}
+
+async fn create(global: &Global, new: NewUser) -> Result<(), Failure> {
+    if !new.no_password && !new.password_stdin && !output::is_interactive() {
+        return Err(Failure::usage(
+            "no terminal to prompt for a password: pass --password-stdin or --no-password",
+        ));
+    }
+    let request = CreateUserRequest {
+        name: new.name,
+        display_name: new.profile.display_name.unwrap_or_default(),
+        email: new.profile.email.unwrap_or_default(),
+        password: match new.no_password {
+            true => String::new(),
+            false => password::new(new.password_stdin)?,
+        },
+        idempotency_key: idempotency_key(),
+    };
+    let user = client(global).await?.create_user(request).await?;
+    print(global, user.get_ref(), "created")
+}
+
+async fn update(
+    global: &Global,
+    mut request: UpdateUserRequest,
+    outcome: &str,
+) -> Result<(), Failure> {
+    request.idempotency_key = idempotency_key();
+    let user = client(global).await?.update_user(request).await?;
+    print(global, user.get_ref(), outcome)
+}
+
+async fn set_password(
+    global: &Global,
+    name: Option<String>,
+    from_stdin: bool,
+) -> Result<(), Failure> {
+    let [current_password, password] = match name {
+        Some(_) => [String::new(), password::new(from_stdin)?],
+        None => password::current_and_new(from_stdin)?,
+    };
+    let request = SetPasswordRequest {
+        user: name.clone().unwrap_or_default(),
+        password,
+        current_password,
+        idempotency_key: idempotency_key(),
+    };
+    client(global).await?.set_password(request).await?;
+    let value = json!({"kind": KIND.name, "name": name, "outcome": "password changed"});
+    output::outcome(global.output, "password changed", &value)
+}
+
+async fn delete(global: &Global, name: String) -> Result<(), Failure> {
+    output::confirm(
+        global,
+        &format!("delete user {name:?} with their tokens and memberships"),
+    )?;
+    let request = DeleteUserRequest {
+        user: name.clone(),
+        idempotency_key: idempotency_key(),
+    };
+    client(global).await?.delete_user(request).await?;
+    output::done(global.output, KIND.name, &name, "deleted")
+}
+
+/// Returns a user; the caller for an empty name.
+async fn find(global: &Global, user: String) -> Result<User, Failure> {
+    let found = client(global)
+        .await?
+        .get_user(GetUserRequest { user })
+        .await?;
+    Ok(found.into_inner())
+}
+
+fn print(global: &Global, user: &User, outcome: &str) -> Result<(), Failure> {
+    let sentence = format!("user {} {outcome}", user.name);
+    output::outcome(global.output, &sentence, &render::user(user))
+}
+
+async fn client(global: &Global) -> Result<UserServiceClient<Cluster>, Failure> {
+    Ok(UserServiceClient::new(connection::connect(global).await?))
+}

@@ -1,0 +1,28 @@
+//! Users, groups, roles and memberships as they are stored, and the rights that follow from them.
+//!
+//! Everything is a function of a state. Names are IDs: those of users and groups in lower case,
+//! those of roles in upper case. The state machine deletes a membership with its target, member or
+//! role, so a name that is used again inherits nothing.
+
+mod collections;
+mod error;
+mod grants;
+mod membership;
+mod principal;
+mod rights;
+mod target;
+#[cfg(test)]
+mod tests;
+mod user;
+
+pub use self::{
+    collections::{
+        ENVIRONMENTS, GROUPS, MEMBERSHIPS, PASSWORDS, ROLES, USERS, decode, encode, role,
+    },
+    error::AccessError,
+    membership::Membership,
+    principal::{Principal, Visible},
+    rights::Rights,
+    target::{Member, Target},
+    user::User,
+};

@@ -1,0 +1,232 @@
+//! Stored memberships and their lookups.
+//!
+//! The ID is `<digest of the target>/<member>`. One secondary key per role,
+//! `<member>/<kind>/<environment>/<role>/<ID of the target>`, lists what a member may see without
+//! reading a record. The key `owner/<digest of the target>` is unique, and so is the primary owner.
+
+use std::collections::BTreeSet;
+
+use serde::{Deserialize, Serialize};
+use tidegate_model::access::{PRIMARY_OWNER, built_in_roles};
+use tidegate_state::{
+    Collection as _, DocumentRecord, Op, Page, ReadError, Resource, StateReader, query::PAGE_MAX,
+};
+
+use crate::{MEMBERSHIPS, Member, ROLES, Target, decode, encode};
+
+/// The roles of one member in one target.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct Membership {
+    pub target: Target,
+    pub member: Member,
+    /// Empty in a group.
+    pub roles: BTreeSet<String>,
+    /// The roles that confined the caller who granted it, and so confine it too.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub confined_by: BTreeSet<String>,
+    /// Whether it follows from claims of the OpenID provider.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_mapped: bool,
+}
+
+impl Membership {
+    pub fn new(
+        target: Target,
+        member: Member,
+        roles: impl IntoIterator<Item = impl Into<String>>,
+    ) -> Self {
+        let roles = roles.into_iter().map(Into::into).collect();
+        Self {
+            target,
+            member,
+            roles,
+            confined_by: BTreeSet::new(),
+            is_mapped: false,
+        }
+    }
+
+    pub fn id(&self) -> String {
+        id(&self.target, &self.member)
+    }
+
+    pub fn is_primary_owner(&self) -> bool {
+        self.roles.contains(PRIMARY_OWNER)
+    }
+
+    /// Returns the operation that stores it.
+    pub fn put_op(&self) -> Op {
+        let (kind, environment, id) = self.target.parts();
+        let key = |role: &str| format!("{}/{kind}/{environment}/{role}/{id}", self.member);
+        let mut keys: Vec<_> = self.roles.iter().map(|role| key(role)).collect();
+        keys.extend(self.roles.is_empty().then(|| key("")));
+        keys.extend(self.is_primary_owner().then(|| owner_key(&self.target)));
+        let is_custom = |name: &&String| built_in_roles().iter().all(|role| role.name != **name);
+        let roles = self.roles.union(&self.confined_by).filter(is_custom);
+        let mut owners = vec![self.target.resource_key(), self.member.resource_key()];
+        owners.extend(roles.map(|role| ROLES.resource_key("", role)));
+        let record = DocumentRecord {
+            id: self.id(),
+            name: self.id(),
+            keys,
+            document: encode(self).into(),
+            owners,
+        };
+        MEMBERSHIPS.put_op("", record)
+    }
+
+    /// Reads a membership with its revision.
+    ///
+    /// # Errors
+    /// Fails if the state cannot be read.
+    pub fn get(
+        state: &dyn StateReader,
+        target: &Target,
+        member: &Member,
+    ) -> Result<Option<(Self, u64)>, ReadError> {
+        MEMBERSHIPS
+            .get(state, "", &id(target, member))?
+            .as_ref()
+            .map(parse)
+            .transpose()
+    }
+
+    /// Reads the membership of the primary owner with its revision. Without one, the administrators own the target.
+    ///
+    /// # Errors
+    /// Fails if the state cannot be read.
+    pub fn primary_owner(
+        state: &dyn StateReader,
+        target: &Target,
+    ) -> Result<Option<(Self, u64)>, ReadError> {
+        MEMBERSHIPS
+            .by_key(state, "", &owner_key(target))?
+            .as_ref()
+            .map(parse)
+            .transpose()
+    }
+
+    /// Lists one page of the memberships in `target`, after the cursor `after`.
+    ///
+    /// # Errors
+    /// Fails if the state cannot be read.
+    pub fn in_target(
+        state: &dyn StateReader,
+        target: &Target,
+        after: Option<&str>,
+        limit: usize,
+    ) -> Result<Page<Self>, ReadError> {
+        // IDs begin with the target, so its memberships are adjacent.
+        let prefix = format!("{}/", target.digest());
+        let found = MEMBERSHIPS.owned_by(
+            state,
+            "",
+            &target.resource_key(),
+            Some(after.unwrap_or(&prefix)),
+            limit,
+        )?;
+        let mut page = parse_page(found)?;
+        if page.items.iter().any(|other| other.target != *target) {
+            page.items.retain(|own| own.target == *target);
+            page.next = None;
+        }
+        Ok(page)
+    }
+
+    /// Returns all memberships in `target`.
+    ///
+    /// # Errors
+    /// Fails if the state cannot be read.
+    pub fn all_in(state: &dyn StateReader, target: &Target) -> Result<Vec<Self>, ReadError> {
+        all_pages(|after| Self::in_target(state, target, after, PAGE_MAX))
+    }
+
+    /// Lists one page of the memberships of `member`, after the cursor `after`.
+    ///
+    /// # Errors
+    /// Fails if the state cannot be read.
+    pub fn of_member(
+        state: &dyn StateReader,
+        member: &Member,
+        after: Option<&str>,
+        limit: usize,
+    ) -> Result<Page<Self>, ReadError> {
+        let mut page =
+            parse_page(MEMBERSHIPS.owned_by(state, "", &member.resource_key(), after, limit)?)?;
+        // A group also owns the memberships in it.
+        page.items.retain(|own| own.member == *member);
+        Ok(page)
+    }
+
+    /// Returns all memberships of `member`.
+    ///
+    /// # Errors
+    /// Fails if the state cannot be read.
+    pub fn all_of(state: &dyn StateReader, member: &Member) -> Result<Vec<Self>, ReadError> {
+        all_pages(|after| Self::of_member(state, member, after, PAGE_MAX))
+    }
+
+    /// Returns all memberships that have the custom role `name`, or are confined by it.
+    ///
+    /// # Errors
+    /// Fails if the state cannot be read.
+    pub fn all_with_role(state: &dyn StateReader, name: &str) -> Result<Vec<Self>, ReadError> {
+        all_pages(|after| {
+            parse_page(MEMBERSHIPS.owned_by(
+                state,
+                "",
+                &ROLES.resource_key("", name),
+                after,
+                PAGE_MAX,
+            )?)
+        })
+    }
+}
+
+/// Returns role and target ID of each membership of `member` in a target of the kind and
+/// environment of `like`.
+pub(crate) fn roles_by_target(
+    state: &dyn StateReader,
+    member: &Member,
+    like: &Target,
+) -> Result<Vec<(String, String)>, ReadError> {
+    let (kind, environment, _) = like.parts();
+    let prefix = format!("{member}/{kind}/{environment}/");
+    let keys = all_pages(|after| MEMBERSHIPS.keys_from(state, "", &prefix, after, PAGE_MAX))?;
+    let parts = keys.iter().filter_map(|(key, _)| key.split_once('/'));
+    Ok(parts
+        .map(|(role, id)| (role.to_owned(), id.to_owned()))
+        .collect())
+}
+
+fn id(target: &Target, member: &Member) -> String {
+    format!("{}/{member}", target.digest())
+}
+
+fn owner_key(target: &Target) -> String {
+    format!("owner/{}", target.digest())
+}
+
+fn parse(stored: &Resource<DocumentRecord>) -> Result<(Membership, u64), ReadError> {
+    Ok((decode(&stored.value)?, stored.revision))
+}
+
+fn parse_page(page: Page<Resource<DocumentRecord>>) -> Result<Page<Membership>, ReadError> {
+    let items = page.items.iter().map(|stored| decode(&stored.value));
+    Ok(Page {
+        items: items.collect::<Result<_, _>>()?,
+        next: page.next,
+    })
+}
+
+fn all_pages<T>(
+    page: impl Fn(Option<&str>) -> Result<Page<T>, ReadError>,
+) -> Result<Vec<T>, ReadError> {
+    let mut all = page(None)?;
+    while let Some(after) = all.next {
+        let more = page(Some(&after))?;
+        all.items.extend(more.items);
+        all.next = more.next;
+    }
+    Ok(all.items)
+}

@@ -1,0 +1,230 @@
+//! A caller's memberships, evaluated on one state.
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    fmt,
+};
+
+use tidegate_model::access::{ADMIN, Action, Permissions, Scope, USER, built_in_role};
+use tidegate_state::{ReadError, StateReader};
+
+use crate::{
+    AccessError, Member, Membership, Rights, Target, collections::custom_role,
+    membership::roles_by_target, role,
+};
+
+/// A caller whose rights are read from one state.
+pub struct Principal<'a> {
+    pub(crate) state: &'a dyn StateReader,
+    /// The user, then their groups; empty for a caller who is not a user.
+    pub(crate) members: Vec<Member>,
+    is_admin: bool,
+}
+
+impl fmt::Debug for Principal<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Principal")
+            .field("members", &self.members)
+            .finish_non_exhaustive()
+    }
+}
+
+/// The APIs or applications of an environment in which a caller has a permission.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Visible {
+    All,
+    /// Those with these IDs.
+    Only(BTreeSet<String>),
+}
+
+impl Visible {
+    pub fn contains(&self, id: &str) -> bool {
+        match self {
+            Self::All => true,
+            Self::Only(ids) => ids.contains(id),
+        }
+    }
+}
+
+impl<'a> Principal<'a> {
+    /// Returns a caller who has every right.
+    pub fn unrestricted(state: &'a dyn StateReader) -> Self {
+        Self {
+            state,
+            members: Vec::new(),
+            is_admin: true,
+        }
+    }
+
+    /// Reads the groups of the user `name`.
+    ///
+    /// # Errors
+    /// Fails if the state cannot be read.
+    pub fn user(state: &'a dyn StateReader, name: &str) -> Result<Self, ReadError> {
+        let user = Member::User(name.to_owned());
+        let groups = roles_by_target(state, &user, &Target::Group(String::new()))?;
+        let groups = groups.into_iter().map(|(_, group)| Member::Group(group));
+        let mut principal = Self {
+            state,
+            members: [user].into_iter().chain(groups).collect(),
+            is_admin: false,
+        };
+        principal.is_admin = has_admin(&principal.memberships(&Target::Organization)?);
+        Ok(principal)
+    }
+
+    /// Returns whether the caller administers the organisation.
+    pub fn is_admin(&self) -> bool {
+        self.is_admin
+    }
+
+    /// Returns the caller's name; `None` if the caller is not a user.
+    pub fn name(&self) -> Option<&str> {
+        self.members.first().map(Member::name)
+    }
+
+    /// Returns whether `member` is the caller or one of the caller's groups.
+    pub fn is(&self, member: &Member) -> bool {
+        self.members.contains(member)
+    }
+
+    /// Returns the caller's rights in `target`.
+    ///
+    /// # Errors
+    /// Fails if the state cannot be read.
+    pub fn rights(&self, target: &Target) -> Result<Rights, ReadError> {
+        let mut rights = Rights {
+            target: target.clone(),
+            is_admin: self.is_admin,
+            permissions: Permissions::default(),
+            confined_by: BTreeMap::new(),
+        };
+        let Some(scope) = target.scope().filter(|_| !self.is_admin) else {
+            return Ok(rights);
+        };
+        let mut own = self.memberships(target)?;
+        let environment = target.environment();
+        let outer = match scope {
+            Scope::Api | Scope::Application => {
+                self.memberships(&Target::in_environment(environment))?
+            }
+            Scope::Organization | Scope::Environment => Vec::new(),
+        };
+        rights.is_admin = has_admin(&own) || has_admin(&outer);
+        if rights.is_admin {
+            return Ok(rights);
+        }
+        match target {
+            Target::Api(..) => {
+                own.extend(self.memberships(&Target::AllApis(environment.to_owned()))?)
+            }
+            Target::Organization => {
+                let default = built_in_role(scope, USER);
+                rights.permissions = default
+                    .map(|role| role.permissions.clone())
+                    .unwrap_or_default();
+            }
+            _ => {}
+        }
+        for name in own.iter().flat_map(|membership| &membership.roles) {
+            if let Some(role) = role(self.state, scope, name)? {
+                rights.permissions.extend(&role.permissions);
+            }
+        }
+        // Applications have no sharding tags.
+        let confining = own
+            .iter()
+            .chain(&outer)
+            .filter(|_| scope != Scope::Application);
+        for name in confining.flat_map(|membership| membership.roles.union(&membership.confined_by))
+        {
+            let role = custom_role(self.state, name)?.filter(|role| !role.tags.is_empty());
+            rights
+                .confined_by
+                .extend(role.map(|role| (name.clone(), role)));
+        }
+        Ok(rights)
+    }
+
+    /// Returns whether the caller has a permission in `target`.
+    ///
+    /// # Errors
+    /// Fails if the state cannot be read.
+    pub fn may(&self, target: &Target, name: &str, action: Action) -> Result<bool, ReadError> {
+        Ok(self.rights(target)?.allows(name, action))
+    }
+
+    /// Requires a permission in `target`.
+    ///
+    /// # Errors
+    /// Names the missing permission.
+    pub fn require(
+        &self,
+        target: &Target,
+        name: &'static str,
+        action: Action,
+    ) -> Result<(), AccessError> {
+        self.rights(target)?.require(name, action)
+    }
+
+    /// Returns the APIs of an environment in which the caller may read under the permission `name`.
+    ///
+    /// # Errors
+    /// Fails if the state cannot be read.
+    pub fn visible_apis(&self, environment: &str, name: &str) -> Result<Visible, ReadError> {
+        if self.may(&Target::AllApis(environment.to_owned()), name, Action::Read)? {
+            return Ok(Visible::All);
+        }
+        self.visible(&Target::api(environment, ""), Scope::Api, name)
+    }
+
+    /// Like [`Principal::visible_apis`], for applications.
+    ///
+    /// # Errors
+    /// Fails if the state cannot be read.
+    pub fn visible_applications(
+        &self,
+        environment: &str,
+        name: &str,
+    ) -> Result<Visible, ReadError> {
+        if self.rights(&Target::in_environment(environment))?.is_admin {
+            return Ok(Visible::All);
+        }
+        self.visible(
+            &Target::application(environment, ""),
+            Scope::Application,
+            name,
+        )
+    }
+
+    fn visible(&self, like: &Target, scope: Scope, name: &str) -> Result<Visible, ReadError> {
+        let (mut ids, mut allows) = (BTreeSet::new(), BTreeMap::new());
+        for member in &self.members {
+            for (role_name, id) in roles_by_target(self.state, member, like)? {
+                if !allows.contains_key(&role_name) {
+                    let role = role(self.state, scope, &role_name)?;
+                    allows.insert(
+                        role_name.clone(),
+                        role.is_some_and(|role| role.permissions.allows(name, Action::Read)),
+                    );
+                }
+                ids.extend((allows.get(&role_name) == Some(&true)).then_some(id));
+            }
+        }
+        Ok(Visible::Only(ids))
+    }
+
+    fn memberships(&self, target: &Target) -> Result<Vec<Membership>, ReadError> {
+        let found = self
+            .members
+            .iter()
+            .filter_map(|member| Membership::get(self.state, target, member).transpose());
+        found.map(|found| Ok(found?.0)).collect()
+    }
+}
+
+fn has_admin(memberships: &[Membership]) -> bool {
+    memberships
+        .iter()
+        .any(|membership| membership.roles.contains(ADMIN))
+}

@@ -1,0 +1,63 @@
+//! The stored account of a user.
+
+use serde::{Deserialize, Serialize};
+use tidegate_state::{Collection as _, DocumentRecord, ReadError, Resource, StateReader};
+
+use crate::{USERS, decode, encode};
+
+/// A person or a program.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct User {
+    /// In lower case.
+    pub name: String,
+    pub display_name: String,
+    pub email: String,
+    pub disabled: bool,
+    /// Identifies the user at the OpenID provider; empty for a local user.
+    pub external_id: String,
+    /// 0 before the first login.
+    pub last_login_ms: u64,
+}
+
+impl User {
+    /// Reads the user with this lower-case name.
+    ///
+    /// # Errors
+    /// Fails if the state cannot be read.
+    pub fn get(state: &dyn StateReader, name: &str) -> Result<Option<Resource<Self>>, ReadError> {
+        USERS.get(state, "", name)?.map(Self::of).transpose()
+    }
+
+    /// Parses a stored user.
+    ///
+    /// # Errors
+    /// Fails if the record is corrupt.
+    pub fn of(stored: Resource<DocumentRecord>) -> Result<Resource<Self>, ReadError> {
+        let Resource {
+            revision,
+            created_ms,
+            updated_ms,
+            actor,
+            value,
+        } = stored;
+        Ok(Resource {
+            revision,
+            created_ms,
+            updated_ms,
+            actor,
+            value: decode(&value)?,
+        })
+    }
+
+    /// Returns the record to store. Its secondary key is the external ID.
+    pub fn record(&self) -> DocumentRecord {
+        DocumentRecord {
+            id: self.name.clone(),
+            name: self.name.clone(),
+            keys: vec![self.external_id.clone()],
+            document: encode(self).into(),
+            owners: Vec::new(),
+        }
+    }
+}

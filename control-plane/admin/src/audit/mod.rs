@@ -1,0 +1,14 @@
+//! The audit log. Its records derive from the operations of a write, so that no method can omit one.
+
+mod entries;
+mod masking;
+mod patch;
+mod service;
+mod values;
+mod write;
+
+pub use self::write::AuditSettings;
+pub(crate) use self::{
+    service::AuditService,
+    write::{record_action, records_of},
+};

@@ -1,0 +1,86 @@
+//! JSON Patches between two versions of a resource, masked and bounded.
+
+use serde_json::{Value, json};
+
+use super::masking;
+
+/// Maximum size of one patch.
+const PATCH_BYTES_MAX: usize = 64 * 1024;
+/// Maximum size of the patches of one write, which must fit into its log entry.
+const WRITE_BYTES_MAX: usize = 384 * 1024;
+/// Stands for a value that does not fit.
+const OMITTED: &str = "(omitted)";
+
+/// Makes the patches of one write.
+#[derive(Debug, Default)]
+pub(super) struct Patches {
+    bytes: usize,
+}
+
+impl Patches {
+    /// Returns the patch from `before` to `after`, which are objects. One that is too large keeps
+    /// its paths without their values, or else replaces the whole resource.
+    pub(super) fn between(&mut self, mut before: Value, mut after: Value) -> String {
+        masking::fingerprint(&mut before);
+        masking::fingerprint(&mut after);
+        let mut patch = json!(json_patch::diff(&before, &after));
+        masking::mask(&mut patch);
+        let limit = PATCH_BYTES_MAX.min(WRITE_BYTES_MAX.saturating_sub(self.bytes));
+        let mut text = patch.to_string();
+        if text.len() > limit {
+            let values = patch
+                .as_array_mut()
+                .into_iter()
+                .flatten()
+                .filter_map(|op| op.get_mut("value"));
+            values.for_each(|value| *value = OMITTED.into());
+            text = patch.to_string();
+        }
+        if text.len() > limit {
+            text = json!([{"op": "replace", "path": "", "value": OMITTED}]).to_string();
+        }
+        self.bytes += text.len();
+        text
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn patch(before: Value, after: Value) -> Value {
+        serde_json::from_str(&Patches::default().between(before, after)).unwrap()
+    }
+
+    #[test]
+    fn shows_that_a_secret_has_changed_but_not_how() {
+        let changed = patch(
+            json!({"password": "a", "token": "t"}),
+            json!({"password": "b", "token": "t"}),
+        );
+        assert_eq!(
+            changed,
+            json!([{"op": "replace", "path": "/password", "value": "********"}])
+        );
+    }
+
+    #[test]
+    fn a_large_patch_keeps_its_paths() {
+        let changed = patch(json!({}), json!({"picture": "x".repeat(PATCH_BYTES_MAX)}));
+        assert_eq!(
+            changed,
+            json!([{"op": "add", "path": "/picture", "value": OMITTED}])
+        );
+    }
+
+    #[test]
+    fn the_patches_of_one_write_are_bounded() {
+        let mut patches = Patches::default();
+        let sizes = (0..100).map(|_| {
+            patches
+                .between(json!({}), json!({"a": "x".repeat(60_000)}))
+                .len()
+        });
+        assert!(sizes.sum::<usize>() < WRITE_BYTES_MAX + 100 * 64);
+    }
+}

@@ -1,0 +1,215 @@
+//! The `AuditService` handlers.
+
+use tidegate_control_access::{Principal, Target};
+use tidegate_model::access::Action;
+use tidegate_proto::admin::v1::{
+    AuditRecord, ListAuditRecordsRequest, ListAuditRecordsResponse, VerifyAuditLogRequest,
+    VerifyAuditLogResponse, audit_service_server,
+};
+use tidegate_state::{
+    Applications, StateReader,
+    audit::{self, Anchor, StoredRecord, Subject},
+};
+use tonic::{Request, Response, Status};
+
+use crate::{
+    AdminError, Call, Page, Store, authorization::require_api, environment, lookup, resource,
+};
+
+/// Records that one call examines.
+const EXAMINED_MAX: usize = 10_000;
+/// Records read at once.
+const BATCH: usize = 250;
+/// Size of the patches at which a page ends, to stay below the default message limit of gRPC clients.
+const PAGE_BYTES_MAX: usize = 3 << 20;
+const EVENTS_MAX: usize = 100;
+
+/// Serves `tidegate.admin.v1.AuditService`.
+#[derive(Debug)]
+pub(crate) struct AuditService(pub(crate) Store);
+
+#[tonic::async_trait]
+impl audit_service_server::AuditService for AuditService {
+    async fn list_audit_records(
+        &self,
+        request: Request<ListAuditRecordsRequest>,
+    ) -> Result<Response<ListAuditRecordsResponse>, Status> {
+        let (call, body) = (Call::of(&request)?, request.into_inner());
+        if body.events.len() > EVENTS_MAX {
+            return Err(AdminError::field("events", &format!("at most {EVENTS_MAX}")).into());
+        }
+        let page = Page::parse(body.page_size, &body.page_token, &["audit"])?;
+        let listed = self.0.read_as(&call, move |state, principal, revision| {
+            Ok(ListAuditRecordsResponse {
+                revision,
+                ..list(state, &resolve(state, principal, body)?, &page)?
+            })
+        });
+        Ok(Response::new(listed.await?))
+    }
+
+    async fn verify_audit_log(
+        &self,
+        request: Request<VerifyAuditLogRequest>,
+    ) -> Result<Response<VerifyAuditLogResponse>, Status> {
+        let (call, body) = (Call::of(&request)?, request.into_inner());
+        let anchor = (!body.anchor.is_empty())
+            .then(|| body.anchor.parse::<Anchor>())
+            .transpose();
+        let anchor = anchor.map_err(|()| {
+            AdminError::field(
+                "anchor",
+                "SEQUENCE:HASH, the head of an earlier verification",
+            )
+        })?;
+        let found = self
+            .0
+            .read(&call, move |state| Ok(audit::verify(state, anchor)?))
+            .await?;
+        Ok(Response::new(VerifyAuditLogResponse {
+            problem: found
+                .head
+                .err()
+                .map(|damage| damage.to_string())
+                .unwrap_or_default(),
+            verified: found.verified,
+            first_sequence: found.first,
+            head: found
+                .head
+                .ok()
+                .flatten()
+                .map(|head| head.to_string())
+                .unwrap_or_default(),
+        }))
+    }
+}
+
+/// Replaces the names in a filter with IDs, and confines it to what the caller may read.
+fn resolve(
+    state: &dyn StateReader,
+    principal: &Principal<'_>,
+    mut filter: ListAuditRecordsRequest,
+) -> Result<ListAuditRecordsRequest, AdminError> {
+    filter.environment = environment(&filter.environment)?;
+    let environment = &filter.environment;
+    lookup::environment(state, environment)?;
+    filter.organization &= filter.api.is_empty() && filter.application.is_empty();
+    let api = lookup::existing(lookup::api(state, environment, &filter.api))?;
+    let whole = if filter.organization {
+        Target::Organization
+    } else {
+        Target::in_environment(environment)
+    };
+    let reads_all = |target| principal.may(target, "AUDIT", Action::Read);
+    if !reads_all(&Target::Organization)? && !reads_all(&whole)? {
+        match &api {
+            _ if filter.api.is_empty() => principal.require(&whole, "AUDIT", Action::Read)?,
+            None => return Err(AdminError::not_found("API", &filter.api)),
+            Some(api) => {
+                require_api(principal, environment, &api.value.id, &filter.api)?
+                    .require("AUDIT", Action::Read)?;
+                // Earlier records are those of a deleted API with the same ID.
+                filter.from_ms = filter.from_ms.max(api.created_ms);
+            }
+        }
+    }
+    let application = lookup::existing(resource::find(
+        state,
+        environment,
+        Applications,
+        &filter.application,
+    ))?;
+    filter.api = api.map_or(filter.api, |api| api.value.id);
+    filter.application = application.map_or(filter.application, |application| application.value.id);
+    Ok(filter)
+}
+
+fn list(
+    state: &dyn StateReader,
+    filter: &ListAuditRecordsRequest,
+    page: &Page,
+) -> Result<ListAuditRecordsResponse, AdminError> {
+    let subject = match (filter.api.as_str(), filter.application.as_str()) {
+        ("", "") => None,
+        ("", application) => Some(Subject::Application(application)),
+        (api, _) => Some(Subject::Api(api)),
+    };
+    let subject = subject.map(|subject| (filter.environment.as_str(), subject));
+    let mut before = page
+        .after_id()?
+        .and_then(|sequence| sequence.parse().ok())
+        .unwrap_or(u64::MAX);
+    let (mut listed, mut bytes) = (ListAuditRecordsResponse::default(), 0);
+    let token = |before: u64| page.token(before.to_string().as_bytes());
+    for _ in 0..EXAMINED_MAX / BATCH {
+        let batch = audit::records(state, subject, before, BATCH)?;
+        let is_last = batch.len() < BATCH;
+        for stored in batch {
+            let previous = std::mem::replace(&mut before, stored.sequence);
+            if !matches(filter, &stored.record) {
+                continue;
+            }
+            listed.total_size += 1;
+            if listed.records.len() < page.size && bytes < PAGE_BYTES_MAX {
+                if listed.total_size > filter.skip {
+                    bytes += stored.record.entry.patch.len();
+                    listed.records.push(render(stored));
+                }
+            } else if listed.next_page_token.is_empty() {
+                listed.next_page_token = token(previous);
+                if !filter.count {
+                    return Ok(listed);
+                }
+            }
+        }
+        if is_last {
+            return Ok(listed);
+        }
+    }
+    if listed.next_page_token.is_empty() {
+        listed.next_page_token = token(before);
+    }
+    Ok(listed)
+}
+
+fn matches(filter: &ListAuditRecordsRequest, record: &audit::AuditRecord) -> bool {
+    let entry = &record.entry;
+    (filter.organization || entry.environment == filter.environment)
+        && (filter.application.is_empty() || entry.application_id == filter.application)
+        && (filter.actor.is_empty() || record.actor.eq_ignore_ascii_case(&filter.actor))
+        && (filter.events.is_empty()
+            || filter
+                .events
+                .iter()
+                .any(|event| event.eq_ignore_ascii_case(&entry.event)))
+        && record.time_ms >= filter.from_ms
+        && (filter.to_ms == 0 || record.time_ms <= filter.to_ms)
+}
+
+fn render(
+    StoredRecord {
+        sequence,
+        hash,
+        record,
+        ..
+    }: StoredRecord,
+) -> AuditRecord {
+    let entry = record.entry;
+    AuditRecord {
+        sequence,
+        revision: record.revision,
+        time_ms: record.time_ms,
+        actor: record.actor,
+        is_user: record.is_user,
+        token_id: record.token_id,
+        event: entry.event,
+        environment: entry.environment,
+        api_id: entry.api_id,
+        application_id: entry.application_id,
+        kind: entry.kind,
+        id: entry.id,
+        name: entry.name,
+        patch: entry.patch,
+        hash: format!("{hash:x}"),
+    }
+}

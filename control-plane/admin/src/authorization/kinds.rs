@@ -1,0 +1,29 @@
+//! The permission that covers each kind of resource that has no members of its own.
+
+use tidegate_control_access::{AccessError, Principal, Target};
+use tidegate_model::access::Action;
+
+/// Requires `action` on the resources of `kind` in an environment. Only administrators have any
+/// right to a kind that is not listed.
+pub(super) fn require(
+    principal: &Principal<'_>,
+    environment: &str,
+    kind: &str,
+    action: Action,
+) -> Result<(), AccessError> {
+    let in_environment = || Target::in_environment(environment);
+    let (target, name) = match kind {
+        "dictionary" => (in_environment(), "DICTIONARY"),
+        "shared-policy-group" => (in_environment(), "SHARED_POLICY_GROUP"),
+        "notifier" => (in_environment(), "NOTIFICATION"),
+        // The flows of the organisation.
+        "organization" => (Target::Organization, "POLICIES"),
+        "environment" => (Target::Organization, "ENVIRONMENT"),
+        "role" => (Target::Organization, "ROLE"),
+        // Owners need the names to share their APIs.
+        "user-group" if action == Action::Read => return Ok(()),
+        "user-group" | "user" => (Target::Organization, "USER"),
+        _ => return principal.rights(&Target::Organization)?.require_admin(),
+    };
+    principal.require(&target, name, action)
+}

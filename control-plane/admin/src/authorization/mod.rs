@@ -1,0 +1,24 @@
+//! Decides what users may do. The store calls it, on the state that it reads or writes:
+//!
+//! - [`UserCall::check`] applies the method's rule to the resources that the request names.
+//! - [`check_operations`] checks every operation of a write, whichever method has prepared it. An
+//!   operation without a rule needs an administrator.
+//! - [`visibility`] has the filters of lists and watches.
+//!
+//! An API, application or subscription that the caller may not read is reported as not found.
+
+mod administrators;
+mod api_operations;
+mod kinds;
+mod operations;
+mod request;
+mod subject;
+mod user_operations;
+pub(crate) mod visibility;
+
+pub(crate) use self::{
+    administrators::{keep_administrator, rely_on_admin_user},
+    operations::{add_primary_owners, check_operations},
+    request::{UserCall, require_api, require_application, require_subscribable},
+    subject::HasSubject,
+};

@@ -1,0 +1,107 @@
+//! The resources that each request names. A handler cannot take a request that is not listed here.
+
+use std::fmt;
+
+use tidegate_proto::admin::v1 as proto;
+
+/// What a request is about, as the client has named it.
+#[derive(Clone, Default)]
+pub(crate) struct Subject {
+    /// Empty for the default.
+    pub(super) environment: String,
+    pub(super) object: Object,
+    /// Whether it brings its own API key, which only the API's side may do.
+    pub(super) has_custom_key: bool,
+}
+
+/// IDs or names.
+#[derive(Clone, Default)]
+pub(super) enum Object {
+    #[default]
+    None,
+    Apis(Vec<String>),
+    Application(String),
+    Subscription(String),
+    /// The ID of an API key, or the key itself.
+    Key(String),
+    NewSubscription {
+        api: String,
+        application: String,
+    },
+    Kind(String),
+}
+
+impl fmt::Debug for Subject {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Subject").finish_non_exhaustive()
+    }
+}
+
+/// A request of the admin API.
+pub(crate) trait HasSubject {
+    fn subject(&self) -> Subject {
+        Subject::default()
+    }
+}
+
+macro_rules! without_subject {
+    ($($request:ident)*) => {$(impl HasSubject for proto::$request {})*};
+}
+
+macro_rules! subjects {
+    ($($($request:ident)* => |$it:pat_param| $object:expr $(, key: $key:expr)?;)*) => {$(
+        subjects!(@each [$($request)*] |$it| $object, false $(|| !$key.is_empty())?);
+    )*};
+    (@each [$($request:ident)*] |$it:pat_param| $object:expr, $has_custom_key:expr) => {$(
+        impl HasSubject for proto::$request {
+            fn subject(&self) -> Subject {
+                let $it = self;
+                Subject { environment: self.environment.clone(), object: $object, has_custom_key: $has_custom_key }
+            }
+        }
+    )*};
+}
+
+without_subject! {
+    AddMemberRequest BackupRequest CreateEnvironmentRequest CreateTokenRequest CreateUserRequest DeleteUserRequest
+    DiagnoseRequest GetEdgeRequest GetStatusRequest GetUserRequest ListAuditRecordsRequest ListEdgesRequest
+    ListEnvironmentsRequest ListMembersRequest ListTokensRequest ListUsersRequest LogoutRequest MemberRequest
+    PrepareSigningKeyRequest PutMemberRequest RaiseFeatureLevelRequest RemoveMemberRequest RepairMembersRequest
+    ReplaceMemberRequest RevokeEdgeRequest RevokeTokenRequest RotateAuthorityRequest RotateSigningKeyRequest
+    SetPasswordRequest TransferLeaderRequest TransferOwnershipRequest UpdateUserRequest VerifyAuditLogRequest
+    WhoAmIRequest
+}
+
+subjects! {
+    ApplyRequest CreateApplicationRequest DeleteNotifierRequest GetNotifierRequest GetQuotaRequest ListApisRequest
+    ListApplicationsRequest ListNotifiersRequest ListQuotasRequest ListSubscriptionsRequest ListTagsRequest
+    ResetQuotaRequest SearchApisRequest SearchApplicationsRequest WatchRequest
+        => |_| Object::None;
+    CompareApiRequest DebugApiRequest DeleteApiRequest DeployApiRequest ExportApiRequest GetApiRequest
+    GetReviewRequest ListDeploymentsRequest ListKafkaSessionsRequest PlanRequest PromoteApiRequest PutPlanRequest
+    RestoreApiRequest ReviewRequest RollbackApiRequest SearchSubscriptionsRequest StartApiRequest StopApiRequest
+        => |it| Object::Apis(vec![it.api.clone()]);
+    WatchDeploymentRequest => |it| match it.asset_kind.as_str() {
+        "" => Object::Apis(vec![it.api.clone()]),
+        kind => Object::Kind(kind.to_owned()),
+    };
+    CreateSubscriptionsRequest => |it| Object::Apis(it.subscriptions.iter().map(|one| one.api.clone()).collect());
+    DeleteApplicationRequest GetApplicationRequest UpdateApplicationRequest
+        => |it| Object::Application(it.application.clone());
+    CreateSubscriptionRequest
+        => |it| Object::NewSubscription { api: it.api.clone(), application: it.application.clone() }, key: it.api_key;
+    AcceptSubscriptionRequest GetSubscriptionRequest ReplayWebhookRequest RotateSigningSecretRequest
+    SubscriptionActionRequest TransferSubscriptionRequest UpdateSubscriptionRequest
+        => |it| Object::Subscription(it.id.clone());
+    ListKeysRequest => |it| Object::Subscription(it.subscription.clone());
+    RenewKeyRequest => |it| Object::Subscription(it.subscription.clone()), key: it.api_key;
+    ExpireKeyRequest KeyActionRequest => |it| Object::Key(it.key.clone());
+    DeleteAssetRequest DeployAssetRequest ExportAssetRequest GetAssetRequest ListAssetDeploymentsRequest
+    ListAssetsRequest UndeployAssetRequest
+        => |it| asset(it.kind());
+    DeleteResourceRequest GetResourceRequest ListResourcesRequest => |it| Object::Kind(it.kind.clone());
+}
+
+fn asset(kind: proto::AssetKind) -> Object {
+    crate::assets::kind_of(kind).map_or(Object::None, |kind| Object::Kind(kind.as_str().to_owned()))
+}

@@ -1,0 +1,120 @@
+//! Checks the operations on tokens and on documents: users, groups, roles, memberships and the rest.
+
+use tidegate_control_access::{
+    AccessError, MEMBERSHIPS, Member, Membership, ROLES, Target, USERS, decode,
+};
+use tidegate_model::access::{Action, Role};
+use tidegate_state::{
+    Collection as _, Documents, Op, TokenRecord, level,
+    op::{DeleteDocument, PutDocument},
+    query,
+};
+
+use super::{kinds, operations::Check};
+use crate::{AdminError, reviews};
+
+impl Check<'_> {
+    pub(super) fn change_token(
+        &self,
+        token: &TokenRecord,
+        action: Action,
+    ) -> Result<(), AdminError> {
+        let rights = self.principal.rights(&Target::Organization)?;
+        if token.user.is_empty() {
+            return Ok(rights.require_admin()?);
+        }
+        if self.principal.name() == Some(&token.user) {
+            return Ok(());
+        }
+        // Changing or deleting a user ends their sessions.
+        let manages_users = [Action::Update, Action::Delete]
+            .iter()
+            .any(|action| rights.allows("USER", *action));
+        if action != Action::Delete || !manages_users {
+            rights.require("USER_TOKEN", action)?;
+        }
+        Ok(self
+            .principal
+            .require_rights_of(&Member::User(token.user.clone()))?)
+    }
+
+    pub(super) fn put_document(&self, op: &PutDocument) -> Result<(), AdminError> {
+        let (environment, id) = (op.environment.as_str(), &op.record.id);
+        let kind = Documents {
+            kind: &op.kind,
+            level: level::DOCUMENTS,
+            is_global: environment.is_empty(),
+        };
+        let before = kind.get(self.state, environment, id)?;
+        let action = before.as_ref().map_or(Action::Create, |_| Action::Update);
+        match kind.kind {
+            // Written only to conflict with its deletion.
+            "user" if before.is_some_and(|before| before.value == op.record) => Ok(()),
+            "password" if self.principal.name() == Some(id) => Ok(()),
+            "password" => {
+                self.change_member(&Member::User(id.clone()), self.put_action(USERS, "", id)?)
+            }
+            "user" => self.change_member(&Member::User(id.clone()), action),
+            "user-group" => self.change_member(&Member::Group(id.clone()), action),
+            "membership" => self.put_membership(&decode(&op.record)?),
+            "role" => {
+                kinds::require(self.principal, "", kind.kind, action)?;
+                Ok(self.principal.require_role_change(
+                    &Role::read(id, &decode(&op.record)?).map_err(AdminError::Invalid)?,
+                )?)
+            }
+            // The creation of the environment is an operation of its own.
+            "environment" if query::environment(self.state, id)?.is_none() => Ok(()),
+            "environment" => self.require(&Target::in_environment(id), "SETTINGS", Action::Update),
+            "review" => match decode::<reviews::Review>(&op.record)?.state {
+                reviews::State::InReview => {
+                    self.require(&Target::api(environment, id), "DEFINITION", Action::Update)
+                }
+                _ => self.require(&Target::api(environment, id), "REVIEWS", Action::Update),
+            },
+            kind => Ok(kinds::require(self.principal, environment, kind, action)?),
+        }
+    }
+
+    pub(super) fn delete_document(&self, op: &DeleteDocument) -> Result<(), AdminError> {
+        match op.kind.as_str() {
+            "user" => self.change_member(&Member::User(op.id.clone()), Action::Delete),
+            "user-group" => self.change_member(&Member::Group(op.id.clone()), Action::Delete),
+            "membership" => {
+                let before = MEMBERSHIPS.get(self.state, "", &op.id)?;
+                let before: Option<Membership> =
+                    before.map(|before| decode(&before.value)).transpose()?;
+                Ok(self.principal.require_change(before.as_ref(), None)?)
+            }
+            kind => Ok(kinds::require(
+                self.principal,
+                &op.environment,
+                kind,
+                Action::Delete,
+            )?),
+        }
+    }
+
+    fn change_member(&self, member: &Member, action: Action) -> Result<(), AdminError> {
+        self.require(&Target::Organization, "USER", action)?;
+        Ok(self.principal.require_rights_of(member)?)
+    }
+
+    fn put_membership(&self, after: &Membership) -> Result<(), AdminError> {
+        // The checks see the role as it was before the write.
+        let changes_role = |op: &Op| matches!(op, Op::PutDocument(op) if op.kind == ROLES.kind && after.roles.contains(&op.record.id));
+        if self.ops.iter().any(changes_role) {
+            return Err(AccessError::Denied(
+                "only an administrator may change a role and grant it in one request".to_owned(),
+            )
+            .into());
+        }
+        if self.created.contains(&after.target) {
+            return Ok(());
+        }
+        let before = Membership::get(self.state, &after.target, &after.member)?;
+        Ok(self
+            .principal
+            .require_change(before.as_ref().map(|(before, _)| before), Some(after))?)
+    }
+}

@@ -1,0 +1,235 @@
+//! The `LoginService` handlers.
+
+use std::{
+    net::{IpAddr, Ipv6Addr, SocketAddr},
+    num::NonZeroU32,
+    sync::Arc,
+};
+
+use prost::Message as _;
+use tidegate_control_access::User;
+use tidegate_control_auth::{AuthError, Deadline, RateLimit, Token, random_hex};
+use tidegate_control_oidc::OidcError;
+use tidegate_proto::admin::v1::{
+    BeginOidcLoginRequest, BeginOidcLoginResponse, CompleteOidcLoginRequest,
+    GetLoginMethodsRequest, LoginMethods, LoginRequest, LogoutRequest, LogoutResponse, Session,
+    login_service_server,
+};
+use tidegate_state::StateReader;
+use tonic::{Request, Response, Status};
+
+use super::{OidcLogin, session};
+use crate::{
+    AdminError, Call, IdempotentRequest, PreparedWrite, Store,
+    users::{PasswordChecks, stored_hash},
+};
+
+/// A client address may try this many times as often as a user name: people share addresses.
+const USERS_PER_ADDRESS: NonZeroU32 = NonZeroU32::MIN.saturating_add(9);
+
+/// Serves `tidegate.admin.v1.LoginService`.
+#[derive(Debug)]
+pub(crate) struct LoginService {
+    store: Store,
+    passwords: Arc<PasswordChecks>,
+    addresses: RateLimit,
+    oidc: Option<OidcLogin>,
+}
+
+impl LoginService {
+    pub(crate) fn new(
+        store: Store,
+        passwords: Arc<PasswordChecks>,
+        attempts_per_minute: NonZeroU32,
+        oidc: Option<OidcLogin>,
+    ) -> Self {
+        let addresses = RateLimit::per_minute(
+            attempts_per_minute.saturating_mul(USERS_PER_ADDRESS),
+            "login attempts",
+        );
+        Self {
+            store,
+            passwords,
+            addresses,
+            oidc,
+        }
+    }
+
+    /// Counts an attempt of the client. Returns its address and the deadline of the call.
+    fn admit<T>(&self, request: &Request<T>) -> Result<(Option<IpAddr>, Deadline), AdminError> {
+        // The REST port calls the service in process.
+        let address = request
+            .remote_addr()
+            .or(request.extensions().get::<SocketAddr>().copied());
+        let address = address.map(|address| address.ip().to_canonical());
+        self.addresses.check(address.map(network))?;
+        let deadline = request.extensions().get().ok_or(AuthError::Missing)?;
+        Ok((address, *deadline))
+    }
+
+    fn oidc(&self) -> Result<&OidcLogin, AdminError> {
+        self.oidc.as_ref().ok_or_else(|| {
+            AdminError::precondition("OIDC_NOT_CONFIGURED", "this cluster has no OpenID provider")
+        })
+    }
+
+    /// Commits the write that `prepare` makes of a new token.
+    async fn start_session<F>(
+        &self,
+        user: &str,
+        deadline: Deadline,
+        prepare: F,
+    ) -> Result<Session, AdminError>
+    where
+        F: Fn(&dyn StateReader, &Token) -> Result<PreparedWrite, AdminError>
+            + Send
+            + Sync
+            + 'static,
+    {
+        let token = Token::derive(&random_hex::<32>()?);
+        let (call, secret) = (Call::login(user, token.id(), deadline), token.reveal());
+        let idempotency = IdempotentRequest::new(&call, "Login", "", b"")?;
+        let committed = self
+            .store
+            .write(&call, &idempotency, move |state| prepare(state, &token))
+            .await?;
+        // The client's next call checks the token on this node.
+        self.store
+            .read_after(&call, &committed, |_state| Ok(()))
+            .await?;
+        let session = Session::decode(committed.response)
+            .map_err(|error| AdminError::Internal(error.to_string()))?;
+        Ok(Session {
+            token: secret,
+            ..session
+        })
+    }
+}
+
+#[tonic::async_trait]
+impl login_service_server::LoginService for LoginService {
+    async fn get_login_methods(
+        &self,
+        _request: Request<GetLoginMethodsRequest>,
+    ) -> Result<Response<LoginMethods>, Status> {
+        Ok(Response::new(LoginMethods {
+            oidc: self.oidc.is_some(),
+        }))
+    }
+
+    async fn login(&self, request: Request<LoginRequest>) -> Result<Response<Session>, Status> {
+        let (address, deadline) = self.admit(&request)?;
+        let LoginRequest { user, password } = request.into_inner();
+        let name = user.to_lowercase();
+        let Some(hash) = self
+            .passwords
+            .verify(&self.store, &Call::login("", "", deadline), &name, password)
+            .await?
+        else {
+            // Without the name, which is sometimes a password in the wrong field.
+            tracing::info!(
+                address = address.map(tracing::field::display),
+                "login failed"
+            );
+            return Err(AuthError::LoginFailed.status());
+        };
+        let actor = name.clone();
+        let started = self.start_session(&actor, deadline, move |state, token| {
+            match User::get(state, &name)? {
+                Some(user) if stored_hash(state, &name)?.as_ref() == Some(&hash) => {
+                    session::start(state, user.value, user.revision, token)
+                }
+                _ => Err(AuthError::LoginFailed.into()),
+            }
+        });
+        Ok(Response::new(started.await?))
+    }
+
+    async fn begin_oidc_login(
+        &self,
+        request: Request<BeginOidcLoginRequest>,
+    ) -> Result<Response<BeginOidcLoginResponse>, Status> {
+        self.admit(&request)?;
+        let begun = self
+            .oidc()?
+            .provider
+            .begin(&request.get_ref().redirect_uri)
+            .await
+            .map_err(oidc_error)?;
+        Ok(Response::new(BeginOidcLoginResponse {
+            authorization_url: begun.url,
+            state: begun.state,
+            verifier: begun.verifier,
+        }))
+    }
+
+    async fn complete_oidc_login(
+        &self,
+        request: Request<CompleteOidcLoginRequest>,
+    ) -> Result<Response<Session>, Status> {
+        let (_, deadline) = self.admit(&request)?;
+        let (oidc, body) = (self.oidc()?, request.into_inner());
+        let claims = oidc
+            .provider
+            .complete(&body.redirect_uri, &body.verifier, &body.code)
+            .await;
+        let external = Arc::new(oidc.users.user_of(&claims.map_err(oidc_error)?));
+        let (reader, anonymous) = (Arc::clone(&external), Call::login("", "", deadline));
+        let (actor, _) = self
+            .store
+            .read(&anonymous, move |state| reader.resolve(state))
+            .await?;
+        let started = self.start_session(&actor.name, deadline, move |state, token| {
+            let (user, revision) = external.resolve(state)?;
+            if user.disabled {
+                return Err(AuthError::LoginRejected("the user is disabled".to_owned()).into());
+            }
+            let mut write = session::start(state, user.clone(), revision, token)?;
+            external.map_memberships(state, &user.name, &mut write)?;
+            Ok(write)
+        });
+        Ok(Response::new(started.await?))
+    }
+
+    async fn logout(
+        &self,
+        request: Request<LogoutRequest>,
+    ) -> Result<Response<LogoutResponse>, Status> {
+        let call = Call::of(&request)?;
+        let (idempotency, token_id) = (
+            IdempotentRequest::new(&call, "Logout", "", b"")?,
+            call.identity.token_id.clone(),
+        );
+        self.store
+            .write(&call, &idempotency, move |state| {
+                session::end(state, &token_id)
+            })
+            .await?;
+        Ok(Response::new(LogoutResponse {}))
+    }
+}
+
+/// Returns the /64 of an IPv6 address, all of which one client can use.
+fn network(address: IpAddr) -> IpAddr {
+    match address {
+        IpAddr::V4(_) => address,
+        IpAddr::V6(address) => Ipv6Addr::from_bits(address.to_bits() >> 64 << 64).into(),
+    }
+}
+
+fn oidc_error(error: OidcError) -> AdminError {
+    match error {
+        OidcError::Unavailable(_) => {
+            // The cause names hosts, and the caller has not logged in.
+            tracing::warn!(%error, "cannot log in through the OpenID provider");
+            let message =
+                "the OpenID provider is unavailable; passwords and tokens still work".to_owned();
+            AdminError::Unreachable {
+                key: "OIDC_UNAVAILABLE",
+                message,
+            }
+        }
+        OidcError::Rejected(reason) => AuthError::LoginRejected(reason).into(),
+        OidcError::InvalidArgument { field, expected } => AdminError::field(field, expected),
+    }
+}

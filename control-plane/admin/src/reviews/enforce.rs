@@ -1,0 +1,83 @@
+//! Keeps drafts that were not accepted from being deployed. It looks at operations, so it covers
+//! every method that deploys.
+
+use std::collections::BTreeMap;
+
+use tidegate_state::{
+    Collection as _, DEPLOYMENTS_PER_API_MAX, Op, StateReader, Txn, op::Deploy, query,
+};
+
+use super::{REVIEWS, Review, State, is_required};
+use crate::{AdminError, PreparedWrite};
+
+/// Rejects `ops` if they deploy without an accepted review. Otherwise returns what keeps the reviews
+/// of their APIs up to date. `txn` has the time and the author.
+pub(crate) fn enforce(
+    state: &dyn StateReader,
+    txn: &Txn,
+    ops: &[Op],
+) -> Result<PreparedWrite, AdminError> {
+    let mut by_api: BTreeMap<_, Vec<&Op>> = BTreeMap::new();
+    for op in ops {
+        let api = match op {
+            Op::PutApi(put) => (&put.environment, &put.record.id),
+            Op::Deploy(deploy) => (&deploy.environment, &deploy.api_id),
+            _ => continue,
+        };
+        by_api.entry(api).or_default().push(op);
+    }
+    let mut write = PreparedWrite::default();
+    for ((environment, id), ops) in by_api {
+        if !is_required(state, environment)? {
+            continue;
+        }
+        let stored = query::api(state, environment, id)?;
+        let before = stored
+            .as_ref()
+            .map(|api| Review::of(state, environment, api))
+            .transpose()?;
+        let (mut review, revision) = before.unwrap_or_default();
+        let mut name = stored.as_ref().map_or(id, |api| &api.value.name);
+        for op in ops {
+            match op {
+                Op::PutApi(put) => {
+                    name = &put.record.name;
+                    review.follow(&put.record, &txn.actor, txn.time_ms);
+                }
+                Op::Deploy(deploy) => admit(&mut review, deploy, name)?,
+                _ => {}
+            }
+        }
+        write
+            .preconditions
+            .push(REVIEWS.precondition(environment, id, revision));
+        write.ops.push(review.put_op(environment, id));
+    }
+    Ok(write)
+}
+
+fn admit(review: &mut Review, deploy: &Deploy, name: &str) -> Result<(), AdminError> {
+    let message = match deploy.rollback_of {
+        0 if review.state == State::ReviewOk => None,
+        0 => Some(format!(
+            "environment {:?} deploys only accepted drafts, and that of API {name:?} is in the state {}: \
+             store it without deploying, and ask for a review with `tidegate review ask`",
+            deploy.environment,
+            review.state.name()
+        )),
+        number if review.accepted.contains(&number) => None,
+        number => Some(format!(
+            "deployment {number} of API {name:?} was not accepted in a review: make it the draft, and ask for one"
+        )),
+    };
+    if let Some(message) = message {
+        return Err(AdminError::precondition("REVIEW_REQUIRED", message));
+    }
+    // A rollback resets the draft to what was accepted.
+    review.state = State::ReviewOk;
+    review.accepted.insert(deploy.number);
+    review
+        .accepted
+        .retain(|number| number + DEPLOYMENTS_PER_API_MAX > deploy.number);
+    Ok(())
+}

@@ -1,0 +1,15 @@
+//! Users with their passwords, and the kinds `Group` and `Role`.
+
+mod account;
+mod groups;
+mod passwords;
+mod roles;
+mod service;
+
+pub(crate) use self::{
+    account::{check_profile, find, put, user_name},
+    groups::Groups,
+    passwords::{PasswordChecks, stored_hash},
+    roles::Roles,
+    service::UserService,
+};

@@ -1,0 +1,253 @@
+//! The rule of every gRPC method.
+
+use tidegate_model::access::Action::{Create as C, Delete as D, Read as R, Update as U};
+
+use super::{
+    Access::{self, Authenticated, Edge, Public, Read, Write},
+    MONITORING,
+    Requirement::{
+        self, Administrator, Api, Application, Environment, Kind, Organization, PerResource,
+        Subscription,
+    },
+};
+
+/// A method, the credentials that it accepts, and what a user needs.
+type Method = (&'static str, Access, Requirement);
+
+pub(super) const RULES: &[(&str, &[Method])] = &[
+    (
+        "tidegate.admin.v1.ApiService",
+        &[
+            ("Apply", Write, PerResource),
+            ("GetApi", Read, Api("DEFINITION", R)),
+            ("ListApis", Read, PerResource),
+            ("SearchApis", Read, PerResource),
+            ("DeleteApi", Write, Api("DEFINITION", D)),
+            ("ExportApi", Read, Api("GATEWAY_DEFINITION", R)),
+            ("DeployApi", Write, Api("DEFINITION", U)),
+            ("RollbackApi", Write, Api("DEFINITION", U)),
+            ("StartApi", Write, Api("DEFINITION", U)),
+            ("StopApi", Write, Api("DEFINITION", U)),
+            ("ListDeployments", Read, Api("DEFINITION", R)),
+            ("CompareApi", Read, Api("GATEWAY_DEFINITION", R)),
+            ("WatchDeployment", Read, Api("DEFINITION", R)),
+            ("PublishPlan", Write, Api("PLAN", U)),
+            ("DeprecatePlan", Write, Api("PLAN", U)),
+            ("ClosePlan", Write, Api("PLAN", U)),
+            ("PutPlan", Write, Api("PLAN", U)),
+            ("DeletePlan", Write, Api("PLAN", D)),
+            ("RestoreApi", Write, Api("DEFINITION", U)),
+        ],
+    ),
+    (
+        "tidegate.admin.v1.ApplicationService",
+        &[
+            ("CreateApplication", Write, Environment("APPLICATION", C)),
+            ("GetApplication", Read, Application("DEFINITION", R)),
+            ("ListApplications", Read, PerResource),
+            ("SearchApplications", Read, PerResource),
+            ("UpdateApplication", Write, Application("DEFINITION", U)),
+            ("DeleteApplication", Write, Application("DEFINITION", D)),
+        ],
+    ),
+    (
+        "tidegate.admin.v1.AssetService",
+        &[
+            ("GetAsset", Read, Kind(R)),
+            ("ListAssets", Read, Kind(R)),
+            ("DeleteAsset", Write, Kind(D)),
+            ("ExportAsset", Read, Kind(R)),
+            ("DeployAsset", Write, Kind(U)),
+            ("UndeployAsset", Write, Kind(U)),
+            ("ListAssetDeployments", Read, Kind(R)),
+        ],
+    ),
+    (
+        "tidegate.admin.v1.AuditService",
+        &[
+            ("ListAuditRecords", Read, PerResource),
+            ("VerifyAuditLog", Read, Organization("AUDIT", R)),
+        ],
+    ),
+    (
+        "tidegate.admin.v1.ClusterService",
+        &[
+            ("GetStatus", Read, MONITORING.user),
+            ("TransferLeader", Write, Administrator),
+            ("RotateAuthority", Write, Administrator),
+            ("PrepareSigningKey", Write, Administrator),
+            ("RotateSigningKey", Write, Administrator),
+            ("AddMember", Write, Administrator),
+            ("PromoteMember", Write, Administrator),
+            ("DemoteMember", Write, Administrator),
+            ("ReplaceMember", Write, Administrator),
+            ("RemoveMember", Write, Administrator),
+            ("RepairMembers", Write, Administrator),
+            ("RaiseFeatureLevel", Write, Administrator),
+            ("Diagnose", Read, MONITORING.user),
+            // A backup contains token hashes and the pepper of API-key hashes.
+            ("Backup", Write, Administrator),
+        ],
+    ),
+    (
+        "tidegate.admin.v1.DebugService",
+        &[("DebugApi", Write, Api("DEFINITION", U))],
+    ),
+    (
+        "tidegate.admin.v1.EdgeService",
+        &[
+            ("ListEdges", Read, PerResource),
+            ("GetEdge", Read, PerResource),
+            ("ListTags", Read, Environment("TAG", R)),
+            ("ListKafkaSessions", Read, Api("ANALYTICS", R)),
+            ("RevokeEdge", Write, PerResource),
+        ],
+    ),
+    (
+        "tidegate.admin.v1.EnvironmentService",
+        &[
+            ("CreateEnvironment", Write, Organization("ENVIRONMENT", C)),
+            ("ListEnvironments", Read, Organization("ENVIRONMENT", R)),
+            // The copy has the encrypted properties too, so reading is not enough.
+            ("PromoteApi", Write, Api("DEFINITION", U)),
+        ],
+    ),
+    (
+        "tidegate.admin.v1.LoginService",
+        &[
+            ("GetLoginMethods", Public, PerResource),
+            ("Login", Public, PerResource),
+            ("BeginOidcLogin", Public, PerResource),
+            ("CompleteOidcLogin", Public, PerResource),
+            ("Logout", Authenticated, PerResource),
+        ],
+    ),
+    (
+        "tidegate.admin.v1.MemberService",
+        &[
+            ("ListMembers", Read, PerResource),
+            ("PutMember", Write, PerResource),
+            ("RemoveMember", Write, PerResource),
+            ("TransferOwnership", Write, PerResource),
+        ],
+    ),
+    (
+        "tidegate.admin.v1.NotifierService",
+        &[
+            ("GetNotifier", Read, Environment("NOTIFICATION", R)),
+            ("ListNotifiers", Read, Environment("NOTIFICATION", R)),
+            ("DeleteNotifier", Write, Environment("NOTIFICATION", D)),
+        ],
+    ),
+    (
+        "tidegate.admin.v1.QuotaService",
+        &[
+            ("ListQuotas", Read, Environment("INSTANCE", R)),
+            ("GetQuota", Read, Environment("INSTANCE", R)),
+            ("ResetQuota", Write, Environment("INSTANCE", U)),
+        ],
+    ),
+    (
+        "tidegate.admin.v1.ResourceService",
+        &[
+            ("GetResource", Read, Kind(R)),
+            ("ListResources", Read, Kind(R)),
+            ("DeleteResource", Write, Kind(D)),
+        ],
+    ),
+    (
+        "tidegate.admin.v1.ReviewService",
+        &[
+            ("GetReview", Read, Api("DEFINITION", R)),
+            ("AskReview", Write, Api("DEFINITION", U)),
+            ("AcceptReview", Write, Api("REVIEWS", U)),
+            ("RejectReview", Write, Api("REVIEWS", U)),
+        ],
+    ),
+    (
+        "tidegate.admin.v1.SubscriptionService",
+        &[
+            ("CreateSubscription", Write, Subscription(C)),
+            ("CreateSubscriptions", Write, Api("SUBSCRIPTION", C)),
+            ("GetSubscription", Read, Subscription(R)),
+            ("ListSubscriptions", Read, PerResource),
+            ("SearchSubscriptions", Read, Api("SUBSCRIPTION", R)),
+            ("AcceptSubscription", Write, Api("SUBSCRIPTION", U)),
+            ("RejectSubscription", Write, Api("SUBSCRIPTION", U)),
+            ("PauseSubscription", Write, Api("SUBSCRIPTION", U)),
+            ("ResumeSubscription", Write, Api("SUBSCRIPTION", U)),
+            ("CloseSubscription", Write, Subscription(D)),
+            ("UpdateSubscription", Write, Subscription(U)),
+            ("TransferSubscription", Write, Api("SUBSCRIPTION", U)),
+            ("ListKeys", Read, Subscription(R)),
+            ("RenewKey", Write, Subscription(U)),
+            ("RevokeKey", Write, Subscription(U)),
+            ("ExpireKey", Write, Api("SUBSCRIPTION", U)),
+        ],
+    ),
+    (
+        "tidegate.admin.v1.TokenService",
+        &[
+            ("WhoAmI", Authenticated, PerResource),
+            ("CreateToken", Write, PerResource),
+            ("ListTokens", Read, PerResource),
+            ("RevokeToken", Write, PerResource),
+        ],
+    ),
+    (
+        "tidegate.admin.v1.UserService",
+        &[
+            ("CreateUser", Write, Organization("USER", C)),
+            ("GetUser", Read, PerResource),
+            ("ListUsers", Read, Organization("USER", R)),
+            ("UpdateUser", Write, Organization("USER", U)),
+            ("SetPassword", Write, PerResource),
+            ("DeleteUser", Write, Organization("USER", D)),
+        ],
+    ),
+    (
+        "tidegate.admin.v1.WatchService",
+        &[("Watch", Read, PerResource)],
+    ),
+    (
+        "tidegate.admin.v1.WebhookService",
+        &[
+            ("RestartWebhook", Write, Subscription(U)),
+            ("ReplayWebhook", Write, Subscription(U)),
+            ("RotateSigningSecret", Write, Subscription(U)),
+            ("ListDeliveries", Read, Subscription(R)),
+        ],
+    ),
+    (
+        "tidegate.join.v1.JoinService",
+        &[
+            // The request itself carries a token or the edge's key.
+            ("Join", Public, PerResource),
+            ("Renew", Public, PerResource),
+            ("JoinNode", Public, PerResource),
+        ],
+    ),
+    (
+        "tidegate.quota.v1.QuotaService",
+        &[("Stream", Edge, PerResource)],
+    ),
+    (
+        "tidegate.sync.v1.SyncService",
+        &[("Stream", Edge, PerResource)],
+    ),
+    (
+        "grpc.health.v1.Health",
+        &[
+            ("Check", Public, PerResource),
+            ("Watch", Public, PerResource),
+        ],
+    ),
+    (
+        "grpc.reflection.v1.ServerReflection",
+        &[("ServerReflectionInfo", Public, PerResource)],
+    ),
+    (
+        "grpc.reflection.v1alpha.ServerReflection",
+        &[("ServerReflectionInfo", Public, PerResource)],
+    ),
+];

@@ -1,0 +1,155 @@
+//! The routes below `/auth`: login by password, the current session, and logout.
+
+use axum::{
+    Router,
+    body::Body,
+    extract::State,
+    response::{IntoResponse, Response},
+    routing::{get, post},
+};
+use cookie::time::Duration;
+use http::{StatusCode, request::Parts};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use tidegate_proto::admin::v1::{
+    self as proto, GetLoginMethodsRequest, LoginRequest, LogoutRequest, WhoAmIRequest,
+    login_service_client::LoginServiceClient, token_service_client::TokenServiceClient,
+};
+use tidegate_wire::problem::Problem;
+use tonic::Code;
+
+use super::{cookies, oidc};
+use crate::{
+    caller::{AdminApi, client},
+    input::{self, RequestPart, discard, invalid_field},
+    response::{self, ApiResponse as _, Entity, Found},
+    timestamp::Timestamp,
+};
+
+pub(crate) fn router(admin: AdminApi) -> Router {
+    Router::new()
+        .route("/auth/methods", get(methods))
+        .route("/auth/login", post(login))
+        .route("/auth/session", get(session))
+        .route("/auth/logout", post(logout))
+        .route("/auth/oidc/login", get(oidc::begin))
+        .route(oidc::CALLBACK_PATH, get(oidc::complete))
+        .with_state(admin)
+}
+
+/// A [`Problem`] that a handler can return to axum.
+pub(super) struct Rejection(Problem);
+
+impl<E: Into<Problem>> From<E> for Rejection {
+    fn from(error: E) -> Self {
+        Self(error.into())
+    }
+}
+
+impl IntoResponse for Rejection {
+    fn into_response(self) -> Response {
+        response::problem(&self.0)
+    }
+}
+
+#[derive(Serialize, JsonSchema)]
+struct LoginMethods {
+    oidc: bool,
+}
+
+impl Entity for LoginMethods {}
+
+#[derive(Deserialize, JsonSchema)]
+struct Login {
+    user: String,
+    password: String,
+}
+
+impl RequestPart for Login {
+    // Fits the longest password, even if every character is escaped.
+    const BYTES_MAX: usize = 16 * 1024;
+}
+
+/// What scripts may know about a session, which excludes its token.
+#[derive(Serialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+struct Session {
+    user: String,
+    expires_at: Option<Timestamp>,
+    csrf_token: String,
+}
+
+impl Entity for Session {}
+
+fn describe(session: &proto::Session) -> Result<Response, Problem> {
+    let session = Session {
+        user: session.user.clone(),
+        expires_at: Timestamp::unless_zero(session.expires_ms),
+        csrf_token: cookies::csrf_token(&session.token).to_string(),
+    };
+    Found(session).into_response()
+}
+
+/// Sets the session cookie, to expire with the session.
+pub(super) fn set_session(
+    response: &mut Response,
+    session: &proto::Session,
+) -> Result<(), Problem> {
+    let lifetime = Duration::seconds(Timestamp(session.expires_ms).seconds_left());
+    cookies::set(response, cookies::SESSION, &session.token, lifetime)
+}
+
+async fn methods(State(admin): State<AdminApi>, request: Parts) -> Result<Response, Rejection> {
+    let mut logins = LoginServiceClient::new(client(admin, &request, None)?);
+    let methods = logins.get_login_methods(GetLoginMethodsRequest {}).await?;
+    let oidc = methods.into_inner().oidc;
+    Ok(Found(LoginMethods { oidc }).into_response()?)
+}
+
+async fn login(
+    State(admin): State<AdminApi>,
+    request: Parts,
+    body: Body,
+) -> Result<Response, Rejection> {
+    let body = input::body::<Login>(&request.headers, body).await?;
+    // The parser's message could quote the password.
+    let Login { user, password } = serde_json::from_value(body)
+        .map_err(|_wrong_fields| invalid_field("", "expected the strings user and password"))?;
+    let mut logins = LoginServiceClient::new(client(admin, &request, None)?);
+    let session = logins
+        .login(LoginRequest { user, password })
+        .await?
+        .into_inner();
+    let mut response = describe(&session)?;
+    set_session(&mut response, &session)?;
+    Ok(response)
+}
+
+async fn session(State(admin): State<AdminApi>, request: Parts) -> Result<Response, Rejection> {
+    let token = cookies::session_token(&request)?;
+    let mut tokens = TokenServiceClient::new(client(admin, &request, token.as_deref())?);
+    let identity = tokens.who_am_i(WhoAmIRequest {}).await?.into_inner();
+    Ok(describe(&proto::Session {
+        token: token.unwrap_or_default(),
+        user: identity.name,
+        expires_ms: identity.expires_ms,
+    })?)
+}
+
+async fn logout(
+    State(admin): State<AdminApi>,
+    request: Parts,
+    body: Body,
+) -> Result<Response, Rejection> {
+    discard(body).await;
+    let token = cookies::session_token(&request)?;
+    let mut logins = LoginServiceClient::new(client(admin, &request, token.as_deref())?);
+    match logins.logout(LogoutRequest {}).await {
+        Err(status) if status.code() != Code::Unauthenticated => return Err(status.into()),
+        // The cookie of an expired or revoked session is cleared too.
+        Ok(_) | Err(_) => {}
+    }
+    let mut response = StatusCode::NO_CONTENT.into_response();
+    cookies::clear(&mut response, cookies::SESSION)?;
+    Ok(response)
+}

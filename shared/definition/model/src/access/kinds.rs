@@ -1,0 +1,72 @@
+//! The manifests `Role`, `Group` and `Environment`.
+
+use serde_json::Value;
+
+use super::{ROLE_NAME_BYTES_MAX, Role, USER};
+use crate::{
+    Violation,
+    document::PlainKind,
+    read::{JsonCursor, ViolationCollector},
+};
+
+const DESCRIPTION_CHARS_MAX: usize = 1024;
+
+/// A custom role.
+pub const ROLE: PlainKind = PlainKind {
+    name: "role",
+    manifest_kind: "Role",
+    validate: |spec| {
+        validate(
+            spec,
+            &["description", "scope", "permissions", "tags"],
+            |at| {
+                Role::read_at("", at);
+            },
+        )
+    },
+};
+
+/// A group of users. The name `group` is that of shared policy groups in commands.
+pub const GROUP: PlainKind = PlainKind {
+    name: "user-group",
+    manifest_kind: "Group",
+    validate: |spec| {
+        validate(spec, &["description", "apiRole"], |at| {
+            at.text("apiRole", ROLE_NAME_BYTES_MAX);
+        })
+    },
+};
+
+/// An environment with its settings.
+pub const ENVIRONMENT: PlainKind = PlainKind {
+    name: "environment",
+    manifest_kind: "Environment",
+    validate: |spec| {
+        validate(spec, &["description", "review"], |at| {
+            at.flag("review", false);
+        })
+    },
+};
+
+/// Returns whether the valid document of an environment turns API review on.
+#[must_use]
+pub fn requires_review(environment: &Value) -> bool {
+    JsonCursor::root(environment, &ViolationCollector::default()).flag("review", false)
+}
+
+/// Returns the role that a group gets in an API whose definition lists it, in upper case.
+#[must_use]
+pub fn default_api_role(group: &Value) -> String {
+    let role = JsonCursor::root(group, &ViolationCollector::default())
+        .text("apiRole", ROLE_NAME_BYTES_MAX);
+    role.as_deref().unwrap_or(USER).to_uppercase()
+}
+
+fn validate(spec: &Value, fields: &[&str], read: fn(&JsonCursor<'_>)) -> Vec<Violation> {
+    let collector = ViolationCollector::default();
+    let at = JsonCursor::root(spec, &collector);
+    at.reject_unknown_fields(fields);
+    at.text("description", DESCRIPTION_CHARS_MAX);
+    read(&at);
+    collector.finish(()).err().unwrap_or_default()
+}
