@@ -44,15 +44,18 @@ test: setup ## Run all tests
 	@$(call fetch,kafka)
 	@$(call fetch,brokers)
 	@$(call fetch,mailpit)
+	@$(call fetch,oidc-provider)
 	@$(call fetch,vault)
 	@$(call fetch,kubernetes)
 	cargo test --locked --workspace --no-fail-fast
 
-peers: setup build ## Run what other projects test of their Kafka clients on a cluster and through the gateway, the examples with grpcurl and the Collector, and Artemis; takes minutes
+peers: setup build ## Run what other projects test of their Kafka clients on a cluster and through the gateway, the examples with grpcurl and the Collector, Artemis and Keycloak; takes minutes
 	PATH="$$(dirname "$$(sh deploy/setup-from-conda.sh grpcurl)"):$$(dirname "$$(sh deploy/setup-collector.sh)"):$$PATH" \
 		cargo test --locked --package tidegate-cli --test system tour:: -- --ignored
 	cargo test --locked --package tidegate-cli --test system kafka::peers -- --ignored --test-threads=1
 	cargo test --locked --package tidegate-cli --test system message_apis:: -- --ignored
+	cargo test --locked --package tidegate-control-oidc --test login -- --ignored
+	cargo test --locked --package tidegate-cli --test system users::oidc -- --ignored
 
 lint: setup ## Check format, lints, dependencies and the project's own rules; changes nothing
 	cargo fmt --all --check

@@ -37,3 +37,4 @@ mod tcp;
 mod tour;
 mod tracing;
 mod traffic;
+mod users;

@@ -48,6 +48,22 @@ fn a_released_data_directory_opens_whole() -> anyhow::Result<()> {
 }
 
 #[test]
+fn released_apis_belong_to_the_administrator_until_they_are_transferred() -> anyhow::Result<()> {
+    for_each_release(|folder| {
+        let system = System::start_in(TIDEGATE, folder, NODE_ONLY)?;
+        let owner = || anyhow::Ok(system.json(&["get", "api", "Orders"])?["primaryOwner"].take());
+        assert_eq!(owner()?, "administrator");
+        let create = ["user", "create", "ada", "--no-password"];
+        assert!(system.fails(&create)?.contains("feature level"));
+        system.ok(&["cluster", "raise-level"])?;
+        system.ok(&create)?;
+        system.ok(&["member", "transfer", "ada", "--api", "Orders"])?;
+        assert_eq!(owner()?, "ada");
+        Ok(())
+    })
+}
+
+#[test]
 fn a_released_backup_restores_whole() -> anyhow::Result<()> {
     for_each_release(|folder| {
         // The restored node takes the addresses of the system's node, so that the system's commands reach it.

@@ -1,0 +1,12 @@
+//! Users, their rights, logins, reviews and the audit log.
+
+mod audit;
+mod caller;
+mod grants;
+mod imports;
+mod login;
+mod matrix;
+mod oidc;
+mod reviews;
+mod revocation;
+mod visibility;
