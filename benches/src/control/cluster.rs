@@ -33,10 +33,23 @@ impl Cluster {
     /// Starts `nodes` voters with extra `tidegate dev` arguments, using the binaries next to this
     /// one.
     pub(crate) fn start(nodes: usize, arguments: &[&str]) -> anyhow::Result<Self> {
+        Self::start_with(nodes, arguments, &[])
+    }
+
+    /// Like [`Cluster::start`], with environment variables for the nodes.
+    pub(crate) fn start_with(
+        nodes: usize,
+        arguments: &[&str],
+        variables: &[(&str, &str)],
+    ) -> anyhow::Result<Self> {
         let program = std::env::current_exe()?.with_file_name("tidegate");
         let program = program.to_str().context("the path is UTF-8")?;
         let count = nodes.to_string();
-        let system = System::start(program, &[&["--nodes", &count], arguments].concat())?;
+        let system = System::start_with(
+            program,
+            &[&["--nodes", &count], arguments].concat(),
+            variables,
+        )?;
         let endpoints: Value = serde_json::from_str(&fs::read_to_string(system.endpoints_file())?)?;
         let read = |name: &str| {
             let path = endpoints[name]

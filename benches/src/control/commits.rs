@@ -65,7 +65,7 @@ pub(crate) fn compare(runtime: &Runtime, rounds: usize) -> anyhow::Result<()> {
     page::publish("Control plane beside etcd", &section(&rows, rounds)?)
 }
 
-fn load<S: Store>(
+pub(super) fn load<S: Store>(
     name: &'static str,
     connections: Vec<S>,
     pids: Vec<u32>,
@@ -142,7 +142,7 @@ fn section(rows: &[(Operation, usize, Comparison)], rounds: usize) -> anyhow::Re
 
 /// Applications as records: the smallest thing an operator writes.
 #[derive(Debug, Clone)]
-struct Applications {
+pub(super) struct Applications {
     client: ApplicationServiceClient<Channel>,
     token: MetadataValue<Ascii>,
     /// One for each client.
@@ -151,7 +151,7 @@ struct Applications {
 
 impl Applications {
     /// Creates an application per client and opens connections round-robin, leader first.
-    async fn connect(cluster: &Cluster) -> anyhow::Result<Vec<Self>> {
+    pub(super) async fn connect(cluster: &Cluster) -> anyhow::Result<Vec<Self>> {
         let addresses = cluster.addresses().await?;
         let leader = addresses.first().context("a cluster has nodes")?;
         let leader = ApplicationServiceClient::new(cluster.connect_to(*leader).await?);

@@ -1,6 +1,7 @@
 //! Control plane benchmarks: against etcd, with many edges, with a large data set, and leader
 //! failover.
 
+mod access;
 mod capacity;
 mod cluster;
 mod commits;

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use tokio::runtime::Runtime;
 
-use super::{capacity, commits, edges, failover};
+use super::{access, capacity, commits, edges, failover};
 
 /// One part of the measurements.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, clap::ValueEnum)]
@@ -17,6 +17,8 @@ pub(crate) enum Part {
     Failover,
     /// Load time, memory and restarts with many APIs and subscriptions
     Holdings,
+    /// Lists of a member, and the cost of the audit log
+    Access,
 }
 
 /// Size of the benchmarks.
@@ -63,6 +65,9 @@ pub(crate) fn run(parts: &[Part], scale: &Scale) -> anyhow::Result<()> {
     if is_selected(Part::Holdings) {
         let limit = Duration::from_secs(60 * scale.minutes);
         capacity::measure(&runtime, scale.apis, scale.subscriptions, limit)?;
+    }
+    if is_selected(Part::Access) {
+        access::measure(&runtime, scale.rounds)?;
     }
     Ok(())
 }
