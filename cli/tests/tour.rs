@@ -32,6 +32,16 @@ fn an_api_is_promoted_as_written() -> anyhow::Result<()> {
 }
 
 #[test]
+fn users_and_reviews_work_as_written() -> anyhow::Result<()> {
+    run_page("docs/users.md", 10)
+}
+
+#[test]
+fn the_audit_log_is_read_as_written() -> anyhow::Result<()> {
+    run_page("docs/audit.md", 3)
+}
+
+#[test]
 fn a_draft_is_debugged_as_written() -> anyhow::Result<()> {
     run_page("docs/debug.md", 4)
 }

@@ -5,6 +5,7 @@ use tidegate_model::{
     Violation,
     document::{Manifest, PlainDocument, SourceDocument},
 };
+use tidegate_proto::admin::v1::apply_result::Outcome;
 use tidegate_state::{Overlay, StateReader};
 
 use super::{batch::Batch, dry_run, request::ParsedApply};
@@ -121,9 +122,18 @@ impl Batch<'_> {
                 .filter(|next| next.kind.name() == kind.name())
             {
                 let mut write = PreparedWrite::default();
-                let applied =
+                let mut applied =
                     self.parsed
                         .apply(after, &mut write, next.index, kind, &next.document);
+                if let Ok(Applied { result, .. }) = &mut applied
+                    && kind
+                        .0
+                        .implicit(after)?
+                        .iter()
+                        .any(|(id, _)| *id == result.id)
+                {
+                    result.set_outcome(Outcome::Updated);
+                }
                 if self
                     .record(next.index, &next.source, kind, applied)?
                     .is_some()
