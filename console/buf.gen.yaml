@@ -1,0 +1,10 @@
+version: v2
+inputs:
+  - directory: ../proto
+    paths: [../proto/tidegate/admin]
+  - directory: proto
+plugins:
+  - local: protoc-gen-es
+    out: src/gen
+    include_imports: true
+    opt: target=ts

@@ -1,0 +1,39 @@
+/** Reads the errors of calls. */
+
+import { Code, ConnectError } from "@connectrpc/connect";
+import { BadRequestSchema, ErrorInfoSchema } from "@/gen/google/rpc/error_details_pb";
+
+/** One wrong field, such as `plans[0].name`. */
+export interface Violation {
+  field: string;
+  description: string;
+}
+
+export function hasCode(error: unknown, code: Code): boolean {
+  return error instanceof ConnectError && error.code === code;
+}
+
+/** Returns whether the node could not be reached, or has no leader. */
+export function isUnavailable(error: unknown): boolean {
+  return hasCode(error, Code.Unavailable) || isNetworkError(error);
+}
+
+function isNetworkError(error: unknown): boolean {
+  return error instanceof ConnectError && error.cause instanceof TypeError;
+}
+
+/** Returns the machine-readable key, such as `REVIEW_REQUIRED`. */
+export function errorKey(error: unknown): string | undefined {
+  return ConnectError.from(error).findDetails(ErrorInfoSchema)[0]?.reason;
+}
+
+export function violationsOf(error: unknown): Violation[] {
+  return ConnectError.from(error).findDetails(BadRequestSchema)[0]?.fieldViolations ?? [];
+}
+
+/** Returns a sentence for people. */
+export function errorMessage(error: unknown): string {
+  if (isNetworkError(error)) return "The control plane cannot be reached.";
+  const message = ConnectError.from(error).rawMessage;
+  return message.replace(/^[a-z]+ /, (word) => word.charAt(0).toUpperCase() + word.slice(1));
+}

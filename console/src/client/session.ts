@@ -1,0 +1,67 @@
+/** The browser's session. The cookie is HttpOnly, so only the server knows whether there is one. */
+
+import { createStore } from "./store";
+
+export interface Session {
+  /** Absent for a token with a role. */
+  user?: string;
+  name?: string;
+  role?: string;
+  csrfToken: string;
+}
+
+/** `current` stays after it has expired, so that the screens and their unsaved edits stay too. */
+export const session = createStore<{ current?: Session; isExpired?: boolean }>({});
+
+export type Credentials = { user: string; password: string } | { token: string };
+
+const TIMEOUT_MS = 30_000;
+
+async function request(path: string, body?: object): Promise<Response> {
+  const headers = { "Content-Type": "application/json", "X-Xsrf-Token": session.get().current?.csrfToken ?? "" };
+  const write = body && { method: "POST", headers, body: JSON.stringify(body) };
+  return fetch(`/auth/${path}`, { ...write, signal: AbortSignal.timeout(TIMEOUT_MS) }).catch(() => {
+    throw new Error("The control plane cannot be reached.");
+  });
+}
+
+async function parse<T>(response: Response): Promise<T> {
+  const body = await response.json().catch(() => ({}));
+  if (!response.ok) throw new Error(body.message ?? `The control plane responded with status ${response.status}.`);
+  return body;
+}
+
+/** Adopts the session of the cookie. Returns whether there is one. */
+export async function resumeSession(): Promise<boolean> {
+  const response = await request("session");
+  if (response.status === 401) return false;
+  session.set({ current: await parse<Session>(response) });
+  return true;
+}
+
+export async function loginMethods(): Promise<{ oidc: boolean }> {
+  return parse(await request("methods"));
+}
+
+export async function logIn(credentials: Credentials): Promise<void> {
+  session.set({ current: await parse<Session>(await request("login", credentials)) });
+}
+
+/** Ends the session, and forgets all data and unsaved edits. */
+export async function logOut(): Promise<void> {
+  const response = await request("logout", {});
+  if (response.status !== 401) await parse(response);
+  sessionStorage.clear();
+  session.set({});
+  location.assign("/console/");
+}
+
+export function expireSession(): void {
+  if (!session.get().isExpired) session.set({ ...session.get(), isExpired: true });
+}
+
+/** Returns the name of the user, or else of the token. */
+export function callerName(): string {
+  const { current } = session.get();
+  return current?.user || current?.name || "";
+}

@@ -1,0 +1,192 @@
+/** Unsaved edits of a stored document: their validation, their storage in the tab, and conflicts. */
+
+import { ApiService, type ApplyMode, type ApplyResult, type Notice } from "@admin/api_pb";
+import { Code } from "@connectrpc/connect";
+import { useDebouncedValue } from "@mantine/hooks";
+import { keepPreviousData, useQuery } from "@tanstack/react-query";
+import { useEffect, useMemo, useState } from "react";
+import { notifyError, refresh, useEnvironment, useWrite } from "@/client/calls";
+import { errorMessage, hasCode, type Violation, violationsOf } from "@/client/errors";
+import { callerName } from "@/client/session";
+import { call } from "@/client/transport";
+import type { Editor } from "./context";
+import { isEqual, type JsonObject, parseJson, setIn, stringifyJson } from "./json";
+
+const VALIDATION_DELAY_MS = 400;
+const NO_VIOLATIONS: Violation[] = [];
+
+export interface Stored {
+  /** The canonical document: the `spec` of its manifest, with the name and the ID. */
+  document: JsonObject;
+  /** Empty for a new one. */
+  etag: string;
+}
+
+export interface DraftOptions {
+  /** The `kind` of its manifest, such as `Api`. */
+  kind: string;
+  /** Identifies it within the kind and the environment. */
+  id: string;
+  /** The newest stored version, or the template of a new one. Keep its identity stable. */
+  stored: Stored;
+  isReadOnly?: boolean;
+  mode?: ApplyMode;
+  onSaved?(result: ApplyResult): void;
+}
+
+/** `base` is the version that the edits began with. */
+interface Edits {
+  base: Stored;
+  document: JsonObject;
+}
+
+export interface Draft extends Editor {
+  stored: Stored;
+  base: Stored;
+  isDirty: boolean;
+  isSaving: boolean;
+  /** Whether saving has failed, because the stored version is no longer `base`. */
+  hasConflict: boolean;
+  syntaxError: string | undefined;
+  notices: Notice[];
+  /** Changes when the edits are discarded, so that views with text of their own can reset. */
+  generation: number;
+  save(): void;
+  discard(): void;
+  /** Saves `document` over the stored version; without one, only closes the conflict. */
+  resolve(document?: JsonObject): void;
+}
+
+/** Returns the text to apply: a `tidegate/v1` manifest. */
+export function manifest(
+  kind: string,
+  { document: { name, id, "x-tidegate-metadata": more, ...spec }, etag }: Stored,
+): string {
+  const metadata = { ...(more as JsonObject), name: name ?? "", id, etag: etag || undefined };
+  return stringifyJson({ apiVersion: "tidegate/v1", kind, metadata, spec });
+}
+
+/** Edits outlast a reload, and a login that leaves the page. */
+function useStoredEdits(key: string) {
+  const [edits, setEdits] = useState(
+    () => (parseJson(sessionStorage.getItem(key) ?? "null") ?? undefined) as Edits | undefined,
+  );
+  useEffect(() => {
+    try {
+      if (edits) sessionStorage.setItem(key, stringifyJson(edits));
+      else sessionStorage.removeItem(key);
+    } catch {
+      // Beyond the browser's quota they are only in memory.
+    }
+  }, [key, edits]);
+  const clear = () => {
+    // At once, because the caller may unmount before the effect runs.
+    sessionStorage.removeItem(key);
+    setEdits(undefined);
+  };
+  return [edits, setEdits, clear] as const;
+}
+
+interface Validation {
+  violations: Violation[];
+  notices: Notice[];
+}
+
+/** Asks the server what is wrong with a manifest, by a dry run. */
+function useValidation(text: string | undefined, mode: ApplyMode | undefined): Validation {
+  const [environment, [settled]] = [useEnvironment(), useDebouncedValue(text, VALIDATION_DELAY_MS)];
+  const { data } = useQuery<Validation>({
+    queryKey: ["validation", environment, settled],
+    enabled: settled !== undefined,
+    gcTime: 0,
+    placeholderData: keepPreviousData,
+    queryFn: async ({ signal }) => {
+      try {
+        const { results } = await call(
+          ApiService.method.apply,
+          { textDocuments: [{ text: settled }], dryRun: true, mode },
+          environment,
+          signal,
+        );
+        return { violations: NO_VIOLATIONS, notices: results.flatMap((result) => result.notices) };
+      } catch (error) {
+        if (
+          ![Code.InvalidArgument, Code.FailedPrecondition, Code.AlreadyExists, Code.PermissionDenied].some((code) =>
+            hasCode(error, code),
+          )
+        )
+          throw error;
+        return { violations: fieldViolations(error), notices: [] };
+      }
+    },
+  });
+  return (text !== undefined && data) || { violations: NO_VIOLATIONS, notices: [] };
+}
+
+/** Returns violations with paths in the canonical document, and without the name of their source. */
+function fieldViolations(error: unknown): Violation[] {
+  const found = violationsOf(error).map(({ field, description }) => ({
+    field: field.replace(/^(spec|metadata)\./, ""),
+    description: description.replace(/ \((text_)?documents\[\d+\][^)]*\)$/, ""),
+  }));
+  return found.length > 0 ? found : [{ field: "", description: errorMessage(error) }];
+}
+
+/** Edits a document. Mount it with a `key` that changes with `kind` and `id`. */
+export function useDraft({ kind, id, stored, isReadOnly = false, mode, onSaved }: DraftOptions): Draft {
+  const [edits, setEdits, clear] = useStoredEdits(["draft", callerName(), useEnvironment(), kind, id].join("/"));
+  const [syntaxError, setSyntaxError] = useState<string>();
+  const [hasConflict, setHasConflict] = useState(false);
+  const [generation, setGeneration] = useState(0);
+  const document = edits?.document ?? stored.document;
+  // An etag also changes with what is not in the document, such as the state of an API.
+  const base = useMemo(
+    () => (edits && !isEqual(edits.base.document, stored.document) ? edits.base : stored),
+    [edits, stored],
+  );
+  const text = useMemo(() => edits && manifest(kind, { document: edits.document, etag: "" }), [kind, edits]);
+  const write = useWrite(ApiService.method.apply, { success: "Saved", inlineError: true });
+
+  const send = async (version: Stored) => {
+    setHasConflict(false);
+    try {
+      const { results } = await write.mutateAsync({ textDocuments: [{ text: manifest(kind, version) }], mode });
+      clear();
+      if (results[0]) onSaved?.(results[0]);
+    } catch (error) {
+      if (!hasCode(error, Code.Aborted)) return notifyError(error);
+      await refresh();
+      setHasConflict(true);
+    }
+  };
+
+  return {
+    ...useValidation(text, mode),
+    document,
+    stored,
+    base,
+    isDirty: edits !== undefined || syntaxError !== undefined,
+    isReadOnly,
+    isSaving: write.isPending,
+    hasConflict,
+    syntaxError,
+    setSyntaxError,
+    generation,
+    set: (path, value) =>
+      setEdits((before = { base: stored, document: stored.document }) => {
+        const after = setIn(before.document, path, value) as JsonObject;
+        return isEqual(after, before.base.document) ? undefined : { base: before.base, document: after };
+      }),
+    save: () => void send({ document, etag: base.etag }),
+    discard: () => {
+      clear();
+      setHasConflict(false);
+      setGeneration(generation + 1);
+    },
+    resolve: (chosen) => {
+      if (!chosen) return setHasConflict(false);
+      setEdits({ base: stored, document: chosen });
+      void send({ document: chosen, etag: stored.etag });
+    },
+  };
+}

@@ -1,0 +1,31 @@
+/** Every URL of the console. Each area lists its own routes, and loads its screens on demand. */
+
+import type { RouteObject } from "react-router";
+import { adminRoutes } from "@/screens/admin/routes";
+import { apiRoutes } from "@/screens/api/routes";
+import { applicationRoutes } from "@/screens/applications/routes";
+import { clusterRoutes } from "@/screens/cluster/routes";
+import { NotFound, RouteError } from "@/shell/ErrorPages";
+import { LastEnvironment, Shell } from "@/shell/Shell";
+import { Loading } from "@/ui/QueryState";
+
+export const routes: RouteObject[] = [
+  { index: true, Component: LastEnvironment },
+  {
+    path: ":environment",
+    Component: Shell,
+    HydrateFallback: Loading,
+    children: [
+      {
+        ErrorBoundary: RouteError,
+        children: [
+          ...clusterRoutes,
+          ...apiRoutes,
+          ...applicationRoutes,
+          ...adminRoutes,
+          { path: "*", Component: NotFound },
+        ],
+      },
+    ],
+  },
+];

@@ -1,0 +1,78 @@
+import { type Api, ApiService } from "@admin/api_pb";
+import { Group, NavLink, Stack, Text } from "@mantine/core";
+import { Fragment, type ReactNode, useMemo } from "react";
+import { Outlet, NavLink as RouterLink, useParams } from "react-router";
+import { useRead } from "@/client/calls";
+import { type Rights, useRights } from "@/client/permissions";
+import { DraftEditor } from "@/editor/DraftEditor";
+import { parseObject } from "@/editor/json";
+import { useDraft } from "@/editor/useDraft";
+import { Page } from "@/ui/Page";
+import { usePaths } from "@/ui/paths";
+import { Loading, QueryState } from "@/ui/QueryState";
+import type { ApiContext } from "./context";
+import { DeployActions, DeployBanner } from "./deployments/DeployControls";
+import { API_PAGES } from "./pages";
+
+export function Component(): ReactNode {
+  const { api: id = "" } = useParams();
+  const [query, rights] = [useRead(ApiService.method.getApi, { api: id }), useRights({ api: id })];
+  return (
+    <QueryState query={query}>
+      {(api) => (rights.isLoaded ? <Layout key={api.id} api={api} rights={rights} segment={id} /> : <Loading />)}
+    </QueryState>
+  );
+}
+
+/** `segment` is the ID or the name, as the URL has it. */
+function Layout({ api, rights, segment }: { api: Api; rights: Rights; segment: string }): ReactNode {
+  const path = usePaths();
+  const text = useMemo(() => new TextDecoder().decode(api.document), [api.document]);
+  const stored = useMemo(() => ({ document: parseObject(text), etag: api.etag }), [text, api.etag]);
+  const isReadOnly = !rights.may("DEFINITION", "U") || !rights.may("GATEWAY_DEFINITION", "R");
+  const draft = useDraft({ kind: "Api", id: api.id, stored, isReadOnly });
+  const context: ApiContext = { api, rights, draft };
+  const sections = API_PAGES.map(({ title, pages }) => ({
+    title,
+    pages: pages.filter(({ needs, types }) => rights.may(needs, "R") && (types?.includes(api.type) ?? true)),
+  }));
+  return (
+    <Page
+      title={api.name}
+      parents={[["APIs", path("apis")]]}
+      description={api.entrypoints.join(", ")}
+      actions={<DeployActions {...context} />}
+    >
+      <DeployBanner {...context} />
+      <Group align="flex-start" wrap="nowrap" gap="md">
+        <Stack component="nav" aria-label="API" gap={0} w={156} flex="none">
+          {sections.map(({ title, pages }) => (
+            <Fragment key={title}>
+              {title && pages.length > 0 && (
+                <Text size="xs" c="dimmed" fw={600} px="sm" mt="sm" mb={2}>
+                  {title}
+                </Text>
+              )}
+              {pages.map(({ label, to }) => (
+                <NavLink
+                  key={to}
+                  component={RouterLink}
+                  to={path("apis", segment, to)}
+                  end={to === ""}
+                  label={label}
+                  py={3}
+                  bdrs="md"
+                />
+              ))}
+            </Fragment>
+          ))}
+        </Stack>
+        <Stack flex={1} miw={0}>
+          <DraftEditor draft={draft} scope={path("apis", segment)}>
+            <Outlet context={context} />
+          </DraftEditor>
+        </Stack>
+      </Group>
+    </Page>
+  );
+}

@@ -1,0 +1,46 @@
+/** The pages of an API, as its navigation lists them. */
+
+interface ApiPage {
+  label: string;
+  to: string;
+  /** The permission to read. */
+  needs: string;
+  /** The types of API that have it; all by default. */
+  types?: string[];
+}
+
+const HTTP = ["proxy", "message"];
+
+export const API_PAGES: { title: string; pages: ApiPage[] }[] = [
+  { title: "", pages: [{ label: "General", to: "", needs: "DEFINITION" }] },
+  {
+    title: "Design",
+    pages: [
+      { label: "Entrypoints", to: "entrypoints", needs: "DEFINITION" },
+      { label: "Endpoints", to: "endpoints", needs: "GATEWAY_DEFINITION" },
+      { label: "Policy studio", to: "policies", needs: "GATEWAY_DEFINITION" },
+      { label: "Properties", to: "properties", needs: "GATEWAY_DEFINITION" },
+      { label: "Resources", to: "resources", needs: "GATEWAY_DEFINITION" },
+      { label: "CORS", to: "cors", needs: "DEFINITION", types: HTTP },
+      { label: "Error templates", to: "response-templates", needs: "GATEWAY_DEFINITION", types: HTTP },
+      { label: "YAML", to: "yaml", needs: "GATEWAY_DEFINITION" },
+    ],
+  },
+  {
+    title: "Release",
+    pages: [
+      { label: "Debug", to: "debug", needs: "GATEWAY_DEFINITION", types: ["proxy"] },
+      { label: "Deployments", to: "deployments", needs: "DEFINITION" },
+      { label: "Connections", to: "connections", needs: "ANALYTICS", types: ["native"] },
+    ],
+  },
+  {
+    title: "Access",
+    pages: [
+      { label: "Plans", to: "plans", needs: "PLAN" },
+      { label: "Subscriptions", to: "subscriptions", needs: "SUBSCRIPTION" },
+      { label: "Members", to: "members", needs: "MEMBER" },
+      { label: "Audit log", to: "audit", needs: "AUDIT" },
+    ],
+  },
+];

@@ -1,0 +1,33 @@
+import { Button } from "@mantine/core";
+import type { ReactNode } from "react";
+import { Link, useRouteError } from "react-router";
+import { errorMessage } from "@/client/errors";
+import { Empty } from "@/ui/Empty";
+import { Page } from "@/ui/Page";
+import { usePaths } from "@/ui/paths";
+
+export function NotFound(): ReactNode {
+  const overview = usePaths()("");
+  return (
+    <Page title="Page not found">
+      <Empty title="The console has no page at this address">
+        <Button component={Link} to={overview} variant="default">
+          Go to the overview
+        </Button>
+      </Empty>
+    </Page>
+  );
+}
+
+/** Shown when the code of a screen cannot be loaded, as after an upgrade of the node, or has failed. */
+export function RouteError(): ReactNode {
+  return (
+    <Page title="This page cannot be shown">
+      <Empty title={errorMessage(useRouteError())} description="Unsaved changes are kept in this tab.">
+        <Button variant="default" onClick={() => location.reload()}>
+          Reload
+        </Button>
+      </Empty>
+    </Page>
+  );
+}

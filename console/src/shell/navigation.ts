@@ -1,0 +1,90 @@
+/** The areas of the console, for the side bar, the command palette and the shortcuts. */
+
+import {
+  type Icon,
+  IconApi,
+  IconApps,
+  IconBell,
+  IconBook2,
+  IconChecklist,
+  IconGauge,
+  IconHistory,
+  IconKey,
+  IconLayoutDashboard,
+  IconRouter,
+  IconServer2,
+  IconShieldLock,
+  IconStack2,
+  IconStack3,
+  IconUser,
+  IconUsersGroup,
+} from "@tabler/icons-react";
+import { useRights } from "@/client/permissions";
+
+export interface Destination {
+  label: string;
+  /** Below the environment. */
+  path: string;
+  icon: Icon;
+  /** The key that opens it after `g`. */
+  key?: string;
+  /** The permission to read, without which it is hidden. */
+  needs?: ["organization" | "environment", string];
+}
+
+export interface Section {
+  title?: string;
+  destinations: Destination[];
+}
+
+const SECTIONS: Section[] = [
+  {
+    destinations: [
+      { label: "Overview", path: "", icon: IconLayoutDashboard, key: "o" },
+      { label: "APIs", path: "apis", icon: IconApi, key: "a" },
+      { label: "Applications", path: "applications", icon: IconApps, key: "p" },
+      { label: "Reviews", path: "reviews", icon: IconChecklist, key: "r" },
+    ],
+  },
+  {
+    title: "Shared",
+    destinations: [
+      {
+        label: "Policy groups",
+        path: "policy-groups",
+        icon: IconStack2,
+        needs: ["environment", "SHARED_POLICY_GROUP"],
+      },
+      { label: "Dictionaries", path: "dictionaries", icon: IconBook2, needs: ["environment", "DICTIONARY"] },
+      { label: "Notifiers", path: "notifiers", icon: IconBell, needs: ["environment", "NOTIFICATION"] },
+    ],
+  },
+  {
+    title: "Infrastructure",
+    destinations: [
+      { label: "Edges", path: "edges", icon: IconRouter, key: "e", needs: ["environment", "INSTANCE"] },
+      { label: "Cluster", path: "cluster", icon: IconServer2, key: "c", needs: ["organization", "INSTALLATION"] },
+      { label: "Quotas", path: "quotas", icon: IconGauge, key: "q", needs: ["environment", "INSTANCE"] },
+    ],
+  },
+  {
+    title: "Administration",
+    destinations: [
+      { label: "Users", path: "users", icon: IconUser, key: "u", needs: ["organization", "USER"] },
+      { label: "Groups", path: "groups", icon: IconUsersGroup, needs: ["organization", "USER"] },
+      { label: "Roles", path: "roles", icon: IconShieldLock, needs: ["organization", "ROLE"] },
+      { label: "Tokens", path: "tokens", icon: IconKey },
+      { label: "Environments", path: "environments", icon: IconStack3, needs: ["organization", "ENVIRONMENT"] },
+      { label: "Audit log", path: "audit", icon: IconHistory, key: "l", needs: ["environment", "AUDIT"] },
+    ],
+  },
+];
+
+/** Returns the sections with the destinations that the caller may read. */
+export function useNavigation(): Section[] {
+  const rights = { organization: useRights("organization"), environment: useRights("environment") };
+  const isShown = ({ needs }: Destination) =>
+    !needs || rights[needs[0]].may(needs[1], "R") || (needs[1] === "AUDIT" && rights.organization.may("AUDIT", "R"));
+  const sections = SECTIONS.map((section) => ({ ...section, destinations: section.destinations.filter(isShown) }));
+  return sections.filter((section) => section.destinations.length > 0);
+}

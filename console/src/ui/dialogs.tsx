@@ -1,0 +1,103 @@
+import { Button, Group, Modal, Stack, Text, TextInput } from "@mantine/core";
+import { modals } from "@mantine/modals";
+import { type ReactNode, useState } from "react";
+import { ErrorAlert } from "./QueryState";
+
+interface Confirmation {
+  title: string;
+  /** What will happen. */
+  message: ReactNode;
+  /** The label of the button. */
+  action: string;
+  /** For what cannot be undone: the name that must be typed. */
+  typed?: string;
+  onConfirm(): unknown;
+}
+
+/** Asks before an action with consequences. */
+export function confirm(confirmation: Confirmation): void {
+  const id = modals.open({
+    title: confirmation.title,
+    children: <ConfirmForm {...confirmation} onClose={() => modals.close(id)} />,
+  });
+}
+
+function ConfirmForm({ message, action, typed, onConfirm, onClose }: Confirmation & { onClose(): void }): ReactNode {
+  const [text, setText] = useState("");
+  const submit = () => {
+    onClose();
+    onConfirm();
+  };
+  return (
+    <DialogForm
+      action={action}
+      isDangerous={typed !== undefined}
+      isDisabled={text !== (typed ?? "")}
+      onSubmit={submit}
+      onClose={onClose}
+    >
+      <Text component="div" size="sm">
+        {message}
+      </Text>
+      {typed !== undefined && (
+        <TextInput
+          data-autofocus
+          label={`Type ${typed} to confirm`}
+          autoComplete="off"
+          value={text}
+          onChange={(event) => setText(event.currentTarget.value)}
+        />
+      )}
+    </DialogForm>
+  );
+}
+
+interface FormProps {
+  action: string;
+  /** Shows its progress and its error; see `inlineError` of `useWrite`. */
+  write?: { isPending: boolean; error: unknown };
+  isDangerous?: boolean;
+  isDisabled?: boolean;
+  onSubmit(values: FormData): unknown;
+  onClose(): void;
+  children?: ReactNode;
+}
+
+function DialogForm({ action, write, isDangerous, isDisabled, onSubmit, onClose, children }: FormProps): ReactNode {
+  return (
+    <form
+      onSubmit={(event) => {
+        event.preventDefault();
+        event.stopPropagation();
+        onSubmit(new FormData(event.currentTarget));
+      }}
+    >
+      <Stack>
+        {children}
+        <ErrorAlert error={write?.error} />
+        <Group justify="flex-end" gap="xs">
+          <Button variant="default" onClick={onClose}>
+            Cancel
+          </Button>
+          <Button
+            type="submit"
+            color={isDangerous ? "red" : undefined}
+            loading={write?.isPending}
+            disabled={isDisabled}
+          >
+            {action}
+          </Button>
+        </Group>
+      </Stack>
+    </form>
+  );
+}
+
+/** A form in a dialog, which is open while it is mounted. */
+export function FormDialog({ title, size, ...form }: FormProps & { title: string; size?: string }): ReactNode {
+  return (
+    <Modal opened title={title} size={size} onClose={form.onClose} closeOnClickOutside={false}>
+      <DialogForm {...form} />
+    </Modal>
+  );
+}
