@@ -1,0 +1,67 @@
+import { type MemberKind, MemberService, type Target, TargetKind } from "@admin/member_pb";
+import type { ReactNode } from "react";
+import { useEnvironment, usePages } from "@/client/calls";
+import { DataTable, LoadMore } from "@/ui/DataTable";
+import { Empty } from "@/ui/Empty";
+import { Section } from "@/ui/Page";
+import { QueryState } from "@/ui/QueryState";
+import { NONE } from "@/ui/values";
+import { Roles } from "./Members";
+
+/** Returns the kind of a target, its name, and the page that lists its members. */
+function describe({ kind, id, name, environment }: Target): [string, string, string[]] {
+  switch (kind) {
+    case TargetKind.API:
+      return ["API", name || id, ["apis", id, "members"]];
+    case TargetKind.APPLICATION:
+      return ["Application", name || id, ["applications", id]];
+    case TargetKind.GROUP:
+      return ["Group", name || id, ["groups", id]];
+    case TargetKind.ALL_APIS:
+      return ["API", "All APIs", ["environments"]];
+    case TargetKind.ENVIRONMENT:
+      return ["Environment", environment, ["environments"]];
+    default:
+      return ["Organisation", "Organisation", ["environments"]];
+  }
+}
+
+/** A section that lists where a user or group is a member. */
+export function Memberships({ kind, name }: { kind: MemberKind; name: string }): ReactNode {
+  const current = useEnvironment();
+  const query = usePages(MemberService.method.listMembers, { member: { kind, name } }, (page) =>
+    page.memberships.flatMap((membership) => {
+      if (!membership.target) return [];
+      const { environment } = membership.target;
+      const [noun, label, segments] = describe(membership.target);
+      const to = `/${[environment || current, ...segments].map(encodeURIComponent).join("/")}`;
+      return [{ membership, environment, noun, label, to }];
+    }),
+  );
+  return (
+    <Section title="Memberships">
+      <QueryState query={query}>
+        {(rows) => (
+          <DataTable
+            label="Memberships"
+            rows={rows}
+            rowKey={({ noun, to }) => noun + to}
+            columns={[
+              { title: "Member of", cell: ({ label }) => label, to: ({ to }) => to, width: "30%" },
+              { title: "Kind", cell: ({ noun }) => noun, width: "15%" },
+              { title: "Environment", cell: ({ environment }) => environment || NONE },
+              { title: "Roles", cell: ({ membership }) => <Roles {...membership} /> },
+            ]}
+            empty={
+              <Empty
+                title="No memberships"
+                description="Roles are granted in the member list of an API, an application or an environment."
+              />
+            }
+          />
+        )}
+      </QueryState>
+      <LoadMore query={query} />
+    </Section>
+  );
+}
