@@ -1,0 +1,159 @@
+import { Input, Paper, SimpleGrid, Stack, Text } from "@mantine/core";
+import { type ReactNode, useState } from "react";
+import { useEditor } from "../context";
+import { type FieldProps, ListField, NumberField, SelectField, SwitchField, TextField, useField } from "../fields";
+import { getIn, type Json, listAt, type Path, textAt } from "../json";
+import { ChoicesField, ResourceField, ValuesField, violationsIn, YamlField } from "./inputs";
+import { MapField } from "./MapField";
+import { type Property, shapeOf } from "./shape";
+import { isLongText, labelOf, nounOf, Prose } from "./words";
+
+interface Props {
+  schema: Json | undefined;
+  /** The whole schema, in which references are looked up. */
+  root: Json;
+  path: Path;
+  label: string;
+  required?: boolean;
+  /** How an object is shown: as a group that folds, as bare fields, or as an item of a list. */
+  layout?: "group" | "bare" | "item";
+  /** Leaves out descriptions, which the first item of a list has shown. */
+  isTerse?: boolean;
+}
+
+/** The input for one value of a schema. */
+export function SchemaField({ schema, root, path, label, required, layout = "group", isTerse }: Props): ReactNode {
+  const value = getIn(useEditor().document, path);
+  const shape = shapeOf(schema, root, value);
+  // The YAML editor stays while its text is corrected.
+  const [isYaml, setIsYaml] = useState(false);
+  if (shape.kind === "yaml" && !isYaml) setIsYaml(true);
+
+  const name = String(path.at(-1));
+  const describe = (text: string) => (text.trim() && !isTerse ? <Prose text={text} /> : undefined);
+  const byDefault =
+    textAt(shape.byDefault) ||
+    listAt(shape.byDefault)
+      .map((item) => textAt(item))
+      .join(", ");
+  const field = {
+    path,
+    label,
+    required,
+    description: describe(shape.description),
+    placeholder: byDefault || undefined,
+  };
+  if (isYaml) return <YamlField {...field} />;
+  switch (shape.kind) {
+    case "text":
+      if (/^(resource|resourceName|cacheName)$|Resource$/.test(name)) return <ResourceField {...field} />;
+      return <TextField {...field} isMultiline={isLongText(name)} isCode={isLongText(name)} />;
+    case "number":
+      return <NumberField {...field} />;
+    case "switch":
+      return <SwitchField {...field} byDefault={shape.byDefault === true} />;
+    case "choice": {
+      const chosen = shape.options.find((option) => option.value === (textAt(value) || byDefault));
+      // A description of one word only repeats the value.
+      const meaning = chosen?.description.includes(" ") ? `\`${chosen.value}\`: ${chosen.description}` : "";
+      return (
+        <SelectField
+          {...field}
+          description={describe(`${shape.description} ${meaning}`)}
+          placeholder={byDefault ? `Default (${byDefault})` : undefined}
+          options={shape.options.map((option) => option.value)}
+        />
+      );
+    }
+    case "choices":
+      return <ChoicesField {...field} options={shape.options.map((option) => option.value)} />;
+    case "tags":
+      return <ValuesField {...field} isNumeric={shape.isNumeric} />;
+    case "map":
+      return <MapField {...field} />;
+    case "list":
+      return (
+        <ListField {...field} noun={nounOf(name)} create={() => ({})} hasCards>
+          {(item) => (
+            <SchemaField
+              schema={shape.items}
+              root={root}
+              path={item}
+              label={labelOf(nounOf(name))}
+              layout="item"
+              isTerse={isTerse || item.at(-1) !== 0}
+            />
+          )}
+        </ListField>
+      );
+    case "object": {
+      const fields = <Fields {...{ root, path, label, isTerse }} {...shape} isItem={layout === "item"} />;
+      return layout === "group" ? <FieldGroup {...field}>{fields}</FieldGroup> : fields;
+    }
+    case "yaml":
+      return null;
+  }
+}
+
+function Fields({
+  properties,
+  isItem,
+  label,
+  ...shared
+}: Pick<Props, "root" | "path" | "label" | "isTerse"> & { properties: Property[]; isItem: boolean }): ReactNode {
+  const { error } = useField({ path: shared.path, label }).input;
+  const isPair =
+    isItem &&
+    properties.length === 2 &&
+    properties.every(({ schema }) => ["text", "number"].includes(shapeOf(schema, shared.root, undefined).kind));
+  return (
+    <>
+      <SimpleGrid cols={isPair ? 2 : 1} spacing="sm">
+        {properties.map(({ name, schema, isRequired }) => (
+          <SchemaField
+            {...shared}
+            key={name}
+            schema={schema}
+            path={[...shared.path, name]}
+            label={labelOf(name)}
+            required={isRequired}
+          />
+        ))}
+        {properties.length === 0 && (
+          <Text size="sm" c="dimmed">
+            There is nothing to configure.
+          </Text>
+        )}
+      </SimpleGrid>
+      {error && <Input.Error>{error}</Input.Error>}
+    </>
+  );
+}
+
+/** An optional group without a value begins folded. Its fields exist only while it is open, as schemas may recur. */
+function FieldGroup({ path, label, description, required, children }: FieldProps & { children: ReactNode }): ReactNode {
+  const { document, violations } = useEditor();
+  const [isChosen, setIsChosen] = useState<boolean>();
+  const isOpen = isChosen ?? Boolean(required || getIn(document, path) || violationsIn(violations, path).length > 0);
+  return (
+    <Paper
+      component="details"
+      aria-label={label}
+      withBorder
+      px="sm"
+      py={8}
+      open={isOpen}
+      onToggle={(event) => event.target === event.currentTarget && setIsChosen(event.currentTarget.open)}
+    >
+      <Text component="summary" size="sm" fw={500} style={{ cursor: "pointer" }}>
+        {label}
+      </Text>
+      {isOpen && (
+        <Stack gap="xs" py={4}>
+          {description && <Input.Description>{description}</Input.Description>}
+          {children}
+        </Stack>
+      )}
+    </Paper>
+  );
+}
