@@ -2,7 +2,7 @@
 
 import { type Resource, ResourceService } from "@admin/resource_pb";
 import { usePages } from "@/client/calls";
-import { type JsonObject, parseObject } from "@/editor/json";
+import { type JsonObject, parseObject, textAt } from "@/editor/json";
 
 export type ResourceKind = "role" | "user-group" | "environment";
 
@@ -26,6 +26,6 @@ export function useManifests(kind: ResourceKind) {
 export function useGrantableRoles(scope: string | undefined): string[] {
   const roles = useManifests("role").data ?? [];
   return roles
-    .filter(({ name, document }) => document.scope === scope && name !== "PRIMARY_OWNER")
+    .filter(({ name, document }) => textAt(document, "scope").toUpperCase() === scope && name !== "PRIMARY_OWNER")
     .map(({ name }) => name);
 }
