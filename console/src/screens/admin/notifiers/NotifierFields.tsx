@@ -1,0 +1,117 @@
+import { Button, Checkbox, Input, NativeSelect, SimpleGrid, Stack, Text } from "@mantine/core";
+import type { ReactNode } from "react";
+import { useEditor } from "@/editor/context";
+import { TagsField, TextField } from "@/editor/fields";
+import { listAt, textAt } from "@/editor/json";
+import { sentence } from "@/screens/cluster/format";
+import { Copyable } from "@/ui/values";
+
+const prefixed = (prefix: string, names: string) => names.split(" ").map((name) => prefix + name);
+
+const EVENTS = {
+  Subscriptions: prefixed("SUBSCRIPTION_", "NEW ACCEPTED REJECTED PAUSED RESUMED TRANSFERRED CLOSED FAILED"),
+  APIs: prefixed("API_", "UPDATED DEPLOYED STARTED STOPPED DEPRECATED"),
+  "Keys and reviews": [
+    ...prefixed("APIKEY_", "RENEWED REVOKED EXPIRED"),
+    "ASK_FOR_REVIEW",
+    "REVIEW_OK",
+    "REQUEST_FOR_CHANGES",
+  ],
+};
+
+const SECRET_PREFIX = "whsec_";
+const CHANNELS = [
+  { value: "webhook", label: "Webhook" },
+  { value: "email", label: "E-mail" },
+];
+
+export function newSecret(): string {
+  return SECRET_PREFIX + btoa(String.fromCharCode(...crypto.getRandomValues(new Uint8Array(32))));
+}
+
+export function ChannelFields(): ReactNode {
+  const { document, set, isReadOnly } = useEditor();
+  const isEmail = document.email !== undefined;
+  const change = (channel: string) => {
+    set(["email"], channel === "email" ? {} : undefined);
+    set(["webhook"], channel === "webhook" ? { secret: newSecret() } : undefined);
+  };
+  const secret = textAt(document, "webhook", "secret");
+  return (
+    <>
+      <SimpleGrid cols={2} style={{ gridTemplateColumns: "140px 1fr" }}>
+        <NativeSelect
+          label="Channel"
+          data={CHANNELS}
+          disabled={isReadOnly}
+          value={isEmail ? "email" : "webhook"}
+          onChange={(event) => change(event.currentTarget.value)}
+        />
+        {isEmail ? (
+          <TagsField
+            path={["email", "to"]}
+            label="Recipients"
+            description="At most 50 addresses. The nodes need the settings smtp-url and smtp-from."
+          />
+        ) : (
+          <TextField path={["webhook", "url"]} label="URL" placeholder="https://example.org/events" required />
+        )}
+      </SimpleGrid>
+      {!isEmail && (
+        <Input.Wrapper label="Signing secret" labelElement="div">
+          {secret.startsWith(SECRET_PREFIX) ? (
+            <>
+              <Copyable label="signing secret" value={secret} />
+              <Text size="xs" c="dimmed">
+                Give it to the receiver now. Once saved, it is not shown again.
+              </Text>
+            </>
+          ) : (
+            <Text size="sm" c="dimmed">
+              Stored encrypted.{" "}
+              {!isReadOnly && (
+                <Button variant="subtle" size="compact-sm" onClick={() => set(["webhook", "secret"], newSecret())}>
+                  Replace the secret
+                </Button>
+              )}
+            </Text>
+          )}
+        </Input.Wrapper>
+      )}
+    </>
+  );
+}
+
+export function EventFields(): ReactNode {
+  const { document, set, isReadOnly } = useEditor();
+  const chosen = listAt(document, "events").map((event) => textAt(event).toUpperCase().replaceAll("-", "_"));
+  return (
+    <>
+      <Checkbox.Group
+        label="Events"
+        description="If none is chosen, all are sent."
+        value={chosen}
+        onChange={(events) => set(["events"], events.length > 0 ? events : undefined)}
+      >
+        <SimpleGrid cols={{ base: 1, xs: 3 }} mt="xs" maw={800}>
+          {Object.entries(EVENTS).map(([title, events]) => (
+            <Stack key={title} role="group" aria-label={title} gap={6}>
+              {events.map((event) => (
+                <Checkbox
+                  key={event}
+                  value={event}
+                  label={sentence(event).replace(/ ok$/, " accepted")}
+                  disabled={isReadOnly}
+                />
+              ))}
+            </Stack>
+          ))}
+        </SimpleGrid>
+      </Checkbox.Group>
+      <SimpleGrid cols={{ base: 1, xs: 2 }}>
+        <TagsField path={["apis"]} label="APIs" description="Names or IDs; all if empty." />
+        <TagsField path={["applications"]} label="Applications" description="Names or IDs; all if empty." />
+      </SimpleGrid>
+    </>
+  );
+}

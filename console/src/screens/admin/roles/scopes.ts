@@ -1,0 +1,79 @@
+interface Scope {
+  label: string;
+  /** The built-in role that has every permission of the scope. */
+  fullRole: string;
+  /** Whether sharding tags can confine its roles. */
+  hasTags: boolean;
+  /** What each permission covers. Gravitee's others are accepted, but have no effect. */
+  effects: Record<string, string>;
+}
+
+export const SCOPES: Record<string, Scope> = {
+  ORGANIZATION: {
+    label: "Organisation",
+    fullRole: "ORGANIZATION:ADMIN",
+    hasTags: false,
+    effects: {
+      AUDIT: "The audit log of all environments",
+      ENVIRONMENT: "Environments",
+      INSTALLATION: "The state of the cluster, its findings and metrics",
+      POLICIES: "The flows of the organisation",
+      ROLE: "Roles",
+      USER: "Users, groups, and memberships other than in APIs and applications",
+      USER_TOKEN: "The tokens of other users",
+    },
+  },
+  ENVIRONMENT: {
+    label: "Environment",
+    fullRole: "ENVIRONMENT:ADMIN",
+    hasTags: true,
+    effects: {
+      API: "Creating APIs",
+      APPLICATION: "Creating applications",
+      AUDIT: "The audit log",
+      DICTIONARY: "Dictionaries",
+      INSTANCE: "Edges and quota counters",
+      NOTIFICATION: "Notifiers",
+      SETTINGS: "The review setting",
+      SHARED_POLICY_GROUP: "Shared policy groups",
+      TAG: "Sharding tags",
+    },
+  },
+  API: {
+    label: "API",
+    fullRole: "API:PRIMARY_OWNER",
+    hasTags: true,
+    effects: {
+      ANALYTICS: "Kafka connections",
+      AUDIT: "Its audit log",
+      DEFINITION: "Finding it (read); editing, deploying and debugging it (update); deleting it",
+      GATEWAY_DEFINITION: "Reading its whole definition, which editing needs too",
+      MEMBER: "Its members",
+      PLAN: "Its plans",
+      REVIEWS: "Accepting and rejecting its drafts",
+      SUBSCRIPTION: "Its subscriptions and keys",
+    },
+  },
+  APPLICATION: {
+    label: "Application",
+    fullRole: "APPLICATION:PRIMARY_OWNER",
+    hasTags: false,
+    effects: { DEFINITION: "The application", MEMBER: "Its members", SUBSCRIPTION: "Its subscriptions and keys" },
+  },
+};
+
+/** What the built-in roles allow, by their IDs. */
+export const BUILT_IN: Record<string, string> = {
+  "ORGANIZATION:ADMIN": "Everything",
+  "ORGANIZATION:USER": "Lists environments, roles and groups; every user has it",
+  "ENVIRONMENT:ADMIN": "Everything in the environment",
+  "ENVIRONMENT:API_PUBLISHER": "Creates APIs and applications, and manages shared policy groups",
+  "ENVIRONMENT:USER": "Creates applications",
+  "API:PRIMARY_OWNER": "Everything in the API, also deleting and transferring it",
+  "API:OWNER": "Edits and deploys it, and manages its plans, subscriptions and members",
+  "API:REVIEWER": "Reads its definition, and accepts or rejects its drafts",
+  "API:USER": "Reads its listeners, plans, subscriptions and members",
+  "APPLICATION:PRIMARY_OWNER": "Everything in the application",
+  "APPLICATION:OWNER": "Everything in the application",
+  "APPLICATION:USER": "Reads and subscribes it",
+};

@@ -1,0 +1,11 @@
+import type { User } from "@admin/user_pb";
+import type { ReactNode } from "react";
+import { Status } from "@/ui/values";
+
+export function UserStatus({ user }: { user: User }): ReactNode {
+  return user.disabled ? <Status tone="off">Disabled</Status> : <Status tone="ok">Enabled</Status>;
+}
+
+export function loginMethod({ isExternal, hasPassword }: User): string {
+  return [isExternal && "OpenID", hasPassword && "Password"].filter(Boolean).join(", ") || "Tokens only";
+}
