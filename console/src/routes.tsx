@@ -5,6 +5,7 @@ import { adminRoutes } from "@/screens/admin/routes";
 import { apiRoutes } from "@/screens/api/routes";
 import { applicationRoutes } from "@/screens/applications/routes";
 import { clusterRoutes } from "@/screens/cluster/routes";
+import { sharedRoutes } from "@/screens/shared/routes";
 import { NotFound, RouteError } from "@/shell/ErrorPages";
 import { LastEnvironment, Shell } from "@/shell/Shell";
 import { Loading } from "@/ui/QueryState";
@@ -22,6 +23,7 @@ export const routes: RouteObject[] = [
           ...clusterRoutes,
           ...apiRoutes,
           ...applicationRoutes,
+          ...sharedRoutes,
           ...adminRoutes,
           { path: "*", Component: NotFound },
         ],

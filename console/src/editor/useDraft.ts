@@ -51,7 +51,8 @@ export interface Draft extends Editor {
   notices: Notice[];
   /** Changes when the edits are discarded, so that views with text of their own can reset. */
   generation: number;
-  save(): void;
+  /** Resolves to whether it was stored. */
+  save(): Promise<boolean>;
   discard(): void;
   /** Saves `document` over the stored version; without one, only closes the conflict. */
   resolve(document?: JsonObject): void;
@@ -124,7 +125,7 @@ function useValidation(text: string | undefined, mode: ApplyMode | undefined): V
 }
 
 /** Returns violations with paths in the canonical document, and without the name of their source. */
-function fieldViolations(error: unknown): Violation[] {
+export function fieldViolations(error: unknown): Violation[] {
   const found = violationsOf(error).map(({ field, description }) => ({
     field: field.replace(/^(spec|metadata)\./, ""),
     description: description.replace(/ \((text_)?documents\[\d+\][^)]*\)$/, ""),
@@ -153,10 +154,15 @@ export function useDraft({ kind, id, stored, isReadOnly = false, mode, onSaved }
       const { results } = await write.mutateAsync({ textDocuments: [{ text: manifest(kind, version) }], mode });
       clear();
       if (results[0]) onSaved?.(results[0]);
+      return true;
     } catch (error) {
-      if (!hasCode(error, Code.Aborted)) return notifyError(error);
-      await refresh();
-      setHasConflict(true);
+      if (hasCode(error, Code.Aborted)) {
+        await refresh();
+        setHasConflict(true);
+      } else {
+        notifyError(error);
+      }
+      return false;
     }
   };
 
@@ -177,7 +183,7 @@ export function useDraft({ kind, id, stored, isReadOnly = false, mode, onSaved }
         const after = setIn(before.document, path, value) as JsonObject;
         return isEqual(after, before.base.document) ? undefined : { base: before.base, document: after };
       }),
-    save: () => void send({ document, etag: base.etag }),
+    save: () => send({ document, etag: base.etag }),
     discard: () => {
       clear();
       setHasConflict(false);

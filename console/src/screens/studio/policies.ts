@@ -1,0 +1,104 @@
+/** What a step can run: the policies of this release, and the shared policy groups of the environment. */
+
+import { AssetKind, AssetService } from "@admin/asset_pb";
+import type { Plugin } from "@admin/catalog_pb";
+import {
+  type Icon,
+  IconActivity,
+  IconArrowsSplit,
+  IconCode,
+  IconGauge,
+  IconListCheck,
+  IconLock,
+  IconMail,
+  IconPlug,
+  IconPuzzle,
+  IconStack2,
+  IconTopologyStar3,
+  IconTransform,
+} from "@tabler/icons-react";
+import { useQuery } from "@tanstack/react-query";
+import { useEnvironment, usePages } from "@/client/calls";
+import { usePlugins } from "@/client/catalog";
+import { useRights } from "@/client/permissions";
+import { call } from "@/client/transport";
+import { type JsonObject, parseObject, textAt } from "@/editor/json";
+import { GROUP_POLICY } from "./flows";
+
+/** In the order of the catalogue. */
+export const CATEGORIES = new Map<string, [title: string, icon: Icon]>([
+  ["groups", ["Shared policy groups", IconStack2]],
+  ["transformation", ["Transformation", IconTransform]],
+  ["limits", ["Limits and protection", IconGauge]],
+  ["access", ["Access", IconLock]],
+  ["validation", ["Checks", IconListCheck]],
+  ["routing", ["Routing and endpoints", IconArrowsSplit]],
+  ["messages", ["Messages", IconMail]],
+  ["kafka", ["Kafka", IconTopologyStar3]],
+  ["integration", ["Other systems", IconPlug]],
+  ["scripting", ["Scripts", IconCode]],
+  ["observability", ["Logs and metrics", IconActivity]],
+]);
+
+export function categoryOf(id: string): [title: string, icon: Icon] {
+  return CATEGORIES.get(id) ?? ["Other", IconPuzzle];
+}
+
+/** Returns a function that finds the policy of a step. */
+export function usePolicyFinder(): (id: string) => Plugin | undefined {
+  const policies = usePlugins("policy");
+  return (id) => {
+    const found = policies.find((policy) => policy.id === id);
+    return found && id === GROUP_POLICY ? { ...found, title: "Shared policy group", category: "groups" } : found;
+  };
+}
+
+export interface Offer {
+  key: string;
+  title: string;
+  description: string;
+  category: string;
+  step: JsonObject;
+}
+
+/** Returns the shared policy groups for a phase; none for a caller who may not read them. */
+export function useGroupOffers(apiType: string, phase: string, isWanted: boolean): Offer[] {
+  const environment = useEnvironment();
+  const kind = AssetKind.SHARED_POLICY_GROUP;
+  const enabled = useRights("environment").may("SHARED_POLICY_GROUP", "R") && isWanted;
+  const { data: listed = [] } = usePages(
+    AssetService.method.listAssets,
+    { kind, pageSize: 200 },
+    (page) => page.assets,
+    { enabled },
+  );
+  // The list has no phases.
+  const { data: groups = [] } = useQuery({
+    queryKey: ["groups", environment, listed.map(({ id, etag, deployed }) => [id, etag, deployed])],
+    enabled,
+    staleTime: "static",
+    queryFn: ({ signal }) =>
+      Promise.all(listed.map(({ id }) => call(AssetService.method.getAsset, { kind, asset: id }, environment, signal))),
+  });
+  return groups.flatMap(({ id, alias, name, deployed, document }) => {
+    const group = parseObject(document);
+    const has = (field: string, value: string) => textAt(group, field).toLowerCase() === value;
+    if (!enabled || !has("apiType", apiType) || !has("phase", phase)) return [];
+    const description = `${deployed ? "" : "Not deployed. "}${textAt(group, "description")}`;
+    // The cross ID is the same in every environment.
+    const step = { name, policy: GROUP_POLICY, configuration: { sharedPolicyGroupId: alias || id } };
+    return { key: `group/${id}`, title: name, description, category: "groups", step };
+  });
+}
+
+export function usePolicyOffers(apiType: string, phase: string): Offer[] {
+  return usePlugins("policy")
+    .filter(({ id, apiTypes, phases }) => id !== GROUP_POLICY && apiTypes.includes(apiType) && phases.includes(phase))
+    .map(({ id, title, description, category }) => ({
+      key: id,
+      title,
+      description,
+      category,
+      step: { name: title, policy: id, configuration: {} },
+    }));
+}
