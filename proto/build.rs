@@ -9,6 +9,7 @@ const FILES: &[&str] = &[
     "tidegate/admin/v1/application.proto",
     "tidegate/admin/v1/asset.proto",
     "tidegate/admin/v1/audit.proto",
+    "tidegate/admin/v1/catalog.proto",
     "tidegate/admin/v1/cluster.proto",
     "tidegate/admin/v1/debug.proto",
     "tidegate/admin/v1/edge.proto",

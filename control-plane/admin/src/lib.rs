@@ -14,6 +14,7 @@ mod audit;
 mod authorization;
 mod await_propagation;
 mod call;
+mod catalog;
 mod client_address;
 mod cluster;
 mod debug;

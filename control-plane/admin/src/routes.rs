@@ -14,11 +14,12 @@ use tidegate_control_quota::Quotas;
 use tidegate_proto::admin::v1::{
     api_service_server::ApiServiceServer, application_service_server::ApplicationServiceServer,
     asset_service_server::AssetServiceServer, audit_service_server::AuditServiceServer,
-    cluster_service_server::ClusterServiceServer, debug_service_server::DebugServiceServer,
-    edge_service_server::EdgeServiceServer, environment_service_server::EnvironmentServiceServer,
-    login_service_server::LoginServiceServer, member_service_server::MemberServiceServer,
-    notifier_service_server::NotifierServiceServer, quota_service_server::QuotaServiceServer,
-    resource_service_server::ResourceServiceServer, review_service_server::ReviewServiceServer,
+    catalog_service_server::CatalogServiceServer, cluster_service_server::ClusterServiceServer,
+    debug_service_server::DebugServiceServer, edge_service_server::EdgeServiceServer,
+    environment_service_server::EnvironmentServiceServer, login_service_server::LoginServiceServer,
+    member_service_server::MemberServiceServer, notifier_service_server::NotifierServiceServer,
+    quota_service_server::QuotaServiceServer, resource_service_server::ResourceServiceServer,
+    review_service_server::ReviewServiceServer,
     subscription_service_server::SubscriptionServiceServer,
     token_service_server::TokenServiceServer, user_service_server::UserServiceServer,
     watch_service_server::WatchServiceServer, webhook_service_server::WebhookServiceServer,
@@ -32,6 +33,7 @@ use crate::{
     applications::ApplicationService,
     assets::AssetService,
     audit::{AuditService, AuditSettings},
+    catalog::CatalogService,
     cluster::{ClusterService, Rotation},
     debug::DebugService,
     edges::EdgeService,
@@ -134,6 +136,7 @@ pub fn routes(parts: AdminParts, calls: &Tasks, tasks: &Tasks) -> Routes {
 
     access_routes(store, parts.login_rate_limit, parts.oidc)
         .add_service(apis)
+        .add_service(CatalogServiceServer::new(CatalogService))
         .add_service(assets)
         .add_service(EnvironmentServiceServer::new(environments))
         .add_service(ApplicationServiceServer::new(applications))

@@ -78,11 +78,7 @@ async fn check<I: Interface>() -> anyhow::Result<()> {
     for (index, role) in roles().iter().enumerate() {
         let own = Fixture::create(&admin, &format!("own{index}"), "DEFAULT")?;
         let token = own.caller(&admin, role)?.token.context("a token")?;
-        // How far each kind of role reaches: to its own objects, the environment, or everywhere.
-        let reach = ["env.", "org.", "viewer"]
-            .iter()
-            .position(|prefix| role.starts_with(prefix))
-            .map_or(0, |found| found.min(1) + 1);
+        let reach = reach(role);
         for (distance, fixture) in [&own, &others[0], &others[1]].into_iter().enumerate() {
             // An administrator would delete the shared fixtures.
             let is_destructive = distance > 0 && distance <= reach && role.ends_with("ADMIN");
@@ -124,6 +120,15 @@ async fn check<I: Interface>() -> anyhow::Result<()> {
         mismatches.join("\n")
     );
     Ok(())
+}
+
+/// Returns how far a role applies: to its own objects (0), its environment (1), or everywhere (2).
+fn reach(role: &str) -> usize {
+    match role.split('.').next() {
+        Some("api" | "app") => 0,
+        Some("env") => 1,
+        _ => 2,
+    }
 }
 
 /// Returns the built-in roles as `scope.NAME`, and the viewer token.

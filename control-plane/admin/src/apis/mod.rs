@@ -12,6 +12,7 @@ mod history;
 mod ids;
 mod plans;
 mod progress;
+mod recent;
 mod render;
 mod rollback;
 mod search;

@@ -1,13 +1,15 @@
 //! Lists and searches of the APIs that a caller may read.
 
 use tidegate_control_access::Principal;
+use tidegate_model::tags::fold;
 use tidegate_proto::admin::v1::{
-    Api, ApiOrder, ListApisRequest, ListApisResponse, SearchApisRequest, SearchApisResponse,
+    Api, ApiOrder, ApiState, DeploymentState, ListApisRequest, ListApisResponse, SearchApisRequest,
+    SearchApisResponse,
 };
-use tidegate_state::{ApiRecord, StateReader, query};
+use tidegate_state::{ApiRecord, Resource, StateReader, query};
 
-use super::render;
-use crate::{AdminError, Page, authorization::visibility, lookup, page};
+use super::{render, text};
+use crate::{AdminError, Page, authorization::visibility, lookup, page, reviews};
 
 /// Page size when reading APIs.
 const PAGE: usize = 500;
@@ -35,15 +37,10 @@ pub(super) fn list(
     let found = visibility::page(&visible, after.as_deref(), page.size, all, |id| {
         query::api(state, environment, id)
     })?;
-    let apis = found.items.iter().map(|api| {
-        // Lists omit documents: those of 500 APIs would not fit into one message.
-        Ok(Api {
-            document: Default::default(),
-            document_text: String::new(),
-            feed: None,
-            ..render::api(state, environment, api)?
-        })
-    });
+    let apis = found
+        .items
+        .iter()
+        .map(|api| summary(state, environment, api));
     Ok(ListApisResponse {
         revision,
         apis: apis.collect::<Result<_, AdminError>>()?,
@@ -72,6 +69,7 @@ pub(super) fn search(
     found.retain(|(_, id)| {
         visible.contains(id) && (request.ids.is_empty() || request.ids.contains(id))
     });
+    let mut found = filter(state, environment, request, found)?;
     found.sort();
     if request.descending {
         found.reverse();
@@ -79,6 +77,9 @@ pub(super) fn search(
     let (found, total_size) = page::by_offset(found, request.skip, request.page_size);
     let apis = found.into_iter().map(|(_, id)| {
         let stored = lookup::api(state, environment, &id)?;
+        if request.omit_documents {
+            return summary(state, environment, &stored);
+        }
         Ok(Api {
             document_text: String::new(),
             ..render::api_for(state, principal, environment, &stored)?
@@ -89,6 +90,74 @@ pub(super) fn search(
         apis: apis.collect::<Result<Vec<Api>, AdminError>>()?,
         total_size,
     })
+}
+
+/// Renders an API for a list: the documents of 500 APIs would not fit into one message.
+fn summary(
+    state: &dyn StateReader,
+    environment: &str,
+    stored: &Resource<ApiRecord>,
+) -> Result<Api, AdminError> {
+    Ok(Api {
+        document: Default::default(),
+        document_text: String::new(),
+        feed: None,
+        ..render::api(state, environment, stored)?
+    })
+}
+
+/// Keeps the APIs that have the requested values. Without a filter it reads none.
+fn filter(
+    state: &dyn StateReader,
+    environment: &str,
+    request: &SearchApisRequest,
+    found: Vec<(String, String)>,
+) -> Result<Vec<(String, String)>, AdminError> {
+    let texts = [&request.r#type, &request.tag, &request.review_state];
+    if texts.iter().all(|text| text.is_empty())
+        && request.state == 0
+        && request.deployment_state == 0
+    {
+        return Ok(found);
+    }
+    let mut kept = Vec::new();
+    for (key, id) in found {
+        let stored = lookup::api(state, environment, &id)?;
+        let api = &stored.value;
+        // The cheapest checks come first.
+        let is_kept = (request.state == 0 || api.started == (request.state() == ApiState::Started))
+            && (request.tag.is_empty()
+                || api.tags.iter().any(|tag| fold(tag) == fold(&request.tag)))
+            && (request.r#type.is_empty()
+                || text(&lookup::type_and_plans(api)?, "type")
+                    .unwrap_or("proxy")
+                    .eq_ignore_ascii_case(&request.r#type))
+            && (request.review_state.is_empty()
+                || reviews::state_name(state, environment, &stored)?
+                    .eq_ignore_ascii_case(&request.review_state))
+            && (request.deployment_state == 0
+                || deployment_state(state, environment, &stored)? == request.deployment_state());
+        kept.extend(is_kept.then_some((key, id)));
+    }
+    Ok(kept)
+}
+
+/// Parses the definitions only if the draft is not the very document that was deployed.
+fn deployment_state(
+    state: &dyn StateReader,
+    environment: &str,
+    stored: &Resource<ApiRecord>,
+) -> Result<DeploymentState, AdminError> {
+    let api = &stored.value;
+    Ok(
+        match query::deployment(state, environment, &api.id, api.deployed_number)? {
+            None => DeploymentState::NeedRedeploy,
+            Some(live) if live.document_hash == blake3::hash(&api.document).as_bytes()[..] => {
+                DeploymentState::Deployed
+            }
+            Some(_) => render::api(state, environment, stored)?.deployment_state(),
+        },
+    )
 }
 
 /// Returns the sort key and ID of every API, from the name index, without reading documents.

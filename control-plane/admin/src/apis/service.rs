@@ -12,9 +12,10 @@ use tidegate_proto::admin::v1::{
     Api, ApplyRequest, ApplyResponse, CompareApiRequest, CompareApiResponse, DeleteApiRequest,
     DeleteApiResponse, DeletePlanResponse, DeployApiRequest, Deployment, DeploymentProgress,
     ExportApiRequest, ExportApiResponse, GetApiRequest, ListApisRequest, ListApisResponse,
-    ListDeploymentsRequest, ListDeploymentsResponse, Plan, PlanRequest, PutPlanRequest,
-    RestoreApiRequest, RollbackApiRequest, SearchApisRequest, SearchApisResponse, StartApiRequest,
-    StopApiRequest, WatchDeploymentRequest, api_service_server,
+    ListDeploymentsRequest, ListDeploymentsResponse, ListRecentDeploymentsRequest,
+    ListRecentDeploymentsResponse, Plan, PlanRequest, PutPlanRequest, RestoreApiRequest,
+    RollbackApiRequest, SearchApisRequest, SearchApisResponse, StartApiRequest, StopApiRequest,
+    WatchDeploymentRequest, api_service_server,
 };
 use tidegate_state::StateReader;
 use tidegate_telemetry::tasks::Tasks;
@@ -28,7 +29,7 @@ use super::{
     delete::delete,
     deploy::{self, DeploymentAnnotation},
     domains::RestrictedDomains,
-    history, plans, progress, refresh_secret_rejections, render, rollback, search,
+    history, plans, progress, recent, refresh_secret_rejections, render, rollback, search,
 };
 use crate::{
     AdminError, Call, Committed, IdempotentRequest, Store, client_address, document_text,
@@ -442,6 +443,24 @@ impl api_service_server::ApiService for ApiService {
         let mut listed = self.store.read_with_revision(&call, work).await?;
         refresh_secret_rejections(&self.edges, listed.deployments.iter_mut().collect()).await;
         Ok(Response::new(listed))
+    }
+
+    async fn list_recent_deployments(
+        &self,
+        request: Request<ListRecentDeploymentsRequest>,
+    ) -> Result<Response<ListRecentDeploymentsResponse>, Status> {
+        let (call, body) = (Call::of(&request)?, request.into_inner());
+        let environment = environment(&body.environment)?;
+        let read = self
+            .store
+            .read_as(&call, move |state, principal, revision| {
+                let deployments = recent::list(state, principal, &environment, body.page_size)?;
+                Ok(ListRecentDeploymentsResponse {
+                    deployments,
+                    revision,
+                })
+            });
+        Ok(Response::new(read.await?))
     }
 
     async fn compare_api(

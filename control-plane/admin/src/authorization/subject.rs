@@ -64,7 +64,7 @@ macro_rules! subjects {
 
 without_subject! {
     AddMemberRequest BackupRequest CreateEnvironmentRequest CreateTokenRequest CreateUserRequest DeleteUserRequest
-    DiagnoseRequest GetEdgeRequest GetStatusRequest GetUserRequest ListAuditRecordsRequest ListEdgesRequest
+    DiagnoseRequest GetEdgeRequest GetPermissionsRequest GetStatusRequest GetUserRequest ListAuditRecordsRequest ListEdgesRequest
     ListEnvironmentsRequest ListMembersRequest ListTokensRequest ListUsersRequest LogoutRequest MemberRequest
     PrepareSigningKeyRequest PutMemberRequest RaiseFeatureLevelRequest RemoveMemberRequest RepairMembersRequest
     ReplaceMemberRequest RevokeEdgeRequest RevokeTokenRequest RotateAuthorityRequest RotateSigningKeyRequest
@@ -74,7 +74,7 @@ without_subject! {
 
 subjects! {
     ApplyRequest CreateApplicationRequest DeleteNotifierRequest GetNotifierRequest GetQuotaRequest ListApisRequest
-    ListApplicationsRequest ListNotifiersRequest ListQuotasRequest ListSubscriptionsRequest ListTagsRequest
+    ListApplicationsRequest ListNotifiersRequest ListQuotasRequest ListRecentDeploymentsRequest ListSubscriptionsRequest ListTagsRequest
     ResetQuotaRequest SearchApisRequest SearchApplicationsRequest WatchRequest
         => |_| Object::None;
     CompareApiRequest DebugApiRequest DeleteApiRequest DeployApiRequest ExportApiRequest GetApiRequest

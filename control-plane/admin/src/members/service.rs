@@ -2,10 +2,12 @@
 
 use prost::Message as _;
 use tidegate_control_access::{Member, Membership, Principal, Target};
-use tidegate_model::access::{Action, PRIMARY_OWNER};
+use tidegate_control_auth::Role;
+use tidegate_model::access::{Action, PRIMARY_OWNER, Scope};
 use tidegate_proto::admin::v1::{
-    self as proto, ListMembersRequest, ListMembersResponse, PutMemberRequest, RemoveMemberRequest,
-    RemoveMemberResponse, TransferOwnershipRequest, member_service_server,
+    self as proto, GetPermissionsRequest, ListMembersRequest, ListMembersResponse, Permissions,
+    PutMemberRequest, RemoveMemberRequest, RemoveMemberResponse, TransferOwnershipRequest,
+    member_service_server,
 };
 use tidegate_state::StateReader;
 use tonic::{Request, Response, Status};
@@ -30,6 +32,33 @@ impl member_service_server::MemberService for MemberService {
                 None => of_member(state, principal, &body)?,
             };
             Ok(ListMembersResponse { revision, ..listed })
+        });
+        Ok(Response::new(read.await?))
+    }
+
+    async fn get_permissions(
+        &self,
+        request: Request<GetPermissionsRequest>,
+    ) -> Result<Response<Permissions>, Status> {
+        let (call, body) = (Call::of(&request)?, request.into_inner());
+        let is_viewer = call.identity.role == Role::Viewer;
+        let read = self.0.read_as(&call, move |state, principal, _revision| {
+            let target = names::target(state, principal, body.target.as_ref())?;
+            let rights = principal.rights(&target)?;
+            let actions = target
+                .scope()
+                .into_iter()
+                .flat_map(Scope::permissions)
+                .map(|name| {
+                    let allowed = Action::ALL.into_iter().filter(|action| {
+                        rights.allows(name, *action) && (!is_viewer || *action == Action::Read)
+                    });
+                    (name.to_owned(), allowed.map(Action::letter).collect())
+                });
+            Ok(Permissions {
+                is_admin: rights.is_admin() && !is_viewer,
+                actions: actions.collect(),
+            })
         });
         Ok(Response::new(read.await?))
     }

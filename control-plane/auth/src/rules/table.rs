@@ -29,6 +29,7 @@ pub(super) const RULES: &[(&str, &[Method])] = &[
             ("StartApi", Write, Api("DEFINITION", U)),
             ("StopApi", Write, Api("DEFINITION", U)),
             ("ListDeployments", Read, Api("DEFINITION", R)),
+            ("ListRecentDeployments", Read, PerResource),
             ("CompareApi", Read, Api("GATEWAY_DEFINITION", R)),
             ("WatchDeployment", Read, Api("DEFINITION", R)),
             ("PublishPlan", Write, Api("PLAN", U)),
@@ -68,6 +69,10 @@ pub(super) const RULES: &[(&str, &[Method])] = &[
             ("ListAuditRecords", Read, PerResource),
             ("VerifyAuditLog", Read, Organization("AUDIT", R)),
         ],
+    ),
+    (
+        "tidegate.admin.v1.CatalogService",
+        &[("ListPlugins", Read, PerResource)],
     ),
     (
         "tidegate.admin.v1.ClusterService",
@@ -125,6 +130,7 @@ pub(super) const RULES: &[(&str, &[Method])] = &[
     (
         "tidegate.admin.v1.MemberService",
         &[
+            ("GetPermissions", Read, PerResource),
             ("ListMembers", Read, PerResource),
             ("PutMember", Write, PerResource),
             ("RemoveMember", Write, PerResource),

@@ -19,6 +19,7 @@ mod node;
 mod quotas;
 mod retries;
 mod revisions;
+mod search;
 mod secrets;
 mod streams;
 mod subscriptions;

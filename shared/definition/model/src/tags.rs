@@ -140,7 +140,7 @@ pub fn is_tag(text: &str) -> bool {
 }
 
 /// Normalises a tag for comparison by removing case and accents.
-pub(crate) fn fold(tag: &str) -> String {
+pub fn fold(tag: &str) -> String {
     tag.nfd()
         .filter(|character| !is_combining_mark(*character))
         .flat_map(char::to_lowercase)

@@ -283,6 +283,9 @@ pub trait RegisteredPolicy: Send + Sync {
     /// Whether it is for native Kafka APIs, and for no others.
     fn is_for_kafka(&self) -> bool;
 
+    /// The folder of its crate that it is in, such as `transformation`.
+    fn category(&self) -> &'static str;
+
     /// JSON Schema of the configuration (draft 2020-12).
     fn schema(&self) -> Value;
 
@@ -308,6 +311,13 @@ impl<P: PolicyKind> RegisteredPolicy for P {
 
     fn is_for_kafka(&self) -> bool {
         P::IS_FOR_KAFKA
+    }
+
+    fn category(&self) -> &'static str {
+        std::any::type_name::<P>()
+            .split("::")
+            .nth(1)
+            .unwrap_or_default()
     }
 
     fn schema(&self) -> Value {

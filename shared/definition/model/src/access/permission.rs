@@ -72,9 +72,12 @@ pub enum Action {
 }
 
 impl Action {
-    const ALL: [Self; 4] = [Self::Create, Self::Read, Self::Update, Self::Delete];
+    /// In the order `CRUD`.
+    pub const ALL: [Self; 4] = [Self::Create, Self::Read, Self::Update, Self::Delete];
 
-    const fn letter(self) -> char {
+    /// Returns its letter of `CRUD`.
+    #[must_use]
+    pub const fn letter(self) -> char {
         match self {
             Self::Create => 'C',
             Self::Read => 'R',
