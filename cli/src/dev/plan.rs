@@ -36,6 +36,8 @@ pub(super) struct ControlAddresses {
     pub raft: SocketAddr,
     #[serde(default = "usual_rest")]
     pub rest: SocketAddr,
+    #[serde(default = "usual_console")]
+    pub console: SocketAddr,
 }
 
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -85,6 +87,7 @@ impl Plan {
                     grpc: ports.take(last.map(|last| last.grpc), base)?,
                     raft: ports.take(last.map(|last| last.raft), base + 1)?,
                     rest: ports.take(last.map(|last| last.rest), REST_PORT + offset)?,
+                    console: ports.take(last.map(|last| last.console), CONSOLE_PORT + offset)?,
                 })
             })
             .collect::<Result<Vec<_>, Failure>>()?;
@@ -148,6 +151,9 @@ impl Plan {
 /// REST port of the first node.
 const REST_PORT: u16 = 8083;
 
+/// Plain-HTTP port of the first node's console.
+const CONSOLE_PORT: u16 = 8084;
+
 /// Port of the first edge for Kafka clients.
 const KAFKA_PORT: u16 = 9092;
 
@@ -159,6 +165,19 @@ fn usual_kafka() -> SocketAddr {
 /// Default for files saved before the REST address existed.
 fn usual_rest() -> SocketAddr {
     loopback(REST_PORT)
+}
+
+/// Default for files saved before the console existed.
+fn usual_console() -> SocketAddr {
+    loopback(CONSOLE_PORT)
+}
+
+impl ControlAddresses {
+    /// Returns the origin of the console. Browsers send its cookie to every port of the host, so
+    /// that is not the one under which edges are shown.
+    pub(super) fn console_origin(&self) -> String {
+        format!("http://localhost:{}", self.console.port())
+    }
 }
 
 impl EdgeAddresses {

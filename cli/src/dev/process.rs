@@ -171,6 +171,8 @@ pub(super) fn start_control(
             &node.raft.to_string(),
             "--rest",
             &node.rest.to_string(),
+            "--console-http",
+            &node.console.to_string(),
         ])
         .args(["--peers", &plan.peers()])
         .arg("--cluster-key")

@@ -1,6 +1,7 @@
 //! The banner and the endpoints file that describe a running system.
 
 use serde_json::json;
+use tidegate_wire::console::{LOGIN_PATH, login_ticket};
 
 use super::{layout::Layout, plan::Plan, supervisor::default_data_dir};
 use crate::connection;
@@ -33,6 +34,10 @@ pub(super) fn banner(layout: &Layout, plan: &Plan) -> String {
     lines.push(format!("  sample upstream   http://{}", plan.upstream));
     lines.push(format!("  data              {}", layout.root().display()));
     lines.push(String::new());
+    lines.extend(
+        console_login(layout, plan)
+            .map(|link| format!("Open the console, logged in as the administrator:\n  {link}\n")),
+    );
     lines.push("Try:".to_owned());
     // The sample has no tags, so an edge that requires tags does not receive it.
     if let Some(edge) = plan.edges.iter().find(|edge| edge.takes_untagged()) {
@@ -60,6 +65,14 @@ pub(super) fn banner(layout: &Layout, plan: &Plan) -> String {
     lines.join("\n")
 }
 
+fn console_login(layout: &Layout, plan: &Plan) -> Option<String> {
+    let ticket = login_ticket(&std::fs::read_to_string(layout.admin_token()).ok()?);
+    Some(format!(
+        "{}{LOGIN_PATH}?ticket={ticket}",
+        plan.control.first()?.console_origin()
+    ))
+}
+
 /// The content of `endpoints.json`, which scripts rely on.
 impl Plan {
     pub(super) fn endpoints(&self, layout: &Layout) -> serde_json::Value {
@@ -69,6 +82,7 @@ impl Plan {
                 "grpc": node.grpc.to_string(),
                 "raft": node.raft.to_string(),
                 "rest": node.rest.to_string(),
+                "console": node.console_origin() + "/console/",
             })
         });
         let edges = self.edges.iter().enumerate().map(|(index, edge)| {
@@ -84,6 +98,7 @@ impl Plan {
             "control": control.collect::<Vec<_>>(),
             "edges": edges.collect::<Vec<_>>(),
             "upstream": self.upstream.to_string(),
+            "console_login": console_login(layout, self),
             "admin_token_file": layout.admin_token(),
             "ca_file": layout.ca_certificate(),
         })

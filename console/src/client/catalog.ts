@@ -1,7 +1,7 @@
 import { CatalogService, type Plugin } from "@admin/catalog_pb";
 import { useRead } from "./calls";
 
-export type PluginKind = "policy" | "security" | "resource" | "endpoint" | "entrypoint";
+export type PluginKind = "policy" | "security" | "resource";
 
 /** Returns the plugins of one kind that this release has; none while they are loading. */
 export function usePlugins(kind: PluginKind): Plugin[] {

@@ -7,12 +7,14 @@
 //!
 //! A request passes from `server` through axum to `operation`, which validates it against the
 //! schemas, then to a handler in `routes`, which makes the gRPC calls. `openapi` describes the same
-//! operations. `browser` has the login routes and the session cookie.
+//! operations. `browser` has the login routes, the session cookie and gRPC-Web, and `console` the
+//! files of the web console.
 
 #![warn(missing_docs)]
 
 mod browser;
 mod caller;
+mod console;
 mod definition;
 mod input;
 mod openapi;
@@ -25,6 +27,8 @@ mod routes;
 mod server;
 mod timestamp;
 
+pub use browser::on_loopback;
 pub use caller::AdminApi;
+pub use console::{ConsoleFiles, console};
 pub use router::{InvalidOrigins, Origins, RouterError, router};
 pub use server::serve;

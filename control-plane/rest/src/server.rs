@@ -16,7 +16,7 @@ use tokio::{
     time::{sleep, timeout},
 };
 use tokio_rustls::TlsAcceptor;
-use tokio_util::sync::CancellationToken;
+use tokio_util::{either::Either, sync::CancellationToken};
 use tower::ServiceExt as _;
 
 /// Maximum concurrent connections; further ones wait in the backlog.
@@ -42,16 +42,18 @@ const ACCEPT_BACKOFF: Duration = Duration::from_millis(100);
 /// Serves `router` on `listener` until `drain` is cancelled. Then finishes in-flight requests and
 /// returns when their connections have closed, or after a timeout.
 ///
-/// The ALPN protocols of `tls` are set here. Each request has the client's [`SocketAddr`] as an extension.
+/// The ALPN protocols of `tls` are set here; without it, HTTP is plain. Each request has the client's [`SocketAddr`] as an extension.
 pub async fn serve(
     listener: TcpListener,
-    mut tls: ServerConfig,
+    tls: Option<ServerConfig>,
     router: Router,
     drain: CancellationToken,
 ) {
     let tasks = Tasks::new();
-    tls.alpn_protocols = vec![b"h2".to_vec(), b"http/1.1".to_vec()];
-    let acceptor = TlsAcceptor::from(Arc::new(tls));
+    let acceptor = tls.map(|mut tls| {
+        tls.alpn_protocols = vec![b"h2".to_vec(), b"http/1.1".to_vec()];
+        TlsAcceptor::from(Arc::new(tls))
+    });
     let slots = usize::try_from(CONNECTIONS_MAX).unwrap_or(usize::MAX);
     let slots = Arc::new(Semaphore::new(slots));
     let accept = async {
@@ -86,17 +88,20 @@ pub async fn serve(
 async fn connection(
     stream: TcpStream,
     address: SocketAddr,
-    acceptor: TlsAcceptor,
+    acceptor: Option<TlsAcceptor>,
     router: Router,
     drain: CancellationToken,
     _slot: OwnedSemaphorePermit,
 ) {
     // A failure only adds latency.
     let _ = stream.set_nodelay(true);
-    let stream = match timeout(HANDSHAKE_TIMEOUT, acceptor.accept(stream)).await {
-        Ok(Ok(stream)) => stream,
-        Ok(Err(error)) => return tracing::debug!(%error, "rest handshake failed"),
-        Err(_elapsed) => return tracing::debug!("rest handshake timed out"),
+    let stream = match acceptor {
+        None => Either::Left(stream),
+        Some(acceptor) => match timeout(HANDSHAKE_TIMEOUT, acceptor.accept(stream)).await {
+            Ok(Ok(stream)) => Either::Right(stream),
+            Ok(Err(error)) => return tracing::debug!(%error, "rest handshake failed"),
+            Err(_elapsed) => return tracing::debug!("rest handshake timed out"),
+        },
     };
     let mut builder = auto::Builder::new(TokioExecutor::new());
     builder

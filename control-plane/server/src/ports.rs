@@ -45,8 +45,16 @@ pub(crate) struct BindError {
 pub(crate) struct Ports {
     pub grpc: TcpListener,
     pub raft: TcpListener,
-    pub rest: TcpListener,
+    pub rest: RestListeners,
     pub addresses: Addresses,
+}
+
+/// The listeners of the REST API and the console.
+#[derive(Debug)]
+pub(crate) struct RestListeners {
+    pub tls: TcpListener,
+    /// With its address.
+    pub plain: Option<(TcpListener, SocketAddr)>,
 }
 
 /// Where this node listens.
@@ -64,6 +72,10 @@ impl Ports {
         let (grpc, grpc_address) = bind("grpc", config.grpc).await?;
         let (raft, raft_address) = bind("raft", config.raft).await?;
         let (rest, rest_address) = bind_rest(&config.rest).await?;
+        let plain = match config.rest.plain {
+            Some(address) => Some(bind("console-http", address).await?),
+            None => None,
+        };
         let addresses = Addresses {
             id: config.membership.node_id,
             grpc: grpc_address,
@@ -73,7 +85,7 @@ impl Ports {
         Ok(Self {
             grpc,
             raft,
-            rest,
+            rest: RestListeners { tls: rest, plain },
             addresses,
         })
     }

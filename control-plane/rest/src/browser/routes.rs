@@ -18,13 +18,16 @@ use tidegate_proto::admin::v1::{
 use tidegate_wire::problem::Problem;
 use tonic::Code;
 
-use super::{cookies, oidc};
+use super::{cookies, grpc_web, oidc};
 use crate::{
     caller::{AdminApi, client},
     input::{self, RequestPart, discard, invalid_field},
     response::{self, ApiResponse as _, Entity, Found},
     timestamp::Timestamp,
 };
+
+/// Also for a token that lasts longer.
+const COOKIE_LIFETIME_MAX: Duration = Duration::hours(12);
 
 pub(crate) fn router(admin: AdminApi) -> Router {
     Router::new()
@@ -34,7 +37,8 @@ pub(crate) fn router(admin: AdminApi) -> Router {
         .route("/auth/logout", post(logout))
         .route("/auth/oidc/login", get(oidc::begin))
         .route(oidc::CALLBACK_PATH, get(oidc::complete))
-        .with_state(admin)
+        .with_state(admin.clone())
+        .merge(grpc_web::router(admin))
 }
 
 /// A [`Problem`] that a handler can return to axum.
@@ -60,9 +64,16 @@ struct LoginMethods {
 impl Entity for LoginMethods {}
 
 #[derive(Deserialize, JsonSchema)]
-struct Login {
-    user: String,
-    password: String,
+#[serde(untagged)]
+enum Login {
+    Password {
+        user: String,
+        password: String,
+    },
+    /// For a cluster without users.
+    Token {
+        token: String,
+    },
 }
 
 impl RequestPart for Login {
@@ -74,20 +85,32 @@ impl RequestPart for Login {
 #[derive(Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 struct Session {
+    /// Absent for a token with a role.
+    #[serde(skip_serializing_if = "String::is_empty")]
     user: String,
+    /// Of the user, or else of the token.
+    name: String,
     expires_at: Option<Timestamp>,
     csrf_token: String,
 }
 
 impl Entity for Session {}
 
-fn describe(session: &proto::Session) -> Result<Response, Problem> {
+/// Describes the session of a token, which must be valid.
+async fn describe(
+    admin: AdminApi,
+    request: &Parts,
+    token: Option<&str>,
+) -> Result<(Response, u64), Problem> {
+    let mut tokens = TokenServiceClient::new(client(admin, request, token)?);
+    let identity = tokens.who_am_i(WhoAmIRequest {}).await?.into_inner();
     let session = Session {
-        user: session.user.clone(),
-        expires_at: Timestamp::unless_zero(session.expires_ms),
-        csrf_token: cookies::csrf_token(&session.token).to_string(),
+        user: identity.user,
+        name: identity.name,
+        expires_at: Timestamp::unless_zero(identity.expires_ms),
+        csrf_token: cookies::csrf_token(token.unwrap_or_default()).to_string(),
     };
-    Found(session).into_response()
+    Ok((Found(session).into_response()?, identity.expires_ms))
 }
 
 /// Sets the session cookie, to expire with the session.
@@ -95,7 +118,9 @@ pub(super) fn set_session(
     response: &mut Response,
     session: &proto::Session,
 ) -> Result<(), Problem> {
-    let lifetime = Duration::seconds(Timestamp(session.expires_ms).seconds_left());
+    let left = Timestamp::unless_zero(session.expires_ms)
+        .map(|expiry| Duration::seconds(expiry.seconds_left()));
+    let lifetime = left.map_or(COOKIE_LIFETIME_MAX, |left| left.min(COOKIE_LIFETIME_MAX));
     cookies::set(response, cookies::SESSION, &session.token, lifetime)
 }
 
@@ -113,27 +138,35 @@ async fn login(
 ) -> Result<Response, Rejection> {
     let body = input::body::<Login>(&request.headers, body).await?;
     // The parser's message could quote the password.
-    let Login { user, password } = serde_json::from_value(body)
-        .map_err(|_wrong_fields| invalid_field("", "expected the strings user and password"))?;
-    let mut logins = LoginServiceClient::new(client(admin, &request, None)?);
-    let session = logins
-        .login(LoginRequest { user, password })
-        .await?
-        .into_inner();
-    let mut response = describe(&session)?;
-    set_session(&mut response, &session)?;
+    let login = serde_json::from_value(body).map_err(|_wrong_fields| {
+        invalid_field("", "expected the strings user and password, or token")
+    })?;
+    let token = match login {
+        Login::Token { token } => token.trim().to_owned(),
+        Login::Password { user, password } => {
+            let mut logins = LoginServiceClient::new(client(admin.clone(), &request, None)?);
+            logins
+                .login(LoginRequest { user, password })
+                .await?
+                .into_inner()
+                .token
+        }
+    };
+    let (mut response, expires_ms) = describe(admin, &request, Some(&token)).await?;
+    set_session(
+        &mut response,
+        &proto::Session {
+            token,
+            expires_ms,
+            ..proto::Session::default()
+        },
+    )?;
     Ok(response)
 }
 
 async fn session(State(admin): State<AdminApi>, request: Parts) -> Result<Response, Rejection> {
     let token = cookies::session_token(&request)?;
-    let mut tokens = TokenServiceClient::new(client(admin, &request, token.as_deref())?);
-    let identity = tokens.who_am_i(WhoAmIRequest {}).await?.into_inner();
-    Ok(describe(&proto::Session {
-        token: token.unwrap_or_default(),
-        user: identity.name,
-        expires_ms: identity.expires_ms,
-    })?)
+    Ok(describe(admin, &request, token.as_deref()).await?.0)
 }
 
 async fn logout(
@@ -145,8 +178,12 @@ async fn logout(
     let token = cookies::session_token(&request)?;
     let mut logins = LoginServiceClient::new(client(admin, &request, token.as_deref())?);
     match logins.logout(LogoutRequest {}).await {
-        Err(status) if status.code() != Code::Unauthenticated => return Err(status.into()),
-        // The cookie of an expired or revoked session is cleared too.
+        Err(status)
+            if ![Code::Unauthenticated, Code::FailedPrecondition].contains(&status.code()) =>
+        {
+            return Err(status.into());
+        }
+        // The cookie is cleared too if its session has ended, or if it has another token, which stays valid.
         Ok(_) | Err(_) => {}
     }
     let mut response = StatusCode::NO_CONTENT.into_response();

@@ -42,6 +42,12 @@ impl Config {
         if let Some(origins) = &self.rest.origins {
             line("rest-origins", format!("{:?}", origins.to_string()));
         }
+        if let Some(address) = &self.rest.plain {
+            line("console-http", format!("\"{address}\""));
+        }
+        if let Some(folder) = &self.rest.console_dir {
+            line("console-dir", quoted(folder));
+        }
         if !self.membership.peers.is_empty() {
             let peers: Vec<String> = self
                 .membership

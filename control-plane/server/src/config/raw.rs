@@ -128,6 +128,12 @@ pub(crate) struct RawConfig {
     /// get the first. Use the same value on all nodes.
     #[arg(long, env = "TIDEGATE_RESTRICTED_DOMAINS", value_name = "DOMAINS")]
     pub restricted_domains: Option<String>,
+    /// Loopback address at which the console and the REST API are also served over plain HTTP, for development.
+    #[arg(long, env = "TIDEGATE_CONSOLE_HTTP", value_name = "ADDRESS", value_parser = address)]
+    pub console_http: Option<SocketAddr>,
+    /// Folder with a build of the console to serve instead of the embedded one, for its development.
+    #[arg(long, env = "TIDEGATE_CONSOLE_DIR", value_name = "DIR")]
+    pub console_dir: Option<PathBuf>,
     /// How long audit records are kept, such as `90d`; 365 days by default, and `0` turns the log off. Use the same
     /// value on all nodes.
     #[arg(long, env = "TIDEGATE_AUDIT_RETENTION", value_name = "DURATION")]
@@ -191,6 +197,8 @@ impl RawConfig {
             smtp_from: self.smtp_from.or(fallback.smtp_from),
             smtp_ca_file: self.smtp_ca_file.or(fallback.smtp_ca_file),
             restricted_domains: self.restricted_domains.or(fallback.restricted_domains),
+            console_http: self.console_http.or(fallback.console_http),
+            console_dir: self.console_dir.or(fallback.console_dir),
             audit_retention: self.audit_retention.or(fallback.audit_retention),
             audit_max_mib: self.audit_max_mib.or(fallback.audit_max_mib),
             login_rate_limit: self.login_rate_limit.or(fallback.login_rate_limit),

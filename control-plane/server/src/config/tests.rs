@@ -226,6 +226,8 @@ fn description_round_trips() {
         restricted_domains: Some("api.example.com, example.org:8443".to_owned()),
         log_format: Some("json".to_owned()),
         webhook_allowed_networks: Some("10.1.0.0/16, ::1".to_owned()),
+        console_http: "127.0.0.1:7503".parse().ok(),
+        console_dir: Some("dist".into()),
         audit_retention: Some("400d".to_owned()),
         audit_max_mib: Some(7),
         login_rate_limit: Some(3),
@@ -270,6 +272,7 @@ fn access_errors_name_the_setting() {
     let oidc = "[oidc]\nclient-id = 'a'\n";
     for (text, setting) in [
         ("audit-retention = 'long'".to_owned(), "audit-retention"),
+        ("console-http = '0.0.0.0:80'".to_owned(), "console-http"),
         ("audit-max-mib = 0".to_owned(), "audit-max-mib"),
         ("login-rate-limit = 0".to_owned(), "login-rate-limit"),
         (

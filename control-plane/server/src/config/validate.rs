@@ -164,7 +164,17 @@ fn rest_port(raw: &RawConfig, others: [SocketAddr; 2]) -> Result<RestPort, Confi
             reason: error.to_string(),
         },
     )?;
+    if let Some(plain) = raw.console_http.filter(|plain| !plain.ip().is_loopback()) {
+        return Err(ConfigError::Invalid {
+            setting: "console-http",
+            reason: format!(
+                "{plain} is not a loopback address, and passwords would cross the network unencrypted"
+            ),
+        });
+    }
     Ok(RestPort {
+        plain: raw.console_http,
+        console_dir: raw.console_dir.clone(),
         address,
         is_explicit: raw.rest.is_some(),
         origins,

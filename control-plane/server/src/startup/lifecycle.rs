@@ -207,7 +207,7 @@ impl Node {
     async fn serve_clients(
         &self,
         listener: TcpListener,
-        rest: TcpListener,
+        rest: ports::RestListeners,
         live: LiveState,
         calls: &Tasks,
         drain: &CancellationToken,

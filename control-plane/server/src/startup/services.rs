@@ -17,13 +17,18 @@ use tidegate_control_distribution::{
 use tidegate_control_peers::Peers;
 use tidegate_control_quota::{QuotaParts, Quotas};
 use tidegate_otlp::Exporter;
+use tidegate_rest::ConsoleFiles;
 use tidegate_telemetry::tasks::Tasks;
-use tokio::{net::TcpListener, task::JoinHandle};
+use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
 use tonic::service::Routes;
 
 use super::{credentials::Trust, lifecycle::Node};
 use crate::health;
+use crate::ports::RestListeners;
+
+const CONSOLE: ConsoleFiles =
+    ConsoleFiles::Embedded(include!(concat!(env!("OUT_DIR"), "/console.rs")));
 
 /// Live state that is not in the Raft log. Each node holds its own part and queries its peers for
 /// theirs.
@@ -114,20 +119,36 @@ impl Node {
     /// Serves the REST API on top of `services`, plus metrics and health.
     pub(super) fn serve_rest(
         &self,
-        listener: TcpListener,
+        listeners: RestListeners,
         services: AuthService<Routes>,
         metrics: Router,
         drain: &CancellationToken,
     ) -> anyhow::Result<JoinHandle<Option<()>>> {
         let admin = tidegate_rest::AdminApi::new(services);
         let router = tidegate_rest::router(&admin, self.config.rest.origins.as_ref())?;
-        let router = router.merge(metrics).merge(health::router(admin));
-        let serving = tidegate_rest::serve(
-            listener,
-            self.trust.tls.config_without_client_auth(),
-            router,
-            drain.clone(),
-        );
+        let files = self
+            .config
+            .rest
+            .console_dir
+            .clone()
+            .map_or(CONSOLE, ConsoleFiles::Folder);
+        let router = router
+            .merge(metrics)
+            .merge(health::router(admin))
+            .merge(tidegate_rest::console(files));
+        if let Some((listener, address)) = listeners.plain {
+            let router = tidegate_rest::on_loopback(
+                router.clone(),
+                address.port(),
+                self.config.keys.admin_token.clone(),
+            );
+            self.tasks.spawn(
+                "console",
+                tidegate_rest::serve(listener, None, router, drain.clone()),
+            );
+        }
+        let tls = self.trust.tls.config_without_client_auth();
+        let serving = tidegate_rest::serve(listeners.tls, Some(tls), router, drain.clone());
         Ok(self.tasks.spawn("rest", serving))
     }
 }

@@ -5,6 +5,7 @@
 
 #![warn(missing_docs)]
 
+pub mod console;
 pub mod problem;
 pub mod status;
 pub mod sync_stream;

@@ -1,0 +1,96 @@
+//! Adapts the routes to a plain-HTTP listener on loopback, which spares a developer the browser's
+//! certificate warning.
+
+use std::path::PathBuf;
+
+use axum::{
+    Router,
+    extract::{Request, State},
+    middleware::{self, Next},
+    response::{IntoResponse as _, Redirect, Response},
+    routing::get,
+};
+use http::{HeaderMap, HeaderName, HeaderValue, Uri, header, uri::Authority};
+use tidegate_model::ErrorKind;
+use tidegate_proto::admin::v1::Session;
+use tidegate_wire::{
+    console::{LOGIN_PATH, login_ticket},
+    problem::Problem,
+};
+
+use super::routes::{Rejection, set_session};
+use crate::response;
+
+/// Browsers accept a cookie with this prefix only over HTTPS.
+const SECURE_PREFIX: &str = "__Host-tidegate-";
+
+/// Returns `router` for the loopback listener at `port`, with the route that logs in with the token in `admin_token`.
+pub fn on_loopback(router: Router, port: u16, admin_token: PathBuf) -> Router {
+    // Browsers share cookies between ports, and several systems may run at once.
+    let prefix = format!("tidegate-{port}-");
+    router
+        .route(LOGIN_PATH, get(log_in).with_state(admin_token))
+        .layer(middleware::from_fn_with_state(prefix, adapt))
+}
+
+async fn log_in(State(admin_token): State<PathBuf>, uri: Uri) -> Result<Response, Rejection> {
+    let ticket = uri
+        .query()
+        .and_then(|query| blake3::Hash::from_hex(query.strip_prefix("ticket=")?).ok());
+    let token = tokio::fs::read_to_string(admin_token).await.ok();
+    // Hashes are compared in constant time.
+    let Some(token) = token.filter(|token| ticket == Some(login_ticket(token))) else {
+        let message = "this link is not that of the running system: open the one that `tidegate dev` has printed";
+        return Err(Problem::new(ErrorKind::Unauthenticated, "TICKET_INVALID", message).into());
+    };
+    let mut response = Redirect::to("/console/").into_response();
+    set_session(
+        &mut response,
+        &Session {
+            token: token.trim().to_owned(),
+            ..Session::default()
+        },
+    )?;
+    Ok(response)
+}
+
+async fn adapt(State(prefix): State<String>, mut request: Request, next: Next) -> Response {
+    // A page of another site could point its own host name at this address (DNS rebinding).
+    let host = request
+        .headers()
+        .get(header::HOST)
+        .and_then(|host| Authority::try_from(host.as_bytes()).ok());
+    if !host.is_some_and(|host| ["localhost", "127.0.0.1", "[::1]"].contains(&host.host())) {
+        let message = "this listener serves only localhost, 127.0.0.1 and [::1]";
+        return response::problem(&Problem::new(
+            ErrorKind::PermissionDenied,
+            "HOST_NOT_ALLOWED",
+            message,
+        ));
+    }
+    // Browsers send this host's secure cookies here too.
+    rewrite(request.headers_mut(), header::COOKIE, |cookies| {
+        cookies
+            .replace(SECURE_PREFIX, "other-")
+            .replace(&prefix, SECURE_PREFIX)
+    });
+    let mut response = next.run(request).await;
+    rewrite(response.headers_mut(), header::SET_COOKIE, |cookie| {
+        cookie
+            .replace(SECURE_PREFIX, &prefix)
+            .replace("; Secure", "")
+    });
+    response
+}
+
+fn rewrite(headers: &mut HeaderMap, name: HeaderName, change: impl Fn(&str) -> String) {
+    if let header::Entry::Occupied(mut values) = headers.entry(name) {
+        for value in values.iter_mut() {
+            if let Ok(changed) =
+                HeaderValue::try_from(change(&String::from_utf8_lossy(value.as_bytes())))
+            {
+                *value = changed;
+            }
+        }
+    }
+}
