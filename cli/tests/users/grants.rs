@@ -99,6 +99,16 @@ fn a_confined_team_deploys_only_to_its_tags() -> anyhow::Result<()> {
             "confined to the sharding tags",
         )?;
     }
+    admin.ok("role create us-reader --scope api --permission DEFINITION=R --tag us")?;
+    ada.fails(
+        "member transfer bob --api Shop --previous-role us-reader",
+        "beyond those",
+    )?;
+    let widened = api(
+        "New",
+        "  tags: [eu]\n  members: [{sourceId: bob, role: us-reader}]\n",
+    );
+    ada.fails(&ada.apply_line(&widened)?, "beyond those")?;
     // Nor can the team return to a deployment in another region.
     admin.apply(&api("Shop", "  tags: [us]\n"), "--deploy")?;
     ada.fails("stop Shop", "confined")?;
@@ -133,4 +143,36 @@ fn the_last_administrator_stays() -> anyhow::Result<()> {
     root.token("spare", "--role admin")?
         .ok("user delete root")
         .map(drop)
+}
+
+#[test]
+fn a_shared_policy_group_is_no_way_into_other_apis() -> anyhow::Result<()> {
+    let system = start()?;
+    let admin = Caller::admin(&system)?;
+    let (ada, bob) = (admin.publisher("ada")?, admin.publisher("bob")?);
+    let group = |status: u16| {
+        let spec = format!(
+            "{{crossId: g, apiType: proxy, phase: request, steps: [{{policy: mock, configuration: {{status: '{status}'}}}}]}}"
+        );
+        format!(
+            "apiVersion: tidegate/v1\nkind: SharedPolicyGroup\nmetadata: {{name: g}}\nspec: {spec}\n"
+        )
+    };
+    bob.apply(&group(200), "--deploy")?;
+    let step = "{policy: shared-policy-group-policy, configuration: {sharedPolicyGroupId: g}}";
+    ada.apply(
+        &api("Shop", &format!("  flows: [{{request: [{step}]}}]\n")),
+        "--deploy",
+    )?;
+
+    bob.fails(
+        &(bob.apply_line(&group(201))? + " --deploy"),
+        "can edit all of them",
+    )?;
+    ada.apply(&group(202), "--deploy")?;
+    admin.ok("environment update DEFAULT --review on")?;
+    ada.fails(
+        &(ada.apply_line(&group(203))? + " --deploy"),
+        "an administrator",
+    )
 }

@@ -48,7 +48,10 @@ fn only_accepted_drafts_are_deployed() -> anyhow::Result<()> {
     author.ok("deploy Shop")?;
 
     author.fails("rollback Shop --to 1", "was not accepted")?;
-    author.ok("rollback Shop --to 2").map(drop)
+    // What a rollback keeps of the draft is not accepted by it.
+    author.apply(&(version(4) + "  visibility: public\n"), "")?;
+    author.ok("rollback Shop --to 2")?;
+    author.fails("deploy Shop", "DRAFT")
 }
 
 #[test]

@@ -95,3 +95,27 @@ fn the_next_call_on_any_node_is_rejected_and_watches_end() -> anyhow::Result<()>
     );
     Ok(())
 }
+
+#[test]
+fn a_repeated_write_needs_the_rights_of_today() -> anyhow::Result<()> {
+    let system = super::caller::start()?;
+    let admin = Caller::admin(&system)?;
+    admin.apply(&api("Shop", ""), "--deploy")?;
+    let token = admin
+        .user("ada", &["--api Shop --role OWNER"])?
+        .token
+        .unwrap_or_default();
+    let rest = crate::rest::client::Rest::with_token(&system, &token);
+    let stop = || {
+        rest.json(
+            "POST",
+            "/apis/Shop/_stop",
+            &["Idempotency-Key: one"],
+            &serde_json::json!({}),
+        )
+    };
+    assert_eq!([stop()?.status, stop()?.status], [204, 204]);
+    admin.ok("member remove ada --api Shop")?;
+    assert_eq!(stop()?.status, 404);
+    Ok(())
+}

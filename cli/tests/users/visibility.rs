@@ -23,6 +23,16 @@ fn a_member_without_the_gateway_definition_sees_no_backend() -> anyhow::Result<(
     let dry_run = reader.apply_line(&api("Shop", "  description: new\n"))? + " --dry-run";
     reader.fails(&dry_run, "API_DEFINITION[U]")?;
     other.fails(&dry_run, "not a member")?;
+    // So would the outcome "unchanged".
+    for (kind, spec, cause) in [
+        ("Dictionary", "{type: manual}", "DICTIONARY[R]"),
+        ("Application", "{}", "not a member"),
+    ] {
+        let manifest =
+            format!("apiVersion: tidegate/v1\nkind: {kind}\nmetadata: {{name: x}}\nspec: {spec}");
+        admin.apply(&manifest, "")?;
+        other.fails(&other.apply_line(&manifest)?, cause)?;
+    }
     other.fails("get api Shop", "does not exist")
 }
 
@@ -92,6 +102,9 @@ fn edges_and_promotion_need_rights_in_the_environment() -> anyhow::Result<()> {
     admin.ok("member add ada --in-environment --role API_PUBLISHER --env prod")?;
     ada.ok("promote Shop --to prod")?;
     assert_eq!(ada.json("get api Shop --env prod")?["primaryOwner"], "ada");
+    admin.user("eve", &[])?;
+    admin.ok("member transfer eve --api Shop --env prod")?;
+    admin.fails("promote Shop --to prod", "belongs to eve")?;
     let operator = admin.user("operator", &["--in-environment --role ADMIN"])?;
     assert_eq!(operator.column("get edges", "id")?, ["edge-1"]);
     Ok(())

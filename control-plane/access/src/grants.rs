@@ -38,6 +38,7 @@ impl Principal<'_> {
         for membership in before.into_iter().chain(after) {
             self.require_roles(&rights, membership)?;
         }
+        after.map_or(Ok(()), |after| self.require_tags_of(after))?;
         // A confined caller passes the confinement on, and does not drop a membership that may carry it.
         let keeps_confinement = match after {
             Some(after) => rights
@@ -49,6 +50,24 @@ impl Principal<'_> {
             true => Ok(()),
             false => rights.require_unconfined(),
         }
+    }
+
+    /// Requires that the roles of a membership add no sharding tag to those that confine the caller.
+    ///
+    /// # Errors
+    /// Names the role.
+    pub fn require_tags_of(&self, membership: &Membership) -> Result<(), AccessError> {
+        let rights = self.rights(&membership.target)?;
+        for name in &membership.roles {
+            if custom_role(self.state, name)?.is_some_and(|role| {
+                !role.tags.is_empty() && rights.require_tags(&role.tags).is_err()
+            }) {
+                return Err(AccessError::Denied(format!(
+                    "the role {name} has sharding tags beyond those that you are confined to"
+                )));
+            }
+        }
+        Ok(())
     }
 
     /// Requires every right that `member` has. Acting as a member, joining one and deleting one need this.

@@ -315,7 +315,7 @@ impl Store {
             return Ok(LeaderWrite::NotWritten);
         };
         let preparation = self
-            .read_in_time(call, prepare_attempt(base_txn, prepare))
+            .read_in_time(call, prepare_attempt(call, base_txn, prepare))
             .await;
         let Ok(Preparation::Propose(write)) = preparation else {
             return Ok(LeaderWrite::NotWritten);
@@ -351,7 +351,7 @@ impl Store {
     {
         self.consensus.read_index(call.deadline.remaining()).await?;
         match self
-            .read_in_time(call, prepare_attempt(base_txn, prepare))
+            .read_in_time(call, prepare_attempt(call, base_txn, prepare))
             .await?
         {
             Preparation::Propose(write) if write.ops.is_empty() => {
@@ -433,6 +433,7 @@ enum AttemptOutcome {
 
 /// Returns a read that finds the recorded outcome of a repeated call, or else runs `prepare`.
 fn prepare_attempt<F>(
+    call: &Call,
     base_txn: &Arc<Txn>,
     prepare: &Arc<F>,
 ) -> impl FnOnce(&dyn StateReader) -> Result<Preparation, AdminError> + Send + use<F>
@@ -440,9 +441,14 @@ where
     F: Fn(&dyn StateReader, &Txn) -> Result<PreparedWrite, AdminError> + Send + Sync + 'static,
 {
     let (base_txn, prepare) = (Arc::clone(base_txn), Arc::clone(prepare));
+    let restricted = call.is_restricted().then(|| call.clone());
     move |state| match query::recorded_reply(state, &base_txn)? {
         None => Ok(Preparation::Propose(prepare(state, &base_txn)?)),
-        Some(reply) => Ok(Preparation::Recorded(attempt_outcome(reply)?)),
+        Some(reply) => {
+            // The response is read from today's state, which the caller may no longer see.
+            restricted.map(|call| call.authorize(state)).transpose()?;
+            Ok(Preparation::Recorded(attempt_outcome(reply)?))
+        }
     }
 }
 

@@ -18,6 +18,9 @@ use crate::{
     reviews::{Review, State},
 };
 
+/// Beyond this many entries, plans stay in the patch of their API, so that the write fits into its log entry.
+const ITEMISED_MAX: usize = 500;
+
 /// Collects the entries of one write.
 pub(super) struct Entries<'a> {
     state: &'a dyn StateReader,
@@ -210,7 +213,11 @@ impl<'a> Entries<'a> {
         };
         let mut before = lookup::document(&stored.value)?;
         before["started"] = stored.value.started.into();
-        let (old_plans, new_plans) = (take_plans(&mut before), take_plans(&mut after));
+        let (old_plans, new_plans) =
+            match self.entries.len() + record.plan_ids.len() + stored.value.plan_ids.len() {
+                ..=ITEMISED_MAX => (take_plans(&mut before), take_plans(&mut after)),
+                _ => Default::default(),
+            };
         self.change(
             of_api("api", &record.id, &record.name),
             Some(before),

@@ -3,7 +3,7 @@
 //! Two steps, so that a patch shows that a secret has changed: [`fingerprint`] before the documents
 //! are compared, and [`mask`] on the difference.
 
-use serde_json::Value;
+use serde_json::{Map, Value};
 
 const MASK: &str = "********";
 /// Begins a fingerprint. No stored text has a NUL.
@@ -28,7 +28,8 @@ const SECRET_PARTS: &[&str] = &[
     "token",
 ];
 /// Fields that are not named like secrets, but where users put them: properties and dictionary
-/// entries, the values of headers and attributes, key material, and scripts and bodies.
+/// entries, the values of headers and attributes, key material, scripts and bodies, metadata, and
+/// webhooks, whose URL may be the credential.
 const FREE_FIELDS: &[&str] = &[
     "properties",
     "entries",
@@ -36,6 +37,8 @@ const FREE_FIELDS: &[&str] = &[
     "content",
     "body",
     "script",
+    "metadata",
+    "webhook",
 ];
 
 /// Replaces each secret with a hash of it.
@@ -55,15 +58,14 @@ pub(super) fn mask(value: &mut Value) {
 
 fn walk(value: &mut Value, is_secret: bool) {
     match value {
-        Value::Array(items) => items.iter_mut().for_each(|item| walk(item, is_secret)),
-        Value::Object(fields) => {
-            // In a pair, `key` or `name` only says what the value is.
-            let is_pair = fields.contains_key("value");
-            for (name, field) in fields {
-                let is_label = is_pair && (name == "key" || name == "name");
-                walk(field, !is_label && (is_secret || is_secret_name(name)));
+        Value::Array(items) => items.iter_mut().for_each(|item| match item {
+            // In a list of pairs, `key` or `name` only says what the value is.
+            Value::Object(pair) if pair.contains_key("value") => {
+                walk_fields(pair, is_secret, &["key", "name"])
             }
-        }
+            item => walk(item, is_secret),
+        }),
+        Value::Object(fields) => walk_fields(fields, is_secret, &[]),
         // A configuration may be JSON in a string.
         Value::String(text)
             if !is_secret && text.trim_start().starts_with(['{', '[']) && text.contains('"') =>
@@ -82,6 +84,15 @@ fn walk(value: &mut Value, is_secret: bool) {
             *value = format!("{MARKER}{}", blake3::hash(value.to_string().as_bytes())).into()
         }
         Value::Null | Value::Bool(_) => {}
+    }
+}
+
+fn walk_fields(fields: &mut Map<String, Value>, is_secret: bool, labels: &[&str]) {
+    for (name, field) in fields {
+        walk(
+            field,
+            !labels.contains(&name.as_str()) && (is_secret || is_secret_name(name)),
+        );
     }
 }
 
@@ -114,7 +125,8 @@ mod tests {
         let mut document = json!({
             "name": "orders",
             "properties": [{"key": "backend", "value": "s3cret"}],
-            "dictionary": {"properties": {"name": "s3cret"}},
+            "dictionary": {"properties": {"name": "s3cret", "value": "s3cret"}},
+            "webhook": {"url": "https://example.org/s3cret"}, "metadata": {"backend": "s3cret"},
             "headers": [{"name": "X-Backend", "value": "s3cret"}],
             "ssl": {"keyStore": {"keyContent": "s3cret", "keyPassword": 530537}},
             "security": {"configuration": "{\"resolverParameter\": \"s3cret\", \"limit\": 7}"},

@@ -1,5 +1,7 @@
 //! JSON Patches between two versions of a resource, masked and bounded.
 
+use std::cmp::Reverse;
+
 use serde_json::{Value, json};
 
 use super::masking;
@@ -18,8 +20,8 @@ pub(super) struct Patches {
 }
 
 impl Patches {
-    /// Returns the patch from `before` to `after`, which are objects. One that is too large keeps
-    /// its paths without their values, or else replaces the whole resource.
+    /// Returns the patch from `before` to `after`, which are objects. One that is too large loses
+    /// its largest values, or else replaces the whole resource.
     pub(super) fn between(&mut self, mut before: Value, mut after: Value) -> String {
         masking::fingerprint(&mut before);
         masking::fingerprint(&mut after);
@@ -28,12 +30,23 @@ impl Patches {
         let limit = PATCH_BYTES_MAX.min(WRITE_BYTES_MAX.saturating_sub(self.bytes));
         let mut text = patch.to_string();
         if text.len() > limit {
-            let values = patch
-                .as_array_mut()
+            let mut excess = text.len() - limit;
+            let operations = patch.as_array_mut().into_iter().flatten();
+            let mut values: Vec<_> = operations
+                .filter_map(|op| op.get_mut("value"))
+                .map(|value| (value.to_string().len(), value))
+                .collect();
+            // Largest first, so that a large edit does not hide a small one.
+            values.sort_by_key(|(size, _)| Reverse(*size));
+            for (size, value) in values
                 .into_iter()
-                .flatten()
-                .filter_map(|op| op.get_mut("value"));
-            values.for_each(|value| *value = OMITTED.into());
+                .take_while(|(size, _)| *size > OMITTED.len() + 2)
+            {
+                if excess > 0 {
+                    *value = OMITTED.into();
+                    excess = excess.saturating_sub(size - OMITTED.len() - 2);
+                }
+            }
             text = patch.to_string();
         }
         if text.len() > limit {
@@ -65,11 +78,14 @@ mod tests {
     }
 
     #[test]
-    fn a_large_patch_keeps_its_paths() {
-        let changed = patch(json!({}), json!({"picture": "x".repeat(PATCH_BYTES_MAX)}));
+    fn a_large_patch_keeps_its_paths_and_small_values() {
+        let changed = patch(
+            json!({}),
+            json!({"picture": "x".repeat(PATCH_BYTES_MAX), "target": "https://example.org"}),
+        );
         assert_eq!(
             changed,
-            json!([{"op": "add", "path": "/picture", "value": OMITTED}])
+            json!([{"op": "add", "path": "/picture", "value": OMITTED}, {"op": "add", "path": "/target", "value": "https://example.org"}])
         );
     }
 

@@ -106,8 +106,10 @@ fn resolve(
             _ if filter.api.is_empty() => principal.require(&whole, "AUDIT", Action::Read)?,
             None => return Err(AdminError::not_found("API", &filter.api)),
             Some(api) => {
-                require_api(principal, environment, &api.value.id, &filter.api)?
-                    .require("AUDIT", Action::Read)?;
+                let rights = require_api(principal, environment, &api.value.id, &filter.api)?;
+                rights.require("AUDIT", Action::Read)?;
+                // The patches add up to the definition.
+                rights.require("GATEWAY_DEFINITION", Action::Read)?;
                 // Earlier records are those of a deleted API with the same ID.
                 filter.from_ms = filter.from_ms.max(api.created_ms);
             }

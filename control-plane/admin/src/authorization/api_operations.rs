@@ -7,7 +7,7 @@ use tidegate_state::{Op, SubscriptionRecord, SubscriptionStatus, op::PutApi, que
 use super::{operations::Check, require_subscribable};
 use crate::{
     AdminError,
-    apis::{find_plan, take_plans, text},
+    apis::{PlanStage, find_plan, take_plans, text},
     lookup,
 };
 
@@ -110,7 +110,7 @@ impl Check<'_> {
         }
     }
 
-    /// Returns whether a new subscription is one that a consumer can make: without metadata, which
+    /// Returns whether a new subscription is one that a consumer can make: to a published plan, without metadata, which
     /// policies trust, and accepted only if the plan needs no approval.
     fn is_request(
         &self,
@@ -129,7 +129,8 @@ impl Check<'_> {
         };
         let is_manual =
             text(plan, "validation").is_some_and(|mode| mode.eq_ignore_ascii_case("manual"));
-        Ok(record.metadata.is_empty()
+        Ok(PlanStage::of(plan) == PlanStage::Published
+            && record.metadata.is_empty()
             && (!is_manual || record.status() == SubscriptionStatus::Pending))
     }
 }

@@ -27,3 +27,27 @@ pub(super) fn require(
     };
     principal.require(&target, name, action)
 }
+
+/// Requires that the caller may read a stored resource other than an API, given as ID and name.
+pub(crate) fn require_readable(
+    principal: &Principal<'_>,
+    environment: &str,
+    kind: &str,
+    (id, name): (&str, &str),
+) -> Result<(), AccessError> {
+    match kind {
+        "application"
+            if principal.may(
+                &Target::application(environment, id),
+                "DEFINITION",
+                Action::Read,
+            )? =>
+        {
+            Ok(())
+        }
+        "application" => Err(AccessError::Denied(format!(
+            "application {name:?} exists, and you are not a member of it"
+        ))),
+        kind => require(principal, environment, kind, Action::Read),
+    }
+}

@@ -7,11 +7,12 @@ use tidegate_control_access::{
 };
 use tidegate_model::access::{Action, PRIMARY_OWNER};
 use tidegate_state::{
-    Applications, AssetKind, Collection as _, Op, StateReader, op::PutApplication, query,
+    Applications, AssetKind, Collection as _, Op, StateReader, key::Index, op::PutApplication,
+    query,
 };
 
 use super::kinds;
-use crate::AdminError;
+use crate::{AdminError, reviews};
 
 /// The checks of one write.
 pub(super) struct Check<'a> {
@@ -115,8 +116,8 @@ impl Check<'_> {
                     self.put_action(kind, &op.environment, &op.record.id)?,
                 )
             }
-            Op::DeployAsset(op) => self.change_asset(&op.environment, op.kind(), Action::Update),
-            Op::WithdrawAsset(op) => self.change_asset(&op.environment, op.kind(), Action::Update),
+            Op::DeployAsset(op) => self.deploy_asset(&op.environment, op.kind(), &op.id),
+            Op::WithdrawAsset(op) => self.deploy_asset(&op.environment, op.kind(), &op.id),
             Op::DeleteAsset(op) => self.change_asset(&op.environment, op.kind(), Action::Delete),
             Op::PutToken(op) => self.change_token(&op.record, Action::Create),
             Op::DeleteToken(op) => query::token(self.state, &op.id)?.map_or(Ok(()), |token| {
@@ -183,6 +184,46 @@ impl Check<'_> {
                 )
             }
         }
+    }
+
+    /// Deploying a shared policy group changes every API that runs it.
+    fn deploy_asset(&self, environment: &str, kind: AssetKind, id: &str) -> Result<(), AdminError> {
+        self.change_asset(environment, kind, Action::Update)?;
+        if kind != AssetKind::SharedPolicyGroup
+            || self
+                .principal
+                .rights(&Target::in_environment(environment))?
+                .is_admin()
+        {
+            return Ok(());
+        }
+        let apis = query::users_of_asset(
+            self.state,
+            Index::AssetLiveUse,
+            environment,
+            id,
+            query::PAGE_MAX,
+        )?;
+        let denied = |who: &str| {
+            Err(AccessError::Denied(format!(
+                "deployed APIs run this shared policy group, so only {who} may change it"
+            ))
+            .into())
+        };
+        if !apis.is_empty() && reviews::is_required(self.state, environment)? {
+            return denied("an administrator of an environment with reviews");
+        }
+        let all = (apis.len() == query::PAGE_MAX).then(|| Target::AllApis(environment.to_owned()));
+        for target in apis
+            .iter()
+            .map(|api| Target::api(environment, api))
+            .chain(all)
+        {
+            if !self.principal.may(&target, "DEFINITION", Action::Update)? {
+                return denied("a caller who can edit all of them");
+            }
+        }
+        Ok(())
     }
 
     fn change_asset(

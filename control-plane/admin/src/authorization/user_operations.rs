@@ -110,7 +110,7 @@ impl Check<'_> {
             .into());
         }
         if self.created.contains(&after.target) {
-            return Ok(());
+            return Ok(self.principal.require_tags_of(after)?);
         }
         let before = Membership::get(self.state, &after.target, &after.member)?;
         Ok(self

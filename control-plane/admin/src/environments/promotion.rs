@@ -1,7 +1,7 @@
 //! Turns the live deployment of an API into a document to apply in another environment.
 
 use serde_json::Value;
-use tidegate_control_access::{Principal, Target};
+use tidegate_control_access::{Member, Membership, Principal, Target};
 use tidegate_model::{
     ApiId,
     access::Action,
@@ -9,7 +9,7 @@ use tidegate_model::{
 };
 use tidegate_proto::admin::v1::SourceDocument;
 use tidegate_sealing::{PropertyRef, SealingKey, is_sealed};
-use tidegate_state::{StateReader, query};
+use tidegate_state::{ApiRecord, StateReader, query};
 
 use crate::{
     AdminError,
@@ -43,6 +43,42 @@ impl Promotion {
         Ok(principal.require(&api, "GATEWAY_DEFINITION", Action::Read)?)
     }
 
+    /// Rejects a promotion into the API of a stranger, who could have created it to receive the copy.
+    fn require_trusted_owner(
+        &self,
+        state: &dyn StateReader,
+        original: &ApiRecord,
+        cross_id: &str,
+        name: &str,
+    ) -> Result<(), AdminError> {
+        let source = Target::api(&self.source, &original.id);
+        let by_cross_id = lookup::apis_by_cross_id(state, &self.target)?.remove(cross_id);
+        for candidate in [cross_id, name].into_iter().chain(by_cross_id.as_deref()) {
+            let found = lookup::existing(lookup::api(state, &self.target, candidate))?;
+            let owner = found.map(|api| {
+                Membership::primary_owner(state, &Target::api(&self.target, &api.value.id))
+            });
+            let Some((Membership { member, .. }, _)) = owner.transpose()?.flatten() else {
+                continue;
+            };
+            let is_trusted = match &member {
+                Member::User(user) => {
+                    Principal::user(state, user)?.may(&source, "DEFINITION", Action::Update)?
+                }
+                Member::Group(_) => Membership::get(state, &source, &member)?.is_some(),
+            };
+            if !is_trusted {
+                let message = format!(
+                    "the API that this would replace in {} belongs to {}, who cannot edit the original; transfer it first",
+                    self.target,
+                    member.name()
+                );
+                return Err(AdminError::precondition("FOREIGN_OWNER", message));
+            }
+        }
+        Ok(())
+    }
+
     /// Returns the document to apply in the target. Its encrypted properties are in plaintext.
     pub(super) fn document(&self, state: &dyn StateReader) -> Result<SourceDocument, AdminError> {
         lookup::environment(state, &self.target)?;
@@ -67,6 +103,12 @@ impl Promotion {
         replace_ids(&mut document);
         // If the target holds the original, that has no cross ID to be matched by.
         let cross_id = text(&document, "crossId").unwrap_or_default().to_owned();
+        self.require_trusted_owner(
+            state,
+            &api,
+            &cross_id,
+            text(&document, "name").unwrap_or_default(),
+        )?;
         if ApiId::parse(cross_id.as_str()).is_ok()
             && query::api(state, &self.target, &cross_id)?.is_some()
         {

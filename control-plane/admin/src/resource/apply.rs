@@ -8,6 +8,7 @@ use super::{Declarative, Header, Kind, Prepared, Record, Request, put, require_r
 use crate::{
     AdminError, EditConflict, PreparedWrite,
     apis::{DeployOutcome, render_notice, unified_diff},
+    authorization::require_readable,
 };
 
 /// Outcome of applying a document.
@@ -32,6 +33,15 @@ pub(crate) fn apply<K: Declarative>(
     let (environment, header) = (request.environment, K::header(document));
     let stored = kind.target(request, header)?;
     let old = stored.as_ref().map(|stored| &stored.value);
+    if let Some(old) = old {
+        // Otherwise an outcome, a diff or an etag would reveal it. The operations are checked later.
+        require_readable(
+            request.principal,
+            environment,
+            kind.name(),
+            (old.id(), header.name),
+        )?;
+    }
     let before = old.map_or(Ok(None), |old| kind.canonical(old))?;
     let mut prepared = kind.prepare(request, document, old, before.as_ref(), seed)?;
     let unchanged = stored.as_ref().filter(|stored| match &before {

@@ -1,6 +1,7 @@
 //! The hooks through which `apply` handles the documents of a kind.
 
 use serde_json::Value;
+use tidegate_control_access::Principal;
 use tidegate_model::{ApiId, Notice, Violation, check_name};
 use tidegate_sealing::SealingKey;
 use tidegate_state::{Collection as _, NamedRecord as _, Op, Resource, StateReader};
@@ -15,6 +16,7 @@ use crate::{
 #[derive(Clone, Copy)]
 pub(crate) struct Request<'a> {
     pub state: &'a dyn StateReader,
+    pub principal: &'a Principal<'a>,
     pub environment: &'a str,
     pub annotation: &'a DeploymentAnnotation,
     pub deploys: bool,

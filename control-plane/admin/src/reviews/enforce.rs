@@ -65,7 +65,7 @@ fn admit(review: &mut Review, deploy: &Deploy, name: &str) -> Result<(), AdminEr
             deploy.environment,
             review.state.name()
         )),
-        number if review.accepted.contains(&number) => None,
+        number if review.accepted.contains_key(&number) => None,
         number => Some(format!(
             "deployment {number} of API {name:?} was not accepted in a review: make it the draft, and ask for one"
         )),
@@ -73,11 +73,18 @@ fn admit(review: &mut Review, deploy: &Deploy, name: &str) -> Result<(), AdminEr
     if let Some(message) = message {
         return Err(AdminError::precondition("REVIEW_REQUIRED", message));
     }
-    // A rollback resets the draft to what was accepted.
-    review.state = State::ReviewOk;
-    review.accepted.insert(deploy.number);
+    let digest = review
+        .accepted
+        .get(&deploy.rollback_of)
+        .unwrap_or(&review.draft)
+        .clone();
+    // A rollback keeps the draft's staging plans and management fields, which may not have been reviewed.
+    if digest == review.draft {
+        review.state = State::ReviewOk;
+    }
+    review.accepted.insert(deploy.number, digest);
     review
         .accepted
-        .retain(|number| number + DEPLOYMENTS_PER_API_MAX > deploy.number);
+        .retain(|number, _| number + DEPLOYMENTS_PER_API_MAX > deploy.number);
     Ok(())
 }

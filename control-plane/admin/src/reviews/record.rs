@@ -1,6 +1,6 @@
 //! The stored review of an API.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 use tidegate_control_access::{ENVIRONMENTS, decode, encode};
@@ -53,8 +53,8 @@ pub(crate) struct Review {
     pub(super) actor: String,
     pub(super) time_ms: u64,
     pub message: String,
-    /// Numbers of the deployments that were accepted.
-    pub(super) accepted: BTreeSet<u64>,
+    /// The digest of the accepted draft, by the number of each deployment that runs one.
+    pub(super) accepted: BTreeMap<u64, String>,
 }
 
 impl Review {

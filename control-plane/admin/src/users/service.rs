@@ -136,8 +136,14 @@ impl user_service_server::UserService for UserService {
         let name = named_or_caller(&call, &body.user)?;
         let idempotency =
             IdempotentRequest::new(&call, "SetPassword", &body.idempotency_key, name.as_bytes())?;
-        let hash = self.passwords.hash(body.password).await?;
         let is_own = call.identity.user() == Some(&name);
+        // The hashes come last, so that a caller without the right cannot keep them busy.
+        let user = name.clone();
+        self.store
+            .read_as(&call, move |_state, principal, _revision| {
+                require_self_or(principal, &user, Action::Update)
+            })
+            .await?;
         let verified = match is_own {
             true => {
                 self.passwords
@@ -146,6 +152,7 @@ impl user_service_server::UserService for UserService {
             }
             false => None,
         };
+        let hash = self.passwords.hash(body.password).await?;
         let token_id = call.identity.token_id.clone();
         let written = self
             .store

@@ -1,6 +1,7 @@
 //! Documents of the kinds that [`resource::apply()`] prepares: applications, assets and plain
 //! kinds.
 
+use tidegate_control_access::Principal;
 use tidegate_model::{
     Violation,
     document::{Manifest, PlainDocument, SourceDocument},
@@ -26,7 +27,7 @@ impl ParsedApply {
     /// Prepares the document at `index` on `state`.
     fn apply<K: Declarative>(
         &self,
-        state: &dyn StateReader,
+        (state, principal): (&dyn StateReader, &Principal<'_>),
         write: &mut PreparedWrite,
         index: usize,
         kind: K,
@@ -34,6 +35,7 @@ impl ParsedApply {
     ) -> Result<Applied<K>, AdminError> {
         let request = Request {
             state,
+            principal,
             environment: &self.environment,
             annotation: &self.annotation,
             deploys: self.deploy,
@@ -56,7 +58,7 @@ impl Batch<'_> {
         document: &K::Document,
     ) -> Result<Option<Applied<K>>, AdminError> {
         let (parsed, write) = (self.parsed, &mut self.write);
-        let applied = parsed.apply(self.state, write, index, kind, document);
+        let applied = parsed.apply((self.state, self.principal), write, index, kind, document);
         self.record(index, source, kind, applied)
     }
 
@@ -122,9 +124,13 @@ impl Batch<'_> {
                 .filter(|next| next.kind.name() == kind.name())
             {
                 let mut write = PreparedWrite::default();
-                let mut applied =
-                    self.parsed
-                        .apply(after, &mut write, next.index, kind, &next.document);
+                let mut applied = self.parsed.apply(
+                    (after, self.principal),
+                    &mut write,
+                    next.index,
+                    kind,
+                    &next.document,
+                );
                 if let Ok(Applied { result, .. }) = &mut applied
                     && kind
                         .0

@@ -8,7 +8,12 @@ use super::{
     batch::{Batch, DeployOutcome},
     dry_run,
 };
-use crate::{AdminError, authorization::visibility, subscriptions};
+use crate::{
+    AdminError,
+    authorization::{require_subscribable, visibility},
+    lookup::{self, existing},
+    subscriptions,
+};
 
 impl Batch<'_> {
     /// Adds subscriptions, on the state that results from the rest of the request. `stored` is the
@@ -29,7 +34,20 @@ impl Batch<'_> {
         let mut after = dry_run::after(stored, &self.write)?;
         for (index, source, document) in pending {
             let seed = format!("{}/{index}", parsed.seed);
-            match subscriptions::declare(&after, &parsed.environment, document, seed) {
+            // Its errors would reveal the plans of a private API.
+            let api = existing(lookup::api(stored, &parsed.environment, &document.api.name))?;
+            let found = api.map(|api| {
+                require_subscribable(
+                    self.principal,
+                    &parsed.environment,
+                    &api.value,
+                    &document.api.name,
+                )
+            });
+            match found
+                .transpose()
+                .and_then(|_| subscriptions::declare(&after, &parsed.environment, document, seed))
+            {
                 Ok((result, write)) => {
                     // An unchanged subscription has no operation that would be checked.
                     if let Some(found) =
