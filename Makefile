@@ -5,7 +5,8 @@
 export PATH := $(PATH):/usr/sbin:/sbin
 # Downloads fail now and then.
 fetch = for pause in 5 60 0; do sh deploy/setup-$(1).sh >/dev/null && exit; sleep $$pause; done; exit 1
-.PHONY: help setup build release package image run test peers lint fmt fix bench phases instructions decisions chaos fuzz doc
+console = TIDEGATE_BIN=$$(realpath $${CARGO_TARGET_DIR:-target})/debug/tidegate sh deploy/console.sh
+.PHONY: help setup console screenshots build release package image run test peers lint fmt fix bench phases instructions decisions chaos fuzz doc
 
 help: ## Show this list
 	@grep -hE '^[a-z]+:.*##' $(MAKEFILE_LIST) | sed -E 's/:[^#]*## /\t/' | expand -t 14
@@ -14,12 +15,18 @@ setup: ## Install what builds, tests and benchmarks need and this machine lacks 
 	@sh deploy/setup-debian.sh
 	@sh deploy/setup-rocksdb.sh
 
-build: ## Build all programs
+console: ## Build the web console, which the next build of tidegate-control embeds
+	@sh deploy/console.sh build
+
+screenshots: setup build ## Take screenshots of every screen of the console, and update those of the documentation
+	$(console) screenshots
+
+build: console ## Build all programs
 	@sh deploy/setup-debian.sh build
 	@sh deploy/setup-rocksdb.sh
 	cargo build --locked --workspace --bins
 
-release: ## Build the programs for production, compiled with a profile of real traffic
+release: console ## Build the programs for production, compiled with a profile of real traffic
 	@sh deploy/setup-debian.sh release
 	@ROCKSDB_COMPILE=1 sh deploy/setup-rocksdb.sh
 	sh deploy/setup-profiler.sh
@@ -31,14 +38,14 @@ package: release ## Make a Debian package of them, with units for systemd
 image: ## Make a container image of them; IMAGE= names it (default tidegate)
 	docker build --file deploy/Dockerfile --tag $(or $(IMAGE),tidegate) .
 
-run: ## Start a whole system on this machine and print what to try; ARGS= are those of tidegate dev
+run: console ## Start a whole system on this machine and print what to try; ARGS= are those of tidegate dev
 	@sh deploy/setup-debian.sh build
 	@sh deploy/setup-rocksdb.sh
 	cargo build --locked --workspace --bin tidegate --bin tidegate-control --bin tidegate-edge
 	@$${CARGO_TARGET_DIR:-target}/debug/tidegate dev $(ARGS)
 
 # Cargo builds the programs for their tests, with other features of crates than `make build`: that would be a second build.
-test: setup ## Run all tests
+test: setup console ## Run all tests
 	@$(call fetch,schemathesis)
 	@$(call fetch,consul)
 	@$(call fetch,kafka)
@@ -48,6 +55,7 @@ test: setup ## Run all tests
 	@$(call fetch,vault)
 	@$(call fetch,kubernetes)
 	cargo test --locked --workspace --no-fail-fast
+	$(console) test
 
 peers: setup build ## Run what other projects test of their Kafka clients on a cluster and through the gateway, the examples with grpcurl and the Collector, Artemis and Keycloak; takes minutes
 	PATH="$$(dirname "$$(sh deploy/setup-from-conda.sh grpcurl)"):$$(dirname "$$(sh deploy/setup-collector.sh)"):$$PATH" \
@@ -61,6 +69,7 @@ lint: setup ## Check format, lints, dependencies and the project's own rules; ch
 	cargo fmt --all --check
 	cargo clippy --locked --workspace --all-targets -- -D warnings
 	sh deploy/lint-scripts.sh
+	sh deploy/console.sh lint
 	cargo xtask tidy
 	cargo xtask deny
 	cargo xtask docs --check

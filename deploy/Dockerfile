@@ -1,10 +1,16 @@
 # syntax=docker/dockerfile:1
 # One image with all programs of Tidegate: make image
 
+FROM node:24-slim AS console
+WORKDIR /tidegate
+COPY . .
+RUN sh deploy/console.sh build
+
 FROM rust:1.95-slim-trixie AS build
 RUN apt-get update -qq && apt-get install -y -qq --no-install-recommends make >/dev/null
 WORKDIR /tidegate
 COPY . .
+COPY --from=console /tidegate/console/dist console/dist
 RUN --mount=type=cache,target=/usr/local/cargo/registry \
     --mount=type=cache,target=/tidegate/target \
     make release \

@@ -18,6 +18,8 @@ if [ "$purpose" = all ]; then
     needed="$needed ip:iproute2 nft:nftables"
     # Kafka and clients of it.
     needed="$needed javac:default-jdk-headless mvn:maven npm:npm"
+    # The browser that tests the console.
+    needed="$needed chromium:chromium"
 fi
 
 missing=""
@@ -31,6 +33,8 @@ ls /usr/lib/llvm-*/lib/libclang.so* >/dev/null 2>&1 || missing="$missing libclan
 # The tests of the REST API run a Python program in a place of its own.
 if [ "$purpose" = all ]; then
     python3 -c 'import ensurepip' 2>/dev/null || missing="$missing python3-venv"
+    # The font of the console's screenshots.
+    [ -d /usr/share/fonts/opentype/inter ] || missing="$missing fonts-inter"
 fi
 
 if [ -n "$missing" ]; then

@@ -19,24 +19,36 @@ interface Endpoints {
 }
 
 export class System {
+  private process?: ChildProcess;
+  endpoints!: Endpoints;
+
   private constructor(
-    private readonly process: ChildProcess,
     readonly folder: string,
-    readonly endpoints: Endpoints,
+    private readonly options: string[],
   ) {}
 
   static async start(...options: string[]): Promise<System> {
-    const folder = await mkdtemp(join(tmpdir(), "tidegate-console-"));
-    const process = spawn(PROGRAM, ["dev", "--parent-bound", "--free-ports", "--data-dir", folder, ...options], {
-      stdio: ["ignore", "ignore", "inherit"],
-    });
-    const read = async () => JSON.parse(await readFile(join(folder, "endpoints.json"), "utf8"));
-    await expect(read).toPass({ timeout: 120_000, intervals: [200] });
-    return new System(process, folder, await read());
+    const system = new System(await mkdtemp(join(tmpdir(), "tidegate-console-")), options);
+    await system.resume();
+    return system;
+  }
+
+  /** Starts the processes. After `halt` they have the same data and ports. */
+  async resume(): Promise<void> {
+    const options = ["--parent-bound", "--free-ports", "--data-dir", this.folder, ...this.options];
+    this.process = spawn(PROGRAM, ["dev", ...options], { stdio: "ignore" });
+    await expect(async () => {
+      this.endpoints = JSON.parse(await readFile(join(this.folder, "endpoints.json"), "utf8"));
+    }).toPass({ timeout: 120_000, intervals: [200] });
+  }
+
+  /** Ends the processes. */
+  async halt(): Promise<void> {
+    if (this.process?.kill()) await once(this.process, "exit");
   }
 
   async stop(): Promise<void> {
-    if (this.process.kill()) await once(this.process, "exit");
+    await this.halt();
     await rm(this.folder, { recursive: true, force: true });
   }
 

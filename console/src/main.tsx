@@ -21,7 +21,7 @@ createRoot(document.getElementById("root") as HTMLElement).render(
     <MantineProvider theme={theme} cssVariablesResolver={cssVariables} defaultColorScheme="auto">
       <QueryClientProvider client={queryClient}>
         <ModalsProvider>
-          <Notifications position="top-right" top={64} limit={3} />
+          <Notifications position="top-right" limit={3} />
           <SessionGate>
             <RouterProvider router={router} />
           </SessionGate>

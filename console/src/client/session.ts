@@ -5,8 +5,8 @@ import { createStore } from "./store";
 export interface Session {
   /** Absent for a token with a role. */
   user?: string;
-  name?: string;
-  role?: string;
+  /** Of the user, or else of the token. */
+  name: string;
   csrfToken: string;
 }
 
@@ -62,6 +62,5 @@ export function expireSession(): void {
 
 /** Returns the name of the user, or else of the token. */
 export function callerName(): string {
-  const { current } = session.get();
-  return current?.user || current?.name || "";
+  return session.get().current?.name ?? "";
 }

@@ -17,7 +17,7 @@ const INDEX: &str = "index.html";
 const CONTENT_SECURITY_POLICY: &str = "default-src 'self'; style-src 'self' 'unsafe-inline'; img-src 'self' data:; \
                                        object-src 'none'; base-uri 'none'; form-action 'self'; frame-ancestors 'none'";
 const NOT_BUILT: &str = "This program was built without the web console.\n\n\
-                         To add it, install Node.js 22 or later, run `make console`, and build the program again.\n";
+                         To add it, install Node.js 20.19 or newer, run `make console`, and build the program again.\n";
 
 /// Where the files of the console are.
 #[derive(Clone, Debug)]

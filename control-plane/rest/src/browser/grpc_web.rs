@@ -1,15 +1,19 @@
 //! The admin API as gRPC-Web, for the console.
 
-use std::convert::Infallible;
+use std::{
+    convert::Infallible,
+    sync::{Arc, Mutex, PoisonError},
+};
 
 use axum::{Router, routing::post_service};
+use futures::{StreamExt as _, stream};
 use http::{HeaderValue, Request, Response, header, request::Parts};
 use tonic::{Status, body::Body};
 use tonic_web::GrpcWebLayer;
 use tower::{Layer as _, ServiceExt as _};
 
 use super::session_token;
-use crate::caller::AdminApi;
+use crate::{caller::AdminApi, input::discard};
 
 /// Its responses have session tokens, which scripts must not get.
 const LOGIN_SERVICE: &str = "/tidegate.admin.v1.LoginService/";
@@ -24,10 +28,23 @@ pub(super) fn router(admin: AdminApi) -> Router {
 
 async fn call(admin: AdminApi, request: Request<Body>) -> Result<Response<Body>, Infallible> {
     let (mut head, body) = request.into_parts();
-    match admit(&mut head) {
-        Ok(()) => admin.oneshot(Request::from_parts(head, body)).await,
-        Err(status) => Ok(status.into_http()),
+    let frames = Arc::new(Mutex::new(axum::body::Body::new(body).into_data_stream()));
+    let lent = Arc::clone(&frames);
+    let body = axum::body::Body::from_stream(stream::poll_fn(move |context| {
+        lent.lock()
+            .unwrap_or_else(PoisonError::into_inner)
+            .poll_next_unpin(context)
+    }));
+    let request = admit(&mut head).map(|()| Request::from_parts(head, Body::new(body)));
+    let response = match request {
+        Ok(request) => admin.oneshot(request).await?,
+        Err(status) => status.into_http(),
+    };
+    // A call that is rejected early leaves its body unread, and the client would see a reset instead of the status.
+    if let Some(Ok(unread)) = Arc::into_inner(frames).map(Mutex::into_inner) {
+        discard(axum::body::Body::from_stream(unread)).await;
     }
+    Ok(response)
 }
 
 /// Turns the session cookie into a bearer token, unless the request has credentials of its own.

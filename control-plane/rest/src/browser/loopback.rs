@@ -24,6 +24,10 @@ use crate::response;
 /// Browsers accept a cookie with this prefix only over HTTPS.
 const SECURE_PREFIX: &str = "__Host-tidegate-";
 
+/// Marks the requests of this listener.
+#[derive(Clone, Copy)]
+pub(super) struct PlainHttp;
+
 /// Returns `router` for the loopback listener at `port`, with the route that logs in with the token in `admin_token`.
 pub fn on_loopback(router: Router, port: u16, admin_token: PathBuf) -> Router {
     // Browsers share cookies between ports, and several systems may run at once.
@@ -74,6 +78,7 @@ async fn adapt(State(prefix): State<String>, mut request: Request, next: Next) -
             .replace(SECURE_PREFIX, "other-")
             .replace(&prefix, SECURE_PREFIX)
     });
+    request.extensions_mut().insert(PlainHttp);
     let mut response = next.run(request).await;
     rewrite(response.headers_mut(), header::SET_COOKIE, |cookie| {
         cookie

@@ -108,7 +108,11 @@ fn redirect_uri(request: &Parts) -> Result<String, Problem> {
     let host = || Authority::try_from(request.headers.get(header::HOST)?.as_bytes()).ok();
     let authority = request.uri.authority().cloned().or_else(host);
     let authority = authority.ok_or_else(|| invalid_field("host", "expected a host name"))?;
-    Ok(format!("https://{authority}{CALLBACK_PATH}"))
+    let scheme = request
+        .extensions
+        .get::<super::loopback::PlainHttp>()
+        .map_or("https", |_| "http");
+    Ok(format!("{scheme}://{authority}{CALLBACK_PATH}"))
 }
 
 fn redirect(location: &str) -> Result<Response, Problem> {

@@ -104,6 +104,12 @@ async fn describe(
 ) -> Result<(Response, u64), Problem> {
     let mut tokens = TokenServiceClient::new(client(admin, request, token)?);
     let identity = tokens.who_am_i(WhoAmIRequest {}).await?.into_inner();
+    if matches!(identity.role(), proto::Role::Edge | proto::Role::Node) {
+        return Err(invalid_field(
+            "token",
+            "expected the token of a user, an administrator or a viewer",
+        ));
+    }
     let session = Session {
         user: identity.user,
         name: identity.name,

@@ -1,0 +1,31 @@
+#!/bin/sh
+# Usage: console.sh SCRIPT [ARGUMENT…]
+# Runs a script of console/package.json, after installing Node.js and the packages if they are missing. `build` does
+# nothing if the build is up to date, and only prints a note without Node.js: the programs then have no console.
+set -eu
+cd "$(dirname "$0")/../console"
+
+if command -v micromamba >/dev/null 2>&1; then
+    PATH="$(sh ../deploy/conda-install.sh nodejs==24.16.0)/bin:$PATH"
+fi
+found=$(node --version 2>/dev/null || echo v0)
+if [ "$(printf '%s\n' v20.19 "$found" | sort -V | head -n 1)" != v20.19 ] || ! command -v npm >/dev/null 2>&1; then
+    [ "$1" = build ] && [ -e dist/index.html ] && exit
+    echo "the web console needs Node.js 20.19 or newer with npm, or micromamba to install them" >&2
+    [ "$1" = build ]
+    exit
+fi
+
+export NPM_CONFIG_LOGLEVEL=error NPM_CONFIG_UPDATE_NOTIFIER=false
+if ! cmp -s package-lock.json node_modules/installed-lock.json; then
+    npm ci --no-audit --no-fund --ignore-scripts --fetch-retries=5
+    cp package-lock.json node_modules/installed-lock.json
+fi
+# A new build would make Cargo link the node again.
+if [ "$1" = build ] && [ -e dist/index.html ] &&
+    [ -z "$(find src proto public ../proto/tidegate ./*.* -newer dist/index.html ! -path 'src/gen*' | head -n 1)" ]; then
+    exit
+fi
+script=$1
+shift
+npm run --silent "$script" -- "$@"
