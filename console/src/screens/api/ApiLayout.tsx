@@ -1,15 +1,17 @@
 import { type Api, ApiService } from "@admin/api_pb";
-import { Group, NavLink, Stack, Text } from "@mantine/core";
+import { Alert, Badge, Group, NavLink, Stack, Text } from "@mantine/core";
 import { Fragment, type ReactNode, useMemo } from "react";
 import { Outlet, NavLink as RouterLink, useParams } from "react-router";
 import { useRead } from "@/client/calls";
 import { type Rights, useRights } from "@/client/permissions";
 import { DraftEditor } from "@/editor/DraftEditor";
-import { parseObject } from "@/editor/json";
+import { parseObject, textAt } from "@/editor/json";
 import { useDraft } from "@/editor/useDraft";
 import { Page } from "@/ui/Page";
 import { usePaths } from "@/ui/paths";
 import { Loading, QueryState } from "@/ui/QueryState";
+import { Status } from "@/ui/values";
+import { API_TYPES, RunState } from "../apis/labels";
 import type { ApiContext } from "./context";
 import { DeployActions, DeployBanner } from "./deployments/DeployControls";
 import { API_PAGES } from "./pages";
@@ -32,6 +34,7 @@ function Layout({ api, rights, segment }: { api: Api; rights: Rights; segment: s
   const isReadOnly = !rights.may("DEFINITION", "U") || !rights.may("GATEWAY_DEFINITION", "R");
   const draft = useDraft({ kind: "Api", id: api.id, stored, isReadOnly });
   const context: ApiContext = { api, rights, draft };
+  const manager = textAt(stored.document, "x-tidegate-metadata", "managedBy");
   const sections = API_PAGES.map(({ title, pages }) => ({
     title,
     pages: pages.filter(({ needs, types }) => rights.may(needs, "R") && (types?.includes(api.type) ?? true)),
@@ -41,11 +44,24 @@ function Layout({ api, rights, segment }: { api: Api; rights: Rights; segment: s
       title={api.name}
       parents={[["APIs", path("apis")]]}
       description={api.entrypoints.join(", ")}
+      badges={
+        <>
+          <Badge color="gray">{API_TYPES.get(api.type) ?? api.type}</Badge>
+          <RunState api={api} />
+          {manager && <Status tone="warning">Managed by {manager}</Status>}
+          {isReadOnly && <Badge color="gray">Read-only</Badge>}
+        </>
+      }
       actions={<DeployActions {...context} />}
     >
       <DeployBanner {...context} />
+      {manager && draft.isDirty && (
+        <Alert color="yellow">
+          This API is managed by {manager}. Changes made here are lost when its files are applied again.
+        </Alert>
+      )}
       <Group align="flex-start" wrap="nowrap" gap="md">
-        <Stack component="nav" aria-label="API" gap={0} w={156} flex="none">
+        <Stack component="nav" aria-label="API" gap={0} w={164} flex="none">
           {sections.map(({ title, pages }) => (
             <Fragment key={title}>
               {title && pages.length > 0 && (

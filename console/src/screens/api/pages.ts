@@ -22,7 +22,7 @@ export const API_PAGES: { title: string; pages: ApiPage[] }[] = [
       { label: "Properties", to: "properties", needs: "GATEWAY_DEFINITION" },
       { label: "Resources", to: "resources", needs: "GATEWAY_DEFINITION" },
       { label: "CORS", to: "cors", needs: "DEFINITION", types: HTTP },
-      { label: "Error templates", to: "response-templates", needs: "GATEWAY_DEFINITION", types: HTTP },
+      { label: "Response templates", to: "response-templates", needs: "GATEWAY_DEFINITION", types: HTTP },
       { label: "YAML", to: "yaml", needs: "GATEWAY_DEFINITION" },
     ],
   },

@@ -1,0 +1,201 @@
+import { readFile } from "node:fs/promises";
+import type { Page } from "@playwright/test";
+import { expect, expectAccessible, test } from "./fixtures";
+
+const button = (page: Page, name: string) => page.getByRole("button", { name, exact: true });
+const field = (page: Page, name: string) => page.getByRole("textbox", { name, exact: true });
+const heading = (page: Page, name: string) => page.getByRole("heading", { name, exact: true });
+const open = (page: Page, name: string) =>
+  page.getByRole("navigation", { name: "API", exact: true }).getByRole("link", { name }).click();
+
+async function next(page: Page, step: string): Promise<void> {
+  await button(page, "Next").click();
+  await expect(heading(page, step)).toBeVisible();
+}
+
+async function enter(page: Page, label: string, text: string): Promise<void> {
+  await page.getByLabel(label).first().fill(text);
+  await page.keyboard.press("Enter");
+}
+
+async function save(page: Page): Promise<void> {
+  await button(page, "Save").click();
+  await expect(page.getByRole("region", { name: "Unsaved changes" })).toBeHidden();
+}
+
+test("the wizard creates a proxy API that serves requests", async ({ page, system }) => {
+  const name = "<img src=x onerror=alert(1)>";
+  await page.goto(system.url("new-api"));
+  await field(page, "Name").fill("Echo");
+  await button(page, "Next").click();
+  await expect(field(page, "Name")).toHaveAccessibleDescription("Another API has this name");
+  await expectAccessible(page);
+  await field(page, "Name").fill(name);
+  await next(page, "Entrypoints");
+
+  await field(page, "Path").fill("/echo");
+  await button(page, "Next").click();
+  await expect(field(page, "Path")).toHaveAttribute("aria-invalid", "true");
+  await field(page, "Path").fill("/apis-wizard");
+  await page.getByRole("navigation", { name: "Breadcrumbs" }).getByRole("link").click();
+  await page.getByRole("dialog", { name: "Leave without saving?" }).getByRole("button", { name: "Cancel" }).click();
+  await next(page, "Endpoint");
+  await field(page, "Target URL").fill(`http://${system.endpoints.upstream}`);
+  await next(page, "Plan");
+  await next(page, "Summary");
+  await button(page, "Create and deploy").click();
+
+  await expect(heading(page, name)).toBeVisible();
+  await expect.poll(async () => (await system.call("/apis-wizard")).status).toBe(200);
+  await expect(page.getByText(`curl -i 'http://${system.endpoints.edges[0]?.http}/apis-wizard`)).toBeVisible();
+  await expect(page.locator("main img")).toHaveCount(0);
+
+  await button(page, "Delete API").click();
+  await page.getByLabel("to confirm").fill(name);
+  await button(page, "Delete").click();
+  await expect(heading(page, "APIs")).toBeVisible();
+  await expect.poll(async () => (await system.call("/apis-wizard")).status).toBe(404);
+});
+
+test("the wizard creates message and Kafka APIs, which the list finds", async ({ page, system }) => {
+  await page.goto(system.url("new-api"));
+  await page.getByRole("radio", { name: /^Message/ }).click();
+  await field(page, "Name").fill("Listed events");
+  await next(page, "Entrypoints");
+  await page.getByLabel("HTTP GET").check();
+  await page.getByLabel("Webhook").check();
+  await next(page, "Endpoint");
+  await page.getByLabel("Broker").selectOption("mock");
+  await field(page, "Interval (ms)").fill("10");
+  await next(page, "Plan");
+  await next(page, "Summary");
+  await expect(page.getByText("Default (Keyless), Push (Webhooks)")).toBeVisible();
+  await button(page, "Create and deploy").click();
+  await expect(heading(page, "Listed events")).toBeVisible();
+  await expect.poll(async () => (await system.call("/listed-events?limit=1")).text()).toContain("hello");
+
+  await page.goto(system.url("new-api"));
+  await page.getByRole("radio", { name: /^Kafka/ }).click();
+  await field(page, "Name").fill("Listed cluster");
+  await next(page, "Entrypoints");
+  await next(page, "Endpoint");
+  await field(page, "Bootstrap servers").fill(system.endpoints.upstream);
+  await next(page, "Plan");
+  await page.getByLabel("Authentication").selectOption("api-key");
+  await next(page, "Summary");
+  await button(page, "Save as draft").click();
+  await expect(heading(page, "Listed cluster")).toBeVisible();
+  expect(await system.run(["export", "Listed cluster"])).toMatch(/host: listed-cluster.*api-key.*state: stopped/s);
+
+  await system.apply(Array.from({ length: 25 }, (_, index) => system.api(`listed-proxy-${index + 10}`)));
+  await page.getByRole("navigation", { name: "Breadcrumbs" }).getByRole("link").click();
+  const names = page.getByRole("table", { name: "APIs" }).getByRole("link");
+  await page.getByRole("searchbox").fill("listed");
+  await expect(page.getByText("1–25 of 27")).toBeVisible();
+  await expectAccessible(page);
+  await button(page, "Name: sort descending").click();
+  await button(page, "next page").click();
+  await page.reload();
+  await expect(names).toHaveText(["Listed events", "Listed cluster"]);
+  await page.getByLabel("Type").selectOption("native");
+  await expect(names).toHaveText(["Listed cluster"]);
+  await page.getByLabel("State").selectOption("started");
+  await expect(page.getByText("No API matches")).toBeVisible();
+});
+
+test("files and OpenAPI documents are imported after a preview", async ({ page, system }) => {
+  await page.goto(system.url("import-api"));
+  const choose = (spec: object) =>
+    page.locator("input[type=file]").setInputFiles({
+      name: "api.json",
+      mimeType: "application/json",
+      buffer: Buffer.from(JSON.stringify(system.api("apis-imported", spec))),
+    });
+  await choose({ type: "tunnel" });
+  await expect(page.getByRole("alert")).toContainText("tunnel");
+  await choose({ costCentre: 7 });
+  await expect(page.getByRole("group", { name: "apis-imported" })).toContainText(/Will be created.*costCentre/);
+  await expectAccessible(page);
+  await button(page, "Import and deploy").click();
+  await expect(heading(page, "apis-imported")).toBeVisible();
+  await expect.poll(async () => (await system.call("/apis-imported")).status).toBe(200);
+
+  await page.goto(system.url("import-api"));
+  const server = `http://${system.endpoints.upstream}/apis-pets`;
+  await field(page, "Or paste the text").fill(
+    `openapi: 3.1.0\ninfo: {title: Imported pets, version: '1'}\nservers: [{url: '${server}'}]\npaths: {}`,
+  );
+  await button(page, "Preview").click();
+  await button(page, "Create API").click();
+  await expect(heading(page, "Imported pets")).toBeVisible();
+  expect(await system.run(["export", "Imported pets"])).toContain(server);
+});
+
+test("forms show errors, and keep unknown fields and encrypted values", async ({ page, system }) => {
+  const properties = [{ key: "token", value: "first secret", encryptable: true, owner: "billing" }];
+  await system.apply([system.api("apis-edited", { costCentre: 7, properties })]);
+  const encrypted = /tidegate:v1:[^\s"]+/.exec(await system.run("export apis-edited"))?.[0] ?? "absent";
+  await page.goto(system.url("apis/apis-edited"));
+  await field(page, "Description").fill("Edited in a form");
+  await expectAccessible(page);
+
+  await open(page, "Endpoints");
+  await field(page, "Group name").fill("a:b");
+  await expect(field(page, "Group name")).toHaveAccessibleDescription(/without ':'/);
+  await page.getByRole("region", { name: "Endpoints" }).getByText("YAML", { exact: true }).click();
+  await expect(page.locator(".cm-lintRange-error")).toHaveText("a:b");
+  await page.getByRole("region", { name: "Endpoints" }).getByText("Form", { exact: true }).click();
+  await field(page, "Group name").fill("main");
+  await page.getByLabel("Use the settings of the group").check();
+  await page.getByText("Timeouts and connections").click();
+  await field(page, "Read timeout (ms)").fill("4000");
+  await page.getByLabel("Check the health of endpoints").check();
+  await page.getByLabel("Enable failover").check();
+  await expectAccessible(page);
+
+  await open(page, "CORS");
+  await page.getByLabel("Enable CORS").check();
+  await enter(page, "Allowed origins", "https://shop.example");
+  await open(page, "Response templates");
+  await button(page, "Add template").click();
+  await page.getByRole("combobox", { name: "Error key" }).fill("CORS_PREFLIGHT_FAILED");
+  await page.keyboard.press("Enter");
+  await field(page, "Status").fill("418");
+  await open(page, "Resources");
+  await button(page, "Add resource").click();
+  await page.getByRole("menuitem", { name: "Cache", exact: true }).click();
+  await open(page, "Properties");
+  await button(page, "Add property").click();
+  const added = page.getByRole("group", { name: "property 2" });
+  await added.getByRole("textbox", { name: "Key" }).fill("password");
+  await added.getByLabel("Value").fill("second secret");
+  await added.getByLabel("Encrypt").check();
+  await save(page);
+  await expect(added.getByLabel("Value")).toHaveValue("Encrypted");
+  await expectAccessible(page);
+
+  await open(page, "General");
+  await button(page, "Export").click();
+  const [file] = await Promise.all([
+    page.waitForEvent("download"),
+    page.getByRole("menuitem", { name: "Tidegate YAML" }).click(),
+  ]);
+  const exported = await readFile(await file.path(), "utf8");
+  for (const part of [
+    "costCentre: 7",
+    "owner: billing",
+    encrypted,
+    "Edited in a form",
+    "readTimeout: 4000",
+    "type: cache",
+  ])
+    expect(exported).toContain(part);
+  expect(exported).not.toContain("second secret");
+
+  await system.run("deploy apis-edited --wait");
+  const preflight = async (Origin: string) => {
+    const headers = { Origin, Accept: "application/json", "Access-Control-Request-Method": "GET" };
+    return (await system.call("/apis-edited", { method: "OPTIONS", headers })).status;
+  };
+  expect([await preflight("https://shop.example"), await preflight("https://other.example")]).toEqual([200, 418]);
+});

@@ -1,0 +1,38 @@
+import type { ReactNode } from "react";
+import { listAt } from "@/editor/json";
+import { Empty } from "@/ui/Empty";
+import { Section } from "@/ui/Page";
+import { useApi } from "../context";
+import { typeOf } from "./listeners";
+import { Optional } from "./Optional";
+import { DesignSection, flag, list, number, Settings } from "./Settings";
+
+const METHODS = ["GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "OPTIONS", "*"];
+const SETTINGS = [
+  list("allowOrigin", "Allowed origins", "Origins, * or regular expressions for the whole origin."),
+  list("allowMethods", "Allowed methods", undefined, METHODS),
+  list("allowHeaders", "Allowed request headers", "All by default."),
+  list("exposeHeaders", "Exposed response headers"),
+  number("maxAge", "Browsers cache a preflight for (s)"),
+  flag("allowCredentials", "Allow credentials"),
+  flag("runPolicies", "Run flows on preflight requests"),
+];
+
+export function Component(): ReactNode {
+  const index = listAt(useApi().draft.document, "listeners").findIndex((listener) => typeOf(listener) === "http");
+  const path = ["listeners", index, "cors"];
+  if (index < 0) {
+    return (
+      <Section title="CORS">
+        <Empty title="This API has no HTTP listener" description="CORS applies only to requests from browsers." />
+      </Section>
+    );
+  }
+  return (
+    <DesignSection title="CORS" description="Which websites may call this API from a browser." path={path}>
+      <Optional label="Enable CORS" path={path} initial={{ allowMethods: ["GET"] }}>
+        <Settings path={path} settings={SETTINGS} />
+      </Optional>
+    </DesignSection>
+  );
+}

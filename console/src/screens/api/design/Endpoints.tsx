@@ -1,0 +1,187 @@
+import { Stack, Text } from "@mantine/core";
+import type { ReactNode } from "react";
+import { EditorContext, useEditor } from "@/editor/context";
+import { ListField } from "@/editor/fields";
+import { getIn, type Json, type JsonObject, listAt, type Path, textAt } from "@/editor/json";
+import { YamlEditor } from "@/editor/lazy";
+import { useApi } from "../context";
+import { ENDPOINTS, MESSAGE_ENDPOINTS } from "./connectors";
+import { typeOf } from "./listeners";
+import { Optional } from "./Optional";
+import { choice, DesignSection, Disclosure, flag, headers, list, number, required, Settings, text } from "./Settings";
+
+const NAME = required(text("name", "Name"));
+const BALANCER = choice(
+  "loadBalancer.type",
+  "Load balancing",
+  [
+    { value: "round-robin", label: "Round robin" },
+    { value: "weighted-round-robin", label: "Weighted round robin" },
+    { value: "random", label: "Random" },
+    { value: "weighted-random", label: "Weighted random" },
+  ],
+  "round robin",
+);
+const SELECTION = [
+  number("weight", "Weight", 1),
+  list("tenants", "Tenants", "Only edges of these tenants use it; all by default."),
+  flag("secondary", "Use only while no other endpoint is healthy"),
+];
+const CHECK = [
+  required(text("schedule", "Schedule", undefined, "A cron expression with seconds, in UTC.")),
+  number("failureThreshold", "Failures until it is ejected", 2),
+  number("successThreshold", "Successes until it is restored", 2),
+];
+const HTTP_CHECK = [
+  ...CHECK,
+  text("target", "Path or URL"),
+  choice("method", "Method", ["GET", "HEAD", "POST", "OPTIONS"], "GET"),
+  text("assertion", "Assertion", "{#response.status == 200}"),
+  headers("headers"),
+];
+const FAILOVER = [
+  number("maxRetries", "Retries", 2),
+  number("slowCallDuration", "Retry without a response after (ms)", 2000),
+  number("maxFailures", "Failures until the circuit opens", 5),
+  number("openStateDuration", "Circuit stays open for (ms)", 10000),
+  flag("idempotentOnly", "Never repeat a request that is not idempotent"),
+  flag("perSubscription", "One circuit for each subscription", true),
+];
+
+export function Component(): ReactNode {
+  const { api, draft } = useApi();
+  const type = typeOf(getIn(draft.document, ["endpointGroups", 0])) || "http-proxy";
+  const create = (): JsonObject => ({ type, endpoints: [{ type, inheritConfiguration: true }] });
+  return (
+    <>
+      <DesignSection
+        title="Endpoints"
+        description="Where requests go. The first group is the default; policies can choose another."
+        path={["endpointGroups"]}
+      >
+        <ListField path={["endpointGroups"]} label="" noun="group" create={create} hasCards>
+          {(path, group) => <EndpointGroup path={path} group={group} isMessage={api.type === "message"} />}
+        </ListField>
+      </DesignSection>
+      {api.type !== "native" && type !== "tcp-proxy" && (
+        <DesignSection
+          title="Failover"
+          description="Tries the next endpoint if one fails or is slow. A request may then be executed twice."
+          path={["failover"]}
+        >
+          <Optional label="Enable failover" path={["failover"]} initial={{}}>
+            <Settings path={["failover"]} settings={FAILOVER} />
+          </Optional>
+        </DesignSection>
+      )}
+    </>
+  );
+}
+
+function EndpointGroup({ path, group, isMessage }: { path: Path; group: Json; isMessage: boolean }): ReactNode {
+  const editor = useEditor();
+  const type = typeOf(group);
+  const brokers = MESSAGE_ENDPOINTS.map((value) => ({ value, label: ENDPOINTS.get(value)?.title ?? value }));
+  const discovery = typeOf(getIn(group, ["services", "discovery"]));
+  // The endpoints of a group have its type.
+  const set: typeof editor.set = (changed, value) => {
+    editor.set(changed, value);
+    if (changed.at(-1) !== "type" || changed.length !== path.length + 1) return;
+    for (const index of listAt(group, "endpoints").keys()) editor.set([...path, "endpoints", index, "type"], value);
+  };
+  return (
+    <Stack gap="sm">
+      <EditorContext value={{ ...editor, set }}>
+        <Settings
+          path={path}
+          settings={[
+            { ...NAME, label: "Group name" },
+            ...(isMessage ? [required(choice("type", "Broker", brokers))] : []),
+            BALANCER,
+          ]}
+        />
+      </EditorContext>
+      <ListField
+        path={[...path, "endpoints"]}
+        label=""
+        noun="endpoint"
+        create={() => ({ type, inheritConfiguration: true })}
+        hasCards
+      >
+        {(item, endpoint) => <Endpoint path={item} endpoint={endpoint} />}
+      </ListField>
+      {discovery && (
+        <Text size="sm" c="dimmed">
+          This group also has a discovery service, {discovery}. Its settings are in the YAML view.
+        </Text>
+      )}
+      <GroupSettings path={path} group={group} />
+      {(type === "http-proxy" || type === "tcp-proxy") && (
+        <HealthCheck path={[...path, "services", "healthCheck"]} isHttp={type === "http-proxy"} />
+      )}
+    </Stack>
+  );
+}
+
+const inherits = (endpoint: Json) => textAt(endpoint, "inheritConfiguration").toLowerCase() === "true";
+
+function GroupSettings({ path, group }: { path: Path; group: Json }): ReactNode {
+  const endpoints = listAt(group, "endpoints");
+  if (typeOf(group) === "mock") return null;
+  const isUnused = endpoints.length > 0 && !endpoints.some(inherits);
+  return (
+    <>
+      <Text size="sm" c="dimmed">
+        Settings of the group.{isUnused && " None of its endpoints above uses them."}
+      </Text>
+      <Connection path={[...path, "sharedConfiguration"]} type={typeOf(group)} />
+    </>
+  );
+}
+
+function Endpoint({ path, endpoint }: { path: Path; endpoint: Json }): ReactNode {
+  const type = typeOf(endpoint);
+  const address = ENDPOINTS.get(type)?.address.map((setting) => ({ ...setting, at: `configuration.${setting.at}` }));
+  const inheritance = type === "mock" ? [] : [flag("inheritConfiguration", "Use the settings of the group")];
+  return (
+    <Stack gap="sm">
+      <Settings path={path} settings={[NAME, ...(address ?? []), ...inheritance]} />
+      {!address && <YamlEditor label={`Configuration of ${type}`} path={[...path, "configuration"]} />}
+      <Disclosure title="Weight and tenants" path={[...path, "weight"]}>
+        <Settings path={path} settings={SELECTION} />
+      </Disclosure>
+      {!inherits(endpoint) && type !== "mock" && (
+        <Disclosure title="Settings of this endpoint" path={[...path, "sharedConfigurationOverride"]}>
+          <Connection path={[...path, "sharedConfigurationOverride"]} type={type} />
+        </Disclosure>
+      )}
+    </Stack>
+  );
+}
+
+/** Edits a shared configuration. */
+function Connection({ path, type }: { path: Path; type: string }): ReactNode {
+  const { topics, shared = {} } = ENDPOINTS.get(type) ?? {};
+  return (
+    <>
+      {topics && <Settings path={path} settings={topics} />}
+      {Object.entries(shared).map(([title, settings]) => (
+        <Disclosure key={title} title={title} path={[...path, settings[0]?.at.split(".")[0] ?? ""]}>
+          <Settings path={path} settings={settings} />
+        </Disclosure>
+      ))}
+    </>
+  );
+}
+
+function HealthCheck({ path, isHttp }: { path: Path; isHttp: boolean }): ReactNode {
+  const schedule = "*/10 * * * * *";
+  const initial = isHttp
+    ? { type: "http-health-check", configuration: { schedule, target: "/health" } }
+    : { type: "tcp-health-check", configuration: { schedule } };
+  return (
+    <Optional label="Check the health of endpoints" path={path} initial={initial} byDefault>
+      <Settings path={[...path, "configuration"]} settings={isHttp ? HTTP_CHECK : CHECK} />
+    </Optional>
+  );
+}

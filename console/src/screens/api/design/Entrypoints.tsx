@@ -1,0 +1,55 @@
+import { Fieldset, Stack } from "@mantine/core";
+import type { ReactNode } from "react";
+import { formatPath, listAt, type Path, textAt } from "@/editor/json";
+import { useApi } from "../context";
+import { ENTRYPOINTS } from "./connectors";
+import { EntrypointChoice, ListenerAddress } from "./ListenerFields";
+import { typeOf } from "./listeners";
+import { choice, DesignSection, Disclosure, list, Settings } from "./Settings";
+
+const TITLES = new Map(Object.entries({ http: "HTTP", tcp: "TCP", kafka: "Kafka", subscription: "Subscription" }));
+const SERVERS = list("servers", "Servers", "The IDs of the edges' servers that serve it; all by default.");
+const MAPPINGS = list("pathMappings", "Path mappings", "Patterns such as /products/:id group paths in reports.");
+const QOS = choice("qos", "Quality of service", ["none", "auto", "at-least-once", "at-most-once"], "auto");
+
+export function Component(): ReactNode {
+  const { api, draft } = useApi();
+  return (
+    <DesignSection title="Entrypoints" description="Where and how clients reach this API." path={["listeners"]}>
+      {api.type === "message" && <EntrypointChoice />}
+      {listAt(draft.document, "listeners").map((listener, index) => {
+        const [path, type] = [["listeners", index], typeOf(listener)];
+        return (
+          <Fieldset key={formatPath(path)} legend={`${TITLES.get(type) ?? type} listener`} miw={0}>
+            <Stack gap="sm">
+              <ListenerAddress path={path} type={type} />
+              {(type === "http" || type === "tcp") && (
+                <Settings path={path} settings={type === "http" ? [MAPPINGS, SERVERS] : [SERVERS]} />
+              )}
+              {api.type === "message" &&
+                listAt(listener, "entrypoints").map((entrypoint, position) => (
+                  <Entrypoint
+                    key={typeOf(entrypoint)}
+                    path={[...path, "entrypoints", position]}
+                    type={typeOf(entrypoint)}
+                  />
+                ))}
+            </Stack>
+          </Fieldset>
+        );
+      })}
+    </DesignSection>
+  );
+}
+
+function Entrypoint({ path, type }: { path: Path; type: string }): ReactNode {
+  const groups = listAt(useApi().draft.document, "endpointGroups").map((group) => textAt(group, "name"));
+  const known = ENTRYPOINTS.get(type);
+  const deadLetters = type === "webhook" ? [choice("dlq.endpoint", "Endpoint group for dead letters", groups)] : [];
+  return (
+    <Disclosure title={`${known?.title ?? type} settings`} path={path}>
+      <Settings path={path} settings={[QOS, ...deadLetters]} />
+      <Settings path={[...path, "configuration"]} settings={known?.settings ?? []} />
+    </Disclosure>
+  );
+}

@@ -1,0 +1,146 @@
+import { ApiService, Spelling } from "@admin/api_pb";
+import { EdgeService } from "@admin/edge_pb";
+import { Button, Menu, Text } from "@mantine/core";
+import { IconChevronDown } from "@tabler/icons-react";
+import type { ReactNode } from "react";
+import { useNavigate } from "react-router";
+import { useEnvironment, useRead, useWrite } from "@/client/calls";
+import { useRights } from "@/client/permissions";
+import { AFTER_SAVE } from "@/editor/DraftEditor";
+import { TextField } from "@/editor/fields";
+import { ActionButton } from "@/ui/ActionButton";
+import { confirm } from "@/ui/dialogs";
+import { Section } from "@/ui/Page";
+import { usePaths } from "@/ui/paths";
+import { Copyable, Details, download, Tags, Time } from "@/ui/values";
+import { useShardingTags } from "../../apis/labels";
+import { useApi } from "../context";
+import { curlCommand } from "./listeners";
+import { choice, DesignSection, list, required, Settings, text } from "./Settings";
+
+const options = (...labels: string[]) => labels.map((label) => ({ value: label.toLowerCase(), label }));
+
+const IDENTITY = [required(text("name", "Name")), text("apiVersion", "Version")];
+const LABELS = list("labels", "Labels", "For your own classification.");
+const PUBLICATION = [
+  {
+    ...choice("visibility", "Visibility", options("Private", "Public"), "private"),
+    description: "Every user can subscribe to an API that is public and published.",
+  },
+  choice("lifecycleState", "Lifecycle", options("Created", "Published", "Unpublished", "Deprecated", "Archived")),
+];
+const FORMATS = [
+  [Spelling.TIDEGATE, "Tidegate YAML"],
+  [Spelling.GRAVITEE, "Gravitee export"],
+  [Spelling.GKO, "Kubernetes manifest"],
+  [Spelling.OPENAPI, "OpenAPI description"],
+] as const;
+
+export function Component(): ReactNode {
+  const { api, draft } = useApi();
+  const tags = list("tags", "Sharding tags", "They choose the edges that serve this API.", useShardingTags());
+  const curl = curlCommand(draft.stored.document, useEdgeOrigin());
+  return (
+    <>
+      <Section title="Details" actions={<ExportMenu hasHttp={curl !== undefined} />}>
+        <Details
+          items={[
+            ["Owner", api.primaryOwner?.displayName || api.primaryOwner?.name],
+            ["Groups", <Tags key="groups" tags={api.groups} />],
+            ["Created", <Time key="created" ms={api.createdMs} />],
+            ["Updated", <Time key="updated" ms={api.updatedMs} />],
+          ]}
+        />
+        <CopyableDetail label="ID" value={api.id} />
+        {curl && <CopyableDetail label="Example request" value={curl} />}
+      </Section>
+      <DesignSection title="General" description="How this API is named, found and distributed.">
+        <Settings path={[]} settings={IDENTITY} />
+        <TextField path={["description"]} label="Description" isMultiline />
+        <Settings path={[]} settings={[tags, LABELS, ...PUBLICATION]} />
+      </DesignSection>
+      <Deletion />
+    </>
+  );
+}
+
+function CopyableDetail({ label, value }: { label: string; value: string }): ReactNode {
+  return (
+    <div>
+      <Text size="xs" c="dimmed">
+        {label}
+      </Text>
+      <Copyable label={label} value={value} />
+    </div>
+  );
+}
+
+/** Returns the origin of a connected edge, or a placeholder. */
+function useEdgeOrigin(): string {
+  const [environment, enabled] = [useEnvironment(), useRights("environment").may("INSTANCE", "R")];
+  const { data } = useRead(EdgeService.method.listEdges, {}, { enabled });
+  const addresses = data?.edges.find((edge) => edge.connected && edge.environment === environment)?.addresses;
+  const scheme = addresses?.http ? "http" : "https";
+  // An edge that listens on all interfaces does not know the name under which clients reach it.
+  return `${scheme}://${addresses?.[scheme]?.replace(/^(0\.0\.0\.0|\[::\])/, "EDGE") ?? "EDGE"}`;
+}
+
+function ExportMenu({ hasHttp }: { hasHttp: boolean }): ReactNode {
+  const { api, rights } = useApi();
+  const write = useWrite(ApiService.method.exportApi, {
+    onSuccess: ({ fileName, content }) => download(fileName, content.slice()),
+  });
+  if (!rights.may("GATEWAY_DEFINITION", "R")) return null;
+  return (
+    <Menu position="bottom-end">
+      <Menu.Target>
+        <Button variant="default" size="xs" rightSection={<IconChevronDown size={14} aria-hidden />}>
+          Export
+        </Button>
+      </Menu.Target>
+      <Menu.Dropdown>
+        {FORMATS.filter(([spelling]) => hasHttp || spelling !== Spelling.OPENAPI).map(([spelling, label]) => (
+          <Menu.Item key={spelling} onClick={() => write.mutate({ api: api.id, spelling })}>
+            {label}
+          </Menu.Item>
+        ))}
+      </Menu.Dropdown>
+    </Menu>
+  );
+}
+
+function Deletion(): ReactNode {
+  const [{ api, rights, draft }, navigate, path] = [useApi(), useNavigate(), usePaths()];
+  const write = useWrite(ApiService.method.deleteApi, {
+    success: `Deleted ${api.name}`,
+    onSuccess: () => {
+      draft.discard();
+      void navigate(path("apis"), AFTER_SAVE);
+    },
+  });
+  const ask = () =>
+    confirm({
+      title: "Delete this API?",
+      message: "Edges stop serving it, its plans and subscriptions are closed, and its history is lost.",
+      action: "Delete",
+      typed: api.name,
+      onConfirm: () => write.mutate({ api: api.id, closePlans: true }),
+    });
+  return (
+    <Section
+      title="Delete"
+      description="Removes the API from all edges, with its plans, subscriptions and history."
+      actions={
+        <ActionButton
+          color="red"
+          variant="light"
+          denied={rights.denied("DEFINITION", "D")}
+          loading={write.isPending}
+          onClick={ask}
+        >
+          Delete API
+        </ActionButton>
+      }
+    />
+  );
+}

@@ -1,0 +1,55 @@
+import { Checkbox, Input, SimpleGrid } from "@mantine/core";
+import type { ReactNode } from "react";
+import { useEditor } from "@/editor/context";
+import { ListField } from "@/editor/fields";
+import { listAt, type Path } from "@/editor/json";
+import { ENTRYPOINTS } from "./connectors";
+import { entrypointTypes, withEntrypoint } from "./listeners";
+import { list, number, required, Settings, text } from "./Settings";
+
+const PATH = [required(text("path", "Path", "/orders")), text("host", "Virtual host", "Any")];
+const TCP = [required(list("hosts", "Host names", "Clients name one of them in the TLS handshake."))];
+const KAFKA = [
+  required(text("host", "Host prefix", "orders", "Clients with TLS connect to this name in the edges' Kafka domain.")),
+  { ...number("port", "Port", "The edge's"), description: "Clients without TLS need a port for each API." },
+];
+
+/** Edits where clients reach a listener. */
+export function ListenerAddress({ path, type }: { path: Path; type: string }): ReactNode {
+  if (type === "tcp" || type === "kafka") return <Settings path={path} settings={type === "tcp" ? TCP : KAFKA} />;
+  return (
+    type === "http" && (
+      <ListField path={[...path, "paths"]} label="" noun="path" create={() => ({})}>
+        {(item) => <Settings path={item} settings={PATH} />}
+      </ListField>
+    )
+  );
+}
+
+/** Chooses the entrypoints of a message API. */
+export function EntrypointChoice(): ReactNode {
+  const { document, set, isReadOnly, violations } = useEditor();
+  const chosen = entrypointTypes(document);
+  return (
+    <Input.Wrapper
+      role="group"
+      aria-label="Protocols"
+      error={violations.find(({ field }) => field === "listeners")?.description}
+    >
+      <SimpleGrid type="container" cols={{ base: 1, "420px": 2, "720px": 3 }} spacing="sm" mb={4}>
+        {[...ENTRYPOINTS].map(([type, { title, description }]) => (
+          <Checkbox
+            key={type}
+            label={title}
+            description={description}
+            disabled={isReadOnly}
+            checked={chosen.includes(type)}
+            onChange={({ currentTarget }) =>
+              set(["listeners"], withEntrypoint(listAt(document, "listeners"), type, currentTarget.checked))
+            }
+          />
+        ))}
+      </SimpleGrid>
+    </Input.Wrapper>
+  );
+}

@@ -1,0 +1,23 @@
+import { expect, test } from "vitest";
+import { curlCommand, withEntrypoint } from "./listeners";
+
+test("a listener comes with its first entrypoint and goes with its last", () => {
+  const http = { type: "HTTP", servers: ["a"], entrypoints: [{ type: "sse", qos: "none" }] };
+  const both = withEntrypoint([http], "webhook", true);
+  expect(both).toEqual([http, { type: "subscription", entrypoints: [{ type: "webhook" }] }]);
+  expect(withEntrypoint(both, "webhook", false)).toEqual([http]);
+  expect(withEntrypoint([http], "http-get", true)).toEqual([
+    { ...http, entrypoints: [...http.entrypoints, { type: "http-get" }] },
+  ]);
+});
+
+test("the curl command quotes the definition's text and names the credential", () => {
+  const document = {
+    listeners: [{ type: "http", paths: [{ path: "/it's", host: "shop.example" }] }],
+    plans: [{ status: "PUBLISHED", security: { type: "API_KEY" } }],
+  };
+  expect(curlCommand(document, "http://edge")).toBe(
+    `curl -i -H 'Host: shop.example' -H "X-Gravitee-Api-Key: $KEY" 'http://edge/it'\\''s'`,
+  );
+  expect(curlCommand({ listeners: [{ type: "tcp" }] }, "http://edge")).toBeUndefined();
+});

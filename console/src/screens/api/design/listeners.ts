@@ -1,0 +1,48 @@
+/** Edits and describes the listeners of an API. */
+
+import { getIn, type Json, type JsonObject, listAt, setIn, textAt } from "@/editor/json";
+
+/** Returns the `type` of a part as Tidegate spells it. Gravitee's exports have `KEY_LESS` for `key-less`. */
+export function typeOf(part: Json | undefined): string {
+  return textAt(part, "type").toLowerCase().replaceAll("_", "-");
+}
+
+export function entrypointTypes(document: JsonObject): string[] {
+  return listAt(document, "listeners").flatMap((listener) => listAt(listener, "entrypoints").map(typeOf));
+}
+
+/** Adds or removes an entrypoint of a message API, and with it a listener that has no other. */
+export function withEntrypoint(listeners: Json[], type: string, isOn: boolean): Json[] {
+  const listenerType = type === "webhook" ? "subscription" : "http";
+  const index = listeners.findIndex((listener) => typeOf(listener) === listenerType);
+  if (index < 0) {
+    const paths: JsonObject = listenerType === "http" ? { paths: [{}] } : {};
+    return isOn ? [...listeners, { type: listenerType, ...paths, entrypoints: [{ type }] }] : listeners;
+  }
+  const others = listAt(listeners, index, "entrypoints").filter((entrypoint) => typeOf(entrypoint) !== type);
+  const entrypoints = isOn ? [...others, { type }] : others;
+  if (entrypoints.length === 0) return listeners.toSpliced(index, 1);
+  return listAt(setIn(listeners, [index, "entrypoints"], entrypoints));
+}
+
+const quote = (word: string) => `'${word.replaceAll("'", "'\\''")}'`;
+
+/** Returns a shell command that calls the first HTTP path at `origin`; nothing if there is none. */
+export function curlCommand(document: JsonObject, origin: string): string | undefined {
+  const listener = listAt(document, "listeners").find((one) => typeOf(one) === "http");
+  if (!listener) return undefined;
+  const [path, host] = ["path", "host"].map((field) => textAt(listener, "paths", 0, field));
+  const types = entrypointTypes(document);
+  const plans = listAt(document, "plans")
+    .filter((plan) => textAt(plan, "status").toLowerCase() === "published")
+    .map((plan) => typeOf(getIn(plan, ["security"])));
+  const words = ["curl -i"];
+  if (types.includes("sse")) words.push("-N -H 'Accept: text/event-stream'");
+  else if (types.includes("http-post") && !types.includes("http-get")) words.push("-d hello");
+  if (host) words.push(`-H ${quote(`Host: ${host}`)}`);
+  if (!plans.includes("key-less")) {
+    if (plans.includes("api-key")) words.push('-H "X-Gravitee-Api-Key: $KEY"');
+    else if (plans.includes("jwt") || plans.includes("oauth2")) words.push('-H "Authorization: Bearer $TOKEN"');
+  }
+  return [...words, quote(origin + path)].join(" ");
+}

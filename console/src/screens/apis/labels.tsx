@@ -1,0 +1,20 @@
+/** What lists and headings say about an API. */
+
+import { type Api, ApiState } from "@admin/api_pb";
+import { EdgeService } from "@admin/edge_pb";
+import type { ReactNode } from "react";
+import { useRead } from "@/client/calls";
+import { useRights } from "@/client/permissions";
+import { Status } from "@/ui/values";
+
+export const API_TYPES = new Map(Object.entries({ proxy: "Proxy", message: "Message", native: "Kafka" }));
+
+export function RunState({ api }: { api: Api }): ReactNode {
+  return api.state === ApiState.STARTED ? <Status tone="ok">Started</Status> : <Status tone="off">Stopped</Status>;
+}
+
+/** Returns the sharding tags in use; none without the permission to read them. */
+export function useShardingTags(): string[] {
+  const enabled = useRights("environment").may("TAG", "R");
+  return useRead(EdgeService.method.listTags, {}, { enabled }).data?.tags.map(({ tag }) => tag) ?? [];
+}
