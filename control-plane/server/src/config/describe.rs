@@ -32,21 +32,8 @@ impl Config {
         }
         line("grpc", format!("{:?}", self.grpc.to_string()));
         line("raft", format!("{:?}", self.raft.to_string()));
-        // Commented out: as an explicit setting, the address would have to be free.
-        let rest = if self.rest.is_explicit {
-            "rest"
-        } else {
-            "# rest"
-        };
-        line(rest, format!("{:?}", self.rest.address.to_string()));
-        if let Some(origins) = &self.rest.origins {
-            line("rest-origins", format!("{:?}", origins.to_string()));
-        }
-        if let Some(address) = &self.rest.plain {
-            line("console-http", format!("\"{address}\""));
-        }
-        if let Some(folder) = &self.rest.console_dir {
-            line("console-dir", quoted(folder));
+        for (key, value) in self.rest_settings() {
+            line(key, format!("{value:?}"));
         }
         if !self.membership.peers.is_empty() {
             let peers: Vec<String> = self
@@ -95,6 +82,24 @@ impl Config {
             line("restricted-domains", format!("{:?}", domains.to_string()));
         }
         text + &self.access.describe() + &self.describe_notifications() + &self.describe_export()
+    }
+
+    fn rest_settings(&self) -> impl Iterator<Item = (&'static str, String)> {
+        let rest = &self.rest;
+        // Commented out: as an explicit setting, the address would have to be free.
+        let key = if rest.is_explicit { "rest" } else { "# rest" };
+        let folder = rest.console_dir.as_deref().map(Path::display);
+        [
+            (key, Some(rest.address.to_string())),
+            (
+                "rest-origins",
+                rest.origins.as_ref().map(ToString::to_string),
+            ),
+            ("console-http", rest.plain.as_ref().map(ToString::to_string)),
+            ("console-dir", folder.as_ref().map(ToString::to_string)),
+        ]
+        .into_iter()
+        .filter_map(|(key, value)| Some((key, value?)))
     }
 
     fn describe_notifications(&self) -> String {
