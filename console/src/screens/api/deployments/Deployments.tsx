@@ -1,0 +1,174 @@
+import { type Api, ApiService, type Deployment } from "@admin/api_pb";
+import { Badge, Group, NativeSelect, Stack, Text } from "@mantine/core";
+import { useScrollIntoView } from "@mantine/hooks";
+import type { ReactNode } from "react";
+import { usePages, useWrite } from "@/client/calls";
+import { RowActions } from "@/screens/subscriptions/RowActions";
+import { ActionButton } from "@/ui/ActionButton";
+import { type Column, DataTable, LoadMore } from "@/ui/DataTable";
+import { confirm } from "@/ui/dialogs";
+import { Empty } from "@/ui/Empty";
+import { Section } from "@/ui/Page";
+import { useUrlState } from "@/ui/paths";
+import { QueryState } from "@/ui/QueryState";
+import { NONE, Status, Time } from "@/ui/values";
+import { useApi } from "../context";
+import { RollbackDialog } from "./DeployDialogs";
+import { Rejection } from "./Rollout";
+import { deniedChange, deniedDeployment, parseNumber } from "./release";
+import { DRAFT, VersionDiff } from "./versions";
+
+const PAGE_SIZE = 10;
+
+export function Component(): ReactNode {
+  const context = useApi();
+  const { api, rights } = context;
+  const [url, update] = useUrlState({ from: "", to: "", rollback: "", release: "", rollout: "" });
+  const request = { api: api.id, pageSize: PAGE_SIZE };
+  const query = usePages(ApiService.method.listDeployments, request, (page) => page.deployments);
+  const restore = useWrite(ApiService.method.restoreApi, { success: "Draft restored" });
+  const comparison = useScrollIntoView<HTMLDivElement>({ offset: 72, duration: 200 });
+  const [denied, rollback] = [deniedChange(context), parseNumber(url.rollback)];
+
+  const compare = (from: bigint, to: bigint) => {
+    update({ from: String(from), to: String(to) });
+    comparison.scrollIntoView();
+  };
+  const askToRestore = (number: bigint) =>
+    confirm({
+      title: `Restore deployment ${number} as the draft?`,
+      message: "Changes of the draft that were never deployed are lost. Edges keep serving the live deployment.",
+      action: "Restore",
+      onConfirm: () => restore.mutate({ api: api.id, number }),
+    });
+  const actions = ({ number, current }: Deployment) => {
+    const unreadable = rights.denied("GATEWAY_DEFINITION", "R");
+    return (
+      <RowActions
+        name={`deployment ${number}`}
+        first={
+          current
+            ? { label: "Show edges", onClick: () => update({ rollout: String(number) }) }
+            : { label: "Roll back", denied, onClick: () => update({ rollback: String(number) }) }
+        }
+        more={[
+          number > 1n && { label: "Show its changes", denied: unreadable, onClick: () => compare(number - 1n, number) },
+          { label: "Compare with the draft", denied: unreadable, onClick: () => compare(number, 0n) },
+          { label: "Restore as draft", denied, onClick: () => askToRestore(number) },
+        ]}
+      />
+    );
+  };
+  const columns: Column<Deployment>[] = [
+    { title: "Number", cell: DeploymentNumber, width: 110 },
+    { title: "Description", cell: Description },
+    { title: "Deployed", cell: Origin, width: 170 },
+    { title: "", cell: actions, width: 140 },
+  ];
+  const empty = (
+    <Empty title="No deployments yet" description="Edges serve deployments, never drafts.">
+      <ActionButton denied={deniedDeployment(context)} onClick={() => update({ release: "deploy" })}>
+        Deploy the draft
+      </ActionButton>
+    </Empty>
+  );
+  return (
+    <>
+      <Section title="Deployments" description="The last 500 are kept.">
+        <QueryState query={query}>
+          {(rows) => (
+            <DataTable
+              label="Deployments"
+              rows={rows}
+              rowKey={(row) => `${row.number}`}
+              columns={columns}
+              empty={empty}
+            />
+          )}
+        </QueryState>
+        <LoadMore query={query} />
+      </Section>
+      {api.deploymentNumber > 0n && rights.may("GATEWAY_DEFINITION", "R") && (
+        <div ref={comparison.targetRef}>
+          <Comparison api={api} deployments={query.data ?? []} />
+        </div>
+      )}
+      {rollback ? <RollbackDialog {...context} number={rollback} /> : null}
+    </>
+  );
+}
+
+function DeploymentNumber({ number, current }: Deployment): ReactNode {
+  return (
+    <Group gap="xs" wrap="nowrap">
+      <strong>{String(number)}</strong>
+      {current && <Status tone="ok">Live</Status>}
+    </Group>
+  );
+}
+
+function Description({ label, message, rollbackOf, refusals }: Deployment): ReactNode {
+  return (
+    <Stack gap={4} style={{ overflowWrap: "anywhere" }}>
+      <Group gap="2px 8px">
+        {label && <Badge color="gray">{label}</Badge>}
+        {rollbackOf > 0n && <Badge color="blue">Rollback to {String(rollbackOf)}</Badge>}
+        {message || (!label && rollbackOf === 0n && NONE)}
+      </Group>
+      {refusals.map((refusal) => (
+        <Group key={refusal.edgeId} gap="2px 8px">
+          <Status tone="error">Rejected by {refusal.edgeId}</Status>
+          <Rejection {...refusal} />
+        </Group>
+      ))}
+    </Stack>
+  );
+}
+
+function Origin({ author, createdMs }: Deployment): ReactNode {
+  return (
+    <>
+      <Time ms={createdMs} />
+      <Text size="xs" c="dimmed">
+        by {author}
+      </Text>
+    </>
+  );
+}
+
+function Comparison({ api, deployments }: { api: Api; deployments: Deployment[] }): ReactNode {
+  const [url, update] = useUrlState({ from: "", to: "" });
+  const chosen = { from: parseNumber(url.from) ?? Number(api.deploymentNumber), to: parseNumber(url.to) ?? DRAFT };
+  const labels = new Map(deployments.map(({ number, label }) => [Number(number), label]));
+  const numbers = [...new Set([...labels.keys(), chosen.from, chosen.to])].filter(Boolean).sort((a, b) => b - a);
+  const data = [
+    { value: String(DRAFT), label: "Draft" },
+    ...numbers.map((number) => ({
+      value: String(number),
+      label: [`Deployment ${number}`, labels.get(number)].filter(Boolean).join(": "),
+    })),
+  ];
+  const select = (side: "from" | "to") => (
+    <NativeSelect
+      aria-label={`Compare ${side}`}
+      w={200}
+      data={data}
+      value={chosen[side]}
+      onChange={(event) => update({ [side]: event.currentTarget.value })}
+    />
+  );
+  return (
+    <Section
+      title="Comparison"
+      actions={
+        <>
+          {select("from")}
+          <span aria-hidden>→</span>
+          {select("to")}
+        </>
+      }
+    >
+      <VersionDiff api={api} {...chosen} />
+    </Section>
+  );
+}

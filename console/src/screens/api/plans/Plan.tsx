@@ -1,0 +1,98 @@
+import { Group, SimpleGrid } from "@mantine/core";
+import type { ReactNode } from "react";
+import { useParams } from "react-router";
+import { usePlugins } from "@/client/catalog";
+import { FormOrYaml } from "@/editor/FormOrYaml";
+import { SelectField, TagsField, TextField } from "@/editor/fields";
+import { listAt, type Path, textAt } from "@/editor/json";
+import { SchemaForm } from "@/editor/schema/SchemaForm";
+import { RowActions } from "@/screens/subscriptions/RowActions";
+import { ActionButton } from "@/ui/ActionButton";
+import { Empty } from "@/ui/Empty";
+import { Section } from "@/ui/Page";
+import { usePaths } from "@/ui/paths";
+import { useApi } from "../context";
+import { usePlanActions } from "./actions";
+import { PlanStatus, securityName, securityOf } from "./states";
+
+export function Component(): ReactNode {
+  const { api, rights, draft } = useApi();
+  const [paths, { api: segment = api.id, plan: id }] = [usePaths(), useParams()];
+  const [actionsOf, plugins] = [usePlanActions(), usePlugins("security")];
+  const plans = listAt(draft.document, "plans");
+  const index = plans.findIndex((plan) => (textAt(plan, "id") || textAt(plan, "name")) === id);
+  const plan = plans[index];
+  const back = (
+    <ActionButton variant="default" to={paths("apis", segment, "plans")}>
+      All plans
+    </ActionButton>
+  );
+  if (plan === undefined) return <Empty title="The draft has no such plan">{back}</Empty>;
+
+  const at = (...path: Path): Path => ["plans", index, ...path];
+  const [name, security, { publish, others }] = [textAt(plan, "name"), securityOf(plan), actionsOf(plan)];
+  const plugin = plugins.find((candidate) => candidate.id === security);
+  return (
+    <>
+      <Section
+        title={name || "Unnamed plan"}
+        description={
+          <Group gap="xs" mt={4}>
+            <PlanStatus plan={plan} />
+            {securityName(security)}
+          </Group>
+        }
+        actions={
+          <>
+            {back}
+            {publish && (
+              <ActionButton denied={publish.denied} onClick={publish.onClick}>
+                Publish
+              </ActionButton>
+            )}
+            <RowActions name={name} more={others} />
+          </>
+        }
+      />
+      <FormOrYaml label="Plan" path={at()}>
+        <Section title="Settings">
+          <SimpleGrid cols={2}>
+            <TextField path={at("name")} label="Name" required />
+            {security !== "key-less" && (
+              <SelectField
+                path={at("validation")}
+                label="Approval of subscriptions"
+                placeholder="Default (automatic)"
+                options={[
+                  { value: "auto", label: "Automatic" },
+                  { value: "manual", label: "Manual" },
+                ]}
+              />
+            )}
+          </SimpleGrid>
+          <TextField path={at("description")} label="Description" isMultiline />
+          <TagsField
+            path={at("tags")}
+            label="Sharding tags"
+            description="Limits the plan to edges with these tags."
+            suggestions={api.tags}
+          />
+          {security && rights.may("GATEWAY_DEFINITION", "R") && (
+            <TextField
+              path={at("selectionRule")}
+              label="Selection rule"
+              description="The plan is skipped unless this expression is true."
+              placeholder="{#request.headers.getFirst('X-Tier') == 'gold'}"
+              isCode
+            />
+          )}
+        </Section>
+        {plugin && security !== "key-less" && rights.may("GATEWAY_DEFINITION", "R") && (
+          <Section title={`Security: ${securityName(security)}`} description={plugin.description}>
+            <SchemaForm schema={plugin.schema} path={at("security", "configuration")} label="Security configuration" />
+          </Section>
+        )}
+      </FormOrYaml>
+    </>
+  );
+}

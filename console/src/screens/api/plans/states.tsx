@@ -1,0 +1,38 @@
+import type { ReactNode } from "react";
+import { type Json, textAt } from "@/editor/json";
+import { Status, type Tone } from "@/ui/values";
+
+const SECURITY_NAMES: Record<string, string> = {
+  "": "Push",
+  "key-less": "Keyless",
+  "api-key": "API key",
+  jwt: "JWT",
+  oauth2: "OAuth2",
+  mtls: "Mutual TLS",
+};
+
+const STAGES: Record<string, [Tone, string]> = {
+  staging: ["pending", "Staging"],
+  published: ["ok", "Published"],
+  deprecated: ["warning", "Deprecated"],
+  closed: ["off", "Closed"],
+};
+
+/** A push plan has no security type. */
+export function securityName(type: string): string {
+  return SECURITY_NAMES[type] ?? type;
+}
+
+/** Definitions may spell api-key as API_KEY. */
+export function securityOf(plan: Json | undefined): string {
+  return textAt(plan, "security", "type").toLowerCase().replaceAll("_", "-");
+}
+
+export function stageOf(plan: Json | undefined): string {
+  return textAt(plan, "status").toLowerCase() || "staging";
+}
+
+export function PlanStatus({ plan }: { plan: Json | undefined }): ReactNode {
+  const [tone, label] = STAGES[stageOf(plan)] ?? ["off", stageOf(plan)];
+  return <Status tone={tone}>{label}</Status>;
+}

@@ -1,0 +1,80 @@
+import type { Plan } from "@admin/api_pb";
+import { type Subscription, SubscriptionService } from "@admin/subscription_pb";
+import { NativeSelect, Text } from "@mantine/core";
+import type { ReactNode } from "react";
+import { useWrite } from "@/client/calls";
+import { FormDialog } from "@/ui/dialogs";
+import { CustomKeyInput, customKeyOf, PeriodInputs, periodOf } from "./inputs";
+import { showSecret } from "./secrets";
+
+export interface DialogProps {
+  subscription: Subscription;
+  onClose(): void;
+}
+
+export function ApproveDialog({ subscription, hasKeys, onClose }: DialogProps & { hasKeys: boolean }): ReactNode {
+  const { id, applicationName, planName } = subscription;
+  const write = useWrite(SubscriptionService.method.acceptSubscription, {
+    inlineError: true,
+    success: "Subscription approved",
+    onSuccess: (response) => {
+      onClose();
+      showSecret(response);
+    },
+  });
+  const submit = (values: FormData) =>
+    write.mutate({ id, apiKey: customKeyOf(values), ...periodOf(values, subscription) });
+  return (
+    <FormDialog
+      title="Approve this subscription"
+      action="Approve"
+      size="lg"
+      write={write}
+      onClose={onClose}
+      onSubmit={submit}
+    >
+      <Text size="sm">
+        {applicationName} gets access to {planName}.
+      </Text>
+      <PeriodInputs period={subscription} />
+      {hasKeys && <CustomKeyInput />}
+    </FormDialog>
+  );
+}
+
+export function DatesDialog({ subscription, onClose }: DialogProps): ReactNode {
+  const options = { inlineError: true, success: "Dates changed", onSuccess: onClose };
+  const write = useWrite(SubscriptionService.method.updateSubscription, options);
+  const submit = (values: FormData) => write.mutate({ id: subscription.id, ...periodOf(values, subscription) });
+  return (
+    <FormDialog title="Change dates" action="Save" size="lg" write={write} onClose={onClose} onSubmit={submit}>
+      <PeriodInputs period={subscription} />
+    </FormDialog>
+  );
+}
+
+export function TransferDialog({ subscription, plans, onClose }: DialogProps & { plans: Plan[] }): ReactNode {
+  const options = { inlineError: true, success: "Subscription transferred", onSuccess: onClose };
+  const write = useWrite(SubscriptionService.method.transferSubscription, options);
+  return (
+    <FormDialog
+      title="Transfer to another plan"
+      action="Transfer"
+      write={write}
+      isDisabled={plans.length === 0}
+      onClose={onClose}
+      onSubmit={(values) => write.mutate({ id: subscription.id, plan: String(values.get("plan")) })}
+    >
+      {plans.length === 0 ? (
+        <Text size="sm">No other published plan has the same security as {subscription.planName}.</Text>
+      ) : (
+        <NativeSelect
+          name="plan"
+          label="Plan"
+          description="Published plans with the same security. Keys stay valid."
+          data={plans.map(({ id, name }) => ({ value: id, label: name }))}
+        />
+      )}
+    </FormDialog>
+  );
+}
