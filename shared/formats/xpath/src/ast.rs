@@ -7,7 +7,8 @@ use crate::tree::{Name, Str};
 #[derive(Clone, Debug)]
 #[expect(missing_docs, reason = "named as in XPath 1.0")]
 pub enum Expr {
-    Binary(Operator, Box<Expr>, Box<Expr>),
+    /// A first operand and the operations applied to it from left to right. It is flat, so that a long one needs no stack.
+    Chain(Box<Expr>, Vec<(Operator, Expr)>),
     Negate(Box<Expr>),
     Path(Path),
     /// A primary expression followed by predicates and steps.

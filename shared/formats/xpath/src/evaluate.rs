@@ -107,7 +107,7 @@ impl Expr {
                 let nodes = filtered(nodes.as_ref().clone(), predicates, context, env)?;
                 Ok(Value::nodes(walk(nodes, steps, context, env)?))
             }
-            Self::Binary(operator, left, right) => binary(*operator, left, right, context, env),
+            Self::Chain(first, operations) => chain(first, operations, context, env),
             Self::Call(function, arguments) => Call {
                 function: *function,
                 arguments,
@@ -421,37 +421,48 @@ pub fn test_matches(document: &Document, index: u32, step: &Step, env: &dyn Envi
     }
 }
 
-fn binary(
-    operator: Operator,
-    left: &Expr,
-    right: &Expr,
+fn chain(
+    first: &Expr,
+    operations: &[(Operator, Expr)],
     context: &Context,
     env: &dyn Environment,
 ) -> TransformResult<Value> {
-    let numbers = || Ok((left.number(context, env)?, right.number(context, env)?));
+    let mut left = first.evaluate(context, env)?;
+    for (operator, right) in operations {
+        env.charge(1)?;
+        left = match operator {
+            Operator::Or if left.to_boolean() => Value::Boolean(true),
+            Operator::And if !left.to_boolean() => Value::Boolean(false),
+            _ => binary(*operator, left, right.evaluate(context, env)?, env)?,
+        };
+    }
+    Ok(left)
+}
+
+fn binary(
+    operator: Operator,
+    left: Value,
+    right: Value,
+    env: &dyn Environment,
+) -> TransformResult<Value> {
+    let numbers = || Ok((left.to_number(env)?, right.to_number(env)?));
     Ok(match operator {
-        Operator::Or => Value::Boolean(left.boolean(context, env)? || right.boolean(context, env)?),
-        Operator::And => {
-            Value::Boolean(left.boolean(context, env)? && right.boolean(context, env)?)
-        }
+        Operator::Or => Value::Boolean(left.to_boolean() || right.to_boolean()),
+        Operator::And => Value::Boolean(left.to_boolean() && right.to_boolean()),
         Operator::Plus => numbers().map(|(a, b): (f64, f64)| Value::Number(a + b))?,
         Operator::Minus => numbers().map(|(a, b)| Value::Number(a - b))?,
         Operator::Multiply => numbers().map(|(a, b)| Value::Number(a * b))?,
         Operator::Divide => numbers().map(|(a, b)| Value::Number(a / b))?,
         Operator::Modulo => numbers().map(|(a, b)| Value::Number(a % b))?,
         Operator::Union => {
-            let mut nodes = left.nodes(context, env)?.as_ref().clone();
-            nodes.extend(right.nodes(context, env)?.iter());
+            let mut nodes = Rc::unwrap_or_clone(left.into_nodes()?);
+            nodes.extend(right.into_nodes()?.iter());
             env.charge(nodes.len() as u64)?;
             nodes.sort_unstable();
             nodes.dedup();
             Value::nodes(nodes)
         }
-        comparison => {
-            let left = left.evaluate(context, env)?;
-            let right = right.evaluate(context, env)?;
-            Value::Boolean(compare(comparison, &left, &right, env)?)
-        }
+        comparison => Value::Boolean(compare(comparison, &left, &right, env)?),
     })
 }
 

@@ -7,8 +7,8 @@ use crate::{Axis, Expr, NodeTest, Operator, Path, Step};
 
 /// Maximum nesting depth of an expression.
 const DEPTH_MAX: usize = 60;
-/// Maximum number of binary operators. Each can deepen the tree, which is evaluated and dropped recursively.
-const OPERATORS_MAX: usize = 200;
+/// Maximum number of operators whose right operands are nested in each other. The tree is evaluated recursively.
+const NESTED_OPERATORS_MAX: usize = 200;
 
 /// The declarations in scope at an expression, the innermost last.
 pub type Namespaces = [Declaration];
@@ -74,7 +74,7 @@ fn uri_of(prefix: &str, namespaces: &Namespaces) -> Result<Str, String> {
 struct Parser<'a> {
     tokens: Vec<Token>,
     at: usize,
-    operators: usize,
+    nested_operators: usize,
     namespaces: &'a Namespaces,
 }
 
@@ -119,7 +119,7 @@ impl<'a> Parser<'a> {
         Ok(Self {
             tokens: tokens(source)?,
             at: 0,
-            operators: 0,
+            nested_operators: 0,
             namespaces,
         })
     }
@@ -189,18 +189,30 @@ impl<'a> Parser<'a> {
         };
         let mut left = self.level(tighter, depth)?;
         while let Some((_, operator)) = operators.iter().find(|(text, _)| self.eat(text)) {
-            let right = self.level(tighter, depth)?;
-            left = self.binary(*operator, left, right)?;
+            left = self.append(left, *operator, |parser| parser.level(tighter, depth))?;
         }
         Ok(left)
     }
 
-    fn binary(&mut self, operator: Operator, left: Expr, right: Expr) -> Result<Expr, String> {
-        self.operators += 1;
-        if self.operators > OPERATORS_MAX {
-            return Err(format!("more than {OPERATORS_MAX} operators"));
+    /// Applies `operator` to `left` and the operand that `right` parses.
+    fn append(
+        &mut self,
+        left: Expr,
+        operator: Operator,
+        right: impl FnOnce(&mut Self) -> Result<Expr, String>,
+    ) -> Result<Expr, String> {
+        self.nested_operators += 1;
+        if self.nested_operators > NESTED_OPERATORS_MAX {
+            return Err(format!("more than {NESTED_OPERATORS_MAX} nested operators"));
         }
-        Ok(Expr::Binary(operator, Box::new(left), Box::new(right)))
+        let right = right(self)?;
+        self.nested_operators -= 1;
+        let (first, mut operations) = match left {
+            Expr::Chain(first, operations) => (first, operations),
+            first => (Box::new(first), Vec::new()),
+        };
+        operations.push((operator, right));
+        Ok(Expr::Chain(first, operations))
     }
 
     fn unary(&mut self, depth: usize) -> Result<Expr, String> {
@@ -210,8 +222,7 @@ impl<'a> Parser<'a> {
         }
         let mut left = self.operand(depth)?;
         while self.eat("|") {
-            let right = self.operand(depth)?;
-            left = self.binary(Operator::Union, left, right)?;
+            left = self.append(left, Operator::Union, |parser| parser.operand(depth))?;
         }
         Ok(if is_negative {
             Expr::Negate(Box::new(left))

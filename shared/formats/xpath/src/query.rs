@@ -190,14 +190,27 @@ mod tests {
     }
 
     #[test]
-    fn a_long_chain_of_operators_is_rejected_before_it_overflows_the_stack() {
+    fn a_long_chain_of_operators_needs_no_stack() {
         check(
-            &format!("1{}", "+1".repeat(200)),
-            &XPathValue::Number(201.0),
+            &format!("1{}", "+1".repeat(50_000)),
+            &XPathValue::Number(50_001.0),
         );
-        for link in ["+1", "|a"] {
-            assert!(XPath::compile(&format!("a{}", link.repeat(100_000))).is_err());
-        }
+        check(
+            &format!("count(/*{})", "|/*".repeat(20_000)),
+            &XPathValue::Number(1.0),
+        );
+    }
+
+    #[test]
+    fn nested_operators_are_rejected_before_they_overflow_the_stack() {
+        let nested =
+            |levels| "0 or 1 and 1 = 1 * -number(".repeat(levels) + "1" + &" * -1)".repeat(levels);
+        check(&nested(49), &XPathValue::Boolean(true));
+        let error = XPath::compile(&nested(51)).unwrap_err();
+        assert!(
+            error.to_string().contains("more than 200 nested operators"),
+            "{error}"
+        );
     }
 
     #[test]
