@@ -63,25 +63,17 @@ async fn filters_and_recent_deployments_follow_the_changes() {
     ] {
         let found = apis.search_apis(request).await.unwrap().into_inner();
         assert!(found.apis.iter().all(|api| api.document.is_empty()));
-        assert_eq!(
-            Vec::from_iter(found.apis.iter().map(|api| &api.name)),
-            expected
-        );
+        let names = Vec::from_iter(found.apis.iter().map(|api| &api.name));
+        assert_eq!(names, expected);
     }
 
     let request = ListRecentDeploymentsRequest {
         page_size: 3,
         ..ListRecentDeploymentsRequest::default()
     };
-    let recent = apis
-        .list_recent_deployments(request)
-        .await
-        .unwrap()
-        .into_inner()
-        .deployments;
-    let lines = recent
-        .into_iter()
-        .map(|one| format!("{} {}", one.api_name, one.deployment.unwrap().number));
+    let recent = apis.list_recent_deployments(request).await.unwrap();
+    let recent = recent.into_inner().deployments.into_iter();
+    let lines = recent.map(|one| format!("{} {}", one.api_name, one.deployment.unwrap().number));
     assert_eq!(
         Vec::from_iter(lines),
         ["tagged 1", "changed 2", "described 1"]
