@@ -20,6 +20,7 @@ console: ## Build the web console, which the next build of tidegate-control embe
 
 screenshots: setup build ## Take screenshots of every screen of the console, and update those of the documentation
 	$(console) screenshots
+	for image in docs/images/*.png; do cp console/test-results/screenshots/$${image##*/} $$image || exit; done
 
 build: console ## Build all programs
 	@sh deploy/setup-debian.sh build

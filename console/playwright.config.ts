@@ -19,5 +19,6 @@ export default defineConfig({
   projects: [
     { name: "tests", testMatch: "*.spec.ts" },
     { name: "screenshots", testMatch: "*.shots.ts" },
+    { name: "benchmarks", testMatch: "*.bench.ts" },
   ],
 });

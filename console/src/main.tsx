@@ -1,4 +1,4 @@
-import "@mantine/core/styles.css";
+import "./shell/mantine.css";
 import "@mantine/notifications/styles.css";
 import "./shell/global.css";
 import { MantineProvider } from "@mantine/core";
@@ -14,6 +14,9 @@ import { routes } from "@/routes";
 import { SessionGate } from "@/session/SessionGate";
 import { cssVariables, theme } from "@/shell/theme";
 
+// The navigation marks the current page by its exact path.
+if (/^\/console\/.+\/$/.test(location.pathname))
+  history.replaceState(history.state, "", location.pathname.slice(0, -1) + location.search);
 const router = createBrowserRouter(routes, { basename: "/console" });
 
 createRoot(document.getElementById("root") as HTMLElement).render(

@@ -26,6 +26,8 @@ const theme = EditorView.theme({
   "&.cm-focused > .cm-scroller > .cm-selectionLayer .cm-selectionBackground, .cm-selectionBackground": {
     backgroundColor: "#3bc9db40",
   },
+  // Few fonts have the default symbol.
+  ".cm-collapsedLines:before, .cm-collapsedLines:after": { content: "none" },
   ".cm-collapsedLines": { background: "var(--page-background)", color: "var(--mantine-color-dimmed)" },
 });
 

@@ -128,7 +128,9 @@ function useValidation(text: string | undefined, mode: ApplyMode | undefined): V
 export function fieldViolations(error: unknown): Violation[] {
   const found = violationsOf(error).map(({ field, description }) => ({
     field: field.replace(/^(spec|metadata)\./, ""),
-    description: description.replace(/ \((text_)?documents\[\d+\][^)]*\)$/, ""),
+    description: description
+      .replace(/ \((text_)?documents\[\d+\][^)]*\)$/, "")
+      .replace("nothing, expected a value (required)", "A value is required"),
   }));
   return found.length > 0 ? found : [{ field: "", description: errorMessage(error) }];
 }

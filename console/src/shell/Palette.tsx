@@ -55,17 +55,20 @@ export default function Palette({ sections, onClose }: { sections: Section[]; on
       actions: applications.data?.applications.map(({ id, name }) => go(name, path("applications", id))) ?? [],
     },
     { group: "Actions", actions: commands.filter(matches) },
-  ];
+  ].filter(({ actions }) => actions.length > 0);
+  // Spotlight selects the first action when the text changes, which is before the server has responded.
+  Object.assign(groups[0]?.actions[0] ?? {}, { "data-selected": true });
   return (
     <Spotlight
       forceOpened
       onSpotlightClose={onClose}
       shortcut={null}
-      aria-label="Command palette"
-      actions={groups.filter(({ actions }) => actions.length > 0)}
+      attributes={{ content: { "aria-label": "Command palette" } }}
+      actions={groups}
       filter={(_query, actions) => actions}
       query={text}
       onQueryChange={setText}
+      styles={{ actionDescription: { opacity: 1, color: "inherit" } }}
       scrollable
       maxHeight={440}
       nothingFound={apis.isFetching || query !== text.trim() ? "Searching…" : "Nothing matches"}

@@ -31,7 +31,7 @@ export const theme = createTheme({
   },
   components: {
     Anchor: { defaultProps: { underline: "hover" } },
-    Badge: { defaultProps: { variant: "light", radius: "sm", tt: "none", fw: 500, fz: "xs" } },
+    Badge: { defaultProps: { variant: "light", radius: "sm", tt: "none", fw: 500, fz: "xs", miw: "max-content" } },
     CloseButton: { defaultProps: { "aria-label": "Close" } },
     Modal: { defaultProps: { centered: true }, styles: { title: { fontWeight: 600 } } },
     Drawer: { defaultProps: { position: "right" }, styles: { title: { fontWeight: 600 } } },
@@ -39,10 +39,13 @@ export const theme = createTheme({
   },
 });
 
+const HOVER = { "--mantine-color-cyan-filled-hover": "#095c6b", "--mantine-color-red-filled-hover": "#a61e1e" };
+
 /** Mantine's secondary and tinted text is too faint for WCAG AA. */
 export const cssVariables: CSSVariablesResolver = () => ({
   variables: {},
   light: {
+    ...HOVER,
     "--page-background": "#f6f7f9",
     "--mantine-color-dimmed": "#59626c",
     "--mantine-color-placeholder": "#6b7480",
@@ -55,6 +58,7 @@ export const cssVariables: CSSVariablesResolver = () => ({
     "--mantine-color-yellow-light-color": "#7a4d00",
   },
   dark: {
+    ...HOVER,
     "--page-background": "var(--mantine-color-dark-8)",
     "--mantine-color-placeholder": "#8f98a5",
     "--mantine-color-error": "#ff8787",

@@ -20,7 +20,7 @@ export function Page({ title, description, parents, badges, actions, children }:
   return (
     <Stack maw={1440} mx="auto">
       <Group justify="space-between" align="flex-end">
-        <Stack gap={2} miw={0}>
+        <Stack gap={2} miw={0} flex="1 1 320px">
           {parents && (
             <nav aria-label="Breadcrumbs">
               <Breadcrumbs separatorMargin={6}>

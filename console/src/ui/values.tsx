@@ -42,7 +42,7 @@ export type Tone = keyof typeof TONES;
 export function Status({ tone, children }: { tone: Tone; children: ReactNode }): ReactNode {
   const [color, Icon] = TONES[tone];
   return (
-    <Badge color={color} px={6} miw="max-content" leftSection={<Icon size={13} aria-hidden />}>
+    <Badge color={color} px={6} leftSection={<Icon size={13} aria-hidden />}>
       {children}
     </Badge>
   );

@@ -62,7 +62,6 @@ export function Component(): ReactNode {
             actions={
               <>
                 {!isEnabled(selected.flow) && <Status tone="off">Disabled</Status>}
-                {draft.isReadOnly && <Status tone="off">Read-only</Status>}
                 <Button
                   id={buttonId(["settings"])}
                   variant="default"

@@ -67,7 +67,7 @@ export function TokenTable({
     {
       title: "Name",
       cell: ({ id, name, isSession }) => (
-        <Group gap="xs" style={{ overflowWrap: "anywhere" }}>
+        <Group gap="2px 8px" miw={110} style={{ overflowWrap: "anywhere" }}>
           {isSession ? "Login session" : name}
           {id === caller?.tokenId && <Badge>This session</Badge>}
         </Group>

@@ -13,8 +13,8 @@ import { Loading, QueryState } from "@/ui/QueryState";
 /** The number that stands for the draft, as in the admin API. */
 export const DRAFT = 0;
 
-/** Fields that are not versioned: an export fills them in from the present. */
-const UNVERSIONED = ["id", "state", "members", "groups", "x-tidegate-metadata"];
+/** Fields that are not versioned: an export omits them, or fills them in from the present. */
+const UNVERSIONED = ["id", "definitionVersion", "state", "members", "groups", "x-tidegate-metadata"];
 
 function versioned(document: Json | undefined, name?: Json): Json {
   const fields = Object.entries({ name, ...(isObject(document) && document) });

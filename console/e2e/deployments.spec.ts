@@ -1,0 +1,120 @@
+import type { Page } from "@playwright/test";
+import { expect, expectAccessible, openAs, test } from "./fixtures";
+
+const button = (page: Page, name: string) => page.getByRole("button", { name, exact: true });
+const inDialog = (page: Page, name: string) => page.getByRole("dialog").getByRole("button", { name, exact: true });
+
+/** Returns the flows that put a version into the response. */
+function version(value: string): object {
+  const configuration = { addHeaders: [{ name: "X-Version", value }] };
+  return { flows: [{ name: "version", response: [{ policy: "transform-headers", configuration }] }] };
+}
+
+test("deploys with a diff, compares, rolls back, restores and stops", async ({ page, system }) => {
+  const served = async () => (await system.call("/releases")).headers.get("X-Version");
+  const [dialog, banner] = [page.getByRole("dialog"), page.getByRole("region", { name: "Release state" })];
+  await system.apply([system.api("releases", version("apple"))], "--deploy", "--wait");
+  await system.apply([system.api("releases", version("banana"))]);
+  await page.goto(system.url("apis/releases/deployments"));
+  await expect(banner).toContainText("Edges do not run this draft");
+
+  await button(page, "Deploy").click();
+  await expect(dialog).toContainText(/apple.*banana/s);
+  await system.apply([system.api("releases", version("cherry"))]);
+  await expect(inDialog(page, "Deploy")).toBeDisabled();
+  await inDialog(page, "Show the new version").click();
+  await expect(dialog).toContainText("cherry");
+  await dialog.getByLabel("Label").fill("v2");
+  await dialog.getByLabel("Message").fill("<b>Second</b>");
+  await inDialog(page, "Deploy").click();
+  await expect(dialog).toContainText("Active on 1 of 1 edge");
+  expect(await served()).toBe("cherry");
+  await inDialog(page, "Done").click();
+  await expect(banner).toHaveCount(0);
+  await expect(page.getByRole("row", { name: /Live/ })).toContainText("v2<b>Second</b>");
+
+  const comparison = page.getByRole("region", { name: "Comparison" });
+  await expect(comparison).toContainText("No differences");
+  await page.getByLabel("Compare from").selectOption("1");
+  await expect(page).toHaveURL(/from=1/);
+  await expect(comparison).toContainText(/apple.*cherry/s);
+  await expectAccessible(page);
+
+  await button(page, "Roll back: deployment 1").click();
+  await expect(dialog).toContainText(/cherry.*apple/s);
+  await inDialog(page, "Roll back").click();
+  await expect(dialog).toContainText("Active on 1 of 1 edge");
+  expect(await served()).toBe("apple");
+  await inDialog(page, "Done").click();
+  await expect(page.getByRole("row", { name: /Live/ })).toContainText("Rollback to 1");
+
+  await button(page, "More actions for deployment 2").click();
+  await page.getByRole("menuitem", { name: "Restore as draft" }).click();
+  await inDialog(page, "Restore").click();
+  await expect(banner).toContainText("It differs from deployment 3");
+  expect(await served()).toBe("apple");
+
+  await button(page, "Stop").click();
+  await inDialog(page, "Stop").click();
+  await expect.poll(served).toBeNull();
+  await button(page, "Start").click();
+  await expect.poll(served).toBe("apple");
+
+  const headers = [{ name: "X-Key", value: "{#secrets.get('/absent/key')}" }];
+  const endpoints = [
+    {
+      name: "echo",
+      type: "http-proxy",
+      inheritConfiguration: true,
+      configuration: { target: `http://${system.endpoints.upstream}` },
+    },
+  ];
+  const endpointGroups = [{ name: "default", type: "http-proxy", sharedConfiguration: { headers }, endpoints }];
+  await system.apply([system.api("releases", { endpointGroups })]);
+  await page.goto(system.url("apis/releases/deployments?release=deploy"));
+  await inDialog(page, "Deploy").click();
+  await expect(dialog.getByRole("row", { name: /Rejected/ })).toContainText("absent");
+  expect(await served()).toBe("apple");
+  await system.run("rollback releases --to 1");
+});
+
+test("a draft is reviewed by a second user before it is deployed", async ({ page, system }) => {
+  const [dialog, banner] = [page.getByRole("dialog"), page.getByRole("region", { name: "Release state" })];
+  const url = (path: string) => system.url(path).replace("/DEFAULT/", "/reviewed/");
+  const decide = async (step: string, message: string) => {
+    await button(page, step).click();
+    await dialog.getByLabel("Message").fill(message);
+    await inDialog(page, step).click();
+    await expect(banner).toContainText(message);
+  };
+  await system.run("environment create reviewed");
+  await page.goto(url("reviews"));
+  await expect(page.getByText("Reviews are off in reviewed")).toBeVisible();
+  await system.run("environment update reviewed --review on");
+  await system.apply([system.api("checked")], "-e", "reviewed");
+  await Promise.all([
+    system.user("author", "--api checked --role OWNER --role REVIEWER -e reviewed"),
+    system.user("checker", "--all-apis --role REVIEWER -e reviewed"),
+  ]);
+
+  await openAs(page, url("apis/checked/deployments"), "author");
+  await expect(button(page, "Deploy")).toBeDisabled();
+  await decide("Ask for review", "Please look");
+  await expect(dialog).toHaveCount(0);
+  await button(page, "Accept").hover();
+  await expect(page.getByRole("tooltip")).toHaveText("You are an author of this draft");
+  await decide("Request changes", "Not yet");
+  await decide("Ask for review", "Ready now");
+
+  await openAs(page, url("reviews"), "checker");
+  await expect(page.getByRole("table", { name: "Waiting for review" })).toContainText("Ready now");
+  await expectAccessible(page);
+  await page.getByRole("link", { name: "checked" }).click();
+  await decide("Accept", "Looks good");
+  await expect(button(page, "Deploy")).toBeDisabled();
+
+  await openAs(page, url("apis/checked/deployments?release=deploy"), "author");
+  await inDialog(page, "Deploy").click();
+  await expect(dialog).toContainText("This environment has no connected edge");
+  expect(await system.json("get api checked -e reviewed")).toMatchObject({ deploymentNumber: 1 });
+});
