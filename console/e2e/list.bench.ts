@@ -14,7 +14,7 @@ test("the list with 10,000 APIs", async ({ page, system }) => {
   const shown = (number: number) =>
     page.waitForFunction((name) => document.querySelector("tbody a")?.textContent === name, id(number));
   const actions: Record<string, (round: number) => Promise<unknown>> = {
-    "Load the page, with cached files": () => page.goto(system.url("apis")).then(() => shown(0)),
+    "Load the page, from the node": () => page.goto(system.url("apis")).then(() => shown(0)),
     "Go to the next page": (round) =>
       page
         .getByRole("button", { name: "next page" })
