@@ -3,9 +3,9 @@ import { ApiService } from "@admin/api_pb";
 import { ApplicationService } from "@admin/application_pb";
 import { useMantineColorScheme } from "@mantine/core";
 import { useDebouncedValue } from "@mantine/hooks";
-import { Spotlight, type SpotlightActionData } from "@mantine/spotlight";
+import { Spotlight, type SpotlightActionData, spotlight } from "@mantine/spotlight";
 import { IconSearch } from "@tabler/icons-react";
-import { type ReactNode, useState } from "react";
+import { type ReactNode, useEffect, useState } from "react";
 import { useNavigate } from "react-router";
 import { useRead } from "@/client/calls";
 import { useRights } from "@/client/permissions";
@@ -20,6 +20,7 @@ export default function Palette({ sections, onClose }: { sections: Section[]; on
   const [navigate, path, rights] = [useNavigate(), usePaths(), useRights("environment")];
   const { setColorScheme } = useMantineColorScheme();
   const [text, setText] = useState("");
+  useEffect(() => spotlight.open(), []);
   const [query] = useDebouncedValue(text.trim(), 120);
   const search = { query, pageSize: RESULTS_MAX };
   const apis = useRead(ApiService.method.searchApis, search, { enabled: query !== "" });
@@ -60,7 +61,6 @@ export default function Palette({ sections, onClose }: { sections: Section[]; on
   Object.assign(groups[0]?.actions[0] ?? {}, { "data-selected": true });
   return (
     <Spotlight
-      forceOpened
       onSpotlightClose={onClose}
       shortcut={null}
       attributes={{ content: { "aria-label": "Command palette" } }}
