@@ -37,6 +37,11 @@ fn users_and_reviews_work_as_written() -> anyhow::Result<()> {
 }
 
 #[test]
+fn a_document_is_scored_as_written() -> anyhow::Result<()> {
+    run_page("docs/score.md", 2)
+}
+
+#[test]
 fn the_audit_log_is_read_as_written() -> anyhow::Result<()> {
     run_page("docs/audit.md", 3)
 }

@@ -20,6 +20,7 @@ use super::{
     },
     reviews::ReviewCommand,
     roles::{GroupCommand, RoleCommand},
+    score::ScoreArgs,
     users::{LoginArgs, UserCommand},
 };
 use crate::commands::kinds::{self, Kind};
@@ -199,6 +200,8 @@ pub(crate) enum Command {
     Key(KeyCommand),
     /// Validate files without a cluster
     Lint(FilesArgs),
+    /// Check OpenAPI, AsyncAPI and other documents with a Spectral ruleset, without a cluster
+    Score(ScoreArgs),
     /// List or document policies and plan security types
     Explain {
         /// Policy name or plan security type; `-o json` prints the JSON Schema

@@ -15,6 +15,7 @@ mod members;
 mod nouns;
 mod reviews;
 mod roles;
+mod score;
 mod users;
 mod webhooks;
 
@@ -35,5 +36,6 @@ pub(crate) use nouns::{
 };
 pub(crate) use reviews::{ReviewArgs, ReviewCommand};
 pub(crate) use roles::{GroupCommand, NewRole, RoleCommand};
+pub(crate) use score::{FindingsFormat, ScoreArgs};
 pub(crate) use users::{LoginArgs, NewUser, UserCommand};
 pub(crate) use webhooks::{WebhookArgs, WebhookCommand};

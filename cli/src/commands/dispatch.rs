@@ -5,7 +5,7 @@ use clap::CommandFactory as _;
 use super::{
     apis, applications, apply, assets, audit, cluster, completion, debug, deployments, edges, edit,
     environments, explain, export, import, kafka, keys, lint, login, members, plans, quotas,
-    resources, reviews, roles, subscriptions, tokens, user_groups, users, watch,
+    resources, reviews, roles, score, subscriptions, tokens, user_groups, users, watch,
 };
 use crate::{
     args::{Cli, Command},
@@ -59,6 +59,7 @@ pub(crate) async fn run(cli: Cli) -> Result<(), Failure> {
         Command::Subscription(command) => subscriptions::run(global, command).await,
         Command::Key(command) => keys::run(global, command).await,
         Command::Lint(args) => lint::run(global.output, &args),
+        Command::Score(args) => score::run(global.output, &args),
         Command::Explain { name } => explain::run(global.output, name.as_deref()),
         Command::Completion { shell } => completion::script(shell),
         Command::Version => output::line(Cli::command().render_version().trim_end()),

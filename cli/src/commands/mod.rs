@@ -33,6 +33,7 @@ mod quotas;
 mod resources;
 mod reviews;
 mod roles;
+mod score;
 mod sources;
 mod subscription_entries;
 mod subscription_file;

@@ -124,6 +124,11 @@ pub(super) const RULES: &[Rule] = &[
         never: PURE,
     },
     Rule {
+        name: "tidegate-score",
+        workspace: &["tidegate-model", "tidegate-pattern"],
+        never: PURE,
+    },
+    Rule {
         name: "tidegate-kafka-codec",
         workspace: &[],
         never: PURE,
@@ -556,6 +561,7 @@ pub(super) const RULES: &[Rule] = &[
             "tidegate-model",
             "tidegate-policies",
             "tidegate-proto",
+            "tidegate-score",
             "tidegate-view",
             "tidegate-wire",
         ],

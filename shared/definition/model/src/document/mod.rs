@@ -27,7 +27,7 @@ pub(crate) use parse::parse_single;
 pub use parse::{parse_source, parse_value, parse_values, unsupported};
 pub use plain::{Manifest, PlainDocument, PlainKind, export_manifest};
 pub use resource::{ResourceDocument, resolve_references};
-pub use source::{DEPTH_MAX, SOURCE_BYTES_MAX, SourceOptions};
+pub use source::{DEPTH_MAX, SOURCE_BYTES_MAX, SourceOptions, reindent};
 pub use subscription::{ObjectName, SubscriptionDocument};
 pub use types::{
     ApiDocument, ApplicationDocument, AssetDocument, DocumentFormat, ExportInfo, SourceDocument,

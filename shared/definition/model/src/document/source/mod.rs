@@ -10,3 +10,4 @@ mod yaml;
 
 pub use limits::{DEPTH_MAX, SOURCE_BYTES_MAX, SourceOptions};
 pub(super) use parse::parse;
+pub use reindent::reindent;

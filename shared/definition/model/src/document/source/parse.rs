@@ -48,7 +48,7 @@ fn parse_yaml(text: &str, options: SourceOptions) -> Result<Vec<Located>, Error>
     if let Some(hint) = text::no_break_space_hint(text, line) {
         error.expected = format!("{} ({hint})", error.expected);
     }
-    match reindent::reindent(text).map(|text| yaml::parse(&text, options)) {
+    match reindent(text).map(|text| yaml::parse(&text, options)) {
         // With a missing quote, the first error is closer to the cause.
         None | Some(Err(Error::Syntax(_))) => Err(Error::Syntax(error)),
         Some(other) => other,

@@ -4,7 +4,7 @@
 //! Leading spaces have no meaning in these lines, and line numbers stay the same.
 
 /// Returns the text with those lines indented, or `None` if there are none or a quote or bracket is never closed.
-pub(super) fn reindent(text: &str) -> Option<String> {
+pub fn reindent(text: &str) -> Option<String> {
     let mut scanner = Scanner::default();
     let mut result = String::with_capacity(text.len());
     for line in text.split_inclusive('\n') {

@@ -1,0 +1,12 @@
+//! The built-in rulesets, and the functions that only they use.
+
+mod arazzo;
+mod asyncapi;
+mod definition;
+mod examples;
+mod openapi;
+mod registry;
+mod servers;
+
+pub(crate) use openapi::typed_enum;
+pub(crate) use registry::{function, ruleset};

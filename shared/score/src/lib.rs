@@ -1,0 +1,30 @@
+//! Runs [Spectral](https://github.com/stoplightio/spectral) rulesets on YAML and JSON documents.
+//!
+//! [`Ruleset::load`] compiles a ruleset, [`Ruleset::lint`] returns the [`Finding`]s of a document, and [`Summary`]
+//! turns them into a score. All other files are read through [`Files`]. Every rule has a time limit, and one that
+//! fails becomes a finding of its own.
+
+#![warn(missing_docs)]
+
+mod budget;
+mod builtin;
+mod document;
+mod files;
+mod finding;
+mod format;
+mod functions;
+mod js_regex;
+mod lint;
+mod message;
+mod path;
+mod ruleset;
+mod schema;
+mod script;
+mod summary;
+mod value;
+
+pub use files::{Files, NoFiles};
+pub use finding::{Finding, Position, Range, Severity};
+pub use lint::LintOptions;
+pub use ruleset::{Ruleset, RulesetError};
+pub use summary::{Summary, mean};

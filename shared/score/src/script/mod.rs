@@ -1,0 +1,7 @@
+//! Custom functions in JavaScript. Each rule gets an engine of its own, without I/O.
+
+mod convert;
+mod host;
+mod sandbox;
+
+pub(crate) use sandbox::{Sandbox, Script};
