@@ -58,13 +58,14 @@ test: setup console ## Run all tests
 	cargo test --locked --workspace --no-fail-fast
 	$(console) test
 
-peers: setup build ## Run what other projects test of their Kafka clients on a cluster and through the gateway, the examples with grpcurl and the Collector, Artemis and Keycloak; takes minutes
+peers: setup build ## Run what other projects test of their Kafka clients on a cluster and through the gateway, the examples with grpcurl and the Collector, Artemis, Keycloak and Spectral; takes minutes
 	PATH="$$(dirname "$$(sh deploy/setup-from-conda.sh grpcurl)"):$$(dirname "$$(sh deploy/setup-collector.sh)"):$$PATH" \
 		cargo test --locked --package tidegate-cli --test system tour:: -- --ignored
 	cargo test --locked --package tidegate-cli --test system kafka::peers -- --ignored --test-threads=1
 	cargo test --locked --package tidegate-cli --test system message_apis:: -- --ignored
 	cargo test --locked --package tidegate-control-oidc --test login -- --ignored
 	cargo test --locked --package tidegate-cli --test system users::oidc -- --ignored
+	SPECTRAL=$$(sh deploy/setup-spectral.sh) cargo test --locked --package tidegate-score --test spectral -- --ignored --nocapture
 
 lint: setup ## Check format, lints, dependencies and the project's own rules; changes nothing
 	cargo fmt --all --check
@@ -82,9 +83,9 @@ fmt: ## Format the code
 fix: fmt ## Run every tool that rewrites files
 	cargo xtask docs
 
-bench: setup release ## Compare with peers on this machine; writes benches/results.md. SUBJECT=http, "http tracing", kafka, messages, webhooks or "control PART…" for a part
+bench: setup release ## Compare with peers on this machine; writes benches/results.md. SUBJECT=http, "http tracing", kafka, messages, webhooks, score or "control PART…" for a part
 	sh deploy/setup-peers.sh
-	for subject in $(if $(SUBJECT),"$(SUBJECT)",http "http tracing" kafka messages webhooks control); do \
+	for subject in $(if $(SUBJECT),"$(SUBJECT)",http "http tracing" kafka messages webhooks score control); do \
 		$${CARGO_TARGET_DIR:-target}/release/tidegate-benches $$subject || exit 1; done
 
 phases: setup ## Measure the phases of a request, and 10,000 APIs on one edge; writes benches/results.md

@@ -11,6 +11,7 @@ mod page;
 mod peer;
 mod process;
 mod rounds;
+mod score;
 
 use clap::Parser as _;
 
@@ -35,6 +36,8 @@ enum Subject {
     Messages,
     /// Webhooks against the same bridge
     Webhooks,
+    /// `tidegate score` against the Spectral CLI
+    Score,
     /// Control plane: against etcd, with many edges, and with a large data set
     Control {
         /// Parts to measure (default: all).
@@ -50,6 +53,7 @@ fn main() -> anyhow::Result<()> {
         Subject::Kafka => kafka::run(),
         Subject::Messages => messages::run(),
         Subject::Webhooks => messages::webhooks::run(),
+        Subject::Score => score::run(),
         Subject::Control { parts, extent } => control::run(&parts, &extent),
     }
 }
