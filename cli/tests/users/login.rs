@@ -42,7 +42,7 @@ fn errors_do_not_reveal_whether_a_user_exists() -> anyhow::Result<()> {
     admin.create_with_password("disabled")?;
     admin.ok("user disable disabled")?;
     admin.ok("user create service --no-password")?;
-    let guest = Caller::anonymous(&system, "guest");
+    let anonymous = Caller::anonymous(&system, "anonymous");
     let mut errors = Vec::new();
     for (user, password) in [
         ("ada", "a wrong password"),
@@ -51,7 +51,7 @@ fn errors_do_not_reveal_whether_a_user_exists() -> anyhow::Result<()> {
         ("service", PASSWORD),
     ] {
         let attempt = || {
-            guest.log_in(user, password).map(|output| {
+            anonymous.log_in(user, password).map(|output| {
                 (
                     output.status.code(),
                     String::from_utf8_lossy(&output.stderr).into_owned(),

@@ -20,17 +20,18 @@ const PURE: &[&str] = &[
     "tidegate-proto",
 ];
 
+/// Returns the rule of a crate that uses no other of the workspace.
+const fn leaf(name: &'static str, never: &'static [&'static str]) -> Rule {
+    Rule {
+        name,
+        workspace: &[],
+        never,
+    }
+}
+
 pub(super) const RULES: &[Rule] = &[
-    Rule {
-        name: "tidegate-proto",
-        workspace: &[],
-        never: &[],
-    },
-    Rule {
-        name: "tidegate-secret",
-        workspace: &[],
-        never: PURE,
-    },
+    leaf("tidegate-proto", &[]),
+    leaf("tidegate-secret", PURE),
     Rule {
         name: "tidegate-model",
         workspace: &["tidegate-secret"],
@@ -73,66 +74,34 @@ pub(super) const RULES: &[Rule] = &[
         // Policies may log; all other I/O goes through their services.
         never: &["tokio", "tonic", "hyper", "rand", "tidegate-proto"],
     },
-    Rule {
-        name: "tidegate-schema-errors",
-        workspace: &[],
-        never: PURE,
-    },
+    leaf("tidegate-schema-errors", PURE),
     Rule {
         name: "tidegate-input",
         workspace: &["tidegate-model"],
         never: PURE,
     },
-    Rule {
-        name: "tidegate-jolt",
-        workspace: &[],
-        never: PURE,
-    },
-    Rule {
-        name: "tidegate-xsd",
-        workspace: &[],
-        never: PURE,
-    },
-    Rule {
-        name: "tidegate-keystore",
-        workspace: &[],
-        never: PURE,
-    },
-    Rule {
-        name: "tidegate-identity",
-        workspace: &[],
-        never: PURE,
-    },
+    leaf("tidegate-jolt", PURE),
+    leaf("tidegate-xsd", PURE),
+    leaf("tidegate-keystore", PURE),
+    leaf("tidegate-identity", PURE),
     Rule {
         name: "tidegate-freemarker",
         workspace: &["tidegate-expression", "tidegate-pattern"],
         never: PURE,
     },
-    Rule {
-        name: "tidegate-xpath",
-        workspace: &[],
-        never: PURE,
-    },
+    leaf("tidegate-xpath", PURE),
     Rule {
         name: "tidegate-xslt",
         workspace: &["tidegate-xpath"],
         never: PURE,
     },
-    Rule {
-        name: "tidegate-pattern",
-        workspace: &[],
-        never: PURE,
-    },
+    leaf("tidegate-pattern", PURE),
     Rule {
         name: "tidegate-score",
         workspace: &["tidegate-model", "tidegate-pattern"],
         never: PURE,
     },
-    Rule {
-        name: "tidegate-kafka-codec",
-        workspace: &[],
-        never: PURE,
-    },
+    leaf("tidegate-kafka-codec", PURE),
     Rule {
         name: "tidegate-kafka-rewrite",
         workspace: &["tidegate-kafka-codec", "tidegate-policy"],
@@ -143,21 +112,13 @@ pub(super) const RULES: &[Rule] = &[
         workspace: &["tidegate-sealing"],
         never: PURE,
     },
-    Rule {
-        name: "tidegate-quota",
-        workspace: &[],
-        never: PURE,
-    },
+    leaf("tidegate-quota", PURE),
     Rule {
         name: "tidegate-webhook",
         workspace: &["tidegate-sealing"],
         never: PURE,
     },
-    Rule {
-        name: "tidegate-sealing",
-        workspace: &[],
-        never: PURE,
-    },
+    leaf("tidegate-sealing", PURE),
     Rule {
         name: "tidegate-check",
         workspace: &[
@@ -197,11 +158,7 @@ pub(super) const RULES: &[Rule] = &[
         workspace: &["tidegate-secret"],
         never: &["tonic"],
     },
-    Rule {
-        name: "tidegate-tracer",
-        workspace: &[],
-        never: &["tonic"],
-    },
+    leaf("tidegate-tracer", &["tonic"]),
     Rule {
         name: "tidegate-otlp",
         workspace: &[
@@ -251,11 +208,7 @@ pub(super) const RULES: &[Rule] = &[
         workspace: &["tidegate-model", "tidegate-state"],
         never: &["openraft", "rocksdb", "tokio"],
     },
-    Rule {
-        name: "tidegate-control-oidc",
-        workspace: &[],
-        never: &["openraft", "rocksdb"],
-    },
+    leaf("tidegate-control-oidc", &["openraft", "rocksdb"]),
     Rule {
         name: "tidegate-control-auth",
         workspace: &[
@@ -567,11 +520,7 @@ pub(super) const RULES: &[Rule] = &[
         ],
         never: &["openraft", "rocksdb"],
     },
-    Rule {
-        name: "tidegate-testkit",
-        workspace: &[],
-        never: &[],
-    },
+    leaf("tidegate-testkit", &[]),
     Rule {
         name: "tidegate-benches",
         workspace: &[
@@ -612,9 +561,5 @@ pub(super) const RULES: &[Rule] = &[
         ],
         never: &["openraft", "rocksdb"],
     },
-    Rule {
-        name: "xtask",
-        workspace: &[],
-        never: &[],
-    },
+    leaf("xtask", &[]),
 ];
