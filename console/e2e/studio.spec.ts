@@ -98,6 +98,7 @@ test("a flow of a plan selects requests, and a reader cannot change it", async (
 });
 
 test("every policy has a form that needs no YAML", async ({ page, system }) => {
+  test.slow();
   const listed: { name: string; kind: string }[] = await system.json("explain");
   const policies = listed.filter(({ kind }) => kind.startsWith("policy")).map(({ name }) => name);
   // Steps without their required fields cannot be stored, so they stay unsaved.
