@@ -74,13 +74,13 @@ test("changes arrive live, and a stale edit opens the conflict dialog", async ({
   await expect(page.getByRole("region", { name: "Unsaved changes" })).toBeHidden();
 });
 
-test("unsaved edits survive the end of the session and a reload", async ({ page, system }) => {
+test("unsaved edits survive session expiry and a reload", async ({ page, system }) => {
   await system.apply([system.api("shell-session")]);
   await system.user("shell-bob", "--api shell-session --role OWNER");
   await openAs(page, system.url("apis/shell-session"), "shell-bob");
   await description(page).fill("unsaved");
   await system.run("user disable shell-bob");
-  await expect(page.getByRole("dialog", { name: "Your session has ended" })).toBeVisible();
+  await expect(page.getByRole("dialog", { name: "Session expired" })).toBeVisible();
   await system.run("user enable shell-bob");
   await submitLogin(page, "shell-bob");
   await expect(page.getByRole("dialog")).toBeHidden();

@@ -19,7 +19,7 @@ export function SessionGate({ children }: { children: ReactNode }): ReactNode {
           opened={Boolean(isExpired)}
           onClose={() => {}}
           withCloseButton={false}
-          title="Your session has ended"
+          title="Session expired"
           size="sm"
           zIndex={500}
         >
