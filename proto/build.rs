@@ -20,6 +20,7 @@ const FILES: &[&str] = &[
     "tidegate/admin/v1/quota.proto",
     "tidegate/admin/v1/resource.proto",
     "tidegate/admin/v1/review.proto",
+    "tidegate/admin/v1/score.proto",
     "tidegate/admin/v1/subscription.proto",
     "tidegate/admin/v1/token.proto",
     "tidegate/admin/v1/user.proto",

@@ -3,6 +3,7 @@
 use tidegate_consensus::{ProposeError, ReadError as ReadIndexError};
 use tidegate_control_access::AccessError;
 use tidegate_control_auth::{AuthError, PasswordError, RandomError, keys::KeyError};
+use tidegate_control_score::Job;
 use tidegate_model::{ErrorKind, Violation};
 use tidegate_sealing::SealError;
 use tidegate_state::{ReadError, code};
@@ -53,6 +54,9 @@ pub(crate) enum AdminError {
     Exists { key: &'static str, message: String },
     #[error("{} was modified concurrently", .0.resource)]
     Conflict(Box<EditConflict>),
+    /// The call needs the scores of these APIs first. It reaches a client when they take too long.
+    #[error("the API is still being scored; try again")]
+    Unscored(Vec<Job>),
     #[error("too many concurrent writes to the same resources; try again")]
     Contention,
     #[error("revision {0} is no longer available; list again and resume from there")]
@@ -198,7 +202,9 @@ impl AdminError {
             Self::Conflict(_) | Self::Contention => ErrorKind::Conflict,
             Self::RevisionGone(_) => ErrorKind::OutOfRange,
             Self::Exhausted(_) | Self::DiskFull(_) => ErrorKind::ResourceExhausted,
-            Self::NoLeader | Self::Shutdown | Self::Unreachable { .. } => ErrorKind::Unavailable,
+            Self::NoLeader | Self::Shutdown | Self::Unreachable { .. } | Self::Unscored(_) => {
+                ErrorKind::Unavailable
+            }
             Self::Deadline => ErrorKind::DeadlineExceeded,
             Self::Read(_) | Self::Random(_) | Self::Sign(_) | Self::Key(_) | Self::Internal(_) => {
                 ErrorKind::Internal
@@ -216,6 +222,7 @@ impl AdminError {
             | Self::Exists { key, .. }
             | Self::Unreachable { key, .. } => key,
             Self::Conflict(_) => "ETAG_CONFLICT",
+            Self::Unscored(_) => "SCORE_PENDING",
             Self::Contention => "CONTENTION",
             Self::RevisionGone(_) => "REVISION_GONE",
             Self::Exhausted(_) => "EXHAUSTED",

@@ -19,7 +19,7 @@ use tidegate_proto::admin::v1::{
     environment_service_server::EnvironmentServiceServer, login_service_server::LoginServiceServer,
     member_service_server::MemberServiceServer, notifier_service_server::NotifierServiceServer,
     quota_service_server::QuotaServiceServer, resource_service_server::ResourceServiceServer,
-    review_service_server::ReviewServiceServer,
+    review_service_server::ReviewServiceServer, score_service_server::ScoreServiceServer,
     subscription_service_server::SubscriptionServiceServer,
     token_service_server::TokenServiceServer, user_service_server::UserServiceServer,
     watch_service_server::WatchServiceServer, webhook_service_server::WebhookServiceServer,
@@ -46,6 +46,7 @@ use crate::{
     quotas::QuotaService,
     resource::ResourceService,
     reviews::ReviewService,
+    scores::ScoreService,
     store::Store,
     subscriptions::SubscriptionService,
     tokens::TokenService,
@@ -88,7 +89,7 @@ impl fmt::Debug for AdminParts {
 }
 
 /// Returns all services, to be mounted behind [`tidegate_control_auth::AuthLayer`]. Response
-/// streams run as tasks of `calls`, and the leases of webhooks as one of `tasks`.
+/// streams run as tasks of `calls`, and the leases of webhooks and scoring as those of `tasks`.
 pub fn routes(parts: AdminParts, calls: &Tasks, tasks: &Tasks) -> Routes {
     let store = Store::new(parts.consensus, parts.tracer, parts.audit);
     let mint = SecretDeriver::new(Arc::clone(&parts.cluster.key));
@@ -133,6 +134,7 @@ pub fn routes(parts: AdminParts, calls: &Tasks, tasks: &Tasks) -> Routes {
     let edges = EdgeService::new(store.clone(), edges());
     let quotas = QuotaService::new(store.clone(), parts.quotas);
     let watch = WatchService::new(store.clone(), calls.clone());
+    let scores = ScoreService::new(store.clone(), tasks.clone());
 
     access_routes(store, parts.login_rate_limit, parts.oidc)
         .add_service(apis)
@@ -149,6 +151,9 @@ pub fn routes(parts: AdminParts, calls: &Tasks, tasks: &Tasks) -> Routes {
         .add_service(EdgeServiceServer::new(edges))
         .add_service(QuotaServiceServer::new(quotas))
         .add_service(WatchServiceServer::new(watch))
+        .add_service(
+            ScoreServiceServer::new(scores).max_decoding_message_size(API_MESSAGE_BYTES_MAX),
+        )
         .add_service(join::service(parts.join, parts.last_seen))
 }
 

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use bytes::Bytes;
 use tidegate_consensus::{Consensus, ProposeError};
 use tidegate_control_access::Principal;
+use tidegate_control_score::Scorer;
 use tidegate_state::{Op, Precondition, Reply, ResourceKind, StateReader, Txn, query};
 use tidegate_telemetry::clock::now_ms;
 use tidegate_tracer::Tracer;
@@ -13,7 +14,7 @@ use tokio::{sync::Semaphore, time::timeout_at};
 
 use super::{
     AdminError, Call, IdempotentRequest, audit::AuditSettings, deployment_spans::DeploymentSpans,
-    write_queue::KeyedLock, write_rules,
+    scores::retry_when_scored, write_queue::KeyedLock, write_rules,
 };
 
 /// Maximum attempts of a write whose preconditions keep failing. Each failure means that another
@@ -84,6 +85,7 @@ struct Shared {
     reads: Arc<Semaphore>,
     tracer: Option<Tracer>,
     audit: AuditSettings,
+    scorer: Scorer,
 }
 
 impl std::fmt::Debug for Store {
@@ -99,6 +101,7 @@ impl Store {
             reads: Arc::new(Semaphore::new(READS_MAX)),
             tracer,
             audit,
+            scorer: Scorer::default(),
         };
         Self {
             consensus,
@@ -118,6 +121,10 @@ impl Store {
 
     pub(crate) fn audit_settings(&self) -> AuditSettings {
         self.shared.audit
+    }
+
+    pub(crate) fn scorer(&self) -> &Scorer {
+        &self.shared.scorer
     }
 
     pub(crate) fn consensus(&self) -> &Consensus {
@@ -265,6 +272,7 @@ impl Store {
             + 'static,
     {
         let (caller, audit) = (call.clone(), self.shared.audit);
+        let scorer = self.scorer().clone();
         let prepare = Arc::new(move |state: &dyn StateReader, txn: &Txn| {
             let principal = caller.authorize(state)?;
             write_rules::complete(
@@ -272,6 +280,7 @@ impl Store {
                 (&caller, &principal),
                 txn,
                 audit,
+                &scorer,
                 prepare(state, &principal)?,
             )
         });
@@ -350,10 +359,8 @@ impl Store {
         F: Fn(&dyn StateReader, &Txn) -> Result<PreparedWrite, AdminError> + Send + Sync + 'static,
     {
         self.consensus.read_index(call.deadline.remaining()).await?;
-        match self
-            .read_in_time(call, prepare_attempt(call, base_txn, prepare))
-            .await?
-        {
+        let attempt = || self.read_in_time(call, prepare_attempt(call, base_txn, prepare));
+        match retry_when_scored(self.scorer(), call, attempt).await? {
             Preparation::Propose(write) if write.ops.is_empty() => {
                 Ok(AttemptOutcome::Done(Committed {
                     response: write.response,

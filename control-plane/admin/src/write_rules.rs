@@ -3,12 +3,13 @@
 use std::borrow::Cow;
 
 use tidegate_control_access::Principal;
+use tidegate_control_score::Scorer;
 use tidegate_state::{Op, StateReader, Txn};
 
 use crate::{
     AdminError, Call, PreparedWrite,
     audit::{self, AuditSettings},
-    authorization, notifiers, reviews,
+    authorization, notifiers, reviews, scores,
 };
 
 /// Authorises a prepared write, and adds what belongs in the same log entry: owners, audit records,
@@ -18,6 +19,7 @@ pub(crate) fn complete(
     (call, principal): (&Call, &Principal<'_>),
     txn: &Txn,
     settings: AuditSettings,
+    scorer: &Scorer,
     mut write: PreparedWrite,
 ) -> Result<PreparedWrite, AdminError> {
     authorization::check_operations(state, principal, &changes(&write.ops))?;
@@ -26,6 +28,7 @@ pub(crate) fn complete(
     let changes = changes(&write.ops);
     // Reviews that only follow a draft are neither audited nor reported.
     let followed = reviews::enforce(state, txn, &changes)?;
+    scores::enforce(state, scorer, &write)?;
     let records = audit::records_of(state, call, settings, &changes)?;
     notifiers::add_notifications(state, txn, &mut write.ops)?;
     write.preconditions.extend(followed.preconditions);
@@ -33,15 +36,17 @@ pub(crate) fn complete(
     Ok(write)
 }
 
-/// Fails where [`complete`] would for lack of a right or a review.
+/// Fails where [`complete`] would for lack of a right, a review or a sufficient score.
 pub(crate) fn check_dry_run(
     state: &dyn StateReader,
     principal: &Principal<'_>,
+    scorer: &Scorer,
     write: &PreparedWrite,
 ) -> Result<(), AdminError> {
     let changes = changes(&write.ops);
     authorization::check_operations(state, principal, &changes)?;
-    reviews::enforce(state, &Txn::default(), &changes).map(drop)
+    reviews::enforce(state, &Txn::default(), &changes)?;
+    scores::enforce(state, scorer, write)
 }
 
 /// Returns the operations without those that only empty an API before its deletion, as pruning does.

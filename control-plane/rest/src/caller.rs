@@ -8,7 +8,8 @@ use tidegate_model::ErrorKind;
 use tidegate_proto::admin::v1::{
     WhoAmIRequest, api_service_client::ApiServiceClient,
     application_service_client::ApplicationServiceClient, audit_service_client::AuditServiceClient,
-    member_service_client::MemberServiceClient, review_service_client::ReviewServiceClient,
+    member_service_client::MemberServiceClient, resource_service_client::ResourceServiceClient,
+    review_service_client::ReviewServiceClient, score_service_client::ScoreServiceClient,
     subscription_service_client::SubscriptionServiceClient,
     token_service_client::TokenServiceClient, webhook_service_client::WebhookServiceClient,
 };
@@ -119,6 +120,14 @@ impl Caller {
 
     pub(crate) fn reviews(&self) -> ReviewServiceClient<Client> {
         ReviewServiceClient::new(self.client.clone())
+    }
+
+    pub(crate) fn resources(&self) -> ResourceServiceClient<Client> {
+        ResourceServiceClient::new(self.client.clone()).max_decoding_message_size(MESSAGE_BYTES_MAX)
+    }
+
+    pub(crate) fn scores(&self) -> ScoreServiceClient<Client> {
+        ScoreServiceClient::new(self.client.clone()).max_decoding_message_size(MESSAGE_BYTES_MAX)
     }
 
     pub(crate) fn audit(&self) -> AuditServiceClient<Client> {

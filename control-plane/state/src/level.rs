@@ -54,6 +54,9 @@ pub const USERS: u32 = 5;
 /// Level that introduces the audit log.
 pub const AUDIT: u32 = 5;
 
+/// Level that introduces pages, and the rulesets and functions that score APIs.
+pub const SCORES: u32 = 5;
+
 /// Returns the level that introduced an operation or the fields that it uses.
 pub fn required(op: &Op) -> u32 {
     match op {

@@ -85,7 +85,7 @@ impl Finding {
     }
 
     /// Creates an error about a whole document.
-    pub(crate) fn error(code: &str, source: &str, message: impl Into<String>) -> Self {
+    pub fn error(code: &str, source: &str, message: impl Into<String>) -> Self {
         Self {
             code: code.to_owned(),
             path: Vec::new(),

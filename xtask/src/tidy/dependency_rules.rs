@@ -284,6 +284,17 @@ pub(super) const RULES: &[Rule] = &[
         never: &["openraft", "rocksdb"],
     },
     Rule {
+        name: "tidegate-control-score",
+        workspace: &[
+            "tidegate-control-access",
+            "tidegate-model",
+            "tidegate-proto",
+            "tidegate-score",
+            "tidegate-state",
+        ],
+        never: &["openraft", "rocksdb"],
+    },
+    Rule {
         name: "tidegate-control-admin",
         workspace: &[
             "tidegate-backup",
@@ -296,12 +307,14 @@ pub(super) const RULES: &[Rule] = &[
             "tidegate-control-oidc",
             "tidegate-control-peers",
             "tidegate-control-quota",
+            "tidegate-control-score",
             "tidegate-identity",
             "tidegate-jolt",
             "tidegate-model",
             "tidegate-policies",
             "tidegate-proto",
             "tidegate-sasl",
+            "tidegate-score",
             "tidegate-sealing",
             "tidegate-state",
             "tidegate-storage",

@@ -21,7 +21,7 @@ mod service;
 
 pub use self::domains::{InvalidDomains, RestrictedDomains};
 pub(super) use self::{
-    apply::DeployOutcome,
+    apply::{DeployOutcome, state_after},
     definition::{PlanStage, find_plan, plan_id, take_plans, text},
     deploy::{DebugDraft, DeploymentAnnotation},
     draft::to_bytes,

@@ -33,7 +33,8 @@ use super::{
 };
 use crate::{
     AdminError, Call, Committed, IdempotentRequest, Store, client_address, document_text,
-    environment, lookup, mint, subscriptions::propagate_remaining, write_rules,
+    environment, lookup, mint, scores::retry_when_scored, subscriptions::propagate_remaining,
+    write_rules,
 };
 
 /// Default timeout for watching a deployment.
@@ -77,23 +78,26 @@ impl ApiService {
         parsed: apply::ParsedApply,
         dry_run: bool,
     ) -> Result<Committed, AdminError> {
-        let prepare = move |state: &dyn StateReader, principal: &Principal<'_>| {
-            apply::prepare(state, principal, &parsed)
-        };
         if !dry_run {
+            let prepare = move |state: &dyn StateReader, principal: &Principal<'_>| {
+                apply::prepare(state, principal, &parsed)
+            };
             return self.store.write_as(call, idempotency, prepare).await;
         }
-        let read = self
-            .store
-            .read_as(call, move |state, principal, _revision| {
-                let write = prepare(state, principal)?;
-                write_rules::check_dry_run(state, principal, &write)?;
-                Ok(Committed {
-                    response: write.response,
-                    ..Committed::default()
+        let parsed = Arc::new(parsed);
+        let attempt = || {
+            let (parsed, scorer) = (Arc::clone(&parsed), self.store.scorer().clone());
+            self.store
+                .read_as(call, move |state, principal, _revision| {
+                    let write = apply::prepare(state, principal, &parsed)?;
+                    write_rules::check_dry_run(state, principal, &scorer, &write)?;
+                    Ok(Committed {
+                        response: write.response,
+                        ..Committed::default()
+                    })
                 })
-            });
-        read.await
+        };
+        retry_when_scored(self.store.scorer(), call, attempt).await
     }
 
     /// Reads the API that a write changed.

@@ -15,6 +15,7 @@ use crate::{
     apis::{plan_id, take_plans, text},
     lookup,
     notifiers::subscription_events,
+    pages,
     reviews::{Review, State},
 };
 
@@ -361,6 +362,10 @@ impl<'a> Entries<'a> {
                 return Ok(());
             }
             "review" => return self.review(environment, id, &decode(record)?),
+            "page" => AuditEntry {
+                api_id: pages::api_of(record)?,
+                ..entry(environment, kind, id, &record.name)
+            },
             "membership" => membership_entry(&decode(record)?),
             "environment" => entry(id, "environment-settings", id, id),
             _ => entry(environment, kind, id, &record.name),

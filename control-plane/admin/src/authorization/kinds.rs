@@ -3,6 +3,8 @@
 use tidegate_control_access::{AccessError, Principal, Target};
 use tidegate_model::access::Action;
 
+use crate::pages;
+
 /// Requires `action` on the resources of `kind` in an environment. Only administrators have any
 /// right to a kind that is not listed.
 pub(super) fn require(
@@ -16,6 +18,9 @@ pub(super) fn require(
         "dictionary" => (in_environment(), "DICTIONARY"),
         "shared-policy-group" => (in_environment(), "SHARED_POLICY_GROUP"),
         "notifier" => (in_environment(), "NOTIFICATION"),
+        "ruleset" | "ruleset-function" => (in_environment(), "QUALITY_RULE"),
+        // A page needs only the permission in its own API, where that is known.
+        "page" => (Target::AllApis(environment.to_owned()), pages::PERMISSION),
         // The flows of the organisation.
         "organization" => (Target::Organization, "POLICIES"),
         "environment" => (Target::Organization, "ENVIRONMENT"),
@@ -48,6 +53,8 @@ pub(crate) fn require_readable(
         "application" => Err(AccessError::Denied(format!(
             "application {name:?} exists, and you are not a member of it"
         ))),
+        // Its hooks check the permission in its API.
+        "page" => Ok(()),
         kind => require(principal, environment, kind, Action::Read),
     }
 }

@@ -74,11 +74,12 @@ without_subject! {
 
 subjects! {
     ApplyRequest CreateApplicationRequest DeleteNotifierRequest GetNotifierRequest GetQuotaRequest ListApisRequest
-    ListApplicationsRequest ListNotifiersRequest ListQuotasRequest ListRecentDeploymentsRequest ListSubscriptionsRequest ListTagsRequest
-    ResetQuotaRequest SearchApisRequest SearchApplicationsRequest WatchRequest
+    ListApplicationsRequest ListNotifiersRequest ListQuotasRequest ListRecentDeploymentsRequest ListScoresRequest
+    ListSubscriptionsRequest ListTagsRequest ResetQuotaRequest SearchApisRequest SearchApplicationsRequest TryRulesetRequest
+    WatchRequest
         => |_| Object::None;
     CompareApiRequest DebugApiRequest DeleteApiRequest DeployApiRequest ExportApiRequest GetApiRequest
-    GetReviewRequest ListDeploymentsRequest ListKafkaSessionsRequest PlanRequest PromoteApiRequest PutPlanRequest
+    GetReviewRequest GetScoreRequest ListDeploymentsRequest ListKafkaSessionsRequest PlanRequest PromoteApiRequest PutPlanRequest
     RestoreApiRequest ReviewRequest RollbackApiRequest SearchSubscriptionsRequest StartApiRequest StopApiRequest
         => |it| Object::Apis(vec![it.api.clone()]);
     WatchDeploymentRequest => |it| match it.asset_kind.as_str() {

@@ -3,15 +3,16 @@
 use tidegate_control_access::{
     AccessError, MEMBERSHIPS, Member, Membership, ROLES, Target, USERS, decode,
 };
+use tidegate_control_score::PAGES;
 use tidegate_model::access::{Action, Role};
 use tidegate_state::{
-    Collection as _, Documents, Op, TokenRecord, level,
+    Collection as _, DocumentRecord, Documents, Op, TokenRecord, level,
     op::{DeleteDocument, PutDocument},
     query,
 };
 
 use super::{kinds, operations::Check};
-use crate::{AdminError, reviews};
+use crate::{AdminError, pages, reviews};
 
 impl Check<'_> {
     pub(super) fn change_token(
@@ -72,6 +73,7 @@ impl Check<'_> {
                 }
                 _ => self.require(&Target::api(environment, id), "REVIEWS", Action::Update),
             },
+            "page" => self.change_page(environment, &op.record, action),
             kind => Ok(kinds::require(self.principal, environment, kind, action)?),
         }
     }
@@ -86,6 +88,11 @@ impl Check<'_> {
                     before.map(|before| decode(&before.value)).transpose()?;
                 Ok(self.principal.require_change(before.as_ref(), None)?)
             }
+            "page" => PAGES
+                .get(self.state, &op.environment, &op.id)?
+                .map_or(Ok(()), |page| {
+                    self.change_page(&op.environment, &page.value, Action::Delete)
+                }),
             kind => Ok(kinds::require(
                 self.principal,
                 &op.environment,
@@ -93,6 +100,19 @@ impl Check<'_> {
                 Action::Delete,
             )?),
         }
+    }
+
+    fn change_page(
+        &self,
+        environment: &str,
+        page: &DocumentRecord,
+        action: Action,
+    ) -> Result<(), AdminError> {
+        self.require(
+            &Target::api(environment, &pages::api_of(page)?),
+            pages::PERMISSION,
+            action,
+        )
     }
 
     fn change_member(&self, member: &Member, action: Action) -> Result<(), AdminError> {

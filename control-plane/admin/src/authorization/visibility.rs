@@ -4,14 +4,15 @@ use std::ops::Bound;
 
 use serde_json::Value;
 use tidegate_control_access::{AccessError, Principal, Target, Visible};
+use tidegate_control_score::PAGES;
 use tidegate_model::{access::Action, deployed_part::is_management_field};
 use tidegate_proto::admin::v1::Api;
 use tidegate_state::{
-    Event, Page, ReadError, ResourceKind, StateReader, SubscriptionRecord, query,
+    Collection as _, Event, Page, ReadError, ResourceKind, StateReader, SubscriptionRecord, query,
 };
 
 use super::kinds;
-use crate::{AdminError, apis::to_bytes, document_text};
+use crate::{AdminError, apis::to_bytes, document_text, pages};
 
 /// Fields of a definition that show how to call an API, and not how it is implemented.
 const INTERFACE_FIELDS: &[&str] = &[
@@ -169,6 +170,14 @@ pub(crate) fn sees_event(
 ) -> Result<bool, ReadError> {
     let environment = &event.environment;
     let reads = |target: Target, name| principal.may(&target, name, Action::Read);
+    if let Some(id) = event
+        .id
+        .strip_prefix("page/")
+        .filter(|_| kind == PAGES.kind && !principal.is_admin())
+        && let Some(page) = PAGES.get(state, environment, id)?
+    {
+        return pages::may_read(principal, environment, &pages::api_of(&page.value)?);
+    }
     match event.kind {
         _ if principal.is_admin() => Ok(true),
         ResourceKind::Api if event.deleted => Ok(earlier.apis.contains(&event.id)),

@@ -15,7 +15,7 @@ use tonic::{Request, Response, Status};
 use super::{create, promotion::Promotion};
 use crate::{
     AdminError, Call, IdempotentRequest, SecretDeriver, Store, apis::ApiService, environment,
-    reviews,
+    reviews, scores,
 };
 
 /// Serves `tidegate.admin.v1.EnvironmentService`.
@@ -45,6 +45,7 @@ impl environment_service_server::EnvironmentService for EnvironmentService {
         let created = Environment {
             id: id.clone(),
             requires_review: false,
+            minimum_score: 0,
         };
         let prepare = move |state: &dyn StateReader| create::prepare(state, &id, pepper.clone());
         self.store.write(&call, &idempotency, prepare).await?;
@@ -61,6 +62,7 @@ impl environment_service_server::EnvironmentService for EnvironmentService {
             let environments = ids.map(|id| {
                 Ok(Environment {
                     requires_review: reviews::is_required(state, &id)?,
+                    minimum_score: scores::minimum(state, &id)?,
                     id,
                 })
             });

@@ -4,7 +4,7 @@ use serde_json::Value;
 use tidegate_control_notify::outbox::{NOTIFIERS, read_notifier};
 use tidegate_model::{Violation, document::PlainKind, notifier::NOTIFIER};
 use tidegate_sealing::{SealingKey, is_sealed};
-use tidegate_state::{Applications, Collection as _, DocumentRecord, StateReader};
+use tidegate_state::{Applications, DocumentRecord, StateReader};
 use tidegate_webhook::{Credential, SigningSecret};
 
 use crate::{
@@ -58,15 +58,8 @@ impl PlainHooks for Notifiers {
         before: Option<&DocumentRecord>,
         record: &DocumentRecord,
     ) -> Result<(), AdminError> {
-        if before.is_none()
-            && NOTIFIERS
-                .names(state, environment, None, NOTIFIERS_MAX)?
-                .items
-                .len()
-                == NOTIFIERS_MAX
-        {
-            let message = format!("an environment has at most {NOTIFIERS_MAX} notifiers");
-            return Err(AdminError::precondition("LIMIT", message));
+        if before.is_none() {
+            resource::check_count(state, environment, NOTIFIERS, NOTIFIERS_MAX)?;
         }
         // A misspelt name would silently select nothing.
         let notifier = read_notifier(record)?;

@@ -25,5 +25,5 @@ pub(crate) use self::{
     read::{ResourceRef, find, list},
     registry::plain_kinds,
     service::ResourceService,
-    write::{check_level, create, delete, put, require_revision, update},
+    write::{check_count, check_level, create, delete, put, require_revision, update},
 };

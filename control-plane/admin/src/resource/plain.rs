@@ -2,6 +2,7 @@
 
 use bytes::Bytes;
 use serde_json::Value;
+use tidegate_control_access::Principal;
 use tidegate_model::{
     Violation,
     document::{PlainDocument, PlainKind, set_manager},
@@ -50,6 +51,30 @@ pub(crate) trait PlainHooks: Sync {
         Ok(())
     }
 
+    /// Checks a valid document against the state, and replaces its references with IDs. `before` is the stored one.
+    fn resolve(
+        &self,
+        _request: Request<'_>,
+        _before: Option<&Value>,
+        _canonical: &mut Value,
+    ) -> Result<(), AdminError> {
+        Ok(())
+    }
+
+    /// Returns the keys of the resources that a resolved document is deleted with.
+    fn owners(&self, _environment: &str, _canonical: &Value) -> Vec<Bytes> {
+        Vec::new()
+    }
+
+    /// Returns a stored document as a caller gets it; `None` if the caller may not read it.
+    fn view(
+        &self,
+        _viewer: Viewer<'_>,
+        record: &DocumentRecord,
+    ) -> Result<Option<String>, AdminError> {
+        Ok(Some(String::from_utf8_lossy(&record.document).into_owned()))
+    }
+
     /// See [`Kind::on_put`].
     fn on_put(
         &self,
@@ -72,6 +97,15 @@ pub(crate) trait PlainHooks: Sync {
     ) -> Result<(), AdminError> {
         Ok(())
     }
+}
+
+/// Who reads a document, and how.
+#[derive(Clone, Copy)]
+pub(crate) struct Viewer<'a> {
+    pub state: &'a dyn StateReader,
+    pub principal: &'a Principal<'a>,
+    pub environment: &'a str,
+    pub is_list: bool,
 }
 
 /// A plain kind, as the generic functions take it.
@@ -208,9 +242,14 @@ impl Declarative for Plain {
             .unwrap_or_else(|| mint::resource_id(self.name(), seed));
         let mut canonical = document.canonical.clone();
         self.0.seal(request.key, &id, &mut canonical)?;
+        self.0.resolve(request, before, &mut canonical)?;
         set_manager(&mut canonical, before, request.managed_by)?;
+        let record = self.record(&id, name.as_ref().unwrap_or(&document.name), &mut canonical)?;
         Ok(Prepared {
-            record: self.record(&id, name.as_ref().unwrap_or(&document.name), &mut canonical)?,
+            record: DocumentRecord {
+                owners: self.0.owners(request.environment, &canonical),
+                ..record
+            },
             canonical: Some(canonical),
             definition: (),
             notices: Vec::new(),

@@ -9,6 +9,9 @@ const PLAIN_KINDS: &[&dyn PlainHooks] = &[
     &crate::users::Roles,
     &crate::users::Groups,
     &crate::notifiers::Notifiers,
+    &crate::scores::Functions,
+    &crate::scores::Rulesets,
+    &crate::pages::Pages,
     #[cfg(test)]
     &super::test_kind::Notebooks,
     #[cfg(test)]

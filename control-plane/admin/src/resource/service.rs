@@ -2,14 +2,19 @@
 
 use prost::Message as _;
 use serde_json::Value;
+use tidegate_control_access::Principal;
 use tidegate_proto::admin::v1::{
     self as proto, DeleteResourceRequest, DeleteResourceResponse, GetResourceRequest,
     ListResourcesRequest, ListResourcesResponse, resource_service_server,
 };
-use tidegate_state::{DocumentRecord, StateReader};
+use tidegate_state::{DocumentRecord, Resource, StateReader};
 use tonic::{Request, Response, Status};
 
-use super::{Kind as _, ResourceRef, plain::Plain, plain_kinds};
+use super::{
+    Kind as _, ResourceRef,
+    plain::{Plain, Viewer},
+    plain_kinds,
+};
 use crate::{
     AdminError, Call, IdempotentRequest, Page, PreparedWrite, Store, environment, lookup::existing,
 };
@@ -26,11 +31,14 @@ impl resource_service_server::ResourceService for ResourceService {
     ) -> Result<Response<proto::Resource>, Status> {
         let (call, body) = (Call::of(&request)?, request.into_inner());
         let named = resource_ref(&body.environment, &body.kind, &body.resource)?;
-        let work = move |state: &dyn StateReader| match find_implicit(state, &named)? {
-            Some(found) => Ok(found),
-            None => Ok(render(named.kind, &named.find(state)?.value)),
-        };
-        Ok(Response::new(self.0.read(&call, work).await?))
+        let read = self.0.read_as(
+            &call,
+            move |state, principal, _revision| match find_implicit(state, &named)? {
+                Some(found) => Ok(found),
+                None => Ok(find_readable(state, principal, &named)?.1),
+            },
+        );
+        Ok(Response::new(read.await?))
     }
 
     async fn list_resources(
@@ -44,22 +52,30 @@ impl resource_service_server::ResourceService for ResourceService {
             &body.page_token,
             &[kind.name(), &environment],
         )?;
-        let work = move |state: &dyn StateReader, revision| {
+        let work = move |state: &dyn StateReader, principal: &Principal<'_>, revision| {
             let found = super::list(state, &environment, kind, &page)?;
             let implicit = kind
                 .0
                 .implicit(state)?
                 .into_iter()
                 .filter(|_| page.after.is_none());
-            let stored = found.items.iter().map(|stored| render(kind, &stored.value));
-            let resources = implicit.map(render_implicit).chain(stored).collect();
+            let mut resources = Vec::from_iter(implicit.map(render_implicit));
+            let viewer = Viewer {
+                state,
+                principal,
+                environment: &environment,
+                is_list: true,
+            };
+            for stored in &found.items {
+                resources.extend(render(viewer, kind, stored)?);
+            }
             Ok(ListResourcesResponse {
                 resources,
                 next_page_token: page.next(found.next.as_deref()),
                 revision,
             })
         };
-        Ok(Response::new(self.0.read_with_revision(&call, work).await?))
+        Ok(Response::new(self.0.read_as(&call, work).await?))
     }
 
     async fn delete_resource(
@@ -74,7 +90,7 @@ impl resource_service_server::ResourceService for ResourceService {
             &body.encode_to_vec(),
         )?;
         let named = resource_ref(&body.environment, &body.kind, &body.resource)?;
-        let prepare = move |state: &dyn StateReader| {
+        let prepare = move |state: &dyn StateReader, principal: &Principal<'_>| {
             if let Some(found) = find_implicit(state, &named)? {
                 let message = format!("the {} {} cannot be deleted", named.kind.name(), found.name);
                 return Err(AdminError::precondition("NOT_DELETABLE", message));
@@ -85,11 +101,11 @@ impl resource_service_server::ResourceService for ResourceService {
                 &mut write,
                 &named.environment,
                 named.kind,
-                &named.find(state)?,
+                &find_readable(state, principal, &named)?.0,
             )?;
             Ok(write)
         };
-        self.0.write(&call, &idempotency, prepare).await?;
+        self.0.write_as(&call, &idempotency, prepare).await?;
         Ok(Response::new(DeleteResourceResponse {}))
     }
 }
@@ -143,13 +159,42 @@ fn find_implicit(
     Ok(found.pop())
 }
 
-fn render(kind: Plain, record: &DocumentRecord) -> proto::Resource {
-    proto::Resource {
-        id: record.id.clone(),
-        name: record.name.clone(),
-        document: String::from_utf8_lossy(&record.document).into_owned(),
-        etag: kind.etag(record),
+/// Returns a stored resource and its message. One that the caller may not read is not found.
+fn find_readable(
+    state: &dyn StateReader,
+    principal: &Principal<'_>,
+    named: &ResourceRef<Plain>,
+) -> Result<(Resource<DocumentRecord>, proto::Resource), AdminError> {
+    let viewer = Viewer {
+        state,
+        principal,
+        environment: &named.environment,
+        is_list: false,
+    };
+    let stored = named.find(state)?;
+    match render(viewer, named.kind, &stored)? {
+        Some(rendered) => Ok((stored, rendered)),
+        None => Err(AdminError::not_found(named.kind.name(), &named.name)),
     }
+}
+
+fn render(
+    viewer: Viewer<'_>,
+    kind: Plain,
+    stored: &Resource<DocumentRecord>,
+) -> Result<Option<proto::Resource>, AdminError> {
+    let record = &stored.value;
+    Ok(kind
+        .0
+        .view(viewer, record)?
+        .map(|document| proto::Resource {
+            id: record.id.clone(),
+            name: record.name.clone(),
+            document,
+            etag: kind.etag(record),
+            created_ms: stored.created_ms,
+            updated_ms: stored.updated_ms,
+        }))
 }
 
 fn render_implicit((id, document): (String, Value)) -> proto::Resource {
@@ -158,6 +203,6 @@ fn render_implicit((id, document): (String, Value)) -> proto::Resource {
         id,
         name,
         document: document.to_string(),
-        etag: String::new(),
+        ..proto::Resource::default()
     }
 }

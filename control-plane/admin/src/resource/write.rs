@@ -1,6 +1,8 @@
 //! Prepares the writes that create, replace and delete the resources of a kind.
 
-use tidegate_state::{Collection as _, NamedRecord as _, Resource, StateReader, level, query};
+use tidegate_state::{
+    Collection as _, Documents, NamedRecord as _, Resource, StateReader, level, query,
+};
 
 use super::{Kind, Record, ResourceRef};
 use crate::{AdminError, PreparedWrite, lookup};
@@ -66,6 +68,25 @@ pub(crate) fn put<K: Kind>(
     write.ops.push(op);
     let before = stored.map(|stored| &stored.value);
     kind.on_put(state, write, environment, before, record)
+}
+
+/// Fails if an environment has no room for another resource of a kind.
+pub(crate) fn check_count(
+    state: &dyn StateReader,
+    environment: &str,
+    collection: Documents<'_>,
+    limit: usize,
+) -> Result<(), AdminError> {
+    if collection
+        .names(state, environment, None, limit)?
+        .items
+        .len()
+        < limit
+    {
+        return Ok(());
+    }
+    let message = format!("an environment has at most {limit} {}s", collection.kind);
+    Err(AdminError::precondition("LIMIT", message))
 }
 
 /// Adds the deletion of a resource to a write.

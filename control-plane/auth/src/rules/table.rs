@@ -171,6 +171,15 @@ pub(super) const RULES: &[(&str, &[Method])] = &[
         ],
     ),
     (
+        "tidegate.admin.v1.ScoreService",
+        &[
+            ("GetScore", Read, Api("GATEWAY_DEFINITION", R)),
+            ("ListScores", Read, PerResource),
+            // It runs the caller's code.
+            ("TryRuleset", Write, Environment("QUALITY_RULE", U)),
+        ],
+    ),
+    (
         "tidegate.admin.v1.SubscriptionService",
         &[
             ("CreateSubscription", Write, Subscription(C)),

@@ -290,21 +290,38 @@ pub(super) async fn apply(
     document: &Value,
     request: ApplyRequest,
 ) -> Result<Api, Problem> {
+    apply_with(caller, vec![document.to_string()], request).await
+}
+
+/// Applies an API document and the documents that follow it.
+pub(super) async fn apply_with(
+    caller: &Caller,
+    documents: Vec<String>,
+    request: ApplyRequest,
+) -> Result<Api, Problem> {
+    Api::of(find(caller, &apply_documents(caller, documents, request).await?).await?)
+}
+
+/// Applies documents of any kind, and returns the ID of the first.
+pub(super) async fn apply_documents(
+    caller: &Caller,
+    documents: Vec<String>,
+    request: ApplyRequest,
+) -> Result<String, Problem> {
+    let source = |text: String| SourceDocument {
+        name: SOURCE.to_owned(),
+        content: text.into(),
+    };
     let request = ApplyRequest {
         environment: caller.environment.clone(),
-        documents: vec![SourceDocument {
-            name: SOURCE.to_owned(),
-            content: document.to_string().into_bytes().into(),
-        }],
+        documents: documents.into_iter().map(source).collect(),
         if_match: caller.if_match.clone(),
         idempotency_key: caller.idempotency_key.clone(),
         ..request
     };
     let applied = caller.apis().apply(request).await?.into_inner();
-    let applied = applied.results.first();
-    let id = applied.map(|result| result.id.as_str());
-    let id = id.ok_or_else(|| internal(&"a document was applied without a result"))?;
-    Api::of(find(caller, id).await?)
+    let id = applied.results.into_iter().next().map(|result| result.id);
+    id.ok_or_else(|| internal(&"a document was applied without a result"))
 }
 
 #[derive(Debug, Deserialize, JsonSchema)]

@@ -4,21 +4,21 @@ use http::Method;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
-use tidegate_model::{OPENAPI_BYTES_MAX, OpenapiImport, import_openapi};
+use tidegate_model::{OPENAPI_BYTES_MAX, OpenapiImport, import_openapi, page};
 use tidegate_proto::admin::v1::{ApplyRequest, Spelling};
 use tidegate_wire::{problem::Problem, status::violations_status};
 use tokio::sync::Semaphore;
 
 use super::{
     OfApi, Operations,
-    apis::{Api, ExportPart, apply, create_request, exclude_part, exported},
+    apis::{Api, ExportPart, apply, apply_with, create_request, exclude_part, exported},
 };
 use crate::{
     caller::Caller,
     definition::{Fields, api_example, is_user_field, plan_example, text},
     input::{Input, Nothing, RequestPart, invalid_field, parse_document},
     operation::Operation,
-    response::{Created, Found, internal},
+    response::{Created, Entity, Found, internal},
 };
 
 pub(super) fn operations() -> Operations {
@@ -82,6 +82,27 @@ struct DescribedApi {
     /// Adds a flow that checks requests and responses against the document.
     #[serde(default, rename = "withOASValidationPolicy")]
     with_validation: bool,
+    /// Keeps the document as a page of the API, if it has at most 4 MiB.
+    #[serde(default, rename = "withDocumentation")]
+    with_documentation: bool,
+}
+
+/// An API that was created from an OpenAPI document.
+#[derive(Debug, Serialize, JsonSchema)]
+struct ImportedApi {
+    #[serde(flatten)]
+    api: Api,
+    /// Why the document is not kept as a page, although that was requested.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    notice: Option<String>,
+}
+
+impl Entity for ImportedApi {
+    const HAS_ETAG: bool = true;
+
+    fn etag(&self) -> Option<&str> {
+        self.api.etag()
+    }
 }
 
 impl RequestPart for DescribedApi {
@@ -95,10 +116,11 @@ static IMPORTS: Semaphore = Semaphore::const_new(2);
 async fn import_from_openapi(
     caller: Caller,
     input: Input<Nothing, Nothing, DescribedApi>,
-) -> Result<Created<Api>, Problem> {
+) -> Result<Created<ImportedApi>, Problem> {
     let DescribedApi {
         payload,
         with_validation,
+        with_documentation,
     } = input.body;
     let import = OpenapiImport {
         with_flows: true,
@@ -109,14 +131,35 @@ async fn import_from_openapi(
     // Documents can be large, so parse them off the runtime's worker threads.
     let read = tokio::task::spawn_blocking(move || {
         let _permit = permit;
-        import_openapi("payload", payload.as_bytes(), &import)
+        let definition = import_openapi("payload", payload.as_bytes(), &import)?;
+        let page = with_documentation.then(|| page::documentation(&definition, payload.as_bytes()));
+        Ok::<_, Vec<_>>((definition, page))
     });
-    let definition = read.await.map_err(|error| internal(&error))?;
-    let definition =
-        definition.map_err(|violations| Problem::of(&violations_status(&violations)))?;
-    Ok(Created(
-        apply(&caller, &definition, create_request()).await?,
-    ))
+    let read = read.await.map_err(|error| internal(&error))?;
+    let (definition, page) =
+        read.map_err(|violations| Problem::of(&violations_status(&violations)))?;
+    let notice = match page {
+        Some(Ok(page)) => {
+            let documents = vec![definition.to_string(), page.to_string()];
+            match apply_with(&caller, documents, create_request()).await {
+                // The request must go on working during an upgrade from a release without pages.
+                Err(problem) if problem.technical_code == "FEATURE_LEVEL" => {
+                    Some(page::not_kept(&problem.message))
+                }
+                applied => {
+                    return Ok(Created(ImportedApi {
+                        api: applied?,
+                        notice: None,
+                    }));
+                }
+            }
+        }
+        page => page.and_then(Result::err),
+    };
+    Ok(Created(ImportedApi {
+        api: apply(&caller, &definition, create_request()).await?,
+        notice: notice.map(|notice| notice.message),
+    }))
 }
 
 /// How a copy differs from its original.

@@ -9,6 +9,8 @@ mod keys;
 mod members;
 mod plans;
 mod reviews;
+mod rulesets;
+mod scores;
 mod subscriptions;
 mod verify;
 mod webhooks;
@@ -36,6 +38,8 @@ pub(crate) fn all()
         ("Applications", applications::operations()?),
         ("Members", members::operations()?),
         ("Reviews", reviews::operations()?),
+        ("Scores", scores::operations()?),
+        ("Rulesets", rulesets::operations()?),
         ("Audit log", audits::operations()?),
     ])
 }

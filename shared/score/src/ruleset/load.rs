@@ -61,6 +61,16 @@ impl Ruleset {
         .load(name, text, false)
     }
 
+    /// Returns whether it extends a built-in ruleset such as `spectral:oas`, directly or not.
+    pub fn extends(&self, builtin: &str) -> bool {
+        self.builtins.iter().any(|name| name == builtin)
+    }
+
+    /// Returns whether it, or one of its rules, names a format such as `oas3`.
+    pub fn has_format(&self, format: &str) -> bool {
+        Formats::named(format).is_some_and(|format| !self.formats.intersection(format).is_empty())
+    }
+
     pub(super) fn empty(name: &str) -> Self {
         Self {
             name: name.to_owned(),
@@ -69,6 +79,7 @@ impl Ruleset {
             duplicate_keys: Some(Severity::Error),
             non_string_keys: Some(Severity::Error),
             overrides: Vec::new(),
+            builtins: Vec::new(),
         }
     }
 
@@ -76,6 +87,7 @@ impl Ruleset {
     pub(super) fn extend(&mut self, extended: Self) {
         self.formats = self.formats.union(extended.formats);
         self.rules.extend(extended.rules);
+        self.builtins.extend(extended.builtins);
     }
 }
 
@@ -192,7 +204,9 @@ impl Loader<'_> {
             return Err(entry.error(format!("at most {RULESETS_MAX} rulesets may be extended")));
         }
         if let Some(text) = builtin::ruleset(target) {
-            return self.load(target, text, true).map(Some);
+            let mut builtin = self.load(target, text, true)?;
+            builtin.builtins.push(target.to_owned());
+            return Ok(Some(builtin));
         } else if [".js", ".mjs", ".cjs", ".ts"]
             .iter()
             .any(|ending| target.ends_with(ending))

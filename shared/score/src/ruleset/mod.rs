@@ -23,4 +23,6 @@ pub struct Ruleset {
     pub(crate) duplicate_keys: Option<Severity>,
     pub(crate) non_string_keys: Option<Severity>,
     overrides: Vec<overrides::Override>,
+    /// The names of the built-in rulesets that it extends, directly or not.
+    builtins: Vec<String>,
 }

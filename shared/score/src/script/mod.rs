@@ -4,4 +4,5 @@ mod convert;
 mod host;
 mod sandbox;
 
+pub use sandbox::check_function;
 pub(crate) use sandbox::{Sandbox, Script};

@@ -11,7 +11,13 @@ use super::{
     convert::{self, Converter},
     host::host,
 };
-use crate::{budget, document::Inventory, functions::Call, ruleset::Rule, value::Value};
+use crate::{
+    NoFiles, budget,
+    document::{Document, Inventory},
+    functions::Call,
+    ruleset::Rule,
+    value::Value,
+};
 
 /// The maximum size of a function's source.
 const FUNCTION_BYTES_MAX: usize = 256 << 10;
@@ -20,6 +26,10 @@ const MEMORY_BYTES_MAX: usize = 64 << 20;
 const MEMORY_PER_BYTE: usize = 16;
 const STACK_BYTES_MAX: usize = 1 << 20;
 const ERROR_BYTES_MAX: usize = 500;
+/// What a stack trace calls a CommonJS module.
+const EVAL_NAME: &str = "eval_script";
+/// The processor time of [`check_function`].
+const LOAD_TIME: Duration = Duration::from_secs(1);
 
 #[derive(Debug)]
 pub(crate) struct Script {
@@ -39,6 +49,26 @@ impl Script {
             source: source.trim_start_matches('\u{feff}').to_owned(),
         })
     }
+
+    fn describe<'js>(&self, ctx: &Ctx<'js>, error: CaughtError<'js>) -> String {
+        describe(ctx, error).replace(EVAL_NAME, &self.name)
+    }
+}
+
+/// Loads the source of a custom function, without calling it. `name` is that of its file, without `.js`.
+///
+/// # Errors
+/// Why every rule that calls it would fail, such as a syntax error with its line.
+pub fn check_function(name: &str, source: &str) -> Result<(), String> {
+    let script = Script::new(name, source)?;
+    let inventory = Arc::new(Inventory::new(Document::parse("", "{}"), &NoFiles));
+    let mut engine = Engine::start(&inventory, &Value::from(&serde_json::json!({})), LOAD_TIME)?;
+    engine.context.clone().with(|ctx| {
+        let loaded = engine.function(&ctx, &script).catch(&ctx);
+        loaded
+            .map(drop)
+            .map_err(|error| script.describe(&ctx, error))
+    })
 }
 
 /// The fields are dropped in this order: values before their engine.
@@ -115,7 +145,7 @@ impl<'a> Sandbox<'a> {
             };
             run()
                 .catch(&ctx)
-                .map_err(|error| format!("{}: {}", script.name, describe(&ctx, error)))
+                .map_err(|error| format!("{}: {}", script.name, script.describe(&ctx, error)))
         });
         // An interrupted function has failed with a less useful message.
         call.budget.check();
@@ -230,7 +260,7 @@ fn describe<'js>(ctx: &Ctx<'js>, error: CaughtError<'js>) -> String {
             let stack = exception.stack().unwrap_or_default();
             let place = stack
                 .lines()
-                .find(|line| line.contains(".js:"))
+                .find(|line| line.contains(".js:") || line.contains(EVAL_NAME))
                 .unwrap_or_default()
                 .trim();
             format!("{} {place}", text(exception.into_value()))

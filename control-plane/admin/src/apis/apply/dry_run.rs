@@ -10,7 +10,7 @@ use crate::{AdminError, PreparedWrite};
 const DRY_RUN_INDEX: u64 = u64::MAX;
 
 /// Returns the state as it would be after a prepared write.
-pub(super) fn after<'a>(
+pub(crate) fn after<'a>(
     state: &'a dyn StateReader,
     write: &PreparedWrite,
 ) -> Result<Overlay<&'a dyn StateReader>, AdminError> {

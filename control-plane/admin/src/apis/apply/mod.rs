@@ -15,7 +15,7 @@ mod resources;
 mod response;
 mod subscription_documents;
 
-pub(crate) use self::batch::DeployOutcome;
+pub(crate) use self::{batch::DeployOutcome, dry_run::after as state_after};
 pub(super) use self::{
     batch::prepare,
     request::{ParsedApply, parse},

@@ -6,7 +6,7 @@ use tidegate_model::{
     Violation,
     document::{Manifest, PlainDocument, SourceDocument},
 };
-use tidegate_proto::admin::v1::apply_result::Outcome;
+use tidegate_proto::admin::v1::{ApplyMode, apply_result::Outcome};
 use tidegate_state::{Overlay, StateReader};
 
 use super::{batch::Batch, dry_run, request::ParsedApply};
@@ -139,6 +139,15 @@ impl Batch<'_> {
                         .any(|(id, _)| *id == result.id)
                 {
                     result.set_outcome(Outcome::Updated);
+                }
+                if let Ok(Applied { result, .. }) = &applied
+                    && self.parsed.mode == ApplyMode::Create
+                    && result.outcome() != Outcome::Created
+                {
+                    return Err(AdminError::Exists {
+                        key: "NAME_TAKEN",
+                        message: format!("{} {:?} already exists", kind.name(), result.name),
+                    });
                 }
                 if self
                     .record(next.index, &next.source, kind, applied)?

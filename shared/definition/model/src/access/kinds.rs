@@ -42,8 +42,9 @@ pub const ENVIRONMENT: PlainKind = PlainKind {
     name: "environment",
     manifest_kind: "Environment",
     validate: |spec| {
-        validate(spec, &["description", "review"], |at| {
+        validate(spec, &["description", "review", "minimumScore"], |at| {
             at.flag("review", false);
+            read_minimum_score(at);
         })
     },
 };
@@ -52,6 +53,19 @@ pub const ENVIRONMENT: PlainKind = PlainKind {
 #[must_use]
 pub fn requires_review(environment: &Value) -> bool {
     JsonCursor::root(environment, &ViolationCollector::default()).flag("review", false)
+}
+
+/// Returns the score in percent that an API needs to be deployed in an environment; 0 for none.
+#[must_use]
+pub fn minimum_score(environment: &Value) -> u32 {
+    read_minimum_score(&JsonCursor::root(
+        environment,
+        &ViolationCollector::default(),
+    ))
+}
+
+fn read_minimum_score(at: &JsonCursor<'_>) -> u32 {
+    at.unsigned("minimumScore", 0..=100, 0)
 }
 
 /// Returns the role that a group gets in an API whose definition lists it, in upper case.

@@ -7,12 +7,16 @@ use super::{
     source::{self, SourceOptions},
     types::SourceDocument,
 };
-use crate::violation::Violation;
+use crate::{
+    page::{PAGE, PAGE_SOURCE_BYTES_MAX},
+    violation::Violation,
+};
 
 /// Returns the violation for a recognised but unsupported document.
 #[must_use]
 pub fn unsupported(kind: &str, name: &str) -> Violation {
-    let expected = "Api, Application, SharedPolicyGroup, Dictionary, Organization or Notifier: other kinds are not supported yet";
+    let expected = "Api, Application, SharedPolicyGroup, Dictionary, Organization, Notifier, Page, Ruleset, \
+                    RulesetFunction, Environment, Group or Role: other kinds are not supported yet";
     Violation::new("kind", format!("{kind} {name:?}"), expected)
 }
 
@@ -53,15 +57,16 @@ pub fn parse_values(
 
 /// Parses a JSON or YAML file of one or more documents in any format.
 ///
-/// The file must be at most 4 MiB, in an encoding that [`decode`](crate::text::decode) reads,
-/// nested at most 64 deep, and without duplicate keys. YAML alias expansion is bounded. Empty
-/// documents are skipped. Only what parsing needs is checked;
+/// The file must be at most 4 MiB (12 MiB if it has only pages), in an encoding that
+/// [`decode`](crate::text::decode) reads, nested at most 64 deep, and without duplicate keys. YAML
+/// alias expansion is bounded. Empty documents are skipped. Only what parsing needs is checked;
 /// [`validate_api`](crate::validate::validate_api) does the rest.
 ///
 /// # Errors
 /// Returns all violations, each with its document and, for syntax errors, line and column.
 pub fn parse_source(name: &str, content: &[u8]) -> Result<Vec<SourceDocument>, Vec<Violation>> {
     let values = source::parse(content, SourceOptions::DEFINITION)
+        .or_else(|error| large_pages(content).ok_or(error))
         .map_err(|error| vec![error.into_violation(name)])?;
     let is_single = values.len() == 1;
     let mut documents = Vec::new();
@@ -88,6 +93,22 @@ pub fn parse_source(name: &str, content: &[u8]) -> Result<Vec<SourceDocument>, V
     } else {
         Err(violations)
     }
+}
+
+/// Returns the documents of a file that is too large for any kind but pages, if they are all pages.
+fn large_pages(content: &[u8]) -> Option<Vec<source::Located>> {
+    if content.len() <= source::SOURCE_BYTES_MAX {
+        return None;
+    }
+    let options = SourceOptions {
+        bytes_max: PAGE_SOURCE_BYTES_MAX,
+        ..SourceOptions::DEFINITION
+    };
+    let documents = source::parse(content, options).ok()?;
+    let is_page = |one: &source::Located| {
+        one.value["kind"] == PAGE.manifest_kind && one.value["apiVersion"] == "tidegate/v1"
+    };
+    (!documents.is_empty() && documents.iter().all(is_page)).then_some(documents)
 }
 
 /// Removes a string field from an object. A value of another type is left in place.

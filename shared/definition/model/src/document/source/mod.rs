@@ -9,5 +9,5 @@ mod scalar;
 mod yaml;
 
 pub use limits::{DEPTH_MAX, SOURCE_BYTES_MAX, SourceOptions};
-pub(super) use parse::parse;
+pub(super) use parse::{Located, parse};
 pub use reindent::reindent;

@@ -1,0 +1,110 @@
+//! The manifests `Ruleset` and `RulesetFunction`. Their payloads are checked where they are compiled.
+
+use serde_json::Value;
+
+use crate::{
+    Violation,
+    document::PlainKind,
+    limits,
+    read::{JsonCursor, Label, ViolationCollector},
+};
+
+const RULESET_BYTES_MAX: usize = 512 * 1024;
+const FUNCTION_BYTES_MAX: usize = 256 * 1024;
+const FUNCTION_NAME_BYTES_MAX: usize = 100;
+
+/// A Spectral ruleset that scores the APIs of an environment.
+pub const RULESET: PlainKind = PlainKind {
+    name: "ruleset",
+    manifest_kind: "Ruleset",
+    validate: |spec| {
+        validate(spec, RULESET_BYTES_MAX, |at| {
+            at.reject_unknown_fields(&["description", "format", "payload"]);
+            at.text("description", limits::SHORT_TEXT);
+            at.optional_label::<RulesetFormat>("format");
+        })
+    },
+};
+
+/// A JavaScript function that rulesets can call.
+pub const RULESET_FUNCTION: PlainKind = PlainKind {
+    name: "ruleset-function",
+    manifest_kind: "RulesetFunction",
+    validate: |spec| {
+        validate(spec, FUNCTION_BYTES_MAX, |at| {
+            at.reject_unknown_fields(&["payload"]);
+        })
+    },
+};
+
+/// The documents that a ruleset is confined to.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum RulesetFormat {
+    /// OpenAPI pages.
+    Openapi,
+    /// AsyncAPI pages.
+    Asyncapi,
+    /// Definitions of proxy APIs.
+    Proxy,
+    /// Definitions of message APIs.
+    Message,
+    /// Definitions of Kafka APIs.
+    Native,
+    /// Accepted for Gravitee's rulesets. Tidegate has no such APIs.
+    Federation,
+}
+
+impl Label for RulesetFormat {
+    const LABELS: &'static [(&'static str, Self)] = &[
+        ("openapi", Self::Openapi),
+        ("asyncapi", Self::Asyncapi),
+        ("gravitee-proxy", Self::Proxy),
+        ("gravitee-message", Self::Message),
+        ("gravitee-native", Self::Native),
+        ("gravitee-federation", Self::Federation),
+    ];
+}
+
+impl RulesetFormat {
+    /// Returns the `format` of a valid ruleset, if it has one.
+    #[must_use]
+    pub fn of(ruleset: &Value) -> Option<Self> {
+        Self::from_label(ruleset.get("format")?.as_str()?)
+    }
+
+    /// Returns its name in manifests.
+    #[must_use]
+    pub fn name(self) -> &'static str {
+        self.label()
+    }
+}
+
+/// Returns the name under which a function is stored: that of its file, which ends with `.js`.
+///
+/// # Errors
+/// Fails if it cannot be the name of a file.
+pub fn function_file(name: &str) -> Result<String, Violation> {
+    let stem = name.strip_suffix(".js").unwrap_or(name);
+    let is_allowed = |c: char| c.is_ascii_alphanumeric() || matches!(c, '-' | '_' | '.' | '$');
+    if (1..=FUNCTION_NAME_BYTES_MAX).contains(&stem.len()) && stem.chars().all(is_allowed) {
+        return Ok(format!("{stem}.js"));
+    }
+    let expected = format!("1 to {FUNCTION_NAME_BYTES_MAX} letters, digits, '-', '_', '.' or '$'");
+    Err(Violation::new("name", format!("{name:?}"), expected))
+}
+
+fn validate(spec: &Value, bytes_max: usize, read: fn(&JsonCursor<'_>)) -> Vec<Violation> {
+    let collector = ViolationCollector::default();
+    let at = JsonCursor::root(spec, &collector);
+    read(&at);
+    let bytes = at.required_text("payload", usize::MAX).len();
+    if bytes > bytes_max {
+        let expected = format!("at most {bytes_max} bytes");
+        collector.add(Violation::new(
+            "payload",
+            format!("{bytes} bytes"),
+            expected,
+        ));
+    }
+    collector.finish(()).err().unwrap_or_default()
+}
