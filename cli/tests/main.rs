@@ -28,6 +28,7 @@ mod packaging;
 mod quota;
 mod relay;
 mod rest;
+mod scores;
 mod secrets;
 mod servers;
 mod shared;

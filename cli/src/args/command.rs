@@ -20,7 +20,7 @@ use super::{
     },
     reviews::ReviewCommand,
     roles::{GroupCommand, RoleCommand},
-    score::ScoreArgs,
+    score::{PageCommand, RulesetCommand, ScoreArgs},
     users::{LoginArgs, UserCommand},
 };
 use crate::commands::kinds::{self, Kind};
@@ -200,8 +200,14 @@ pub(crate) enum Command {
     Key(KeyCommand),
     /// Validate files without a cluster
     Lint(FilesArgs),
-    /// Check OpenAPI, AsyncAPI and other documents with a Spectral ruleset, without a cluster
+    /// Check files or stored APIs with Spectral rulesets
     Score(ScoreArgs),
+    /// Upload or try the rulesets that score APIs
+    #[command(subcommand, alias = "rulesets")]
+    Ruleset(RulesetCommand),
+    /// Upload the OpenAPI and AsyncAPI documents of APIs
+    #[command(subcommand, alias = "pages")]
+    Page(PageCommand),
     /// List or document policies and plan security types
     Explain {
         /// Policy name or plan security type; `-o json` prints the JSON Schema

@@ -21,6 +21,9 @@ pub(crate) struct ImportArgs {
     /// Validate requests and responses against the document
     #[arg(long)]
     pub with_validation: bool,
+    /// Keep the document as a page of the API, which is scored with it
+    #[arg(long)]
+    pub with_documentation: bool,
 }
 
 #[derive(Debug, clap::Args)]

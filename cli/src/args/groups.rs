@@ -11,9 +11,10 @@ const GROUPS: &[(&str, &[&str])] = &[
         "Definitions",
         &[
             "apply", "get", "describe", "edit", "diff", "delete", "import", "export", "lint",
-            "score", "explain",
+            "explain",
         ],
     ),
+    ("Quality", &["score", "ruleset", "page"]),
     (
         "Deployments",
         &[

@@ -36,6 +36,6 @@ pub(crate) use nouns::{
 };
 pub(crate) use reviews::{ReviewArgs, ReviewCommand};
 pub(crate) use roles::{GroupCommand, NewRole, RoleCommand};
-pub(crate) use score::{FindingsFormat, ScoreArgs};
+pub(crate) use score::{FindingsFormat, PageCommand, RulesetArgs, RulesetCommand, ScoreArgs};
 pub(crate) use users::{LoginArgs, NewUser, UserCommand};
 pub(crate) use webhooks::{WebhookArgs, WebhookCommand};

@@ -1,14 +1,20 @@
-//! The arguments of `score`.
+//! The arguments of `score`, `ruleset` and `page`.
 
 use std::path::PathBuf;
 
-use clap::{Args, ValueEnum};
+use clap::{Args, Subcommand, ValueEnum};
 
 #[derive(Debug, Args)]
 pub(crate) struct ScoreArgs {
     /// Documents in YAML or JSON, or patterns such as `specs/**/*.yaml`; `-` is standard input
-    #[arg(required = true, value_name = "FILE")]
+    #[arg(required_unless_present_any = ["api", "all"], value_name = "FILE")]
     pub files: Vec<String>,
+    /// Score the draft and the pages of this API on the cluster, with the rulesets of its environment
+    #[arg(long, value_name = "API", conflicts_with_all = ["files", "ruleset"])]
+    pub api: Option<String>,
+    /// List the scores of all APIs on the cluster, lowest first
+    #[arg(long, conflicts_with_all = ["files", "ruleset", "api", "format"])]
+    pub all: bool,
     /// Spectral ruleset [default: .spectral.yaml, .yml or .json here; else the built-in rules]
     #[arg(long, short, value_name = "FILE")]
     pub ruleset: Option<PathBuf>,
@@ -52,4 +58,43 @@ pub(crate) enum SeverityArgument {
     Warn,
     Info,
     Hint,
+}
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum RulesetCommand {
+    /// Store a Spectral ruleset with its functions, or replace the one of this name
+    Upload(RulesetArgs),
+    /// Show how a ruleset would change the scores, without storing it
+    Try {
+        #[command(flatten)]
+        ruleset: RulesetArgs,
+        /// List the findings that this API would have
+        #[arg(long, value_name = "API")]
+        api: Option<String>,
+    },
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct RulesetArgs {
+    /// Name of the ruleset
+    pub name: String,
+    /// The ruleset, in YAML or JSON
+    pub file: PathBuf,
+    /// The only documents that it checks [default: all pages]
+    #[arg(long, ignore_case = true, value_parser = ["openapi", "asyncapi", "gravitee-proxy", "gravitee-message", "gravitee-native"])]
+    pub format: Option<String>,
+}
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum PageCommand {
+    /// Store an OpenAPI or AsyncAPI document as a page of an API, or replace the page of this name
+    Upload {
+        /// Name of the page, unique in the environment
+        name: String,
+        /// The document, in YAML or JSON, or - for standard input
+        file: PathBuf,
+        /// ID or name of the API
+        #[arg(long)]
+        api: String,
+    },
 }

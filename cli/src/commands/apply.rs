@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 use tidegate_proto::admin::v1::{
-    ApplyRequest, ApplyResponse, ApplyResult, api_service_client::ApiServiceClient,
+    ApplyRequest, ApplyResponse, ApplyResult, TextDocument, api_service_client::ApiServiceClient,
     apply_result::Outcome,
 };
 
@@ -144,6 +144,20 @@ pub(super) async fn send(global: &Global, request: ApplyRequest) -> Result<Apply
         .max_encoding_message_size(super::apis::MESSAGE_BYTES_MAX)
         .max_decoding_message_size(super::apis::MESSAGE_BYTES_MAX);
     Ok(apis.apply(request).await?.into_inner())
+}
+
+/// Stores manifests that a command has made, and prints the outcomes.
+pub(super) async fn store(
+    global: &Global,
+    text_documents: Vec<TextDocument>,
+) -> Result<(), Failure> {
+    let request = ApplyRequest {
+        environment: global.environment.clone(),
+        text_documents,
+        idempotency_key: idempotency_key(),
+        ..ApplyRequest::default()
+    };
+    print(global, &send(global, request).await?, false)
 }
 
 /// Prints the outcome for each document.

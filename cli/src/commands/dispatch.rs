@@ -3,9 +3,10 @@
 use clap::CommandFactory as _;
 
 use super::{
-    apis, applications, apply, assets, audit, cluster, completion, debug, deployments, edges, edit,
-    environments, explain, export, import, kafka, keys, lint, login, members, plans, quotas,
-    resources, reviews, roles, score, subscriptions, tokens, user_groups, users, watch,
+    apis, applications, apply, assets, audit, cluster, completion, debug, deployments,
+    documentation, edges, edit, environments, explain, export, import, kafka, keys, lint, login,
+    members, plans, quotas, resources, reviews, roles, score, subscriptions, tokens, user_groups,
+    users, watch,
 };
 use crate::{
     args::{Cli, Command},
@@ -59,7 +60,9 @@ pub(crate) async fn run(cli: Cli) -> Result<(), Failure> {
         Command::Subscription(command) => subscriptions::run(global, command).await,
         Command::Key(command) => keys::run(global, command).await,
         Command::Lint(args) => lint::run(global.output, &args),
-        Command::Score(args) => score::run(global.output, &args),
+        Command::Score(args) => score::run(global, &args).await,
+        Command::Ruleset(command) => score::ruleset(global, command).await,
+        Command::Page(command) => documentation::run(global, command).await,
         Command::Explain { name } => explain::run(global.output, name.as_deref()),
         Command::Completion { shell } => completion::script(shell),
         Command::Version => output::line(Cli::command().render_version().trim_end()),

@@ -1,7 +1,7 @@
 //! `environment create|list|update` and `promote`.
 
 use serde_json::{Value, json};
-use tidegate_model::access::{ENVIRONMENT, requires_review};
+use tidegate_model::access::{ENVIRONMENT, minimum_score, requires_review};
 use tidegate_proto::admin::v1::{
     CreateEnvironmentRequest, ListEnvironmentsRequest, PromoteApiRequest,
     environment_service_client::EnvironmentServiceClient,
@@ -29,12 +29,17 @@ pub(super) const KIND: Kind = Kind {
     ..Kind::new(ENVIRONMENT.name, COLUMNS, &Environments)
 };
 
-const COLUMNS: &[Column] = &[column("ID", "id"), column("REVIEW", "requiresReview")];
+const COLUMNS: &[Column] = &[
+    column("ID", "id"),
+    column("REVIEW", "requiresReview"),
+    column("MINIMUM SCORE", "minimumScore"),
+];
 
 const SETTINGS: PlainClient = PlainClient {
     kind: &ENVIRONMENT,
     summarise: |environment, _, document| {
         environment["requiresReview"] = json!(requires_review(document));
+        environment["minimumScore"] = json!(minimum_score(document));
     },
 };
 
@@ -48,7 +53,7 @@ impl KindClient for Environments {
         let listed = client.list_environments(ListEnvironmentsRequest {}).await?;
         let environments = listed.into_inner().environments.into_iter();
         Ok(environments
-            .map(|one| json!({"id": one.id, "requiresReview": one.requires_review}))
+            .map(|one| json!({"id": one.id, "requiresReview": one.requires_review, "minimumScore": one.minimum_score}))
             .collect())
     }
 
@@ -72,10 +77,17 @@ pub(super) async fn run(global: &Global, command: EnvironmentCommand) -> Result<
             output::done(global.output, KIND.name, &created.get_ref().id, "created")
         }
         EnvironmentCommand::List => resources::get(global, &KIND, None).await,
-        EnvironmentCommand::Update { id, review } => {
-            SETTINGS
-                .set(global, id, "review", json!(review == "on"))
-                .await
+        EnvironmentCommand::Update {
+            id,
+            review,
+            minimum_score,
+        } => {
+            let review = review.map(|review| review == "on");
+            let fields = [
+                ("review", json!(review)),
+                ("minimumScore", json!(minimum_score)),
+            ];
+            SETTINGS.set(global, id, &fields).await
         }
     }
 }

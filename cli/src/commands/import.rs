@@ -1,7 +1,7 @@
 //! `import`: creates an API from an OpenAPI document.
 
-use tidegate_model::{OPENAPI_BYTES_MAX, OpenapiImport, import_openapi};
-use tidegate_proto::admin::v1::{ApplyMode, ApplyRequest, SourceDocument};
+use tidegate_model::{OPENAPI_BYTES_MAX, OpenapiImport, import_openapi, page};
+use tidegate_proto::admin::v1::{ApplyMode, ApplyRequest, Notice, SourceDocument};
 use tidegate_wire::status::violations_status;
 
 use super::{apply, idempotency::idempotency_key, sources};
@@ -22,17 +22,31 @@ pub(super) async fn run(global: &Global, args: ImportArgs) -> Result<(), Failure
     };
     let definition = import_openapi(&name, &content, &import)
         .map_err(|violations| Failure::from(violations_status(&violations)))?;
+    let page = args
+        .with_documentation
+        .then(|| page::documentation(&definition, &content));
+    let documents = [Some(&definition), page.iter().flatten().next()]
+        .into_iter()
+        .flatten();
+    let documents = documents.map(|document| SourceDocument {
+        name: name.clone(),
+        content: document.to_string().into(),
+    });
     let request = ApplyRequest {
         environment: global.environment.clone(),
-        documents: vec![SourceDocument {
-            name,
-            content: definition.to_string().into_bytes().into(),
-        }],
+        documents: documents.collect(),
         idempotency_key: idempotency_key(),
         mode: ApplyMode::Create.into(),
         ..ApplyRequest::default()
     };
-    let response = apply::send(global, request).await?;
+    let mut response = apply::send(global, request).await?;
+    if let (Some(Err(notice)), Some(api)) = (page, response.results.first_mut()) {
+        api.notices.push(Notice {
+            code: notice.code.to_owned(),
+            path: notice.path,
+            message: notice.message,
+        });
+    }
     apply::print(global, &response, false)?;
     if output::is_stderr_terminal()
         && let Some(api) = response.results.first()

@@ -10,6 +10,7 @@ pub(crate) mod completion;
 mod debug;
 mod deployments;
 mod dispatch;
+mod documentation;
 mod edges;
 mod edit;
 mod environments;

@@ -4,10 +4,11 @@ use serde_json::{Value, json};
 use tidegate_model::document::PlainKind;
 use tidegate_proto::admin::v1::{
     ApplyMode, ApplyRequest, DeleteResourceRequest, GetResourceRequest, ListResourcesRequest,
-    Resource, TextDocument, apply_result::Outcome, resource_service_client::ResourceServiceClient,
+    Resource, TextDocument, resource_service_client::ResourceServiceClient,
 };
 
 use super::{
+    apis::MESSAGE_BYTES_MAX,
     apply, export,
     idempotency::idempotency_key,
     kinds::KindClient,
@@ -64,32 +65,28 @@ impl PlainClient {
     pub(super) async fn create(&self, global: &Global, document: &Value) -> Result<(), Failure> {
         let mut request = self.request(global, document, None)?;
         request.set_mode(ApplyMode::Create);
-        // Apply would replace an existing resource, and only the control plane knows which names are equal.
-        let dry_run = ApplyRequest {
-            dry_run: true,
-            idempotency_key: idempotency_key(),
-            ..request.clone()
-        };
-        let preview = apply::send(global, dry_run).await?.results;
-        if let Some(existing) = preview.iter().find(|one| one.outcome() != Outcome::Created) {
-            let (kind, name) = (self.kind.name, &existing.name);
-            return Err(Failure::failed(format!(
-                "{kind} {name:?} already exists; to change it: tidegate edit {kind} {name:?}"
-            )));
-        }
         self.store(global, request).await
     }
 
-    /// Sets one field of a resource's `spec`. The etag protects concurrent changes.
+    /// Returns the file that creates or replaces a resource, given as its canonical document.
+    pub(super) fn source(&self, name: &str, document: &Value) -> Result<TextDocument, Failure> {
+        Ok(TextDocument {
+            name: name.to_owned(),
+            text: export::manifest(self.kind, document, None)?,
+        })
+    }
+
+    /// Sets the fields of a resource's `spec` that have a value. The etag protects concurrent changes.
     pub(super) async fn set(
         &self,
         global: &Global,
         name: String,
-        field: &str,
-        value: Value,
+        fields: &[(&str, Value)],
     ) -> Result<(), Failure> {
         let mut resource = self.get(global, name).await?;
-        resource["document"][field] = value;
+        for (field, value) in fields.iter().filter(|(_, value)| !value.is_null()) {
+            resource["document"][field] = value.clone();
+        }
         let etag = resource["etag"].as_str().map(str::to_owned);
         self.store(global, self.request(global, &resource["document"], etag)?)
             .await
@@ -156,7 +153,6 @@ impl PlainClient {
 }
 
 async fn client(global: &Global) -> Result<ResourceServiceClient<Cluster>, Failure> {
-    Ok(ResourceServiceClient::new(
-        connection::connect(global).await?,
-    ))
+    let client = ResourceServiceClient::new(connection::connect(global).await?);
+    Ok(client.max_decoding_message_size(MESSAGE_BYTES_MAX))
 }

@@ -5,7 +5,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use tidegate_model::document::SOURCE_BYTES_MAX;
+use tidegate_model::page::PAGE_SOURCE_BYTES_MAX;
 use tidegate_proto::admin::v1::SourceDocument;
 
 use crate::{args::FilesArgs, failure::Failure};
@@ -16,14 +16,14 @@ const FILES_MAX: usize = 1_000;
 const DEPTH_MAX: usize = 16;
 
 /// Reads every named source; directories contribute their .json, .yaml and .yml files in name
-/// order.
+/// order. The parser has a lower size limit for all kinds but pages.
 pub(super) fn read_all(args: &FilesArgs) -> Result<Vec<SourceDocument>, Failure> {
     let mut documents = Vec::new();
     for source in args.files.iter().chain(&args.more) {
         if source.as_os_str() == "-" {
             documents.push(SourceDocument {
                 name: "stdin".to_owned(),
-                content: tidegate_input::read_stdin(SOURCE_BYTES_MAX)?.into(),
+                content: tidegate_input::read_stdin(PAGE_SOURCE_BYTES_MAX)?.into(),
             });
             continue;
         }
@@ -42,7 +42,7 @@ pub(super) fn read_all(args: &FilesArgs) -> Result<Vec<SourceDocument>, Failure>
         for file in files {
             documents.push(SourceDocument {
                 name: file.display().to_string(),
-                content: tidegate_input::read_bytes(&file, SOURCE_BYTES_MAX)?.into(),
+                content: tidegate_input::read_bytes(&file, PAGE_SOURCE_BYTES_MAX)?.into(),
             });
         }
     }

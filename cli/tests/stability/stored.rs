@@ -64,6 +64,20 @@ fn released_apis_belong_to_the_administrator_until_they_are_transferred() -> any
 }
 
 #[test]
+fn scores_and_imports_with_documentation_work_before_the_level_is_raised() -> anyhow::Result<()> {
+    for_each_release(|folder| {
+        let system = System::start_in(TIDEGATE, folder, NODE_ONLY)?;
+        let rest = crate::rest::client::Rest::admin(&system)?;
+        assert!(rest.get("/apis/Orders/scoring")?.json(200)?["summary"]["score"].is_number());
+        let payload = "{openapi: 3.1.0, info: {title: New, version: '1'}, servers: [{url: 'http://127.0.0.1:9/new'}]}";
+        let import = serde_json::json!({"payload": payload, "withDocumentation": true});
+        let imported = rest.post("/apis/_import/swagger", &import)?.json(201)?;
+        assert!(imported["notice"].to_string().contains("feature level"));
+        Ok(())
+    })
+}
+
+#[test]
 fn a_released_backup_restores_whole() -> anyhow::Result<()> {
     for_each_release(|folder| {
         // The restored node takes the addresses of the system's node, so that the system's commands reach it.

@@ -11,25 +11,25 @@ use tidegate_testkit::System;
 
 use crate::definitions::{TIDEGATE, keyed};
 
-pub(super) const PASSWORD: &str = "correct horse battery";
+pub(crate) const PASSWORD: &str = "correct horse battery";
 
 /// Starts one node, without edges and samples.
-pub(super) fn start() -> anyhow::Result<System> {
+pub(crate) fn start() -> anyhow::Result<System> {
     start_with(&[])
 }
 
-pub(super) fn start_with(variables: &[(&str, &str)]) -> anyhow::Result<System> {
+pub(crate) fn start_with(variables: &[(&str, &str)]) -> anyhow::Result<System> {
     System::start_with(TIDEGATE, &["--edges", "0", "--no-sample"], variables)
 }
 
 /// Returns an API with the plan `Keyed` and more lines in its `spec`.
-pub(super) fn api(name: &str, spec: &str) -> String {
+pub(crate) fn api(name: &str, spec: &str) -> String {
     keyed(name, &format!("/{name}"), ([127, 0, 0, 1], 9).into()) + spec
 }
 
 /// Commands are one string, split at spaces.
 #[derive(Clone)]
-pub(super) struct Caller<'a> {
+pub(crate) struct Caller<'a> {
     pub system: &'a System,
     name: String,
     /// `None` uses the saved login.
@@ -38,7 +38,7 @@ pub(super) struct Caller<'a> {
 }
 
 impl<'a> Caller<'a> {
-    pub(super) fn admin(system: &'a System) -> anyhow::Result<Self> {
+    pub(crate) fn admin(system: &'a System) -> anyhow::Result<Self> {
         let token = std::fs::read_to_string(system.data_dir().join("admin-token"))?;
         Ok(Self {
             token: Some(token.trim().to_owned()),
@@ -47,7 +47,7 @@ impl<'a> Caller<'a> {
     }
 
     /// Returns a caller who has yet to log in, and has a configuration folder of their own.
-    pub(super) fn anonymous(system: &'a System, name: &str) -> Self {
+    pub(crate) fn anonymous(system: &'a System, name: &str) -> Self {
         Self {
             system,
             name: name.to_owned(),
@@ -57,7 +57,7 @@ impl<'a> Caller<'a> {
     }
 
     /// Creates a user with a token, and runs `member add` with each of `memberships`.
-    pub(super) fn user(&self, name: &str, memberships: &[&str]) -> anyhow::Result<Self> {
+    pub(crate) fn user(&self, name: &str, memberships: &[&str]) -> anyhow::Result<Self> {
         self.ok(&format!("user create {name} --no-password"))?;
         for membership in memberships {
             self.ok(&format!("member add {name} {membership}"))?;
@@ -66,11 +66,11 @@ impl<'a> Caller<'a> {
     }
 
     /// Creates a user who may create APIs and applications.
-    pub(super) fn publisher(&self, name: &str) -> anyhow::Result<Self> {
+    pub(crate) fn publisher(&self, name: &str) -> anyhow::Result<Self> {
         self.user(name, &["--in-environment --role API_PUBLISHER"])
     }
 
-    pub(super) fn token(&self, name: &str, options: &str) -> anyhow::Result<Self> {
+    pub(crate) fn token(&self, name: &str, options: &str) -> anyhow::Result<Self> {
         let created = self.json(&format!("token create {name} {options}"))?;
         let token = created["secret"].as_str().context("a token")?.to_owned();
         Ok(Self {
@@ -80,14 +80,14 @@ impl<'a> Caller<'a> {
     }
 
     /// Returns the same caller on the node with this index.
-    pub(super) fn on(&self, node: usize) -> Self {
+    pub(crate) fn on(&self, node: usize) -> Self {
         Self {
             node,
             ..self.clone()
         }
     }
 
-    pub(super) fn command(&self, line: &str) -> anyhow::Result<Command> {
+    pub(crate) fn command(&self, line: &str) -> anyhow::Result<Command> {
         let folder = self.system.data_dir();
         let mut command = Command::new(TIDEGATE);
         command
@@ -113,16 +113,16 @@ impl<'a> Caller<'a> {
         Ok(command)
     }
 
-    pub(super) fn ok(&self, line: &str) -> anyhow::Result<String> {
+    pub(crate) fn ok(&self, line: &str) -> anyhow::Result<String> {
         succeeded(line, &self.command(line)?.output()?)
     }
 
-    pub(super) fn json(&self, line: &str) -> anyhow::Result<Value> {
+    pub(crate) fn json(&self, line: &str) -> anyhow::Result<Value> {
         Ok(serde_json::from_str(&self.ok(&format!("{line} -o json"))?)?)
     }
 
     /// Returns one field of every item of a list, sorted.
-    pub(super) fn column(&self, line: &str, field: &str) -> anyhow::Result<Vec<String>> {
+    pub(crate) fn column(&self, line: &str, field: &str) -> anyhow::Result<Vec<String>> {
         let listed = self.json(line)?;
         let items = listed.as_array().context("a list")?.iter();
         let mut values: Vec<_> = items
@@ -133,7 +133,7 @@ impl<'a> Caller<'a> {
     }
 
     /// Requires that a command fails with `cause` in its message.
-    pub(super) fn fails(&self, line: &str, cause: &str) -> anyhow::Result<()> {
+    pub(crate) fn fails(&self, line: &str, cause: &str) -> anyhow::Result<()> {
         let output = self.command(line)?.output()?;
         let has_cause = String::from_utf8_lossy(&output.stderr).contains(cause);
         ensure!(
@@ -145,16 +145,16 @@ impl<'a> Caller<'a> {
     }
 
     /// Runs a command with `input` on its standard input.
-    pub(super) fn with_input(&self, line: &str, input: &str) -> anyhow::Result<Output> {
+    pub(crate) fn with_input(&self, line: &str, input: &str) -> anyhow::Result<Output> {
         let input = File::open(self.system.write(&format!("{}.input", self.name), input)?)?;
         Ok(self.command(line)?.stdin(input).output()?)
     }
 
-    pub(super) fn log_in(&self, user: &str, password: &str) -> anyhow::Result<Output> {
+    pub(crate) fn log_in(&self, user: &str, password: &str) -> anyhow::Result<Output> {
         self.with_input(&format!("login --user {user} --password-stdin"), password)
     }
 
-    pub(super) fn create_with_password(&self, user: &str) -> anyhow::Result<String> {
+    pub(crate) fn create_with_password(&self, user: &str) -> anyhow::Result<String> {
         succeeded(
             user,
             &self.with_input(&format!("user create {user} --password-stdin"), PASSWORD)?,
@@ -162,19 +162,19 @@ impl<'a> Caller<'a> {
     }
 
     /// Writes a file, and returns the command that applies it.
-    pub(super) fn apply_line(&self, text: &str) -> anyhow::Result<String> {
+    pub(crate) fn apply_line(&self, text: &str) -> anyhow::Result<String> {
         Ok(format!(
             "apply -f {}",
             self.system.write(&format!("{}.yaml", self.name), text)?
         ))
     }
 
-    pub(super) fn apply(&self, text: &str, options: &str) -> anyhow::Result<String> {
+    pub(crate) fn apply(&self, text: &str, options: &str) -> anyhow::Result<String> {
         self.ok(&format!("{} {options}", self.apply_line(text)?))
     }
 
     /// Lists the members of an API as `name:ROLE`.
-    pub(super) fn members(&self, api: &str) -> anyhow::Result<Vec<String>> {
+    pub(crate) fn members(&self, api: &str) -> anyhow::Result<Vec<String>> {
         let listed = self.json(&format!("member list --api {api}"))?;
         let line = |one: &Value| {
             Some(format!(
@@ -194,7 +194,7 @@ impl<'a> Caller<'a> {
     }
 }
 
-pub(super) fn succeeded(what: &str, output: &Output) -> anyhow::Result<String> {
+pub(crate) fn succeeded(what: &str, output: &Output) -> anyhow::Result<String> {
     ensure!(output.status.success(), "{what}: {output:?}");
     Ok(String::from_utf8_lossy(&output.stdout).into_owned())
 }

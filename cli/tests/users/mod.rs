@@ -1,7 +1,7 @@
 //! Users, their rights, logins, reviews and the audit log.
 
 mod audit;
-mod caller;
+pub(crate) mod caller;
 mod grants;
 mod imports;
 mod login;

@@ -4,8 +4,8 @@ use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
 
 use super::Kind;
 use crate::commands::{
-    apis, applications, assets, edges, environments, notifiers, plans, roles, subscriptions,
-    tokens, user_groups, users,
+    apis, applications, assets, documentation, edges, environments, notifiers, plans, roles, score,
+    subscriptions, tokens, user_groups, users,
 };
 
 /// Every kind, in the order of `--help`.
@@ -20,6 +20,9 @@ pub(crate) const KINDS: &[&Kind] = &[
     &assets::DICTIONARY,
     &assets::ORGANIZATION,
     &notifiers::KIND,
+    &documentation::KIND,
+    &score::RULESET_KIND,
+    &score::FUNCTION_KIND,
     &environments::KIND,
     &users::KIND,
     &user_groups::KIND,

@@ -3,19 +3,30 @@
 use std::collections::HashSet;
 
 use serde_json::json;
-use tidegate_score::{Files as _, LintOptions, Severity, Summary};
+use tidegate_score::{Files as _, Finding, LintOptions, Severity, Summary};
 
 use super::{
+    cluster,
     files::{self, Disk, STDIN},
     formats,
 };
 use crate::{
-    args::{FindingsFormat, Format, ScoreArgs},
+    args::{FindingsFormat, Format, Global, ScoreArgs},
     failure::Failure,
     output,
 };
 
-pub(crate) fn run(format: Format, args: &ScoreArgs) -> Result<(), Failure> {
+pub(crate) async fn run(global: &Global, args: &ScoreArgs) -> Result<(), Failure> {
+    let (findings, score) = match &args.api {
+        Some(api) => cluster::findings(cluster::report(global, api).await?),
+        None if args.all => return cluster::list(global).await,
+        None => lint(args)?,
+    };
+    print(global.output, args, findings, score)
+}
+
+/// Returns the findings and the mean score of files.
+fn lint(args: &ScoreArgs) -> Result<(Vec<Finding>, u32), Failure> {
     let ruleset = files::ruleset(args.ruleset.as_deref())?;
     let options = LintOptions {
         ignores_unknown_format: args.ignore_unknown_format,
@@ -43,6 +54,15 @@ pub(crate) fn run(format: Format, args: &ScoreArgs) -> Result<(), Failure> {
             (&left.source, left.range.start).cmp(&(&right.source, right.range.start))
         });
     }
+    Ok((findings, tidegate_score::mean(scores).unwrap_or_default()))
+}
+
+fn print(
+    format: Format,
+    args: &ScoreArgs,
+    mut findings: Vec<Finding>,
+    score: u32,
+) -> Result<(), Failure> {
     let threshold = Severity::from(args.fail_severity as u8);
     let is_junit = matches!(args.format, Some(FindingsFormat::Junit));
     // JUnit has only tests that fail.
@@ -57,10 +77,7 @@ pub(crate) fn run(format: Format, args: &ScoreArgs) -> Result<(), Failure> {
         (Some(FindingsFormat::GithubActions), _) => {
             output::raw(formats::github_actions(&findings).as_bytes())?
         }
-        _ => output::line(&formats::stylish(
-            &findings,
-            tidegate_score::mean(scores).unwrap_or_default(),
-        ))?,
+        _ => output::line(&formats::stylish(&findings, score))?,
     }
     match findings
         .iter()

@@ -1,7 +1,10 @@
-//! `score`: runs a Spectral ruleset on files, without a cluster.
+//! `score` and `ruleset`: run Spectral rulesets on files, or on the APIs of a cluster.
 
+mod cluster;
 mod command;
 mod files;
 mod formats;
+mod rulesets;
 
 pub(super) use command::run;
+pub(super) use rulesets::{FUNCTION_KIND, RULESET_KIND, run as ruleset};

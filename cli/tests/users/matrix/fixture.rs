@@ -34,6 +34,7 @@ impl Fixture {
                 "{events: [REVIEW_OK], email: {to: [team@example.com]}}",
             ),
             manifest("Group", "{}"),
+            manifest("Ruleset", "{payload: 'rules: {}'}"),
         ];
         admin.apply(
             &documents.concat(),

@@ -69,6 +69,8 @@ impl Interface for Rest {
             ("{subscriptionId}", &fixture.subscription),
             ("{apiKeyId}", &fixture.key),
             ("{memberId}", &fixture.name),
+            ("{rulesetId}", &fixture.name),
+            ("{functionName}", &fixture.name),
             ("{eventId}", &fixture.event),
         ];
         let request = Request::builder()
@@ -123,6 +125,9 @@ fn body(operation: &str, fixture: &Fixture) -> Value {
         "createApiPlan" | "updateApiPlan" => {
             json!({"name": "Keyed", "security": {"type": "API_KEY"}})
         }
+        "importRuleset" => json!({"name": new, "payload": "rules: {}"}),
+        "updateRuleset" => json!({"description": new}),
+        "importFunction" => json!({"name": fixture.name, "payload": "export default () => []"}),
         "createApplication" => json!({"name": new}),
         "updateApplication" => json!({"name": fixture.application()}),
         "createApiSubscription" => {

@@ -1,0 +1,157 @@
+//! The kinds of rulesets and their functions, and `ruleset upload|try`.
+
+use std::{collections::BTreeMap, sync::Mutex};
+
+use serde_json::json;
+use tidegate_model::ruleset::{RULESET, RULESET_FUNCTION};
+use tidegate_proto::admin::v1::{ScoreSummary, TryRulesetRequest, TryRulesetResponse};
+use tidegate_score::{Files, Ruleset};
+
+use super::{
+    cluster,
+    files::Disk,
+    formats::{counted, stylish},
+};
+use crate::{
+    args::{Format, Global, RulesetArgs, RulesetCommand},
+    commands::{apply, kinds::Kind, plain_client::PlainClient},
+    failure::Failure,
+    output::{self, Column, column, wide},
+};
+
+pub(crate) const RULESET_KIND: Kind = Kind {
+    aliases: &["rulesets"],
+    completes: true,
+    folder: Some("rulesets"),
+    plain: Some(&RULESET),
+    ..Kind::new(RULESET.name, RULESET_COLUMNS, &RULESETS)
+};
+
+pub(crate) const FUNCTION_KIND: Kind = Kind {
+    aliases: &["ruleset-functions"],
+    completes: true,
+    folder: Some("ruleset-functions"),
+    plain: Some(&RULESET_FUNCTION),
+    ..Kind::new(RULESET_FUNCTION.name, FUNCTION_COLUMNS, &FUNCTIONS)
+};
+
+const RULESET_COLUMNS: &[Column] = &[
+    column("NAME", "name"),
+    column("FORMAT", "format"),
+    column("DESCRIPTION", "description"),
+    wide("ID", "id"),
+];
+const FUNCTION_COLUMNS: &[Column] = &[column("NAME", "name")];
+const CHANGE_COLUMNS: &[Column] = &[
+    column("API", "name"),
+    column("BEFORE", "before"),
+    column("AFTER", "after"),
+];
+
+const RULESETS: PlainClient = PlainClient {
+    kind: &RULESET,
+    summarise: |ruleset, _, document| ruleset["format"] = document["format"].clone(),
+};
+const FUNCTIONS: PlainClient = PlainClient {
+    kind: &RULESET_FUNCTION,
+    summarise: |_, _, _| {},
+};
+
+pub(crate) async fn run(global: &Global, command: RulesetCommand) -> Result<(), Failure> {
+    match command {
+        RulesetCommand::Upload(args) => upload(global, &args).await,
+        RulesetCommand::Try { ruleset, api } => try_out(global, ruleset, api).await,
+    }
+}
+
+/// Keeps the functions that a ruleset reads, by file name.
+#[derive(Default)]
+struct Functions(Mutex<BTreeMap<String, String>>);
+
+impl Files for Functions {
+    fn read(&self, name: &str) -> Result<String, String> {
+        let text = Disk.read(name)?;
+        let file = name.rsplit('/').next().filter(|file| file.ends_with(".js"));
+        if let (Some(file), Ok(mut functions)) = (file, self.0.lock()) {
+            functions.insert(file.to_owned(), text.clone());
+        }
+        Ok(text)
+    }
+}
+
+/// Returns the text of a valid ruleset, and its functions.
+fn read(args: &RulesetArgs) -> Result<(String, BTreeMap<String, String>), Failure> {
+    let (name, functions) = (args.file.display().to_string(), Functions::default());
+    let text = Disk.read(&name).map_err(Failure::usage)?;
+    Ruleset::load(&name, &text, &functions).map_err(|error| Failure::usage(error.to_string()))?;
+    Ok((text, functions.0.into_inner().unwrap_or_default()))
+}
+
+async fn upload(global: &Global, args: &RulesetArgs) -> Result<(), Failure> {
+    let (payload, functions) = read(args)?;
+    let mut documents = Vec::new();
+    for (name, source) in functions {
+        documents.push(FUNCTIONS.source(&name, &json!({"name": name, "payload": source}))?);
+    }
+    let mut ruleset = json!({"name": args.name, "payload": payload});
+    if let Some(format) = &args.format {
+        ruleset["format"] = format.as_str().into();
+    }
+    documents.push(RULESETS.source(&args.file.display().to_string(), &ruleset)?);
+    apply::store(global, documents).await
+}
+
+async fn try_out(global: &Global, args: RulesetArgs, api: Option<String>) -> Result<(), Failure> {
+    let (payload, functions) = read(&args)?;
+    let request = TryRulesetRequest {
+        environment: global.environment.clone(),
+        ruleset: args.name,
+        format: args.format.unwrap_or_default(),
+        payload,
+        functions: functions.into_iter().collect(),
+        api: api.unwrap_or_default(),
+    };
+    let mut client = cluster::client(global).await?;
+    let trial = loop {
+        match client.try_ruleset(request.clone()).await?.into_inner() {
+            trial if trial.pending == 0 => break trial,
+            trial => cluster::note_pending(trial.pending, trial.total_size),
+        }
+    };
+    let Some(report) = trial.report else {
+        return print_changes(global.output, &trial);
+    };
+    let (findings, score) = cluster::findings(report);
+    output::outcome(global.output, &stylish(&findings, score), &json!(findings))
+}
+
+fn print_changes(format: Format, trial: &TryRulesetResponse) -> Result<(), Failure> {
+    let score = |summary: Option<ScoreSummary>| summary.map(|summary| summary.score);
+    let changes = Vec::from_iter(trial.changes.iter().map(|one| {
+        json!({"id": one.api_id, "name": one.api_name, "before": score(one.before), "after": score(one.after)})
+    }));
+    let value = json!({
+        "total": trial.total_size, "changed": trial.changed, "blocked": trial.blocked,
+        "before": cluster::summary(trial.before), "after": cluster::summary(trial.after), "changes": changes,
+    });
+    if matches!(format, Format::Table | Format::Wide) && !changes.is_empty() {
+        output::list(format, CHANGE_COLUMNS, changes)?;
+    }
+    let mut sentence = format!(
+        "{} of {} would change",
+        trial.changed,
+        counted(trial.total_size, "API")
+    );
+    if let (Some(before), Some(after)) = (score(trial.before), score(trial.after)) {
+        sentence.push_str(&format!(
+            "; the mean score would go from {before} % to {after} %"
+        ));
+    }
+    if trial.blocked > 0 {
+        sentence.push_str(&format!(
+            "; {} would fall below the minimum score",
+            trial.blocked
+        ));
+    }
+    output::outcome(format, &sentence, &value)
+}

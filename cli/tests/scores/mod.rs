@@ -1,0 +1,7 @@
+//! Scores on a cluster: rulesets, pages, the minimum score and Gravitee's routes.
+
+mod gate;
+mod inputs;
+mod pages;
+mod rest;
+mod rulesets;
