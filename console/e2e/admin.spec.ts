@@ -42,7 +42,7 @@ test("an administrator creates a user, a group and a role, and finds them in the
   await page.goBack();
   await open(page, "New group", { Name: "Finance", Description: "Second" });
   await button(page, "Create").click();
-  await expect(page.getByRole("dialog")).toContainText("exists already");
+  await expect(page.getByRole("dialog")).toContainText("already exists");
   await submit(page, "Cancel");
   await expect(page.getByRole("row", { name: /finance/ })).toContainText("First");
 

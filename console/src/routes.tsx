@@ -5,6 +5,7 @@ import { adminRoutes } from "@/screens/admin/routes";
 import { apiRoutes } from "@/screens/api/routes";
 import { applicationRoutes } from "@/screens/applications/routes";
 import { clusterRoutes } from "@/screens/cluster/routes";
+import { scoreRoutes } from "@/screens/scores/routes";
 import { sharedRoutes } from "@/screens/shared/routes";
 import { NotFound, RouteError } from "@/shell/ErrorPages";
 import { LastEnvironment, Shell } from "@/shell/Shell";
@@ -24,6 +25,7 @@ export const routes: RouteObject[] = [
           ...apiRoutes,
           ...applicationRoutes,
           ...sharedRoutes,
+          ...scoreRoutes,
           ...adminRoutes,
           { path: "*", Component: NotFound },
         ],

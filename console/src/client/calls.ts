@@ -64,17 +64,20 @@ function queryKey<I extends DescMessage>(
   ];
 }
 
-/** Reads, and reads again after every change in the cluster. */
+const INCOMPLETE_INTERVAL_MS = 500;
+
+/** Reads, and reads again after every change in the cluster and while the result `isIncomplete`. */
 export function useRead<I extends DescMessage, O extends DescMessage>(
   method: DescMethodUnary<I, O>,
   input: MessageInitShape<I>,
-  { keepPrevious, ...options }: ReadOptions = {},
+  { keepPrevious, isIncomplete, ...options }: ReadOptions & { isIncomplete?(data: MessageShape<O>): boolean } = {},
 ): UseQueryResult<MessageShape<O>> {
   const environment = useEnvironment();
   return useQuery<MessageShape<O>>({
     queryKey: queryKey(method, input, environment),
     queryFn: ({ signal }) => call(method, input, environment, signal),
     placeholderData: keepPrevious ? keepPreviousData : undefined,
+    refetchInterval: ({ state }) => (state.data && isIncomplete?.(state.data) ? INCOMPLETE_INTERVAL_MS : false),
     ...options,
   });
 }

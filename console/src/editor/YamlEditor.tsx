@@ -3,7 +3,7 @@ import { EditorState } from "@codemirror/state";
 import { Input, Paper } from "@mantine/core";
 import { basicSetup, EditorView } from "codemirror";
 import { type ReactNode, useEffect, useEffectEvent, useRef, useState } from "react";
-import { baseExtensions } from "./codeTheme";
+import { baseExtensions, reveal } from "./codeTheme";
 import { useEditor } from "./context";
 import { formatPath, getIn, isEqual, isObject, type Json, type Path, parsePath } from "./json";
 import { fromYaml, locator, type Problem, toYaml } from "./yaml";
@@ -13,10 +13,12 @@ interface Props {
   /** The part of the document to edit; all of it by default. */
   path?: Path;
   maxHeight?: string;
+  /** The field to go to, such as `plans[0].security`. */
+  field?: string;
 }
 
 /** Edits the document of the surrounding editor as YAML, and marks its violations. */
-export default function YamlEditor({ label, path = [], maxHeight = "68vh" }: Props): ReactNode {
+export default function YamlEditor({ label, path = [], maxHeight = "68vh", field }: Props): ReactNode {
   const { document, set, violations, isReadOnly, setSyntaxError } = useEditor();
   const [value, prefix] = [getIn(document, path), formatPath(path)];
   const parent = useRef<HTMLDivElement>(null);
@@ -77,6 +79,10 @@ export default function YamlEditor({ label, path = [], maxHeight = "68vh" }: Pro
     }));
     view.dispatch(setDiagnostics(view.state, diagnostics));
   }, [view, violations, prefix, problem]);
+
+  useEffect(() => {
+    if (view && field) reveal(view, locator(view.state.doc.toString())(parsePath(field))[0]);
+  }, [view, field]);
 
   useEffect(() => {
     if (!problem) return;

@@ -9,6 +9,7 @@ import { tags } from "@lezer/highlight";
 const highlights = HighlightStyle.define([
   { tag: [tags.propertyName, tags.definition(tags.propertyName)], color: "light-dark(#095c6b, #66d9e8)" },
   { tag: tags.string, color: "light-dark(#1b6b2c, #8ce99a)" },
+  { tag: tags.keyword, color: "light-dark(#5f3dc4, #b197fc)" },
   { tag: tags.comment, color: "var(--mantine-color-dimmed)" },
 ]);
 
@@ -32,12 +33,18 @@ const theme = EditorView.theme({
 });
 
 /** The extensions of every editor. `label` is its accessible name. */
-export function baseExtensions(label: string): Extension {
+export function baseExtensions(label: string, language: Extension = yaml()): Extension {
   return [
-    yaml(),
+    language,
     syntaxHighlighting(highlights),
     theme,
     EditorView.lineWrapping,
     EditorView.contentAttributes.of({ "aria-label": label, tabindex: "0" }),
   ];
+}
+
+/** Puts the cursor at a position, and shows it. */
+export function reveal(view: EditorView, anchor: number): void {
+  view.dispatch({ selection: { anchor }, effects: EditorView.scrollIntoView(anchor, { y: "center" }) });
+  view.focus();
 }

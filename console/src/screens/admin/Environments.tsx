@@ -5,7 +5,7 @@ import type { ReactNode } from "react";
 import { useEnvironment, useWrite } from "@/client/calls";
 import { useRights } from "@/client/permissions";
 import { DraftEditor } from "@/editor/DraftEditor";
-import { SwitchField, TextField } from "@/editor/fields";
+import { NumberField, SwitchField, TextField } from "@/editor/fields";
 import { textAt } from "@/editor/json";
 import { useDraft } from "@/editor/useDraft";
 import { Members } from "@/screens/members/Members";
@@ -88,6 +88,14 @@ function Current({ stored }: { stored: StoredResource }): ReactNode {
               description="A draft is deployed only after someone other than its authors has accepted it."
             />
           </Group>
+          <NumberField
+            path={["minimumScore"]}
+            label="Minimum score, in percent"
+            placeholder="None"
+            min={0}
+            max={100}
+            description="An API with a lower score is not deployed. A rollback always is."
+          />
         </SimpleGrid>
       </Section>
       {(readsUsers || rights.isAdmin) && (

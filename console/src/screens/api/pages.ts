@@ -29,6 +29,7 @@ export const API_PAGES: { title: string; pages: ApiPage[] }[] = [
   {
     title: "Release",
     pages: [
+      { label: "Score", to: "score", needs: "GATEWAY_DEFINITION" },
       { label: "Debug", to: "debug", needs: "GATEWAY_DEFINITION", types: ["proxy"] },
       { label: "Deployments", to: "deployments", needs: "DEFINITION" },
       { label: "Connections", to: "connections", needs: "ANALYTICS", types: ["native"] },

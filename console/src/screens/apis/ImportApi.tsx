@@ -1,5 +1,6 @@
 import { ApiService } from "@admin/api_pb";
 import { Checkbox, FileInput, Group, Stack, Textarea } from "@mantine/core";
+import { notifications } from "@mantine/notifications";
 import { IconUpload } from "@tabler/icons-react";
 import { useMutation } from "@tanstack/react-query";
 import { type ReactNode, useState } from "react";
@@ -133,9 +134,11 @@ export function Component(): ReactNode {
 function OpenapiImport(props: { text: string; denied?: string; onCreated(id: string): void }): ReactNode {
   const environment = useEnvironment();
   const [validates, setValidates] = useState(false);
+  const [withDocumentation, setWithDocumentation] = useState(true);
   const write = useMutation({
-    mutationFn: () => importOpenapi(environment, props.text, validates),
-    onSuccess: (id) => {
+    mutationFn: () => importOpenapi(environment, props.text, { withOASValidationPolicy: validates, withDocumentation }),
+    onSuccess: ({ id, notice }) => {
+      if (notice) notifications.show({ color: "yellow", message: notice, autoClose: 10_000 });
       notifySuccess("Imported. Add a plan, then deploy and start the API.");
       props.onCreated(id);
       return refresh();
@@ -150,6 +153,11 @@ function OpenapiImport(props: { text: string; denied?: string; onCreated(id: str
         label="Validate requests and responses against the document"
         checked={validates}
         onChange={(event) => setValidates(event.currentTarget.checked)}
+      />
+      <Checkbox
+        label="Keep the document as a page, which is scored with the API"
+        checked={withDocumentation}
+        onChange={(event) => setWithDocumentation(event.currentTarget.checked)}
       />
       <ErrorAlert error={write.error} />
       <Group justify="flex-end">

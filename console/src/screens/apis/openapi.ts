@@ -15,12 +15,16 @@ export function isOpenapi(text: string): boolean {
   }
 }
 
-/** Creates a stopped API without plans, and returns its ID. */
-export async function importOpenapi(environment: string, payload: string, validates: boolean): Promise<string> {
+/** Creates a stopped API without plans, and returns its ID and why the document is not kept, if it is not. */
+export async function importOpenapi(
+  environment: string,
+  payload: string,
+  options: { withOASValidationPolicy: boolean; withDocumentation: boolean },
+): Promise<{ id: string; notice: string }> {
   const response = await fetch(`/management/v2/environments/${encodeURIComponent(environment)}/apis/_import/swagger`, {
     method: "POST",
     headers: { "Content-Type": "application/json", "X-Xsrf-Token": session.get().current?.csrfToken ?? "" },
-    body: JSON.stringify({ payload, withOASValidationPolicy: validates }),
+    body: JSON.stringify({ payload, ...options }),
     signal: AbortSignal.timeout(TIMEOUT_MS),
   }).catch(() => {
     throw new Error("The control plane cannot be reached.");
@@ -30,7 +34,7 @@ export async function importOpenapi(environment: string, payload: string, valida
     .text()
     .then(parseObject)
     .catch(() => ({}));
-  if (response.ok) return textAt(body, "id");
+  if (response.ok) return { id: textAt(body, "id"), notice: textAt(body, "notice") };
   const details = listAt(body, "details").map(
     (detail) => `${textAt(detail, "location")}: ${textAt(detail, "message")}`,
   );

@@ -1,10 +1,10 @@
-/** Reads the manifests that belong to the organisation. */
+/** Reads the manifests of a kind. */
 
 import { type Resource, ResourceService } from "@admin/resource_pb";
 import { usePages } from "@/client/calls";
 import { type JsonObject, parseObject, textAt } from "@/editor/json";
 
-export type ResourceKind = "role" | "user-group" | "environment";
+export type ResourceKind = "role" | "user-group" | "environment" | "ruleset" | "ruleset-function";
 
 export interface Manifest {
   id: string;

@@ -1,18 +1,13 @@
-import { ApiService } from "@admin/api_pb";
-import { Code, ConnectError } from "@connectrpc/connect";
+import { ApiService, ApplyMode } from "@admin/api_pb";
 import { type ReactNode, useState } from "react";
 import { useNavigate } from "react-router";
 import { useWrite } from "@/client/calls";
-import { hasCode } from "@/client/errors";
 import { type Editor, EditorContext } from "@/editor/context";
 import { TextField } from "@/editor/fields";
 import { type JsonObject, setIn, textAt } from "@/editor/json";
 import { manifest } from "@/editor/useDraft";
 import { FormDialog } from "@/ui/dialogs";
 import { usePaths } from "@/ui/paths";
-
-/** Applying replaces a resource of the same name. With an etag that none has, that is a conflict instead. */
-const UNUSED_ETAG = "new";
 
 interface Props {
   /** The `kind` of its manifest. */
@@ -42,22 +37,15 @@ export function CreateDialog({ kind, area, template, size, onClose, children }: 
     setSyntaxError: () => {},
   };
   const noun = kind.toLowerCase();
-  const error = hasCode(write.error, Code.Aborted)
-    ? new ConnectError(`A ${noun} with this name exists already.`)
-    : write.error;
   const submit = () => {
     const named = { ...document, name: textAt(document, "name").trim() };
-    write.mutate({ textDocuments: [{ name: noun, text: manifest(kind, { document: named, etag: UNUSED_ETAG }) }] });
+    write.mutate({
+      textDocuments: [{ name: noun, text: manifest(kind, { document: named, etag: "" }) }],
+      mode: ApplyMode.CREATE,
+    });
   };
   return (
-    <FormDialog
-      title={`New ${noun}`}
-      action="Create"
-      size={size}
-      write={{ isPending: write.isPending, error }}
-      onSubmit={submit}
-      onClose={onClose}
-    >
+    <FormDialog title={`New ${noun}`} action="Create" size={size} write={write} onSubmit={submit} onClose={onClose}>
       <EditorContext value={editor}>
         <TextField path={["name"]} label="Name" required data-autofocus />
         {children}

@@ -20,8 +20,8 @@ interface Props {
   manifestKind: string;
   /** Its ID or name. */
   resource: string;
-  /** The title and the path segment of its list. */
-  list: [string, string];
+  /** The title and the path segments of its list. */
+  list: [string, ...string[]];
   /** What a deletion does. */
   deletion: string;
   denied(action: Action): string | undefined;
@@ -38,7 +38,7 @@ function Editing({
   stored,
   kind,
   manifestKind,
-  list: [title, area],
+  list: [title, ...area],
   deletion,
   denied,
   children,
@@ -50,7 +50,7 @@ function Editing({
     success: `${name} deleted`,
     onSuccess: () => {
       draft.discard();
-      navigate(path(area), AFTER_SAVE);
+      navigate(path(...area), AFTER_SAVE);
     },
   });
   const askToDelete = () =>
@@ -64,7 +64,7 @@ function Editing({
   return (
     <Page
       title={name}
-      parents={[[title, path(area)]]}
+      parents={[[title, path(...area)]]}
       badges={isBuiltIn ? <Status tone="off">Built in, read-only</Status> : <ManagedBy document={stored.document} />}
       actions={
         !isBuiltIn && (
