@@ -80,7 +80,7 @@ pub(crate) struct RulesetArgs {
     pub name: String,
     /// The ruleset, in YAML or JSON
     pub file: PathBuf,
-    /// The only documents that it checks [default: all pages]
+    /// The only documents that it checks [default: as stored; for a new ruleset, all pages]
     #[arg(long, ignore_case = true, value_parser = ["openapi", "asyncapi", "gravitee-proxy", "gravitee-message", "gravitee-native"])]
     pub format: Option<String>,
 }

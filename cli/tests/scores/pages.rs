@@ -25,7 +25,7 @@ fn an_import_keeps_a_source_up_to_the_limit() -> anyhow::Result<()> {
         ))
     };
     let source = padded("Largest", PAGE_BYTES_MAX);
-    assert_eq!(import(&source)?[1]["name"], "Largest OpenAPI");
+    assert_eq!(import(&source)?[1]["name"], "Largest 1 OpenAPI");
     let results = import(&padded("Larger", PAGE_BYTES_MAX + 1))?;
     assert!(
         results[0]["notices"]

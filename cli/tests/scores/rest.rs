@@ -15,17 +15,9 @@ fn an_imported_api_is_scored_with_uploaded_rulesets() -> anyhow::Result<()> {
     );
     let import = json!({"payload": OPENAPI, "withDocumentation": true});
     let api = rest.post("/apis/_import/swagger", &import)?.json(201)?;
-    let large = format!("{}#{}", OPENAPI.replace("hop", "pare"), "x".repeat(4 << 20));
-    let spare = rest
-        .post(
-            "/apis/_import/swagger",
-            &json!({"payload": large, "withDocumentation": true}),
-        )?
-        .json(201)?;
-    assert!(
-        api.get("notice").is_none() && spare["notice"].to_string().contains("not kept"),
-        "{spare}"
-    );
+    assert_eq!(api.get("notice"), None);
+    let spare = json!({"payload": OPENAPI.replace("hop", "pare")});
+    rest.post("/apis/_import/swagger", &spare)?.json(201)?;
 
     let ruleset = json!({"name": "TLS", "description": "Servers", "format": "OPENAPI", "payload": HTTPS_ONLY});
     let created = rest.post("/scoring/rulesets", &ruleset)?.json(201)?;
@@ -76,19 +68,39 @@ fn an_imported_api_is_scored_with_uploaded_rulesets() -> anyhow::Result<()> {
         (&overview["score"], &overview["warnings"]),
         (&json!(0.94), &json!(2))
     );
+    assert_eq!(rest.json("DELETE", &path, &[], &json!({}))?.status, 204);
+    assert_eq!(rest.get(&path)?.code(404)?, "NOT_FOUND");
+    Ok(())
+}
 
-    let function = json!({"name": "owner.js", "payload": "export default () => []"});
-    rest.post("/scoring/functions", &function)?.json(201)?;
-    assert_eq!(
-        rest.get("/scoring/functions")?.json(200)?["data"][0]["payload"],
-        function["payload"]
-    );
-    for path in [path.as_str(), "/scoring/functions/owner.js"] {
-        assert_eq!(rest.json("DELETE", path, &[], &json!({}))?.status, 204);
+#[test]
+fn functions_are_stored_replaced_and_deleted() -> anyhow::Result<()> {
+    let system = start()?;
+    let rest = Rest::admin(&system)?;
+    for payload in ["export default () => []", "module.exports = () => []"] {
+        rest.post(
+            "/scoring/functions",
+            &json!({"name": "owner.js", "payload": payload}),
+        )?
+        .json(201)?;
         assert_eq!(
-            rest.json("DELETE", path, &[], &json!({}))?.code(404)?,
-            "NOT_FOUND"
+            rest.get("/scoring/functions")?.json(200)?["data"][0]["payload"],
+            payload
         );
     }
+    let delete = || rest.json("DELETE", "/scoring/functions/owner.js", &[], &json!({}));
+    assert_eq!((delete()?.status, delete()?.status), (204, 404));
+    Ok(())
+}
+
+#[test]
+fn an_import_has_a_notice_if_its_document_is_too_large_for_a_page() -> anyhow::Result<()> {
+    let system = start()?;
+    let payload = format!("{OPENAPI}#{}", "x".repeat(4 << 20));
+    let import = json!({"payload": payload, "withDocumentation": true});
+    let api = Rest::admin(&system)?
+        .post("/apis/_import/swagger", &import)?
+        .json(201)?;
+    assert!(api["notice"].to_string().contains("not kept"), "{api}");
     Ok(())
 }

@@ -118,6 +118,12 @@ fn functions_are_uploaded_with_their_ruleset_and_see_no_secret() -> anyhow::Resu
         rules(&admin, "Shop")?,
         ["echo", "no-clear-text-secret", "throws"]
     );
+    // Another upload keeps the format.
+    assert!(
+        admin
+            .ok(&format!("ruleset upload scripts {file}"))?
+            .contains("Ruleset scripts unchanged")
+    );
     let text = json!(findings(&admin, "Shop")?).to_string();
     assert!(
         text.contains("db_password") && text.contains("broken") && !text.contains("s3cret"),

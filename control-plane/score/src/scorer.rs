@@ -1,6 +1,7 @@
 //! Runs jobs on threads of their own, and caches their results.
 
 use std::{
+    convert::Infallible,
     io,
     sync::Arc,
     thread,
@@ -11,7 +12,7 @@ use blake3::{Hash, Hasher};
 use quick_cache::{Weighter, sync::Cache};
 use tidegate_proto::admin::v1::{ScoreReport, ScoreSummary, ScoredDocument, scored_document::Type};
 use tidegate_score::{Finding, LintOptions, NoFiles};
-use tokio::sync::{Semaphore, oneshot};
+use tokio::sync::{Mutex, Semaphore, oneshot};
 
 use crate::{
     Job, ScoreKey,
@@ -24,10 +25,12 @@ use crate::{
 const JOBS_MAX: usize = 2;
 /// Cached scores of APIs. A list of more APIs than this never completes.
 const SUMMARIES_MAX: usize = 200_000;
+/// An evicted lock only allows duplicate work.
+const LOCKS_MAX: usize = 1024;
 const FINDINGS_BYTES_MAX: u64 = 64 << 20;
 /// Processor time of one ruleset on one document.
 const RULESET_TIME: Duration = Duration::from_secs(30);
-/// After this time, a job starts no further ruleset.
+/// After this time, a job makes room for others. A later one goes on from its cached findings.
 const JOB_TIME: Duration = Duration::from_secs(120);
 
 /// A job that has given no result.
@@ -36,6 +39,9 @@ pub enum ScorerError {
     /// The system has no thread for it.
     #[error("cannot start a thread to score an API: {0}")]
     Thread(#[from] io::Error),
+    /// It has taken too long, and must be run again.
+    #[error("scoring an API is not finished after {JOB_TIME:?}")]
+    Unfinished,
     /// Its thread has panicked.
     #[error("scoring an API has panicked")]
     Panicked,
@@ -46,6 +52,8 @@ pub enum ScorerError {
 pub struct Scorer {
     caches: Arc<Caches>,
     permits: Arc<Semaphore>,
+    /// A retry waits for the job that it repeats, instead of taking another permit for the same work.
+    locks: Arc<Cache<ScoreKey, Arc<Mutex<()>>>>,
 }
 
 #[derive(Debug)]
@@ -86,6 +94,7 @@ impl Default for Scorer {
         Self {
             caches: Arc::new(caches),
             permits: Arc::new(Semaphore::new(JOBS_MAX)),
+            locks: Arc::new(Cache::new(LOCKS_MAX)),
         }
     }
 }
@@ -99,48 +108,58 @@ impl Scorer {
     /// Scores an API. A job that has started finishes even if the caller is cancelled, so a retry finds its result.
     ///
     /// # Errors
-    /// The job could not run. A ruleset that fails is a finding instead.
+    /// The job could not run to its end. A ruleset that fails is a finding instead.
     pub async fn score(&self, job: Job) -> Result<ScoreReport, ScorerError> {
+        let Ok(lock) = self
+            .locks
+            .get_or_insert_with(&job.key, || Ok::<_, Infallible>(Arc::default()));
+        let lock = lock.lock_owned().await;
         let permit = Arc::clone(&self.permits).acquire_owned().await;
         let (caches, (sender, receiver)) = (Arc::clone(&self.caches), oneshot::channel());
         // Not a blocking task of the runtime, whose shutdown would wait for it.
         thread::Builder::new()
             .name("score".to_owned())
             .spawn(move || {
-                let _permit = permit;
+                let _held = (lock, permit);
                 let _cancelled = sender.send(caches.run(&job));
             })?;
-        receiver.await.map_err(|_dropped| ScorerError::Panicked)
+        let report = receiver.await.map_err(|_dropped| ScorerError::Panicked)?;
+        report.ok_or(ScorerError::Unfinished)
     }
 }
 
 impl Caches {
-    fn run(&self, job: &Job) -> ScoreReport {
+    /// Returns `None` if the time is over.
+    fn run(&self, job: &Job) -> Option<ScoreReport> {
         let end = Instant::now() + JOB_TIME;
         let documents = job.documents().into_iter();
-        let documents = Vec::from_iter(documents.map(|one| self.check(&job.rules, one, end)));
+        let documents = documents
+            .map(|one| self.check(&job.rules, one, end))
+            .collect::<Option<Vec<_>>>()?;
         let summary = overview(documents.iter().filter_map(|one| one.summary)).unwrap_or_default();
         self.summaries.insert(job.key, summary);
-        ScoreReport {
+        Some(ScoreReport {
             api_id: job.api.id.clone(),
             api_name: job.api.name.clone(),
             summary: Some(summary),
             documents,
             ..ScoreReport::default()
-        }
+        })
     }
 
-    fn check(&self, rules: &Rules, document: Document, end: Instant) -> ScoredDocument {
+    fn check(&self, rules: &Rules, document: Document, end: Instant) -> Option<ScoredDocument> {
         if !document.head.error.is_empty() {
-            return document.head;
+            return Some(document.head);
         }
         let rulesets = rules.select(document.format).into_iter();
-        let found = Vec::from_iter(rulesets.map(|ruleset| self.lint(ruleset, &document, end)));
+        let found = rulesets
+            .map(|ruleset| self.lint(ruleset, &document, end))
+            .collect::<Option<Vec<_>>>()?;
         // A `$ref` in a definition belongs to the schema that a policy is configured with.
         let is_page = document.head.r#type() != Type::Definition;
         let findings = found.iter().flat_map(|findings| findings.iter());
         let findings = findings.filter(|finding| is_page || finding.code != "invalid-ref");
-        report::with_findings(document.head, findings.collect())
+        Some(report::with_findings(document.head, findings.collect()))
     }
 
     fn lint(
@@ -148,22 +167,23 @@ impl Caches {
         compiled: &Compiled,
         Document { file, text, .. }: &Document,
         end: Instant,
-    ) -> Arc<[Finding]> {
+    ) -> Option<Arc<[Finding]>> {
         let mut hasher = Hasher::new_keyed(compiled.digest.as_bytes());
         hasher.update(blake3::hash(file.as_bytes()).as_bytes());
         let key = hasher.update(text.as_bytes()).finalize();
         if let Some(cached) = self.findings.get(&key) {
-            return cached;
+            return Some(cached);
         }
-        let failed = |code, cause: String| {
-            let message = format!("the ruleset {:?} was not run: {cause}", compiled.name);
-            Arc::from([Finding::error(code, file, message)])
-        };
         let ruleset = match &compiled.ruleset {
-            Err(error) => return failed("invalid-ruleset", error.to_string()),
-            Ok(_) if Instant::now() > end => {
-                return failed("time-limit", format!("the API took more than {JOB_TIME:?}"));
+            Err(error) => {
+                let message = format!("the ruleset {:?} is invalid: {error}", compiled.name);
+                return Some(Arc::from([Finding::error(
+                    "invalid-ruleset",
+                    file,
+                    message,
+                )]));
             }
+            Ok(_) if Instant::now() > end => return None,
             Ok(ruleset) => ruleset,
         };
         let options = LintOptions {
@@ -173,6 +193,6 @@ impl Caches {
         };
         let findings: Arc<[Finding]> = ruleset.lint(file, text, &NoFiles, options).into();
         self.findings.insert(key, Arc::clone(&findings));
-        findings
+        Some(findings)
     }
 }

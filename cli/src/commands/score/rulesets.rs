@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeMap, sync::Mutex};
 
-use serde_json::json;
+use serde_json::{Value, json};
 use tidegate_model::ruleset::{RULESET, RULESET_FUNCTION};
 use tidegate_proto::admin::v1::{ScoreSummary, TryRulesetRequest, TryRulesetResponse};
 use tidegate_score::{Files, Ruleset};
@@ -14,7 +14,11 @@ use super::{
 };
 use crate::{
     args::{Format, Global, RulesetArgs, RulesetCommand},
-    commands::{apply, kinds::Kind, plain_client::PlainClient},
+    commands::{
+        apply,
+        kinds::{Kind, KindClient as _},
+        plain_client::PlainClient,
+    },
     failure::Failure,
     output::{self, Column, column, wide},
 };
@@ -87,26 +91,42 @@ fn read(args: &RulesetArgs) -> Result<(String, BTreeMap<String, String>), Failur
     Ok((text, functions.0.into_inner().unwrap_or_default()))
 }
 
+/// Returns the stored ruleset of this name, or a new one, with the format of the arguments if they have one.
+async fn settings(global: &Global, args: &RulesetArgs) -> Result<Value, Failure> {
+    let stored = RULESETS
+        .list(global)
+        .await?
+        .into_iter()
+        .find(|one| one["name"] == args.name);
+    let mut ruleset = stored.map_or_else(
+        || json!({"name": args.name}),
+        |mut one| one["document"].take(),
+    );
+    if let Some(format) = &args.format {
+        ruleset["format"] = format.as_str().into();
+    }
+    Ok(ruleset)
+}
+
 async fn upload(global: &Global, args: &RulesetArgs) -> Result<(), Failure> {
     let (payload, functions) = read(args)?;
     let mut documents = Vec::new();
     for (name, source) in functions {
         documents.push(FUNCTIONS.source(&name, &json!({"name": name, "payload": source}))?);
     }
-    let mut ruleset = json!({"name": args.name, "payload": payload});
-    if let Some(format) = &args.format {
-        ruleset["format"] = format.as_str().into();
-    }
+    let mut ruleset = settings(global, args).await?;
+    ruleset["payload"] = payload.into();
     documents.push(RULESETS.source(&args.file.display().to_string(), &ruleset)?);
     apply::store(global, documents).await
 }
 
 async fn try_out(global: &Global, args: RulesetArgs, api: Option<String>) -> Result<(), Failure> {
     let (payload, functions) = read(&args)?;
+    let settings = settings(global, &args).await?;
     let request = TryRulesetRequest {
         environment: global.environment.clone(),
         ruleset: args.name,
-        format: args.format.unwrap_or_default(),
+        format: settings["format"].as_str().unwrap_or_default().to_owned(),
         payload,
         functions: functions.into_iter().collect(),
         api: api.unwrap_or_default(),

@@ -5,6 +5,7 @@ import { useRead, useWrite } from "@/client/calls";
 import { manifest } from "@/editor/useDraft";
 import { useApi } from "@/screens/api/context";
 import { isOpenapi } from "@/screens/apis/openapi";
+import { confirm } from "@/ui/dialogs";
 import { Section } from "@/ui/Page";
 import { QueryState } from "@/ui/QueryState";
 import { Details } from "@/ui/values";
@@ -24,7 +25,10 @@ export function Component(): ReactNode {
       type: isOpenapi(content) ? "openapi" : "asyncapi",
       content,
     };
-    write.mutate({ textDocuments: [{ name: file, text: manifest("Page", { document, etag: "" }) }] });
+    const onConfirm = () =>
+      write.mutate({ textDocuments: [{ name: file, text: manifest("Page", { document, etag: "" }) }] });
+    if (!query.data?.documents.some(({ name, pageId }) => pageId && name === document.name)) return onConfirm();
+    confirm({ title: `Replace ${document.name}?`, message: "Its content is lost.", action: "Replace", onConfirm });
   };
   return (
     <QueryState query={query}>

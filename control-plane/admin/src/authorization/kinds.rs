@@ -7,7 +7,7 @@ use crate::pages;
 
 /// Requires `action` on the resources of `kind` in an environment. Only administrators have any
 /// right to a kind that is not listed.
-pub(super) fn require(
+pub(crate) fn require(
     principal: &Principal<'_>,
     environment: &str,
     kind: &str,

@@ -18,7 +18,7 @@ pub(crate) mod visibility;
 
 pub(crate) use self::{
     administrators::{keep_administrator, rely_on_admin_user},
-    kinds::require_readable,
+    kinds::{require as require_kind, require_readable},
     operations::{add_primary_owners, check_operations},
     request::{UserCall, require_api, require_application, require_subscribable},
     subject::HasSubject,

@@ -7,7 +7,7 @@ use tidegate_proto::admin::v1::{
     self as proto, DeleteResourceRequest, DeleteResourceResponse, GetResourceRequest,
     ListResourcesRequest, ListResourcesResponse, resource_service_server,
 };
-use tidegate_state::{DocumentRecord, Resource, StateReader};
+use tidegate_state::{Collection as _, DocumentRecord, Resource, StateReader};
 use tonic::{Request, Response, Status};
 
 use super::{
@@ -16,8 +16,12 @@ use super::{
     plain_kinds,
 };
 use crate::{
-    AdminError, Call, IdempotentRequest, Page, PreparedWrite, Store, environment, lookup::existing,
+    AdminError, Call, IdempotentRequest, Page, PreparedWrite, Store, environment,
+    lookup::{self, existing},
 };
+
+/// Records that a list holds at once. A page may have 4 MiB, most of which the list leaves out.
+const BATCH: usize = 8;
 
 /// Serves `tidegate.admin.v1.ResourceService`.
 #[derive(Debug)]
@@ -53,7 +57,7 @@ impl resource_service_server::ResourceService for ResourceService {
             &[kind.name(), &environment],
         )?;
         let work = move |state: &dyn StateReader, principal: &Principal<'_>, revision| {
-            let found = super::list(state, &environment, kind, &page)?;
+            lookup::environment(state, &environment)?;
             let implicit = kind
                 .0
                 .implicit(state)?
@@ -66,12 +70,23 @@ impl resource_service_server::ResourceService for ResourceService {
                 environment: &environment,
                 is_list: true,
             };
-            for stored in &found.items {
-                resources.extend(render(viewer, kind, stored)?);
+            let (mut after, mut left) = (page.after_id()?, page.size);
+            while left > 0 {
+                let found = kind.collection().list(
+                    state,
+                    &environment,
+                    after.as_deref(),
+                    left.min(BATCH),
+                )?;
+                for stored in &found.items {
+                    resources.extend(render(viewer, kind, stored)?);
+                }
+                after = found.next;
+                left = after.as_ref().map_or(0, |_| left.saturating_sub(BATCH));
             }
             Ok(ListResourcesResponse {
                 resources,
-                next_page_token: page.next(found.next.as_deref()),
+                next_page_token: page.next(after.as_deref()),
                 revision,
             })
         };

@@ -4,7 +4,7 @@
 use std::sync::Arc;
 
 use tidegate_control_access::{ENVIRONMENTS, decode};
-use tidegate_control_score::{Job, Rules, ScoreKey, Scorer};
+use tidegate_control_score::{Job, Rules, ScoreKey, Scorer, ScorerError};
 use tidegate_model::access::minimum_score;
 use tidegate_proto::admin::v1::ScoreReport;
 use tidegate_state::{Collection as _, Op, StateReader};
@@ -109,7 +109,7 @@ pub(super) async fn score_in_time(
     job: Job,
 ) -> Result<ScoreReport, AdminError> {
     match timeout(call.deadline.remaining().mul_f32(0.9), scorer.score(job)).await {
+        Ok(Err(ScorerError::Unfinished)) | Err(_) => Err(AdminError::Unscored(Vec::new())),
         Ok(report) => report.map_err(|error| AdminError::Internal(error.to_string())),
-        Err(_elapsed) => Err(AdminError::Unscored(Vec::new())),
     }
 }

@@ -4,6 +4,7 @@ use serde_json::Value;
 use tidegate_control_score::{FUNCTIONS, FUNCTIONS_MAX, RULESETS, RULESETS_MAX, Rules};
 use tidegate_model::{
     Violation,
+    access::Action,
     document::PlainKind,
     ruleset::{RULESET, RULESET_FUNCTION, RulesetFormat, function_file},
 };
@@ -11,7 +12,7 @@ use tidegate_state::{DocumentRecord, Documents, StateReader};
 
 use crate::{
     AdminError, PreparedWrite,
-    authorization::require_readable,
+    authorization::require_kind,
     resource::{self, Request, plain::PlainHooks},
 };
 
@@ -32,11 +33,14 @@ impl PlainHooks for Rulesets {
         before: Option<&Value>,
         ruleset: &mut Value,
     ) -> Result<(), AdminError> {
-        admit(request, before, RULESETS, RULESETS_MAX)?;
+        let is_new = admit(request, (before, ruleset), RULESETS, RULESETS_MAX)?;
         if let Some(format) = RulesetFormat::of(ruleset) {
             ruleset["format"] = format.name().into();
         }
-        Ok(Rules::read(request.state, request.environment)?.check(ruleset)?)
+        if is_new {
+            Rules::read(request.state, request.environment)?.check(ruleset)?;
+        }
+        Ok(())
     }
 }
 
@@ -61,15 +65,22 @@ impl PlainHooks for Functions {
         before: Option<&Value>,
         function: &mut Value,
     ) -> Result<(), AdminError> {
-        admit(request, before, FUNCTIONS, FUNCTIONS_MAX)?;
+        if !admit(request, (before, function), FUNCTIONS, FUNCTIONS_MAX)? {
+            return Ok(());
+        }
         let [name, source] =
             ["name", "payload"].map(|field| function[field].as_str().unwrap_or_default());
         tidegate_score::check_function(name.strip_suffix(".js").unwrap_or(name), source).map_err(
             |cause| {
-                AdminError::field(
-                    "payload",
-                    &format!("a module that exports a function: {cause}"),
-                )
+                let expected = format!("a module that exports a function: {cause}");
+                // A violation would let the request go on to further functions that loop.
+                match cause.contains("interrupted") {
+                    true => AdminError::precondition(
+                        "FUNCTION_TIMEOUT",
+                        format!("{name}: expected {expected}"),
+                    ),
+                    false => AdminError::field("payload", &expected),
+                }
             },
         )
     }
@@ -97,21 +108,26 @@ impl PlainHooks for Functions {
     }
 }
 
-/// Runs before a payload is compiled, which takes time: the operations of a write are authorised only afterwards.
+/// Returns whether a document has a new payload, which the caller may store. Compiling it takes time, and the
+/// operations of a write are authorised only afterwards.
 fn admit(
     request: Request<'_>,
-    before: Option<&Value>,
+    (before, after): (Option<&Value>, &Value),
     collection: Documents<'_>,
     limit: usize,
-) -> Result<(), AdminError> {
-    require_readable(
+) -> Result<bool, AdminError> {
+    if before.is_some_and(|before| before["payload"] == after["payload"]) {
+        return Ok(false);
+    }
+    let action = before.map_or(Action::Create, |_| Action::Update);
+    require_kind(
         request.principal,
         request.environment,
         collection.kind,
-        ("", ""),
+        action,
     )?;
-    match before {
-        Some(_) => Ok(()),
-        None => resource::check_count(request.state, request.environment, collection, limit),
+    if before.is_none() {
+        resource::check_count(request.state, request.environment, collection, limit)?;
     }
+    Ok(true)
 }

@@ -55,6 +55,7 @@ impl PageType {
         let options = SourceOptions {
             bytes_max: PAGE_BYTES_MAX,
             rounds_integers: true,
+            is_string: |path| matches!(path, "openapi" | "swagger"),
             ..SourceOptions::DEFINITION
         };
         let document = parse_single("content", content.as_bytes(), options).map_err(|found| {
@@ -68,12 +69,21 @@ impl PageType {
                 ..Violation::new("content", "", found.expected)
             }
         })?;
-        let mut types = Self::LABELS.iter();
-        let found = types.find(|(field, _)| document.get(field).is_some());
-        found.map(|(_, found)| *found).ok_or_else(|| {
-            let expected = "a document with the field openapi, swagger or asyncapi";
-            Violation::new("content", "another document", expected)
-        })
+        // No rule would apply to another version, so the page would have no findings.
+        let version = |field: &str| document[field].as_str().unwrap_or_default();
+        let numbers = Vec::from_iter(
+            version("asyncapi")
+                .split('.')
+                .map(|part| part.parse::<u32>().ok()),
+        );
+        if version("openapi").starts_with("3.") || version("swagger").starts_with("2.") {
+            Ok(Self::Openapi)
+        } else if matches!(numbers[..], [Some(2 | 3), Some(_), Some(_)]) {
+            Ok(Self::Asyncapi)
+        } else {
+            let expected = "a document with a version such as openapi: 3.1.0, swagger: '2.0' or asyncapi: 3.0.0";
+            Err(Violation::new("content", "another document", expected))
+        }
     }
 
     /// Returns its name in manifests.
@@ -120,11 +130,14 @@ pub fn documentation(definition: &Value, source: &[u8]) -> Result<Value, Notice>
         );
         return Err(not_kept(&cause));
     }
-    let api = definition["name"].as_str().unwrap_or_default();
+    let [api, version] =
+        ["name", "apiVersion"].map(|field| definition[field].as_str().unwrap_or_default());
+    // An earlier version of the API may have been renamed, and keeps its page.
+    let name = format!("{api} {version}").trim_end().to_owned() + " OpenAPI";
     Ok(json!({
         "apiVersion": "tidegate/v1",
         "kind": PAGE.manifest_kind,
-        "metadata": {"name": format!("{api} OpenAPI")},
+        "metadata": {"name": name},
         "spec": {"api": api, "type": PageType::Openapi.name(), "content": content},
     }))
 }
@@ -163,6 +176,8 @@ mod tests {
                 "type: \"openapi\", expected asyncapi",
             ),
             ("openapi", "name: a", "content: another document"),
+            ("openapi", "openapi: 4.0.0", "content: another document"),
+            ("asyncapi", "asyncapi: '3.0'", "content: another document"),
             ("openapi", "openapi: 3.1.0\na: b\na: c", " at 3:1"),
             ("markdown", "openapi: 3.1.0", "type: \"markdown\""),
             (
