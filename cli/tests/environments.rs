@@ -212,7 +212,7 @@ fn errors_name_their_cause() -> anyhow::Result<()> {
     let listed = system.json(&["environment", "list"])?;
     assert_eq!(
         listed,
-        json!([{"id": "DEFAULT", "requiresReview": false}, {"id": "prod", "requiresReview": false}])
+        json!([{"id": "DEFAULT", "requiresReview": false, "minimumScore": 0}, {"id": "prod", "requiresReview": false, "minimumScore": 0}])
     );
     Ok(())
 }

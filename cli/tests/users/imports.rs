@@ -46,7 +46,7 @@ fn members_are_applied_where_they_exist_and_exported() -> anyhow::Result<()> {
     );
     assert_eq!(
         admin.json("environment list")?[1],
-        json!({"id": "prod", "requiresReview": true})
+        json!({"id": "prod", "requiresReview": true, "minimumScore": 0})
     );
     assert_eq!(admin.column(&file, "outcome")?, ["unchanged"; 4]);
 
