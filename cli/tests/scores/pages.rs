@@ -2,7 +2,7 @@
 
 use serde_json::json;
 
-use super::inputs::{OPENAPI, clean, findings, page, rules, score};
+use super::inputs::{HTTPS_ONLY, OPENAPI, clean, findings, manifest, page, rules, score};
 use crate::users::caller::{Caller, api, start};
 
 const PAGE_BYTES_MAX: usize = 4 << 20;
@@ -135,4 +135,29 @@ fn the_pages_inside_an_export_are_scored_unless_they_are_broken() -> anyhow::Res
         "{output:?}"
     );
     Ok(())
+}
+
+#[test]
+fn overrides_match_the_name_of_a_page_and_an_api_has_at_most_32() -> anyhow::Result<()> {
+    let system = start()?;
+    let admin = Caller::admin(&system)?;
+    let payload = format!(
+        "{HTTPS_ONLY}overrides: [{{files: [shop-openapi.yaml], rules: {{https-only: off}}}}]"
+    );
+    let ruleset = manifest("Ruleset", "tls", &json!({"payload": payload}));
+    let pages = page("Shop OpenAPI", "Shop", OPENAPI) + &page("Other", "Shop", OPENAPI);
+    admin.apply(&(clean("Shop") + &pages + &ruleset), "")?;
+    let found = findings(&admin, "Shop")?;
+    assert_eq!(
+        Vec::from_iter(found.iter().map(|one| &one["source"])),
+        ["page Other"]
+    );
+
+    let more = (3..=32).map(|number| page(&format!("p{number}"), "Shop", OPENAPI));
+    admin.apply(&more.collect::<String>(), "")?;
+    assert_eq!(admin.column("get pages", "name")?.len(), 32);
+    admin.fails(
+        &admin.apply_line(&page("p33", "Shop", OPENAPI))?,
+        "at most 32 pages",
+    )
 }

@@ -2,8 +2,11 @@
 
 use serde_json::json;
 
-use super::inputs::{HTTPS_ONLY, OPENAPI};
-use crate::{rest::client::Rest, users::caller::start};
+use super::inputs::{HTTPS_ONLY, OPENAPI, page};
+use crate::{
+    rest::client::Rest,
+    users::caller::{Caller, start},
+};
 
 #[test]
 fn an_imported_api_is_scored_with_uploaded_rulesets() -> anyhow::Result<()> {
@@ -102,5 +105,19 @@ fn an_import_has_a_notice_if_its_document_is_too_large_for_a_page() -> anyhow::R
         .post("/apis/_import/swagger", &import)?
         .json(201)?;
     assert!(api["notice"].to_string().contains("not kept"), "{api}");
+    Ok(())
+}
+
+#[test]
+fn an_import_that_worked_without_pages_still_works() -> anyhow::Result<()> {
+    let system = start()?;
+    let (rest, admin) = (Rest::admin(&system)?, Caller::admin(&system)?);
+    let import = json!({"payload": OPENAPI.replace("hop", "pare"), "withDocumentation": null});
+    rest.post("/apis/_import/swagger", &import)?.json(201)?;
+    admin.apply(&page("Shop 1 OpenAPI", "Spare", OPENAPI), "")?;
+    let import = json!({"payload": OPENAPI, "withDocumentation": true});
+    let api = rest.post("/apis/_import/swagger", &import)?.json(201)?;
+    assert!(api["notice"].to_string().contains("another API"), "{api}");
+    assert_eq!(rest.post("/apis/_import/swagger", &import)?.status, 409);
     Ok(())
 }

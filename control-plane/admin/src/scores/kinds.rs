@@ -33,11 +33,11 @@ impl PlainHooks for Rulesets {
         before: Option<&Value>,
         ruleset: &mut Value,
     ) -> Result<(), AdminError> {
-        let is_new = admit(request, (before, ruleset), RULESETS, RULESETS_MAX)?;
+        let compiles = needs_compiling(request, (before, ruleset), RULESETS, RULESETS_MAX)?;
         if let Some(format) = RulesetFormat::of(ruleset) {
             ruleset["format"] = format.name().into();
         }
-        if is_new {
+        if compiles {
             Rules::read(request.state, request.environment)?.check(ruleset)?;
         }
         Ok(())
@@ -65,7 +65,7 @@ impl PlainHooks for Functions {
         before: Option<&Value>,
         function: &mut Value,
     ) -> Result<(), AdminError> {
-        if !admit(request, (before, function), FUNCTIONS, FUNCTIONS_MAX)? {
+        if !needs_compiling(request, (before, function), FUNCTIONS, FUNCTIONS_MAX)? {
             return Ok(());
         }
         let [name, source] =
@@ -110,7 +110,7 @@ impl PlainHooks for Functions {
 
 /// Returns whether a document has a new payload, which the caller may store. Compiling it takes time, and the
 /// operations of a write are authorised only afterwards.
-fn admit(
+fn needs_compiling(
     request: Request<'_>,
     (before, after): (Option<&Value>, &Value),
     collection: Documents<'_>,

@@ -82,9 +82,9 @@ impl Tables {
         }
         let (store, selected) = (self.store.clone(), Arc::clone(&selection));
         let filled = async {
-            let turn = Arc::clone(&self.filling).lock_owned().await;
+            let guard = Arc::clone(&self.filling).lock_owned().await;
             let filling = async move {
-                let _turn = turn;
+                let _guard = guard;
                 timeout(BACKGROUND_TIME, selected.fill(&store, pending)).await
             };
             self.tasks.spawn("scores", filling).await

@@ -84,7 +84,7 @@ struct DescribedApi {
     with_validation: bool,
     /// Keeps the document as a page of the API, if it has at most 4 MiB.
     #[serde(default, rename = "withDocumentation")]
-    with_documentation: bool,
+    with_documentation: Option<bool>,
 }
 
 /// An API that was created from an OpenAPI document.
@@ -132,7 +132,8 @@ async fn import_from_openapi(
     let read = tokio::task::spawn_blocking(move || {
         let _permit = permit;
         let definition = import_openapi("payload", payload.as_bytes(), &import)?;
-        let page = with_documentation.then(|| page::documentation(&definition, payload.as_bytes()));
+        let page = (with_documentation == Some(true))
+            .then(|| page::documentation(&definition, payload.as_bytes()));
         Ok::<_, Vec<_>>((definition, page))
     });
     let read = read.await.map_err(|error| internal(&error))?;
@@ -142,8 +143,9 @@ async fn import_from_openapi(
         Some(Ok(page)) => {
             let documents = vec![definition.to_string(), page.to_string()];
             match apply_with(&caller, documents, create_request()).await {
-                // The request must go on working during an upgrade from a release without pages.
-                Err(problem) if problem.technical_code == "FEATURE_LEVEL" => {
+                // Released clients send the option without needing the page, so a taken name or an upgrade in
+                // progress must not fail the import. An invalid API fails again below.
+                Err(problem) if matches!(&*problem.technical_code, "FEATURE_LEVEL" | "INVALID") => {
                     Some(page::not_kept(&problem.message))
                 }
                 applied => {
