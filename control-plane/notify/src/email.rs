@@ -3,7 +3,7 @@
 use std::time::{Duration, UNIX_EPOCH};
 
 use lettre::{AsyncTransport as _, Message, message::header::ContentType};
-use tidegate_model::notifier::{Event, Named};
+use tidegate_model::notifier::{AlertInfo, Event, Named};
 
 use crate::{Smtp, error::SendError};
 
@@ -31,16 +31,21 @@ fn message(
     let mut builder = Message::builder()
         .from(smtp.from.clone())
         .message_id(Some(format!("<{id}@{}>", smtp.from.email.domain())))
-        .subject(format!(
-            "[Tidegate] {}: {}",
-            <&str>::from(event.event),
-            event.api.name
-        ))
+        .subject(subject(event))
         .header(ContentType::TEXT_PLAIN);
     for recipient in recipients {
         builder = builder.to(recipient.parse()?);
     }
     Ok(builder.body(body(event))?)
+}
+
+fn subject(event: &Event) -> String {
+    let about = match (&event.alert, &event.api) {
+        (Some(alert), _) => format!("{} ({})", alert.name, alert.severity),
+        (None, Some(api)) => api.name.clone(),
+        (None, None) => event.environment.clone(),
+    };
+    format!("[Tidegate] {}: {about}", <&str>::from(event.event))
 }
 
 fn body(event: &Event) -> String {
@@ -57,11 +62,20 @@ fn body(event: &Event) -> String {
         .subscription
         .as_ref()
         .filter(|_| event.failure_cause.is_some());
+    let of_alert = |field: fn(&AlertInfo) -> &String| {
+        let value = event.alert.as_ref().map(field);
+        value.filter(|value| !value.is_empty()).cloned()
+    };
     let lines = [
         ("Event", Some(<&str>::from(event.event).to_owned())),
         ("Time", Some(time.to_string())),
         ("Environment", Some(event.environment.clone())),
-        ("API", Some(named(&event.api))),
+        ("API", event.api.as_ref().map(named)),
+        ("Alert", of_alert(|alert| &alert.name)),
+        ("Severity", of_alert(|alert| &alert.severity)),
+        ("Condition", of_alert(|alert| &alert.condition)),
+        ("Detail", of_alert(|alert| &alert.detail)),
+        ("Description", of_alert(|alert| &alert.description)),
         ("Plan", event.plan.as_ref().map(named)),
         ("Application", event.application.as_ref().map(named)),
         ("Subscription", event.subscription.as_ref().map(named)),

@@ -134,7 +134,9 @@ impl Sender {
             }
             Channel::Webhook { url, secret } => {
                 let secret = self.open(batch, secret.expose()).ok_or(SendError::Secret)?;
-                let scope = if notifier.applications.is_empty() {
+                let scope = if event.api.is_none() {
+                    "ENVIRONMENT"
+                } else if notifier.applications.is_empty() {
                     "API"
                 } else {
                     "APPLICATION"

@@ -14,7 +14,7 @@ use crate::error::SendError;
 pub(crate) struct Notification<'a> {
     pub(crate) id: &'a str,
     pub(crate) event: &'a Event,
-    /// `API` or `APPLICATION`.
+    /// `API`, `APPLICATION` or `ENVIRONMENT`.
     pub(crate) scope: &'static str,
 }
 

@@ -57,6 +57,9 @@ pub const AUDIT: u32 = 5;
 /// Level that introduces pages, and the rulesets and functions that score APIs.
 pub const SCORES: u32 = 5;
 
+/// Level that introduces alerts, their states and history, and dashboards.
+pub const ALERTS: u32 = 5;
+
 /// Returns the level that introduced an operation or the fields that it uses.
 pub fn required(op: &Op) -> u32 {
     match op {

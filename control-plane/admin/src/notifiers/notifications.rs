@@ -183,15 +183,16 @@ impl EventReader<'_> {
             environment: self.environment.to_owned(),
             timestamp: self.txn.time_ms,
             actor: self.txn.actor.clone(),
-            api: Named {
+            api: Some(Named {
                 id: api_id.to_owned(),
                 name: name.unwrap_or_default(),
-            },
+            }),
             application: None,
             plan: None,
             subscription: None,
             failure_cause: None,
             message: None,
+            alert: None,
         })
     }
 

@@ -7,9 +7,11 @@
 
 pub mod access;
 mod address;
+pub mod alert;
 pub mod api;
 pub mod asset;
 pub mod config_snapshot;
+pub mod dashboard;
 mod definition_text;
 pub mod deployed_part;
 pub mod deployment;
@@ -26,6 +28,7 @@ pub mod ruleset;
 mod schedule;
 mod secret;
 mod slug;
+mod status_range;
 pub mod tags;
 pub mod text;
 pub mod validate;
@@ -56,6 +59,7 @@ pub use openapi::{OPENAPI_BYTES_MAX, OpenapiImport, import_openapi, openapi, par
 pub use schedule::{Schedule, ScheduleError};
 pub use secret::Secret;
 pub use slug::slug;
+pub use status_range::StatusRange;
 pub use tags::{TagError, TagSelector};
 pub use validate::{ListenerClaim, deployable, listener_claims, validate_api};
 pub use violation::{Notice, Violation};

@@ -16,7 +16,7 @@ use crate::{
 #[must_use]
 pub fn unsupported(kind: &str, name: &str) -> Violation {
     let expected = "Api, Application, SharedPolicyGroup, Dictionary, Organization, Notifier, Page, Ruleset, \
-                    RulesetFunction, Environment, Group or Role: other kinds are not supported yet";
+                    RulesetFunction, Alert, Dashboard, Environment, Group or Role: other kinds are not supported yet";
     Violation::new("kind", format!("{kind} {name:?}"), expected)
 }
 

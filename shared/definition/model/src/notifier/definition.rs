@@ -24,7 +24,14 @@ pub const NOTIFIER: PlainKind = PlainKind {
     validate: |spec| {
         let collector = ViolationCollector::default();
         let at = JsonCursor::root(spec, &collector);
-        at.reject_unknown_fields(&["events", "apis", "applications", "email", "webhook"]);
+        at.reject_unknown_fields(&[
+            "events",
+            "apis",
+            "applications",
+            "onlyWhenNamed",
+            "email",
+            "webhook",
+        ]);
         Notifier::read_at(&at);
         collector.finish(()).err().unwrap_or_default()
     },
@@ -39,6 +46,8 @@ pub struct Notifier {
     pub apis: Vec<String>,
     /// The applications, by ID or name.
     pub applications: Vec<String>,
+    /// Whether it selects no event, and so reports only the alerts that name it.
+    pub only_when_named: bool,
     /// Where the events go.
     pub channel: Channel,
 }
@@ -76,7 +85,15 @@ impl Notifier {
             }
             event
         };
+        let only_when_named = at.flag("onlyWhenNamed", false);
+        for list in ["events", "apis", "applications"].map(|name| at.field(name)) {
+            let has_items = |list: &JsonCursor<'_>| list.value().get(0).is_some();
+            if let Some(list) = list.filter(|list| only_when_named && has_items(list)) {
+                list.fail("no list: with onlyWhenNamed the notifier selects no event");
+            }
+        }
         Some(Self {
+            only_when_named,
             events: at
                 .list("events", FILTER_ITEMS_MAX)
                 .into_iter()
@@ -97,8 +114,9 @@ impl Notifier {
                     names.contains(&resource.id) || names.contains(&resource.name)
                 })
         };
-        (self.events.is_empty() || self.events.contains(&event.event))
-            && lists(&self.apis, Some(&event.api))
+        !self.only_when_named
+            && (self.events.is_empty() || self.events.contains(&event.event))
+            && lists(&self.apis, event.api.as_ref())
             && lists(&self.applications, event.application.as_ref())
     }
 }
@@ -183,6 +201,10 @@ mod tests {
                 "webhook.secret",
             ),
             (json!({"email": {}, "webhook": {}}), "webhook"),
+            (
+                json!({"email": {"to": ["a@example.org"]}, "onlyWhenNamed": true, "apis": ["Orders"]}),
+                "apis",
+            ),
         ] {
             let paths: Vec<_> = (NOTIFIER.validate)(&spec)
                 .into_iter()
@@ -198,6 +220,7 @@ mod tests {
         let event: Event = serde_json::from_value(event).unwrap();
         for (mut spec, is_selected) in [
             (json!({}), true),
+            (json!({"onlyWhenNamed": true}), false),
             (
                 json!({"events": ["api-deployed"], "apis": ["Orders"]}),
                 true,

@@ -1,4 +1,4 @@
-//! The events that notifiers report. Source of their names: Gravitee APIM 4.6.
+//! The events that notifiers report. Source of their names, except those of alerts: Gravitee APIM 4.6.
 
 use serde::{Deserialize, Serialize};
 
@@ -46,6 +46,10 @@ pub enum EventType {
     ReviewOk,
     /// A reviewer has requested changes.
     RequestForChanges,
+    /// An alert has fired.
+    AlertFired,
+    /// An alert has resolved.
+    AlertResolved,
 }
 
 impl Label for EventType {
@@ -69,6 +73,8 @@ impl Label for EventType {
         ("ASK_FOR_REVIEW", Self::AskForReview),
         ("REVIEW_OK", Self::ReviewOk),
         ("REQUEST_FOR_CHANGES", Self::RequestForChanges),
+        ("ALERT_FIRED", Self::AlertFired),
+        ("ALERT_RESOLVED", Self::AlertResolved),
     ];
 }
 
@@ -98,8 +104,9 @@ pub struct Event {
     pub timestamp: u64,
     /// The name of the user or token that has caused it, or of a part of the control plane.
     pub actor: String,
-    /// The API.
-    pub api: Named,
+    /// The API; `None` only for an alert on the whole environment.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub api: Option<Named>,
     /// The application, for the events of subscriptions and keys.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub application: Option<Named>,
@@ -115,6 +122,27 @@ pub struct Event {
     /// The message of a review.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub message: Option<String>,
+    /// The alert that has fired or resolved.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub alert: Option<AlertInfo>,
+}
+
+/// The alert that an event is about.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct AlertInfo {
+    /// Its ID.
+    pub id: String,
+    /// Its name.
+    pub name: String,
+    /// `INFO`, `WARNING` or `CRITICAL`.
+    pub severity: String,
+    /// Its description; empty if it has none.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub description: String,
+    /// Its condition in words.
+    pub condition: String,
+    /// What was measured.
+    pub detail: String,
 }
 
 /// A resource that an event is about.

@@ -5,5 +5,5 @@ mod event;
 
 pub use self::{
     definition::{Channel, NOTIFIER, Notifier},
-    event::{Event, EventType, Named},
+    event::{AlertInfo, Event, EventType, Named},
 };

@@ -1,0 +1,177 @@
+//! The `Alert` resource.
+
+use std::{ops::RangeInclusive, time::Duration};
+
+use serde_json::Value;
+
+use super::Condition;
+use crate::{
+    Violation,
+    document::PlainKind,
+    limits,
+    read::{JsonCursor, Label, ViolationCollector},
+};
+
+const NOTIFIERS_MAX: usize = 16;
+const DAMPENING: RangeInclusive<Duration> = Duration::ZERO..=Duration::from_secs(24 * 3600);
+
+/// The names and the validation of the kind.
+pub const ALERT: PlainKind = PlainKind {
+    name: "alert",
+    manifest_kind: "Alert",
+    validate: |spec| {
+        let collector = ViolationCollector::default();
+        let at = JsonCursor::root(spec, &collector);
+        at.reject_unknown_fields(&[
+            "description",
+            "enabled",
+            "severity",
+            "api",
+            "condition",
+            "dampening",
+            "notifiers",
+        ]);
+        Alert::read_at(&at);
+        collector.finish(()).err().unwrap_or_default()
+    },
+};
+
+/// A valid alert.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Alert {
+    /// Text for the recipients; may be empty.
+    pub description: String,
+    /// Whether it is evaluated.
+    pub enabled: bool,
+    /// How urgent it is.
+    pub severity: Severity,
+    /// Its API; `None` for the whole environment. An ID once it is stored, and an ID or a name before.
+    pub api: Option<String>,
+    /// When it fires.
+    pub condition: Condition,
+    /// How long a change must last.
+    pub dampening: Dampening,
+    /// The notifiers that report it, whatever they select. Named like `api`.
+    pub notifiers: Vec<String>,
+}
+
+/// How urgent an alert is.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Severity {
+    /// `INFO`.
+    Info,
+    /// `WARNING`, the default.
+    Warning,
+    /// `CRITICAL`.
+    Critical,
+}
+
+impl Label for Severity {
+    const LABELS: &'static [(&'static str, Self)] = &[
+        ("INFO", Self::Info),
+        ("WARNING", Self::Warning),
+        ("CRITICAL", Self::Critical),
+    ];
+}
+
+impl Severity {
+    /// Returns its name in manifests.
+    #[must_use]
+    pub fn name(self) -> &'static str {
+        self.label()
+    }
+}
+
+/// Keeps short changes of a condition from changing the alert.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Dampening {
+    /// How long the condition must hold before the alert fires; `for` in manifests.
+    pub fire_after: Duration,
+    /// How long it must be over before the alert resolves.
+    pub resolve_after: Duration,
+}
+
+impl Alert {
+    /// Reads a canonical document.
+    ///
+    /// # Errors
+    /// Lists every violation.
+    pub fn read(document: &Value) -> Result<Self, Vec<Violation>> {
+        let collector = ViolationCollector::default();
+        let alert = Self::read_at(&JsonCursor::root(document, &collector));
+        collector.finish(alert)?.ok_or_else(Vec::new)
+    }
+
+    fn read_at(at: &JsonCursor<'_>) -> Option<Self> {
+        let api = at.field("api");
+        let condition = Condition::read(at);
+        if let (Some(api), Some(Condition::EdgeOffline)) = (&api, &condition) {
+            api.fail("no API: EDGE_OFFLINE watches the edges of the whole environment");
+        }
+        let dampening = at.part("dampening");
+        dampening.reject_unknown_fields(&["for", "resolveAfter"]);
+        let delay = |name| read_duration(&dampening, name, &DAMPENING).unwrap_or_default();
+        Some(Self {
+            description: at
+                .text("description", limits::SHORT_TEXT)
+                .unwrap_or_default(),
+            enabled: at.flag("enabled", true),
+            severity: at.label("severity", Severity::Warning),
+            api: api.map(|_| at.required_text("api", limits::NAME)),
+            dampening: Dampening {
+                fire_after: delay("for"),
+                resolve_after: delay("resolveAfter"),
+            },
+            notifiers: at.texts("notifiers", NOTIFIERS_MAX, limits::NAME),
+            condition: condition?,
+        })
+    }
+}
+
+/// Reads an optional duration, which must be in `range`. Alerts are evaluated every 10 seconds, so it is a multiple of that.
+pub(super) fn read_duration(
+    at: &JsonCursor<'_>,
+    name: &str,
+    range: &RangeInclusive<Duration>,
+) -> Option<Duration> {
+    let field = at.field(name)?;
+    let duration = match field.value() {
+        Value::String(text) => parse_duration(text),
+        number => (number.as_u64() == Some(0)).then_some(Duration::ZERO),
+    };
+    let duration =
+        duration.filter(|found| range.contains(found) && found.as_secs().is_multiple_of(10));
+    if duration.is_none() {
+        let [min, max] = [*range.start(), *range.end()].map(format_duration);
+        field.fail(format!(
+            "a duration such as 30s or 5m, from {min} to {max} in steps of 10s"
+        ));
+    }
+    duration
+}
+
+/// The units of durations, with their seconds.
+const UNITS: [(char, u64); 3] = [('h', 3600), ('m', 60), ('s', 1)];
+
+/// Parses a duration such as `90s` or `1h30m`.
+fn parse_duration(text: &str) -> Option<Duration> {
+    let (mut rest, mut seconds) = (text, 0);
+    for (unit, length) in UNITS {
+        if let Some((number, after)) = rest.split_once(unit) {
+            seconds += u64::from(number.trim().parse::<u32>().ok()?) * length;
+            rest = after;
+        }
+    }
+    (rest.is_empty() && !text.is_empty()).then(|| Duration::from_secs(seconds))
+}
+
+pub(super) fn format_duration(duration: Duration) -> String {
+    let (mut rest, mut parts) = (duration.as_secs(), Vec::new());
+    for (unit, length) in UNITS {
+        if rest >= length || (length == 1 && parts.is_empty()) {
+            parts.push(format!("{}{unit}", rest / length));
+            rest %= length;
+        }
+    }
+    parts.concat()
+}
