@@ -2,6 +2,7 @@
 
 import type { RouteObject } from "react-router";
 import { adminRoutes } from "@/screens/admin/routes";
+import { analyticsRoutes } from "@/screens/analytics/routes";
 import { apiRoutes } from "@/screens/api/routes";
 import { applicationRoutes } from "@/screens/applications/routes";
 import { clusterRoutes } from "@/screens/cluster/routes";
@@ -24,6 +25,7 @@ export const routes: RouteObject[] = [
           ...clusterRoutes,
           ...apiRoutes,
           ...applicationRoutes,
+          ...analyticsRoutes,
           ...sharedRoutes,
           ...scoreRoutes,
           ...adminRoutes,

@@ -26,7 +26,7 @@ function refresher(): () => void {
     isRunning = true;
     while (isRequested) {
       isRequested = false;
-      await queryClient.invalidateQueries();
+      await queryClient.invalidateQueries({ predicate: ({ meta }) => !meta?.ignoresChanges });
       await pause(REFRESH_MS);
     }
     isRunning = false;

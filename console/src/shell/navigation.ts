@@ -2,15 +2,19 @@
 
 import {
   type Icon,
+  IconAlertHexagon,
   IconApi,
   IconApps,
   IconBell,
   IconBook2,
+  IconChartLine,
+  IconChartPie,
   IconChecklist,
   IconGauge,
   IconHistory,
   IconKey,
   IconLayoutDashboard,
+  IconListSearch,
   IconRosetteDiscountCheck,
   IconRouter,
   IconRuler2,
@@ -47,6 +51,15 @@ const SECTIONS: Section[] = [
       { label: "Applications", path: "applications", icon: IconApps, key: "p" },
       { label: "Reviews", path: "reviews", icon: IconChecklist, key: "r" },
       { label: "Scores", path: "scores", icon: IconRosetteDiscountCheck, key: "s" },
+    ],
+  },
+  {
+    title: "Traffic",
+    destinations: [
+      { label: "Analytics", path: "analytics", icon: IconChartLine, key: "t", needs: ["environment", "PLATFORM"] },
+      { label: "Logs", path: "logs", icon: IconListSearch, needs: ["environment", "PLATFORM"] },
+      { label: "Dashboards", path: "dashboards", icon: IconChartPie, key: "d" },
+      { label: "Alerts", path: "alerts", icon: IconAlertHexagon, needs: ["environment", "ALERT"] },
     ],
   },
   {

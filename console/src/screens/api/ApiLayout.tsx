@@ -28,7 +28,7 @@ export function Component(): ReactNode {
 
 /** `segment` is the ID or the name, as the URL has it. */
 function Layout({ api, rights, segment }: { api: Api; rights: Rights; segment: string }): ReactNode {
-  const path = usePaths();
+  const [path, environment] = [usePaths(), useRights("environment")];
   const text = useMemo(() => new TextDecoder().decode(api.document), [api.document]);
   const stored = useMemo(() => ({ document: parseObject(text), etag: api.etag }), [text, api.etag]);
   const isReadOnly = !rights.may("DEFINITION", "U") || !rights.may("GATEWAY_DEFINITION", "R");
@@ -37,7 +37,10 @@ function Layout({ api, rights, segment }: { api: Api; rights: Rights; segment: s
   const manager = textAt(stored.document, "x-tidegate-metadata", "managedBy");
   const sections = API_PAGES.map(({ title, pages }) => ({
     title,
-    pages: pages.filter(({ needs, types }) => rights.may(needs, "R") && (types?.includes(api.type) ?? true)),
+    pages: pages.filter(
+      ({ needs, orInEnvironment = "", types }) =>
+        (rights.may(needs, "R") || environment.may(orInEnvironment, "R")) && (types?.includes(api.type) ?? true),
+    ),
   }));
   return (
     <Page

@@ -5,6 +5,8 @@ interface ApiPage {
   to: string;
   /** The permission to read. */
   needs: string;
+  /** A permission in the environment that also allows it. */
+  orInEnvironment?: string;
   /** The types of API that have it; all by default. */
   types?: string[];
 }
@@ -32,6 +34,15 @@ export const API_PAGES: { title: string; pages: ApiPage[] }[] = [
       { label: "Score", to: "score", needs: "GATEWAY_DEFINITION" },
       { label: "Debug", to: "debug", needs: "GATEWAY_DEFINITION", types: ["proxy"] },
       { label: "Deployments", to: "deployments", needs: "DEFINITION" },
+    ],
+  },
+  {
+    title: "Traffic",
+    pages: [
+      { label: "Analytics", to: "analytics", needs: "ANALYTICS", orInEnvironment: "PLATFORM" },
+      { label: "Logs", to: "logs", needs: "LOG", orInEnvironment: "PLATFORM" },
+      { label: "Health", to: "health", needs: "HEALTH", orInEnvironment: "PLATFORM", types: ["proxy"] },
+      { label: "Alerts", to: "alerts", needs: "ALERT", orInEnvironment: "ALERT" },
       { label: "Connections", to: "connections", needs: "ANALYTICS", types: ["native"] },
     ],
   },

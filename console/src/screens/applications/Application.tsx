@@ -46,7 +46,7 @@ function Screen({ application, rights }: Props): ReactNode {
     success: "Application deleted",
     onSuccess: () => navigate(path("applications"), AFTER_SAVE),
   });
-  const subscription = useOutlet();
+  const [child, seesPlatform] = [useOutlet(), useRights("environment").may("PLATFORM", "R")];
   const askToDelete = () =>
     confirm({
       title: `Delete ${name}?`,
@@ -56,11 +56,11 @@ function Screen({ application, rights }: Props): ReactNode {
       onConfirm: () => remove.mutate({ application: id }),
     });
   const scope = path("applications", segment);
-  // The page of a subscription keeps the draft, as the pages of an API do.
-  if (subscription)
+  // The pages below it keep the draft, as the pages of an API do.
+  if (child)
     return (
       <DraftEditor draft={draft} scope={scope}>
-        {subscription}
+        {child}
       </DraftEditor>
     );
   return (
@@ -69,14 +69,26 @@ function Screen({ application, rights }: Props): ReactNode {
       parents={[["Applications", path("applications")]]}
       description={<Copyable label="application ID" value={id} />}
       actions={
-        <ActionButton
-          variant="default"
-          denied={rights.denied("DEFINITION", "D")}
-          loading={remove.isPending}
-          onClick={askToDelete}
-        >
-          Delete
-        </ActionButton>
+        <>
+          {(seesPlatform || rights.may("ANALYTICS", "R")) && (
+            <ActionButton variant="default" to={`${scope}/analytics`}>
+              Analytics
+            </ActionButton>
+          )}
+          {(seesPlatform || rights.may("LOG", "R")) && (
+            <ActionButton variant="default" to={`${scope}/logs`}>
+              Logs
+            </ActionButton>
+          )}
+          <ActionButton
+            variant="default"
+            denied={rights.denied("DEFINITION", "D")}
+            loading={remove.isPending}
+            onClick={askToDelete}
+          >
+            Delete
+          </ActionButton>
+        </>
       }
     >
       <DraftEditor draft={draft} scope={scope}>

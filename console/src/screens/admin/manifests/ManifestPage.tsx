@@ -25,6 +25,8 @@ interface Props {
   /** What a deletion does. */
   deletion: string;
   denied(action: Action): string | undefined;
+  /** Shown before the button that deletes it. */
+  actions?: ReactNode;
   children: ReactNode;
 }
 
@@ -41,6 +43,7 @@ function Editing({
   list: [title, ...area],
   deletion,
   denied,
+  actions,
   children,
 }: Props & { stored: StoredResource }): ReactNode {
   const [{ id, name }, path, navigate] = [stored, usePaths(), useNavigate()];
@@ -67,11 +70,14 @@ function Editing({
       parents={[[title, path(...area)]]}
       badges={isBuiltIn ? <Status tone="off">Built in, read-only</Status> : <ManagedBy document={stored.document} />}
       actions={
-        !isBuiltIn && (
-          <ActionButton variant="default" denied={denied("D")} loading={remove.isPending} onClick={askToDelete}>
-            Delete
-          </ActionButton>
-        )
+        <>
+          {actions}
+          {!isBuiltIn && (
+            <ActionButton variant="default" denied={denied("D")} loading={remove.isPending} onClick={askToDelete}>
+              Delete
+            </ActionButton>
+          )}
+        </>
       }
     >
       <DraftEditor draft={draft} scope={useLocation().pathname}>

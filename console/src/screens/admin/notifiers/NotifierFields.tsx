@@ -1,4 +1,4 @@
-import { Button, Checkbox, Input, NativeSelect, SimpleGrid, Stack, Text } from "@mantine/core";
+import { Button, Checkbox, Input, NativeSelect, SimpleGrid, Stack, Switch, Text } from "@mantine/core";
 import type { ReactNode } from "react";
 import { useEditor } from "@/editor/context";
 import { TagsField, TextField } from "@/editor/fields";
@@ -10,7 +10,10 @@ const prefixed = (prefix: string, names: string) => names.split(" ").map((name) 
 
 const EVENTS = {
   Subscriptions: prefixed("SUBSCRIPTION_", "NEW ACCEPTED REJECTED PAUSED RESUMED TRANSFERRED CLOSED FAILED"),
-  APIs: prefixed("API_", "UPDATED DEPLOYED STARTED STOPPED DEPRECATED"),
+  "APIs and alerts": [
+    ...prefixed("API_", "UPDATED DEPLOYED STARTED STOPPED DEPRECATED"),
+    ...prefixed("ALERT_", "FIRED RESOLVED"),
+  ],
   "Keys and reviews": [
     ...prefixed("APIKEY_", "RENEWED REVOKED EXPIRED"),
     "ASK_FOR_REVIEW",
@@ -83,6 +86,26 @@ export function ChannelFields(): ReactNode {
 }
 
 export function EventFields(): ReactNode {
+  const { document, set, isReadOnly } = useEditor();
+  const isOnlyNamed = document.onlyWhenNamed === true;
+  const change = (isChecked: boolean) => {
+    set(["onlyWhenNamed"], isChecked || undefined);
+    if (isChecked) for (const list of ["events", "apis", "applications"]) set([list], undefined);
+  };
+  return (
+    <>
+      <Switch
+        label="Only the alerts that name it"
+        disabled={isReadOnly}
+        checked={isOnlyNamed}
+        onChange={(event) => change(event.currentTarget.checked)}
+      />
+      {!isOnlyNamed && <SelectionFields />}
+    </>
+  );
+}
+
+function SelectionFields(): ReactNode {
   const { document, set, isReadOnly } = useEditor();
   const chosen = listAt(document, "events").map((event) => textAt(event).toUpperCase().replaceAll("-", "_"));
   return (

@@ -23,6 +23,7 @@ function destination(spec: JsonObject): string {
 
 function events(spec: JsonObject): string {
   const [first, ...more] = listAt(spec, "events");
+  if (spec.onlyWhenNamed === true) return "Alerts that name it";
   if (!first) return "All";
   return more.length > 0 ? counted(more.length + 1, "event") : sentence(textAt(first));
 }
@@ -49,7 +50,7 @@ export function Component(): ReactNode {
   return (
     <ListPage
       title="Notifiers"
-      description="They send events of APIs, subscriptions and reviews to a webhook or by e-mail."
+      description="They send events of APIs, subscriptions, reviews and alerts to a webhook or by e-mail."
       noun="notifier"
       query={query}
       rowKey={({ id }) => id}

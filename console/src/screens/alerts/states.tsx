@@ -1,0 +1,37 @@
+import { AlertService, AlertState, type AlertStatus } from "@admin/alert_pb";
+import { Badge } from "@mantine/core";
+import type { ReactNode } from "react";
+import { usePages } from "@/client/calls";
+import { sentence } from "@/screens/cluster/format";
+import { POLL } from "@/screens/cluster/health";
+import { Status, type Tone } from "@/ui/values";
+
+/** The most urgent is first. */
+const STATES = new Map<AlertState, [Tone, string]>([
+  [AlertState.FIRING, ["error", "Firing"]],
+  [AlertState.PENDING, ["pending", "Pending"]],
+  [AlertState.UNKNOWN, ["warning", "Unknown"]],
+  [AlertState.OK, ["ok", "OK"]],
+  [AlertState.DISABLED, ["off", "Disabled"]],
+]);
+
+const SEVERITY_COLOURS: Record<string, string> = { CRITICAL: "red", WARNING: "yellow" };
+
+export function State({ state }: { state: AlertState }): ReactNode {
+  const [tone, label] = STATES.get(state) ?? ["warning", "Unknown"];
+  return <Status tone={tone}>{label}</Status>;
+}
+
+export function Severity({ severity }: { severity: string }): ReactNode {
+  return <Badge color={SEVERITY_COLOURS[severity] ?? "gray"}>{sentence(severity)}</Badge>;
+}
+
+export function byUrgency(a: AlertStatus, b: AlertStatus): number {
+  const order = [...STATES.keys()];
+  return order.indexOf(a.state) - order.indexOf(b.state) || a.name.localeCompare(b.name);
+}
+
+/** Reads the alerts of an API, or all. */
+export function useAlerts(api = "") {
+  return usePages(AlertService.method.listAlerts, { api, pageSize: 500 }, (page) => page.alerts, POLL);
+}

@@ -1,0 +1,18 @@
+import { StatisticsSchema } from "@admin/analytics_pb";
+import { create } from "@bufbuild/protobuf";
+import { expect, test } from "vitest";
+import { AVAILABILITY, formatMetric, METRICS } from "./metrics";
+
+test("what is unknown or undefined is not written as zero", () => {
+  const idle = create(StatisticsSchema);
+  expect(formatMetric(METRICS.REQUESTS, idle)).toBe("0");
+  expect(formatMetric(METRICS.REQUESTS, undefined)).toBe("–");
+  for (const metric of [METRICS.ERROR_RATE, METRICS.LATENCY_P95, AVAILABILITY])
+    expect(formatMetric(metric, idle)).toBe("–");
+});
+
+test("one failure in a million is not rounded away", () => {
+  const statistics = create(StatisticsSchema, { requests: 1_000_000n, errors: 1n });
+  expect(formatMetric(METRICS.ERROR_RATE, statistics)).toMatch(/^< 0.01 %$/);
+  expect(formatMetric(AVAILABILITY, statistics)).toMatch(/^> 99.99 %$/);
+});
