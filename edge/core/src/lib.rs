@@ -1,10 +1,11 @@
 //! Protocol-independent code shared by the data planes of an edge: compiling plans, flows and
-//! endpoints, health checks, discovery, the services of policies, listener certificates and the
-//! access log.
+//! endpoints, health checks, discovery, the services of policies, listener certificates, the
+//! access log and analytics.
 //!
 //! [`data_plane::DataPlane`] is the interface through which the gateway runs each of them.
 
 pub mod access_log;
+pub mod analytics;
 pub mod balance;
 pub mod clock;
 pub mod compile;

@@ -121,7 +121,8 @@ impl DataPlanes {
             listeners,
             certificates,
             access_log: writer,
-            watch: EndpointWatcher::start(self.watched()).map_err(DataPlaneError::Watch)?,
+            watch: EndpointWatcher::start_with(self.watched(), services.analytics.as_ref())
+                .map_err(DataPlaneError::Watch)?,
         })
     }
 }

@@ -2,6 +2,7 @@
 
 mod activation;
 mod addresses;
+mod analytics;
 mod cache;
 mod cache_retry;
 mod certificates;

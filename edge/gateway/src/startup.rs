@@ -20,6 +20,7 @@ use tidegate_sync::edge::{self, Alarm, AlarmCode, EdgeInfo, EdgeSession};
 use tidegate_telemetry::{names, open_files, service_manager, tasks::Tasks};
 use tokio::{
     net::TcpListener,
+    runtime::Runtime,
     sync::watch,
     time::{sleep, timeout},
 };
@@ -28,6 +29,7 @@ use tokio_util::sync::CancellationToken;
 use crate::{
     activation::{Activation, Trigger},
     addresses::{Endpoints, announce},
+    analytics::{Analytics, AnalyticsThread},
     cache::{
         Boot, Cache, CacheWriter, Part,
         disk::{FileSystem, replace},
@@ -63,10 +65,7 @@ pub(crate) fn run(config: &Config, secrets: &Secrets) -> anyhow::Result<()> {
         tidegate_keystore::confine_files(directories.clone());
     }
     let (planes, query_sources) = wiring::data_planes(config);
-    open_files::raise_limit(planes.open_files_max());
-    fs::create_dir_all(&config.data_dir)
-        .with_context(|| format!("cannot create {}", config.data_dir.display()))?;
-    let runtime = control_runtime().context("cannot start the control runtime")?;
+    let runtime = prepare_process(config, &planes)?;
     // Installed before any listener, so that a stop signal during startup is not lost.
     let stop = runtime
         .block_on(async { stop_signal() })
@@ -96,8 +95,12 @@ pub(crate) fn run(config: &Config, secrets: &Secrets) -> anyhow::Result<()> {
     let rate_limiting =
         RateLimiting::new(&config.counters, member.environment(), boot.pepper.expose())?;
     let relay = relay_port(config, &runtime, &boot, drain.clone())?;
-    let mut running = start_planes(config, &planes, &node, &rate_limiting, exporter)?;
-    let registry = registry(&state, &activation, rate_limiting.shared(), exporter);
+    let analytics = config.analytics.map(Analytics::new);
+    let services = services(config, &rate_limiting, exporter, analytics.as_ref());
+    let log_export = exporter.and_then(export::access_log);
+    let mut running = planes.start(config, &node, &services, log_export)?;
+    let counters = rate_limiting.shared();
+    let registry = registry(&state, &activation, counters, exporter, analytics.as_ref());
     let info = technical_context(config, &member, &edge_id, &state, planes, registry);
     let technical = technical::start(config.listen.technical, info)?;
     let relay_address = relay.as_ref().map(|relay| relay.address);
@@ -116,6 +119,8 @@ pub(crate) fn run(config: &Config, secrets: &Secrets) -> anyhow::Result<()> {
     let control = member.control();
     let (relay, relaying) = relay.map(RelayPort::split).unzip();
     let sources = sources(config, &member);
+    let analytics = analytics.map(|it| it.start(identity.clone(), sources.node_urls()));
+    let analytics = analytics.transpose().context("cannot send analytics")?;
     let client = SyncClient::new(session, sources, identity.clone(), local.clone(), relay);
     let tasks = Tasks::new();
     {
@@ -132,9 +137,17 @@ pub(crate) fn run(config: &Config, secrets: &Secrets) -> anyhow::Result<()> {
 
     runtime.block_on(serve_until(stop, &local, config));
     drain.cancel();
-    stop_all(running, &tasks, runtime);
+    stop_all(running, analytics, &tasks, runtime);
     cache_retry::retry(&local);
     Ok(())
+}
+
+/// Raises the limit on open files, creates the data directory, and starts the control runtime.
+fn prepare_process(config: &Config, planes: &DataPlanes) -> anyhow::Result<Runtime> {
+    open_files::raise_limit(planes.open_files_max());
+    fs::create_dir_all(&config.data_dir)
+        .with_context(|| format!("cannot create {}", config.data_dir.display()))?;
+    control_runtime().context("cannot start the control runtime")
 }
 
 fn activation(
@@ -220,7 +233,7 @@ impl RelayPort {
 /// Binds the relay port, if configured, and seeds the relay from the cache.
 fn relay_port(
     config: &Config,
-    runtime: &tokio::runtime::Runtime,
+    runtime: &Runtime,
     boot: &Boot,
     drain: CancellationToken,
 ) -> anyhow::Result<Option<RelayPort>> {
@@ -251,7 +264,7 @@ async fn serve_until(stop: impl Future<Output = ()>, local: &Local, config: &Con
     stop.await;
     let delay = config.drain_delay;
     tracing::info!(?delay, "stopping");
-    let rest = config.drain_timeout.saturating_add(3 * STOP_TIMEOUT);
+    let rest = config.drain_timeout.saturating_add(4 * STOP_TIMEOUT);
     service_manager::stopping(delay.saturating_add(rest));
     local.state.drain();
     // From here on, a crash is not blamed on the configuration.
@@ -259,9 +272,17 @@ async fn serve_until(stop: impl Future<Output = ()>, local: &Local, config: &Con
     sleep(delay).await;
 }
 
-/// Drains in-flight exchanges, then stops all other tasks.
-fn stop_all(running: RunningPlanes, tasks: &Tasks, runtime: tokio::runtime::Runtime) {
+/// Drains in-flight exchanges, sends their analytics, and then stops all other tasks.
+fn stop_all(
+    running: RunningPlanes,
+    analytics: Option<AnalyticsThread>,
+    tasks: &Tasks,
+    runtime: Runtime,
+) {
     let in_time = running.drain();
+    if let Some(analytics) = analytics {
+        analytics.finish();
+    }
     runtime.block_on(tasks.stop(STOP_TIMEOUT));
     runtime.shutdown_timeout(STOP_TIMEOUT);
     if !in_time {
@@ -269,25 +290,19 @@ fn stop_all(running: RunningPlanes, tasks: &Tasks, runtime: tokio::runtime::Runt
     }
 }
 
-fn start_planes(
+/// Returns the services that all workers share, so that client limits apply across them.
+fn services(
     config: &Config,
-    planes: &DataPlanes,
-    node: &NodeInfo,
     rate_limiting: &RateLimiting,
     exporter: Option<&Exporter>,
-) -> anyhow::Result<RunningPlanes> {
-    // Shared by all workers, so that client limits apply across them.
-    let services = ServiceSettings {
+    analytics: Option<&Analytics>,
+) -> ServiceSettings {
+    ServiceSettings {
         limiter: Arc::clone(&rate_limiting.limiter),
         tracer: exporter.and_then(Exporter::tracer),
+        analytics: analytics.map(Analytics::collector),
         ..wiring::service_settings(config)
-    };
-    Ok(planes.start(
-        config,
-        node,
-        &services,
-        exporter.and_then(export::access_log),
-    )?)
+    }
 }
 
 /// Registers all metrics, for the technical port and for the collector.
@@ -296,10 +311,14 @@ fn registry(
     activation: &Activation,
     counters: Option<Arc<SharedCounters>>,
     exporter: Option<&Exporter>,
+    analytics: Option<&Analytics>,
 ) -> Arc<Registry> {
     let mut registry = technical::registry(Arc::clone(state), activation.data_planes(), counters);
     let store = Arc::clone(&activation.secrets().store);
     registry.register_collector(Box::new(SecretMetrics(store)));
+    if let Some(analytics) = analytics {
+        registry.register_collector(Box::new(analytics.metrics()));
+    }
     let Some(exporter) = exporter else {
         return Arc::new(registry);
     };
@@ -370,7 +389,7 @@ fn begin_probation(config: &Config, cache: &mut Cache, state: &NodeState) {
     state.set_stable_revision(cache.stable_revision());
 }
 
-fn control_runtime() -> io::Result<tokio::runtime::Runtime> {
+fn control_runtime() -> io::Result<Runtime> {
     tokio::runtime::Builder::new_multi_thread()
         .worker_threads(CONTROL_THREADS)
         .max_blocking_threads(BLOCKING_THREADS)

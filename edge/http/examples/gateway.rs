@@ -2,11 +2,18 @@
 //! request costs.
 //!
 //! `gateway LISTEN DEFINITION [KEY]`, where the definition is canonical JSON and KEY an API key for its first plan; for
-//! example `gateway 127.0.0.1:8082 keyless.json`.
+//! example `gateway 127.0.0.1:8082 keyless.json`. If `ANALYTICS_RECORDS_PER_SECOND` is set, it collects analytics and
+//! encodes their batches as an edge does, but sends them nowhere.
 
-use std::{net::SocketAddr, sync::Arc};
+use std::{net::SocketAddr, sync::Arc, thread, time::Duration};
 
-use tidegate_edge_core::compile::{NodeInfo, ServerIds};
+use prost::Message as _;
+use tidegate_edge_analytics::{Outbox, OutboxSettings};
+use tidegate_edge_core::{
+    analytics::Collector,
+    clock::now_ms,
+    compile::{NodeInfo, ServerIds},
+};
 use tidegate_edge_http::{
     Gateway, GatewayParts, GatewaySettings, LiveConfig, compile::compile, metrics::Metrics,
 };
@@ -23,6 +30,29 @@ static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 /// The value of `/vault/secret/shop:token`.
 const TOKEN: &str = "0123456789abcdef0123456789abcdef";
+
+/// Shorter than an edge's, so that a short run is flushed too.
+const FLUSH_INTERVAL: Duration = Duration::from_millis(250);
+
+fn collect_analytics(records_per_second: u32) -> Collector {
+    let settings = OutboxSettings {
+        records_per_second,
+        ..OutboxSettings::default()
+    };
+    let mut outbox = Outbox::new(settings, 1);
+    let collector = outbox.collector();
+    thread::spawn(move || {
+        loop {
+            thread::sleep(FLUSH_INTERVAL);
+            outbox.flush(now_ms());
+            while let Some(batch) = outbox.next_batch(1) {
+                std::hint::black_box(batch.encode_to_vec());
+                outbox.acknowledge(batch.sequence);
+            }
+        }
+    });
+    collector
+}
 
 fn main() -> Result<(), Box<dyn std::error::Error>> {
     let mut arguments = std::env::args().skip(1);
@@ -53,13 +83,17 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     let live = Arc::new(LiveConfig::new());
     live.store(Arc::new(compilation.snapshot));
     let metrics = Metrics::new();
+    let mut settings = GatewaySettings::default();
+    if let Ok(rate) = std::env::var("ANALYTICS_RECORDS_PER_SECOND") {
+        settings.services.analytics = Some(collect_analytics(rate.parse()?));
+    }
     let make = move |_| {
         Gateway::new(GatewayParts {
             live: Arc::clone(&live),
             metrics: metrics.worker(),
             access_log: None,
             node: &node,
-            settings: GatewaySettings::default(),
+            settings: settings.clone(),
             workers: 1,
         })
     };

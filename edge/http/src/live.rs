@@ -68,6 +68,12 @@ impl WatchSource for LiveConfig {
     fn checked(&self) -> Vec<CheckedEndpoint> {
         collect_groups(self, CheckedEndpoint::of)
     }
+
+    fn has_analytics(&self, api: &str) -> bool {
+        let snapshot = self.load();
+        let served = snapshot.as_ref().and_then(|snapshot| snapshot.find(api));
+        served.is_some_and(|served| served.api.analytics.is_enabled)
+    }
 }
 
 /// Collects the results of `find` over the groups of all APIs.

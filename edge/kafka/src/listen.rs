@@ -16,7 +16,9 @@ use std::{
 
 use arc_swap::ArcSwap;
 use rustls::ServerConfig;
-use tidegate_edge_core::{access_log::AccessLog, compile::NodeInfo, outbound::ServiceSettings};
+use tidegate_edge_core::{
+    access_log::AccessLog, analytics::Collector, compile::NodeInfo, outbound::ServiceSettings,
+};
 use tidegate_edge_transport::{
     io::{configure_long_lived, listen},
     tls::ClientVerifier,
@@ -384,6 +386,7 @@ fn run_worker(
             metrics: parts.metrics.clone(),
             sessions: parts.sessions.clone(),
             access_log: parts.access_log.clone(),
+            analytics: parts.settings.analytics.as_ref().map(Collector::recorder),
             tracer: parts.settings.tracer.clone(),
             edge_id: parts.node.id.as_str().into(),
             limits: parts.limits.clone(),

@@ -2,7 +2,7 @@
 
 use std::{cell::RefCell, collections::HashMap, rc::Rc, sync::Arc};
 
-use tidegate_edge_core::access_log::AccessLog;
+use tidegate_edge_core::{access_log::AccessLog, analytics::Recorder};
 use tidegate_policy::{Exchange, Failure, Services};
 use tokio_util::task::TaskTracker;
 
@@ -21,6 +21,8 @@ pub struct WorkerParts {
     pub metrics: MessageMetrics,
     /// The access log, if enabled.
     pub access_log: Option<AccessLog>,
+    /// Counts for analytics, if the edge collects them.
+    pub analytics: Option<Recorder>,
     /// The largest message, in either direction.
     pub message_bytes_max: usize,
     /// The time until the head of a response, if it is limited.
@@ -71,6 +73,12 @@ impl MessageWorker {
     pub fn register(&self, api: &MessageApi, id: &str, is_served: impl Fn(&str) -> bool) {
         api.counters
             .get_or_init(|| self.parts.metrics.api(id, is_served));
+    }
+
+    /// Returns the recorder, if the edge collects analytics and the API has not disabled them.
+    pub(crate) fn recorder(&self, api: &MessageApi) -> Option<&Recorder> {
+        let analytics = self.parts.analytics.as_ref();
+        analytics.filter(|_| api.reporting.is_enabled)
     }
 
     /// Whether a subscription is open or still closing.

@@ -8,11 +8,16 @@ use std::{
 
 use arc_swap::ArcSwap;
 use rustls::ServerConfig;
-use tidegate_edge_core::access_log::AccessLog;
+use tidegate_edge_core::{
+    access_log::AccessLog,
+    analytics::{Counted, Dimensions, Outcome, Recorder},
+    clock::now_ms,
+};
 use tidegate_edge_transport::{
     proxy_protocol::{self, HeaderError, ProxiedAddresses},
     trusted_proxies::TrustedProxies,
 };
+use tidegate_model::api::TCP_PROXY;
 use tokio::net::TcpStream;
 use tokio_rustls::LazyConfigAcceptor;
 
@@ -36,6 +41,7 @@ pub(crate) struct Server {
     pub(crate) live: Arc<LiveTcpConfig>,
     pub(crate) metrics: TcpMetrics,
     pub(crate) access_log: Option<AccessLog>,
+    pub(crate) analytics: Option<Recorder>,
     pub(crate) edge_id: Arc<str>,
     pub(crate) handshake_timeout: Duration,
     pub(crate) connect_timeout: Duration,
@@ -60,9 +66,12 @@ impl Server {
             .metrics
             .api(api.id.as_str(), |id| self.live.load().api(id).is_some());
         let _open = counters.opened();
-        let flows = PipeStats::new();
         let connected = tokio::time::timeout(self.connect_timeout, connect_endpoint(&api)).await;
-        let (endpoint, close_reason) = match connected.unwrap_or(Err(Some(ConnectError::Timeout))) {
+        let connected = connected.unwrap_or(Err(Some(ConnectError::Timeout)));
+        let counted = self.count(&api, connected.is_err().then_some(CloseReason::Endpoint));
+        let mut flows = PipeStats::new();
+        flows.meter = counted.as_ref().map(|counted| counted.meter.clone());
+        let (endpoint, close_reason) = match connected {
             Ok((target, endpoint)) => {
                 let piping = pipe(client, endpoint, target.idle(), &flows);
                 let close_reason = self.until_retired(&api, piping).await;
@@ -92,12 +101,36 @@ impl Server {
             addresses,
             edge_id: &self.edge_id,
         };
-        self.log(summary);
+        self.log(summary, counted.as_ref());
     }
 
-    fn log(&self, summary: ConnectionSummary<'_>) {
-        let Some(log) = &self.access_log else { return };
-        if log.record(record(summary)).is_err() {
+    /// Counts a connection for analytics, once it has reached an endpoint or failed to.
+    fn count(&self, api: &TcpApi, failure: Option<CloseReason>) -> Option<Counted> {
+        let recorder = self.analytics.as_ref().filter(|_| api.has_analytics)?;
+        let dimensions = Dimensions {
+            api: api.id.as_str(),
+            entrypoint: TCP_PROXY,
+            error_key: failure.and_then(CloseReason::error_key).unwrap_or_default(),
+            ..Dimensions::default()
+        };
+        let outcome = Outcome {
+            is_error: failure.is_some(),
+            latency: None,
+        };
+        Some(recorder.count(&dimensions, outcome, now_ms()))
+    }
+
+    fn log(&self, summary: ConnectionSummary<'_>, counted: Option<&Counted>) {
+        if self.access_log.is_none() && counted.is_none() {
+            return;
+        }
+        let (duration, record) = (summary.duration, record(summary));
+        if let Some((recorder, counted)) = self.analytics.as_ref().zip(counted) {
+            recorder.close(counted, duration, &record);
+        }
+        if let Some(log) = &self.access_log
+            && log.record(record).is_err()
+        {
             self.metrics.record_dropped();
         }
     }

@@ -91,6 +91,7 @@ impl DataPlane for TcpDataPlane {
             live: Arc::clone(&self.live),
             metrics: self.metrics.clone(),
             access_log: ctx.access_log.cloned(),
+            analytics: ctx.services.analytics.clone(),
             edge_id: ctx.node.id.clone(),
             limits: self.settings.limits.clone(),
             threads: self.settings.threads,

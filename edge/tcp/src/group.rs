@@ -90,6 +90,10 @@ impl WatchSource for LiveTcpConfig {
         apis.flat_map(|api| CheckedEndpoint::of(api.id.as_str(), &api.group))
             .collect()
     }
+
+    fn has_analytics(&self, api: &str) -> bool {
+        self.load().api(api).is_some_and(|api| api.has_analytics)
+    }
 }
 
 /// Builds TCP endpoints from discovered instances.

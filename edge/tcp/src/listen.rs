@@ -4,7 +4,7 @@ use std::{io, net::SocketAddr, sync::Arc, time::Duration};
 
 use arc_swap::ArcSwap;
 use rustls::ServerConfig;
-use tidegate_edge_core::access_log::AccessLog;
+use tidegate_edge_core::{access_log::AccessLog, analytics::Collector};
 use tidegate_edge_transport::{
     io::{configure_long_lived, listen},
     trusted_proxies::TrustedProxies,
@@ -76,6 +76,8 @@ pub struct TcpParts {
     pub metrics: TcpMetrics,
     /// The access log, if enabled.
     pub access_log: Option<AccessLog>,
+    /// The analytics, if the edge collects them.
+    pub analytics: Option<Collector>,
     /// ID of the edge, for the log.
     pub edge_id: String,
     /// Limits.
@@ -140,6 +142,7 @@ impl TcpEdge {
                 live: Arc::clone(&parts.live),
                 metrics: parts.metrics.clone(),
                 access_log: parts.access_log.clone(),
+                analytics: parts.analytics.as_ref().map(Collector::recorder),
                 edge_id: Arc::clone(&edge_id),
                 handshake_timeout: parts.limits.handshake_timeout,
                 connect_timeout: parts.limits.connect_timeout,

@@ -6,6 +6,7 @@ use std::{
     time::{Duration, Instant},
 };
 
+use tidegate_edge_core::analytics::Meter;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 
 /// Bytes read at once. Two of these are all that a connection holds.
@@ -65,6 +66,8 @@ impl DirectionStats {
 pub(crate) struct PipeStats {
     to_endpoint: DirectionStats,
     to_client: DirectionStats,
+    /// Counts the bytes for analytics as they pass.
+    pub(crate) meter: Option<Meter>,
 }
 
 impl PipeStats {
@@ -72,6 +75,21 @@ impl PipeStats {
         Self {
             to_endpoint: DirectionStats::new(),
             to_client: DirectionStats::new(),
+            meter: None,
+        }
+    }
+
+    fn sent(&self, bytes: usize) {
+        self.to_endpoint.record(bytes);
+        if let Some(meter) = &self.meter {
+            meter.add_request_bytes(bytes as u64);
+        }
+    }
+
+    fn received(&self, bytes: usize) {
+        self.to_client.record(bytes);
+        if let Some(meter) = &self.meter {
+            meter.add_response_bytes(bytes as u64);
         }
     }
 
@@ -116,8 +134,8 @@ pub(crate) async fn pipe(
     tokio::select! {
         ended = async {
             tokio::try_join!(
-                copy(from_client, to_endpoint, up),
-                copy(from_endpoint, to_client, down),
+                copy(from_client, to_endpoint, |bytes| flows.sent(bytes)),
+                copy(from_endpoint, to_client, |bytes| flows.received(bytes)),
             )
         } => Ok(ended.map(|_| ())?),
         () = idle(up, down, limits) => Err(PipeError::Idle),
@@ -127,7 +145,7 @@ pub(crate) async fn pipe(
 async fn copy(
     mut from: impl AsyncRead + Unpin,
     mut to: impl AsyncWrite + Unpin,
-    stats: &DirectionStats,
+    count: impl Fn(usize),
 ) -> io::Result<()> {
     let mut buffer = vec![0; BUFFER_BYTES];
     loop {
@@ -138,7 +156,7 @@ async fn copy(
         to.write_all(data).await?;
         // TLS buffers partial records until flushed.
         to.flush().await?;
-        stats.record(length);
+        count(length);
     }
 }
 

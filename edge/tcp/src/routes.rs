@@ -45,6 +45,7 @@ pub struct TcpApi {
     /// Its name.
     pub name: Arc<str>,
     pub(crate) group: Group,
+    pub(crate) has_analytics: bool,
     /// Cancelled when the API is undeployed; shared with its next version.
     pub(crate) retired: CancellationToken,
     /// The object that it was compiled from.
@@ -192,7 +193,7 @@ fn compile_api(
         return Ok(Some((Arc::clone(same), names)));
     }
     let previous = existing.map(|existing| &existing.group);
-    let name = api.name.as_str().into();
+    let (name, has_analytics) = (api.name.as_str().into(), api.analytics.enabled);
     let group = values.with_resolved(object, api, node, |api| {
         group::compile(object, api, previous, node, values)
             .map_err(|(path, message)| ApiRejection { path, message })
@@ -202,6 +203,7 @@ fn compile_api(
         id: object.id.clone(),
         name,
         group,
+        has_analytics,
         object: Arc::clone(object),
         retired: existing
             .map(|existing| existing.retired.clone())

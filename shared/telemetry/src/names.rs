@@ -47,6 +47,12 @@ pub const EDGE_SECRETS_UNLOCKED: &str = "tidegate_edge_secrets_unlocked";
 pub const EDGE_OTLP_EXPORTED: &str = "tidegate_edge_otlp_exported";
 /// Spans, log records and data points that were lost, by signal and reason: `queue_full` or `export_failed`.
 pub const EDGE_OTLP_DROPPED: &str = "tidegate_edge_otlp_dropped";
+/// Analytics that no node will store, by kind: `sampled_records`, or dropped `contents`, `records` and counts of `requests`.
+pub const EDGE_ANALYTICS_LOSSES: &str = "tidegate_edge_analytics_losses";
+/// Batches of analytics that a node has acknowledged.
+pub const EDGE_ANALYTICS_BATCHES: &str = "tidegate_edge_analytics_batches";
+/// Bytes of analytics that wait for an acknowledgement.
+pub const EDGE_ANALYTICS_BUFFER_BYTES: &str = "tidegate_edge_analytics_buffer_bytes";
 /// Revision of the active configuration.
 pub const EDGE_SNAPSHOT_REVISION: &str = "tidegate_edge_snapshot_revision";
 /// Views rejected as a whole, by code.
@@ -158,6 +164,12 @@ pub const CONTROL_QUOTA_SHARDS: &str = "tidegate_control_quota_shards";
 pub const CONTROL_QUOTA_REPORTS: &str = "tidegate_control_quota_reports";
 /// Quota high-water marks that a control-plane node has written to the replicated state.
 pub const CONTROL_QUOTA_MARKS: &str = "tidegate_control_quota_marks";
+/// Batches of analytics that a control-plane node has accepted from edges.
+pub const CONTROL_ANALYTICS_BATCHES: &str = "tidegate_control_analytics_batches";
+/// Batches of analytics that a control-plane node could not store. Edges send them again.
+pub const CONTROL_ANALYTICS_FAILURES: &str = "tidegate_control_analytics_failures";
+/// Size of the analytics store that a control-plane node writes to.
+pub const CONTROL_ANALYTICS_BYTES: &str = "tidegate_control_analytics_store_bytes";
 /// Spans and data points that an OpenTelemetry collector accepted, by signal.
 pub const CONTROL_OTLP_EXPORTED: &str = "tidegate_control_otlp_exported";
 /// Spans and data points that were lost, by signal and reason: `queue_full` or `export_failed`.

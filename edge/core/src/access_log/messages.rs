@@ -81,6 +81,28 @@ pub struct MessageLog {
     pub metadata: Option<BTreeMap<String, String>>,
 }
 
+impl ExchangeLog {
+    /// Returns the messages that it has, in the order in which they passed, each with its name.
+    pub fn parts(&self) -> impl Iterator<Item = (&'static str, &LoggedMessage)> {
+        let parts = [
+            ("entrypoint-request", &self.entrypoint_request),
+            ("endpoint-request", &self.endpoint_request),
+            ("endpoint-response", &self.endpoint_response),
+            ("entrypoint-response", &self.entrypoint_response),
+        ];
+        let parts = parts.into_iter();
+        parts.filter_map(|(name, part)| Some((name, part.as_ref()?)))
+    }
+}
+
+impl MessageLog {
+    /// Whether it has headers, a payload or metadata.
+    #[must_use]
+    pub fn has_content(&self) -> bool {
+        self.content.headers.is_some() || self.content.body.is_some() || self.metadata.is_some()
+    }
+}
+
 impl LoggedMessage {
     /// Maximum number of payload bytes in a log.
     pub const PAYLOAD_BYTES_MAX: usize = 64 * 1024;

@@ -11,7 +11,7 @@ use tidegate_tracer::Tracer;
 use super::{
     ComputeThreads, background::BackgroundTasks, client::PooledClient, names::SharedResolver,
 };
-use crate::clock::SystemAmbient;
+use crate::{analytics::Collector, clock::SystemAmbient};
 
 /// Settings of the policy services. Clones share the limiter and the compute threads.
 #[derive(Debug, Clone)]
@@ -28,6 +28,8 @@ pub struct ServiceSettings {
     pub scripts: Arc<dyn Compute>,
     /// Records the spans of APIs that opt in; `None` if the edge exports none.
     pub tracer: Option<Tracer>,
+    /// Counts and logs traffic; `None` if the edge collects no analytics.
+    pub analytics: Option<Collector>,
 }
 
 impl Default for ServiceSettings {
@@ -39,6 +41,7 @@ impl Default for ServiceSettings {
             compute: Arc::new(ComputeThreads::default()),
             scripts: Arc::new(ComputeThreads::default()),
             tracer: None,
+            analytics: None,
         }
     }
 }

@@ -23,7 +23,7 @@ use super::{
 };
 
 /// Application of clients that did not identify themselves.
-const ANONYMOUS_APPLICATION: &str = "1";
+pub(crate) const ANONYMOUS_APPLICATION: &str = "1";
 
 /// Node setting: whether token plans require a subscription for the token's client. Default true.
 const VALIDATE_SUBSCRIPTION: &str = "api.validateSubscription";

@@ -9,6 +9,7 @@ mod subscriptions;
 #[cfg(test)]
 mod tests;
 
+pub(crate) use self::chain::ANONYMOUS_APPLICATION;
 pub use self::{
     api_key::{API_KEY_BYTES_MAX, ApiKeyHasher, KeyHash, parse_key_hash},
     chain::{SecurityChain, anonymous_subscription},

@@ -4,6 +4,7 @@
 //! One thread with its own runtime reconciles tasks with the active configuration, starting them
 //! for new endpoints and groups and cancelling them for removed ones.
 
+mod analytics;
 mod thread;
 mod watched;
 

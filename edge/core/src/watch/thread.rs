@@ -16,8 +16,9 @@ use tidegate_edge_transport::{runtime::BLOCKING_THREADS_MAX, upstream::UpstreamP
 use tokio::task::AbortHandle;
 use tokio_util::sync::CancellationToken;
 
-use super::watched::WatchSource;
+use super::{analytics::CheckRecorder, watched::WatchSource};
 use crate::{
+    analytics::{Collector, Recorder},
     clock::now_ms,
     discovery::{self, DiscoveredGroup, DiscoveryHandle},
     health::{CheckedEndpoint, EndpointHealth},
@@ -46,6 +47,18 @@ impl EndpointWatcher {
     /// # Errors
     /// Fails if the thread or its runtime cannot be created.
     pub fn start(watched: Vec<Arc<dyn WatchSource>>) -> io::Result<Self> {
+        Self::start_with(watched, None)
+    }
+
+    /// Like [`EndpointWatcher::start`], and counts the health checks in `analytics`.
+    ///
+    /// # Errors
+    /// Fails if the thread or its runtime cannot be created.
+    pub fn start_with(
+        watched: Vec<Arc<dyn WatchSource>>,
+        analytics: Option<&Collector>,
+    ) -> io::Result<Self> {
+        let recorder = analytics.map(Collector::recorder);
         let stop = CancellationToken::new();
         let stopped = stop.clone();
         let thread = std::thread::Builder::new()
@@ -57,7 +70,8 @@ impl EndpointWatcher {
                     .build_local(tokio::runtime::LocalOptions::default());
                 match runtime {
                     Ok(runtime) => {
-                        runtime.block_on(stopped.run_until_cancelled(reconcile_loop(&watched)));
+                        let watching = reconcile_loop(&watched, recorder);
+                        runtime.block_on(stopped.run_until_cancelled(watching));
                     }
                     Err(error) => tracing::error!(%error, "cannot start the endpoint watcher"),
                 }
@@ -123,12 +137,14 @@ struct Shared {
     pools: UpstreamPools,
     /// Set when discovered endpoints change, so that their checks are started or stopped.
     changed: Rc<Cell<bool>>,
+    recorder: Option<Recorder>,
 }
 
-async fn reconcile_loop(watched: &[Arc<dyn WatchSource>]) {
+async fn reconcile_loop(watched: &[Arc<dyn WatchSource>], recorder: Option<Recorder>) {
     let shared = Shared {
         pools: UpstreamPools::isolated(),
         changed: Rc::default(),
+        recorder,
     };
     let mut states: Vec<WatchState> = watched.iter().map(|_| WatchState::default()).collect();
     let mut interval = tokio::time::interval(RECONCILE_INTERVAL);
@@ -140,14 +156,14 @@ async fn reconcile_loop(watched: &[Arc<dyn WatchSource>]) {
             let active = plane.active_config();
             if is_changed || !state.is_for(active.as_ref()) {
                 state.config = active;
-                reconcile(&**plane, &mut state.tasks, &shared);
+                reconcile(plane, &mut state.tasks, &shared);
             }
         }
     }
 }
 
 /// Starts tasks for new endpoints and groups, and cancels those of removed ones.
-fn reconcile(plane: &dyn WatchSource, running: &mut Tasks, shared: &Shared) {
+fn reconcile(plane: &Arc<dyn WatchSource>, running: &mut Tasks, shared: &Shared) {
     let mut before = std::mem::take(running);
     for found in plane.discovered() {
         let subject = Arc::clone(&found.discovery);
@@ -170,7 +186,11 @@ fn reconcile(plane: &dyn WatchSource, running: &mut Tasks, shared: &Shared) {
     for endpoint in plane.checked() {
         let subject = Arc::clone(&endpoint.health);
         keep_or_start(&mut before.checks, &mut running.checks, &subject, || {
-            let task = watch_health(endpoint, shared.pools.clone());
+            let recorder = shared.recorder.clone().map(|recorder| CheckRecorder {
+                recorder,
+                plane: Arc::clone(plane),
+            });
+            let task = watch_health(endpoint, shared.pools.clone(), recorder);
             tokio::task::spawn_local(task).abort_handle()
         });
     }
@@ -192,13 +212,17 @@ fn keep_or_start<T: ?Sized>(
 }
 
 /// Checks one endpoint whenever it is due. A check that takes longer than the time to the next one delays it.
-async fn watch_health(checked: CheckedEndpoint, pools: UpstreamPools) {
+async fn watch_health(
+    checked: CheckedEndpoint,
+    pools: UpstreamPools,
+    recorder: Option<CheckRecorder>,
+) {
     let CheckedEndpoint {
         api,
         group,
         endpoint,
         health,
-    } = checked;
+    } = &checked;
     while let Some(due_ms) = health.rule.schedule.next_after(now_ms()) {
         sleep_until(due_ms).await;
         let started = Instant::now();
@@ -207,7 +231,11 @@ async fn watch_health(checked: CheckedEndpoint, pools: UpstreamPools) {
             Err(_elapsed) => Err("the health check timed out".to_owned()),
         };
         let (before, after) = health.record(result.clone(), now_ms());
-        let duration_ms = u64::try_from(started.elapsed().as_millis()).unwrap_or(u64::MAX);
+        let duration = started.elapsed();
+        if let Some(recorder) = &recorder {
+            recorder.record(&checked, (before, after), result.as_ref().err(), duration);
+        }
+        let duration_ms = u64::try_from(duration.as_millis()).unwrap_or(u64::MAX);
         let cause = result.err().unwrap_or_default();
         if before == after {
             tracing::debug!(api, group, endpoint, duration_ms, cause, "endpoint checked");

@@ -15,4 +15,7 @@ pub trait WatchSource: Debug + Send + Sync {
 
     /// Returns the active configuration's health-checked endpoints.
     fn checked(&self) -> Vec<CheckedEndpoint>;
+
+    /// Whether the active version of an API has its analytics enabled.
+    fn has_analytics(&self, api: &str) -> bool;
 }

@@ -3,13 +3,16 @@
 use std::time::Duration;
 
 use serde_json::Value;
+use tidegate_edge_analytics::OutboxSettings;
 use tidegate_edge_http::GatewaySettings;
 use tidegate_edge_kafka::KafkaLimits;
 use tidegate_edge_transport::server::Limits;
 use tidegate_secret::SecretRef;
 
 use super::{
-    RawConfig, kafka,
+    RawConfig,
+    analytics::FLUSH_INTERVAL,
+    kafka,
     listen::{HTTP, TECHNICAL},
     load::{COUNTERS_DEFAULT, DATA_DIR, DRAIN_TIMEOUT, PROBATION, available_workers, is_pem_path},
     settings::is_bundle,
@@ -94,6 +97,7 @@ fn is_secret(name: &str, value: &Value) -> bool {
 /// Returns the default settings. Omitted settings have no default.
 fn defaults(workers: usize) -> RawConfig {
     let (requests, connections) = (GatewaySettings::default(), Limits::default());
+    let outbox = OutboxSettings::default();
     let time = |time| Some(humantime::format_duration(time).to_string());
     let text = |text: &str| Some(text.to_owned());
     RawConfig {
@@ -116,6 +120,10 @@ fn defaults(workers: usize) -> RawConfig {
         rate_limit_counters: Some(COUNTERS_DEFAULT),
         access_log: text("off"),
         access_log_sample_rate: Some(1.0),
+        analytics: Some(true),
+        analytics_flush_interval: time(FLUSH_INTERVAL),
+        analytics_records_per_second: Some(outbox.records_per_second),
+        analytics_buffer_size: Some(outbox.buffer_bytes),
         drain_delay: time(Duration::ZERO),
         drain_timeout: time(DRAIN_TIMEOUT),
         stable_after: time(PROBATION),

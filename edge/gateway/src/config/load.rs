@@ -21,6 +21,7 @@ use tidegate_model::{Secret, TagSelector};
 use tidegate_telemetry::LogFormat;
 
 use super::{
+    analytics::analytics,
     error::{ConfigError, invalid},
     file_access::{store_dirs, token_rule},
     listen::listen,
@@ -82,7 +83,7 @@ impl Config {
         log_format(&raw)?;
         let listen = listen(&raw)?;
         let forwarding = forwarding(&raw)?;
-        let limits = limits(&raw)?;
+        let (limits, analytics) = (limits(&raw)?, analytics(&raw)?);
         let (token_rule, store_dirs) = (token_rule(&raw)?, store_dirs(&raw));
         let counters = Counters {
             store: counter_store(raw.rate_limit_store.as_deref(), raw.rate_limit_redis)?,
@@ -129,6 +130,7 @@ impl Config {
             webhook_networks: raw.webhook_allowed_networks.unwrap_or_default().parse()?,
             access_log: access_log(raw.access_log.as_deref()),
             access_log_sample_rate: access_log_sample_rate(raw.access_log_sample_rate)?,
+            analytics,
             limits,
             drain_delay: drain_delay.unwrap_or_default(),
             drain_timeout: drain_timeout.unwrap_or(DRAIN_TIMEOUT),

@@ -1,5 +1,6 @@
 //! Edge settings, validated once at startup.
 
+mod analytics;
 mod description;
 mod error;
 mod file_access;
@@ -12,6 +13,7 @@ mod settings;
 mod tests;
 
 pub(crate) use self::{
+    analytics::AnalyticsSettings,
     description::describe,
     listen::{ClientAuth, Server, Tls},
     load::{CONTROL_MAX, is_control_url, log_format, merge},

@@ -237,6 +237,23 @@ pub(crate) struct RawConfig {
     )]
     #[serde(rename = "access-log-share", alias = "access-log-sample-rate")]
     pub(crate) access_log_sample_rate: Option<f64>,
+    /// Whether this edge counts and logs its traffic for the control plane.
+    #[arg(long, env = "TIDEGATE_ANALYTICS", value_name = "BOOL")]
+    pub(crate) analytics: Option<bool>,
+    /// How often analytics are sent, from `10ms` to `10s`.
+    #[arg(
+        long,
+        env = "TIDEGATE_ANALYTICS_FLUSH_INTERVAL",
+        value_name = "DURATION"
+    )]
+    pub(crate) analytics_flush_interval: Option<String>,
+    /// Log records per second, beyond which they are sampled; 0 for none. Errors, and records with content, each
+    /// have as many again.
+    #[arg(long, env = "TIDEGATE_ANALYTICS_RECORDS_PER_SECOND", value_name = "N")]
+    pub(crate) analytics_records_per_second: Option<u32>,
+    /// Memory for analytics that no node has acknowledged.
+    #[arg(long, env = "TIDEGATE_ANALYTICS_BUFFER_SIZE", value_name = "BYTES")]
+    pub(crate) analytics_buffer_size: Option<usize>,
     /// How long a stopping edge still accepts connections after it reports that it is not ready: the time that load balancers need
     /// to notice.
     #[arg(long, env = "TIDEGATE_DRAIN_DELAY", value_name = "DURATION")]
@@ -318,6 +335,14 @@ impl RawConfig {
             opentelemetry: self.opentelemetry.or(other.opentelemetry),
             access_log: self.access_log.or(other.access_log),
             access_log_sample_rate: self.access_log_sample_rate.or(other.access_log_sample_rate),
+            analytics: self.analytics.or(other.analytics),
+            analytics_flush_interval: self
+                .analytics_flush_interval
+                .or(other.analytics_flush_interval),
+            analytics_records_per_second: self
+                .analytics_records_per_second
+                .or(other.analytics_records_per_second),
+            analytics_buffer_size: self.analytics_buffer_size.or(other.analytics_buffer_size),
             drain_delay: self.drain_delay.or(other.drain_delay),
             drain_timeout: self.drain_timeout.or(other.drain_timeout),
             stable_after: self.stable_after.or(other.stable_after),

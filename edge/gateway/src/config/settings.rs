@@ -13,7 +13,7 @@ use tidegate_edge_transport::trusted_proxies::TrustedProxies;
 use tidegate_identity::{JoinBundle, PeerKind};
 use tidegate_model::{AllowedNetworks, Secret};
 
-use super::{error::ConfigError, listen::Listen, load::read};
+use super::{analytics::AnalyticsSettings, error::ConfigError, listen::Listen, load::read};
 use crate::secrets::SettingSecrets;
 
 /// Validated settings.
@@ -37,6 +37,8 @@ pub(crate) struct Config {
     pub(crate) store_dirs: Option<Vec<PathBuf>>,
     pub(crate) access_log: Option<AccessLogTarget>,
     pub(crate) access_log_sample_rate: SampleRate,
+    /// `None` if the edge collects no analytics.
+    pub(crate) analytics: Option<AnalyticsSettings>,
     pub(crate) limits: HttpLimits,
     /// Time during shutdown in which the edge reports not ready but still accepts connections.
     pub(crate) drain_delay: Duration,

@@ -4,7 +4,7 @@
 use std::time::Duration;
 
 use tidegate_proto::sync::v1::Source as AnnouncedSource;
-use tokio::time::Instant;
+use tokio::{sync::watch, time::Instant};
 
 /// Bounds of the random reconnect backoff, so that thousands of edges do not reconnect together.
 const BACKOFF_MIN: Duration = Duration::from_millis(500);
@@ -33,6 +33,8 @@ pub(crate) struct Sources {
     configured: usize,
     /// Region of this edge; if empty, all nodes are equally near.
     region: String,
+    /// The URLs of the nodes, for other connections of this edge.
+    published: watch::Sender<Vec<String>>,
 }
 
 #[derive(Debug)]
@@ -78,13 +80,30 @@ impl Sources {
         } else {
             start % nodes.len()
         };
-        Self {
+        let sources = Self {
             configured: nodes.len(),
             nodes,
             next,
             start,
             region: region.to_owned(),
-        }
+            published: watch::Sender::default(),
+        };
+        sources.publish();
+        sources
+    }
+
+    /// Follows the URLs of the known nodes, without relays. Those in this edge's region come first.
+    pub(crate) fn node_urls(&self) -> watch::Receiver<Vec<String>> {
+        self.published.subscribe()
+    }
+
+    fn publish(&self) {
+        let mut nodes: Vec<_> = self.nodes.iter().filter(|it| !it.is_relay).collect();
+        let first = self.start.checked_rem(nodes.len()).unwrap_or(0);
+        nodes.rotate_left(first);
+        nodes.sort_by_key(|node| !self.region.is_empty() && node.region != self.region);
+        let urls = nodes.iter().map(|node| node.url.clone());
+        self.published.send_replace(urls.collect());
     }
 
     /// Returns the next source to try, or the time when one becomes available.
@@ -190,6 +209,7 @@ impl Sources {
                 source.region.clone_from(&region);
             }
         }
+        self.publish();
     }
 
     /// Adds nodes announced by another node. They are subject to the same CA, token and root pin as
@@ -206,6 +226,7 @@ impl Sources {
             }
             self.nodes.push(Source::new(url));
         }
+        self.publish();
     }
 }
 

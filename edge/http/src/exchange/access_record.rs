@@ -1,7 +1,7 @@
 //! Builds the access-log record of an exchange, and emits it once the last byte of the response has
 //! been sent.
 
-use std::{sync::Arc, time::Duration};
+use std::{rc::Rc, sync::Arc, time::Duration};
 
 use http::{
     StatusCode, Version,
@@ -18,8 +18,8 @@ use tidegate_policy::{Exchange, NodeInfo, Reporting, Services};
 use tidegate_tracer::SpanContext;
 
 use super::{
-    call::EndpointCall, gateway::Arrival, pipeline::RequestPipeline, spans::RequestSpans,
-    transaction_ids::TransactionIds,
+    call::EndpointCall, collection::OpenRecord, gateway::Arrival, pipeline::RequestPipeline,
+    spans::RequestSpans, transaction_ids::TransactionIds,
 };
 use crate::{analytics::Capture, metrics::WorkerMetrics};
 
@@ -184,23 +184,27 @@ pub(super) struct PendingRecord {
     capture: Option<Box<Capture>>,
     reporting: Option<Box<Reporting>>,
     log: Option<AccessLog>,
+    /// Present if the request is sampled for analytics.
+    analytics: Option<Rc<OpenRecord>>,
     metrics: Arc<WorkerMetrics>,
     /// Present if policies have registered reporters.
     services: Option<Services>,
 }
 
 impl PendingRecord {
-    /// Creates a pending record for the access log only.
-    pub(super) fn logged(
+    /// Creates a pending record of a request that no policy has seen.
+    pub(super) fn new(
         record: Box<AccessRecord>,
-        log: &AccessLog,
+        log: Option<&AccessLog>,
+        analytics: Option<Rc<OpenRecord>>,
         metrics: &Arc<WorkerMetrics>,
     ) -> Self {
         Self {
             record,
             capture: None,
             reporting: None,
-            log: Some(log.clone()),
+            log: log.cloned(),
+            analytics,
             metrics: Arc::clone(metrics),
             services: None,
         }
@@ -211,6 +215,7 @@ impl PendingRecord {
         record: Box<AccessRecord>,
         pipeline: &mut RequestPipeline<'_>,
         log: Option<&AccessLog>,
+        analytics: Option<Rc<OpenRecord>>,
         metrics: &Arc<WorkerMetrics>,
         services: &Services,
     ) -> Self {
@@ -224,11 +229,12 @@ impl PendingRecord {
             services: is_reported.then(|| services.clone()),
             reporting,
             log: log.cloned(),
+            analytics,
             metrics: Arc::clone(metrics),
         }
     }
 
-    /// Completes the record and sends it to the reporters and the access log.
+    /// Completes the record and sends it to the reporters, analytics and the access log.
     fn emit(self, bytes: u64, error: Option<&'static str>) {
         let mut record = self.record;
         record.response_content_length = Some(bytes);
@@ -253,26 +259,23 @@ impl PendingRecord {
                 }
             }
         }
-        if let Some(log) = &self.log
-            && log.record(record).is_err()
-        {
+        let Some(log) = &self.log else {
+            if let Some(analytics) = &self.analytics {
+                analytics.set(record);
+            }
+            return;
+        };
+        if let Some(analytics) = &self.analytics {
+            analytics.set(record.clone());
+        }
+        if log.record(record).is_err() {
             self.metrics.access_log_dropped();
         }
     }
 }
 
 fn endpoint_url(called: &EndpointCall<'_>) -> String {
-    let target = called.destination.target();
-    let scheme = if target.options().tls.is_some() {
-        "https"
-    } else {
-        "http"
-    };
-    let authority = lossy(target.authority().as_bytes());
-    format!(
-        "{scheme}://{authority}{}",
-        called.path.as_deref().unwrap_or("")
-    )
+    called.destination.target().origin() + called.path.as_deref().unwrap_or("")
 }
 
 fn attribute(exchange: &Exchange, name: &str) -> Option<Arc<str>> {
@@ -280,15 +283,16 @@ fn attribute(exchange: &Exchange, name: &str) -> Option<Arc<str>> {
     Some(Arc::from(text.as_str()))
 }
 
-/// Emits the record once the response is complete or abandoned. `is_bodyless` means that no content
-/// is sent regardless of the body, as for HEAD.
-pub(super) fn emit_when_sent(reply: Reply, pending: PendingRecord, is_bodyless: bool) -> Reply {
+/// Whether a response is sent without content, regardless of its body.
+pub(super) fn is_bodyless(is_head: bool, status: StatusCode) -> bool {
+    is_head || matches!(status, StatusCode::NO_CONTENT | StatusCode::NOT_MODIFIED)
+}
+
+/// Emits the record once the response is complete or abandoned.
+pub(super) fn emit_when_sent(reply: Reply, pending: PendingRecord, is_head: bool) -> Reply {
     match reply {
         Reply::Response(mut response) => {
-            let status = response.status;
-            let is_bodyless =
-                is_bodyless || matches!(status, StatusCode::NO_CONTENT | StatusCode::NOT_MODIFIED);
-            if is_bodyless || response.body.is_end_stream() {
+            if is_bodyless(is_head, response.status) || response.body.is_end_stream() {
                 pending.emit(0, None);
             } else {
                 let body = std::mem::take(&mut response.body);
@@ -317,15 +321,15 @@ fn error_key(end: BodyEnd<'_>) -> Option<&'static str> {
     }
 }
 
-fn millis(duration: Duration) -> f64 {
+pub(super) fn millis(duration: Duration) -> f64 {
     duration.as_secs_f64() * 1000.0
 }
 
-fn lossy(bytes: &[u8]) -> String {
+pub(super) fn lossy(bytes: &[u8]) -> String {
     String::from_utf8_lossy(bytes).into_owned()
 }
 
-fn version(version: Version) -> &'static str {
+pub(super) fn version(version: Version) -> &'static str {
     match version {
         Version::HTTP_10 => "HTTP/1.0",
         Version::HTTP_2 => "HTTP/2",

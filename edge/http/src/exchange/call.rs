@@ -339,10 +339,7 @@ pub(super) async fn attempt<'s>(
         let path = capture.logged_uri(&parts.uri);
         body = capture.endpoint_request(&parts.method, path, &parts.headers, body);
     }
-    let path = gateway
-        .access_log
-        .as_ref()
-        .map(|_| parts.uri.path().to_owned());
+    let path = gateway.has_records.then(|| parts.uri.path().to_owned());
     let started = Instant::now();
     let sent_head = SentRequest::save(&destination.endpoint, target, &exchange.request, &parts);
     let sending = gateway.pools.send_parts(target, &mut parts, body);

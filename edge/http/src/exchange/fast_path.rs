@@ -3,32 +3,44 @@
 //! Policies, conditions and access-log records need an exchange. Without them none is built: the
 //! request goes straight from the client's connection to the endpoint's, and the response back.
 //! Clients cannot tell the two paths apart. Failures are rendered by the full path
-//! ([`RequestPipeline`]).
+//! ([`RequestPipeline`]). A request that is sampled for analytics gets its record from what it keeps
+//! anyway.
 
 use std::{
+    net::IpAddr,
     panic::AssertUnwindSafe,
     pin::pin,
+    rc::Rc,
     time::{Duration, Instant},
 };
 
+use bytes::Bytes;
 use futures::FutureExt as _;
 use http::{
-    HeaderValue, StatusCode, Version,
+    HeaderValue, Method, StatusCode, Uri, Version,
     header::{HOST, UPGRADE},
 };
-use tidegate_edge_core::{clock::now_ms, plan::CompiledPlan};
+use tidegate_edge_core::{
+    access_log::AccessRecord,
+    analytics::{Dimensions, Recorder},
+    clock::now_ms,
+    plan::CompiledPlan,
+};
 use tidegate_edge_transport::{
     body::Body,
     message::{Request, RequestParts, Response},
     server::{ConnectionInfo, Reply},
     upstream::{UpstreamVersion, upstream_target},
 };
+use tidegate_model::api::HTTP_PROXY;
 use tidegate_policy::{Failure, Headers};
 
 use super::{
     Gateway,
+    access_record::{self, CLIENT_ABORTED, PendingRecord, lossy, millis},
     call::apply_endpoint_headers,
     client::{CLIENT_IDENTIFIER, combined},
+    collection::{Completion, CountedRequest, Upload},
     failures::{self, invalid_uri, no_endpoint, request_timeout},
     gateway::{Arrival, client_closed_request, status},
     pipeline::RequestPipeline,
@@ -37,6 +49,7 @@ use super::{
     worker_snapshot::{Route, WorkerSnapshot},
 };
 use crate::{
+    endpoint::SelectedEndpoint,
     forwarded_headers::{filter_trailers, remove_shadowing},
     metrics::ApiCounters,
     routing::path_info,
@@ -48,7 +61,20 @@ pub(super) struct FastPath<'a> {
     route: &'a Route<'a>,
     plan: &'a CompiledPlan,
     counters: &'a ApiCounters,
+    recorder: Option<&'a Recorder>,
+    connection: &'a ConnectionInfo,
     started: Instant,
+    correlation: CorrelationHeaders,
+    /// The request as it arrived; forwarding changes its head in place.
+    method: Method,
+    version: Version,
+    host: Option<Bytes>,
+    /// Set when the head gets the endpoint's target instead.
+    target: Option<Uri>,
+    endpoint: Option<SelectedEndpoint<'a>>,
+    /// The time to the endpoint's response head, or to its failure.
+    endpoint_time: Option<Duration>,
+    upload: Option<Rc<Upload>>,
     has_responded: bool,
 }
 
@@ -56,18 +82,37 @@ pub(super) struct FastPath<'a> {
 struct CorrelationHeaders {
     ids: TransactionIds,
     client_identifier: HeaderValue,
+    /// The client's address, from which its identifier is derived.
+    address: IpAddr,
+}
+
+impl CorrelationHeaders {
+    fn of(gateway: &Gateway, headers: &mut Headers, connection: &ConnectionInfo) -> Self {
+        let ids = TransactionIds::of(headers, &gateway.ids);
+        let address = gateway.client(headers, connection.remote.ip());
+        let mut clients = gateway.clients.borrow_mut();
+        let anonymous = clients.get(address).identifier.clone();
+        let supplied = headers.find_value(&CLIENT_IDENTIFIER);
+        Self {
+            client_identifier: combined(supplied, anonymous, Some(&ids.transaction)),
+            ids,
+            address,
+        }
+    }
 }
 
 impl<'a> FastPath<'a> {
     /// Takes the fast path if no flow, rule, log or trace of the API, the organisation or the edge needs
-    /// the request.
+    /// the request. Otherwise the request is unchanged.
+    #[inline]
     pub(super) fn begin(
         gateway: &'a Gateway,
         snapshot: &'a WorkerSnapshot,
         route: &'a Route<'a>,
-        request: &RequestParts,
-        connection: &ConnectionInfo,
+        request: &mut Request,
+        connection: &'a ConnectionInfo,
     ) -> Option<Self> {
+        let Request { parts, body } = request;
         let tls = connection.tls.as_ref();
         let is_restricted = tls.is_some_and(|tls| tls.shared.is_restricted);
         let plan = route
@@ -82,74 +127,74 @@ impl<'a> FastPath<'a> {
         if is_observed
             || is_traced
             || sends_forwarded
-            || request.has_unusual_names
-            || request.headers.find(&UPGRADE).is_some()
+            || parts.has_unusual_names
+            || parts.headers.find(&UPGRADE).is_some()
         {
             return None;
         }
+        let recorder = gateway.recorder(&route.served.api);
         Some(Self {
             gateway,
             route,
             plan,
             counters: snapshot.counters(route, &gateway.metrics),
+            recorder,
+            connection,
             started: Instant::now(),
+            correlation: CorrelationHeaders::of(gateway, &mut parts.headers, connection),
+            method: parts.method.clone(),
+            version: parts.version,
+            host: parts.headers.take_shared(&HOST),
+            target: None,
+            endpoint: None,
+            endpoint_time: None,
+            upload: recorder.and_then(|_| Upload::tap(body)),
             has_responded: false,
         })
     }
 
     /// Forwards the request and returns the response.
-    pub(super) async fn run(mut self, request: Request, connection: &ConnectionInfo) -> Reply {
+    pub(super) async fn run(mut self, request: Request) -> Reply {
         let Request { mut parts, body } = request;
-        let correlation = self.correlate(&mut parts.headers, connection);
-        let host = parts.headers.take_shared(&HOST);
         let result = {
-            let forwarding_call = pin!(self.forward(&mut parts, &correlation, body));
+            let forwarding_call = pin!(self.forward(&mut parts, body));
             AssertUnwindSafe(forwarding_call).catch_unwind().await
         };
         let failure = match result {
             Ok(Ok((response, elapsed))) => {
-                self.count(response.status, elapsed);
-                return Reply::Response(response);
+                let counted = self.count(response.status, "", elapsed);
+                return self.follow(Reply::Response(response), counted, None);
             }
             Ok(Err(failure)) => Some(failure),
             Err(_panic) => None,
         };
-        if let Some(host) = host.and_then(|host| HeaderValue::from_maybe_shared(host).ok()) {
+        if let Some(Ok(host)) = self.host.clone().map(HeaderValue::from_maybe_shared) {
             parts.headers.set(HOST, host);
         }
+        self.target.get_or_insert_with(|| parts.uri.clone());
         // Boxed to keep every exchange's future small.
-        Box::pin(self.fail(parts, correlation, failure, connection)).await
-    }
-
-    fn correlate(&self, headers: &mut Headers, connection: &ConnectionInfo) -> CorrelationHeaders {
-        let ids = TransactionIds::of(headers, &self.gateway.ids);
-        let address = self.gateway.client(headers, connection.remote.ip());
-        let mut clients = self.gateway.clients.borrow_mut();
-        let anonymous = clients.get(address).identifier.clone();
-        let supplied = headers.find_value(&CLIENT_IDENTIFIER);
-        CorrelationHeaders {
-            client_identifier: combined(supplied, anonymous, Some(&ids.transaction)),
-            ids,
-        }
+        Box::pin(self.fail(parts, failure)).await
     }
 
     /// Calls the endpoint; returns its response with the time it took.
     async fn forward(
-        &self,
+        &mut self,
         parts: &mut RequestParts,
-        correlation: &CorrelationHeaders,
         body: Body,
     ) -> Result<(Box<Response>, Duration), Box<Failure>> {
-        let gateway = self.gateway;
+        let (gateway, correlation) = (self.gateway, &self.correlation);
         let endpoints = &self.route.served.api.endpoints;
         let endpoint = gateway.random(|random| endpoints.next(random));
         let endpoint = endpoint.ok_or_else(no_endpoint)?;
         let path = path_info(self.route.context_path, parts.uri.path());
         let target = upstream_target(&endpoint.path, path, parts.raw_query());
-        (parts.uri, parts.raw_target) = target.ok_or_else(invalid_uri)?;
+        let (uri, raw_target) = target.ok_or_else(invalid_uri)?;
+        self.target = Some(std::mem::replace(&mut parts.uri, uri));
+        parts.raw_target = raw_target;
+        let endpoint = &*self.endpoint.insert(endpoint);
         parts.version = Version::HTTP_11;
         correlation.ids.write(&mut parts.headers);
-        apply_endpoint_headers(&mut parts.headers, &endpoint);
+        apply_endpoint_headers(&mut parts.headers, endpoint);
         if !endpoint.headers.is_empty() {
             remove_shadowing(&mut parts.headers, &[]);
         }
@@ -163,6 +208,7 @@ impl<'a> FastPath<'a> {
             with_timeout(gateway.context.settings.request_timeout, sending).await
         };
         let elapsed = self.started.elapsed();
+        self.endpoint_time = Some(elapsed);
         let reply = match sent {
             Ok(Ok(reply)) => Ok(reply),
             Ok(Err(error)) => {
@@ -190,13 +236,7 @@ impl<'a> FastPath<'a> {
     }
 
     /// Renders a failure for the client; `None` means a panic.
-    async fn fail(
-        &mut self,
-        parts: Box<RequestParts>,
-        correlation: CorrelationHeaders,
-        failure: Option<Box<Failure>>,
-        connection: &ConnectionInfo,
-    ) -> Reply {
+    async fn fail(&mut self, parts: Box<RequestParts>, failure: Option<Box<Failure>>) -> Reply {
         let request = Request {
             parts,
             body: Body::Empty,
@@ -206,33 +246,125 @@ impl<'a> FastPath<'a> {
             timestamp_ms: now_ms(),
         };
         let mut pipeline =
-            RequestPipeline::begin(self.gateway, self.route, request, connection, arrival);
-        pipeline.ids = correlation.ids;
-        pipeline.client_identifier = Some(correlation.client_identifier);
+            RequestPipeline::begin(self.gateway, self.route, request, self.connection, arrival);
+        pipeline.ids = self.correlation.ids.clone();
+        pipeline.client_identifier = Some(self.correlation.client_identifier.clone());
         match failure {
             Some(failure) => pipeline.fail(failure, &self.gateway.context.services).await,
             None => pipeline.handle_panic(),
         }
         let mut reply = pipeline.finish();
-        self.count(status(&reply), self.started.elapsed());
+        let (status, elapsed) = (status(&reply), self.started.elapsed());
+        let error = pipeline.error.as_deref();
+        let error_key = error.and_then(|error| error.key.as_deref());
+        let counted = self.count(status, error_key.unwrap_or_default(), elapsed);
         pipeline.report_grpc_failure(&mut reply);
-        reply
+        self.follow(reply, counted, error)
     }
 
-    fn count(&mut self, status: StatusCode, elapsed: Duration) {
+    #[inline]
+    fn count(
+        &mut self,
+        status: StatusCode,
+        error_key: &str,
+        elapsed: Duration,
+    ) -> Option<CountedRequest> {
         self.has_responded = true;
         let metrics = &self.gateway.metrics;
         metrics.record_response(self.counters, status, elapsed);
         self.plan
             .traffic
             .count(metrics.number(), Some(status), elapsed);
+        let recorder = self.recorder?;
+        let completion = Completion {
+            dimensions: Dimensions {
+                api: self.route.info.id.as_str(),
+                entrypoint: HTTP_PROXY,
+                plan: self.plan.info.id.as_str(),
+                status: status.as_u16(),
+                error_key,
+                ..Dimensions::default()
+            },
+            started: self.started,
+            latency: elapsed,
+            now_ms: now_ms(),
+            upload: self.upload.take(),
+            has_content: false,
+        };
+        Some(completion.count(recorder))
+    }
+
+    /// Makes the reply count its bytes, and emit the record of a sampled request.
+    #[inline]
+    fn follow(
+        &self,
+        mut reply: Reply,
+        counted: Option<CountedRequest>,
+        error: Option<&Failure>,
+    ) -> Reply {
+        let is_head = self.method == Method::HEAD;
+        let Some(sampled) = counted.and_then(|counted| counted.follow(&mut reply, is_head)) else {
+            return reply;
+        };
+        // A gRPC client gets 200 for a failure, whose record keeps the failure's status.
+        let record = self.record(sampled.status(), error);
+        let pending = PendingRecord::new(record, None, Some(sampled), &self.gateway.metrics);
+        access_record::emit_when_sent(reply, pending, is_head)
+    }
+
+    /// Builds what analytics take of the record that the full path would build.
+    fn record(&self, status: u16, error: Option<&Failure>) -> Box<AccessRecord> {
+        let (api, correlation) = (self.route.info, &self.correlation);
+        let path = self.target.as_ref().map_or("", Uri::path);
+        let called = self.endpoint.as_ref().zip(self.endpoint_time);
+        let endpoint = called.and_then(|(endpoint, _)| {
+            let path = path_info(self.route.context_path, path);
+            let (uri, _) = upstream_target(&endpoint.path, path, None)?;
+            Some(endpoint.target.origin() + uri.path())
+        });
+        let address = correlation.address.to_string();
+        let mut record = Box::new(AccessRecord {
+            request_id: lossy(correlation.ids.request.as_bytes()),
+            transaction_id: lossy(correlation.ids.transaction.as_bytes()),
+            api_id: Some(api.id.as_str().into()),
+            api_name: Some(api.name.as_str().into()),
+            api_type: Some("HTTP_PROXY"),
+            plan_id: Some(self.plan.info.id.as_str().into()),
+            subscription_id: Some(address.as_str().into()),
+            client_identifier: Some(lossy(correlation.client_identifier.as_bytes())),
+            security_type: Some(self.plan.security.kind()),
+            http_method: self.method.as_str().to_owned(),
+            host: lossy(self.host.as_deref().unwrap_or_default()),
+            uri: path.to_owned(),
+            http_version: access_record::version(self.version),
+            scheme: self.connection.tls.as_ref().map_or("http", |_| "https"),
+            status,
+            remote_address: Some(address),
+            local_address: Some(self.connection.local.ip()),
+            endpoint,
+            endpoint_response_time_ms: self.endpoint_time.map(millis),
+            ..AccessRecord::default()
+        });
+        if let Some(error) = error {
+            let message = || error.message.as_deref().map(str::to_owned);
+            record.error_key = error.key.as_deref().map(str::to_owned);
+            record.error_message = error.cause.clone().or_else(message);
+        }
+        record
     }
 }
 
 impl Drop for FastPath<'_> {
     fn drop(&mut self) {
-        if !self.has_responded {
-            self.count(client_closed_request(), self.started.elapsed());
+        if self.has_responded {
+            return;
+        }
+        let (status, elapsed) = (client_closed_request(), self.started.elapsed());
+        let counted = self.count(status, CLIENT_ABORTED, elapsed);
+        if let Some(sampled) = counted.and_then(|counted| counted.record) {
+            let record = self.record(status.as_u16(), None);
+            let pending = PendingRecord::new(record, None, Some(sampled), &self.gateway.metrics);
+            access_record::emit_abandoned(pending);
         }
     }
 }

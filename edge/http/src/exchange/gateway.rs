@@ -1,14 +1,24 @@
 //! The request handler of one worker: routes each request to the fast path or the full path.
 
 use std::{
-    cell::RefCell, net::IpAddr, panic::AssertUnwindSafe, pin::pin, rc::Rc, sync::Arc, time::Instant,
+    cell::RefCell,
+    net::IpAddr,
+    panic::AssertUnwindSafe,
+    pin::pin,
+    rc::Rc,
+    sync::Arc,
+    time::{Duration, Instant},
 };
 
 use futures::FutureExt as _;
 use http::{HeaderName, Method, StatusCode};
 use rand::rngs::SmallRng;
 use tidegate_edge_core::{
-    access_log::AccessLog, clock::now_ms, outbound::WorkerLane, spans::ApiTracing,
+    access_log::AccessLog,
+    analytics::{Collector, Dimensions, Recorder},
+    clock::now_ms,
+    outbound::WorkerLane,
+    spans::ApiTracing,
 };
 use tidegate_edge_messages::{MessageWorker, WorkerParts};
 use tidegate_edge_transport::{
@@ -16,14 +26,16 @@ use tidegate_edge_transport::{
     server::{ConnectionInfo, Handler, Rejection, Reply},
     upstream::UpstreamPools,
 };
+use tidegate_model::api::HTTP_PROXY;
 use tidegate_policies::access::mtls;
 use tidegate_policy::{Headers, NodeInfo as PolicyNode, Services};
 use tidegate_tracer::{Span, Tracer};
 use tokio_util::sync::CancellationToken;
 
 use super::{
-    access_record::{self, PendingRecord, RequestSummary},
+    access_record::{self, CLIENT_ABORTED, PendingRecord, RequestSummary},
     client::AnonymousClients,
+    collection::{Completion, CountedRequest, Upload},
     fast_path::FastPath,
     pipeline::RequestPipeline,
     settings::{GatewayParts, GatewaySettings},
@@ -50,6 +62,9 @@ pub struct Gateway {
     pub(super) metrics: Arc<WorkerMetrics>,
     no_api: Arc<ApiCounters>,
     pub(super) access_log: Option<AccessLog>,
+    analytics: Option<Recorder>,
+    /// Whether the access log or analytics may take the record of a request.
+    pub(super) has_records: bool,
     pub(super) context: Context,
     pub(super) messages: Rc<MessageWorker>,
     /// Cancelled when the worker drains.
@@ -86,6 +101,8 @@ impl Gateway {
         let certificate_header = parts.settings.services.policy_settings.expose();
         let certificate_header = certificate_header.get(mtls::HEADER_SETTING);
         let lane = WorkerLane::new(parts.settings.services.clone(), parts.workers);
+        let analytics = parts.settings.services.analytics.as_ref();
+        let analytics = analytics.map(Collector::recorder);
         let context = Context {
             certificate_header: certificate_header.and_then(|name| name.parse().ok()),
             services: Services {
@@ -99,6 +116,7 @@ impl Gateway {
             services: context.services.clone(),
             metrics: parts.metrics.messages.clone(),
             access_log: parts.access_log.clone(),
+            analytics: analytics.clone(),
             message_bytes_max: usize::try_from(context.settings.content_bytes_max)
                 .unwrap_or(usize::MAX),
             request_timeout: context.settings.request_timeout,
@@ -114,7 +132,10 @@ impl Gateway {
             clients: RefCell::default(),
             no_api: parts.metrics.no_api(),
             metrics: parts.metrics,
+            has_records: parts.access_log.is_some()
+                || analytics.as_ref().is_some_and(Recorder::logs),
             access_log: parts.access_log,
+            analytics,
             context,
         }
     }
@@ -140,6 +161,12 @@ impl Gateway {
         ))
     }
 
+    /// Returns the recorder, if the edge collects analytics and the API has not disabled them.
+    #[inline]
+    pub(super) fn recorder(&self, api: &CompiledApi) -> Option<&Recorder> {
+        self.analytics.as_ref().filter(|_| api.analytics.is_enabled)
+    }
+
     pub(super) fn random<R>(&self, choose: impl FnOnce(&mut SmallRng) -> R) -> R {
         choose(self.ids.borrow_mut().generator())
     }
@@ -162,7 +189,7 @@ impl Gateway {
         &'a self,
         snapshot: &'a WorkerSnapshot,
         route: &Route<'a>,
-        request: Request,
+        mut request: Request,
         connection: &ConnectionInfo,
     ) -> InFlight<'a> {
         let arrival = Arrival {
@@ -171,8 +198,11 @@ impl Gateway {
         };
         let is_recorded = route.served.api.analytics.is_enabled;
         let log = self.access_log.as_ref().filter(|_| is_recorded);
+        let recorder = self.recorder(&route.served.api);
         InFlight {
             gateway: self,
+            recorder,
+            upload: recorder.and_then(|_| Upload::tap(&mut request.body)),
             counters: snapshot.counters(route, &self.metrics),
             arrival,
             head: log.map(|_| RequestSummary::of(&request.parts)),
@@ -190,22 +220,32 @@ impl Gateway {
         let headers = &mut response.headers;
         let ids = transaction_ids::TransactionIds::of(&request.headers, &self.ids);
         ids.write(headers);
-        self.metrics.record_response(
-            &self.no_api,
-            StatusCode::NOT_FOUND,
-            arrival.instant.elapsed(),
-        );
-        let reply = Reply::Response(Box::new(response));
-        match &self.access_log {
-            Some(log) => {
-                let head = RequestSummary::of(request);
-                let record = head.unrouted(&ids, connection, &self.context.node, arrival);
-                let is_head = request.method == Method::HEAD;
-                let pending = PendingRecord::logged(record, log, &self.metrics);
-                access_record::emit_when_sent(reply, pending, is_head)
-            }
-            None => reply,
+        let (status, latency) = (StatusCode::NOT_FOUND, arrival.instant.elapsed());
+        self.metrics.record_response(&self.no_api, status, latency);
+        let mut reply = Reply::Response(Box::new(response));
+        let is_head = request.method == Method::HEAD;
+        let sampled = self.analytics.as_ref().and_then(|recorder| {
+            let completion = Completion {
+                dimensions: Dimensions {
+                    status: status.as_u16(),
+                    ..Dimensions::default()
+                },
+                started: arrival.instant,
+                latency,
+                now_ms: arrival.timestamp_ms,
+                upload: None,
+                has_content: false,
+            };
+            completion.count(recorder).follow(&mut reply, is_head)
+        });
+        let log = self.access_log.as_ref();
+        if log.is_none() && sampled.is_none() {
+            return reply;
         }
+        let head = RequestSummary::of(request);
+        let record = head.unrouted(&ids, connection, &self.context.node, arrival);
+        let pending = PendingRecord::new(record, log, sampled, &self.metrics);
+        access_record::emit_when_sent(reply, pending, is_head)
     }
 }
 
@@ -213,6 +253,8 @@ impl Gateway {
 struct InFlight<'a> {
     gateway: &'a Gateway,
     counters: &'a ApiCounters,
+    recorder: Option<&'a Recorder>,
+    upload: Option<Rc<Upload>>,
     arrival: Arrival,
     /// Present if the request may be written to the access log.
     head: Option<RequestSummary>,
@@ -225,9 +267,12 @@ impl InFlight<'_> {
     /// record.
     fn finish(&mut self, is_head: bool) -> Reply {
         let mut reply = self.pipeline.finish();
-        let pending = self.record_completion(status(&reply));
+        let (pending, counted) = self.record_completion(Some(status(&reply)));
         let span = self.complete_span(status(&reply));
         self.pipeline.report_grpc_failure(&mut reply);
+        if let Some(counted) = counted {
+            counted.follow(&mut reply, is_head);
+        }
         if let Some(span) = span {
             RequestSpans::end_when_sent(span, &mut reply);
         }
@@ -265,10 +310,48 @@ impl InFlight<'_> {
                 .random(|random| log.sample_rate().samples(random))
     }
 
-    /// Records the request's metrics, once, and builds its access-log record if one is needed.
-    fn record_completion(&mut self, status: StatusCode) -> Option<PendingRecord> {
+    /// Counts the request for analytics. `status` is `None` if its client has left.
+    fn collect(&mut self, status: Option<StatusCode>, latency: Duration) -> Option<CountedRequest> {
+        let (recorder, pipeline) = (self.recorder?, &self.pipeline);
+        let (api, exchange) = (&pipeline.served.api, &pipeline.exchange);
+        let mapped_path = (!api.path_mappings.is_empty())
+            .then(|| exchange.attributes.get_platform("mapped-path")?.to_text())
+            .flatten();
+        let error_key = pipeline
+            .error
+            .as_ref()
+            .and_then(|error| error.key.as_deref());
+        let mut dimensions = Dimensions {
+            status: status.unwrap_or_else(client_closed_request).as_u16(),
+            mapped_path: mapped_path.as_deref().unwrap_or_default(),
+            error_key: status.map_or(CLIENT_ABORTED, |_| error_key.unwrap_or_default()),
+            ..Dimensions::of(exchange)
+        };
+        if api.messages.is_none() {
+            dimensions.entrypoint = HTTP_PROXY;
+        }
+        let completion = Completion {
+            dimensions,
+            started: self.arrival.instant,
+            latency,
+            now_ms: now_ms(),
+            upload: self.upload.take(),
+            has_content: pipeline.transfer.capture.is_some(),
+        };
+        Some(completion.count(recorder))
+    }
+
+    /// Counts the request, once, and builds its record if one is needed. `status` is `None` if its
+    /// client has left.
+    fn record_completion(
+        &mut self,
+        status: Option<StatusCode>,
+    ) -> (Option<PendingRecord>, Option<CountedRequest>) {
         self.has_responded = true;
         let duration = self.arrival.instant.elapsed();
+        let counted = self.collect(status, duration);
+        let sampled = counted.as_ref().and_then(|counted| counted.record.clone());
+        let status = status.unwrap_or_else(client_closed_request);
         let gateway = self.gateway;
         gateway
             .metrics
@@ -284,8 +367,8 @@ impl InFlight<'_> {
         let log = gateway.access_log.as_ref();
         let log = log.filter(|log| self.head.is_some() && self.is_logged(log, status));
         // Reporting policies receive the record even without an access log.
-        if log.is_none() && !self.pipeline.is_reported() {
-            return None;
+        if log.is_none() && sampled.is_none() && !self.pipeline.is_reported() {
+            return (None, counted);
         }
         let head = self.head.take();
         let head = head.unwrap_or_else(|| RequestSummary::from_exchange(&self.pipeline.exchange));
@@ -295,9 +378,9 @@ impl InFlight<'_> {
         }
         let (metrics, services) = (&gateway.metrics, &gateway.context.services);
         let pipeline = &mut self.pipeline;
-        Some(PendingRecord::from_exchange(
-            record, pipeline, log, metrics, services,
-        ))
+        let pending =
+            PendingRecord::from_exchange(record, pipeline, log, sampled, metrics, services);
+        (Some(pending), counted)
     }
 }
 
@@ -306,7 +389,7 @@ impl Drop for InFlight<'_> {
         if self.has_responded {
             return;
         }
-        if let Some(pending) = self.record_completion(client_closed_request()) {
+        if let (Some(pending), _) = self.record_completion(None) {
             access_record::emit_abandoned(pending);
         }
         self.complete_span(client_closed_request());
@@ -320,15 +403,14 @@ pub(super) fn client_closed_request() -> StatusCode {
 }
 
 impl Handler for Gateway {
-    async fn handle(&self, request: Request, connection: &Rc<ConnectionInfo>) -> Reply {
+    async fn handle(&self, mut request: Request, connection: &Rc<ConnectionInfo>) -> Reply {
         let snapshot = self.current();
         let Some(route) = snapshot.route(&request.parts, connection.server_id) else {
             return self.not_found(&request.parts, connection);
         };
-        if let Some(fast_path) =
-            FastPath::begin(self, &snapshot, &route, &request.parts, connection)
+        if let Some(fast_path) = FastPath::begin(self, &snapshot, &route, &mut request, connection)
         {
-            return fast_path.run(request, connection).await;
+            return fast_path.run(request).await;
         }
         let is_head = request.parts.method == Method::HEAD;
         let mut in_flight = self.begin(&snapshot, &route, request, connection);

@@ -3,6 +3,7 @@
 mod access_record;
 mod call;
 mod client;
+mod collection;
 mod content_coding;
 mod failover;
 mod failures;

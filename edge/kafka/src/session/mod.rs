@@ -5,6 +5,7 @@
 //! in both directions, and the connection is drained.
 
 mod admission;
+mod analytics;
 mod close_reason;
 mod connection_rate;
 mod pump;

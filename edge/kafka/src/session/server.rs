@@ -8,7 +8,10 @@ use std::{
 
 use arc_swap::ArcSwap;
 use rustls::ServerConfig;
-use tidegate_edge_core::access_log::{AccessLog, AccessRecord};
+use tidegate_edge_core::{
+    access_log::{AccessLog, AccessRecord},
+    analytics::{Counted, Recorder},
+};
 use tidegate_edge_transport::{tls::ClientVerifier, trusted_proxies::TrustedProxies};
 use tidegate_kafka_codec::Text;
 use tidegate_policy::KafkaConnection;
@@ -68,6 +71,7 @@ pub(crate) struct Server {
     pub(crate) metrics: KafkaMetrics,
     pub(crate) sessions: KafkaSessions,
     pub(crate) access_log: Option<AccessLog>,
+    pub(crate) analytics: Option<Recorder>,
     pub(crate) tracer: Option<Tracer>,
     pub(crate) edge_id: Arc<str>,
     pub(crate) limits: KafkaLimits,
@@ -94,6 +98,15 @@ pub(super) struct ClientConnection {
     pub(super) responses: Sink,
 }
 
+/// How far a connection has come.
+#[derive(Debug, Default)]
+struct Progress {
+    /// Present once the client is admitted.
+    session: Option<Arc<KafkaSession>>,
+    has_reached_broker: bool,
+    counted: Option<Counted>,
+}
+
 /// Serves a connection.
 pub(crate) async fn serve(server: Rc<Server>, accepted: AcceptedConnection) {
     let started = Instant::now();
@@ -112,7 +125,7 @@ pub(crate) async fn serve(server: Rc<Server>, accepted: AcceptedConnection) {
     let cells = server.metrics.api(api.id.as_str(), is_live);
     let _open = cells.opened();
     let name = routed_client.name.clone();
-    let mut session = None;
+    let mut progress = Progress::default();
     let span = tracing::debug_span!(
         "kafka_session",
         messaging.system = "kafka",
@@ -123,7 +136,7 @@ pub(crate) async fn serve(server: Rc<Server>, accepted: AcceptedConnection) {
     let accepted = SystemTime::now() - started.elapsed();
     let setup = SetupSpan::start(server.tracer(&api), &api, remote, accepted);
     // Boxed: otherwise the large future would be stored twice here, with and without its span.
-    let serving = Box::pin(server.serve_client(routed_client, &cells, &mut session, setup));
+    let serving = Box::pin(server.serve_client(routed_client, &cells, &mut progress, setup));
     let close_reason = serving.instrument(span).await;
     cells.record_close(close_reason);
     tracing::debug!(
@@ -132,26 +145,37 @@ pub(crate) async fn serve(server: Rc<Server>, accepted: AcceptedConnection) {
         ending = close_reason.as_str(),
         "Kafka connection closed"
     );
+    let session = progress.session.as_deref();
     let connection = Connection {
         id: &id,
         api: &api,
-        session: session.as_deref(),
+        session,
         remote,
         edge_id: &server.edge_id,
     };
-    server.log(
-        &api,
-        connection.close_record(name, close_reason, started.elapsed()),
-    );
+    let duration = started.elapsed();
+    let record = connection.close_record(name, close_reason, duration);
+    if !progress.has_reached_broker {
+        progress.counted = server.count(&api, session, record.error_key.as_deref());
+    }
+    if let Some((recorder, counted)) = server.analytics.as_ref().zip(progress.counted) {
+        recorder.close(&counted, duration, &record);
+    }
+    server.log(&api, record);
 }
 
 impl Server {
-    /// Writes an access-log record, unless the API's newest version disables logging.
-    pub(super) fn log(&self, api: &KafkaApi, record: Box<AccessRecord>) {
+    /// Whether the API's newest version has its analytics enabled.
+    pub(super) fn is_logged(&self, api: &KafkaApi) -> bool {
         let routes = self.live.load();
         let newest = routes.api(api.id.as_str());
+        newest.map_or(api.is_logged, |newest| newest.is_logged)
+    }
+
+    /// Writes an access-log record, unless the API disables logging.
+    pub(super) fn log(&self, api: &KafkaApi, record: Box<AccessRecord>) {
         if let Some(log) = &self.access_log
-            && newest.map_or(api.is_logged, |newest| newest.is_logged)
+            && self.is_logged(api)
             && log.record(record).is_err()
         {
             self.metrics.record_dropped();
@@ -168,12 +192,12 @@ impl Server {
         })
     }
 
-    /// Admits and serves a client. Stores its session in `session`.
+    /// Admits and serves a client.
     async fn serve_client(
         &self,
         client: RoutedClient,
         cells: &Arc<KafkaCells>,
-        session: &mut Option<Arc<KafkaSession>>,
+        progress: &mut Progress,
         mut setup: SetupSpan,
     ) -> CloseReason {
         let RoutedClient {
@@ -205,7 +229,7 @@ impl Server {
         };
         let registered = Arc::new(session_of(&api, node, remote, &admitted));
         setup.admitted(&registered);
-        *session = Some(Arc::clone(&registered));
+        progress.session = Some(Arc::clone(&registered));
         let _registration = self.sessions.register(&registered);
         let _counted = self.metrics.admitted(&registered);
         let connecting = timeout(
@@ -225,6 +249,9 @@ impl Server {
         let broker = upstream.address.clone();
         let mut pump = Pump::new(self, advertised, node, cells, &registered, &admitted);
         pump.setup_span = setup.end();
+        progress.has_reached_broker = true;
+        progress.counted = self.count(&api, Some(&registered), None);
+        pump.meter = progress.counted.as_ref().map(|it| it.meter.clone());
         let close_reason = pump.run(downstream, upstream, admitted, renewal).await;
         if close_reason == CloseReason::ClusterBroken {
             api.cluster.record_disconnect(&broker);

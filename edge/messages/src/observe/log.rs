@@ -1,13 +1,17 @@
-//! Writes sampled messages to the access log.
+//! Writes sampled messages to the access log and to analytics.
 
 use std::sync::Arc;
 
-use tidegate_edge_core::access_log::{AccessLog, AccessRecord, LoggedMessage, MessageLog};
+use tidegate_edge_core::{
+    access_log::{AccessLog, AccessRecord, LoggedMessage, MessageLog},
+    analytics::{Record, RecordKind, Recorder},
+    clock::now_ms,
+};
 use tidegate_expression::Value;
 use tidegate_policy::{Exchange, Failure, LogMask, Message, Services};
 use tidegate_tracer::SpanContext;
 
-use crate::{MessageApi, MessageRequest, endpoint::Operation};
+use crate::{MessageApi, MessageRequest, MessageWorker, endpoint::Operation};
 
 /// Where a message is seen: as the client has it, or as the broker has it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -19,7 +23,9 @@ pub(crate) enum Side {
 /// Logs the messages of one request in one direction.
 #[derive(Debug)]
 pub(crate) struct MessageLogger {
-    log: AccessLog,
+    log: Option<AccessLog>,
+    recorder: Option<Recorder>,
+    entrypoint: &'static str,
     api: Arc<MessageApi>,
     operation: Operation,
     client_identifier: String,
@@ -29,14 +35,19 @@ pub(crate) struct MessageLogger {
 }
 
 impl MessageLogger {
+    /// Returns `None` if neither the access log nor analytics take records.
     pub(crate) fn new(
-        log: AccessLog,
+        worker: &MessageWorker,
         request: &MessageRequest,
         operation: Operation,
         exchange: &Exchange,
-    ) -> Self {
-        Self {
+    ) -> Option<Self> {
+        let log = worker.parts.access_log.clone();
+        let recorder = worker.recorder(&request.api).filter(|it| it.logs());
+        (log.is_some() || recorder.is_some()).then(|| Self {
             log,
+            recorder: recorder.cloned(),
+            entrypoint: exchange.entrypoint.map_or("", |entrypoint| entrypoint.id),
             api: Arc::clone(&request.api),
             operation,
             client_identifier: request.client_identifier.clone(),
@@ -46,7 +57,7 @@ impl MessageLogger {
                 .as_ref()
                 .map(|reporting| reporting.masks.clone())
                 .unwrap_or_default(),
-        }
+        })
     }
 
     /// Whether the current message meets the logging conditions.
@@ -118,8 +129,38 @@ impl MessageLogger {
             record.error_key = failure.key.as_deref().map(str::to_owned);
             record.error_message.clone_from(&failure.cause);
         }
-        // Samples are dropped while the writer is behind.
-        let _ = self.log.record(record);
+        if let Some(recorder) = &self.recorder {
+            self.collect(recorder, &record);
+        }
+        if let Some(log) = &self.log {
+            // Samples are dropped while the writer is behind.
+            let _ = log.record(record);
+        }
+    }
+
+    fn collect(&self, recorder: &Recorder, access: &AccessRecord) {
+        let time_ms = now_ms();
+        if !recorder.samples_message(time_ms) {
+            return;
+        }
+        let bytes = access
+            .message
+            .as_ref()
+            .map_or(0, |it| it.content_length as u64);
+        let (request_bytes, response_bytes) = match self.operation {
+            Operation::Publish => (bytes, 0),
+            Operation::Subscribe => (0, bytes),
+        };
+        recorder.log(Record {
+            kind: RecordKind::Message,
+            time_ms,
+            entrypoint: self.entrypoint,
+            is_error: access.status >= 500,
+            request_bytes,
+            response_bytes,
+            access: Box::new(access.clone()),
+            ..Record::default()
+        });
     }
 
     fn add_content(&self, logged: &mut MessageLog, message: &Message) {

@@ -2,7 +2,12 @@
 
 use std::{cell::Cell, rc::Rc, sync::Arc};
 
-use tidegate_edge_core::access_log::AccessRecord;
+use tidegate_edge_core::{
+    access_log::AccessRecord,
+    analytics::{Dimensions, Meter},
+    clock::now_ms,
+};
+use tidegate_model::api::WEBHOOK;
 use tidegate_policy::{ApiInfo, Exchange, Failure, Outcome as StepOutcome, Services};
 use tidegate_tracer::Span;
 
@@ -20,6 +25,7 @@ pub(super) struct Processor {
     flows: MessageFlows,
     newer_info: Rc<Cell<Option<Arc<ApiInfo>>>>,
     sampler: Sampler,
+    meter: Option<Meter>,
     logger: Option<MessageLogger>,
     spans: Option<MessageSpans>,
 }
@@ -45,7 +51,12 @@ impl Processor {
         // Steps may report metrics of a message that is not logged.
         let may_log =
             reporting.is_enabled && (request.is_logged || request.flows.has_steps(operation));
-        let log = worker.parts.access_log.as_ref().filter(|_| may_log);
+        let logger = may_log.then(|| MessageLogger::new(worker, request, operation, exchange));
+        let dimensions = Dimensions::of(exchange);
+        // The message of a webhook counts when its call has succeeded.
+        let recorder = worker
+            .recorder(&request.api)
+            .filter(|_| dimensions.entrypoint != WEBHOOK);
         Self {
             worker: Rc::clone(worker),
             api: Arc::clone(&request.api),
@@ -53,7 +64,8 @@ impl Processor {
             flows: request.flows.clone(),
             newer_info: Rc::clone(&request.newer_info),
             sampler: Sampler::new(reporting.sampling),
-            logger: log.map(|log| MessageLogger::new(log.clone(), request, operation, exchange)),
+            meter: recorder.map(|recorder| recorder.meter(&dimensions, now_ms())),
+            logger: logger.flatten(),
             spans: request
                 .trace
                 .clone()
@@ -145,6 +157,12 @@ impl Processor {
     pub(super) fn count(&self, outcome: Outcome, bytes: usize) {
         if let Some(counters) = self.api.counters.get() {
             counters.count(self.operation, outcome, bytes);
+        }
+        if let (Some(meter), Outcome::Delivered) = (&self.meter, outcome) {
+            match self.operation {
+                Operation::Publish => meter.add_published(1),
+                Operation::Subscribe => meter.add_delivered(1),
+            }
         }
     }
 

@@ -117,6 +117,7 @@ impl Deliverer<'_> {
         let span = spans
             .map(|spans| Box::new(spans.attempt(number, &self.callback.destination, &mut headers)));
         let body = message.content.bytes().cloned().unwrap_or_default();
+        let bytes = body.len() as u64;
         let result = self
             .callback
             .send(&self.task.pools, id, headers, body)
@@ -124,11 +125,12 @@ impl Deliverer<'_> {
         if let Some(span) = span {
             finish_attempt(*span, &result);
         }
+        let duration = started.elapsed();
         let attempt = Attempt {
             webhook_id: Arc::clone(id),
             number,
             started_ms,
-            duration_ms: u32::try_from(started.elapsed().as_millis()).unwrap_or(u32::MAX),
+            duration_ms: u32::try_from(duration.as_millis()).unwrap_or(u32::MAX),
             status: result
                 .as_ref()
                 .map_or_else(AttemptError::status, |status| Some(*status))
@@ -140,6 +142,7 @@ impl Deliverer<'_> {
                 .unwrap_or_default(),
             outcome: "",
         };
+        self.count_call(&attempt, result.as_ref().err(), duration, bytes);
         (attempt, result.err())
     }
 

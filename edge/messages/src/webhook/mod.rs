@@ -3,6 +3,7 @@
 //! `consume` reads the broker, `delivery` sends one message until `outcome` has a final decision, and `callback` makes
 //! one request. `state` is what the control plane can query.
 
+mod analytics;
 mod backoff;
 mod callback;
 mod client;

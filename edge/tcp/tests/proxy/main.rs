@@ -172,6 +172,7 @@ impl Rig {
             live: Arc::clone(&live),
             metrics: metrics.clone(),
             access_log: Some(log),
+            analytics: None,
             edge_id: "edge-1".to_owned(),
             limits: TcpLimits {
                 // Rejected connections are closed sooner.

@@ -13,6 +13,7 @@ mod limits;
 mod rejection;
 mod respond;
 mod streams;
+mod tapped_stream;
 #[cfg(test)]
 mod tests;
 mod tunnel;

@@ -8,8 +8,9 @@ use std::time::Duration;
 use bytes::{Buf, Bytes, BytesMut};
 use tokio::io::{AsyncRead, AsyncWrite};
 
+use super::tapped_stream::TappedStream;
 use crate::timers::Deadline;
-use crate::upstream::{ClientStream, UpgradedIo, UpgradedPeer};
+use crate::upstream::{ClientStream, TunnelBytes, UpgradedIo, UpgradedPeer};
 
 /// Read size of one direction; also the maximum held for a slow receiver.
 const COPY_BYTES: usize = 16 * 1024;
@@ -18,12 +19,15 @@ const COPY_BYTES: usize = 16 * 1024;
 ///
 /// When one side closes, the other's sending half is shut down.
 pub(super) async fn tunnel(
-    mut client: impl ClientStream + 'static,
+    stream: impl ClientStream + 'static,
     read: BytesMut,
     upstream: UpgradedIo,
     idle: Duration,
 ) {
-    let (mut backend, backend_read, _guards) = match upstream.0 {
+    let UpgradedIo { peer, tap } = upstream;
+    let mut client = TappedStream { stream, tap };
+    client.report(TunnelBytes::FromClient(read.len() as u64));
+    let (mut backend, backend_read, _guards) = match peer {
         UpgradedPeer::Upstream { io, read, guards } => (io, read, guards),
         UpgradedPeer::Local(serve) => return serve(Box::new(client), read).await,
     };

@@ -30,11 +30,14 @@ pub use self::{
     metrics::PoolMetrics,
     proxy::{ProxyError, ProxyOptions, ProxyProtocol, ProxyUser, tunnel},
     renewal::{ClientTls, StoreFiles},
-    reply::{ClientStream, UpgradedIo, UpstreamReply},
+    reply::{ClientStream, TunnelBytes, UpgradedIo, UpstreamReply},
     resolve::Resolver,
     stores::{TlsStoreError, tls_options},
     target::{Http2Options, TargetError, TargetOptions, UpstreamTarget, UpstreamVersion, retarget},
     tls::{ClientIdentity, TlsError, TlsOptions, Verification, plain_client_config},
     uri::{TargetPath, upstream_target, upstream_uri},
 };
-pub(crate) use self::{http2::ActiveStream, reply::UpgradedPeer};
+pub(crate) use self::{
+    http2::ActiveStream,
+    reply::{TunnelTap, UpgradedPeer},
+};

@@ -361,7 +361,7 @@ impl LeasedConnection {
         } = *self.connection;
         #[expect(clippy::expect_used, reason = "a batch holds wires weakly")]
         let io = wire.into_io().expect("only its connection has a wire");
-        UpgradedIo(UpgradedPeer::Upstream {
+        UpgradedIo::new(UpgradedPeer::Upstream {
             io,
             read: incoming.bytes.freeze(),
             guards: (slot, open),

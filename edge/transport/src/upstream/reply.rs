@@ -18,7 +18,21 @@ pub struct UpstreamReply {
 }
 
 /// The other side of a client's connection that no longer speaks HTTP.
-pub struct UpgradedIo(pub(crate) UpgradedPeer);
+pub struct UpgradedIo {
+    pub(crate) peer: UpgradedPeer,
+    pub(crate) tap: Option<TunnelTap>,
+}
+
+/// A number of bytes that have passed through a tunnel.
+#[derive(Debug, Clone, Copy)]
+pub enum TunnelBytes {
+    /// Read from the client.
+    FromClient(u64),
+    /// Written to the client.
+    ToClient(u64),
+}
+
+pub(crate) type TunnelTap = Box<dyn FnMut(TunnelBytes)>;
 
 pub(crate) enum UpgradedPeer {
     Upstream {
@@ -40,12 +54,21 @@ pub trait ClientStream: AsyncRead + AsyncWrite + Unpin {}
 impl<T: AsyncRead + AsyncWrite + Unpin> ClientStream for T {}
 
 impl UpgradedIo {
+    pub(crate) fn new(peer: UpgradedPeer) -> Self {
+        Self { peer, tap: None }
+    }
+
+    /// Calls `tap` for all bytes from and to the client, and drops it when the tunnel ends.
+    pub fn tap(&mut self, tap: impl FnMut(TunnelBytes) + 'static) {
+        self.tap = Some(Box::new(tap));
+    }
+
     /// Makes the edge itself the other side. Once the response head is sent, `serve` gets the client's stream and
     /// the bytes that were already read from it. It must apply its own timeouts.
     pub fn local<F: Future<Output = ()> + 'static>(
         serve: impl FnOnce(Box<dyn ClientStream>, BytesMut) -> F + 'static,
     ) -> Self {
-        Self(UpgradedPeer::Local(Box::new(|client, read| {
+        Self::new(UpgradedPeer::Local(Box::new(|client, read| {
             Box::pin(serve(client, read))
         })))
     }

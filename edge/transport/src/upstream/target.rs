@@ -229,6 +229,19 @@ impl UpstreamTarget {
         &self.authority
     }
 
+    /// Returns the scheme and the authority as a URL, for logs.
+    pub fn origin(&self) -> String {
+        let scheme = match self.options().tls {
+            Some(_) => "https://",
+            None => "http://",
+        };
+        [
+            scheme,
+            &String::from_utf8_lossy(self.authority().as_bytes()),
+        ]
+        .concat()
+    }
+
     pub(crate) fn tls(&self) -> Option<&TargetTls> {
         self.tls.as_ref()
     }

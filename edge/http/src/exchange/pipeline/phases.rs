@@ -190,7 +190,7 @@ impl<'s> RequestPipeline<'s> {
     /// Everything up to the response head, within the request timeout.
     pub(in crate::exchange) async fn run(&mut self, gateway: &Gateway) {
         if let Some(logging) = &self.served.api.analytics.logging
-            && gateway.access_log.is_some()
+            && gateway.has_records
         {
             // Boxed to keep every exchange's future small.
             Box::pin(self.start_capture(logging, &gateway.context.services)).await;

@@ -68,6 +68,11 @@ impl Pump<'_> {
         if let Some(application) = &self.usage_application {
             self.cells.usage.add(application, topic, to, amount);
         }
+        match (&self.meter, to) {
+            (Some(meter), Receiver::Cluster) => meter.add_published(amount.records),
+            (Some(meter), Receiver::Client) => meter.add_delivered(amount.records),
+            (None, _) => {}
+        }
     }
 
     /// The client's name of a topic of the broker; `None` for an unknown topic ID.

@@ -7,6 +7,7 @@ use std::{
 };
 
 use bytes::Bytes;
+use tidegate_edge_core::analytics::Meter;
 use tidegate_edge_kafka_client::login::BoundLogin;
 use tidegate_kafka_codec::{ApiKey, Frame, RequestHead};
 use tidegate_kafka_rewrite::{self as rewrite, PendingRequest, Rewriter};
@@ -84,6 +85,8 @@ pub(in crate::session) struct Pump<'s> {
     pub(super) muted_until: Cell<Option<Instant>>,
     /// The span of the connection's setup, if it was sampled. Those of its requests link to it.
     pub(in crate::session) setup_span: Option<Box<SpanContext>>,
+    /// Counts bytes and records for analytics.
+    pub(in crate::session) meter: Option<Meter>,
 }
 
 /// Re-authentication schedule of the broker login.
@@ -148,6 +151,7 @@ impl<'s> Pump<'s> {
             awaiting_broker_since: Cell::new(Some(Instant::now())),
             muted_until: Cell::default(),
             setup_span: None,
+            meter: None,
         }
     }
 
@@ -388,12 +392,18 @@ impl<'s> Pump<'s> {
     pub(super) fn sent(&self, bytes: usize) {
         self.last_activity.set(Instant::now());
         self.session.sent.fetch_add(bytes as u64, Ordering::Relaxed);
+        if let Some(meter) = &self.meter {
+            meter.add_request_bytes(bytes as u64);
+        }
     }
 
     pub(super) fn received(&self, bytes: usize) {
         self.last_activity.set(Instant::now());
         let received = &self.session.received;
         received.fetch_add(bytes as u64, Ordering::Relaxed);
+        if let Some(meter) = &self.meter {
+            meter.add_response_bytes(bytes as u64);
+        }
     }
 }
 

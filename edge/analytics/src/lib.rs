@@ -1,0 +1,16 @@
+//! Turns what the data planes of an edge have collected into masked batches, and keeps them until a
+//! node has acknowledged them. It has no clock and no socket: the gateway drives the [`Outbox`].
+
+mod batch;
+mod buffer;
+mod metrics;
+mod outbox;
+mod records;
+mod rollups;
+#[cfg(test)]
+mod tests;
+
+pub use self::{
+    metrics::AnalyticsMetrics,
+    outbox::{Outbox, OutboxSettings},
+};

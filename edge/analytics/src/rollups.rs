@@ -1,0 +1,57 @@
+//! Merges the counts of all threads into rollups.
+
+use ahash::HashMap;
+use tidegate_analytics::{DIMENSION_BYTES_MAX, measures};
+use tidegate_edge_core::analytics::{Dimensions, Rollup as ThreadRollup};
+use tidegate_proto::analytics::v1::{Measures, Rollup};
+
+use crate::records::{Sanitiser, truncated};
+
+/// Maximum number of rollups per flush. Further ones are [folded](Dimensions::folded).
+pub(crate) const ROLLUPS_MAX: usize = 8192;
+
+/// Returns one rollup for each time and combination of dimensions.
+pub(crate) fn merge(counted: &[ThreadRollup], sanitiser: &Sanitiser) -> Vec<Rollup> {
+    let mut merged = HashMap::<(u64, Dimensions<&str>), Measures>::default();
+    for rollup in counted {
+        let mut key = (rollup.time_ms, rollup.dimensions());
+        if merged.len() >= ROLLUPS_MAX && !merged.contains_key(&key) {
+            key.1 = key.1.folded();
+        }
+        measures::add(merged.entry(key).or_default(), &measures_of(rollup));
+    }
+    let id = |value: &str| truncated(value.to_owned(), DIMENSION_BYTES_MAX);
+    let rollups = merged.into_iter().map(|((time_ms, of), measures)| Rollup {
+        time_ms,
+        api_id: id(of.api),
+        entrypoint: of.entrypoint.to_owned(),
+        plan_id: id(of.plan),
+        application_id: id(of.application),
+        status: of.status.into(),
+        mapped_path: id(of.mapped_path),
+        error_key: sanitiser.text(of.error_key, DIMENSION_BYTES_MAX),
+        endpoint: id(of.endpoint),
+        measures: Some(measures),
+    });
+    rollups.collect()
+}
+
+fn measures_of(rollup: &ThreadRollup) -> Measures {
+    let (requests, transferred) = (&rollup.requests, &rollup.transferred);
+    let (latency_bins, latency_bin_counts): (Vec<_>, Vec<_>) =
+        requests.latency_bins.iter().copied().unzip();
+    Measures {
+        requests: requests.count,
+        errors: requests.errors,
+        request_bytes: transferred.request_bytes,
+        response_bytes: transferred.response_bytes,
+        messages_published: transferred.messages_published,
+        messages_delivered: transferred.messages_delivered,
+        latency_count: latency_bin_counts.iter().sum(),
+        latency_us: requests.latency_us,
+        connection_count: requests.connection_count,
+        connection_ms: requests.connection_ms,
+        latency_bins,
+        latency_bin_counts,
+    }
+}

@@ -1,0 +1,19 @@
+//! Collects analytics: exact counts of all traffic, and a sample of it as log records.
+//!
+//! Each thread counts with its own [`Recorder`]. The crate `tidegate-edge-analytics` drains the
+//! [`Collector`] and knows the wire format, on which no data plane depends.
+
+mod budget;
+mod collector;
+mod dimensions;
+mod record;
+mod recorder;
+mod series;
+
+pub use self::{
+    collector::{Collector, CollectorSettings, Drained, Rollup},
+    dimensions::{Dimensions, OTHER},
+    record::{Record, RecordKind},
+    recorder::{Counted, Outcome, Recorder},
+    series::{Meter, Requests, Transferred},
+};
