@@ -5,6 +5,8 @@ use std::{env, error::Error, fs, path::PathBuf};
 use prost::Message as _;
 
 const FILES: &[&str] = &[
+    "tidegate/admin/v1/alert.proto",
+    "tidegate/admin/v1/analytics.proto",
     "tidegate/admin/v1/api.proto",
     "tidegate/admin/v1/application.proto",
     "tidegate/admin/v1/asset.proto",
@@ -26,6 +28,9 @@ const FILES: &[&str] = &[
     "tidegate/admin/v1/user.proto",
     "tidegate/admin/v1/watch.proto",
     "tidegate/admin/v1/webhook.proto",
+    "tidegate/analytics/v1/ingest.proto",
+    "tidegate/analytics/v1/peer.proto",
+    "tidegate/analytics/v1/records.proto",
     "tidegate/join/v1/join.proto",
     "tidegate/quota/v1/quota.proto",
     "tidegate/raft/v1/raft.proto",

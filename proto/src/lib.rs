@@ -8,6 +8,14 @@ pub mod admin {
     }
 }
 
+/// Counts and logs of traffic.
+pub mod analytics {
+    /// Version 1 of the records, and of the contracts that carry them.
+    pub mod v1 {
+        tonic::include_proto!("tidegate.analytics.v1");
+    }
+}
+
 /// How edges and nodes join a cluster.
 pub mod join {
     /// Version 1 of the joining contract.

@@ -1,0 +1,144 @@
+//! Arithmetic on [`Measures`]. Sums saturate, because their terms come from other processes.
+
+use tidegate_proto::analytics::v1::Measures;
+
+use crate::histogram;
+
+/// The names of the plain sums, in the order of [`sums`].
+pub const SUM_NAMES: [&str; 10] = [
+    "requests",
+    "errors",
+    "request_bytes",
+    "response_bytes",
+    "messages_published",
+    "messages_delivered",
+    "latency_count",
+    "latency_us",
+    "connection_count",
+    "connection_ms",
+];
+
+/// Returns every field but the histogram.
+#[must_use]
+pub fn sums(measures: &Measures) -> [u64; 10] {
+    [
+        measures.requests,
+        measures.errors,
+        measures.request_bytes,
+        measures.response_bytes,
+        measures.messages_published,
+        measures.messages_delivered,
+        measures.latency_count,
+        measures.latency_us,
+        measures.connection_count,
+        measures.connection_ms,
+    ]
+}
+
+/// Adds values in the order of [`sums`].
+pub fn add_sums(total: &mut Measures, values: [u64; 10]) {
+    let fields = [
+        &mut total.requests,
+        &mut total.errors,
+        &mut total.request_bytes,
+        &mut total.response_bytes,
+        &mut total.messages_published,
+        &mut total.messages_delivered,
+        &mut total.latency_count,
+        &mut total.latency_us,
+        &mut total.connection_count,
+        &mut total.connection_ms,
+    ];
+    for (field, value) in fields.into_iter().zip(values) {
+        *field = field.saturating_add(value);
+    }
+}
+
+/// Adds `count` latencies to one bin of the histogram, and to no sum.
+pub fn add_to_bin(total: &mut Measures, bin: u32, count: u64) {
+    match total.latency_bins.binary_search(&bin) {
+        Ok(index) => {
+            if let Some(sum) = total.latency_bin_counts.get_mut(index) {
+                *sum = sum.saturating_add(count);
+            }
+        }
+        Err(index) => {
+            total.latency_bins.insert(index, bin);
+            let counts = &mut total.latency_bin_counts;
+            counts.insert(index.min(counts.len()), count);
+        }
+    }
+}
+
+/// Returns the bins of the histogram that are in use, with their counts.
+pub fn bins(measures: &Measures) -> impl Iterator<Item = (u32, u64)> {
+    let counts = measures.latency_bin_counts.iter().copied();
+    let bins = measures.latency_bins.iter().copied().zip(counts);
+    bins.filter(|(bin, _)| (*bin as usize) < histogram::BINS)
+}
+
+/// Adds `other` to `total`.
+pub fn add(total: &mut Measures, other: &Measures) {
+    add_sums(total, sums(other));
+    for (bin, count) in bins(other) {
+        add_to_bin(total, bin, count);
+    }
+}
+
+/// Adds one latency.
+pub fn add_latency(total: &mut Measures, micros: u64) {
+    total.latency_count = total.latency_count.saturating_add(1);
+    total.latency_us = total.latency_us.saturating_add(micros);
+    add_to_bin(total, histogram::bin(micros), 1);
+}
+
+/// Returns the latency in microseconds that `percent` of all do not exceed; `None` without a
+/// histogram. 0 gives the minimum.
+#[must_use]
+pub fn percentile(measures: &Measures, percent: u8) -> Option<f64> {
+    let total: u128 = bins(measures).map(|(_, count)| u128::from(count)).sum();
+    let rank = (total * u128::from(percent)).div_ceil(100).max(1);
+    let mut seen = 0;
+    let (bin, _) = bins(measures).find(|(_, count)| {
+        seen += u128::from(*count);
+        seen >= rank
+    })?;
+    Some(histogram::midpoint(bin))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn of(latencies: impl IntoIterator<Item = u64>) -> Measures {
+        let mut measures = Measures::default();
+        for micros in latencies {
+            add_latency(&mut measures, micros);
+        }
+        measures
+    }
+
+    #[test]
+    fn merged_histogram_equals_that_of_all_latencies() {
+        let mut merged = of((1..=900).rev());
+        add(&mut merged, &of(901..=1000));
+        assert_eq!(merged, of(1..=1000));
+        for (percent, exact) in [(0, 1.0), (50, 500.0), (99, 990.0), (100, 1000.0)] {
+            let found = percentile(&merged, percent).unwrap();
+            assert!((found - exact).abs() <= exact * 0.032, "{percent}: {found}");
+        }
+    }
+
+    #[test]
+    fn malformed_histogram_adds_only_its_valid_bins() {
+        let malformed = Measures {
+            latency_bins: vec![9, u32::MAX, 3, 4],
+            latency_bin_counts: vec![1, 1, 1],
+            ..Measures::default()
+        };
+        let mut total = Measures::default();
+        assert_eq!(percentile(&total, 50), None);
+        add(&mut total, &malformed);
+        assert_eq!(bins(&total).collect::<Vec<_>>(), [(3, 1), (9, 1)]);
+    }
+}
