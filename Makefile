@@ -58,13 +58,15 @@ test: setup console ## Run all tests
 	cargo test --locked --workspace --no-fail-fast
 	$(console) test
 
-peers: setup build ## Run what other projects test of their Kafka clients on a cluster and through the gateway, the examples with grpcurl and the Collector, Artemis, Keycloak and Spectral; takes minutes
+peers: setup build ## Run what other projects test of their Kafka clients on a cluster and through the gateway, the examples with grpcurl and the Collector, Artemis, Keycloak, OpenSearch and Spectral; takes minutes
 	PATH="$$(dirname "$$(sh deploy/setup-from-conda.sh grpcurl)"):$$(dirname "$$(sh deploy/setup-collector.sh)"):$$PATH" \
 		cargo test --locked --package tidegate-cli --test system tour:: -- --ignored
 	cargo test --locked --package tidegate-cli --test system kafka::peers -- --ignored --test-threads=1
 	cargo test --locked --package tidegate-cli --test system message_apis:: -- --ignored
 	cargo test --locked --package tidegate-control-oidc --test login -- --ignored
 	cargo test --locked --package tidegate-cli --test system users::oidc -- --ignored
+	cargo test --locked --package tidegate-control-analytics --test stores -- --ignored
+	cargo test --locked --package tidegate-cli --test system analytics:: -- --ignored
 	SPECTRAL=$$(sh deploy/setup-spectral.sh) cargo test --locked --package tidegate-score --test spectral -- --ignored --nocapture
 
 lint: setup ## Check format, lints, dependencies and the project's own rules; changes nothing

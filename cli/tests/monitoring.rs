@@ -9,9 +9,14 @@ use tidegate_testkit::{System, TEST_TIMEOUT, eventually, http};
 /// Metrics that exist only when their feature is in use: endpoints with health checks, and secrets.
 const RARE: &[&str] = &["tidegate_edge_endpoint_up", "tidegate_edge_secret_state"];
 
-/// Returns the body of the first node's response to a GET, whatever its status.
-fn get_from_node(system: &System, path: &str, options: &[&str]) -> anyhow::Result<String> {
-    let address = system.address("control", 0, "rest")?;
+/// Returns the body of a node's response to a GET, whatever its status.
+pub(crate) fn get_from_node(
+    system: &System,
+    node: usize,
+    path: &str,
+    options: &[&str],
+) -> anyhow::Result<String> {
+    let address = system.address("control", node, "rest")?;
     let output = Command::new("curl")
         .args(["-sS", "--noproxy", "*", "--max-time", "20", "--cacert"])
         .arg(system.data_dir().join("pki/ca.pem"))
@@ -47,7 +52,7 @@ fn dashboards_and_alerts_use_existing_metrics() -> anyhow::Result<()> {
     system.ok(&["token", "create", "--kind", "edge", "--ttl", "1year"])?;
     let technical = system.address("edges", 0, "technical")?;
     let token = std::fs::read_to_string(system.data_dir().join("admin-token"))?;
-    let of_the_node = get_from_node(&system, "/metrics", &["--oauth2-bearer", token.trim()])?;
+    let of_the_node = get_from_node(&system, 0, "/metrics", &["--oauth2-bearer", token.trim()])?;
     let served = http::get(technical, "/metrics")?.text() + &of_the_node;
     let served = samples(&served);
     let deploy = Path::new(env!("CARGO_MANIFEST_DIR")).join("../deploy");
@@ -67,7 +72,7 @@ fn dashboards_and_alerts_use_existing_metrics() -> anyhow::Result<()> {
 #[test]
 fn node_health_needs_no_token() -> anyhow::Result<()> {
     let system = System::start(TIDEGATE, &["--nodes", "3", "--edges", "0", "--no-sample"])?;
-    let health = |path| get_from_node(&system, path, &[]);
+    let health = |path| get_from_node(&system, 0, path, &[]);
     let becomes = |expected: &str| {
         eventually(expected, TEST_TIMEOUT, || {
             Ok(health("/health/ready")?.contains(expected))

@@ -81,11 +81,19 @@ impl Peers {
     /// # Errors
     /// Fails if `node` is not a member, or if its address is invalid.
     pub fn member(&self, node: u64) -> Result<(PeerServiceClient<Channel>, ClusterStamp), Status> {
+        let (channel, stamp) = self.member_channel(node)?;
+        Ok((PeerServiceClient::new(channel), stamp))
+    }
+
+    /// Like [`Peers::member`], for another service on the same port.
+    ///
+    /// # Errors
+    /// Fails if `node` is not a member, or if its address is invalid.
+    pub fn member_channel(&self, node: u64) -> Result<(Channel, ClusterStamp), Status> {
         let members = self.local.consensus.status().members;
         let member = members.into_iter().find(|member| member.id == node);
         let member = member.ok_or_else(|| Status::unavailable("it is not a member"))?;
-        let channel = self.channel(&member.raft_address)?;
-        Ok((PeerServiceClient::new(channel), self.stamp.clone()))
+        Ok((self.channel(&member.raft_address)?, self.stamp.clone()))
     }
 
     /// Queries the identity and status of the node at `address`, which may be a non-member or this node.

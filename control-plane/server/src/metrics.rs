@@ -21,6 +21,7 @@ use prometheus_client::{
 };
 use tidegate_consensus::Consensus;
 use tidegate_control_admin::long_lived_join_tokens;
+use tidegate_control_analytics::Analytics;
 use tidegate_control_auth::Authenticator;
 use tidegate_control_distribution::edges::EdgeDirectory;
 use tidegate_control_quota::Quotas;
@@ -35,6 +36,7 @@ pub(crate) struct Sources {
     pub(crate) consensus: Consensus,
     pub(crate) edges: Arc<EdgeDirectory>,
     pub(crate) quotas: Arc<Quotas>,
+    pub(crate) analytics: Option<Arc<Analytics>>,
     /// The counters of the OTLP export, if there is one.
     pub(crate) export: Option<ExportMetrics>,
 }
@@ -46,6 +48,9 @@ impl Sources {
         let mut registry = registry(self).inspect_err(log).ok()?;
         if let Some(export) = &self.export {
             registry.register_collector(Box::new(export.clone()));
+        }
+        if let Some(analytics) = &self.analytics {
+            register_analytics(&mut registry, analytics);
         }
         Some(registry)
     }
@@ -138,4 +143,27 @@ fn registry(sources: &Sources) -> Result<Registry, ReadError> {
         expiry,
     );
     Ok(registry)
+}
+
+fn register_analytics(registry: &mut Registry, analytics: &Analytics) {
+    let activity = analytics.activity();
+    let (stored, failed) = (
+        ConstCounter::new(activity.batches),
+        ConstCounter::new(activity.failures),
+    );
+    registry.register(
+        names::CONTROL_ANALYTICS_BATCHES,
+        "Batches of analytics stored",
+        stored,
+    );
+    registry.register(
+        names::CONTROL_ANALYTICS_FAILURES,
+        "Batches of analytics not stored",
+        failed,
+    );
+    registry.register(
+        names::CONTROL_ANALYTICS_BYTES,
+        "Size of the analytics store",
+        ConstGauge::new(activity.bytes),
+    );
 }

@@ -8,6 +8,7 @@ mod install;
 pub mod kafka;
 mod kubernetes;
 pub mod oidc;
+mod opensearch;
 pub mod otlp;
 pub mod released;
 mod server;
@@ -21,6 +22,7 @@ mod wait;
 
 pub use broker::Broker;
 pub use kubernetes::{Kubernetes, ServiceAccount};
+pub use opensearch::OpenSearch;
 pub use server::Server;
 pub use system::{CommandOutput, EdgeAddresses, Stopped, System};
 pub use traffic::Traffic;

@@ -88,13 +88,15 @@ mod tests {
         let mut seen = 0;
         for file in &set.file {
             let package = file.package();
-            let is_served = ["admin", "join", "quota", "sync"]
+            let is_served = ["admin", "analytics", "join", "quota", "sync"]
                 .iter()
                 .any(|area| package == format!("tidegate.{area}.v1"));
             if !is_served {
                 continue;
             }
-            for service in &file.service {
+            // Services for other nodes are on a port of their own.
+            let services = file.service.iter();
+            for service in services.filter(|service| !service.name().starts_with("Peer")) {
                 for method in &service.method {
                     let path = format!("/{package}.{}/{}", service.name(), method.name());
                     assert!(rule(&path).is_some(), "{path} has no rule");

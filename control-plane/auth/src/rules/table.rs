@@ -16,6 +16,21 @@ type Method = (&'static str, Access, Requirement);
 
 pub(super) const RULES: &[(&str, &[Method])] = &[
     (
+        "tidegate.admin.v1.AlertService",
+        &[
+            ("ListAlerts", Read, PerResource),
+            ("ListAlertEvents", Read, PerResource),
+        ],
+    ),
+    (
+        "tidegate.admin.v1.AnalyticsService",
+        &[
+            ("QueryAnalytics", Read, PerResource),
+            ("SearchLogs", Read, PerResource),
+            ("ExportLogs", Read, PerResource),
+        ],
+    ),
+    (
         "tidegate.admin.v1.ApiService",
         &[
             ("Apply", Write, PerResource),
@@ -232,6 +247,10 @@ pub(super) const RULES: &[(&str, &[Method])] = &[
             ("RotateSigningSecret", Write, Subscription(U)),
             ("ListDeliveries", Read, Subscription(R)),
         ],
+    ),
+    (
+        "tidegate.analytics.v1.IngestService",
+        &[("Ingest", Edge, PerResource)],
     ),
     (
         "tidegate.join.v1.JoinService",

@@ -81,6 +81,7 @@ impl Config {
         if let Some(domains) = &self.restricted_domains {
             line("restricted-domains", format!("{:?}", domains.to_string()));
         }
+        text += &super::analytics::describe(self.analytics.as_ref());
         text + &self.access.describe() + &self.describe_notifications() + &self.describe_export()
     }
 

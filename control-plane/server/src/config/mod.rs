@@ -3,6 +3,7 @@
 //! Precedence: flag, then `TIDEGATE_…` variable, then TOML file, then the default defined here.
 
 mod access;
+mod analytics;
 mod describe;
 mod error;
 mod join;

@@ -142,6 +142,35 @@ pub(crate) struct RawConfig {
     /// all nodes.
     #[arg(long, env = "TIDEGATE_AUDIT_MAX_MIB", value_name = "MIB")]
     pub audit_max_mib: Option<u32>,
+    /// Where analytics and logs are stored: `embedded` (the default), `off`, or the URL of OpenSearch or Elasticsearch,
+    /// `http(s)://[user:password@]host:port`. Use the same value on all nodes.
+    #[arg(
+        long,
+        env = "TIDEGATE_ANALYTICS_STORE",
+        value_name = "STORE",
+        hide_env_values = true
+    )]
+    pub analytics_store: Option<String>,
+    /// How long counts are kept; `90d` by default.
+    #[arg(long, env = "TIDEGATE_ANALYTICS_RETENTION", value_name = "DURATION")]
+    pub analytics_retention: Option<String>,
+    /// How long log records are kept; `7d` by default.
+    #[arg(
+        long,
+        env = "TIDEGATE_ANALYTICS_LOG_RETENTION",
+        value_name = "DURATION"
+    )]
+    pub analytics_log_retention: Option<String>,
+    /// Size of the analytics store above which its oldest data is deleted earlier; by default 4096 for the embedded
+    /// store, and no limit for a search engine.
+    #[arg(long, env = "TIDEGATE_ANALYTICS_MAX_MIB", value_name = "MIB")]
+    pub analytics_max_mib: Option<u64>,
+    /// Start of the names of the search engine's indices; `tidegate` by default. Each cluster needs its own.
+    #[arg(long, env = "TIDEGATE_ANALYTICS_INDEX_PREFIX", value_name = "NAME")]
+    pub analytics_index_prefix: Option<String>,
+    /// PEM file with authorities of the search engine, which are trusted besides the system's.
+    #[arg(long, env = "TIDEGATE_ANALYTICS_CA_FILE", value_name = "FILE")]
+    pub analytics_ca_file: Option<PathBuf>,
     /// Login attempts per minute for one user name on this node; 10 by default. A client address gets ten times as many.
     #[arg(long, env = "TIDEGATE_LOGIN_RATE_LIMIT", value_name = "N")]
     pub login_rate_limit: Option<u32>,
@@ -201,6 +230,16 @@ impl RawConfig {
             console_dir: self.console_dir.or(fallback.console_dir),
             audit_retention: self.audit_retention.or(fallback.audit_retention),
             audit_max_mib: self.audit_max_mib.or(fallback.audit_max_mib),
+            analytics_store: self.analytics_store.or(fallback.analytics_store),
+            analytics_retention: self.analytics_retention.or(fallback.analytics_retention),
+            analytics_log_retention: self
+                .analytics_log_retention
+                .or(fallback.analytics_log_retention),
+            analytics_max_mib: self.analytics_max_mib.or(fallback.analytics_max_mib),
+            analytics_index_prefix: self
+                .analytics_index_prefix
+                .or(fallback.analytics_index_prefix),
+            analytics_ca_file: self.analytics_ca_file.or(fallback.analytics_ca_file),
             login_rate_limit: self.login_rate_limit.or(fallback.login_rate_limit),
             admin_rate_limit: self.admin_rate_limit.or(fallback.admin_rate_limit),
             oidc: self.oidc.or(fallback.oidc),

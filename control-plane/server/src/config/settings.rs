@@ -90,6 +90,8 @@ pub(crate) struct Config {
     /// Domains that API hosts are restricted to.
     pub restricted_domains: Option<Arc<RestrictedDomains>>,
     pub access: Access,
+    /// `None` if they are off.
+    pub analytics: Option<tidegate_control_analytics::Settings>,
     /// Free space below which writes are rejected.
     pub disk_reserve_mib: u64,
     /// Maximum number of edges served at a time.

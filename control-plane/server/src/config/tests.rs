@@ -232,6 +232,13 @@ fn description_round_trips() {
         audit_max_mib: Some(7),
         login_rate_limit: Some(3),
         admin_rate_limit: Some(50),
+        analytics_store: Some("embedded".to_owned()),
+        analytics_retention: Some("400d".to_owned()),
+        analytics_log_retention: Some("36h".to_owned()),
+        analytics_max_mib: Some(100),
+        // Only for a search engine.
+        analytics_index_prefix: None,
+        analytics_ca_file: None,
         // Shown only as comments: they have credentials.
         oidc: None,
         smtp_url: None,

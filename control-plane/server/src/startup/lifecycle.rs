@@ -7,6 +7,7 @@ use std::{
 
 use anyhow::Context as _;
 use tidegate_consensus::Consensus;
+use tidegate_control_analytics::Analytics;
 use tidegate_control_auth::{
     AuthLayer, Authenticator, RateLimit,
     keys::PropertyKeys,
@@ -149,7 +150,18 @@ impl Node {
         tls.follow(&self.consensus, &self.tasks)?;
         let node_context = Arc::new(self.node_context());
         let peers = Arc::new(Peers::new(Arc::clone(&node_context), tls.clone()));
+        let analytics = self.config.analytics.as_ref().map(|settings| {
+            Analytics::start(
+                settings,
+                Arc::clone(&node_context),
+                Arc::clone(&peers),
+                &self.tasks,
+            )
+        });
         let live = LiveState {
+            analytics: analytics
+                .transpose()
+                .context("cannot open the analytics store")?,
             edges: EdgeDirectory::start(node_id, Arc::clone(&peers), &self.tasks),
             quotas: Quotas::start(Arc::clone(&node_context), Arc::clone(&peers), &self.tasks),
             peers,
@@ -159,6 +171,11 @@ impl Node {
         let raft = ports::server()
             .add_service(self.consensus.raft_service())
             .add_service(peer_service)
+            .add_optional_service(
+                live.analytics
+                    .clone()
+                    .map(tidegate_control_analytics::peer_service),
+            )
             .serve_with_incoming_shutdown(
                 tls::incoming(ports.raft, Port::Nodes, tls.clone()),
                 raft_stop.clone().cancelled_owned(),
@@ -231,6 +248,7 @@ impl Node {
             consensus: consensus.clone(),
             edges: Arc::clone(&live.edges),
             quotas: Arc::clone(&live.quotas),
+            analytics: live.analytics.clone(),
             export: exporter.map(|exporter| {
                 exporter.metrics(names::CONTROL_OTLP_EXPORTED, names::CONTROL_OTLP_DROPPED)
             }),

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use axum::Router;
 use tidegate_control_admin::AdminParts;
+use tidegate_control_analytics::{Analytics, ingest_service};
 use tidegate_control_auth::{
     AuthService, Authenticator, EdgeAccess,
     join::JoinEndpoint,
@@ -33,6 +34,7 @@ const CONSOLE: ConsoleFiles =
 /// Live state that is not in the Raft log. Each node holds its own part and queries its peers for
 /// theirs.
 pub(super) struct LiveState {
+    pub(super) analytics: Option<Arc<Analytics>>,
     pub(super) edges: Arc<EdgeDirectory>,
     pub(super) quotas: Arc<Quotas>,
     pub(super) peers: Arc<Peers>,
@@ -53,18 +55,13 @@ impl Node {
             tasks,
             ..
         } = self;
-        let LiveState {
-            edges,
-            quotas,
-            peers,
-        } = live;
         let Trust { cluster, keys, tls } = trust;
         let signing = Arc::new(SigningKeys::new(consensus.state(), Arc::clone(keys)));
         let authenticator = Authenticator::new(Arc::new(consensus.state()));
         let property_keys = PropertyKeys::new(Arc::clone(&cluster.key));
         let tracer = self.exporter.as_ref().and_then(Exporter::tracer);
         let views = Views::start(consensus.clone(), signing.clone(), tracer.clone(), tasks);
-        let last_seen = LastSeenTracker::start(consensus, &edges, tls.lifetime(), tasks);
+        let last_seen = LastSeenTracker::start(consensus, &live.edges, tls.lifetime(), tasks);
         let join = JoinEndpoint {
             consensus: consensus.clone(),
             authenticator: authenticator.clone(),
@@ -77,7 +74,7 @@ impl Node {
         let parts = SyncParts {
             consensus: consensus.clone(),
             views,
-            edges: Arc::clone(&edges),
+            edges: Arc::clone(&live.edges),
             access: access.clone(),
             property_keys: property_keys.clone(),
             settings: sync::Settings::default(),
@@ -85,16 +82,18 @@ impl Node {
             isolated,
             drain: drain.clone(),
         };
+        let ingest = ingest_service(live.analytics.clone(), access.clone(), calls);
         let quota_parts = QuotaParts {
-            quotas: Arc::clone(&quotas),
+            quotas: Arc::clone(&live.quotas),
             access,
             drain: drain.clone(),
         };
         let admin = AdminParts {
             consensus: consensus.clone(),
-            edges,
-            quotas,
-            peers,
+            edges: live.edges,
+            quotas: live.quotas,
+            analytics: live.analytics,
+            peers: live.peers,
             tls: tls.clone(),
             cluster: Arc::clone(cluster),
             keys: Arc::clone(keys),
@@ -111,6 +110,7 @@ impl Node {
         Ok(tidegate_control_admin::routes(admin, calls, tasks)
             .add_service(sync::service(parts, tasks))
             .add_service(tidegate_control_quota::service(quota_parts, tasks))
+            .add_service(ingest)
             .add_service(health_service)
             .add_service(reflection().build_v1()?)
             .add_service(reflection().build_v1alpha()?))

@@ -1,0 +1,9 @@
+//! `AnalyticsService`: confines queries to what their callers may see, and adds names to results.
+
+mod deployments;
+mod logs;
+mod names;
+mod scope;
+mod service;
+
+pub(crate) use self::service::AnalyticsService;

@@ -1,0 +1,247 @@
+//! The `AnalyticsService` handlers.
+
+use std::{collections::HashMap, sync::Arc};
+
+use tidegate_control_analytics::{Analytics, Partial, ReportQuery, StoreError, to_csv};
+use tidegate_proto::{
+    admin::v1::{
+        ExportLogsResponse, QueryAnalyticsRequest, QueryAnalyticsResponse, SearchLogsRequest,
+        SearchLogsResponse, analytics_service_server,
+    },
+    analytics::v1::{Dimension, LogPage, LogQuery, LogRecord},
+};
+use tidegate_telemetry::clock::now_ms;
+use tonic::{Request, Response, Status};
+
+use super::{
+    deployments,
+    logs::{self, RECORDS_MAX},
+    names,
+    scope::Scope,
+};
+use crate::{AdminError, Call, Store, environment};
+
+/// Serves `tidegate.admin.v1.AnalyticsService`.
+#[derive(Debug)]
+pub(crate) struct AnalyticsService {
+    store: Store,
+    analytics: Option<Arc<Analytics>>,
+}
+
+impl AnalyticsService {
+    pub(crate) fn new(store: Store, analytics: Option<Arc<Analytics>>) -> Self {
+        Self { store, analytics }
+    }
+
+    fn analytics(&self) -> Result<&Analytics, AdminError> {
+        let message = "this cluster stores no analytics: the setting analytics-store is off";
+        let is_off = || AdminError::precondition("ANALYTICS_OFF", message);
+        self.analytics.as_deref().ok_or_else(is_off)
+    }
+
+    async fn report(
+        &self,
+        call: &Call,
+        mut request: QueryAnalyticsRequest,
+    ) -> Result<QueryAnalyticsResponse, AdminError> {
+        let environment = environment(&request.environment)?;
+        if Dimension::try_from(request.group_by).is_err() {
+            return Err(AdminError::field("group_by", "a known dimension"));
+        }
+        let group_by = request.group_by();
+        let read = self
+            .store
+            .read_as(call, move |state, principal, _revision| {
+                let filter = request.filter.take().unwrap_or_default();
+                let permission = if request.health {
+                    "HEALTH"
+                } else {
+                    "ANALYTICS"
+                };
+                let scope = match request.all_environments {
+                    true => Scope::of_platform(state, principal, &environment, permission, filter)?,
+                    false => {
+                        Scope::in_environment(state, principal, &environment, permission, filter)?
+                    }
+                };
+                request.filter = Some(scope.filter.clone());
+                let query = ReportQuery::new(&request, scope.environments.clone(), now_ms());
+                let query =
+                    query.map_err(|error| AdminError::field(error.field, &error.expected))?;
+                let markers = match request.with_series {
+                    true => deployments::markers(state, principal, &scope, query.range_ms())?,
+                    false => Vec::new(),
+                };
+                Ok((scope, query, markers))
+            });
+        let (scope, query, deployments) = read.await?;
+        let mut report = self.analytics()?.report(&query).await?;
+        report.deployments = deployments;
+        let named = self.store.read_local(call, move |state| {
+            for group in &mut report.groups {
+                if let Some(name) = names::find(state, &scope.environments, group_by, &group.key)? {
+                    group.name = name;
+                }
+            }
+            Ok(report)
+        });
+        named.await
+    }
+
+    /// Returns the scope of a search, and its query for `limit` records.
+    async fn prepare(
+        &self,
+        call: &Call,
+        request: SearchLogsRequest,
+        limit: u32,
+    ) -> Result<(Scope, LogQuery), AdminError> {
+        let environment = environment(&request.environment)?;
+        let read = self
+            .store
+            .read_as(call, move |state, principal, _revision| {
+                let (permission, filter) = (logs::permission(&request), request.filter.clone());
+                let scope = Scope::in_environment(
+                    state,
+                    principal,
+                    &environment,
+                    permission,
+                    filter.unwrap_or_default(),
+                )?;
+                let query = logs::query(&request, &scope, limit)?;
+                Ok((scope, query))
+            });
+        read.await
+    }
+
+    /// Removes from records what the caller may not see, and finds the names that they refer to.
+    async fn present(
+        &self,
+        call: &Call,
+        scope: Scope,
+        mut records: Vec<LogRecord>,
+    ) -> Result<(Vec<LogRecord>, HashMap<String, String>), AdminError> {
+        let read = self.store.read_local(call, move |state| {
+            if scope.is_consumer {
+                records.iter_mut().for_each(logs::keep_consumer_side);
+            }
+            let names = names::of_records(state, &scope.environments, &records)?;
+            Ok((records, names))
+        });
+        read.await
+    }
+
+    async fn search(
+        &self,
+        call: &Call,
+        request: SearchLogsRequest,
+    ) -> Result<SearchLogsResponse, AdminError> {
+        let (time_ms, size, skip) = (now_ms(), logs::page_size(&request), request.skip);
+        if skip.saturating_add(size) > RECORDS_MAX {
+            return Err(AdminError::field(
+                "skip",
+                "at most 10,000 with the page size; narrow the time range",
+            ));
+        }
+        let (with_details, with_total) = (request.with_details, request.with_total_size);
+        let (scope, mut query) = self.prepare(call, request, skip).await?;
+        query.count_limit = if with_total { RECORDS_MAX } else { 0 };
+        let mut skipped = None;
+        if skip > 0 {
+            // Skipped records are read without their details.
+            let page = self.analytics()?.search(query.clone()).await?;
+            if let Some(last) = page.value.records.last() {
+                (query.to_ms, query.before_id) = (last.time_ms + 1, last.id.clone());
+            }
+            (query.count_limit, skipped) = (0, Some(page));
+        }
+        (query.limit, query.with_details) = (size + 1, with_details);
+        let Partial {
+            value: LogPage { mut records, count },
+            mut missing_nodes,
+        } = self.analytics()?.search(query).await?;
+        let total_size = skipped.as_ref().map_or(count, |page| page.value.count);
+        missing_nodes.extend(skipped.into_iter().flat_map(|page| page.missing_nodes));
+        missing_nodes.sort_unstable();
+        missing_nodes.dedup();
+        let has_more = records.len() > size as usize;
+        records.truncate(size as usize);
+        let next_page_token = records.last().filter(|_| has_more).map(logs::token);
+        let (records, names) = self.present(call, scope, records).await?;
+        Ok(SearchLogsResponse {
+            records,
+            names,
+            next_page_token: next_page_token.unwrap_or_default(),
+            total_size,
+            missing_nodes,
+            time_ms,
+        })
+    }
+
+    async fn export(
+        &self,
+        call: &Call,
+        mut request: SearchLogsRequest,
+    ) -> Result<ExportLogsResponse, AdminError> {
+        request.page_token.clear();
+        let (scope, query) = self.prepare(call, request, RECORDS_MAX).await?;
+        let page = self.analytics()?.search(query).await?;
+        let truncated = page.value.records.len() == RECORDS_MAX as usize;
+        let (records, names) = self.present(call, scope, page.value.records).await?;
+        let csv =
+            to_csv(&records, &names).map_err(|error| AdminError::Internal(error.to_string()))?;
+        Ok(ExportLogsResponse {
+            csv,
+            truncated,
+            missing_nodes: page.missing_nodes,
+        })
+    }
+}
+
+#[tonic::async_trait]
+impl analytics_service_server::AnalyticsService for AnalyticsService {
+    async fn query_analytics(
+        &self,
+        request: Request<QueryAnalyticsRequest>,
+    ) -> Result<Response<QueryAnalyticsResponse>, Status> {
+        let call = Call::of(&request)?;
+        Ok(Response::new(
+            self.report(&call, request.into_inner()).await?,
+        ))
+    }
+
+    async fn search_logs(
+        &self,
+        request: Request<SearchLogsRequest>,
+    ) -> Result<Response<SearchLogsResponse>, Status> {
+        let call = Call::of(&request)?;
+        Ok(Response::new(
+            self.search(&call, request.into_inner()).await?,
+        ))
+    }
+
+    async fn export_logs(
+        &self,
+        request: Request<SearchLogsRequest>,
+    ) -> Result<Response<ExportLogsResponse>, Status> {
+        let call = Call::of(&request)?;
+        Ok(Response::new(
+            self.export(&call, request.into_inner()).await?,
+        ))
+    }
+}
+
+impl From<StoreError> for AdminError {
+    fn from(error: StoreError) -> Self {
+        let message = error.to_string();
+        match error {
+            StoreError::TooExpensive => Self::precondition("QUERY_TOO_EXPENSIVE", message),
+            StoreError::Unavailable(_) | StoreError::InvalidBatch(_) => Self::Unreachable {
+                key: "ANALYTICS_UNAVAILABLE",
+                message,
+            },
+        }
+    }
+}
+
+impl crate::authorization::HasSubject for QueryAnalyticsRequest {}
+impl crate::authorization::HasSubject for SearchLogsRequest {}

@@ -1,0 +1,90 @@
+//! HTTP requests to the search engine: a timeout, no redirects, and bounded responses.
+
+use std::{fmt, time::Duration};
+
+use reqwest::{Method, header::CONTENT_TYPE, redirect::Policy};
+use serde_json::Value;
+
+use super::OpenSearchSettings;
+use crate::{SettingsError, StoreError};
+
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(15);
+const RESPONSE_BYTES_MAX: usize = 64 * 1024 * 1024;
+
+pub(super) struct Client {
+    http: reqwest::Client,
+    /// With the credentials, which reqwest moves to a header, and without a final slash.
+    base: String,
+}
+
+impl fmt::Debug for Client {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Client").finish_non_exhaustive()
+    }
+}
+
+impl Client {
+    pub(super) fn new(settings: &OpenSearchSettings) -> Result<Self, SettingsError> {
+        // Without a provider reqwest panics. This fails if the process already has one.
+        let _ = rustls::crypto::aws_lc_rs::default_provider().install_default();
+        let builder = reqwest::Client::builder()
+            .user_agent("tidegate")
+            .redirect(Policy::none())
+            .no_proxy()
+            .connect_timeout(CONNECT_TIMEOUT)
+            .timeout(REQUEST_TIMEOUT);
+        // A system without CA certificates must not fail plain HTTP.
+        let builder = match settings.url.scheme() {
+            "http" => builder.tls_certs_only([]),
+            _ => builder.tls_certs_merge(settings.certificates()?),
+        };
+        let http = builder.build().map_err(|error| SettingsError {
+            setting: "analytics-ca-file",
+            reason: error.to_string(),
+        })?;
+        let base = settings.url.as_str().trim_end_matches('/').to_owned();
+        Ok(Self { http, base })
+    }
+
+    /// Sends JSON, or lines of it to `_bulk`, and returns the JSON of a successful response.
+    pub(super) async fn send(
+        &self,
+        method: Method,
+        path: &str,
+        body: String,
+    ) -> Result<Value, StoreError> {
+        let failed = |error: reqwest::Error| StoreError::unavailable(&error.without_url());
+        let content_type = match path.starts_with("_bulk") {
+            true => "application/x-ndjson",
+            false => "application/json",
+        };
+        let request = self.http.request(method, format!("{}/{path}", self.base));
+        let request = request.header(CONTENT_TYPE, content_type).body(body);
+        let mut response = request.send().await.map_err(failed)?;
+        let mut bytes = Vec::new();
+        while let Some(chunk) = response.chunk().await.map_err(failed)? {
+            if bytes.len() + chunk.len() > RESPONSE_BYTES_MAX {
+                return Err(StoreError::TooExpensive);
+            }
+            bytes.extend_from_slice(&chunk);
+        }
+        let status = response.status();
+        match serde_json::from_slice(&bytes) {
+            Ok(json) if status.is_success() => Ok(json),
+            json => Err(rejection(status.as_u16().into(), &json.unwrap_or_default())),
+        }
+    }
+}
+
+/// Describes a failed request or bulk item. The engine's reason is left out, because it quotes
+/// documents and user names.
+pub(super) fn rejection(status: u64, body: &Value) -> StoreError {
+    let error = &body["error"];
+    let kinds = [&error["caused_by"], &error["root_cause"][0], error];
+    let kind = kinds.into_iter().find_map(|error| error["type"].as_str());
+    match kind.unwrap_or("an unexpected response") {
+        "too_many_buckets_exception" => StoreError::TooExpensive,
+        kind => StoreError::Unavailable(format!("status {status}: {kind:.100}")),
+    }
+}

@@ -1,0 +1,119 @@
+//! The names and templates of the indices.
+
+use serde_json::{Map, Value, json};
+use tidegate_analytics::measures::SUM_NAMES;
+
+use crate::{
+    range,
+    retention::Partition,
+    schema::{self, DAY_MS},
+};
+
+/// A series of daily indices, `PREFIX-KIND-DATE`.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Kind {
+    Rollups,
+    Logs,
+}
+
+impl Kind {
+    pub(super) const ALL: [Self; 2] = [Self::Rollups, Self::Logs];
+
+    /// Returns the name of its template, with which those of its indices start.
+    pub(super) fn name(self, prefix: &str) -> String {
+        match self {
+            Self::Rollups => format!("{prefix}-rollups"),
+            Self::Logs => format!("{prefix}-logs"),
+        }
+    }
+
+    pub(super) fn index(self, prefix: &str, time_ms: u64) -> String {
+        format!("{}-{}", self.name(prefix), range::date(time_ms))
+    }
+
+    pub(super) fn pattern(self, prefix: &str) -> String {
+        format!("{}-2*", self.name(prefix))
+    }
+
+    /// Only what queries use is indexed.
+    pub(super) fn template(self, prefix: &str) -> Value {
+        let mut fields = Map::new();
+        let mut add = |names: &[&str], mapping: Value| {
+            fields.extend(
+                names
+                    .iter()
+                    .map(|name| ((*name).to_owned(), mapping.clone())),
+            );
+        };
+        let (text, number) = (json!({"type": "keyword"}), json!({"type": "long"}));
+        add(
+            &["time_ms"],
+            json!({"type": "date", "format": "epoch_millis"}),
+        );
+        add(&schema::TEXT_DIMENSIONS.map(schema::column), text.clone());
+        add(&["environment"], text.clone());
+        add(&["status"], number.clone());
+        match self {
+            Self::Rollups => {
+                let sum = json!({"type": "long", "index": false});
+                add(&["table", "status_class"], text);
+                let bins = json!({"bin": sum, "count": sum});
+                add(
+                    &["histogram"],
+                    json!({"type": "nested", "properties": bins}),
+                );
+                add(&SUM_NAMES, sum);
+            }
+            Self::Logs => {
+                add(
+                    &["id", "method", "path", "request_id", "transaction_id"],
+                    text,
+                );
+                add(&["type", "latency_us", "stored_ms"], number);
+                add(&["failed"], json!({"type": "boolean"}));
+                add(
+                    &["attributes", "content"],
+                    json!({"type": "object", "enabled": false}),
+                );
+            }
+        }
+        json!({
+            "index_patterns": [self.pattern(prefix)],
+            // Above those that Elasticsearch installs.
+            "priority": 200,
+            "template": {
+                // An explicit interval also refreshes indices that are not being searched.
+                "settings": {"refresh_interval": "1s", "auto_expand_replicas": "0-1"},
+                "mappings": {"dynamic": false, "properties": fields},
+            },
+        })
+    }
+}
+
+/// Returns the indices of `kind` in a response of `_cat/indices`.
+pub(super) fn partitions(
+    kind: Kind,
+    prefix: &str,
+    listed: &Value,
+    now_ms: u64,
+) -> Vec<Partition<String>> {
+    let partition = |index: &Value| {
+        let name = index["index"].as_str()?;
+        let date = name.strip_prefix(&kind.name(prefix))?.strip_prefix('-')?;
+        let end_ms = range::parse_date(date)? + DAY_MS;
+        let bytes = index["pri.store.size"].as_str();
+        Some(Partition {
+            id: name.to_owned(),
+            has_logs: kind == Kind::Logs,
+            end_ms,
+            bytes: bytes.and_then(|bytes| bytes.parse().ok()).unwrap_or(0),
+            is_current: end_ms > now_ms,
+        })
+    };
+    listed
+        .as_array()
+        .into_iter()
+        .flatten()
+        .filter_map(partition)
+        .collect()
+}

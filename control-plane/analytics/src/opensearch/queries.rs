@@ -1,0 +1,131 @@
+//! Search requests and their responses. Values are compared exactly, and never parsed as a query.
+
+use serde_json::{Map, Value, json};
+use tidegate_analytics::{
+    histogram::BINS,
+    measures::{self, SUM_NAMES},
+};
+use tidegate_proto::analytics::v1::{Cell, Dimension, LogQuery, Measures, RollupQuery};
+
+use crate::{
+    condition::{self, Condition},
+    schema,
+};
+
+/// The engines' default limit of buckets in a response. Each bin of a histogram is one.
+const BUCKETS_MAX: usize = 65_535;
+/// Cells per response, without histograms.
+const PAGE_CELLS: usize = 5000;
+
+fn filter(conditions: &[Condition]) -> Value {
+    let any = |alternatives: Vec<Value>| json!({"bool": {"should": alternatives, "minimum_should_match": 1}});
+    let clause = |condition: &Condition| match condition {
+        Condition::OneOf(field, values) => json!({"terms": {*field: values}}),
+        Condition::Within(field, ranges) => any(ranges
+            .iter()
+            .map(|(min, max)| json!({"range": {*field: {"gte": min, "lte": max}}}))
+            .collect()),
+        Condition::StartsWith(field, prefix) => json!({"prefix": {*field: prefix}}),
+        Condition::IsSet(field) => json!({"term": {*field: true}}),
+        Condition::Before(time_ms, id) => any(vec![
+            json!({"range": {"time_ms": {"lt": time_ms}}}),
+            json!({"range": {"id": {"lt": id}}}),
+        ]),
+    };
+    json!({"bool": {"filter": conditions.iter().map(clause).collect::<Value>()}})
+}
+
+pub(super) fn logs(query: &LogQuery) -> Value {
+    let excluded: &[&str] = if query.with_details {
+        &[]
+    } else {
+        &["attributes", "content"]
+    };
+    json!({
+        "query": filter(&condition::of_logs(query)),
+        "sort": [{"time_ms": "desc"}, {"id": "desc"}],
+        "size": query.limit,
+        "track_total_hits": if query.count_limit == 0 { json!(false) } else { json!(query.count_limit) },
+        "_source": {"excludes": excluded},
+    })
+}
+
+/// Returns how many cells a response has, unless it is the last.
+pub(super) fn page_size(query: &RollupQuery) -> usize {
+    match query.with_histograms {
+        true => BUCKETS_MAX / (BINS + 2),
+        false => PAGE_CELLS,
+    }
+}
+
+/// Asks for the cells that follow the key `after`.
+pub(super) fn rollups(query: &RollupQuery, after: Option<Value>) -> Value {
+    let mut conditions = condition::of_rollups(query);
+    conditions.extend([
+        Condition::OneOf("table", vec![schema::name(query.table()).to_owned()]),
+        Condition::Within(
+            "time_ms",
+            vec![(query.from_ms, query.to_ms.saturating_sub(1))],
+        ),
+    ]);
+    let group = match query.group_by() {
+        // A composite aggregation needs a source, and this one has one value.
+        Dimension::Unspecified => "table",
+        Dimension::StatusClass => "status_class",
+        dimension => schema::column(dimension),
+    };
+    let mut sources = vec![json!({"group": {"terms": {"field": group}}})];
+    if query.interval_ms > 0 {
+        let interval = format!("{}ms", query.interval_ms);
+        sources.push(
+            json!({"time": {"date_histogram": {"field": "time_ms", "fixed_interval": interval}}}),
+        );
+    }
+    let mut composite = json!({"sources": sources, "size": page_size(query)});
+    if let Some(after) = after {
+        composite["after"] = after;
+    }
+    let sum = |field: &str| json!({"sum": {"field": field}});
+    let mut sums = Map::from_iter(SUM_NAMES.map(|name| (name.to_owned(), sum(name))));
+    if query.with_histograms {
+        let bins = json!({
+            "terms": {"field": "histogram.bin", "size": BINS},
+            "aggs": {"count": sum("histogram.count")},
+        });
+        let nested = json!({"nested": {"path": "histogram"}, "aggs": {"bins": bins}});
+        sums.insert("histogram".to_owned(), nested);
+    }
+    json!({
+        "query": filter(&conditions),
+        "size": 0,
+        "track_total_hits": false,
+        "aggs": {"cells": {"composite": composite, "aggs": sums}},
+    })
+}
+
+/// Converts one bucket of a response to [`rollups`].
+pub(super) fn cell(query: &RollupQuery, bucket: &Value) -> Cell {
+    #[expect(
+        clippy::cast_possible_truncation,
+        clippy::cast_sign_loss,
+        reason = "sums are doubles, which hold whole numbers exactly up to 2^53"
+    )]
+    let sum = |sum: &Value| sum["value"].as_f64().unwrap_or(0.0) as u64;
+    let mut total = Measures::default();
+    measures::add_sums(&mut total, SUM_NAMES.map(|name| sum(&bucket[name])));
+    let bins = bucket["histogram"]["bins"]["buckets"].as_array();
+    for bin in bins.into_iter().flatten() {
+        if let Some(number) = bin["key"].as_u64().and_then(|key| key.try_into().ok()) {
+            measures::add_to_bin(&mut total, number, sum(&bin["count"]));
+        }
+    }
+    Cell {
+        key: match &bucket["key"]["group"] {
+            _ if query.group_by() == Dimension::Unspecified => String::new(),
+            Value::String(text) => text.clone(),
+            status => status.to_string(),
+        },
+        time_ms: bucket["key"]["time"].as_u64().unwrap_or(0),
+        measures: Some(total),
+    }
+}

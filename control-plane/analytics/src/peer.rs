@@ -1,0 +1,163 @@
+//! The embedded store of another node: its client and its server.
+
+use std::{sync::Arc, time::Duration};
+
+use tidegate_control_peers::Peers;
+use tidegate_proto::{
+    analytics::v1::{
+        Cell, Cells, EdgeBatch, LogPage, LogQuery, PeerAggregateRequest, PeerSearchRequest,
+        PeerStoreRequest, PeerStoreResponse, RollupQuery,
+        peer_store_service_client::PeerStoreServiceClient,
+        peer_store_service_server::{PeerStoreService, PeerStoreServiceServer},
+    },
+    raft::v1::ClusterStamp,
+};
+use tonic::{Code, Request, Response, Status, transport::Channel};
+
+use crate::{Analytics, Store, StoreError, store::QUERY_TIMEOUT};
+
+/// Longer than a store takes to give up, so that an expensive query is told from a missing node.
+const TIMEOUT: Duration = QUERY_TIMEOUT.saturating_add(Duration::from_secs(1));
+const MESSAGE_BYTES_MAX: usize = 64 * 1024 * 1024;
+
+/// The store of another member.
+#[derive(Debug)]
+pub(crate) struct PeerStore {
+    peers: Arc<Peers>,
+    node: u64,
+}
+
+impl PeerStore {
+    pub(crate) fn new(peers: Arc<Peers>, node: u64) -> Self {
+        Self { peers, node }
+    }
+
+    /// Returns `None` if the node stores no analytics: it is of an older release, or has them off.
+    async fn call<T, F>(
+        &self,
+        send: impl FnOnce(PeerStoreServiceClient<Channel>, Option<ClusterStamp>) -> F,
+    ) -> Result<Option<T>, StoreError>
+    where
+        F: Future<Output = Result<Response<T>, Status>>,
+    {
+        let response = tokio::time::timeout(TIMEOUT, async {
+            let (channel, stamp) = self.peers.member_channel(self.node)?;
+            let client = PeerStoreServiceClient::new(channel);
+            let client = client.max_decoding_message_size(MESSAGE_BYTES_MAX);
+            let stamp = ClusterStamp {
+                to_node: self.node,
+                ..stamp
+            };
+            send(client, Some(stamp)).await
+        });
+        let timed_out = |_elapsed| Err(Status::unavailable("no response in time"));
+        let status = match response.await.unwrap_or_else(timed_out) {
+            Ok(response) => return Ok(Some(response.into_inner())),
+            Err(status) => status,
+        };
+        let message = status.message();
+        match status.code() {
+            Code::Unimplemented => Ok(None),
+            Code::OutOfRange => Err(StoreError::TooExpensive),
+            Code::InvalidArgument => Err(StoreError::InvalidBatch(message.to_owned())),
+            _ => Err(StoreError::Unavailable(format!(
+                "node {}: {message}",
+                self.node
+            ))),
+        }
+    }
+}
+
+#[tonic::async_trait]
+impl Store for PeerStore {
+    async fn write(&self, batch: EdgeBatch) -> Result<(), StoreError> {
+        let batch = Some(batch);
+        let stored = self.call(|mut client, stamp| async move {
+            client.store(PeerStoreRequest { stamp, batch }).await
+        });
+        let is_off = || StoreError::Unavailable(format!("node {} stores none", self.node));
+        stored.await?.map(drop).ok_or_else(is_off)
+    }
+
+    async fn aggregate(&self, query: RollupQuery) -> Result<Vec<Cell>, StoreError> {
+        let query = Some(query);
+        let cells = self.call(|mut client, stamp| async move {
+            client
+                .aggregate(PeerAggregateRequest { stamp, query })
+                .await
+        });
+        Ok(cells.await?.unwrap_or_default().cells)
+    }
+
+    async fn search(&self, query: LogQuery) -> Result<LogPage, StoreError> {
+        let query = Some(query);
+        let page = self.call(|mut client, stamp| async move {
+            client.search(PeerSearchRequest { stamp, query }).await
+        });
+        Ok(page.await?.unwrap_or_default())
+    }
+
+    fn bytes(&self) -> u64 {
+        0
+    }
+}
+
+impl From<StoreError> for Status {
+    fn from(error: StoreError) -> Self {
+        match error {
+            StoreError::Unavailable(_) => Self::unavailable(error.to_string()),
+            StoreError::TooExpensive => Self::out_of_range(error.to_string()),
+            StoreError::InvalidBatch(message) => Self::invalid_argument(message),
+        }
+    }
+}
+
+/// Serves this node's store to the others.
+#[derive(Debug)]
+pub struct PeerEndpoint(Arc<Analytics>);
+
+/// Returns the service to mount on the port between nodes.
+pub fn service(analytics: Arc<Analytics>) -> PeerStoreServiceServer<PeerEndpoint> {
+    PeerStoreServiceServer::new(PeerEndpoint(analytics))
+        .max_decoding_message_size(MESSAGE_BYTES_MAX)
+}
+
+impl PeerEndpoint {
+    fn admit(&self, stamp: Option<ClusterStamp>) -> Result<&dyn Store, Status> {
+        let admitted = self.0.node.consensus.admit(&stamp.unwrap_or_default());
+        admitted.map_err(|status| Status::unavailable(status.message()))?;
+        Ok(&*self.0.store)
+    }
+}
+
+#[tonic::async_trait]
+impl PeerStoreService for PeerEndpoint {
+    async fn aggregate(
+        &self,
+        request: Request<PeerAggregateRequest>,
+    ) -> Result<Response<Cells>, Status> {
+        let PeerAggregateRequest { stamp, query } = request.into_inner();
+        let cells = self.admit(stamp)?.aggregate(query.unwrap_or_default());
+        Ok(Response::new(Cells {
+            cells: cells.await?,
+        }))
+    }
+
+    async fn search(
+        &self,
+        request: Request<PeerSearchRequest>,
+    ) -> Result<Response<LogPage>, Status> {
+        let PeerSearchRequest { stamp, query } = request.into_inner();
+        let page = self.admit(stamp)?.search(query.unwrap_or_default());
+        Ok(Response::new(page.await?))
+    }
+
+    async fn store(
+        &self,
+        request: Request<PeerStoreRequest>,
+    ) -> Result<Response<PeerStoreResponse>, Status> {
+        let PeerStoreRequest { stamp, batch } = request.into_inner();
+        self.admit(stamp)?.write(batch.unwrap_or_default()).await?;
+        Ok(Response::new(PeerStoreResponse {}))
+    }
+}

@@ -1,0 +1,39 @@
+//! Histograms as blobs: for each bin in use, its number and its count as Protocol Buffers varints.
+
+use prost::encoding::{decode_varint, encode_varint};
+use rusqlite::{Connection, functions::FunctionFlags};
+use tidegate_analytics::measures;
+use tidegate_proto::analytics::v1::Measures;
+
+pub(super) fn encode(measures: &Measures) -> Vec<u8> {
+    let mut blob = Vec::with_capacity(measures.latency_bins.len() * 4);
+    for (bin, count) in measures::bins(measures) {
+        encode_varint(bin.into(), &mut blob);
+        encode_varint(count, &mut blob);
+    }
+    blob
+}
+
+/// Adds the bins of a blob to `total`.
+pub(super) fn add(total: &mut Measures, mut blob: &[u8]) {
+    while !blob.is_empty()
+        && let (Ok(bin), Ok(count)) = (decode_varint(&mut blob), decode_varint(&mut blob))
+    {
+        measures::add_to_bin(total, u32::try_from(bin).unwrap_or(u32::MAX), count);
+    }
+}
+
+/// Defines the SQL function `add_histograms(a, b)`.
+pub(super) fn register(connection: &Connection) -> rusqlite::Result<()> {
+    let flags = FunctionFlags::SQLITE_DETERMINISTIC;
+    connection.create_scalar_function("add_histograms", 2, flags, |call| {
+        let mut total = Measures::default();
+        for argument in 0..2 {
+            add(
+                &mut total,
+                call.get_raw(argument).as_blob().unwrap_or_default(),
+            );
+        }
+        Ok(encode(&total))
+    })
+}

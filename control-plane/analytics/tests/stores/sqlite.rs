@@ -1,0 +1,136 @@
+//! The embedded store.
+
+use std::{fs, path::Path, sync::Arc, time::Duration};
+
+use tidegate_control_analytics::{Retention, Sqlite, Store, StoreError};
+use tidegate_proto::{admin::v1::QueryAnalyticsRequest, analytics::v1::EdgeBatch};
+use tidegate_telemetry::clock::now_ms;
+
+use crate::{
+    suite,
+    traffic::{self, DAY_MS, HOUR_MS, RETENTION, all_logs, in_environment_one},
+};
+
+fn open(folder: &Path, retention: Retention) -> Arc<dyn Store> {
+    Arc::new(Sqlite::open(folder, retention, 0))
+}
+
+async fn write(store: &dyn Store, batches: &[EdgeBatch]) {
+    for batch in batches {
+        store.write(batch.clone()).await.unwrap();
+    }
+}
+
+/// Returns the numbers of requests and of records in the environment `one`.
+async fn counts(store: &Arc<dyn Store>) -> (u32, u32) {
+    let request = QueryAnalyticsRequest {
+        from_ms: now_ms() - 20 * DAY_MS,
+        ..QueryAnalyticsRequest::default()
+    };
+    let total = suite::report(store, "one", &request).await.total.unwrap();
+    (
+        total.requests.try_into().unwrap(),
+        store.search(all_logs()).await.unwrap().count,
+    )
+}
+
+fn files(folder: &Path, prefix: &str) -> Vec<String> {
+    let names = fs::read_dir(folder).unwrap();
+    let names = names.map(|entry| entry.unwrap().file_name().into_string().unwrap());
+    let mut names: Vec<_> = names
+        .filter(|name| name.starts_with(prefix) && name.ends_with(".sqlite"))
+        .collect();
+    names.sort();
+    names
+}
+
+#[tokio::test]
+async fn passes_the_suite() {
+    let folder = tempfile::tempdir().unwrap();
+    suite::run(open(folder.path(), RETENTION), || {}).await;
+    assert!(!files(folder.path(), "logs-").is_empty());
+    assert!(
+        files(folder.path(), "rollups-").len() < 8,
+        "old short periods are kept"
+    );
+}
+
+#[tokio::test]
+async fn batches_count_once_across_segments_restarts_and_partial_writes() {
+    let folder = tempfile::tempdir().unwrap();
+    let requests = traffic::requests(200, now_ms() - 5 * DAY_MS, now_ms());
+    let (batches, expected) = (
+        traffic::batches(&requests, 40),
+        in_environment_one(&requests),
+    );
+    // As if the node had crashed after the records were written, and before the counts.
+    let mut partial = batches.clone();
+    for batch in partial
+        .iter_mut()
+        .step_by(2)
+        .filter_map(|one| one.batch.as_mut())
+    {
+        batch.rollups.clear();
+    }
+    write(&*open(folder.path(), RETENTION), &partial).await;
+    assert!(files(folder.path(), "logs-").len() > 1);
+    let store = open(folder.path(), RETENTION);
+    write(&*store, &batches).await;
+    assert_eq!(counts(&store).await, (expected, expected));
+}
+
+#[tokio::test]
+async fn retention_deletes_by_age_and_then_by_size() {
+    let folder = tempfile::tempdir().unwrap();
+    let old = traffic::requests(60, now_ms() - 6 * DAY_MS, now_ms() - 4 * DAY_MS);
+    write(
+        &*open(folder.path(), RETENTION),
+        &traffic::batches(&old, 100),
+    )
+    .await;
+    let logs = Duration::from_secs(86_400);
+    let store = open(folder.path(), Retention { logs, ..RETENTION });
+    store.write(EdgeBatch::default()).await.unwrap();
+    assert_eq!(counts(&store).await, (in_environment_one(&old), 0));
+
+    let (kept, bytes_max) = (files(folder.path(), "rollups-"), store.bytes());
+    drop(store);
+    let store = open(
+        folder.path(),
+        Retention {
+            bytes_max: bytes_max - 1,
+            ..RETENTION
+        },
+    );
+    store.write(EdgeBatch::default()).await.unwrap();
+    let left = files(folder.path(), "rollups-");
+    assert!(
+        store.bytes() < bytes_max && kept.ends_with(&left),
+        "{kept:?} {left:?}"
+    );
+}
+
+#[tokio::test]
+async fn full_disk_rejects_batches_and_still_serves_queries() {
+    let folder = tempfile::tempdir().unwrap();
+    let store: Arc<dyn Store> = Arc::new(Sqlite::open(folder.path(), RETENTION, u64::MAX));
+    let batches = traffic::batches(&traffic::requests(5, now_ms() - HOUR_MS, now_ms()), 5);
+    let full = StoreError::Unavailable("the disk is nearly full".to_owned());
+    assert_eq!(store.write(batches[0].clone()).await, Err(full));
+    assert_eq!(counts(&store).await, (0, 0));
+}
+
+#[tokio::test]
+async fn damaged_file_is_named_and_new_records_go_to_another() {
+    let folder = tempfile::tempdir().unwrap();
+    let damaged = folder.path().join("logs-00000001.sqlite");
+    fs::write(&damaged, [7; 8192]).unwrap();
+    let store = open(folder.path(), RETENTION);
+    let requests = traffic::requests(9, now_ms() - HOUR_MS, now_ms());
+    write(&*store, &traffic::batches(&requests, 9)).await;
+    let error = store.search(all_logs()).await.unwrap_err().to_string();
+    assert!(error.contains("logs-00000001.sqlite"), "{error}");
+    fs::remove_file(damaged).unwrap();
+    let expected = in_environment_one(&requests);
+    assert_eq!(counts(&store).await, (expected, expected));
+}
