@@ -7,6 +7,7 @@ mod metrics;
 mod outbox;
 mod records;
 mod rollups;
+pub mod testing;
 #[cfg(test)]
 mod tests;
 

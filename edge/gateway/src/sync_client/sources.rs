@@ -263,6 +263,19 @@ mod tests {
     }
 
     #[test]
+    fn node_urls_follow_announcements_and_leave_out_relays() {
+        let url = |name: &str| format!("https://{name}:1");
+        let mut sources = Sources::new(&[url("far")], &[url("relay")], "eu", 0);
+        let urls = sources.node_urls();
+        assert_eq!(*urls.borrow(), [url("far")]);
+        sources.replace(vec![AnnouncedSource {
+            url: url("near"),
+            region: "eu".to_owned(),
+        }]);
+        assert_eq!(*urls.borrow(), [url("near"), url("far")]);
+    }
+
+    #[test]
     fn all_nodes_are_tried_in_turn() {
         assert_eq!(tries(&mut sources(3), 4), ["n0", "n1", "n2", "n0"]);
     }

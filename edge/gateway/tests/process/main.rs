@@ -1,6 +1,7 @@
 //! Tests of the edge binary against a node with real TLS: it receives a view, serves it, survives
 //! without any node, and trusts only signed data.
 
+mod analytics;
 mod cache;
 mod certificates;
 mod client_certificates;

@@ -96,6 +96,7 @@ impl Edge {
             ..binds
         };
         let (worker_live, worker_metrics) = (Arc::clone(&live), metrics.clone());
+        let analytics = settings.services.analytics.clone();
         let make = move |_worker| {
             Gateway::new(GatewayParts {
                 live: Arc::clone(&worker_live),
@@ -113,7 +114,11 @@ impl Edge {
             encrypted: workers.addresses().https,
             metrics,
             workers: Some(workers),
-            _watch: EndpointWatcher::start(vec![Arc::clone(&live) as Arc<_>]).unwrap(),
+            _watch: EndpointWatcher::start_with(
+                vec![Arc::clone(&live) as Arc<_>],
+                analytics.as_ref(),
+            )
+            .unwrap(),
             live,
         };
         let rejected = edge.swap(configuration).rejected;

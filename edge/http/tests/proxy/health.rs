@@ -11,7 +11,7 @@ use tidegate_edge_testkit::definition::{api, object, snapshot};
 use crate::{client::get, edge::Edge, upstream::Upstream};
 
 /// An upstream with a health page that can be switched to failing.
-fn switchable(name: &'static str) -> (Upstream, Arc<AtomicBool>) {
+pub fn switchable(name: &'static str) -> (Upstream, Arc<AtomicBool>) {
     let is_sick = Arc::new(AtomicBool::new(false));
     let switch = Arc::clone(&is_sick);
     let upstream = Upstream::responding(move |received| {
@@ -26,7 +26,7 @@ fn switchable(name: &'static str) -> (Upstream, Arc<AtomicBool>) {
     (upstream, is_sick)
 }
 
-fn checked(targets: &[&str]) -> Value {
+pub fn checked(targets: &[&str]) -> Value {
     let mut api = api("a", "/a", targets);
     api["endpointGroups"][0]["services"] = json!({"healthCheck": {
         "type": "http-health-check", "enabled": true,

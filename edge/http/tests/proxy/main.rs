@@ -8,6 +8,7 @@
     reason = "a test fails by panicking"
 )]
 
+mod analytics;
 mod balancer;
 mod client;
 mod client_disconnect;

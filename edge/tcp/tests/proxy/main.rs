@@ -5,6 +5,7 @@
     reason = "a test fails by panicking"
 )]
 
+mod analytics;
 mod balancer;
 mod discovery;
 mod health;
@@ -20,6 +21,7 @@ use arc_swap::ArcSwap;
 use rustls::{ClientConfig, RootCertStore, ServerConfig, crypto::CryptoProvider};
 use rustls_pki_types::{CertificateDer, PrivateKeyDer, ServerName};
 use serde_json::{Value, json};
+use tidegate_edge_analytics::testing::Received;
 use tidegate_edge_core::{
     access_log::{AccessLog, AccessLogTarget, AccessLogWriter},
     compile::{NodeInfo, ServerIds},
@@ -141,6 +143,7 @@ struct Rig {
     metrics: TcpMetrics,
     certificate: CertificateDer<'static>,
     log: Option<(tempfile::TempDir, AccessLogWriter)>,
+    analytics: Received,
     _watch: EndpointWatcher,
 }
 
@@ -167,12 +170,13 @@ impl Rig {
             tls: Arc::clone(&tls),
             balancers: balancers.map(|balancers| balancers.parse().unwrap()),
         });
+        let analytics = Received::default();
         let edge = TcpEdge::start(TcpParts {
             listeners: listeners.into(),
             live: Arc::clone(&live),
             metrics: metrics.clone(),
             access_log: Some(log),
-            analytics: None,
+            analytics: Some(analytics.collector()),
             edge_id: "edge-1".to_owned(),
             limits: TcpLimits {
                 // Rejected connections are closed sooner.
@@ -192,6 +196,7 @@ impl Rig {
             live,
             metrics,
             certificate,
+            analytics,
             log: Some((directory, writer)),
         };
         rig.swap(definitions);

@@ -2,6 +2,7 @@
 //! upstream, and the edge binary.
 
 pub(crate) mod edge;
+pub(crate) mod ingest;
 pub(crate) mod node;
 pub(crate) mod owner;
 pub(crate) mod upstream;

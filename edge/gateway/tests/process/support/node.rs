@@ -17,6 +17,7 @@ use tidegate_identity::{
     first_authority,
 };
 use tidegate_proto::{
+    analytics::v1::ingest_service_server::IngestServiceServer,
     join::v1::{
         Credentials, JoinNodeRequest, JoinRequest, NodeCredentials, RenewRequest,
         join_service_server::{JoinService, JoinServiceServer},
@@ -39,7 +40,7 @@ use tonic::{
     transport::{Certificate, Identity, Server, ServerTlsConfig, server::TcpIncoming},
 };
 
-use super::{Outcome, owner::CounterOwner, view_signer::ViewSigner};
+use super::{Outcome, ingest::ScriptedIngest, owner::CounterOwner, view_signer::ViewSigner};
 
 const TOKEN: &str = "edge-token";
 const CLUSTER: &str = "test";
@@ -51,6 +52,7 @@ const PROPERTY_KEY: &[u8] = &[7; 32];
 pub(crate) struct Node {
     pub(crate) address: SocketAddr,
     pub(crate) shared: Shared,
+    pub(crate) ingest: ScriptedIngest,
     server: JoinHandle<()>,
     owner: CounterOwner,
     issued: Arc<AtomicUsize>,
@@ -108,12 +110,13 @@ impl Node {
             .identity(identity)
             .client_ca_root(Certificate::from_pem(&ca_pem))
             .client_auth_optional(true);
-        let owner = CounterOwner::new(address);
+        let (owner, ingest) = (CounterOwner::new(address), ScriptedIngest::default());
         let server = Server::builder()
             .tls_config(tls)?
             .add_service(SyncServiceServer::new(shared.clone()))
             .add_service(JoinServiceServer::new(joining))
             .add_service(QuotaServiceServer::new(owner.clone()))
+            .add_service(IngestServiceServer::new(ingest.clone()))
             .serve_with_incoming(TcpIncoming::from(listener));
         let server = tokio::spawn(async move {
             let _ = server.await;
@@ -121,6 +124,7 @@ impl Node {
         Ok(Self {
             address,
             shared,
+            ingest,
             server,
             owner,
             issued,

@@ -1,0 +1,5 @@
+//! What each kind of traffic adds to analytics.
+
+mod fixture;
+mod messages;
+mod requests;
