@@ -6,10 +6,11 @@ use base64::{Engine as _, engine::general_purpose::STANDARD};
 use http::{HeaderMap, HeaderName, Request, Response, header, request::Parts};
 use tidegate_model::ErrorKind;
 use tidegate_proto::admin::v1::{
-    WhoAmIRequest, api_service_client::ApiServiceClient,
-    application_service_client::ApplicationServiceClient, audit_service_client::AuditServiceClient,
-    member_service_client::MemberServiceClient, resource_service_client::ResourceServiceClient,
-    review_service_client::ReviewServiceClient, score_service_client::ScoreServiceClient,
+    WhoAmIRequest, analytics_service_client::AnalyticsServiceClient,
+    api_service_client::ApiServiceClient, application_service_client::ApplicationServiceClient,
+    audit_service_client::AuditServiceClient, member_service_client::MemberServiceClient,
+    resource_service_client::ResourceServiceClient, review_service_client::ReviewServiceClient,
+    score_service_client::ScoreServiceClient,
     subscription_service_client::SubscriptionServiceClient,
     token_service_client::TokenServiceClient, webhook_service_client::WebhookServiceClient,
 };
@@ -128,6 +129,11 @@ impl Caller {
 
     pub(crate) fn scores(&self) -> ScoreServiceClient<Client> {
         ScoreServiceClient::new(self.client.clone()).max_decoding_message_size(MESSAGE_BYTES_MAX)
+    }
+
+    pub(crate) fn analytics(&self) -> AnalyticsServiceClient<Client> {
+        AnalyticsServiceClient::new(self.client.clone())
+            .max_decoding_message_size(MESSAGE_BYTES_MAX)
     }
 
     pub(crate) fn audit(&self) -> AuditServiceClient<Client> {

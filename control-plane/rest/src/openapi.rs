@@ -87,6 +87,7 @@ fn describe(operation: &Operation, tag: &str, generator: &mut SchemaGenerator) -
         status,
         response,
         has_etag,
+        headers,
     } = (operation.describe)(generator);
     let mut parameters = vec![json!({"$ref": "#/components/parameters/Environment"})];
     parameters.extend(schema_parameters(&path, "path"));
@@ -101,10 +102,10 @@ fn describe(operation: &Operation, tag: &str, generator: &mut SchemaGenerator) -
     if let Some((media_type, schema)) = response {
         success["content"] = json!({media_type: {"schema": schema}});
     }
-    if has_etag {
-        success["headers"] = json!({"ETag": {
-            "description": "Version of the resource, for If-Match", "schema": {"type": "string"},
-        }});
+    let etag = has_etag.then_some(&("ETag", "Version of the resource, for If-Match"));
+    for (name, description) in etag.into_iter().chain(headers) {
+        success["headers"][name] =
+            json!({"description": description, "schema": {"type": "string"}});
     }
     let mut described = json!({
         "operationId": operation.id,

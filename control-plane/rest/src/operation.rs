@@ -48,6 +48,8 @@ pub(crate) struct Description {
     /// Media type and schema.
     pub response: Option<(&'static str, Schema)>,
     pub has_etag: bool,
+    /// Names and descriptions of further response headers.
+    pub headers: &'static [(&'static str, &'static str)],
 }
 
 impl Operation {
@@ -142,5 +144,6 @@ fn describe<P: RequestPart, Q: RequestPart, B: RequestPart, A: ApiResponse>(
         status: A::STATUS.as_u16(),
         response: A::content(generator),
         has_etag: A::HAS_ETAG,
+        headers: A::HEADERS,
     }
 }

@@ -6,7 +6,7 @@ use axum::{
     body::Body,
     response::{IntoResponse, Response},
 };
-use http::{HeaderValue, StatusCode, header};
+use http::{HeaderName, HeaderValue, StatusCode, header};
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::Serialize;
 use serde_json::Value;
@@ -15,6 +15,11 @@ use tidegate_wire::problem::Problem;
 
 const JSON: &str = "application/json";
 const YAML: &str = "application/yaml";
+const CSV: &str = "text/csv; charset=utf-8";
+
+/// Headers of a [`CsvExport`].
+pub(crate) const TRUNCATED: &str = "tidegate-truncated";
+pub(crate) const MISSING_NODES: &str = "tidegate-missing-nodes";
 
 /// Successful response of an operation.
 pub(crate) trait ApiResponse: Sized + Send {
@@ -22,6 +27,8 @@ pub(crate) trait ApiResponse: Sized + Send {
     const STATUS: StatusCode;
     /// Whether the response carries an `ETag`.
     const HAS_ETAG: bool = false;
+    /// Names and descriptions of further headers.
+    const HEADERS: &[(&str, &str)] = &[];
 
     /// Media type and schema of the body; `None` when there is none.
     fn content(generator: &mut SchemaGenerator) -> Option<(&'static str, Schema)>;
@@ -67,6 +74,15 @@ pub(crate) struct Export {
 pub(crate) struct Manifest {
     pub file_name: String,
     pub content: Vec<u8>,
+}
+
+/// 200 with a CSV attachment. Headers say what it lacks.
+#[derive(Debug)]
+pub(crate) struct CsvExport {
+    pub file_name: &'static str,
+    pub content: String,
+    pub is_truncated: bool,
+    pub missing_nodes: Vec<u64>,
 }
 
 impl<T: Entity> ApiResponse for Found<T> {
@@ -141,6 +157,39 @@ impl ApiResponse for Manifest {
 
     fn into_response(self) -> Result<Response, Problem> {
         attachment(YAML, &self.file_name, self.content)
+    }
+}
+
+impl ApiResponse for CsvExport {
+    const STATUS: StatusCode = StatusCode::OK;
+    const HEADERS: &[(&str, &str)] = &[
+        (
+            TRUNCATED,
+            "`true` if there are further matches, else `false`",
+        ),
+        (
+            MISSING_NODES,
+            "Comma-separated nodes that did not respond; absent if all did",
+        ),
+    ];
+
+    fn content(_: &mut SchemaGenerator) -> Option<(&'static str, Schema)> {
+        Some((CSV, json_schema!({"type": "string"})))
+    }
+
+    fn into_response(self) -> Result<Response, Problem> {
+        let mut response = attachment(CSV, self.file_name, self.content.into_bytes())?;
+        let nodes: Vec<_> = self.missing_nodes.iter().map(u64::to_string).collect();
+        let headers = [
+            (TRUNCATED, self.is_truncated.to_string()),
+            (MISSING_NODES, nodes.join(",")),
+        ];
+        for (name, value) in headers.into_iter().filter(|(_, value)| !value.is_empty()) {
+            let value = HeaderValue::try_from(value).map_err(|error| internal(&error))?;
+            let name = HeaderName::from_static(name);
+            response.headers_mut().insert(name, value);
+        }
+        Ok(response)
     }
 }
 

@@ -243,7 +243,12 @@ fn cors(origins: &Origins) -> CorsLayer {
         .allow_origin(AllowOrigin::list(origins.0.iter().cloned()))
         .allow_methods([Method::GET, Method::POST, Method::PUT, Method::DELETE])
         .allow_headers(headers)
-        .expose_headers([header::ETAG, header::CONTENT_DISPOSITION])
+        .expose_headers([
+            header::ETAG,
+            header::CONTENT_DISPOSITION,
+            HeaderName::from_static(response::TRUNCATED),
+            HeaderName::from_static(response::MISSING_NODES),
+        ])
 }
 
 #[cfg(test)]

@@ -1,5 +1,6 @@
 //! REST operations, one module per resource.
 
+mod analytics;
 mod apis;
 mod applications;
 mod audits;
@@ -40,6 +41,10 @@ pub(crate) fn all()
         ("Reviews", reviews::operations()?),
         ("Scores", scores::operations()?),
         ("Rulesets", rulesets::operations()?),
+        ("Analytics", analytics::totals::operations()?),
+        ("Analytics over time", analytics::series::operations()?),
+        ("Logs", analytics::logs::operations()?),
+        ("Health checks", analytics::health::operations()?),
         ("Audit log", audits::operations()?),
     ])
 }
