@@ -167,6 +167,7 @@ fn flag_of(field: &str) -> Option<&'static str> {
         "ending_ms" => "--ending-at",
         "environment" => "--environment",
         "expires_ms" => "--at",
+        "from_ms" => "--since",
         "if_match" => "--if-match",
         "label" => "--label",
         "managed_by" => "--managed-by",
@@ -176,6 +177,7 @@ fn flag_of(field: &str) -> Option<&'static str> {
         "starting_ms" => "--starting-at",
         "tags" => "--tags",
         "target_environment" => "--to",
+        "to_ms" => "--until",
         _ => return None,
     })
 }

@@ -206,12 +206,39 @@ pub(crate) fn is_stderr_terminal() -> bool {
     io::stderr().is_terminal()
 }
 
-/// JSON with two-space indentation.
-pub(crate) fn pretty(value: &Value) -> String {
-    serde_json::to_string_pretty(value).unwrap_or_else(|_unprintable| value.to_string())
+/// Returns whether standard output is a terminal.
+pub(crate) fn is_stdout_terminal() -> bool {
+    io::stdout().is_terminal()
 }
 
-fn table(columns: &[Column], rows: &[Value], all: bool) -> String {
+/// JSON with two-space indentation.
+pub(crate) fn pretty(value: &Value) -> String {
+    escape_controls(format!("{value:#}"))
+}
+
+/// JSON on one line.
+pub(crate) fn compact(value: &Value) -> String {
+    escape_controls(value.to_string())
+}
+
+/// Escapes DEL and the C1 controls, which JSON allows in strings and some terminals obey.
+fn escape_controls(json: String) -> String {
+    let is_unescaped = |c: char| ('\u{7f}'..='\u{9f}').contains(&c);
+    if !json.contains(is_unescaped) {
+        return json;
+    }
+    let mut escaped = String::with_capacity(json.len());
+    for c in json.chars() {
+        match is_unescaped(c) {
+            true => escaped.push_str(&format!("\\u{:04x}", u32::from(c))),
+            false => escaped.push(c),
+        }
+    }
+    escaped
+}
+
+/// Formats rows as a table; with `all`, also the wide columns.
+pub(crate) fn table(columns: &[Column], rows: &[Value], all: bool) -> String {
     let shown: Vec<&Column> = columns
         .iter()
         .filter(|column| all || !column.wide)
@@ -239,7 +266,8 @@ fn table(columns: &[Column], rows: &[Value], all: bool) -> String {
         .join("\n")
 }
 
-fn fields(value: &Value) -> String {
+/// Formats an object with one field per line.
+pub(crate) fn fields(value: &Value) -> String {
     let Some(fields) = value.as_object() else {
         return cell(value);
     };
@@ -330,6 +358,19 @@ mod tests {
         let row = json!({"name": "a\u{1b}b\nc"});
         assert_eq!(fields(&row), "name: a b\n      c");
         assert_eq!(table(COLUMNS, &[row], false), "NAME\na b c");
+    }
+
+    #[test]
+    fn json_and_yaml_escape_all_control_characters() {
+        for control in ('\0'..='\u{9f}').filter(|c| c.is_control() && !"\n\t".contains(*c)) {
+            let (line, lines) = (format!("a{control}b"), format!("a\n{control}b\n"));
+            let value = json!({&line: [&line, lines]});
+            let yaml = tidegate_model::document::to_yaml(&value);
+            for text in [pretty(&value), compact(&value), yaml] {
+                assert!(!text.contains(control), "{text:?}");
+            }
+            assert_eq!(compact(&value).parse::<Value>().unwrap(), value);
+        }
     }
 
     #[test]

@@ -31,6 +31,12 @@ pub(crate) fn to_text(unix_ms: u64) -> Option<String> {
         .ok()
 }
 
+/// Returns this machine's time.
+pub(crate) fn now_ms() -> u64 {
+    let now = SystemTime::now().duration_since(UNIX_EPOCH);
+    u64::try_from(now.unwrap_or_default().as_millis()).unwrap_or(LAST_MS)
+}
+
 /// Reads a time; for command-line arguments.
 pub(crate) fn parse(text: &str) -> Result<u64, String> {
     parse_ms(text).map_err(|expected| format!("expected {expected}"))
@@ -57,12 +63,7 @@ pub(crate) fn parse_or_none(text: &str) -> Result<u64, String> {
 /// As [`parse`]; a duration such as `2h` is the time that long ago. Never returns 0, which means unset.
 pub(crate) fn parse_past(text: &str) -> Result<u64, String> {
     let unix_ms = match humantime::parse_duration(text) {
-        Ok(ago) => {
-            let now = SystemTime::now()
-                .duration_since(UNIX_EPOCH)
-                .unwrap_or_default();
-            u64::try_from(now.saturating_sub(ago).as_millis()).unwrap_or(LAST_MS)
-        }
+        Ok(ago) => now_ms().saturating_sub(u64::try_from(ago.as_millis()).unwrap_or(u64::MAX)),
         Err(_not_a_duration) => {
             parse_ms(text).map_err(|time| format!("expected a duration such as 2h, or {time}"))?
         }

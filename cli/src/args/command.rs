@@ -3,6 +3,7 @@
 use clap::{Parser, Subcommand, ValueEnum};
 
 use super::{
+    analytics::{AlertCommand, LogsArgs, StatsArgs},
     apply::{ApplyArgs, DeleteArgs, DiffArgs, FilesArgs},
     audit::AuditCommand,
     deploy::{DebugArgs, DeployArgs, RollbackArgs},
@@ -166,6 +167,15 @@ pub(crate) enum Command {
     Start(ResourceRef),
     /// Stop serving an API, or fetching a dictionary
     Stop(ResourceRef),
+    /// Show requests, errors and latency, with top lists
+    #[command(after_help = examples::STATS)]
+    Stats(StatsArgs),
+    /// Search, follow or export the records of requests
+    #[command(after_help = examples::LOGS)]
+    Logs(LogsArgs),
+    /// Show the states and the history of alerts
+    #[command(subcommand, alias = "alerts")]
+    Alert(AlertCommand),
     /// List edge gateways
     #[command(alias = "edge")]
     Edges {

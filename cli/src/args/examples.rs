@@ -61,3 +61,17 @@ pub(super) const MEMBER: &str = "Examples:
 pub(super) const AUDIT: &str = "Examples:
   tidegate audit list --api Orders --since 2h -o wide
   tidegate audit list --organization --actor ada -o json";
+
+pub(super) const LOGS: &str = "Examples:
+  tidegate logs Orders --status 5xx --since 2h
+  tidegate logs --request-id ID --details
+  tidegate logs Orders --follow
+  tidegate logs --application shop --since 1d --csv > shop.csv
+
+Filters can be repeated, except for the times, --path and --min-latency.";
+
+pub(super) const STATS: &str = "Examples:
+  tidegate stats                                  # the last hour
+  tidegate stats Orders --since 1d --interval 1h
+  tidegate stats --by application --sort errors
+  tidegate stats Orders --health";

@@ -26,7 +26,9 @@ const GROUPS: &[(&str, &[&str])] = &[
     ("Users", &["user", "group", "role", "member"]),
     (
         "Monitoring",
-        &["edges", "watch", "quota", "kafka", "tags", "audit"],
+        &[
+            "stats", "logs", "alert", "edges", "watch", "quota", "kafka", "tags", "audit",
+        ],
     ),
     ("Cluster", &["cluster", "environment", "token"]),
     ("Local", &["dev", "login", "whoami", "logout", "completion"]),

@@ -1,5 +1,6 @@
 //! Command-line argument types.
 
+mod analytics;
 mod apply;
 mod audit;
 mod command;
@@ -19,6 +20,9 @@ mod score;
 mod users;
 mod webhooks;
 
+pub(crate) use analytics::{
+    AlertCommand, GroupBy, LogsArgs, RecordFilter, RecordType, SortBy, StatsArgs, TrafficFilter,
+};
 pub(crate) use apply::{ApplyArgs, DeleteArgs, DiffArgs, FilesArgs, ManagedArgs};
 pub(crate) use audit::{AuditCommand, AuditFilter};
 pub(crate) use command::{Cli, Command, FormatArgument};

@@ -7,7 +7,7 @@ use clap_complete::{ArgValueCompleter, CompleteEnv, CompletionCandidate, Shell, 
 use tokio::time::timeout;
 
 use super::{
-    apis, applications, edges,
+    alerts, apis, applications, edges,
     kinds::{self, Kind},
     roles, user_groups, users,
 };
@@ -56,6 +56,7 @@ fn with_names(command: Command) -> Command {
             let path = (noun.as_str(), verb.as_str(), argument.get_id().as_str());
             let subject = match path {
                 (_, _, "api") => Subject::Of(&apis::KIND),
+                (_, _, "alert") => Subject::Of(&alerts::KIND),
                 (_, _, "app" | "application") | ("app", "delete", "name") => {
                     Subject::Of(&applications::KIND)
                 }

@@ -3,10 +3,10 @@
 use clap::CommandFactory as _;
 
 use super::{
-    apis, applications, apply, assets, audit, cluster, completion, debug, deployments,
-    documentation, edges, edit, environments, explain, export, import, kafka, keys, lint, login,
-    members, plans, quotas, resources, reviews, roles, score, subscriptions, tokens, user_groups,
-    users, watch,
+    alerts, analytics, apis, applications, apply, assets, audit, cluster, completion, debug,
+    deployments, documentation, edges, edit, environments, explain, export, import, kafka, keys,
+    lint, login, members, plans, quotas, resources, reviews, roles, score, subscriptions, tokens,
+    user_groups, users, watch,
 };
 use crate::{
     args::{Cli, Command},
@@ -49,6 +49,9 @@ pub(crate) async fn run(cli: Cli) -> Result<(), Failure> {
         Command::Promote(args) => environments::promote(global, args).await,
         Command::Start(what) => apis::start(global, what).await,
         Command::Stop(what) => apis::stop(global, what).await,
+        Command::Stats(args) => analytics::stats(global, args).await,
+        Command::Logs(args) => analytics::logs(global, args).await,
+        Command::Alert(command) => alerts::run(global, command).await,
         Command::Edges { command } => edges::run(global, command).await,
         Command::Tags => edges::tags(global).await,
         Command::Quota(command) => quotas::run(global, command).await,

@@ -1,5 +1,7 @@
 //! One module per noun; each command is one function from arguments to printed result.
 
+mod alerts;
+mod analytics;
 mod apis;
 mod applications;
 mod apply;
@@ -7,6 +9,7 @@ mod assets;
 mod audit;
 mod cluster;
 pub(crate) mod completion;
+mod dashboards;
 mod debug;
 mod deployments;
 mod dispatch;

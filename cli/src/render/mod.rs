@@ -2,12 +2,14 @@
 
 mod access;
 mod audit;
+mod logs;
 mod resources;
 mod subscription;
 
 pub(crate) use self::{
     access::{GROUP_PREFIX, MEMBERSHIP_COLUMNS, USER_COLUMNS, membership, review, user},
     audit::{AUDIT_COLUMNS, audit_record},
+    logs::{log_columns, log_details, log_line, log_record},
     resources::{
         API_COLUMNS, APPLICATION_COLUMNS, ASSET_COLUMNS, DEPLOYMENT_COLUMNS, EDGE_COLUMNS,
         KAFKA_SESSION_COLUMNS, KEY_COLUMNS, PLAN_COLUMNS, QUOTA_COLUMNS, SECRET_COLUMNS,

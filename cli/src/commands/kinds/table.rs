@@ -4,8 +4,8 @@ use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
 
 use super::Kind;
 use crate::commands::{
-    apis, applications, assets, documentation, edges, environments, notifiers, plans, roles, score,
-    subscriptions, tokens, user_groups, users,
+    alerts, apis, applications, assets, dashboards, documentation, edges, environments, notifiers,
+    plans, roles, score, subscriptions, tokens, user_groups, users,
 };
 
 /// Every kind, in the order of `--help`.
@@ -20,6 +20,8 @@ pub(crate) const KINDS: &[&Kind] = &[
     &assets::DICTIONARY,
     &assets::ORGANIZATION,
     &notifiers::KIND,
+    &alerts::KIND,
+    &dashboards::KIND,
     &documentation::KIND,
     &score::RULESET_KIND,
     &score::FUNCTION_KIND,

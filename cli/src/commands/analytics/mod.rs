@@ -1,0 +1,10 @@
+//! `logs` and `stats`: what the edges have recorded and counted.
+
+mod details;
+mod follow;
+mod logs;
+mod query;
+mod report;
+mod stats;
+
+pub(super) use self::{logs::run as logs, stats::run as stats};

@@ -1,0 +1,29 @@
+//! The dashboard resource kind.
+
+use serde_json::json;
+use tidegate_model::dashboard::DASHBOARD;
+
+use super::{kinds::Kind, plain_client::PlainClient};
+use crate::output::{Column, column, wide};
+
+pub(super) const KIND: Kind = Kind {
+    aliases: &["dashboards"],
+    completes: true,
+    folder: Some("dashboards"),
+    plain: Some(&DASHBOARD),
+    ..Kind::new(DASHBOARD.name, COLUMNS, &DASHBOARDS)
+};
+
+const DASHBOARDS: PlainClient = PlainClient {
+    kind: &DASHBOARD,
+    summarise: |dashboard, _, document| {
+        dashboard["widgetCount"] = json!(document["widgets"].as_array().map_or(0, Vec::len));
+    },
+};
+
+const COLUMNS: &[Column] = &[
+    column("NAME", "name"),
+    column("WIDGETS", "widgetCount"),
+    column("DESCRIPTION", "description"),
+    wide("ID", "id"),
+];
