@@ -31,9 +31,13 @@ impl Entitlement {
 
     /// True if the object is in the view of `edge`.
     pub(super) fn includes(&self, edge: &PeerEdge) -> bool {
-        edge.environment == self.environment
-            && TagSelector::parse(&edge.tags).is_ok_and(|selector| {
-                self.is_everywhere || selector.entitles(&self.tags, &self.plan_tags)
-            })
+        edge.environment == self.environment && self.includes_tags(&edge.tags)
+    }
+
+    /// True if the object is in the view of the environment's edges with these sharding tags.
+    pub(super) fn includes_tags(&self, tags: &[String]) -> bool {
+        TagSelector::parse(tags).is_ok_and(|selector| {
+            self.is_everywhere || selector.entitles(&self.tags, &self.plan_tags)
+        })
     }
 }

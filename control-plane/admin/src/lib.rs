@@ -7,6 +7,8 @@
 //! [`routes()`] builds all services, including the gRPC join service. The crate opens no port and
 //! reads no settings.
 
+mod alerts;
+mod analytics;
 mod apis;
 mod applications;
 mod assets;
@@ -17,6 +19,7 @@ mod call;
 mod catalog;
 mod client_address;
 mod cluster;
+mod dashboards;
 mod debug;
 mod deployment_spans;
 mod document_text;

@@ -3,6 +3,7 @@
 use std::{fmt, num::NonZeroU32, sync::Arc};
 
 use tidegate_consensus::Consensus;
+use tidegate_control_analytics::Analytics;
 use tidegate_control_auth::{
     join::JoinEndpoint,
     keys::{ClusterFile, KeyHolder, PropertyKeys, SigningKeys},
@@ -12,6 +13,7 @@ use tidegate_control_distribution::edges::{EdgeDirectory, LastSeenTracker};
 use tidegate_control_peers::Peers;
 use tidegate_control_quota::Quotas;
 use tidegate_proto::admin::v1::{
+    alert_service_server::AlertServiceServer, analytics_service_server::AnalyticsServiceServer,
     api_service_server::ApiServiceServer, application_service_server::ApplicationServiceServer,
     asset_service_server::AssetServiceServer, audit_service_server::AuditServiceServer,
     catalog_service_server::CatalogServiceServer, cluster_service_server::ClusterServiceServer,
@@ -29,6 +31,8 @@ use tidegate_tracer::Tracer;
 use tonic::service::Routes;
 
 use crate::{
+    alerts::{self, AlertService, Evaluator},
+    analytics::AnalyticsService,
     apis::{ApiService, RestrictedDomains},
     applications::ApplicationService,
     assets::AssetService,
@@ -63,6 +67,8 @@ pub struct AdminParts {
     pub consensus: Consensus,
     pub edges: Arc<EdgeDirectory>,
     pub quotas: Arc<Quotas>,
+    /// `None` if the cluster stores no analytics.
+    pub analytics: Option<Arc<Analytics>>,
     pub peers: Arc<Peers>,
     pub tls: Tls,
     pub cluster: Arc<ClusterFile>,
@@ -89,9 +95,10 @@ impl fmt::Debug for AdminParts {
 }
 
 /// Returns all services, to be mounted behind [`tidegate_control_auth::AuthLayer`]. Response
-/// streams run as tasks of `calls`, and the leases of webhooks and scoring as those of `tasks`.
+/// streams run as tasks of `calls`, and the leases of webhooks, alerts and scoring as those of `tasks`.
 pub fn routes(parts: AdminParts, calls: &Tasks, tasks: &Tasks) -> Routes {
-    let store = Store::new(parts.consensus, parts.tracer, parts.audit);
+    let store = Store::new(parts.consensus.clone(), parts.tracer.clone(), parts.audit);
+    spawn_leader_loops(&store, &parts, tasks);
     let mint = SecretDeriver::new(Arc::clone(&parts.cluster.key));
     let edges = || Arc::clone(&parts.edges);
     let signing = || Arc::clone(&parts.signing);
@@ -122,11 +129,8 @@ pub fn routes(parts: AdminParts, calls: &Tasks, tasks: &Tasks) -> Routes {
         keys: parts.property_keys,
         edges: edges(),
     };
-    let (webhooks, notifiers) = (
-        WebhookService(subscriptions.clone()),
-        NotifierService(store.clone()),
-    );
-    tasks.spawn("webhook leases", Leases::new(store.clone(), edges()).run());
+    let webhooks = WebhookService(subscriptions.clone());
+    let notifiers = NotifierService(store.clone());
     let rotation = Rotation::new(parts.keys, signing(), parts.tls.clone());
     let cluster = ClusterService::new(store.clone(), edges(), parts.peers, signing(), rotation);
     let tokens = TokenService::new(store.clone(), mint, parts.tls);
@@ -135,9 +139,12 @@ pub fn routes(parts: AdminParts, calls: &Tasks, tasks: &Tasks) -> Routes {
     let quotas = QuotaService::new(store.clone(), parts.quotas);
     let watch = WatchService::new(store.clone(), calls.clone());
     let scores = ScoreService::new(store.clone(), tasks.clone());
+    let analytics = AnalyticsService::new(store.clone(), parts.analytics.clone());
 
-    access_routes(store, parts.login_rate_limit, parts.oidc)
+    access_routes(store.clone(), parts.login_rate_limit, parts.oidc)
+        .add_service(AlertServiceServer::new(AlertService(store)))
         .add_service(apis)
+        .add_service(AnalyticsServiceServer::new(analytics))
         .add_service(CatalogServiceServer::new(CatalogService))
         .add_service(assets)
         .add_service(EnvironmentServiceServer::new(environments))
@@ -155,6 +162,19 @@ pub fn routes(parts: AdminParts, calls: &Tasks, tasks: &Tasks) -> Routes {
             ScoreServiceServer::new(scores).max_decoding_message_size(API_MESSAGE_BYTES_MAX),
         )
         .add_service(join::service(parts.join, parts.last_seen))
+}
+
+/// Starts the tasks that work while this node leads.
+fn spawn_leader_loops(store: &Store, parts: &AdminParts, tasks: &Tasks) {
+    let leases = Leases::new(store.clone(), Arc::clone(&parts.edges));
+    tasks.spawn("webhook leases", leases.run());
+    let sources = alerts::Sources {
+        store: store.clone(),
+        edges: Arc::clone(&parts.edges),
+        quotas: Arc::clone(&parts.quotas),
+        analytics: parts.analytics.clone(),
+    };
+    tasks.spawn("alerts", Evaluator::new(sources).run());
 }
 
 /// Returns the services for users, their rights and the records of what they do.

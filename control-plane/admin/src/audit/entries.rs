@@ -12,6 +12,7 @@ use tidegate_state::{
 use super::{patch::Patches, values};
 use crate::{
     AdminError,
+    alerts::read_alert,
     apis::{plan_id, take_plans, text},
     lookup,
     notifiers::subscription_events,
@@ -364,6 +365,10 @@ impl<'a> Entries<'a> {
             "review" => return self.review(environment, id, &decode(record)?),
             "page" => AuditEntry {
                 api_id: pages::api_of(record)?,
+                ..entry(environment, kind, id, &record.name)
+            },
+            "alert" => AuditEntry {
+                api_id: read_alert(record)?.api.unwrap_or_default(),
                 ..entry(environment, kind, id, &record.name)
             },
             "membership" => membership_entry(&decode(record)?),

@@ -3,7 +3,7 @@
 use tidegate_control_access::{AccessError, Principal, Target};
 use tidegate_model::access::Action;
 
-use crate::pages;
+use crate::{alerts, pages};
 
 /// Requires `action` on the resources of `kind` in an environment. Only administrators have any
 /// right to a kind that is not listed.
@@ -21,6 +21,10 @@ pub(crate) fn require(
         "ruleset" | "ruleset-function" => (in_environment(), "QUALITY_RULE"),
         // A page needs only the permission in its own API, where that is known.
         "page" => (Target::AllApis(environment.to_owned()), pages::PERMISSION),
+        // An alert on one API needs only the permission in that API, where that is known.
+        "alert" => (in_environment(), alerts::rights::PERMISSION),
+        "dashboard" if action == Action::Read => (Target::Organization, "ENVIRONMENT"),
+        "dashboard" => (in_environment(), "DASHBOARD"),
         // The flows of the organisation.
         "organization" => (Target::Organization, "POLICIES"),
         "environment" => (Target::Organization, "ENVIRONMENT"),
@@ -54,7 +58,7 @@ pub(crate) fn require_readable(
             "application {name:?} exists, and you are not a member of it"
         ))),
         // Its hooks check the permission in its API.
-        "page" => Ok(()),
+        "page" | "alert" => Ok(()),
         kind => require(principal, environment, kind, Action::Read),
     }
 }

@@ -4,7 +4,10 @@ use tidegate_control_access::{
     AccessError, MEMBERSHIPS, Member, Membership, ROLES, Target, USERS, decode,
 };
 use tidegate_control_score::PAGES;
-use tidegate_model::access::{Action, Role};
+use tidegate_model::{
+    access::{Action, Role},
+    alert::Alert,
+};
 use tidegate_state::{
     Collection as _, DocumentRecord, Documents, Op, TokenRecord, level,
     op::{DeleteDocument, PutDocument},
@@ -12,7 +15,11 @@ use tidegate_state::{
 };
 
 use super::{kinds, operations::Check};
-use crate::{AdminError, pages, reviews};
+use crate::{
+    AdminError,
+    alerts::{ALERTS, read_alert, rights::Need},
+    pages, reviews,
+};
 
 impl Check<'_> {
     pub(super) fn change_token(
@@ -50,7 +57,13 @@ impl Check<'_> {
         let action = before.as_ref().map_or(Action::Create, |_| Action::Update);
         match kind.kind {
             // Written only to conflict with its deletion.
-            "user" if before.is_some_and(|before| before.value == op.record) => Ok(()),
+            "user"
+                if before
+                    .as_ref()
+                    .is_some_and(|before| before.value == op.record) =>
+            {
+                Ok(())
+            }
             "password" if self.principal.name() == Some(id) => Ok(()),
             "password" => {
                 self.change_member(&Member::User(id.clone()), self.put_action(USERS, "", id)?)
@@ -74,6 +87,11 @@ impl Check<'_> {
                 _ => self.require(&Target::api(environment, id), "REVIEWS", Action::Update),
             },
             "page" => self.change_page(environment, &op.record, action),
+            "alert" => {
+                let alert = read_alert(&op.record)?;
+                let before = before.map(|before| read_alert(&before.value)).transpose()?;
+                self.put_alert(environment, before.as_ref(), &alert)
+            }
             kind => Ok(kinds::require(self.principal, environment, kind, action)?),
         }
     }
@@ -93,12 +111,46 @@ impl Check<'_> {
                 .map_or(Ok(()), |page| {
                     self.change_page(&op.environment, &page.value, Action::Delete)
                 }),
+            "alert" => match ALERTS.get(self.state, &op.environment, &op.id)? {
+                Some(stored) => {
+                    let alert = read_alert(&stored.value)?;
+                    self.meet(Need::alert(Action::Delete), &op.environment, &alert)
+                }
+                None => Ok(()),
+            },
             kind => Ok(kinds::require(
                 self.principal,
                 &op.environment,
                 kind,
                 Action::Delete,
             )?),
+        }
+    }
+
+    fn put_alert(
+        &self,
+        environment: &str,
+        before: Option<&Alert>,
+        alert: &Alert,
+    ) -> Result<(), AdminError> {
+        let action = match before {
+            Some(before) if before.api == alert.api => Action::Update,
+            // It leaves one API, and is new to another.
+            Some(before) => {
+                self.meet(Need::alert(Action::Delete), environment, before)?;
+                Action::Create
+            }
+            None => Action::Create,
+        };
+        self.meet(Need::alert(action), environment, alert)?;
+        self.meet(Need::data(alert), environment, alert)
+    }
+
+    fn meet(&self, need: Need, environment: &str, alert: &Alert) -> Result<(), AdminError> {
+        let api = alert.api.as_ref().map(|id| Target::api(environment, id));
+        match api.is_some_and(|api| self.created.contains(&api)) {
+            true => Ok(()),
+            false => Ok(need.require(self.principal, environment, alert)?),
         }
     }
 

@@ -12,7 +12,12 @@ use tidegate_state::{
 };
 
 use super::kinds;
-use crate::{AdminError, apis::to_bytes, document_text, pages};
+use crate::{
+    AdminError,
+    alerts::{self, ALERTS},
+    apis::to_bytes,
+    document_text, pages,
+};
 
 /// Fields of a definition that show how to call an API, and not how it is implemented.
 const INTERFACE_FIELDS: &[&str] = &[
@@ -177,6 +182,15 @@ pub(crate) fn sees_event(
         && let Some(page) = PAGES.get(state, environment, id)?
     {
         return pages::may_read(principal, environment, &pages::api_of(&page.value)?);
+    }
+    if let Some(id) = event
+        .id
+        .strip_prefix("alert/")
+        .filter(|_| kind == ALERTS.kind && !principal.is_admin())
+        && let Some(alert) = ALERTS.get(state, environment, id)?
+    {
+        let alert = alerts::read_alert(&alert.value)?;
+        return alerts::rights::may_read(principal, environment, &alert);
     }
     match event.kind {
         _ if principal.is_admin() => Ok(true),

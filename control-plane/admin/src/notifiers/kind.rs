@@ -2,13 +2,17 @@
 
 use serde_json::Value;
 use tidegate_control_notify::outbox::{NOTIFIERS, read_notifier};
-use tidegate_model::{Violation, document::PlainKind, notifier::NOTIFIER};
+use tidegate_model::{
+    Violation,
+    document::PlainKind,
+    notifier::{NOTIFIER, Notifier},
+};
 use tidegate_sealing::{SealingKey, is_sealed};
-use tidegate_state::{Applications, DocumentRecord, StateReader};
+use tidegate_state::{Applications, Collection as _, DocumentRecord, StateReader};
 use tidegate_webhook::{Credential, SigningSecret};
 
 use crate::{
-    AdminError, PreparedWrite, lookup,
+    AdminError, PreparedWrite, alerts, lookup,
     resource::{self, plain::PlainHooks},
 };
 
@@ -73,6 +77,31 @@ impl PlainHooks for Notifiers {
         }
         Ok(())
     }
+
+    fn on_delete(
+        &self,
+        state: &dyn StateReader,
+        _decision: &mut PreparedWrite,
+        environment: &str,
+        record: &DocumentRecord,
+    ) -> Result<(), AdminError> {
+        alerts::reject_named_notifier(state, environment, record)
+    }
+}
+
+/// Returns the notifiers of an environment, each with its ID.
+pub(crate) fn read_all(
+    state: &dyn StateReader,
+    environment: &str,
+) -> Result<Vec<(String, Notifier)>, AdminError> {
+    // Concurrent writes can exceed the limit by a few.
+    let stored = NOTIFIERS.list(state, environment, None, 2 * NOTIFIERS_MAX)?;
+    let read = |record: DocumentRecord| Ok((record.id.clone(), read_notifier(&record)?));
+    stored
+        .items
+        .into_iter()
+        .map(|one| read(one.value))
+        .collect()
 }
 
 fn unknown(error: AdminError, path: String, name: &str) -> AdminError {

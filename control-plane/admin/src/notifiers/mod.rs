@@ -7,5 +7,7 @@ mod service;
 
 pub(crate) use self::events::of_subscription as subscription_events;
 pub(crate) use self::{
-    kind::Notifiers, notifications::add_notifications, service::NotifierService,
+    kind::{Notifiers, read_all},
+    notifications::add_notifications,
+    service::NotifierService,
 };

@@ -12,6 +12,8 @@ const PLAIN_KINDS: &[&dyn PlainHooks] = &[
     &crate::scores::Functions,
     &crate::scores::Rulesets,
     &crate::pages::Pages,
+    &crate::alerts::Alerts,
+    &crate::dashboards::Dashboards,
     #[cfg(test)]
     &super::test_kind::Notebooks,
     #[cfg(test)]

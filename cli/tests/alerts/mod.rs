@@ -1,0 +1,5 @@
+//! Alerts and dashboards: their manifests, rights, evaluation and notifications.
+
+mod evaluation;
+mod manifests;
+mod rights;

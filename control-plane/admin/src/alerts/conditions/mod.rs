@@ -1,0 +1,14 @@
+//! Finds out whether conditions hold. [`observer`] reads the data; the other modules judge it, without I/O.
+
+mod edges;
+mod endpoints;
+mod observer;
+mod quotas;
+mod traffic;
+mod verdict;
+
+pub(super) use self::{
+    edges::KnownEdges,
+    observer::{Observer, WatchedApi},
+    verdict::Verdict,
+};

@@ -1,0 +1,93 @@
+//! Who may manage an alert, and who may see its results.
+
+use tidegate_control_access::{AccessError, Principal, Target};
+use tidegate_model::{
+    access::Action,
+    alert::{Alert, Condition},
+};
+use tidegate_state::ReadError;
+
+pub(crate) const PERMISSION: &str = "ALERT";
+
+/// A permission that is needed in the environment, or else in the alert's API.
+#[derive(Clone, Copy)]
+pub(crate) struct Need {
+    in_environment: &'static str,
+    in_api: &'static str,
+    action: Action,
+}
+
+impl Need {
+    /// The right to the alert itself.
+    pub(crate) fn alert(action: Action) -> Self {
+        Self {
+            in_environment: PERMISSION,
+            in_api: PERMISSION,
+            action,
+        }
+    }
+
+    /// The right to the data that an alert watches, which its state and its notifications reveal.
+    pub(crate) fn data(alert: &Alert) -> Self {
+        let (in_environment, in_api) = match alert.condition {
+            Condition::EdgeOffline => ("INSTANCE", "INSTANCE"),
+            Condition::EndpointDown => ("PLATFORM", "HEALTH"),
+            _ => ("PLATFORM", "ANALYTICS"),
+        };
+        Self {
+            in_environment,
+            in_api,
+            action: Action::Read,
+        }
+    }
+
+    pub(crate) fn require(
+        self,
+        principal: &Principal<'_>,
+        environment: &str,
+        alert: &Alert,
+    ) -> Result<(), AccessError> {
+        let rights = principal.rights(&Target::in_environment(environment))?;
+        match &alert.api {
+            Some(api) if !rights.allows(self.in_environment, self.action) => {
+                principal.require(&Target::api(environment, api), self.in_api, self.action)
+            }
+            _ => rights.require(self.in_environment, self.action),
+        }
+    }
+
+    pub(crate) fn is_met(
+        self,
+        principal: &Principal<'_>,
+        environment: &str,
+        alert: &Alert,
+    ) -> Result<bool, ReadError> {
+        match self.require(principal, environment, alert) {
+            Err(AccessError::Read(error)) => Err(error),
+            result => Ok(result.is_ok()),
+        }
+    }
+}
+
+/// Returns the name of the permission that tells the kinds of watched data apart.
+pub(super) fn data_permission(alert: &Alert) -> &'static str {
+    Need::data(alert).in_api
+}
+
+pub(crate) fn may_read(
+    principal: &Principal<'_>,
+    environment: &str,
+    alert: &Alert,
+) -> Result<bool, ReadError> {
+    Need::alert(Action::Read).is_met(principal, environment, alert)
+}
+
+/// Returns whether the caller may see the status and the history.
+pub(super) fn sees_results(
+    principal: &Principal<'_>,
+    environment: &str,
+    alert: &Alert,
+) -> Result<bool, ReadError> {
+    Ok(may_read(principal, environment, alert)?
+        && Need::data(alert).is_met(principal, environment, alert)?)
+}

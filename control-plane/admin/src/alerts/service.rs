@@ -1,0 +1,192 @@
+//! The `AlertService` handlers.
+
+use tidegate_control_access::{Principal, Target};
+use tidegate_model::access::Action;
+use tidegate_proto::admin::v1::{
+    AlertEvent, AlertState, AlertStatus, ListAlertEventsRequest, ListAlertEventsResponse,
+    ListAlertsRequest, ListAlertsResponse, alert_service_server,
+};
+use tidegate_state::StateReader;
+use tonic::{Request, Response, Status};
+
+use super::{
+    rights::{self, Need},
+    stored::{self, State, StoredAlert},
+};
+use crate::{AdminError, Call, Page, Store, authorization::require_api, environment, lookup};
+
+/// Serves `tidegate.admin.v1.AlertService`.
+#[derive(Debug)]
+pub(crate) struct AlertService(pub(crate) Store);
+
+#[tonic::async_trait]
+impl alert_service_server::AlertService for AlertService {
+    async fn list_alerts(
+        &self,
+        request: Request<ListAlertsRequest>,
+    ) -> Result<Response<ListAlertsResponse>, Status> {
+        let (call, body) = (Call::of(&request)?, request.into_inner());
+        let environment = environment(&body.environment)?;
+        let list = ["alerts", &environment, &body.api];
+        let page = Page::parse(body.page_size, &body.page_token, &list)?;
+        let work = move |state: &dyn StateReader, principal: &Principal<'_>, revision| {
+            let mut alerts = visible(state, principal, &environment)?;
+            if !body.api.is_empty() {
+                let id = lookup::api(state, &environment, &body.api)?.value.id;
+                let outer = Target::in_environment(&environment);
+                if !principal.may(&outer, rights::PERMISSION, Action::Read)? {
+                    require_api(principal, &environment, &id, &body.api)?;
+                }
+                alerts.retain(|stored| stored.alert.api.as_ref() == Some(&id));
+            }
+            let after = page.after_id()?;
+            alerts.retain(|stored| after.as_ref().is_none_or(|after| stored.id > *after));
+            let last = cut(&mut alerts, page.size).map(|stored| stored.id.as_str());
+            Ok(ListAlertsResponse {
+                next_page_token: page.next(last),
+                alerts: alerts
+                    .into_iter()
+                    .map(|stored| render(state, &environment, stored))
+                    .collect::<Result<_, _>>()?,
+                revision,
+            })
+        };
+        Ok(Response::new(self.0.read_as(&call, work).await?))
+    }
+
+    async fn list_alert_events(
+        &self,
+        request: Request<ListAlertEventsRequest>,
+    ) -> Result<Response<ListAlertEventsResponse>, Status> {
+        let (call, body) = (Call::of(&request)?, request.into_inner());
+        let environment = environment(&body.environment)?;
+        let list = ["alert events", &environment, &body.alert];
+        let page = Page::parse(body.page_size, &body.page_token, &list)?;
+        let work = move |state: &dyn StateReader, principal: &Principal<'_>, _revision| {
+            let alerts = match body.alert.as_str() {
+                "" => visible(state, principal, &environment)?,
+                name => vec![find(state, principal, &environment, name)?],
+            };
+            let mut events = Vec::new();
+            for stored in &alerts {
+                events.extend(events_of(state, &environment, stored)?);
+            }
+            let after = page.after_id()?;
+            events.retain(|event| after.as_ref().is_none_or(|after| position(event) > *after));
+            events.sort_by_cached_key(position);
+            let last = cut(&mut events, page.size).map(position);
+            Ok(ListAlertEventsResponse {
+                next_page_token: page.next(last.as_deref()),
+                events,
+            })
+        };
+        Ok(Response::new(self.0.read_as(&call, work).await?))
+    }
+}
+
+/// Shortens a list to a page. Returns its last item if another page follows.
+fn cut<T>(items: &mut Vec<T>, size: usize) -> Option<&T> {
+    let has_more = items.len() > size;
+    items.truncate(size);
+    items.last().filter(|_| has_more)
+}
+
+/// Returns a key that sorts the newest event first.
+fn position(event: &AlertEvent) -> String {
+    format!("{:016x}{}", u64::MAX - event.time_ms, event.alert_id)
+}
+
+/// Returns the alerts whose results the caller may see.
+fn visible(
+    state: &dyn StateReader,
+    principal: &Principal<'_>,
+    environment: &str,
+) -> Result<Vec<StoredAlert>, AdminError> {
+    lookup::environment(state, environment)?;
+    let mut visible = Vec::new();
+    for stored in stored::read_all(state, environment)? {
+        if rights::sees_results(principal, environment, &stored.alert)? {
+            visible.push(stored);
+        }
+    }
+    Ok(visible)
+}
+
+fn find(
+    state: &dyn StateReader,
+    principal: &Principal<'_>,
+    environment: &str,
+    name: &str,
+) -> Result<StoredAlert, AdminError> {
+    let all = stored::read_all(state, environment)?;
+    let by_id = all.iter().find(|stored| stored.id == name);
+    match by_id.or_else(|| all.iter().find(|stored| stored.name == name)) {
+        Some(found) if rights::may_read(principal, environment, &found.alert)? => {
+            Need::data(&found.alert).require(principal, environment, &found.alert)?;
+            Ok(found.clone())
+        }
+        _ => Err(AdminError::not_found("alert", name)),
+    }
+}
+
+fn events_of(
+    state: &dyn StateReader,
+    environment: &str,
+    stored: &StoredAlert,
+) -> Result<Vec<AlertEvent>, AdminError> {
+    let scope = stored::scope(&stored.alert);
+    let entries = stored::read_history(state, environment, &stored.id)?.into_iter();
+    let events = entries
+        .filter(|entry| entry.scope == scope)
+        .map(|entry| AlertEvent {
+            alert_id: stored.id.clone(),
+            alert_name: stored.name.clone(),
+            severity: entry.severity,
+            api_id: stored.alert.api.clone().unwrap_or_default(),
+            time_ms: entry.time_ms,
+            state: match entry.has_fired {
+                true => AlertState::Firing.into(),
+                false => AlertState::Ok.into(),
+            },
+            detail: entry.detail,
+        });
+    Ok(events.collect())
+}
+
+fn render(
+    state: &dyn StateReader,
+    environment: &str,
+    stored: StoredAlert,
+) -> Result<AlertStatus, AdminError> {
+    let StoredAlert { alert, status, .. } = stored;
+    // Until the next round, the status may be from before an edit.
+    let is_current =
+        status.scope == stored::scope(&alert) && alert.enabled != (status.state == State::Disabled);
+    let (current, since_ms, detail) = match (is_current, alert.enabled) {
+        (true, _) => (status.state, status.since_ms, status.detail),
+        (false, true) => (State::Unknown, 0, "not evaluated yet".to_owned()),
+        (false, false) => (State::Disabled, 0, String::new()),
+    };
+    let api_name = match &alert.api {
+        Some(id) => lookup::api(state, environment, id)?.value.name,
+        None => String::new(),
+    };
+    let current = match current {
+        State::Ok => AlertState::Ok,
+        State::Pending => AlertState::Pending,
+        State::Firing => AlertState::Firing,
+        State::Unknown => AlertState::Unknown,
+        State::Disabled => AlertState::Disabled,
+    };
+    Ok(AlertStatus {
+        id: stored.id,
+        name: stored.name,
+        severity: alert.severity.name().to_owned(),
+        condition: alert.condition.to_string(),
+        api_id: alert.api.unwrap_or_default(),
+        api_name,
+        state: current.into(),
+        since_ms,
+        detail,
+    })
+}

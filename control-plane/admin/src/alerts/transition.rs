@@ -1,0 +1,232 @@
+//! Decides how a verdict changes the status of an alert. It does no I/O and takes the time as an argument.
+
+use std::time::Duration;
+
+use tidegate_model::{alert::Alert, notifier::EventType};
+
+use super::{
+    conditions::Verdict,
+    stored::{State, Status, Timer, scope},
+};
+
+/// How far the clock of a new leader may be behind. A status from further in the future is from a wrong clock.
+const CLOCK_SKEW_MS_MAX: u64 = 60_000;
+/// How often at most a new cause of missing data is written.
+const CAUSE_REFRESH_MS: u64 = 60_000;
+
+/// A status to write, and the event that goes with it.
+#[derive(Clone, Debug)]
+pub(super) struct Change {
+    pub status: Status,
+    pub event: Option<EventType>,
+}
+
+/// Returns the change that a round makes, if any. `verdict` is `None` for a disabled alert.
+pub(super) fn decide(
+    alert: &Alert,
+    before: &Status,
+    verdict: Option<Verdict>,
+    round_ms: u64,
+    now_ms: u64,
+) -> Option<Change> {
+    // Another leader has seen this or newer data.
+    if (round_ms..round_ms + CLOCK_SKEW_MS_MAX).contains(&before.round_ms) {
+        return None;
+    }
+    let mut status = Status {
+        scope: scope(alert),
+        condition: alert.condition.to_string(),
+        ..before.clone()
+    };
+    let (was_firing, is_rescoped) = (before.state == State::Firing, status.scope != before.scope);
+    if is_rescoped || status.condition != before.condition {
+        status.timer = None;
+    }
+    let outcome = match verdict {
+        None => Outcome::settled(State::Disabled, "the alert is disabled".to_owned()),
+        Some(_) if was_firing && is_rescoped => {
+            Outcome::settled(State::Unknown, "the alert was changed".to_owned())
+        }
+        Some(verdict) => judge(alert, &status, verdict, round_ms),
+    };
+    let is_cause_new = outcome.state == State::Unknown
+        && outcome.detail != before.detail
+        && round_ms.abs_diff(before.round_ms) >= CAUSE_REFRESH_MS;
+    let is_entered = outcome.state != before.state || is_rescoped;
+    if is_entered {
+        status.since_ms = now_ms;
+    }
+    if is_entered || is_cause_new {
+        (status.detail, status.subjects) = (outcome.detail, outcome.subjects);
+    }
+    (status.state, status.timer) = (outcome.state, outcome.timer);
+    let event = match (was_firing, status.state == State::Firing) {
+        (false, true) => Some(EventType::AlertFired),
+        (true, false) => Some(EventType::AlertResolved),
+        _ => None,
+    };
+    (status != *before).then_some(Change {
+        status: Status { round_ms, ..status },
+        event,
+    })
+}
+
+/// The state after a round. The detail and the subjects count only if the state is a new one.
+struct Outcome {
+    state: State,
+    timer: Option<Timer>,
+    detail: String,
+    subjects: Vec<String>,
+}
+
+impl Outcome {
+    fn settled(state: State, detail: String) -> Self {
+        Self {
+            state,
+            timer: None,
+            detail,
+            subjects: Vec::new(),
+        }
+    }
+}
+
+fn judge(alert: &Alert, status: &Status, verdict: Verdict, round_ms: u64) -> Outcome {
+    let is_firing = status.state == State::Firing;
+    let paused = status.timer.map(|timer| Timer {
+        paused_ms: timer.paused_ms.or(Some(round_ms)),
+        ..timer
+    });
+    let (state, timer, detail, subjects) = match verdict {
+        Verdict::Holds { detail, subjects } => {
+            let timer = wait(status.timer, alert.dampening.fire_after, round_ms);
+            let timer = timer.filter(|_| !is_firing);
+            let state = timer.map_or(State::Firing, |_| State::Pending);
+            (state, timer, detail, subjects)
+        }
+        Verdict::Clear(detail) if is_firing => {
+            let timer = wait(status.timer, alert.dampening.resolve_after, round_ms);
+            let state = timer.map_or(State::Ok, |_| State::Firing);
+            (state, timer, detail, Vec::new())
+        }
+        Verdict::Unknown(detail) | Verdict::Unsettled(detail) if is_firing => {
+            (State::Firing, paused, detail, Vec::new())
+        }
+        Verdict::Unsettled(detail) if paused.is_some() => {
+            (State::Pending, paused, detail, Vec::new())
+        }
+        Verdict::Clear(detail) | Verdict::Unsettled(detail) => {
+            (State::Ok, None, detail, Vec::new())
+        }
+        Verdict::Unknown(detail) => (State::Unknown, paused, detail, Vec::new()),
+    };
+    Outcome {
+        state,
+        timer,
+        detail,
+        subjects,
+    }
+}
+
+/// Starts or resumes a dampening of `length`. Returns `None` once it is over.
+fn wait(timer: Option<Timer>, length: Duration, round_ms: u64) -> Option<Timer> {
+    let started_ms = timer.map_or(round_ms, |timer| {
+        let pause_ms = round_ms.saturating_sub(timer.paused_ms.unwrap_or(round_ms));
+        (timer.started_ms + pause_ms).min(round_ms)
+    });
+    (Duration::from_millis(round_ms - started_ms) < length).then_some(Timer {
+        started_ms,
+        paused_ms: None,
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    fn alert(fire_after: &str, resolve_after: &str) -> Alert {
+        let dampening = json!({"for": fire_after, "resolveAfter": resolve_after});
+        Alert::read(&json!({"condition": {"type": "NO_TRAFFIC"}, "dampening": dampening})).unwrap()
+    }
+
+    /// Runs one round per letter: holds, clear, unknown, unsettled or disabled. Each reads the status from its stored
+    /// form, as a new leader would. Returns per round `!` for firing, `=` for resolving, the initial of the state for
+    /// another write, and `.` without one.
+    fn run(alert: &Alert, status: &mut Status, verdicts: &str) -> String {
+        let start_ms = status.round_ms;
+        let round = |(index, letter)| {
+            let round_ms = start_ms + 10_000 * (index + 1);
+            let detail = format!("measured at {round_ms}");
+            let verdict = match letter {
+                'h' => Some(Verdict::holds(detail)),
+                'c' => Some(Verdict::Clear(detail)),
+                '?' => Some(Verdict::Unknown("an edge is silent".to_owned())),
+                '~' => Some(Verdict::Unsettled(detail)),
+                _ => None,
+            };
+            let Some(change) = decide(alert, status, verdict, round_ms, round_ms) else {
+                return '.';
+            };
+            *status = serde_json::from_value(json!(change.status)).unwrap();
+            match change.event {
+                Some(EventType::AlertFired) => '!',
+                Some(_) => '=',
+                None => format!("{:?}", status.state).remove(0),
+            }
+        };
+        (0_u64..).zip(verdicts.chars()).map(round).collect()
+    }
+
+    #[test]
+    fn only_changes_are_written_and_missing_data_fires_and_resolves_nothing() {
+        for (verdicts, expected) in [
+            ("cchhhcc", "O.!..=."),
+            ("??c??hh", "U.OU.!."),
+            ("h??~h?c", "!.....="),
+            ("~~h~c", "O.!.="),
+            ("hddhcd", "!=.!=D"),
+        ] {
+            let found = run(&alert("0s", "0s"), &mut Status::default(), verdicts);
+            assert_eq!(found, expected, "{verdicts}");
+        }
+    }
+
+    #[test]
+    fn dampening_restarts_on_a_contrary_verdict_and_pauses_without_data() {
+        for (verdicts, expected) in [
+            ("hhhh", "P.!."),
+            ("hhchhh", "P.OP.!"),
+            ("h????hh", "PU...P!"),
+            ("h~~~hh", "PP..P!"),
+            ("hhhccchcccc", "P.!F..FF..="),
+            ("hhhc????ccc", "P.!FF...F.="),
+        ] {
+            let found = run(&alert("20s", "30s"), &mut Status::default(), verdicts);
+            assert_eq!(found, expected, "{verdicts}");
+        }
+    }
+
+    #[test]
+    fn edit_restarts_the_dampening_and_another_api_resolves() {
+        let (mut alert, mut status) = (alert("20s", "0s"), Status::default());
+        assert_eq!(run(&alert, &mut status, "h"), "P");
+        alert.condition = tidegate_model::alert::Condition::QuotaUsage { above: 1.0 };
+        assert_eq!(run(&alert, &mut status, "hhh"), "P.!");
+        alert.api = Some("orders".to_owned());
+        assert_eq!(run(&alert, &mut status, "hhhh"), "=P.!");
+    }
+
+    #[test]
+    fn leader_with_an_earlier_clock_does_not_undo_a_change() {
+        let alert = alert("0s", "0s");
+        let holds = Some(Verdict::holds(String::new()));
+        let fired = decide(&alert, &Status::default(), holds, 500_000, 0).unwrap();
+        let resolves = |round_ms| {
+            let clear = Some(Verdict::Clear(String::new()));
+            decide(&alert, &fired.status, clear, round_ms, 0).is_some()
+        };
+        let rounds = [10_000, 490_000, 500_000, 510_000];
+        assert_eq!(rounds.map(resolves), [true, false, false, true]);
+    }
+}

@@ -1,0 +1,99 @@
+//! Prepares the log entry of one change of an alert.
+
+use tidegate_control_notify::outbox::Batch;
+use tidegate_model::notifier::{AlertInfo, Event, EventType, Named};
+use tidegate_state::{Collection as _, StateReader};
+
+use super::{
+    stored::{self, ALERTS, HISTORIES, HistoryEntry, STATUSES, StoredAlert},
+    transition::Change,
+};
+use crate::{AdminError, PreparedWrite, lookup, notifiers};
+
+/// The author of the writes and their events.
+pub(super) const ACTOR: &str = "alerts";
+/// History entries per alert.
+const HISTORY_MAX: usize = 100;
+
+/// Returns the write of a change that was decided on `stored`. It is empty if the alert or its status have changed
+/// since: the next round decides again.
+pub(super) fn prepare(
+    state: &dyn StateReader,
+    environment: &str,
+    stored: &StoredAlert,
+    Change { status, event }: &Change,
+) -> Result<PreparedWrite, AdminError> {
+    let (mut write, id) = (PreparedWrite::default(), &stored.id);
+    for (collection, revision) in [
+        (ALERTS, stored.revision),
+        (STATUSES, stored.status_revision),
+    ] {
+        let current = collection.get(state, environment, id)?;
+        if current.map_or(0, |current| current.revision) != revision {
+            return Ok(PreparedWrite::default());
+        }
+        let precondition = collection.precondition(environment, id, revision);
+        write.preconditions.push(precondition);
+    }
+    let ops = &mut write.ops;
+    ops.push(stored::put_op(STATUSES, environment, id, status));
+    let Some(event_type) = *event else {
+        return Ok(write);
+    };
+
+    // The history changes only with the status, whose precondition covers it.
+    let mut history = stored::read_history(state, environment, id)?;
+    history.drain(..history.len().saturating_sub(HISTORY_MAX - 1));
+    history.push(HistoryEntry {
+        time_ms: status.since_ms,
+        has_fired: event_type == EventType::AlertFired,
+        severity: stored.alert.severity.name().to_owned(),
+        detail: status.detail.clone(),
+        scope: status.scope.clone(),
+    });
+    ops.push(stored::put_op(HISTORIES, environment, id, &history));
+
+    let event = event_of(state, environment, stored, event_type, status)?;
+    for (id, notifier) in notifiers::read_all(state, environment)? {
+        if stored.alert.notifiers.contains(&id) || notifier.selects(&event) {
+            ops.push(Batch::new(environment, &id, vec![event.clone()]).put_op());
+        }
+    }
+    Ok(write)
+}
+
+fn event_of(
+    state: &dyn StateReader,
+    environment: &str,
+    StoredAlert {
+        id, name, alert, ..
+    }: &StoredAlert,
+    event: EventType,
+    status: &stored::Status,
+) -> Result<Event, AdminError> {
+    let api = alert.api.as_deref();
+    let api = api.map(|id| lookup::api(state, environment, id));
+    Ok(Event {
+        event,
+        environment: environment.to_owned(),
+        timestamp: status.since_ms,
+        actor: ACTOR.to_owned(),
+        api: api.transpose()?.map(|api| Named {
+            id: api.value.id,
+            name: api.value.name,
+        }),
+        application: None,
+        plan: None,
+        subscription: None,
+        failure_cause: None,
+        message: None,
+        alert: Some(AlertInfo {
+            id: id.clone(),
+            name: name.clone(),
+            severity: alert.severity.name().to_owned(),
+            description: alert.description.clone(),
+            condition: status.condition.clone(),
+            detail: status.detail.clone(),
+        }),
+    })
+}
