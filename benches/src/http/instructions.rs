@@ -2,6 +2,9 @@
 //!
 //! callgrind measures two runs that differ only in the number of requests, so start-up cost cancels
 //! out. The edge runs without a control plane (`edge/http/examples/gateway.rs`).
+//!
+//! Each API is measured without analytics, with counting alone, and with a log record for every request. The figures
+//! include the thread that masks and encodes batches, but not their transmission.
 
 use std::{
     fs,
@@ -26,6 +29,12 @@ const FEW: u64 = 200;
 const MANY: u64 = 1_200;
 /// Time the edge gets to start; valgrind makes it fifty times slower.
 const START_TIMEOUT: Duration = Duration::from_secs(60);
+
+/// Rates of log records. With the first, a request is counted and left out by sampling, as nearly all are on a busy edge.
+const FEW_RECORDS: u32 = 1;
+const ALL_RECORDS: u32 = 100_000;
+/// Time after the last request for the edge to flush its analytics, which it does four times a second.
+const FLUSH_WAIT: Duration = Duration::from_secs(2);
 
 /// The key that clients of the guarded API show.
 const KEY: &str = "a-key-of-the-benchmark";
@@ -83,7 +92,8 @@ const LIMIT_AND_HEADER_STEPS: &str = r#"{"policy": "rate-limit",
     "configuration": {"rate": {"limit": 1000000, "periodTime": 1, "periodTimeUnit": "MINUTES"}}},
     {"policy": "transform-headers", "configuration": {"addHeaders": [{"name": "X-Bench", "value": "yes"}]}}"#;
 
-/// Prints the instructions of one request through each API, and what each costs more than the one before.
+/// Prints the instructions of one request through each API, what each costs more than the one before, and what analytics
+/// add.
 pub(crate) fn count() -> anyhow::Result<()> {
     let gateway = std::env::current_exe()?.with_file_name("examples/gateway");
     ensure!(
@@ -98,58 +108,81 @@ pub(crate) fn count() -> anyhow::Result<()> {
     let mut before = None;
     for case in CASES {
         fs::write(&file, definition(case, upstream.address()))?;
-        let few = instructions(&gateway, &file, case.key, FEW)?;
-        let many = instructions(&gateway, &file, case.key, MANY)?;
-        let each = many.saturating_sub(few) / (MANY - FEW);
+        let per_request = |records_per_second| {
+            let run = Run {
+                gateway: &gateway,
+                definition: &file,
+                key: case.key,
+                records_per_second,
+            };
+            let (few, many) = (run.instructions(FEW)?, run.instructions(MANY)?);
+            anyhow::Ok(many.saturating_sub(few) / (MANY - FEW))
+        };
+        let each = per_request(None)?;
         let more = match before.replace(each) {
             Some(before) => format!(", {} more", each.saturating_sub(before)),
             None => String::new(),
         };
         let name = case.name;
         writeln!(out, "{name}, 1 KiB: {each} instructions per request{more}")?;
+        for (name, rate) in [
+            ("counted", FEW_RECORDS),
+            ("counted and logged", ALL_RECORDS),
+        ] {
+            let added = per_request(Some(rate))?.saturating_sub(each);
+            let percent = 100.0 * added as f64 / each as f64;
+            writeln!(out, "  {name} for analytics: {added} more, {percent:.1} %")?;
+        }
     }
     Ok(())
 }
 
-/// Instructions of a whole run that serves `requests` requests.
-fn instructions(
-    gateway: &Path,
-    definition: &Path,
-    key: Option<&str>,
-    requests: u64,
-) -> anyhow::Result<u64> {
-    let address = TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?.local_addr()?;
-    let profile = definition.with_file_name(format!("callgrind.{requests}"));
-    let mut edge = ProfiledEdge::start(gateway, definition, key, address, &profile)?;
-    eventually("the edge to listen", START_TIMEOUT, || {
-        Ok(TcpStream::connect(address).is_ok())
-    })?;
-    send_requests(address, key, requests)?;
-    edge.stop()?;
-    let text = fs::read_to_string(&profile).context("callgrind wrote no profile")?;
-    let totals = text.lines().find_map(|line| line.strip_prefix("totals: "));
-    let totals = totals.context("the profile has no totals")?;
-    totals.trim().parse().context("the totals are a number")
+/// How the edge is run.
+struct Run<'a> {
+    gateway: &'a Path,
+    definition: &'a Path,
+    key: Option<&'a str>,
+    /// `None` without analytics.
+    records_per_second: Option<u32>,
+}
+
+impl Run<'_> {
+    /// Instructions of a whole run that serves `requests` requests.
+    fn instructions(&self, requests: u64) -> anyhow::Result<u64> {
+        let address = TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?.local_addr()?;
+        let profile = self
+            .definition
+            .with_file_name(format!("callgrind.{requests}"));
+        let mut edge = ProfiledEdge::start(self, address, &profile)?;
+        eventually("the edge to listen", START_TIMEOUT, || {
+            Ok(TcpStream::connect(address).is_ok())
+        })?;
+        send_requests(address, self.key, requests)?;
+        if self.records_per_second.is_some() {
+            std::thread::sleep(FLUSH_WAIT);
+        }
+        edge.stop()?;
+        let text = fs::read_to_string(&profile).context("callgrind wrote no profile")?;
+        let totals = text.lines().find_map(|line| line.strip_prefix("totals: "));
+        let totals = totals.context("the profile has no totals")?;
+        totals.trim().parse().context("the totals are a number")
+    }
 }
 
 /// An edge under callgrind; killed when dropped.
 struct ProfiledEdge(Child);
 
 impl ProfiledEdge {
-    fn start(
-        gateway: &Path,
-        definition: &Path,
-        key: Option<&str>,
-        address: SocketAddr,
-        profile: &Path,
-    ) -> anyhow::Result<Self> {
+    fn start(run: &Run<'_>, address: SocketAddr, profile: &Path) -> anyhow::Result<Self> {
+        let rate = run.records_per_second.map(|rate| rate.to_string());
         let child = Command::new("valgrind")
+            .envs(rate.map(|rate| ("ANALYTICS_RECORDS_PER_SECOND", rate)))
             .args(["--quiet", "--tool=callgrind"])
             .arg(format!("--callgrind-out-file={}", profile.display()))
-            .arg(gateway)
+            .arg(run.gateway)
             .arg(address.to_string())
-            .arg(definition)
-            .args(key)
+            .arg(run.definition)
+            .args(run.key)
             .stdin(Stdio::null())
             .stdout(Stdio::null())
             .stderr(Stdio::null())
