@@ -4,6 +4,9 @@
 //! `mod` line here.
 
 mod access;
+mod alerts;
+mod analytics;
+mod analytics_clients;
 mod apply;
 mod cluster;
 mod contract;

@@ -3,7 +3,7 @@
 use anyhow::Context as _;
 use serde_json::Value;
 
-use super::dependency_rules::{RULES, Rule};
+use super::dependency_rules::{self, Rule};
 
 pub(super) fn check(metadata: &Value) -> anyhow::Result<Vec<String>> {
     let packages = metadata["packages"]
@@ -12,7 +12,7 @@ pub(super) fn check(metadata: &Value) -> anyhow::Result<Vec<String>> {
     let mut violations = Vec::new();
     for package in packages {
         let name = package["name"].as_str().context("a package has a name")?;
-        let Some(rule) = RULES.iter().find(|rule| rule.name == name) else {
+        let Some(rule) = dependency_rules::find(name) else {
             violations.push(format!("{name}: no dependency rule, add one to xtask"));
             continue;
         };

@@ -1,0 +1,14 @@
+//! The rules of all areas.
+
+use super::{Rule, control_plane, edge, shared, tools};
+
+/// Returns the rule of the crate `name`.
+pub(crate) fn find(name: &str) -> Option<&'static Rule> {
+    let areas = [
+        shared::RULES,
+        control_plane::RULES,
+        edge::RULES,
+        tools::RULES,
+    ];
+    areas.into_iter().flatten().find(|rule| rule.name == name)
+}

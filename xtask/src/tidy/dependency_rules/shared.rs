@@ -1,0 +1,150 @@
+//! The rules of `proto` and `shared`.
+
+use super::rule::{PURE, RUNTIME, Rule, leaf};
+
+pub(super) const RULES: &[Rule] = &[
+    leaf("tidegate-proto", &[]),
+    leaf("tidegate-secret", PURE),
+    Rule {
+        name: "tidegate-model",
+        workspace: &["tidegate-secret"],
+        never: PURE,
+    },
+    Rule {
+        name: "tidegate-expression",
+        workspace: &[
+            "tidegate-model",
+            "tidegate-pattern",
+            "tidegate-secret",
+            "tidegate-xpath",
+        ],
+        never: PURE,
+    },
+    Rule {
+        name: "tidegate-policy",
+        workspace: &[
+            "tidegate-expression",
+            "tidegate-model",
+            "tidegate-quota",
+            "tidegate-secret",
+        ],
+        never: PURE,
+    },
+    Rule {
+        name: "tidegate-policies",
+        workspace: &[
+            "tidegate-expression",
+            "tidegate-freemarker",
+            "tidegate-jolt",
+            "tidegate-keystore",
+            "tidegate-model",
+            "tidegate-pattern",
+            "tidegate-policy",
+            "tidegate-schema-errors",
+            "tidegate-xsd",
+            "tidegate-xslt",
+        ],
+        // Policies may log; all other I/O goes through their services.
+        never: &["tokio", "tonic", "hyper", "rand", "tidegate-proto"],
+    },
+    leaf("tidegate-schema-errors", PURE),
+    Rule {
+        name: "tidegate-input",
+        workspace: &["tidegate-model"],
+        never: PURE,
+    },
+    leaf("tidegate-jolt", PURE),
+    leaf("tidegate-xsd", PURE),
+    leaf("tidegate-keystore", PURE),
+    leaf("tidegate-identity", PURE),
+    Rule {
+        name: "tidegate-freemarker",
+        workspace: &["tidegate-expression", "tidegate-pattern"],
+        never: PURE,
+    },
+    leaf("tidegate-xpath", PURE),
+    Rule {
+        name: "tidegate-xslt",
+        workspace: &["tidegate-xpath"],
+        never: PURE,
+    },
+    leaf("tidegate-pattern", PURE),
+    Rule {
+        name: "tidegate-score",
+        workspace: &["tidegate-model", "tidegate-pattern"],
+        never: PURE,
+    },
+    leaf("tidegate-kafka-codec", PURE),
+    Rule {
+        name: "tidegate-kafka-rewrite",
+        workspace: &["tidegate-kafka-codec", "tidegate-policy"],
+        never: PURE,
+    },
+    Rule {
+        name: "tidegate-sasl",
+        workspace: &["tidegate-sealing"],
+        never: PURE,
+    },
+    leaf("tidegate-quota", PURE),
+    Rule {
+        name: "tidegate-webhook",
+        workspace: &["tidegate-sealing"],
+        never: PURE,
+    },
+    leaf("tidegate-sealing", PURE),
+    Rule {
+        name: "tidegate-check",
+        workspace: &[
+            "tidegate-expression",
+            "tidegate-jolt",
+            "tidegate-keystore",
+            "tidegate-model",
+            "tidegate-pattern",
+            "tidegate-policies",
+            "tidegate-sealing",
+        ],
+        never: PURE,
+    },
+    Rule {
+        name: "tidegate-analytics",
+        workspace: &["tidegate-proto"],
+        never: RUNTIME,
+    },
+    Rule {
+        name: "tidegate-view",
+        workspace: &["tidegate-model"],
+        never: PURE,
+    },
+    Rule {
+        name: "tidegate-backup",
+        workspace: &["tidegate-view"],
+        never: PURE,
+    },
+    // Its state machines use protocol messages, but no runtime.
+    Rule {
+        name: "tidegate-sync",
+        workspace: &["tidegate-model", "tidegate-proto", "tidegate-view"],
+        never: RUNTIME,
+    },
+    Rule {
+        name: "tidegate-wire",
+        workspace: &["tidegate-model", "tidegate-proto"],
+        never: &["tokio", "hyper"],
+    },
+    Rule {
+        name: "tidegate-telemetry",
+        workspace: &["tidegate-secret"],
+        never: &["tonic"],
+    },
+    leaf("tidegate-tracer", &["tonic"]),
+    Rule {
+        name: "tidegate-otlp",
+        workspace: &[
+            "tidegate-input",
+            "tidegate-secret",
+            "tidegate-telemetry",
+            "tidegate-tracer",
+        ],
+        never: &[],
+    },
+];
