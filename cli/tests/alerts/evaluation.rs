@@ -105,6 +105,7 @@ fn an_alert_fires_once_and_resolves_once_across_a_killed_leader() -> anyhow::Res
         Ok(current.as_u64() > Some(0) && *current != leader)
     })?;
     system.restart(&killed)?;
+    callback.wait_for("/oncall", 2)?;
     until(
         &system,
         "state",
@@ -141,6 +142,7 @@ fn an_alert_fires_once_and_resolves_once_across_a_killed_leader() -> anyhow::Res
 #[test]
 fn a_silent_edge_is_offline_and_makes_its_traffic_unknown() -> anyhow::Result<()> {
     let upstream = Upstream::start("ok")?;
+    let callback = Callback::start(|_| Reply::Status(200))?;
     let system = System::start(TIDEGATE, &["--no-sample", "--edges", "2"])?;
     system.deploy(
         "orders.yaml",
@@ -158,8 +160,10 @@ fn a_silent_edge_is_offline_and_makes_its_traffic_unknown() -> anyhow::Result<()
             "api: Orders, condition: {type: LATENCY, above: 0, window: 10s}",
         ),
         alert("edges", "condition: {type: EDGE_OFFLINE}"),
+        notifier("all", "", &callback.url("/")),
     ];
     apply(&system, &manifests)?;
+    callback.wait_for("/", 2)?;
     until(
         &system,
         "state",
@@ -169,6 +173,7 @@ fn a_silent_edge_is_offline_and_makes_its_traffic_unknown() -> anyhow::Result<()
     system.kill("edge-2")?;
     let idle = "api: Orders, condition: {type: NO_TRAFFIC, window: 10s}";
     apply(&system, &[alert("idle", idle)])?;
+    callback.wait_for("/", 3)?;
     let details = [
         "idle silent edges: edge-2",
         "errors silent edges: edge-2",
