@@ -43,7 +43,7 @@ export function Shell(): ReactNode {
           {sections.map(({ title, destinations }) => (
             <Fragment key={title ?? ""}>
               {title && (
-                <Text size="xs" c="dimmed" fw={600} px="sm" mt="md" mb={4}>
+                <Text size="xs" c="dimmed" fw={600} px="sm" mt="sm" mb={2}>
                   {title}
                 </Text>
               )}
@@ -56,7 +56,7 @@ export function Shell(): ReactNode {
                   label={label}
                   leftSection={<Icon size={18} stroke={1.6} aria-hidden />}
                   onClick={menu.close}
-                  py={5}
+                  py={3}
                   bdrs="md"
                 />
               ))}

@@ -103,10 +103,13 @@ export function ConditionFields({ hasFixedApi }: { hasFixedApi?: boolean }): Rea
   );
 }
 
-export function NotificationFields(): ReactNode {
+/** Its children are further fields, which come first. */
+export function NotificationFields({ children }: { children?: ReactNode }): ReactNode {
   return (
     <SimpleGrid {...GRID}>
+      {children}
       <SelectField path={["severity"]} label="Severity" placeholder="Default (warning)" options={SEVERITIES} />
+      <NotifiersField />
       <TextField
         path={["dampening", "for"]}
         label="Fire after"
@@ -119,10 +122,8 @@ export function NotificationFields(): ReactNode {
         placeholder="0s"
         description="How long it must be over."
       />
-      <NotifiersField />
-      <div style={{ gridColumn: "span 2" }}>
-        <TextField path={["description"]} label="Description" description="It is sent with the notification." />
-      </div>
+
+      <TextField path={["description"]} label="Description" description="It is sent with the notification." />
     </SimpleGrid>
   );
 }

@@ -1,4 +1,3 @@
-import { SimpleGrid } from "@mantine/core";
 import type { ReactNode } from "react";
 import { useParams } from "react-router";
 import { useRights } from "@/client/permissions";
@@ -53,10 +52,9 @@ function Alert({ resource, stored }: { resource: string; stored: StoredResource 
           <ConditionFields />
         </Section>
         <Section title="Notification">
-          <SimpleGrid cols={{ base: 1, sm: 3 }}>
+          <NotificationFields>
             <TextField path={["name"]} label="Name" required />
-          </SimpleGrid>
-          <NotificationFields />
+          </NotificationFields>
         </Section>
       </FormOrYaml>
       {status && <History alert={stored.id} />}

@@ -64,7 +64,7 @@ export function History({ alert, api }: { alert?: string; api?: string }): React
       cell: ({ state }) =>
         state === AlertState.FIRING ? <Status tone="error">Fired</Status> : <Status tone="ok">Resolved</Status>,
     },
-    { title: "Severity", cell: ({ severity }) => <Severity severity={severity} /> },
+    ...(api ? [] : [{ title: "Severity", cell: ({ severity }: AlertEvent) => <Severity severity={severity} /> }]),
     { title: "Measured", cell: ({ detail }) => <span style={{ overflowWrap: "anywhere" }}>{detail || NONE}</span> },
     { title: "", cell: traffic },
   ];

@@ -63,7 +63,7 @@ export function FilterInput({ view, name, emptyText = "All", value, onChange, er
       splitChars={name === "statuses" ? [",", " "] : []}
       limit={SUGGESTIONS_MAX}
       maxDropdownHeight={260}
-      comboboxProps={{ width: 280, position: "bottom-start" }}
+      comboboxProps={{ width: 280, position: "bottom-start", shadow: "md" }}
       data={[...ids.keys()]}
       value={value.map((id) => labels.get(id) ?? id)}
       onFocus={() => setWasFocused(true)}

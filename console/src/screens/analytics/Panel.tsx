@@ -1,7 +1,9 @@
 import type { QueryAnalyticsResponse } from "@admin/analytics_pb";
+import { Code } from "@connectrpc/connect";
 import { Anchor, Group, Paper, Stack, Text, Title } from "@mantine/core";
 import type { ReactNode } from "react";
 import { Link } from "react-router";
+import { hasCode } from "@/client/errors";
 import { Empty } from "@/ui/Empty";
 import { ErrorAlert, Loading } from "@/ui/QueryState";
 import { NONE, Status } from "@/ui/values";
@@ -9,6 +11,9 @@ import classes from "./analytics.module.css";
 import { missingText } from "./Coverage";
 import { formatMetric, isSum, type Metric } from "./metrics";
 import { type AnalyticsQuery, logsUrl, type View } from "./view";
+
+/** The columns of a number where there is little room, by its width. Everything else then takes a whole row. */
+const NARROW_TILES: Record<number, number> = { 1: 4, 2: 4, 3: 6, 4: 4, 5: 6, 6: 6 };
 
 export interface FrameProps {
   title: string;
@@ -40,6 +45,13 @@ export function NoData(): ReactNode {
 export function Panel({ title, width = 6, actions, query, isTile, children }: Props): ReactNode {
   const { data, error } = query;
   const content = () => {
+    // A custom dashboard is for all users, so this is no fault.
+    if (hasCode(error, Code.PermissionDenied))
+      return (
+        <Text size="sm" c="dimmed">
+          You may not see this traffic.
+        </Text>
+      );
     if (error) return <ErrorAlert error={error} onRetry={query.refetch} />;
     if (!data) return <Loading />;
     return data.hasData || isTile ? children(data) : <NoData />;
@@ -50,8 +62,7 @@ export function Panel({ title, width = 6, actions, query, isTile, children }: Pr
       aria-label={title}
       aria-busy={query.isPlaceholderData}
       className={classes.panel}
-      data-tile={isTile}
-      style={{ "--width": width, "--narrow-width": width > (isTile ? 6 : 3) || !isTile ? 12 : 6 }}
+      style={{ "--width": width, "--narrow-width": (isTile && NARROW_TILES[width]) || 12 }}
       withBorder
       p="md"
     >

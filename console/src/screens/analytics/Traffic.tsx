@@ -1,14 +1,15 @@
 import type { QueryAnalyticsResponse } from "@admin/analytics_pb";
 import { Paper } from "@mantine/core";
 import type { ReactNode } from "react";
-import { counted, formatDuration } from "@/screens/cluster/format";
+import { counted } from "@/screens/cluster/format";
 import { Empty } from "@/ui/Empty";
 import { ErrorAlert } from "@/ui/QueryState";
 import { Coverage } from "./Coverage";
 import { TimeChart } from "./charts/TimeChart";
+import { bucketsOf } from "./charts/timeline";
 import { GroupTable } from "./GroupTable";
 import { BY_ENVIRONMENT, COLOURS, GROUPINGS, type Grouping, useGroups } from "./groups";
-import { formatMetric, METRICS, type Metric } from "./metrics";
+import { formatMetric, formatValue, METRICS, type Metric } from "./metrics";
 import { NoData, Panel, Panels, Tile } from "./Panel";
 import { conflictOf } from "./selection";
 import { type AnalyticsQuery, useAnalytics, type View } from "./view";
@@ -59,14 +60,35 @@ function isShown(view: View, { list }: Grouping): boolean {
   return !view.fixed?.[list] && !conflictOf(view.selection, list);
 }
 
-function rate({ total, fromMs, toMs }: QueryAnalyticsResponse): string {
-  const perSecond = (1000 * Number(total?.requests ?? 0)) / Number(toMs - fromMs);
+/** Gaps do not count as time without requests. */
+function rate(data: QueryAnalyticsResponse): string {
+  const reportedMs = bucketsOf(data).reduce((sum, { from, to, isGap }) => sum + (isGap ? 0 : to - from), 0);
+  if (reportedMs === 0) return "";
+  const perSecond = (1000 * Number(data.total?.requests ?? 0)) / reportedMs;
   const [value, unit] = perSecond >= 1 ? [perSecond, "second"] : [perSecond * 60, "minute"];
   return `${value.toLocaleString(undefined, { maximumSignificantDigits: 3 })} per ${unit}`;
 }
 
-function connections({ total }: QueryAnalyticsResponse): string {
-  return `${counted(total?.connectionsEnded ?? 0, "connection")} ended, mean ${formatDuration(total?.meanConnectionMs ?? 0)}`;
+const CONNECTIONS: Metric = { label: "Connections ended", unit: "count", of: (all) => Number(all.connectionsEnded) };
+
+function Numbers({ hasMessages, ...shared }: ChartProps & { hasMessages: boolean }): ReactNode {
+  const total = shared.query.data?.total;
+  const tile = (title: string, metric: Metric, note: (data: QueryAnalyticsResponse) => string) => (
+    <Tile {...shared} width={hasMessages ? 2 : 3} title={title} metric={metric} note={note} />
+  );
+  const also = (label: string, metric: Metric) => `${label} ${formatMetric(metric, total)}`;
+  return (
+    <>
+      {tile("Requests", REQUESTS, rate)}
+      {tile("Error rate", ERROR_RATE, () => counted(total?.errors ?? 0, "error"))}
+      {total?.connectionsEnded && !total.latency
+        ? tile(CONNECTIONS.label, CONNECTIONS, () => `Mean duration ${formatValue("ms", total.meanConnectionMs)}`)
+        : tile("Latency p95", LATENCY_P95, () => `${also("p50", LATENCY_P50)}, ${also("p99", LATENCY_P99)}`)}
+      {tile("Sent to clients", RESPONSE_BYTES, () => also("Received", REQUEST_BYTES))}
+      {hasMessages && tile("Published", MESSAGES_PUBLISHED, () => "Messages from clients")}
+      {hasMessages && tile("Delivered", MESSAGES_DELIVERED, () => "Messages to clients")}
+    </>
+  );
 }
 
 /** The dashboard of an environment, an API or an application. It makes two queries for series, and one per ranking. */
@@ -79,7 +101,6 @@ export function Traffic({ view }: { view: View }): ReactNode {
   const isIdle =
     data !== undefined && !hasMessages && !total?.requests && !total?.requestBytes && !total?.responseBytes;
   const shared = { view, query };
-  const also = (label: string, metric: Metric) => `${label} ${formatMetric(metric, total)}`;
   return (
     <>
       <Coverage missingNodes={data?.missingNodes} losses={data?.losses} />
@@ -89,36 +110,13 @@ export function Traffic({ view }: { view: View }): ReactNode {
         </Paper>
       ) : (
         <Panels>
-          <Tile {...shared} title="Requests" metric={REQUESTS} note={total?.connectionsEnded ? connections : rate} />
-          <Tile {...shared} title="Error rate" metric={ERROR_RATE} note={() => counted(total?.errors ?? 0, "error")} />
-          <Tile
-            {...shared}
-            title="Latency p95"
-            metric={LATENCY_P95}
-            note={() => `${also("p50", LATENCY_P50)}, ${also("p99", LATENCY_P99)}`}
-          />
-          <Tile
-            {...shared}
-            title="Sent to clients"
-            metric={RESPONSE_BYTES}
-            note={() => also("Received", REQUEST_BYTES)}
-          />
+          <Numbers {...shared} hasMessages={hasMessages} />
           <StatusChart {...shared} />
           {!isIdle && (
             <>
               <Lines {...shared} title="Latency" lines={LATENCY} width={hasMessages ? 12 : 6} />
               <Lines {...shared} title="Bytes" lines={BYTES} />
-              {hasMessages && (
-                <Lines
-                  {...shared}
-                  title="Messages"
-                  lines={MESSAGES.map(([label, metric, colour]) => [
-                    `${label}: ${formatMetric(metric, total)}`,
-                    metric,
-                    colour,
-                  ])}
-                />
-              )}
+              {hasMessages && <Lines {...shared} title="Messages" lines={MESSAGES} />}
               {RANKINGS.filter(({ grouping }) => isShown(view, grouping)).map((ranking, index, all) => (
                 <Top
                   key={ranking.title}

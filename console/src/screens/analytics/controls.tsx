@@ -26,6 +26,7 @@ import { formatInterval, toLocalInput } from "./times";
 import { ANALYTICS_KEY, DEFAULT_REFRESH, REFRESH_SECONDS, type View } from "./view";
 
 const FIXED = "fixed";
+const FILTER_WIDTH_MAX = 240;
 
 export function RangeControls({ view }: { view: View }): ReactNode {
   const [{ range, update }, [isEditing, dialog]] = [view, useDisclosure()];
@@ -153,6 +154,7 @@ export function Toolbar({ view, main, extra = [], children }: Props): ReactNode 
   });
   const filters = [...lists, ...extra].sort((a, b) => Number(b.isMain ?? false) - Number(a.isMain ?? false));
   const isSet = ({ parameter }: ExtraFilter) => view.parameters.has(parameter);
+  const shown = filters.filter((filter) => showsAll || filter.isMain || isSet(filter));
   const cleared: Parameters = {
     ...selectionParameters({}),
     ...Object.fromEntries(extra.map((one) => [one.parameter, ""])),
@@ -176,12 +178,10 @@ export function Toolbar({ view, main, extra = [], children }: Props): ReactNode 
             )}
           </Group>
         </Group>
-        <div className={classes.filters}>
-          {filters
-            .filter((filter) => showsAll || filter.isMain || isSet(filter))
-            .map(({ parameter, input }) => (
-              <div key={parameter}>{input}</div>
-            ))}
+        <div className={classes.filters} style={{ maxWidth: shown.length * FILTER_WIDTH_MAX }}>
+          {shown.map(({ parameter, input }) => (
+            <div key={parameter}>{input}</div>
+          ))}
         </div>
       </Stack>
     </Paper>

@@ -2,7 +2,7 @@
 
 import { AnalyticsService, type QueryAnalyticsRequestSchema, type QueryAnalyticsResponse } from "@admin/analytics_pb";
 import type { MessageInitShape } from "@bufbuild/protobuf";
-import { keepPreviousData, type UseQueryResult, useQuery } from "@tanstack/react-query";
+import { type UseQueryResult, useQuery } from "@tanstack/react-query";
 import { useSearchParams } from "react-router";
 import { useEnvironment } from "@/client/calls";
 import { call } from "@/client/transport";
@@ -99,12 +99,14 @@ export function useAnalytics(view: View, request: Request, enabled = true): Anal
     useEnvironment(),
     { ...request, allEnvironments, health, filter: toFilter(view.selection) },
   ];
-  return useQuery({
+  const shape = JSON.stringify(request);
+  return useQuery<QueryAnalyticsResponse>({
     ...STORE_QUERY,
-    queryKey: [ANALYTICS_KEY, environment, range, input],
+    queryKey: [ANALYTICS_KEY, environment, shape, range, input],
     queryFn: ({ signal }) =>
       call(AnalyticsService.method.queryAnalytics, { ...input, ...boundsOf(range) }, environment, signal),
-    placeholderData: keepPreviousData,
+    // Another range or filter shows the previous result while it loads, but other groups do not.
+    placeholderData: (previous, query) => (query?.queryKey[2] === shape ? previous : undefined),
     refetchInterval: refreshInterval(view),
     enabled,
   });

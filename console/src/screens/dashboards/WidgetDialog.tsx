@@ -138,7 +138,9 @@ export function WidgetDialog({ view, index, onClose }: { view: View; index: numb
             />
           )}
         </SimpleGrid>
-        <FilterFields view={view} path={[...at, "filter"]} />
+        <Input.Wrapper label="Filter" labelElement="div" role="group" aria-label="Filter">
+          <FilterFields view={view} path={[...at, "filter"]} />
+        </Input.Wrapper>
       </EditorContext>
       <Stack role="group" aria-label="Preview" bg="var(--page-background)" p="sm" bdrs="md" mih={320} justify="center">
         {problem ? (

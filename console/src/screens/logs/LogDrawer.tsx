@@ -19,7 +19,7 @@ const PARTS: Record<string, string> = {
   "entrypoint-response": "Response to the client",
 };
 const WITHOUT_MESSAGES = ["", "http-proxy", "tcp-proxy"];
-/** How far the times of messages may be outside that of their connection or call. */
+/** How far the times of messages may be outside that of their connection. */
 const MESSAGE_MARGIN_MS = 60_000;
 const WRAPPED = { overflowWrap: "anywhere", whiteSpace: "pre-wrap" } as const;
 
@@ -50,8 +50,11 @@ export function LogDrawer({ view }: { view: View }): ReactNode {
     <Drawer
       opened
       size={820}
-      title={record ? summaryOf(record) : "Log record"}
-      styles={{ title: { overflowWrap: "anywhere" } }}
+      title={
+        <Text component="span" inherit lineClamp={2} style={{ wordBreak: "break-all" }}>
+          {record ? summaryOf(record) : "Log record"}
+        </Text>
+      }
       onClose={() => view.update({ record: "" })}
     >
       <QueryState query={query}>
@@ -98,6 +101,7 @@ function Fields({ view, record, names }: { view: View; record: LogRecord; names:
       "Transaction ID",
       record.transactionId && <Copyable key="transaction" label="transaction ID" value={record.transactionId} />,
     ],
+    ["Path", record.path],
     ["Endpoint", record.endpoint],
     ...Object.entries(attributes).sort(),
   ];
@@ -123,7 +127,7 @@ function Fields({ view, record, names }: { view: View; record: LogRecord; names:
           in the API's definition selects.
         </Text>
       )}
-      {isCall && record.requestId && !WITHOUT_MESSAGES.includes(record.entrypoint) && (
+      {type === LogType.REQUEST && record.requestId && !WITHOUT_MESSAGES.includes(record.entrypoint) && (
         <Messages view={view} record={record} />
       )}
     </Stack>

@@ -100,7 +100,7 @@ function Records({ view, found: { records, names } }: { view: View; found: Found
         ta="left"
         lineClamp={2}
         miw={120}
-        style={{ overflowWrap: "anywhere" }}
+        style={{ wordBreak: "break-all" }}
         onClick={() => view.update(recordParameters(record))}
       >
         {summaryOf(record)}

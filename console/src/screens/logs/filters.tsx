@@ -9,7 +9,7 @@ import type { View } from "@/screens/analytics/view";
 import type { Search } from "./useLogs";
 
 const TYPES = [
-  { value: "", label: "Requests and webhooks", types: [] },
+  { value: "", label: "Default", types: [] },
   { value: "request", label: "Requests", types: [LogType.REQUEST] },
   { value: "webhook", label: "Webhook calls", types: [LogType.WEBHOOK] },
   { value: "message", label: "Messages", types: [LogType.MESSAGE] },

@@ -4,7 +4,7 @@ import { AnalyticsService, type SearchLogsResponse } from "@admin/analytics_pb";
 import { useInfiniteQuery } from "@tanstack/react-query";
 import { useEnvironment } from "@/client/calls";
 import { call } from "@/client/transport";
-import type { LogRecord, LogType } from "@/gen/tidegate/analytics/v1/records_pb";
+import { type LogRecord, LogType } from "@/gen/tidegate/analytics/v1/records_pb";
 import { boundsOf, type Range, type Selection, toFilter } from "@/screens/analytics/selection";
 import { ANALYTICS_KEY, STORE_QUERY } from "@/screens/analytics/view";
 
@@ -33,7 +33,9 @@ export interface Found {
 }
 
 export function requestOf({ range, selection, ...rest }: Search) {
-  return { ...rest, ...boundsOf(range), filter: toFilter(selection) };
+  // What a transition or a message did is in its attributes.
+  const needsDetails = rest.logFilter.types?.some((type) => type === LogType.HEALTH || type === LogType.MESSAGE);
+  return { withDetails: needsDetails, ...rest, ...boundsOf(range), filter: toFilter(selection) };
 }
 
 function join(pages: SearchLogsResponse[]): Found {

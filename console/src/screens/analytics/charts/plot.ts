@@ -9,7 +9,7 @@ import type { Bucket } from "./timeline";
 
 export const HEIGHT = 200;
 /** The distance of the plotted area from each side. */
-export const INSET = { top: 10, right: 16, bottom: 26, left: 60 };
+export const INSET = { top: 10, right: 26, bottom: 26, left: 60 };
 
 export interface Drawing {
   width: number;
@@ -60,14 +60,20 @@ function drawDeployments(plot: uPlot, { buckets, isDark }: Drawing): void {
   ctx.restore();
 }
 
-function seriesOf({ colour, values }: Drawing["lines"][number], isStacked: boolean): uPlot.Series {
+function seriesOf(
+  { colour, values }: Drawing["lines"][number],
+  index: number,
+  { isStacked, unit }: Drawing,
+): uPlot.Series {
   if (isStacked)
-    return { fill: colour, width: 0, paths: uPlot.paths.bars?.({ size: [0.8, 48] }), points: { show: false } };
+    return { fill: colour, width: 0, paths: uPlot.paths.bars?.({ size: [0.8, 96] }), points: { show: false } };
   // A value between two gaps has no line.
   const isolated = [...values.keys()].filter(
-    (index) => values[index] !== null && (values[index - 1] ?? values[index + 1] ?? null) === null,
+    (at) => values[at] !== null && (values[at - 1] ?? values[at + 1] ?? null) === null,
   );
-  return { stroke: colour, width: 1.75, points: { show: false, filter: isolated, size: 6, fill: colour } };
+  // Percentages often coincide at 0 or 100, where a solid line would hide the others.
+  const dash = unit === "percent" && index > 0 ? [5, 5 * index].map((length) => length * uPlot.pxRatio) : undefined;
+  return { stroke: colour, width: 1.75, dash, points: { show: false, filter: isolated, size: 6, fill: colour } };
 }
 
 export function draw(parent: HTMLElement, drawing: Drawing): uPlot {
@@ -105,7 +111,7 @@ export function draw(parent: HTMLElement, drawing: Drawing): uPlot {
         values: (_plot, ticks) => ticks.map((tick) => formatShort(unit, tick)),
       },
     ],
-    series: [{}, ...lines.map((line) => seriesOf(line, isStacked))],
+    series: [{}, ...lines.map((line, index) => seriesOf(line, index, drawing))],
     hooks: { drawAxes: [(plot) => drawGaps(plot, drawing)], draw: [(plot) => drawDeployments(plot, drawing)] },
   };
   const middles = buckets.map(({ from }) => from - (from % intervalMs) + intervalMs / 2);
