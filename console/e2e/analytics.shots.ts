@@ -79,7 +79,7 @@ test("analytics, logs, dashboards and alerts", async ({ page, system }) => {
   await sendTraffic(system, backend, keys);
 
   await show("apis/basket/analytics?range=5m", "api-analytics", "Top plans");
-  await page.getByRole("slider").first().hover();
+  await page.getByRole("slider").first().press("PageUp");
   await capture(page, "chart-tooltip");
   await show("analytics?range=5m&environments=all", "analytics-all", "Top environments");
   await show("analytics?range=5m", "analytics", "Top APIs");
