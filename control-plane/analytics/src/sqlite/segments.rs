@@ -28,6 +28,8 @@ const RECORDS_MAX: u64 = 50_000;
 pub(super) struct Extent {
     pub first_ms: u64,
     pub last_ms: u64,
+    /// No record was stored later.
+    stored_ms: u64,
 }
 
 /// The list of segments, which the writer changes and searches read.
@@ -59,7 +61,11 @@ impl Segments {
             let (first_ms, last_ms, _) = extent
                 .inspect_err(|error| tracing::error!(%error, "cannot read a file of logs"))
                 .map_or((0, now_ms, 0), Option::unwrap_or_default);
-            let extent = Extent { first_ms, last_ms };
+            let extent = Extent {
+                first_ms,
+                last_ms,
+                stored_ms: now_ms,
+            };
             segments.extents.lock().insert(number, extent);
         }
         Ok(segments)
@@ -88,17 +94,23 @@ impl Segments {
         let path = self.path(number);
         let connection = connection::open_to_write(&path, &records::schema());
         let connection = connection.map_err(|error| StoreError::in_file(&path, &error))?;
-        self.widen(number, u64::MAX, 0);
+        self.widen(
+            number,
+            Extent {
+                first_ms: u64::MAX,
+                last_ms: 0,
+                stored_ms: 0,
+            },
+        );
         Ok(OpenSegment { number, connection })
     }
 
-    fn widen(&self, number: u64, first_ms: u64, last_ms: u64) {
+    fn widen(&self, number: u64, added: Extent) {
         let mut extents = self.extents.lock();
-        let extent = extents
-            .entry(number)
-            .or_insert(Extent { first_ms, last_ms });
-        extent.first_ms = extent.first_ms.min(first_ms);
-        extent.last_ms = extent.last_ms.max(last_ms);
+        let extent = extents.entry(number).or_insert(added);
+        extent.first_ms = extent.first_ms.min(added.first_ms);
+        extent.last_ms = extent.last_ms.max(added.last_ms);
+        extent.stored_ms = extent.stored_ms.max(added.stored_ms);
     }
 
     /// Takes the records of `batches`, and appends those that no segment has.
@@ -118,7 +130,15 @@ impl Segments {
             if !self.is_in_earlier(open.number, batch, last_ms)
                 && batches::insert(&transaction, &batch.id).map_err(failed)?
             {
-                self.widen(open.number, first_ms, last_ms);
+                let stored_ms = batch.records[0].stored_ms;
+                self.widen(
+                    open.number,
+                    Extent {
+                        first_ms,
+                        last_ms,
+                        stored_ms,
+                    },
+                );
                 records::insert(&transaction, std::mem::take(&mut batch.records))
                     .map_err(failed)?;
             }
@@ -168,6 +188,8 @@ impl Segments {
     ) -> Result<LogPage, StoreError> {
         let mut segments = self.extents();
         segments.retain(|(_, it)| it.last_ms >= query.from_ms && it.first_ms < query.to_ms);
+        let stored_from_ms = query.log_filter.as_ref().map_or(0, |it| it.stored_from_ms);
+        segments.retain(|(_, it)| it.stored_ms >= stored_from_ms);
         segments.sort_by_key(|(_, extent)| Reverse(extent.last_ms));
         let clause = Clause::of(&condition::of_logs(query));
         let mut page = LogPage::default();
