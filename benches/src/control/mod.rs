@@ -2,6 +2,7 @@
 //! failover.
 
 mod access;
+mod analytics;
 mod capacity;
 mod cluster;
 mod commits;

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use tokio::runtime::Runtime;
 
-use super::{access, capacity, commits, edges, failover};
+use super::{access, analytics, capacity, commits, edges, failover};
 
 /// One part of the measurements.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, clap::ValueEnum)]
@@ -19,6 +19,8 @@ pub(crate) enum Part {
     Holdings,
     /// Lists of a member, and the cost of the audit log
     Access,
+    /// The analytics store: taking a day of requests, dashboards and log searches
+    Analytics,
 }
 
 /// Size of the benchmarks.
@@ -42,6 +44,12 @@ pub(crate) struct Scale {
     /// Number of subscriptions to load
     #[arg(long, default_value_t = 1_000_000)]
     subscriptions: usize,
+    /// Number of requests in the embedded analytics store
+    #[arg(long, default_value_t = 10_000_000)]
+    requests: u64,
+    /// Number of requests with which it is compared with OpenSearch; 0 for no comparison
+    #[arg(long, default_value_t = 1_000_000)]
+    compared_requests: u64,
     /// Timeout for each loading phase, in minutes
     #[arg(long, default_value_t = 5)]
     minutes: u64,
@@ -68,6 +76,14 @@ pub(crate) fn run(parts: &[Part], scale: &Scale) -> anyhow::Result<()> {
     }
     if is_selected(Part::Access) {
         access::measure(&runtime, scale.rounds)?;
+    }
+    if is_selected(Part::Analytics) {
+        analytics::measure(
+            &runtime,
+            scale.requests,
+            scale.compared_requests,
+            scale.rounds,
+        )?;
     }
     Ok(())
 }

@@ -19,7 +19,7 @@ use rustls::{
 use tidegate_identity::{JoinBundle, PeerKind};
 use tidegate_proto::{
     admin::v1::{CreateTokenRequest, Role, token_service_client::TokenServiceClient},
-    join::v1::{JoinRequest, join_service_client::JoinServiceClient},
+    join::v1::{Credentials, JoinRequest, join_service_client::JoinServiceClient},
     sync::v1::Hello,
 };
 use tidegate_sync::limits::FEATURE_LEVEL;
@@ -29,7 +29,7 @@ use tokio::{
     time::{Instant, sleep, timeout},
 };
 use tokio_rustls::TlsConnector;
-use tonic::transport::Channel;
+use tonic::transport::{Certificate, Channel, ClientTlsConfig, Endpoint, Identity};
 
 use super::{edge::Edge, link::Dialer};
 use crate::control::cluster::Cluster;
@@ -64,15 +64,7 @@ impl Fleet {
     /// Joins `count` edges without connecting them.
     pub(crate) async fn join(cluster: &Cluster, count: usize) -> anyhow::Result<Self> {
         let channel = cluster.connect(1).await?;
-        let request = CreateTokenRequest {
-            name: "fleet".to_owned(),
-            role: Role::Edge.into(),
-            uses: u32::try_from(count)?,
-            ..CreateTokenRequest::default()
-        };
-        let mut tokens = TokenServiceClient::new(channel.clone());
-        let made = tokens.create_token(cluster.authorised(request)).await?;
-        let bundle = JoinBundle::parse(&made.into_inner().bundle, PeerKind::Edge)?;
+        let bundle = bundle(cluster, &channel, count).await?;
         let joining = stream::iter(0..count).map(|number| join(&channel, &bundle, number));
         let joined: Vec<TlsConnector> = joining.buffered(CONCURRENT_JOINS).try_collect().await?;
 
@@ -158,21 +150,59 @@ fn name(number: usize) -> String {
     format!("edge-{number}")
 }
 
+/// Creates a join bundle for `count` edges.
+async fn bundle(cluster: &Cluster, channel: &Channel, count: usize) -> anyhow::Result<JoinBundle> {
+    let request = CreateTokenRequest {
+        name: "fleet".to_owned(),
+        role: Role::Edge.into(),
+        uses: u32::try_from(count)?,
+        ..CreateTokenRequest::default()
+    };
+    let mut tokens = TokenServiceClient::new(channel.clone());
+    let made = tokens.create_token(cluster.authorised(request)).await?;
+    Ok(JoinBundle::parse(
+        &made.into_inner().bundle,
+        PeerKind::Edge,
+    )?)
+}
+
+/// Joins with a new key.
+async fn enrol(
+    channel: &Channel,
+    bundle: &JoinBundle,
+    number: usize,
+) -> anyhow::Result<(KeyPair, Credentials)> {
+    let key = KeyPair::generate()?;
+    let request = JoinRequest {
+        token: bundle.token.clone(),
+        request: tidegate_identity::request(&key, &name(number))?.into(),
+    };
+    let mut client = JoinServiceClient::new(channel.clone());
+    Ok((key, client.join(request).await?.into_inner()))
+}
+
+/// Joins one edge, and connects to the first node with its certificate.
+pub(crate) async fn edge_channel(cluster: &Cluster, number: usize) -> anyhow::Result<Channel> {
+    let channel = cluster.connect(1).await?;
+    let (key, joined) = enrol(&channel, &bundle(cluster, &channel, 1).await?, number).await?;
+    let chain = joined.chain.iter();
+    let chain: String = chain
+        .map(|der| tidegate_identity::certificate_pem(&der.to_vec().into()))
+        .collect();
+    let tls = ClientTlsConfig::new()
+        .ca_certificate(Certificate::from_pem(joined.authorities))
+        .identity(Identity::from_pem(chain, key.serialize_pem()));
+    let endpoint = Endpoint::from_shared(format!("https://{}", cluster.address(1)?))?;
+    Ok(endpoint.tls_config(tls)?.connect().await?)
+}
+
 /// Joins with a new key; returns a connector with the certificate.
 async fn join(
     channel: &Channel,
     bundle: &JoinBundle,
     number: usize,
 ) -> anyhow::Result<TlsConnector> {
-    let key = KeyPair::generate()?;
-    let request = JoinRequest {
-        token: bundle.token.clone(),
-        request: tidegate_identity::request(&key, &name(number))?.into(),
-    };
-    let joined = JoinServiceClient::new(channel.clone())
-        .join(request)
-        .await?;
-    let joined = joined.into_inner();
+    let (key, joined) = enrol(channel, bundle, number).await?;
     let mut roots = RootCertStore::empty();
     for authority in CertificateDer::pem_slice_iter(joined.authorities.as_bytes()) {
         roots.add(authority?)?;

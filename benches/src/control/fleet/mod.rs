@@ -7,4 +7,4 @@ mod edge;
 mod edges;
 mod link;
 
-pub(crate) use edges::Fleet;
+pub(crate) use edges::{Fleet, edge_channel};
