@@ -150,12 +150,10 @@ fn others_see_nothing(admin: &Caller<'_>) -> anyhow::Result<()> {
     assert_eq!(publisher.count(everything())?.0, 0);
     assert_eq!(publisher.search(logs(everything()))?.records, []);
     let reader = client("reader", "--api Shop --role USER")?;
+    let denied = reader.search(logs(filter(&["Shop"], &[]))).err();
     assert_eq!(
-        reader
-            .search(logs(filter(&["Shop"], &[])))
-            .unwrap_err()
-            .code(),
-        Code::PermissionDenied
+        denied.map(|status| status.code()),
+        Some(Code::PermissionDenied)
     );
     Ok(())
 }

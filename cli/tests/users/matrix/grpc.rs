@@ -118,6 +118,8 @@ fn value(operation: &str, field: &str, fixture: &Fixture) -> Option<Value> {
             "other"
         }),
         ("Audit", "application") => return None,
+        ("Alert", "api") => return None,
+        ("Analytics", "filter") => json!({"apis": [fixture.api()]}),
         (_, "api") => json!(fixture.api()),
         (_, "application") => json!(fixture.application()),
         ("Application", "name") if method == "UpdateApplication" => json!(fixture.application()),

@@ -71,6 +71,7 @@ impl Interface for Rest {
             ("{memberId}", &fixture.name),
             ("{rulesetId}", &fixture.name),
             ("{functionName}", &fixture.name),
+            ("{requestId}", "unknown"),
             ("{eventId}", &fixture.event),
         ];
         let request = Request::builder()
