@@ -33,6 +33,9 @@ fn an_alert_needs_the_rights_to_itself_and_to_what_it_watches() -> anyhow::Resul
     let blind = admin.user("blind", &["--api Shop --role BLIND"])?;
     let oncall = admin.user("oncall", &["--in-environment --role ONCALL"])?;
 
+    denied(&oncall, &idle("all", ""), "API_ANALYTICS[R]")?;
+    assert_eq!(oncall.json("alert list")?, json!([]));
+    admin.ok("member add oncall --all-apis --role OWNER")?;
     oncall.apply(&idle("all", ""), "")?;
     assert_eq!(oncall.column("alert list", "name")?, ["all", "shop"]);
     let edges = alert("edges", "condition: {type: EDGE_OFFLINE}");

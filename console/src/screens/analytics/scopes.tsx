@@ -13,7 +13,7 @@ import type { Scope } from "./view";
 
 export function useApiScope(): Scope {
   const [{ api, rights }, path, { api: segment = "" }] = [useApi(), usePaths(), useParams()];
-  const mayRead = useRights("environment").may("PLATFORM", "R") || rights.may("LOG", "R");
+  const mayRead = rights.may("LOG", "R");
   return { fixed: { apis: [api.id] }, logs: mayRead ? path("apis", segment, "logs") : undefined };
 }
 
@@ -21,8 +21,8 @@ export function useApiScope(): Scope {
 export function ApplicationPage({ title, children }: { title: string; children(scope: Scope): ReactNode }): ReactNode {
   const [{ application = "" }, path] = [useParams(), usePaths()];
   const query = useRead(ApplicationService.method.getApplication, { application });
-  const [environment, rights] = [useRights("environment"), useRights({ application })];
-  const mayRead = environment.may("PLATFORM", "R") || rights.may("LOG", "R");
+  const rights = useRights({ application });
+  const mayRead = rights.may("LOG", "R");
   const logs = mayRead ? path("applications", application, "logs") : undefined;
   return (
     <QueryState query={query}>

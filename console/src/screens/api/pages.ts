@@ -39,9 +39,9 @@ export const API_PAGES: { title: string; pages: ApiPage[] }[] = [
   {
     title: "Traffic",
     pages: [
-      { label: "Analytics", to: "analytics", needs: "ANALYTICS", orInEnvironment: "PLATFORM" },
-      { label: "Logs", to: "logs", needs: "LOG", orInEnvironment: "PLATFORM" },
-      { label: "Health", to: "health", needs: "HEALTH", orInEnvironment: "PLATFORM", types: ["proxy"] },
+      { label: "Analytics", to: "analytics", needs: "ANALYTICS" },
+      { label: "Logs", to: "logs", needs: "LOG" },
+      { label: "Health", to: "health", needs: "HEALTH", types: ["proxy"] },
       { label: "Alerts", to: "alerts", needs: "ALERT", orInEnvironment: "ALERT" },
       { label: "Connections", to: "connections", needs: "ANALYTICS", types: ["native"] },
     ],

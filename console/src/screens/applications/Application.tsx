@@ -46,7 +46,7 @@ function Screen({ application, rights }: Props): ReactNode {
     success: "Application deleted",
     onSuccess: () => navigate(path("applications"), AFTER_SAVE),
   });
-  const [child, seesPlatform] = [useOutlet(), useRights("environment").may("PLATFORM", "R")];
+  const child = useOutlet();
   const askToDelete = () =>
     confirm({
       title: `Delete ${name}?`,
@@ -70,12 +70,12 @@ function Screen({ application, rights }: Props): ReactNode {
       description={<Copyable label="application ID" value={id} />}
       actions={
         <>
-          {(seesPlatform || rights.may("ANALYTICS", "R")) && (
+          {rights.may("ANALYTICS", "R") && (
             <ActionButton variant="default" to={`${scope}/analytics`}>
               Analytics
             </ActionButton>
           )}
-          {(seesPlatform || rights.may("LOG", "R")) && (
+          {rights.may("LOG", "R") && (
             <ActionButton variant="default" to={`${scope}/logs`}>
               Logs
             </ActionButton>

@@ -38,9 +38,7 @@ function Dashboard({ stored: { id, name, document } }: { stored: StoredResource 
       badges={
         <>
           <ManagedBy document={document} />
-          {rights.isLoaded && !rights.may("PLATFORM", "R") && (
-            <Status tone="off">Only the traffic that you may see</Status>
-          )}
+          {rights.isLoaded && !rights.isAdmin && <Status tone="off">Only the traffic that you may see</Status>}
         </>
       }
       actions={

@@ -12,7 +12,8 @@ pub(crate) const PERMISSION: &str = "ALERT";
 /// A permission that is needed in the environment, or else in the alert's API.
 #[derive(Clone, Copy)]
 pub(crate) struct Need {
-    in_environment: &'static str,
+    /// `None` if only APIs grant it; an alert without an API then needs it in all of them.
+    in_environment: Option<&'static str>,
     in_api: &'static str,
     action: Action,
 }
@@ -21,7 +22,7 @@ impl Need {
     /// The right to the alert itself.
     pub(crate) fn alert(action: Action) -> Self {
         Self {
-            in_environment: PERMISSION,
+            in_environment: Some(PERMISSION),
             in_api: PERMISSION,
             action,
         }
@@ -30,9 +31,9 @@ impl Need {
     /// The right to the data that an alert watches, which its state and its notifications reveal.
     pub(crate) fn data(alert: &Alert) -> Self {
         let (in_environment, in_api) = match alert.condition {
-            Condition::EdgeOffline => ("INSTANCE", "INSTANCE"),
-            Condition::EndpointDown => ("PLATFORM", "HEALTH"),
-            _ => ("PLATFORM", "ANALYTICS"),
+            Condition::EdgeOffline => (Some("INSTANCE"), "INSTANCE"),
+            Condition::EndpointDown => (None, "HEALTH"),
+            _ => (None, "ANALYTICS"),
         };
         Self {
             in_environment,
@@ -48,12 +49,14 @@ impl Need {
         alert: &Alert,
     ) -> Result<(), AccessError> {
         let rights = principal.rights(&Target::in_environment(environment))?;
-        match &alert.api {
-            Some(api) if !rights.allows(self.in_environment, self.action) => {
-                principal.require(&Target::api(environment, api), self.in_api, self.action)
+        let target = match (self.in_environment, &alert.api) {
+            (Some(name), api) if api.is_none() || rights.allows(name, self.action) => {
+                return rights.require(name, self.action);
             }
-            _ => rights.require(self.in_environment, self.action),
-        }
+            (_, Some(api)) => Target::api(environment, api),
+            (_, None) => Target::AllApis(environment.to_owned()),
+        };
+        principal.require(&target, self.in_api, self.action)
     }
 
     pub(crate) fn is_met(

@@ -36,7 +36,7 @@ export const SCOPES: Record<string, Scope> = {
       DICTIONARY: "Dictionaries",
       INSTANCE: "Edges and quota counters",
       NOTIFICATION: "Notifiers",
-      PLATFORM: "The analytics, logs and health checks of all APIs",
+      PLATFORM: "The environment's analytics and logs, of the APIs that the user may see",
       SETTINGS: "The review setting",
       SHARED_POLICY_GROUP: "Shared policy groups",
       TAG: "Sharding tags",
