@@ -121,7 +121,7 @@ async fn send(cluster: &Cluster, edge: u64, from_ms: u64, per_batch: u64) -> any
         .into_inner();
     // The first is the welcome.
     for _ in 0..=INTERVALS {
-        responses.message().await?.context("the stream has ended")?;
+        responses.message().await?.context("the stream is closed")?;
     }
     Ok(())
 }

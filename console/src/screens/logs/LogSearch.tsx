@@ -127,7 +127,7 @@ function Records({ view, found: { records, names } }: { view: View; found: Found
       title="No records match"
       description={
         HINTS[view.parameters.get("type") ?? ""] ??
-        "A request appears a few seconds after it has ended. Logs may be kept for less time than counts."
+        "A request appears a few seconds after it completes. Logs may be kept for less time than counts."
       }
     >
       {view.range !== ALL_TIME && (

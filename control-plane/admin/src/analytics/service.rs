@@ -242,6 +242,3 @@ impl From<StoreError> for AdminError {
         }
     }
 }
-
-impl crate::authorization::HasSubject for QueryAnalyticsRequest {}
-impl crate::authorization::HasSubject for SearchLogsRequest {}

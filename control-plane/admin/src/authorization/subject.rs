@@ -76,7 +76,7 @@ subjects! {
     ApplyRequest CreateApplicationRequest DeleteNotifierRequest GetNotifierRequest GetQuotaRequest ListApisRequest
     ListApplicationsRequest ListNotifiersRequest ListQuotasRequest ListRecentDeploymentsRequest ListScoresRequest
     ListSubscriptionsRequest ListTagsRequest ResetQuotaRequest SearchApisRequest SearchApplicationsRequest TryRulesetRequest
-    ListAlertEventsRequest ListAlertsRequest WatchRequest
+    ListAlertEventsRequest ListAlertsRequest QueryAnalyticsRequest SearchLogsRequest WatchRequest
         => |_| Object::None;
     CompareApiRequest DebugApiRequest DeleteApiRequest DeployApiRequest ExportApiRequest GetApiRequest
     GetReviewRequest GetScoreRequest ListDeploymentsRequest ListKafkaSessionsRequest PlanRequest PromoteApiRequest PutPlanRequest

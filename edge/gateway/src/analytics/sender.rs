@@ -181,7 +181,8 @@ impl Sender {
                 }
                 () = self.flushed.notified() => continue,
             };
-            let response = response.ok_or_else(|| Status::unavailable("the stream has ended"))?;
+            let response =
+                response.ok_or_else(|| Status::unavailable("the node closed the stream"))?;
             // Messages of a later release are ignored.
             if let Some(Kind::Ack(ack)) = response.kind {
                 if !self.outbox.borrow_mut().acknowledge(ack.sequence) {

@@ -41,7 +41,7 @@ impl ScriptedIngest {
 impl IngestStream {
     pub(crate) async fn next(&mut self) -> Outcome<Batch> {
         let batch = timeout(TEST_TIMEOUT, self.batches.message()).await??;
-        Ok(batch.ok_or("the stream has ended")?)
+        Ok(batch.ok_or("the stream is closed")?)
     }
 
     pub(crate) fn acknowledge(&self, batch: &Batch) -> Outcome {
