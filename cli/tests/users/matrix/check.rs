@@ -26,6 +26,11 @@ pub(super) trait Interface: Sized {
     /// Returns all its operations, from the server's own description.
     fn operations(&self) -> Vec<String>;
 
+    /// Returns whether an operation names only an environment, and no object in it.
+    fn names_no_object(&self, _operation: &str) -> bool {
+        false
+    }
+
     async fn call(
         &self,
         operation: &str,
@@ -85,7 +90,9 @@ async fn check<I: Interface>() -> anyhow::Result<()> {
                     )
                 })
                 .transpose()?;
-            for operation in &operations {
+            // Within one environment, these calls are the same for every fixture.
+            let is_repeated = |name: &&String| distance == 1 && interface.names_no_object(name);
+            for operation in operations.iter().filter(|name| !is_repeated(name)) {
                 let Outcome { is_rejected, text } = interface
                     .call(operation, &token, replacement.as_ref().unwrap_or(fixture))
                     .await?;

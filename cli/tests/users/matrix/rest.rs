@@ -53,6 +53,12 @@ impl Interface for Rest {
         self.operations.keys().cloned().collect()
     }
 
+    fn names_no_object(&self, operation: &str) -> bool {
+        let (_, path) = &self.operations[operation];
+        let mut parameters = path.split('/').filter(|part| part.starts_with('{'));
+        parameters.all(|name| matches!(name, "{envId}" | "{requestId}"))
+    }
+
     async fn call(
         &self,
         operation: &str,
