@@ -10,7 +10,7 @@ use super::traffic::id;
 /// Returns the queries of a dashboard from `from_ms` on, which the console sends at once.
 pub(super) fn dashboard(from_ms: u64, api: Option<usize>) -> Vec<QueryAnalyticsRequest> {
     let first_list = if api.is_some() {
-        Dimension::MappedPath
+        Dimension::Status
     } else {
         Dimension::Api
     };
@@ -20,6 +20,7 @@ pub(super) fn dashboard(from_ms: u64, api: Option<usize>) -> Vec<QueryAnalyticsR
         Dimension::Application,
         Dimension::Plan,
         Dimension::ErrorKey,
+        Dimension::MappedPath,
     ];
     let query = |group_by: Dimension| QueryAnalyticsRequest {
         from_ms,

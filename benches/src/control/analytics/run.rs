@@ -60,7 +60,7 @@ pub(in crate::control) fn measure(
         "{}. One node takes a day of requests from two edges over gRPC, each with a log record: {APIS} APIs, 500 \
          applications, 200 plans, 1,000 mapped paths and 8 statuses. The generator, and OpenSearch with 1 GiB of heap, \
          share the node's cores. Times are medians of {rounds} runs, with the files in the page cache. A dashboard is \
-         six queries at once.\n\n| |",
+         the console's seven queries at once.\n\n| |",
         page::run_info()?
     );
     for (store, requests, _) in &runs {

@@ -16,10 +16,20 @@ pub(super) fn encode(measures: &Measures) -> Vec<u8> {
 
 /// Adds the bins of a blob to `total`.
 pub(super) fn add(total: &mut Measures, mut blob: &[u8]) {
+    let mut next = 0;
     while !blob.is_empty()
         && let (Ok(bin), Ok(count)) = (decode_varint(&mut blob), decode_varint(&mut blob))
     {
-        measures::add_to_bin(total, u32::try_from(bin).unwrap_or(u32::MAX), count);
+        let bin = u32::try_from(bin).unwrap_or(u32::MAX);
+        // Both lists ascend, so a scan from the last match is faster than a search for each bin.
+        let rest = total.latency_bins.iter().skip(next);
+        next += rest.take_while(|known| **known < bin).count();
+        match total.latency_bin_counts.get_mut(next) {
+            Some(sum) if total.latency_bins.get(next) == Some(&bin) => {
+                *sum = sum.saturating_add(count);
+            }
+            _ => measures::add_to_bin(total, bin, count),
+        }
     }
 }
 

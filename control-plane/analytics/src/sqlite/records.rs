@@ -36,19 +36,20 @@ const TEXTS: [(&str, TextField); 14] = [
     ("endpoint", |record| &mut record.endpoint),
 ];
 
-/// The columns that a full segment has indexes on.
-const INDEXED: [&str; 11] = [
-    "api_id",
-    "application_id",
-    "plan_id",
-    "status",
-    "method",
-    "path",
-    "request_id",
-    "transaction_id",
-    "type",
-    "failed",
-    "latency_us",
+/// The indexes of a full segment. With the status and the method in them, common combinations of
+/// filters read no record that does not match.
+const INDEXES: [&[&str]; 11] = [
+    &["api_id", "status", "method"],
+    &["application_id", "status", "method"],
+    &["plan_id", "status", "method"],
+    &["status", "method"],
+    &["method", "status"],
+    &["path"],
+    &["request_id"],
+    &["transaction_id"],
+    &["type"],
+    &["failed"],
+    &["latency_us"],
 ];
 
 static COLUMNS: LazyLock<String> = LazyLock::new(|| {
@@ -63,7 +64,10 @@ pub(super) fn schema() -> String {
 
 /// Builds the indexes, and the statistics by which SQLite chooses among them.
 pub(super) fn index(connection: &Connection) -> rusqlite::Result<()> {
-    let indexes = INDEXED.map(|column| format!("CREATE INDEX by_{column} ON records ({column});"));
+    let indexes = INDEXES.map(|columns| {
+        let (name, columns) = (columns[0], columns.join(", "));
+        format!("CREATE INDEX by_{name} ON records ({columns});")
+    });
     connection.execute_batch(&format!(
         "BEGIN; {} ANALYZE records; COMMIT",
         indexes.concat()

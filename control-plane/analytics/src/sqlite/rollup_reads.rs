@@ -9,6 +9,7 @@ use tidegate_proto::analytics::v1::{Cell, Dimension, Measures, RollupQuery};
 use super::{
     connection, histogram,
     rollup_files::{self, RollupFile},
+    rollup_tables::RollupTable,
     sql::{self, Clause},
 };
 use crate::{
@@ -40,8 +41,9 @@ pub(super) fn aggregate(
         parts.retain(|(period, ..)| file.periods_ms().any(|stored| stored == *period));
         if !parts.is_empty() {
             connection::read(&file.path(folder), deadline, |connection| {
+                let table = RollupTable::for_query(query, file);
                 let mut parts = parts.into_iter();
-                parts.try_for_each(|part| sums.read(connection, &clause, part))
+                parts.try_for_each(|part| sums.read(connection, table, &clause, part))
             })?;
         }
     }
@@ -69,6 +71,7 @@ impl<'a> Sums<'a> {
     fn read(
         &mut self,
         connection: &Connection,
+        table: RollupTable,
         clause: &Clause,
         (period_ms, from_ms, to_ms): (u64, u64, u64),
     ) -> rusqlite::Result<()> {
@@ -86,7 +89,7 @@ impl<'a> Sums<'a> {
             } else {
                 "NULL"
             },
-            schema::name(self.query.table()),
+            table.name(),
             clause.text,
         ))?;
         let times: Vec<_> = (from_ms / period_ms..to_ms / period_ms)

@@ -1,49 +1,39 @@
 //! Adds batches to a file of rollups.
 
-use std::{collections::BTreeMap, path::Path, sync::LazyLock};
+use std::{collections::BTreeMap, path::Path};
 
-use rusqlite::Connection;
+use rusqlite::{Connection, ToSql};
 use tidegate_analytics::measures::{self, SUM_NAMES};
-use tidegate_proto::analytics::v1::{Measures, Table};
+use tidegate_proto::analytics::v1::Measures;
 
-use super::{batches, connection, histogram, rollup_files::RollupFile, sql};
+use super::{
+    batches, connection, histogram, rollup_files::RollupFile, rollup_tables::RollupTable, sql,
+};
 use crate::{
-    rows::{RowKey, Rows},
-    schema::{self, DAY_MS, TABLES},
+    rows::Rows,
+    schema::{self, DAY_MS},
 };
 
-/// The statement that adds a row to each table.
-static UPSERTS: LazyLock<BTreeMap<Table, String>> = LazyLock::new(|| {
+/// Returns the statement that adds a row to `table`.
+fn upsert(table: RollupTable) -> String {
     // An overflow would turn a column into a float.
     let sums = SUM_NAMES.map(|sum| format!("{sum} = min({sum} + excluded.{sum}, {})", 1_i64 << 61));
-    let upsert = |table| {
-        let count = key_columns(table).len() + SUM_NAMES.len() + 1;
-        format!(
-            "INSERT INTO {} VALUES ({}) ON CONFLICT DO UPDATE SET {},
-             histogram = add_histograms(histogram, excluded.histogram)",
-            schema::name(table),
-            sql::placeholders(count),
-            sums.join(", ")
-        )
-    };
-    TABLES.map(|table| (table, upsert(table))).into()
-});
-
-/// Time is before the dimensions, so that the rows that are being written share their pages.
-fn key_columns(table: Table) -> Vec<&'static str> {
-    let dimensions = schema::dimensions(table).iter();
-    let columns = ["period_ms", "time_ms", "environment", "api_id"].into_iter();
-    let columns = columns.chain(dimensions.map(|one| schema::column(*one)));
-    columns.chain(["status"]).collect()
+    format!(
+        "INSERT INTO {} VALUES ({}) ON CONFLICT DO UPDATE SET {},
+         histogram = add_histograms(histogram, excluded.histogram)",
+        table.name(),
+        sql::placeholders(table.key_columns().len() + SUM_NAMES.len() + 1),
+        sums.join(", ")
+    )
 }
 
-pub(super) fn open(path: &Path) -> rusqlite::Result<Connection> {
-    let tables = TABLES.map(|table| {
-        let (name, key) = (schema::name(table), key_columns(table).join(", "));
+pub(super) fn open(path: &Path, file: RollupFile) -> rusqlite::Result<Connection> {
+    let tables = RollupTable::all(file).map(|table| {
+        let (name, key) = (table.name(), table.key_columns().join(", "));
         let sums = SUM_NAMES.join(", ");
         format!("CREATE TABLE {name} ({key}, {sums}, histogram, PRIMARY KEY ({key})) WITHOUT ROWID")
     });
-    let connection = connection::open_to_write(path, &tables.join("; "))?;
+    let connection = connection::open_to_write(path, &tables.collect::<Vec<_>>().join("; "))?;
     histogram::register(&connection)?;
     Ok(connection)
 }
@@ -56,7 +46,7 @@ pub(super) fn write(
 ) -> rusqlite::Result<()> {
     let transaction = connection.transaction()?;
     let day = file.day_ms..file.day_ms + DAY_MS;
-    let mut sums = BTreeMap::<_, (&RowKey, Measures)>::new();
+    let mut tables = BTreeMap::<_, BTreeMap<_, Measures>>::new();
     for batch in batches {
         if !batches::insert(&transaction, &batch.id)? {
             continue;
@@ -64,28 +54,26 @@ pub(super) fn write(
         let rows = batch.rollups.iter();
         for (row, added) in rows.filter(|(row, _)| day.contains(&row.time_ms)) {
             let resolution_ms = schema::resolution_ms(row.table);
-            for period_ms in file.periods_ms().filter(|period| *period >= resolution_ms) {
-                let time_ms = row.time_ms - row.time_ms % period_ms;
-                let dimensions = (&row.environment, &row.api_id, &row.values, row.status);
-                let sum = sums.entry((row.table, period_ms, time_ms, dimensions));
-                measures::add(&mut sum.or_insert((row, Measures::default())).1, added);
+            for table in RollupTable::of(row.table, file) {
+                let sums = tables.entry(table).or_default();
+                let status = table.has_status.then_some(row.status);
+                for period_ms in file.periods_ms().filter(|period| *period >= resolution_ms) {
+                    let times = [period_ms, row.time_ms - row.time_ms % period_ms];
+                    let key = (times, &row.environment, &row.api_id, &row.values, status);
+                    measures::add(sums.entry(key).or_default(), added);
+                }
             }
         }
     }
-    for (table, statement) in &*UPSERTS {
-        let mut upsert = transaction.prepare_cached(statement)?;
-        let rows = sums.iter().filter(|(key, _)| key.0 == *table);
-        for ((_, period_ms, time_ms, _), (row, total)) in rows {
-            let times = [*period_ms, *time_ms].map(sql::number);
-            let (numbers, blob) = (
-                measures::sums(total).map(sql::number),
-                histogram::encode(total),
-            );
-            let mut values: Vec<&dyn rusqlite::ToSql> =
-                vec![&times[0], &times[1], &row.environment, &row.api_id];
-            values.extend(row.values.iter().map(|value| value as &dyn rusqlite::ToSql));
-            values.push(&row.status);
-            values.extend(numbers.iter().map(|value| value as &dyn rusqlite::ToSql));
+    for (table, sums) in tables {
+        let mut upsert = transaction.prepare_cached(&upsert(table))?;
+        for ((times, environment, api_id, dimensions, status), total) in sums {
+            let (times, blob) = (times.map(sql::number), histogram::encode(&total));
+            let numbers = measures::sums(&total).map(sql::number);
+            let mut values: Vec<&dyn ToSql> = vec![&times[0], &times[1], environment, api_id];
+            values.extend(dimensions.iter().map(|value| value as &dyn ToSql));
+            values.extend(status.iter().map(|value| value as &dyn ToSql));
+            values.extend(numbers.iter().map(|value| value as &dyn ToSql));
             values.push(&blob);
             upsert.execute(values.as_slice())?;
         }

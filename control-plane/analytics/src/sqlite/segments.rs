@@ -204,10 +204,12 @@ impl Segments {
                 break;
             }
             connection::read(&self.path(number), deadline, |connection| {
+                let mut may_match = true;
                 if uncounted > 0 {
-                    page.count += records::count(connection, &clause, uncounted)?;
+                    let count = records::count(connection, &clause, uncounted)?;
+                    (page.count, may_match) = (page.count + count, count > 0);
                 }
-                if !is_complete {
+                if may_match && !is_complete {
                     page.records
                         .extend(records::select(connection, &clause, query)?);
                     keep_newest(&mut page.records, query.limit);

@@ -105,7 +105,9 @@ impl Writer {
             let path = file.path(&self.folder);
             let written = match self.open_rollups.entry(file) {
                 Entry::Occupied(open) => Ok(open.into_mut()),
-                Entry::Vacant(place) => rollup_writes::open(&path).map(|new| place.insert(new)),
+                Entry::Vacant(place) => {
+                    rollup_writes::open(&path, file).map(|new| place.insert(new))
+                }
             }
             .and_then(|connection| rollup_writes::write(connection, file, batches));
             // Besides the current day's, only the last written files stay open.

@@ -25,7 +25,8 @@ pub(crate) async fn run(store: Arc<dyn Store>, refresh: impl Fn()) {
     let batches = traffic::batches(&requests, 60);
     // Each batch twice at once, and once more later.
     for repeated in [[batches.clone(), batches.clone()].concat(), batches] {
-        let written = join_all(repeated.into_iter().rev().map(|batch| store.write(batch))).await;
+        let writes = repeated.into_iter().rev();
+        let written = join_all(writes.map(|batch| write_with_retry(&*store, batch))).await;
         assert!(written.iter().all(Result::is_ok), "{written:?}");
     }
     store
@@ -45,6 +46,14 @@ pub(crate) async fn run(store: Arc<dyn Store>, refresh: impl Fn()) {
         matches!(future, Err(StoreError::InvalidBatch(_))),
         "{future:?}"
     );
+}
+
+/// Repeats a failed write as an edge does: a search engine that has just started can time out.
+async fn write_with_retry(store: &dyn Store, batch: EdgeBatch) -> Result<(), StoreError> {
+    match store.write(batch.clone()).await {
+        Err(StoreError::Unavailable(_)) => store.write(batch).await,
+        result => result,
+    }
 }
 
 pub(crate) async fn report(
@@ -113,6 +122,12 @@ async fn counts_are_exact(store: &Arc<dyn Store>, requests: &[LogRecord], from_m
     let found = report(store, "one", &request).await;
     assert!(matching(&found).len() > 20);
     assert_statistics(found.total, &matching(&found));
+    let mut of_status = request.clone();
+    let not_found = StatusRange { min: 404, max: 404 };
+    of_status.filter.get_or_insert_default().statuses = vec![not_found];
+    let mut expected = matching(&found);
+    expected.retain(|one| one.status == 404);
+    assert_statistics(report(store, "one", &of_status).await.total, &expected);
     request.with_series = true;
     for (dimension, key) in dimensions {
         request.group_by = dimension.into();

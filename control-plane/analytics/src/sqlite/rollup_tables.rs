@@ -1,0 +1,55 @@
+//! The tables in a file of rollups.
+//!
+//! The status multiplies the rows of long periods, and most queries do not ask for it. So these
+//! periods are stored twice: by status, and in `NAME_total` as the sum over all statuses.
+
+use tidegate_proto::analytics::v1::{Dimension, RollupQuery, Table};
+
+use super::rollup_files::RollupFile;
+use crate::schema::{self, TABLES};
+
+/// The tables that have a `NAME_total`. In the others a key has few statuses.
+const WITH_TOTAL: [Table; 4] = [Table::Api, Table::Edge, Table::Consumer, Table::Path];
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct RollupTable {
+    pub table: Table,
+    pub has_status: bool,
+}
+
+impl RollupTable {
+    /// Returns all tables of `file`.
+    pub(super) fn all(file: RollupFile) -> impl Iterator<Item = Self> {
+        TABLES.into_iter().flat_map(move |it| Self::of(it, file))
+    }
+
+    /// Returns the tables of `file` that a row of `table` is added to, the smallest first.
+    pub(super) fn of(table: Table, file: RollupFile) -> impl Iterator<Item = Self> {
+        let has_total = !file.is_fine && WITH_TOTAL.contains(&table);
+        let both = [false, true].map(|has_status| Self { table, has_status });
+        both.into_iter()
+            .filter(move |one| one.has_status || has_total)
+    }
+
+    /// Returns the smallest table of `file` that serves `query`.
+    pub(super) fn for_query(query: &RollupQuery, file: RollupFile) -> Self {
+        let table = query.table();
+        let needs_status = matches!(query.group_by(), Dimension::Status | Dimension::StatusClass)
+            || query.filter.iter().any(|it| !it.statuses.is_empty());
+        let has_status = needs_status || Self::of(table, file).all(|one| one.has_status);
+        Self { table, has_status }
+    }
+
+    pub(super) fn name(self) -> String {
+        let suffix = if self.has_status { "" } else { "_total" };
+        format!("{}{suffix}", schema::name(self.table))
+    }
+
+    /// Time is before the dimensions, so that the rows that are being written share their pages.
+    pub(super) fn key_columns(self) -> Vec<&'static str> {
+        let dimensions = schema::dimensions(self.table).iter();
+        let columns = ["period_ms", "time_ms", "environment", "api_id"].into_iter();
+        let columns = columns.chain(dimensions.map(|one| schema::column(*one)));
+        columns.chain(self.has_status.then_some("status")).collect()
+    }
+}
