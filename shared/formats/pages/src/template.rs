@@ -1,0 +1,209 @@
+//! Evaluates the FreeMarker template in a page.
+
+use std::{borrow::Cow, cell::Cell};
+
+use serde_json::{Map, Value as Json, json};
+use tidegate_expression::{Ambient, Lookup, Scope, Segment, Value};
+use tidegate_freemarker::Template;
+use tidegate_model::page::{TEXT_BYTES_MAX, metadata};
+
+use crate::marks::{Mark, SPLIT, marks};
+
+/// Maximum number of interpolations and directives in a page. The lexer scans the rest of the page for each.
+const CONSTRUCTS_MAX: usize = 500;
+/// Starts the variables by which a failed template is traced.
+const PROBE: &str = "_at";
+
+/// A template that cannot be evaluated.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{cause} at line {line}, column {column}")]
+pub struct TemplateError {
+    /// Counted from 1.
+    pub line: usize,
+    /// In characters, counted from 1.
+    pub column: usize,
+    /// What is wrong there.
+    pub cause: String,
+}
+
+/// What the templates in the pages of one API can read.
+#[derive(Debug)]
+pub struct Variables {
+    api: Value,
+    now_ms: u64,
+}
+
+impl Variables {
+    /// Takes what consumers may know from an API's definition, and adds the fields of the object `more`.
+    #[must_use]
+    pub fn new(definition: &Json, more: Json, now_ms: u64) -> Self {
+        let pairs = metadata(definition)
+            .into_iter()
+            .map(|entry| (entry.key, entry.value.into()));
+        let listeners = definition["listeners"].as_array().into_iter().flatten();
+        let path = listeners
+            .map(|listener| &listener["paths"][0]["path"])
+            .find(|path| path.is_string());
+        let mut api = json!({
+            "version": definition["apiVersion"],
+            "metadata": Map::from_iter(pairs),
+            "proxy": {"contextPath": path},
+        });
+        for field in [
+            "name",
+            "apiVersion",
+            "description",
+            "type",
+            "visibility",
+            "lifecycleState",
+        ] {
+            api[field] = definition[field].clone();
+        }
+        for field in ["labels", "categories", "tags"] {
+            api[field] = definition[field]
+                .as_array()
+                .cloned()
+                .unwrap_or_default()
+                .into();
+        }
+        if let (Json::Object(api), Json::Object(more)) = (&mut api, more) {
+            api.extend(more);
+        }
+        Self {
+            api: Value::from(&api),
+            now_ms,
+        }
+    }
+
+    /// Returns `source` with its template evaluated.
+    ///
+    /// # Errors
+    /// The template has a syntax error, prints a missing value, or exceeds a limit.
+    pub fn evaluate<'s>(&self, source: &'s str) -> Result<Cow<'s, str>, TemplateError> {
+        let marks = marks(source);
+        let mut own = marks.iter().filter(|mark| mark.is_own);
+        let Some(first) = own.next() else {
+            return Ok(source.into());
+        };
+        if let Some(surplus) = own.nth(CONSTRUCTS_MAX - 1) {
+            let cause = format!("more than {CONSTRUCTS_MAX} interpolations and directives");
+            return Err(error(source, surplus.range.start, cause));
+        }
+        let scope = PageScope::new(self);
+        let compiled = Template::compile(&rewrite(source, &marks, false).0);
+        let cause = match compiled.map(|template| template.render(&scope)) {
+            Ok(Ok(text)) if text.len() <= TEXT_BYTES_MAX => {
+                return Ok(text.replace(SPLIT, "").into());
+            }
+            Ok(Ok(_)) => format!("a result of more than {TEXT_BYTES_MAX} bytes"),
+            Ok(Err(error)) => error.to_string(),
+            Err(error) => format!("{}, not {},", error.found, error.expected),
+        };
+        Err(error(
+            source,
+            self.locate(source, &marks).unwrap_or(first.range.start),
+            cause,
+        ))
+    }
+
+    /// Returns where the construct starts at which a template fails. The engine reports only the line of a syntax
+    /// error, so this runs a copy in which each construct has a line of its own, and reports when it is reached.
+    fn locate(&self, source: &str, marks: &[Mark]) -> Option<usize> {
+        let (copy, lines) = rewrite(source, marks, true);
+        match Template::compile(&copy) {
+            Ok(template) => {
+                let scope = PageScope::new(self);
+                template.render(&scope).err().and(scope.reached.get())
+            }
+            Err(error) => lines
+                .iter()
+                .rfind(|(line, _)| *line <= error.line)
+                .map(|(_, at)| *at),
+        }
+    }
+}
+
+/// Returns the template that FreeMarker gets. With `has_probes`, also the line in it and the position in `source` of
+/// each construct.
+fn rewrite(source: &str, marks: &[Mark], has_probes: bool) -> (String, Vec<(usize, usize)>) {
+    let (mut text, mut lines, mut line, mut done) = (String::new(), Vec::new(), 1, 0);
+    for mark in marks {
+        let (start, length) = (mark.range.start, text.len());
+        text.push_str(&source[done..start]);
+        if has_probes && mark.is_own {
+            text.push('\n');
+            lines.push((line + text[length..].matches('\n').count(), start));
+            if mark.evaluates {
+                text.push_str(&format!("${{{PROBE}{start}}}"));
+            }
+        }
+        text.push_str(&source[mark.range.clone()]);
+        text.extend((!mark.is_own).then_some(SPLIT));
+        line += text[length..].matches('\n').count();
+        done = mark.range.end;
+    }
+    (text + &source[done..], lines)
+}
+
+fn error(source: &str, at: usize, cause: String) -> TemplateError {
+    // A page can read a probe too.
+    let before = source.get(..at).unwrap_or_default();
+    TemplateError {
+        line: before.matches('\n').count() + 1,
+        column: before
+            .chars()
+            .rev()
+            .take_while(|char| *char != '\n')
+            .count()
+            + 1,
+        cause,
+    }
+}
+
+struct PageScope<'a> {
+    variables: &'a Variables,
+    /// The position in the last probe that was read.
+    reached: Cell<Option<usize>>,
+}
+
+impl<'a> PageScope<'a> {
+    fn new(variables: &'a Variables) -> Self {
+        Self {
+            variables,
+            reached: Cell::new(None),
+        }
+    }
+}
+
+impl Scope for PageScope<'_> {
+    fn lookup(&self, variable: &str, _path: &[Segment]) -> Lookup {
+        if variable == "api" {
+            return Lookup::found(self.variables.api.clone(), 0);
+        }
+        match variable.strip_prefix(PROBE).and_then(|at| at.parse().ok()) {
+            Some(at) => {
+                self.reached.set(Some(at));
+                Lookup::found(String::new(), 0)
+            }
+            None => Lookup::Undefined,
+        }
+    }
+
+    fn ambient(&self) -> &dyn Ambient {
+        self.variables
+    }
+}
+
+impl Ambient for Variables {
+    fn now_ms(&self) -> u64 {
+        self.now_ms
+    }
+
+    fn nanos(&self) -> u64 {
+        0
+    }
+
+    fn random(&self) -> u64 {
+        0
+    }
+}

@@ -1,0 +1,8 @@
+//! Reads the XML Schema types that operations use.
+
+mod complex;
+mod globals;
+mod reader;
+
+pub(crate) use globals::Globals;
+pub(crate) use reader::Reader;
