@@ -1,4 +1,4 @@
-//! Compresses the built web console, and lists its files for `include!`. Without it the list is empty.
+//! Compresses the built web console and portal, and lists their files for `include!`. Without them the list is empty.
 
 use std::{
     env,
@@ -17,10 +17,13 @@ fn main() -> Result<(), Box<dyn Error>> {
     println!("cargo:rerun-if-changed={CONSOLE}");
     let (console, out) = (Path::new(CONSOLE), PathBuf::from(env::var("OUT_DIR")?));
     let mut names = Vec::new();
-    if console.join("index.html").exists() {
-        names.push("index.html".to_owned());
-        for asset in fs::read_dir(console.join("assets"))? {
-            names.push(format!("assets/{}", asset?.file_name().display()));
+    for folder in ["", "portal/"] {
+        let site = console.join(folder);
+        if site.join("index.html").exists() {
+            names.push(format!("{folder}index.html"));
+            for asset in fs::read_dir(site.join("assets"))? {
+                names.push(format!("{folder}assets/{}", asset?.file_name().display()));
+            }
         }
     }
     names.sort();

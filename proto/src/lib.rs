@@ -24,6 +24,14 @@ pub mod join {
     }
 }
 
+/// Developer portal: what the consumers of APIs see and do.
+pub mod portal {
+    /// Version 1 of the portal's API.
+    pub mod v1 {
+        tonic::include_proto!("tidegate.portal.v1");
+    }
+}
+
 /// Distributed rate limits and quotas.
 pub mod quota {
     /// Version 1 of the contract between edges and owners of counters.

@@ -14,14 +14,17 @@ use super::{
     examples,
     global::Global,
     groups,
+    media::MediaCommand,
     members::MemberCommand,
+    notifications::{BroadcastArgs, InboxArgs},
     nouns::{
         ApplicationCommand, ClusterCommand, EdgesCommand, KafkaCommand, KeyCommand, PlanCommand,
         QuotaCommand, SubscriptionCommand, TokenCommand,
     },
+    pages::PageCommand,
     reviews::ReviewCommand,
     roles::{GroupCommand, RoleCommand},
-    score::{PageCommand, RulesetCommand, ScoreArgs},
+    score::{RulesetCommand, ScoreArgs},
     users::{LoginArgs, UserCommand},
 };
 use crate::commands::kinds::{self, Kind};
@@ -90,10 +93,14 @@ pub(crate) enum Command {
     /// Ask for the review of a draft, or accept or reject it
     #[command(subcommand)]
     Review(ReviewCommand),
+    /// List your notifications, mark them as read, or delete them
+    Inbox(InboxArgs),
+    /// Send a message to an API's subscribers or an environment
+    Broadcast(BroadcastArgs),
     /// Create or update resources from files
     #[command(after_help = examples::APPLY)]
     Apply(ApplyArgs),
-    /// Create an API from an OpenAPI document
+    /// Create an API from an OpenAPI, WSDL or AsyncAPI document
     #[command(after_help = examples::IMPORT)]
     Import(ImportArgs),
     /// Show what apply would change
@@ -112,6 +119,9 @@ pub(crate) enum Command {
         kind: &'static Kind,
         /// ID or name; lists all if omitted
         name: Option<String>,
+        /// Only the APIs in the category with this key, name or ID
+        #[arg(long, conflicts_with = "name")]
+        category: Option<String>,
     },
     /// Show details of a resource
     Describe {
@@ -167,6 +177,19 @@ pub(crate) enum Command {
     Start(ResourceRef),
     /// Stop serving an API, or fetching a dictionary
     Stop(ResourceRef),
+    /// Show an API in the developer portal
+    Publish {
+        /// API name or ID
+        api: String,
+        /// Show it only to its members
+        #[arg(long)]
+        private: bool,
+    },
+    /// Remove an API from the developer portal
+    Unpublish {
+        /// API name or ID
+        api: String,
+    },
     /// Show requests, errors and latency, with top lists
     #[command(after_help = examples::STATS)]
     Stats(StatsArgs),
@@ -215,9 +238,12 @@ pub(crate) enum Command {
     /// Upload or try the rulesets that score APIs
     #[command(subcommand, alias = "rulesets")]
     Ruleset(RulesetCommand),
-    /// Upload the OpenAPI and AsyncAPI documents of APIs
+    /// Store and publish the documentation of APIs and the portal
     #[command(subcommand, alias = "pages")]
     Page(PageCommand),
+    /// Upload, list, download or delete images and attachments
+    #[command(subcommand)]
+    Media(MediaCommand),
     /// List or document policies and plan security types
     Explain {
         /// Policy name or plan security type; `-o json` prints the JSON Schema

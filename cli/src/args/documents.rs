@@ -7,23 +7,43 @@ use crate::commands::kinds::{self, Kind};
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct ImportArgs {
-    /// OpenAPI 3 or Swagger 2.0 document, or - for standard input
+    /// OpenAPI 3, Swagger 2.0, WSDL 1.1 or AsyncAPI 2 or 3 document, or - for standard input
     pub file: PathBuf,
-    /// Context path of the API; defaults to the path of the server URL
+    /// Context path of the API; defaults to the path of an OpenAPI server, or to the name
     #[arg(long, value_name = "PATH")]
     pub context_path: Option<String>,
-    /// Upstream URL; defaults to the first server in the document
+    /// Upstream URL, or broker as in kafka://host:9092; defaults to the servers in the document
     #[arg(long, value_name = "URL")]
     pub target: Option<String>,
     /// Add an empty flow for each path and method
     #[arg(long)]
     pub with_flows: bool,
-    /// Validate requests and responses against the document
+    /// Validate requests and responses, or published messages, against the document
     #[arg(long)]
     pub with_validation: bool,
-    /// Keep the document as a page of the API, which is scored with it
+    #[command(flatten)]
+    pub documentation: Documentation,
+    /// Check the document and show the result, without storing anything
     #[arg(long)]
-    pub with_documentation: bool,
+    pub dry_run: bool,
+}
+
+/// Whether an imported API gets a page.
+#[derive(Debug, clap::Args)]
+pub(crate) struct Documentation {
+    /// Keep an OpenAPI document as a page of the API, which is scored with it
+    #[arg(long)]
+    with_documentation: bool,
+    /// Create no page for a WSDL or AsyncAPI document
+    #[arg(long, conflicts_with = "with_documentation")]
+    without_documentation: bool,
+}
+
+impl Documentation {
+    /// Returns `None` for the default of the document's format.
+    pub(crate) fn choice(&self) -> Option<bool> {
+        (self.with_documentation || self.without_documentation).then_some(self.with_documentation)
+    }
 }
 
 #[derive(Debug, clap::Args)]
@@ -39,6 +59,10 @@ pub(crate) struct ExportArgs {
     pub kind: &'static Kind,
     #[command(flatten)]
     pub version: Version,
+    /// Parts of an API to leave out; only the formats gravitee and gko have pages and media
+    #[arg(long, value_name = "PARTS", value_delimiter = ',', ignore_case = true, conflicts_with = "all",
+        value_parser = ["groups", "media", "members", "metadata", "pages", "plans"])]
+    pub exclude: Vec<String>,
     /// Export the whole environment to a new directory, one file per resource, ready for `apply`
     #[arg(long, value_name = "DIR", conflicts_with_all = ["name", "kind", "format", "number"])]
     pub all: Option<PathBuf>,

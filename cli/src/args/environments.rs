@@ -16,11 +16,14 @@ pub(crate) enum EnvironmentCommand {
         /// Environment ID
         id: String,
         /// Whether a draft needs an accepted review before it is deployed
-        #[arg(long, value_parser = ["on", "off"], required_unless_present = "minimum_score")]
+        #[arg(long, value_parser = ["on", "off"], required_unless_present_any = ["minimum_score", "media_limit"])]
         review: Option<String>,
         /// The score that an API needs to be deployed; 0 for none
         #[arg(long, value_name = "PERCENT", value_parser = clap::value_parser!(u32).range(..=100))]
         minimum_score: Option<u32>,
+        /// The total size of uploaded files, at most 1024; 0 turns uploads off
+        #[arg(long, value_name = "MIB")]
+        media_limit: Option<u32>,
     },
 }
 

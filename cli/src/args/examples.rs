@@ -8,16 +8,17 @@ pub(super) const LOGIN: &str = "Examples:
 
 pub(super) const APPLY: &str = "Examples:\n  tidegate apply -f orders.yaml                   # stores a draft; edges are unchanged\n  tidegate apply -f orders.yaml --deploy --wait   # also deploys it to the edges\n  tidegate apply -f definitions --managed-by shop --prune";
 
-pub(super) const IMPORT: &str = "Examples:\n  tidegate import petstore.yaml\n  tidegate import petstore.yaml --context-path /pets --target https://pets.example.com/v1\n\nThe new API is stopped and has no plans: add one with tidegate edit, then run tidegate start.";
+pub(super) const IMPORT: &str = "Examples:\n  tidegate import petstore.yaml\n  tidegate import petstore.yaml --context-path /pets --target https://pets.example.com/v1\n  tidegate import shop.wsdl\n  tidegate import events.asyncapi.yaml --target kafka://127.0.0.1:9092\n\nThe new API is stopped and has no plans: add one with tidegate edit, then run tidegate start.";
 
 pub(super) const DIFF: &str = "Examples:
   tidegate diff -f orders.yaml
   tidegate diff -f definitions --exit-code   # for pipelines: 4 if there are differences";
 
-pub(super) const EXPORT: &str = "Examples:\n  tidegate export Orders > orders.yaml\n  tidegate export Orders --number 3   # deployment 3\n  tidegate export --all definitions";
+pub(super) const EXPORT: &str = "Examples:\n  tidegate export Orders > orders.yaml\n  tidegate export Orders --number 3   # deployment 3\n  tidegate export Orders --format gravitee --exclude members,groups\n  tidegate export --all definitions";
 
 pub(super) const GET: &str = "Examples:
   tidegate get apis
+  tidegate get apis --category finance
   tidegate get api Orders -o yaml";
 
 pub(super) const DEPLOY: &str = "Examples:

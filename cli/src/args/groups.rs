@@ -14,7 +14,7 @@ const GROUPS: &[(&str, &[&str])] = &[
             "explain",
         ],
     ),
-    ("Quality", &["score", "ruleset", "page"]),
+    ("Quality", &["score", "ruleset"]),
     (
         "Deployments",
         &[
@@ -22,6 +22,7 @@ const GROUPS: &[(&str, &[&str])] = &[
             "undeploy", "review",
         ],
     ),
+    ("Portal", &["publish", "unpublish", "page", "media"]),
     ("Access", &["app", "subscription", "key", "plan"]),
     ("Users", &["user", "group", "role", "member"]),
     (
@@ -30,6 +31,7 @@ const GROUPS: &[(&str, &[&str])] = &[
             "stats", "logs", "alert", "edges", "watch", "quota", "kafka", "tags", "audit",
         ],
     ),
+    ("Notifications", &["inbox", "broadcast"]),
     ("Cluster", &["cluster", "environment", "token"]),
     ("Local", &["dev", "login", "whoami", "logout", "completion"]),
 ];

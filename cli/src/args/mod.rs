@@ -12,8 +12,11 @@ mod environments;
 mod examples;
 mod global;
 mod groups;
+mod media;
 mod members;
+mod notifications;
 mod nouns;
+mod pages;
 mod reviews;
 mod roles;
 mod score;
@@ -32,14 +35,17 @@ pub(crate) use dev::DevArgs;
 pub(crate) use documents::{EditArgs, ExportArgs, ImportArgs, Version};
 pub(crate) use environments::{EnvironmentCommand, PromoteArgs};
 pub(crate) use global::{Format, Global};
+pub(crate) use media::MediaCommand;
 pub(crate) use members::{MemberCommand, TargetArgs};
+pub(crate) use notifications::{BroadcastArgs, ChannelArgument, InboxArgs, InboxCommand};
 pub(crate) use nouns::{
     ApplicationCommand, BackupArgs, BackupCommand, ClusterCommand, EdgesCommand, KafkaCommand,
     KeyCommand, NewSubscription, NewToken, PlanArgs, PlanCommand, QuotaCommand, Role,
     RotateCommand, SubscriptionCommand, SubscriptionId, TokenCommand,
 };
+pub(crate) use pages::{PageCommand, PageFolder, PageUpload};
 pub(crate) use reviews::{ReviewArgs, ReviewCommand};
 pub(crate) use roles::{GroupCommand, NewRole, RoleCommand};
-pub(crate) use score::{FindingsFormat, PageCommand, RulesetArgs, RulesetCommand, ScoreArgs};
+pub(crate) use score::{FindingsFormat, RulesetArgs, RulesetCommand, ScoreArgs};
 pub(crate) use users::{LoginArgs, NewUser, UserCommand};
 pub(crate) use webhooks::{WebhookArgs, WebhookCommand};

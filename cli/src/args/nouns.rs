@@ -248,6 +248,8 @@ pub(crate) enum SubscriptionCommand {
     Resume(SubscriptionId),
     /// Close a subscription permanently
     Close(SubscriptionId),
+    /// Print the terms and conditions that the subscriber has accepted
+    Terms(SubscriptionId),
     /// Change the dates or the webhook of a subscription
     #[command(group = ArgGroup::new("changes").required(true).multiple(true).args(WEBHOOK_FLAGS))]
     Update {
@@ -311,6 +313,9 @@ pub(crate) struct NewSubscription {
     /// Accept it immediately, even if the plan has manual validation
     #[arg(long)]
     pub accept: bool,
+    /// Accept this revision of the plan's terms and conditions
+    #[arg(long, value_name = "PAGE@REVISION", value_parser = super::pages::page_revision, conflicts_with = "file")]
+    pub accept_terms: Option<tidegate_proto::admin::v1::PageRevision>,
     /// File with subscriptions to import, or - for standard input; they are accepted immediately,
     /// and existing ones are kept
     #[arg(

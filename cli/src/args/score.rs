@@ -1,4 +1,4 @@
-//! The arguments of `score`, `ruleset` and `page`.
+//! The arguments of `score` and `ruleset`.
 
 use std::path::PathBuf;
 
@@ -83,18 +83,4 @@ pub(crate) struct RulesetArgs {
     /// The only documents that it checks [default: as stored; for a new ruleset, all pages]
     #[arg(long, ignore_case = true, value_parser = ["openapi", "asyncapi", "gravitee-proxy", "gravitee-message", "gravitee-native"])]
     pub format: Option<String>,
-}
-
-#[derive(Debug, Subcommand)]
-pub(crate) enum PageCommand {
-    /// Store an OpenAPI or AsyncAPI document as a page of an API, or replace the page of this name
-    Upload {
-        /// Name of the page, unique in the environment
-        name: String,
-        /// The document, in YAML or JSON, or - for standard input
-        file: PathBuf,
-        /// ID or name of the API
-        #[arg(long)]
-        api: String,
-    },
 }

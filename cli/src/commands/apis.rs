@@ -40,12 +40,7 @@ struct Apis;
 #[tonic::async_trait(?Send)]
 impl KindClient for Apis {
     async fn list(&self, global: &Global) -> Result<Vec<Value>, Failure> {
-        let mut rows: Vec<_> = all(global).await?.iter().map(render::api).collect();
-        // ListApis omits groups, and an empty list would say that there are none.
-        for row in rows.iter_mut().filter_map(Value::as_object_mut) {
-            row.shift_remove("groups");
-        }
-        Ok(rows)
+        Ok(all(global).await?.iter().map(row).collect())
     }
 
     async fn get(&self, global: &Global, name: String) -> Result<Value, Failure> {
@@ -91,14 +86,7 @@ impl KindClient for Apis {
         name: String,
         version: Version,
     ) -> Result<Vec<u8>, Failure> {
-        let request = ExportApiRequest {
-            environment: global.environment.clone(),
-            api: name,
-            spelling: wire_format(version.format).into(),
-            number: version.number,
-        };
-        let exported = client(global).await?.export_api(request).await?;
-        Ok(exported.into_inner().content.to_vec())
+        export_without(global, name, version, Vec::new()).await
     }
 
     async fn manifests(&self, global: &Global) -> Result<Vec<(String, String)>, Failure> {
@@ -120,6 +108,31 @@ impl KindClient for Apis {
         }
         Ok(manifests)
     }
+}
+
+/// Returns one version of an API's definition, without the parts in `exclude`.
+pub(super) async fn export_without(
+    global: &Global,
+    name: String,
+    version: Version,
+    exclude: Vec<String>,
+) -> Result<Vec<u8>, Failure> {
+    let request = ExportApiRequest {
+        environment: global.environment.clone(),
+        api: name,
+        spelling: wire_format(version.format).into(),
+        number: version.number,
+        exclude,
+    };
+    let exported = client(global).await?.export_api(request).await?;
+    Ok(exported.into_inner().content.to_vec())
+}
+
+/// Renders an API of a list. Lists omit groups, and an empty field would say that there are none.
+pub(super) fn row(api: &Api) -> Value {
+    let mut row = render::api(api);
+    row.as_object_mut().map(|row| row.shift_remove("groups"));
+    row
 }
 
 /// Returns a client whose message limit fits whole definitions.

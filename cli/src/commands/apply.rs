@@ -64,7 +64,7 @@ pub(super) async fn apply(global: &Global, args: ApplyArgs) -> Result<(), Failur
 }
 
 /// Runs a dry run, prompts to confirm its deletions, and restricts pruning to those.
-async fn with_deletions_approved(
+pub(super) async fn with_deletions_approved(
     global: &Global,
     request: ApplyRequest,
 ) -> Result<ApplyRequest, Failure> {

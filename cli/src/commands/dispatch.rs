@@ -3,10 +3,10 @@
 use clap::CommandFactory as _;
 
 use super::{
-    alerts, analytics, apis, applications, apply, assets, audit, cluster, completion, debug,
-    deployments, documentation, edges, edit, environments, explain, export, import, kafka, keys,
-    lint, login, members, plans, quotas, resources, reviews, roles, score, subscriptions, tokens,
-    user_groups, users, watch,
+    alerts, analytics, apis, applications, apply, assets, audit, categories, cluster, completion,
+    debug, deployments, documentation, edges, edit, environments, explain, export, import, kafka,
+    keys, lint, login, media, members, notifications, plans, portal, quotas, resources, reviews,
+    roles, score, subscriptions, tokens, user_groups, users, watch,
 };
 use crate::{
     args::{Cli, Command},
@@ -31,12 +31,21 @@ pub(crate) async fn run(cli: Cli) -> Result<(), Failure> {
         Command::Member(command) => members::run(global, command).await,
         Command::Audit(command) => audit::run(global, command).await,
         Command::Review(command) => reviews::run(global, command).await,
+        Command::Inbox(args) => notifications::inbox(global, args).await,
+        Command::Broadcast(args) => notifications::broadcast(global, args).await,
         Command::Apply(args) => apply::apply(global, args).await,
         Command::Import(args) => import::run(global, args).await,
         Command::Diff(args) => apply::diff(global, args).await,
         Command::Export(args) => export::run(global, args).await,
         Command::Edit(args) => edit::run(global, args).await,
-        Command::Get { kind, name } => resources::get(global, kind, name).await,
+        Command::Get {
+            kind,
+            name,
+            category,
+        } => match category {
+            Some(category) => categories::get_apis(global, kind, category).await,
+            None => resources::get(global, kind, name).await,
+        },
         Command::Describe { kind, name } => resources::describe(global, kind, name).await,
         Command::Delete(args) => args.kind.client.delete(global, args).await,
         Command::Watch { kind, after } => watch::run(global, kind.as_deref(), after).await,
@@ -49,6 +58,8 @@ pub(crate) async fn run(cli: Cli) -> Result<(), Failure> {
         Command::Promote(args) => environments::promote(global, args).await,
         Command::Start(what) => apis::start(global, what).await,
         Command::Stop(what) => apis::stop(global, what).await,
+        Command::Publish { api, private } => portal::publish(global, &api, private).await,
+        Command::Unpublish { api } => portal::unpublish(global, &api).await,
         Command::Stats(args) => analytics::stats(global, args).await,
         Command::Logs(args) => analytics::logs(global, args).await,
         Command::Alert(command) => alerts::run(global, command).await,
@@ -66,6 +77,7 @@ pub(crate) async fn run(cli: Cli) -> Result<(), Failure> {
         Command::Score(args) => score::run(global, &args).await,
         Command::Ruleset(command) => score::ruleset(global, command).await,
         Command::Page(command) => documentation::run(global, command).await,
+        Command::Media(command) => media::run(global, command).await,
         Command::Explain { name } => explain::run(global.output, name.as_deref()),
         Command::Completion { shell } => completion::script(shell),
         Command::Version => output::line(Cli::command().render_version().trim_end()),

@@ -81,11 +81,13 @@ pub(super) async fn run(global: &Global, command: EnvironmentCommand) -> Result<
             id,
             review,
             minimum_score,
+            media_limit,
         } => {
             let review = review.map(|review| review == "on");
             let fields = [
                 ("review", json!(review)),
                 ("minimumScore", json!(minimum_score)),
+                ("mediaLimit", json!(media_limit)),
             ];
             SETTINGS.set(global, id, &fields).await
         }

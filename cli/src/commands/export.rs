@@ -33,7 +33,13 @@ pub(super) async fn run(global: &Global, args: ExportArgs) -> Result<(), Failure
             let what =
                 ResourceRef::from_args(name, args.name_behind_kind, args.kind, Kind::is_editable);
             let what = what.map_err(Failure::usage)?;
-            output::raw(&definition(global, what, args.version).await?)
+            output::raw(&match args.exclude.is_empty() {
+                true => definition(global, what, args.version).await?,
+                false if what.kind.name == apis::KIND.name => {
+                    apis::export_without(global, what.name, args.version, args.exclude).await?
+                }
+                false => return Err(Failure::usage("--exclude applies only to APIs")),
+            })
         }
         (None, None) => Err(Failure::usage("specify a resource to export, or --all DIR")),
     }

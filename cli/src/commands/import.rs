@@ -1,6 +1,7 @@
-//! `import`: creates an API from an OpenAPI document.
+//! `import`: creates an API from an OpenAPI, WSDL or AsyncAPI document.
 
-use tidegate_model::{OPENAPI_BYTES_MAX, OpenapiImport, import_openapi, page};
+use tidegate_import::{Imported, Options};
+use tidegate_model::{OPENAPI_BYTES_MAX, OpenapiImport};
 use tidegate_proto::admin::v1::{ApplyMode, ApplyRequest, Notice, SourceDocument};
 use tidegate_wire::status::violations_status;
 
@@ -14,20 +15,22 @@ use crate::{
 pub(super) async fn run(global: &Global, args: ImportArgs) -> Result<(), Failure> {
     let name = args.file.display().to_string();
     let content = sources::read_one(&args.file, OPENAPI_BYTES_MAX)?;
-    let import = OpenapiImport {
-        context_path: args.context_path,
-        target: args.target,
-        with_flows: args.with_flows,
-        with_validation: args.with_validation,
+    let options = Options {
+        definition: OpenapiImport {
+            context_path: args.context_path,
+            target: args.target,
+            with_flows: args.with_flows,
+            with_validation: args.with_validation,
+        },
+        with_documentation: args.documentation.choice(),
     };
-    let definition = import_openapi(&name, &content, &import)
+    let Imported {
+        definition,
+        page,
+        notices,
+    } = tidegate_import::import(&name, &content, &options)
         .map_err(|violations| Failure::from(violations_status(&violations)))?;
-    let page = args
-        .with_documentation
-        .then(|| page::documentation(&definition, &content));
-    let documents = [Some(&definition), page.iter().flatten().next()]
-        .into_iter()
-        .flatten();
+    let documents = [definition].into_iter().chain(page);
     let documents = documents.map(|document| SourceDocument {
         name: name.clone(),
         content: document.to_string().into(),
@@ -35,20 +38,22 @@ pub(super) async fn run(global: &Global, args: ImportArgs) -> Result<(), Failure
     let request = ApplyRequest {
         environment: global.environment.clone(),
         documents: documents.collect(),
+        dry_run: args.dry_run,
         idempotency_key: idempotency_key(),
         mode: ApplyMode::Create.into(),
         ..ApplyRequest::default()
     };
     let mut response = apply::send(global, request).await?;
-    if let (Some(Err(notice)), Some(api)) = (page, response.results.first_mut()) {
-        api.notices.push(Notice {
+    if let Some(api) = response.results.first_mut() {
+        api.notices.extend(notices.into_iter().map(|notice| Notice {
             code: notice.code.to_owned(),
             path: notice.path,
             message: notice.message,
-        });
+        }));
     }
-    apply::print(global, &response, false)?;
+    apply::print(global, &response, args.dry_run)?;
     if output::is_stderr_terminal()
+        && !args.dry_run
         && let Some(api) = response.results.first()
     {
         let (name, flag) = (&api.name, global.environment_flag());

@@ -33,6 +33,7 @@ const COLUMNS: &[Column] = &[
     column("PENDING", "pending"),
     column("LAST ERROR", "lastError"),
     wide("ID", "id"),
+    wide("API", "api"),
 ];
 
 #[derive(Debug)]
@@ -95,6 +96,7 @@ fn render(notifier: &Notifier) -> Value {
     json!({
         "id": notifier.id,
         "name": notifier.name,
+        "api": document["api"],
         "channel": if document["email"].is_null() { "webhook" } else { "email" },
         "pending": notifier.has_pending,
         "lastError": Some(&notifier.last_error).filter(|error| !error.is_empty()),

@@ -8,6 +8,7 @@ use tidegate_proto::admin::v1::{
 };
 
 use super::{
+    documentation,
     idempotency::idempotency_key,
     kinds::{Kind, KindClient},
     pages::{PAGE_SIZE, all_pages},
@@ -111,6 +112,7 @@ pub(super) async fn run(global: &Global, command: SubscriptionCommand) -> Result
                 .into_inner();
             print_with_key(global, &accepted)
         }
+        SubscriptionCommand::Terms(of) => documentation::print_accepted_terms(global, of.id).await,
         SubscriptionCommand::Webhook(command) => webhooks::run(global, command).await,
         change => change_state(global, change).await,
     }
@@ -127,6 +129,7 @@ async fn create(global: &Global, args: NewSubscription) -> Result<(), Failure> {
         api_key: args.api_key.unwrap_or_default(),
         metadata: args.metadata.into_iter().collect(),
         accept: args.accept,
+        accepted_terms: args.accept_terms,
         consumer_configuration: webhook_configuration::build(args.webhook, None)?,
         idempotency_key: idempotency_key(),
     };
@@ -166,6 +169,7 @@ async fn change_state(global: &Global, command: SubscriptionCommand) -> Result<(
         SubscriptionCommand::Create(_)
         | SubscriptionCommand::List { .. }
         | SubscriptionCommand::Update { .. }
+        | SubscriptionCommand::Terms(_)
         | SubscriptionCommand::Webhook(_)
         | SubscriptionCommand::Accept(_) => return Ok(()),
     };

@@ -137,6 +137,25 @@ impl Plan {
         urls.collect::<Vec<_>>().join(",")
     }
 
+    /// Returns the value of `--portal-gateways`.
+    pub(super) fn gateways(&self) -> serde_json::Value {
+        let chosen = std::env::var("TIDEGATE_KAFKA_PLAIN").ok();
+        let chosen = chosen.and_then(|address| address.parse::<SocketAddr>().ok());
+        let chosen = chosen.filter(|address| address.port() != 0);
+        let gateways = self.edges.iter().flat_map(|edge| {
+            let tags: Vec<_> = edge.tags.split_terminator(',').collect();
+            let mut kafka = chosen.unwrap_or(edge.kafka);
+            if kafka.ip().is_unspecified() {
+                kafka = loopback(kafka.port());
+            }
+            [
+                json!({"tags": tags, "url": format!("http://{}", edge.http), "kafkaPlain": kafka}),
+                json!({"tags": tags, "url": format!("https://{}", edge.https)}),
+            ]
+        });
+        gateways.collect()
+    }
+
     /// Returns the value of `--peers`.
     pub(super) fn peers(&self) -> String {
         let peers = self

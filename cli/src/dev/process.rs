@@ -186,6 +186,13 @@ pub(super) fn start_control(
             .arg("--ca-file")
             .arg(layout.ca_certificate());
     }
+    if std::env::var_os("TIDEGATE_PORTAL_GATEWAYS").is_none()
+        && !settings
+            .as_ref()
+            .is_some_and(|file| file.has("portal-gateways"))
+    {
+        command.arg(format!("--portal-gateways={}", plan.gateways()));
+    }
     allow_loopback_webhooks(&mut command, settings.as_deref());
     Process::spawn(layout, &name, command, settings)
 }
@@ -263,8 +270,12 @@ fn words(command: &Command) -> String {
             .get_args()
             .filter(|argument| *argument != "--parent-bound"),
     );
+    let quoted = |word: String| match word.contains(['"', '[', ' ']) {
+        true => format!("'{}'", word.replace('\'', r"'\''")),
+        false => word,
+    };
     words
-        .map(|word| word.to_string_lossy().into_owned())
+        .map(|word| quoted(word.to_string_lossy().into_owned()))
         .collect::<Vec<_>>()
         .join(" ")
 }

@@ -7,6 +7,29 @@ use crate::{
     failure::Failure,
 };
 
+/// The home page of the API `Echo` in the portal.
+const PAGE: &str = "---
+apiVersion: tidegate/v1
+kind: Page
+metadata:
+  name: echo-overview
+spec:
+  api: Echo
+  type: markdown
+  title: Overview
+  homepage: true
+  published: true
+  content: |
+    # Echo
+
+    Echo responds to every request with its method, path, headers and body.
+
+    | Plan | Access |
+    | --- | --- |
+    | Free | needs no credentials |
+    | Registered | subscribe an application to get an API key |
+";
+
 /// Deploys the sample through the same command a user would type.
 pub(super) async fn deploy(global: Global, upstream: SocketAddr) -> Result<(), Failure> {
     let folder = tempfile::tempdir()?;
@@ -46,6 +69,8 @@ spec:
   type: proxy
   apiVersion: '1.0'
   description: Responds with the request it received.
+  lifecycleState: published
+  visibility: public
   listeners:
     - type: http
       paths:
@@ -78,6 +103,8 @@ spec:
   type: message
   apiVersion: '1.0'
   description: Sends a generated message every second.
+  lifecycleState: published
+  visibility: public
   listeners:
     - type: http
       paths:
@@ -99,7 +126,7 @@ spec:
       security:
         type: key-less
       status: published
-"
+{PAGE}"
     )
 }
 
@@ -116,10 +143,16 @@ mod tests {
     fn the_sample_is_a_valid_definition() {
         let text = definition(SocketAddr::from(([127, 0, 0, 1], 9900)));
         let documents = parse_source("echo.yaml", text.as_bytes()).unwrap();
-        let [SourceDocument::Api(echo), SourceDocument::Api(events)] = documents.as_slice() else {
-            panic!("expected two APIs")
+        let [
+            SourceDocument::Api(echo),
+            SourceDocument::Api(events),
+            SourceDocument::Manifest(page),
+        ] = documents.as_slice()
+        else {
+            panic!("expected two APIs and a page")
         };
         validate_api(&echo.canonical, &[]).unwrap();
+        tidegate_model::page::PAGE.read(page).unwrap();
         validate_api(&events.canonical, &[]).unwrap();
     }
 }

@@ -31,6 +31,12 @@ pub(super) fn banner(layout: &Layout, plan: &Plan) -> String {
             edge.technical
         ));
     }
+    if let Some(node) = plan.control.first() {
+        lines.push(format!(
+            "  portal            {}/portal/",
+            node.console_origin()
+        ));
+    }
     lines.push(format!("  sample upstream   http://{}", plan.upstream));
     lines.push(format!("  data              {}", layout.root().display()));
     lines.push(String::new());
@@ -83,6 +89,7 @@ impl Plan {
                 "raft": node.raft.to_string(),
                 "rest": node.rest.to_string(),
                 "console": node.console_origin() + "/console/",
+                "portal": node.console_origin() + "/portal/",
             })
         });
         let edges = self.edges.iter().enumerate().map(|(index, edge)| {

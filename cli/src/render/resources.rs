@@ -22,6 +22,7 @@ pub(crate) const API_COLUMNS: &[Column] = &[
     wide("ID", "id"),
     wide("OWNER", "primaryOwner"),
     wide("REVIEW", "reviewState"),
+    column("CATEGORIES", "categories"),
 ];
 
 pub(crate) const PLAN_COLUMNS: &[Column] = &[
@@ -270,6 +271,7 @@ pub(crate) fn api(api: &pb::Api) -> Value {
         "primaryOwner": api.primary_owner.as_ref().map(super::access::member),
         "groups": api.groups,
         "reviewState": text(&api.review_state),
+        "categories": api.categories,
     });
     if let Some(feed) = &api.feed {
         let mut fetched = json!({});

@@ -47,6 +47,9 @@ pub(crate) fn subscription(subscription: &pb::Subscription) -> Value {
         "createdAt": timestamp::to_text(subscription.created_ms),
         "updatedAt": timestamp::to_text(subscription.updated_ms),
     });
+    if let Some(terms) = &subscription.accepted_terms {
+        value["acceptedTerms"] = json!({"pageId": terms.page_id, "revision": terms.revision});
+    }
     if let Some(webhook) = &subscription.webhook {
         let unless_empty = |text: &String| json!(Some(text).filter(|text| !text.is_empty()));
         value["consumerStatus"] = json!(strip_enum_prefix(

@@ -146,6 +146,15 @@ impl<'a> Principal<'a> {
         Ok(rights)
     }
 
+    /// Returns the roles that the caller and the caller's groups have in `target` itself.
+    ///
+    /// # Errors
+    /// Fails if the state cannot be read.
+    pub fn roles(&self, target: &Target) -> Result<BTreeSet<String>, ReadError> {
+        let memberships = self.memberships(target)?.into_iter();
+        Ok(memberships.flat_map(|own| own.roles).collect())
+    }
+
     /// Returns whether the caller has a permission in `target`.
     ///
     /// # Errors
@@ -197,7 +206,26 @@ impl<'a> Principal<'a> {
         )
     }
 
+    /// Returns the IDs of the applications that the caller may read as a member, directly or through a group. Roles in
+    /// the environment and the organisation add none.
+    ///
+    /// # Errors
+    /// Fails if the state cannot be read.
+    pub fn own_applications(&self, environment: &str) -> Result<BTreeSet<String>, ReadError> {
+        let like = Target::application(environment, "");
+        self.readable(&like, Scope::Application, "DEFINITION")
+    }
+
     fn visible(&self, like: &Target, scope: Scope, name: &str) -> Result<Visible, ReadError> {
+        self.readable(like, scope, name).map(Visible::Only)
+    }
+
+    fn readable(
+        &self,
+        like: &Target,
+        scope: Scope,
+        name: &str,
+    ) -> Result<BTreeSet<String>, ReadError> {
         let (mut ids, mut allows) = (BTreeSet::new(), BTreeMap::new());
         for member in &self.members {
             for (role_name, id) in roles_by_target(self.state, member, like)? {
@@ -211,7 +239,7 @@ impl<'a> Principal<'a> {
                 ids.extend((allows.get(&role_name) == Some(&true)).then_some(id));
             }
         }
-        Ok(Visible::Only(ids))
+        Ok(ids)
     }
 
     fn memberships(&self, target: &Target) -> Result<Vec<Membership>, ReadError> {

@@ -15,8 +15,10 @@ mod assets;
 mod audit;
 mod authorization;
 mod await_propagation;
+mod broadcasts;
 mod call;
 mod catalog;
+mod categories;
 mod client_address;
 mod cluster;
 mod dashboards;
@@ -28,14 +30,17 @@ mod entitlement;
 mod environments;
 mod error;
 mod etag;
+mod inbox;
 mod join;
 mod login;
 mod lookup;
+mod media;
 mod members;
 mod mint;
 mod notifiers;
 mod page;
 mod pages;
+mod portal;
 mod quotas;
 mod resource;
 mod reviews;
@@ -55,6 +60,7 @@ pub use self::{
     audit::AuditSettings,
     call::ENVIRONMENT_DEFAULT,
     login::{ClaimMapping, OidcLogin, OidcUsers},
+    portal::PortalSettings,
     routes::{AdminParts, routes},
     tokens::long_lived_join_tokens,
 };

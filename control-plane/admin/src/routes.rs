@@ -19,12 +19,21 @@ use tidegate_proto::admin::v1::{
     catalog_service_server::CatalogServiceServer, cluster_service_server::ClusterServiceServer,
     debug_service_server::DebugServiceServer, edge_service_server::EdgeServiceServer,
     environment_service_server::EnvironmentServiceServer, login_service_server::LoginServiceServer,
-    member_service_server::MemberServiceServer, notifier_service_server::NotifierServiceServer,
+    media_service_server::MediaServiceServer, member_service_server::MemberServiceServer,
+    notifier_service_server::NotifierServiceServer, page_service_server::PageServiceServer,
     quota_service_server::QuotaServiceServer, resource_service_server::ResourceServiceServer,
     review_service_server::ReviewServiceServer, score_service_server::ScoreServiceServer,
     subscription_service_server::SubscriptionServiceServer,
     token_service_server::TokenServiceServer, user_service_server::UserServiceServer,
     watch_service_server::WatchServiceServer, webhook_service_server::WebhookServiceServer,
+};
+use tidegate_proto::portal::v1::{
+    catalogue_service_server::CatalogueServiceServer,
+    consumer_service_server::ConsumerServiceServer,
+};
+use tidegate_proto::{
+    admin::v1::broadcast_service_server::BroadcastServiceServer,
+    portal::v1::inbox_service_server::InboxServiceServer,
 };
 use tidegate_telemetry::tasks::Tasks;
 use tidegate_tracer::Tracer;
@@ -37,16 +46,21 @@ use crate::{
     applications::ApplicationService,
     assets::AssetService,
     audit::{AuditService, AuditSettings},
+    broadcasts::BroadcastService,
     catalog::CatalogService,
     cluster::{ClusterService, Rotation},
     debug::DebugService,
     edges::EdgeService,
     environments::EnvironmentService,
+    inbox::{self, InboxService},
     join,
     login::{LoginService, OidcLogin},
+    media::MediaService,
     members::MemberService,
     mint::SecretDeriver,
-    notifiers::NotifierService,
+    notifiers::{self, NotifierService},
+    pages::PageService,
+    portal::{CatalogueService, ConsumerService, PortalSettings},
     quotas::QuotaService,
     resource::ResourceService,
     reviews::ReviewService,
@@ -61,6 +75,8 @@ use crate::{
 
 /// Maximum size of an API message: several 4 MiB documents, or the response to them.
 const API_MESSAGE_BYTES_MAX: usize = 32 * 1024 * 1024;
+/// Its callers need no token.
+const CATALOGUE_REQUEST_BYTES_MAX: usize = 16 * 1024;
 
 /// The parts of a node that the services depend on.
 pub struct AdminParts {
@@ -82,10 +98,13 @@ pub struct AdminParts {
     /// Traces deployments; `None` without a collector.
     pub tracer: Option<Tracer>,
     pub audit: AuditSettings,
+    /// Where broadcasts may be sent.
+    pub notifications: tidegate_control_notify::Settings,
     /// Login attempts per minute for one user name.
     pub login_rate_limit: NonZeroU32,
     /// `None` without an OpenID provider.
     pub oidc: Option<OidcLogin>,
+    pub portal: PortalSettings,
 }
 
 impl fmt::Debug for AdminParts {
@@ -130,7 +149,7 @@ pub fn routes(parts: AdminParts, calls: &Tasks, tasks: &Tasks) -> Routes {
         edges: edges(),
     };
     let webhooks = WebhookService(subscriptions.clone());
-    let notifiers = NotifierService(store.clone());
+    let broadcasts = BroadcastService::new(store.clone(), parts.notifications);
     let rotation = Rotation::new(parts.keys, signing(), parts.tls.clone());
     let cluster = ClusterService::new(store.clone(), edges(), parts.peers, signing(), rotation);
     let tokens = TokenService::new(store.clone(), mint, parts.tls);
@@ -141,7 +160,13 @@ pub fn routes(parts: AdminParts, calls: &Tasks, tasks: &Tasks) -> Routes {
     let scores = ScoreService::new(store.clone(), tasks.clone());
     let analytics = AnalyticsService::new(store.clone(), parts.analytics.clone());
 
-    access_routes(store.clone(), parts.login_rate_limit, parts.oidc)
+    let routes = access_routes(store.clone(), parts.login_rate_limit, parts.oidc);
+    add_portal(routes, &subscriptions, &analytics, &parts.portal)
+        .add_service(MediaServiceServer::new(MediaService(store.clone())))
+        .add_service(
+            PageServiceServer::new(PageService(store.clone()))
+                .max_decoding_message_size(API_MESSAGE_BYTES_MAX),
+        )
         .add_service(AlertServiceServer::new(AlertService(store)))
         .add_service(apis)
         .add_service(AnalyticsServiceServer::new(analytics))
@@ -151,7 +176,7 @@ pub fn routes(parts: AdminParts, calls: &Tasks, tasks: &Tasks) -> Routes {
         .add_service(ApplicationServiceServer::new(applications))
         .add_service(SubscriptionServiceServer::new(subscriptions))
         .add_service(WebhookServiceServer::new(webhooks))
-        .add_service(NotifierServiceServer::new(notifiers))
+        .add_service(BroadcastServiceServer::new(broadcasts))
         .add_service(ClusterServiceServer::new(cluster))
         .add_service(TokenServiceServer::new(tokens))
         .add_service(DebugServiceServer::new(debug))
@@ -162,6 +187,23 @@ pub fn routes(parts: AdminParts, calls: &Tasks, tasks: &Tasks) -> Routes {
             ScoreServiceServer::new(scores).max_decoding_message_size(API_MESSAGE_BYTES_MAX),
         )
         .add_service(join::service(parts.join, parts.last_seen))
+}
+
+/// Adds the catalogue, and the service that passes consumers' calls to the operator's services.
+fn add_portal(
+    routes: Routes,
+    subscriptions: &SubscriptionService,
+    analytics: &AnalyticsService,
+    settings: &PortalSettings,
+) -> Routes {
+    let catalogue = CatalogueService::new(subscriptions.store.clone(), settings);
+    let catalogue = CatalogueServiceServer::new(catalogue)
+        .max_decoding_message_size(CATALOGUE_REQUEST_BYTES_MAX);
+    let gateways = Arc::clone(&settings.gateways);
+    let consumer = ConsumerService::new(subscriptions.clone(), analytics.clone(), gateways);
+    routes
+        .add_service(catalogue)
+        .add_service(ConsumerServiceServer::new(consumer))
 }
 
 /// Starts the tasks that work while this node leads.
@@ -175,9 +217,14 @@ fn spawn_leader_loops(store: &Store, parts: &AdminParts, tasks: &Tasks) {
         analytics: parts.analytics.clone(),
     };
     tasks.spawn("alerts", Evaluator::new(sources).run());
+    tasks.spawn("inboxes", inbox::deliver(store.clone()));
+    tasks.spawn(
+        "expiry notices",
+        notifiers::announce_expiries(store.clone()),
+    );
 }
 
-/// Returns the services for users, their rights and the records of what they do.
+/// Returns the services for users, their rights, their notifications and the records of what they do.
 fn access_routes(store: Store, login_rate_limit: NonZeroU32, oidc: Option<OidcLogin>) -> Routes {
     let passwords = Arc::new(PasswordChecks::new(login_rate_limit));
     let login = LoginService::new(
@@ -194,5 +241,7 @@ fn access_routes(store: Store, login_rate_limit: NonZeroU32, oidc: Option<OidcLo
         .add_service(MemberServiceServer::new(MemberService(store.clone())))
         .add_service(ResourceServiceServer::new(ResourceService(store.clone())))
         .add_service(ReviewServiceServer::new(ReviewService(store.clone())))
+        .add_service(NotifierServiceServer::new(NotifierService(store.clone())))
+        .add_service(InboxServiceServer::new(InboxService(store.clone())))
         .add_service(AuditServiceServer::new(AuditService(store)))
 }

@@ -30,7 +30,7 @@ pub(crate) fn complete(
     let followed = reviews::enforce(state, txn, &changes)?;
     scores::enforce(state, scorer, &write)?;
     let records = audit::records_of(state, call, settings, &changes)?;
-    notifiers::add_notifications(state, txn, &mut write.ops)?;
+    notifiers::add_notifications(state, txn, call.identity.user(), &mut write.ops)?;
     write.preconditions.extend(followed.preconditions);
     write.ops.extend(followed.ops.into_iter().chain(records));
     Ok(write)

@@ -1,7 +1,7 @@
 //! The layer in front of every gRPC service: concurrency limit, deadline, authentication and
 //! authorisation.
 //!
-//! An admitted call carries a [`Deadline`] in its extensions and, unless its method is public, a
+//! An admitted call carries a [`Deadline`] in its extensions and, unless it is anonymous, a
 //! [`crate::Identity`] or a [`crate::EdgeIdentity`]. A user's call also carries the
 //! [`Requirement`] of its method, which the store checks against the request. A method without a rule is denied.
 
@@ -13,7 +13,7 @@ use std::{
     time::Duration,
 };
 
-use http::{HeaderMap, Request, Response};
+use http::{HeaderMap, Request, Response, header::AUTHORIZATION};
 use tokio::{
     sync::{OwnedSemaphorePermit, Semaphore},
     time::Instant,
@@ -163,7 +163,10 @@ impl Admission {
     fn admit(&self, request: &mut Request<Body>) -> Result<CallPermit, Status> {
         let rule =
             rules::rule(request.uri().path()).ok_or_else(|| AuthError::UnknownMethod.status())?;
-        let access = rule.access;
+        let access = match rule.access {
+            Access::Visitor if !request.headers().contains_key(AUTHORIZATION) => Access::Public,
+            access => access,
+        };
         let (permits, timeout) = match access {
             Access::Public => (&self.public_calls, TIMEOUT_DEFAULT),
             _ => (&self.calls, Duration::MAX),
@@ -179,7 +182,7 @@ impl Admission {
                 let edge = edge.map_err(|error| error.status())?;
                 request.extensions_mut().insert(edge);
             }
-            Access::Authenticated | Access::Read | Access::Write => {
+            Access::Authenticated | Access::Visitor | Access::Read | Access::Write => {
                 let identity = self.authenticator.identify(request.headers());
                 let identity = identity.map_err(|error| error.status())?;
                 // Each REST request begins with WhoAmI, which would halve the limit.

@@ -2,10 +2,23 @@
 
 use std::time::{Duration, UNIX_EPOCH};
 
-use lettre::{AsyncTransport as _, Message, message::header::ContentType};
-use tidegate_model::notifier::{AlertInfo, Event, Named};
+use lettre::{
+    Address, AsyncTransport as _, Message,
+    message::{
+        Mailbox,
+        header::{ContentType, HeaderName, HeaderValue},
+    },
+};
+use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
+use tidegate_model::notifier::{AlertInfo, Event, EventType, Named};
 
 use crate::{Smtp, error::SendError};
+
+/// Returns whether `text` is one address that every mail server can take.
+#[must_use]
+pub fn is_address(text: &str) -> bool {
+    text.is_ascii() && text.parse::<Address>().is_ok() && text.parse::<Mailbox>().is_ok()
+}
 
 pub(crate) async fn send(
     smtp: &Smtp,
@@ -31,7 +44,7 @@ fn message(
     let mut builder = Message::builder()
         .from(smtp.from.clone())
         .message_id(Some(format!("<{id}@{}>", smtp.from.email.domain())))
-        .subject(subject(event))
+        .raw_header(subject_header(subject(event)))
         .header(ContentType::TEXT_PLAIN);
     for recipient in recipients {
         builder = builder.to(recipient.parse()?);
@@ -39,18 +52,46 @@ fn message(
     Ok(builder.body(body(event))?)
 }
 
+/// Encodes a subject that looks like an encoded word (RFC 2047), which mail programs would otherwise decode.
+fn subject_header(subject: String) -> HeaderValue {
+    let name = HeaderName::new_from_ascii_str("Subject");
+    if !subject.contains("=?") {
+        return HeaderValue::new(name, subject);
+    }
+    let word = |chars: &[char]| {
+        let escaped = utf8_percent_encode(&String::from_iter(chars), NON_ALPHANUMERIC).to_string();
+        format!("=?utf-8?q?{}?=", escaped.replace('%', "="))
+    };
+    // Four characters fit into a line, however long their encoding is.
+    let words: Vec<_> = Vec::from_iter(subject.chars())
+        .chunks(4)
+        .map(word)
+        .collect();
+    HeaderValue::dangerous_new_pre_encoded(name, subject, words.join("\r\n "))
+}
+
 fn subject(event: &Event) -> String {
-    let about = match (&event.alert, &event.api) {
-        (Some(alert), _) => format!("{} ({})", alert.name, alert.severity),
-        (None, Some(api)) => api.name.clone(),
-        (None, None) => event.environment.clone(),
+    let origin = event.origin();
+    let about = match (&event.title, &event.alert) {
+        // The prefix keeps an API's owner from writing in the name of another.
+        (Some(title), _) => return format!("[{origin}] {title}"),
+        (None, Some(alert)) => format!("{} ({})", alert.name, alert.severity),
+        (None, None) => origin.to_owned(),
     };
     format!("[Tidegate] {}: {about}", <&str>::from(event.event))
 }
 
 fn body(event: &Event) -> String {
+    if event.event == EventType::Message {
+        let kind = event.api.as_ref().map_or("environment", |_| "API");
+        let text = event.message.as_deref().unwrap_or_default();
+        return format!(
+            "{text}\n\n-- \nA message about the {kind} {}.\n",
+            event.origin()
+        );
+    }
     let time =
-        humantime::format_rfc3339_seconds(UNIX_EPOCH + Duration::from_millis(event.timestamp));
+        |ms| humantime::format_rfc3339_seconds(UNIX_EPOCH + Duration::from_millis(ms)).to_string();
     let named = |Named { id, name }: &Named| {
         if name.is_empty() {
             id.clone()
@@ -68,7 +109,7 @@ fn body(event: &Event) -> String {
     };
     let lines = [
         ("Event", Some(<&str>::from(event.event).to_owned())),
-        ("Time", Some(time.to_string())),
+        ("Time", Some(time(event.timestamp))),
         ("Environment", Some(event.environment.clone())),
         ("API", event.api.as_ref().map(named)),
         ("Alert", of_alert(|alert| &alert.name)),
@@ -79,6 +120,7 @@ fn body(event: &Event) -> String {
         ("Plan", event.plan.as_ref().map(named)),
         ("Application", event.application.as_ref().map(named)),
         ("Subscription", event.subscription.as_ref().map(named)),
+        ("Expires", event.expires_at.map(time)),
         ("By", Some(event.actor.clone())),
         ("Cause", event.failure_cause.clone()),
         ("Message", event.message.clone()),

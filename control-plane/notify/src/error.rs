@@ -29,6 +29,14 @@ pub(crate) enum SendError {
 }
 
 impl SendError {
+    /// Returns whether the mail server has rejected an address for good (RFC 5321 §4.2.3).
+    pub(crate) fn is_address_rejected(&self) -> bool {
+        let Self::Smtp(error) = self else {
+            return false;
+        };
+        matches!(error.status().map(u16::from), Some(501 | 550..=553))
+    }
+
     /// Returns the error with its first cause, on one line.
     pub(crate) fn summary(&self) -> String {
         let cause = successors(self.source(), |error| (*error).source()).last();

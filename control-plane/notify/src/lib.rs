@@ -4,6 +4,7 @@
 
 #![warn(missing_docs)]
 
+mod broadcast;
 mod email;
 mod error;
 pub mod outbox;
@@ -13,6 +14,8 @@ mod smtp;
 mod webhook;
 
 pub use self::{
+    broadcast::{WebhookError, WebhookTarget},
+    email::is_address,
     scheduler::{Settings, start},
     smtp::{InvalidSmtp, Smtp},
 };

@@ -1,4 +1,5 @@
-//! The stored notifications that are not sent yet: one queue per notifier, with one batch per write.
+//! The stored notifications that are not sent yet: one queue per notifier, with one batch per write, and one for
+//! the broadcasts by e-mail of each API or environment.
 
 use serde::{Deserialize, Serialize};
 use tidegate_model::notifier::{Event, NOTIFIER, Notifier};
@@ -14,20 +15,28 @@ pub const NOTIFIERS: Documents<'static> = Documents {
 };
 
 /// The ID of a batch is `<queue>/<UUID version 7>`, so a queue is listed in the order of time.
-pub(crate) const BATCHES: Documents<'static> = Documents {
+pub const BATCHES: Documents<'static> = Documents {
     kind: "notification",
     level: level::DOCUMENTS,
     is_global: true,
 };
 
-/// The events of one write for one notifier.
+/// The addresses in one batch of a broadcast. A leader change repeats at most these.
+const RECIPIENTS_MAX: usize = 50;
+/// The batches in the queue of one sender of broadcasts.
+const BROADCAST_BATCHES_MAX: usize = 500;
+
+/// The events of one write for one notifier, or one broadcast for some of its recipients.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Batch {
     pub(crate) id: String,
     pub(crate) environment: String,
     pub(crate) notifier: String,
     pub(crate) events: Vec<Event>,
-    /// How many of them are known to be sent.
+    /// The addresses of a broadcast, each of which gets an e-mail of its own; empty for a notifier.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) recipients: Vec<String>,
+    /// How many events, or e-mails of a broadcast, are known to be sent.
     pub(crate) sent: usize,
     /// Why the next one could not be sent; empty if no attempt has failed.
     pub error: String,
@@ -46,6 +55,7 @@ impl Batch {
             environment: environment.to_owned(),
             notifier: notifier.to_owned(),
             events,
+            recipients: Vec::new(),
             sent: 0,
             error: String::new(),
         }
@@ -75,6 +85,32 @@ impl Batch {
             self.id.rsplit('/').next().unwrap_or_default()
         )
     }
+}
+
+/// Returns the operations that queue the broadcast `event` for `addresses`; `None` if its sender's queue is full.
+///
+/// # Errors
+/// The state cannot be read.
+pub fn broadcast_ops(
+    state: &dyn StateReader,
+    event: &Event,
+    addresses: &[String],
+) -> Result<Option<Vec<Op>>, ReadError> {
+    // No notifier's ID has a space.
+    let sender = format!(
+        "broadcasts of {}",
+        event.api.as_ref().map_or("", |api| &api.id)
+    );
+    let queue = queue_of(&event.environment, &sender);
+    let waiting = batch_ids(state, &queue, BROADCAST_BATCHES_MAX)?.len();
+    let ops = addresses.chunks(RECIPIENTS_MAX).map(|recipients| {
+        let batch = Batch {
+            recipients: recipients.to_vec(),
+            ..Batch::new(&event.environment, &sender, vec![event.clone()])
+        };
+        batch.put_op()
+    });
+    Ok((waiting + ops.len() <= BROADCAST_BATCHES_MAX).then(|| ops.collect()))
 }
 
 /// Returns the name of a notifier's queue.

@@ -1,6 +1,6 @@
 //! Sends the notifications of one notifier, in order and with retries.
 
-use std::{sync::Arc, time::Duration};
+use std::{slice, sync::Arc, time::Duration};
 
 use tidegate_consensus::Consensus;
 use tidegate_control_auth::keys::PropertyKeys;
@@ -40,6 +40,18 @@ enum OutboxError {
     Quorum(#[from] tidegate_consensus::ReadError),
     #[error(transparent)]
     Read(#[from] tidegate_state::ReadError),
+}
+
+/// Returns whether the rest of a batch is too old to be sent, and logs that.
+fn is_outdated(batch: &Batch, event: &Event) -> bool {
+    let is_outdated = now_ms().saturating_sub(event.timestamp) > AGE_MS_MAX;
+    if is_outdated {
+        tracing::error!(
+            notifier = batch.notifier,
+            "discarding notifications that are a day old"
+        );
+    }
+    is_outdated
 }
 
 impl Sender {
@@ -87,6 +99,9 @@ impl Sender {
 
     /// Sends the rest of a batch, and returns the error that stops it, if any.
     async fn send_batch(&self, batch: &mut Batch) -> Result<Option<SendError>, OutboxError> {
+        if !batch.recipients.is_empty() {
+            return Ok(self.send_broadcast(batch).await.err());
+        }
         let stored = NOTIFIERS.get(
             &self.consensus.state().snapshot(),
             &batch.environment,
@@ -99,20 +114,46 @@ impl Sender {
             return Ok(None);
         };
         while let Some(event) = batch.events.get(batch.sent) {
-            if now_ms().saturating_sub(event.timestamp) > AGE_MS_MAX {
-                tracing::error!(
-                    notifier = batch.notifier,
-                    "discarding notifications that are a day old"
-                );
+            if is_outdated(batch, event) {
                 break;
             }
-            let sending = timeout(SEND_TIMEOUT, self.send(&notifier, batch, event));
-            if let Err(error) = sending.await.unwrap_or(Err(SendError::Timeout)) {
-                return Ok(Some(error));
+            // The notifier may have moved to one API since, whose members may not see the events of others.
+            if notifier.covers(event.api.as_ref().map(|api| api.id.as_str())) {
+                let sending = timeout(SEND_TIMEOUT, self.send(&notifier, batch, event));
+                if let Err(error) = sending.await.unwrap_or(Err(SendError::Timeout)) {
+                    return Ok(Some(error));
+                }
             }
             batch.sent += 1;
         }
         Ok(None)
+    }
+
+    /// Sends one e-mail to each remaining recipient, so that none sees the address of another.
+    async fn send_broadcast(&self, batch: &mut Batch) -> Result<(), SendError> {
+        while let Some((event, address)) =
+            batch.events.first().zip(batch.recipients.get(batch.sent))
+        {
+            if is_outdated(batch, event) {
+                break;
+            }
+            let smtp = self.settings.smtp.as_ref().ok_or(SendError::NoSmtp)?;
+            let id = batch.message_id(batch.sent);
+            let sending = email::send(smtp, slice::from_ref(address), &id, event);
+            match timeout(SEND_TIMEOUT, sending)
+                .await
+                .unwrap_or(Err(SendError::Timeout))
+            {
+                // One unknown address must not hold up the others.
+                Err(error) if error.is_address_rejected() => tracing::warn!(
+                    error = error.summary(),
+                    "skipping a recipient of a broadcast"
+                ),
+                result => result?,
+            }
+            batch.sent += 1;
+        }
+        Ok(())
     }
 
     async fn send(
@@ -134,10 +175,8 @@ impl Sender {
             }
             Channel::Webhook { url, secret } => {
                 let secret = self.open(batch, secret.expose()).ok_or(SendError::Secret)?;
-                let scope = if event.api.is_none() {
-                    "ENVIRONMENT"
-                } else if notifier.applications.is_empty() {
-                    "API"
+                let scope = if event.api.is_none() || notifier.applications.is_empty() {
+                    webhook::scope_of(event)
                 } else {
                     "APPLICATION"
                 };

@@ -2,7 +2,7 @@
 
 use std::net::{IpAddr, SocketAddr};
 
-use reqwest::{header::CONTENT_TYPE, redirect::Policy};
+use reqwest::{RequestBuilder, header::CONTENT_TYPE, redirect::Policy};
 use tidegate_model::{AllowedNetworks, notifier::Event};
 use tidegate_telemetry::clock::now_ms;
 use tidegate_webhook::{ID, SIGNATURE, SigningSecret, TIMESTAMP, sign};
@@ -25,20 +25,44 @@ pub(crate) async fn send(
     notification: Notification<'_>,
 ) -> Result<(), SendError> {
     let Notification { id, event, scope } = notification;
-    let mut document =
-        serde_json::to_value(event).map_err(|error| SendError::Message(error.into()))?;
-    document["scope"] = scope.into();
-    let (body, timestamp) = (document.to_string(), (now_ms() / 1000).to_string());
-    let request = client(url, &allowed(resolve(url).await?, networks)?)
-        .map_err(SendError::Http)?
-        .post(url.clone())
+    let (body, timestamp) = (body(event, scope)?, (now_ms() / 1000).to_string());
+    let request = request(url, networks, event, scope)
+        .await?
         .header(CONTENT_TYPE, "application/json")
-        .header("X-Gravitee-Event", <&str>::from(event.event))
-        .header("X-Gravitee-Event-Scope", scope)
         .header(SIGNATURE, sign([secret], id, &timestamp, body.as_bytes()))
         .header(ID, id)
         .header(TIMESTAMP, timestamp)
         .body(body);
+    execute(request).await
+}
+
+/// Returns the scope of an event for a receiver that has selected no application.
+pub(crate) fn scope_of(event: &Event) -> &'static str {
+    event.api.as_ref().map_or("ENVIRONMENT", |_| "API")
+}
+
+pub(crate) fn body(event: &Event, scope: &str) -> Result<String, SendError> {
+    let mut document =
+        serde_json::to_value(event).map_err(|error| SendError::Message(error.into()))?;
+    document["scope"] = scope.into();
+    Ok(document.to_string())
+}
+
+/// Starts a POST that can reach only the allowed addresses of `url`.
+pub(crate) async fn request(
+    url: &Url,
+    networks: &AllowedNetworks,
+    event: &Event,
+    scope: &'static str,
+) -> Result<RequestBuilder, SendError> {
+    Ok(client(url, &allowed(resolve(url).await?, networks)?)
+        .map_err(SendError::Http)?
+        .post(url.clone())
+        .header("X-Gravitee-Event", <&str>::from(event.event))
+        .header("X-Gravitee-Event-Scope", scope))
+}
+
+pub(crate) async fn execute(request: RequestBuilder) -> Result<(), SendError> {
     let response = request
         .send()
         .await

@@ -8,11 +8,20 @@ use tidegate_model::ErrorKind;
 use tidegate_proto::admin::v1::{
     WhoAmIRequest, analytics_service_client::AnalyticsServiceClient,
     api_service_client::ApiServiceClient, application_service_client::ApplicationServiceClient,
-    audit_service_client::AuditServiceClient, member_service_client::MemberServiceClient,
+    audit_service_client::AuditServiceClient, media_service_client::MediaServiceClient,
+    member_service_client::MemberServiceClient, page_service_client::PageServiceClient,
     resource_service_client::ResourceServiceClient, review_service_client::ReviewServiceClient,
     score_service_client::ScoreServiceClient,
     subscription_service_client::SubscriptionServiceClient,
     token_service_client::TokenServiceClient, webhook_service_client::WebhookServiceClient,
+};
+use tidegate_proto::portal::v1::{
+    catalogue_service_client::CatalogueServiceClient,
+    consumer_service_client::ConsumerServiceClient,
+};
+use tidegate_proto::{
+    admin::v1::broadcast_service_client::BroadcastServiceClient,
+    portal::v1::inbox_service_client::InboxServiceClient,
 };
 use tidegate_wire::problem::Problem;
 use tonic::{
@@ -115,8 +124,33 @@ impl Caller {
             .max_decoding_message_size(MESSAGE_BYTES_MAX)
     }
 
+    pub(crate) fn media(&self) -> MediaServiceClient<Client> {
+        MediaServiceClient::new(self.client.clone())
+    }
+
+    pub(crate) fn catalogue(&self) -> CatalogueServiceClient<Client> {
+        CatalogueServiceClient::new(self.client.clone())
+            .max_decoding_message_size(MESSAGE_BYTES_MAX)
+    }
+
+    pub(crate) fn consumer(&self) -> ConsumerServiceClient<Client> {
+        ConsumerServiceClient::new(self.client.clone()).max_decoding_message_size(MESSAGE_BYTES_MAX)
+    }
+
     pub(crate) fn members(&self) -> MemberServiceClient<Client> {
         MemberServiceClient::new(self.client.clone())
+    }
+
+    pub(crate) fn inbox(&self) -> InboxServiceClient<Client> {
+        InboxServiceClient::new(self.client.clone())
+    }
+
+    pub(crate) fn broadcasts(&self) -> BroadcastServiceClient<Client> {
+        BroadcastServiceClient::new(self.client.clone())
+    }
+
+    pub(crate) fn pages(&self) -> PageServiceClient<Client> {
+        PageServiceClient::new(self.client.clone()).max_decoding_message_size(MESSAGE_BYTES_MAX)
     }
 
     pub(crate) fn reviews(&self) -> ReviewServiceClient<Client> {

@@ -1,4 +1,4 @@
-//! Serves the files of the web console at `/console/`.
+//! Serves the files of the web console at `/console/`, and those of the portal at `/portal/`.
 
 use std::{io::Read as _, path::PathBuf};
 
@@ -16,10 +16,33 @@ const INDEX: &str = "index.html";
 /// The components and the code editor insert style elements. Scripts come only from files.
 const CONTENT_SECURITY_POLICY: &str = "default-src 'self'; style-src 'self' 'unsafe-inline'; img-src 'self' data:; \
                                        object-src 'none'; base-uri 'none'; form-action 'self'; frame-ancestors 'none'";
+/// Try-it calls gateways, and whichever server a page names.
+const PORTAL_POLICY: &str = "default-src 'self'; style-src 'self' 'unsafe-inline'; img-src 'self' data:; \
+                             connect-src 'self' http: https:; object-src 'none'; base-uri 'none'; form-action 'self'; \
+                             frame-ancestors 'none'";
 const NOT_BUILT: &str = "This program was built without the web console.\n\n\
                          To add it, install Node.js 20.19 or newer, run `make console`, and build the program again.\n";
 
-/// Where the files of the console are.
+/// A web application among the files.
+pub(crate) struct Site {
+    /// Of its URLs.
+    prefix: &'static str,
+    folder: &'static str,
+    policy: &'static str,
+}
+
+const CONSOLE: Site = Site {
+    prefix: "/console/",
+    folder: "",
+    policy: CONTENT_SECURITY_POLICY,
+};
+pub(crate) const PORTAL: Site = Site {
+    prefix: "/portal/",
+    folder: "portal/",
+    policy: PORTAL_POLICY,
+};
+
+/// Where the files of the console and the portal are.
 #[derive(Clone, Debug)]
 pub enum ConsoleFiles {
     /// In the program, by path, compressed with gzip. Empty if the console was not built.
@@ -30,16 +53,33 @@ pub enum ConsoleFiles {
 
 /// Returns the routes of the console's files, and the redirect from `/`.
 pub fn console(files: ConsoleFiles) -> Router {
-    let redirect = get(|| async { Redirect::temporary("/console/") });
+    routes(&CONSOLE, files).route("/", get(|| async { Redirect::temporary(CONSOLE.prefix) }))
+}
+
+pub(crate) fn portal_files(files: ConsoleFiles) -> Router {
+    routes(&PORTAL, files)
+}
+
+fn routes(site: &'static Site, files: ConsoleFiles) -> Router {
+    let redirect = get(move || async move { Redirect::temporary(site.prefix) });
+    let file = get(
+        move |State(files): State<ConsoleFiles>, uri: Uri, headers: HeaderMap| async move {
+            serve(site, &files, &uri, &headers).await
+        },
+    );
     Router::new()
-        .route("/", redirect.clone())
-        .route("/console", redirect)
-        .route("/console/", get(serve))
-        .route("/console/{*path}", get(serve))
+        .route(site.prefix.trim_end_matches('/'), redirect)
+        .route(site.prefix, file.clone())
+        .route(&[site.prefix, "{*path}"].concat(), file)
         .with_state(files)
 }
 
-async fn serve(State(files): State<ConsoleFiles>, uri: Uri, headers: HeaderMap) -> Response {
+pub(crate) async fn serve(
+    site: &Site,
+    files: &ConsoleFiles,
+    uri: &Uri,
+    headers: &HeaderMap,
+) -> Response {
     // Every other path is a screen, also one below an environment that is named `assets`.
     let is_asset = |path: &&str| {
         path.strip_prefix("assets/")
@@ -47,7 +87,7 @@ async fn serve(State(files): State<ConsoleFiles>, uri: Uri, headers: HeaderMap) 
     };
     let path = uri
         .path()
-        .strip_prefix("/console/")
+        .strip_prefix(site.prefix)
         .filter(is_asset)
         .unwrap_or(INDEX);
     let accepts_gzip = headers
@@ -56,7 +96,8 @@ async fn serve(State(files): State<ConsoleFiles>, uri: Uri, headers: HeaderMap) 
         .flat_map(HeaderValue::to_str)
         .flat_map(|list| list.split(','))
         .any(|coding| coding.trim() == "gzip");
-    let Some((content, encoding)) = files.read(path, accepts_gzip).await else {
+    let file = [site.folder, path].concat();
+    let Some((content, encoding)) = files.read(&file, accepts_gzip).await else {
         return (
             StatusCode::NOT_FOUND,
             if path == INDEX { NOT_BUILT } else { "" },
@@ -80,7 +121,7 @@ async fn serve(State(files): State<ConsoleFiles>, uri: Uri, headers: HeaderMap) 
         (header::CONTENT_TYPE, content_type),
         (header::CACHE_CONTROL, caching),
         (header::VARY, "accept-encoding"),
-        (header::CONTENT_SECURITY_POLICY, CONTENT_SECURITY_POLICY),
+        (header::CONTENT_SECURITY_POLICY, site.policy),
         (header::X_CONTENT_TYPE_OPTIONS, "nosniff"),
         (header::REFERRER_POLICY, "same-origin"),
     ];

@@ -126,27 +126,13 @@ impl PartValidator {
 /// Reads the JSON body. A missing optional body is an empty object.
 pub(crate) async fn body<B: RequestPart>(
     headers: &HeaderMap,
-    mut body: Body,
+    body: Body,
 ) -> Result<Value, Problem> {
     if B::PRESENCE == Presence::Ignored {
         discard(body).await;
         return Ok(Value::Object(Map::new()));
     }
-    let bytes = match timeout(BODY_TIMEOUT, collect(&mut body, B::BYTES_MAX)).await {
-        Ok(Ok(Some(bytes))) => bytes,
-        Ok(Ok(None)) => {
-            discard(body).await;
-            let message = format!("request body exceeds {} bytes", B::BYTES_MAX);
-            let status = StatusCode::PAYLOAD_TOO_LARGE;
-            return Err(Problem::of_http(status, "TOO_LARGE", message));
-        }
-        Ok(Err(error)) => return Err(invalid_field("", &error.to_string())),
-        Err(_elapsed) => {
-            let message = "timed out reading the request body";
-            let status = StatusCode::REQUEST_TIMEOUT;
-            return Err(Problem::of_http(status, "TIMEOUT", message));
-        }
-    };
+    let bytes = bytes(body, B::BYTES_MAX).await?;
     if bytes.is_empty() && B::PRESENCE == Presence::Optional {
         return Ok(Value::Object(Map::new()));
     }
@@ -158,6 +144,25 @@ pub(crate) async fn body<B: RequestPart>(
     // Scripts upload files in their original encoding.
     let text = text::decode(&bytes).map_err(|error| invalid_field("", &error.to_string()))?;
     serde_json::from_str(&text).map_err(|error| invalid_field("", &format!("no JSON: {error}")))
+}
+
+/// Reads a body of at most `bytes_max` bytes.
+pub(crate) async fn bytes(mut body: Body, bytes_max: usize) -> Result<Vec<u8>, Problem> {
+    match timeout(BODY_TIMEOUT, collect(&mut body, bytes_max)).await {
+        Ok(Ok(Some(bytes))) => Ok(bytes),
+        Ok(Ok(None)) => {
+            discard(body).await;
+            let message = format!("request body exceeds {bytes_max} bytes");
+            let status = StatusCode::PAYLOAD_TOO_LARGE;
+            Err(Problem::of_http(status, "TOO_LARGE", message))
+        }
+        Ok(Err(error)) => Err(invalid_field("", &error.to_string())),
+        Err(_elapsed) => {
+            let message = "timed out reading the request body";
+            let status = StatusCode::REQUEST_TIMEOUT;
+            Err(Problem::of_http(status, "TIMEOUT", message))
+        }
+    }
 }
 
 /// Reads a body; returns `None` if it exceeds `bytes_max`.

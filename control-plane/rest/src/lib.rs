@@ -7,8 +7,8 @@
 //!
 //! A request passes from `server` through axum to `operation`, which validates it against the
 //! schemas, then to a handler in `routes`, which makes the gRPC calls. `openapi` describes the same
-//! operations. `browser` has the login routes, the session cookie and gRPC-Web, and `console` the
-//! files of the web console.
+//! operations. `browser` has the login routes, the session cookie and gRPC-Web, `console` the
+//! files of the web console and the portal, and `portal` the portal's routes.
 
 #![warn(missing_docs)]
 
@@ -17,18 +17,23 @@ mod caller;
 mod console;
 mod definition;
 mod input;
+mod media_files;
 mod openapi;
 mod operation;
 mod ownership;
 mod page;
+mod portal;
 mod response;
 mod router;
 mod routes;
 mod server;
 mod timestamp;
+mod upload;
 
 pub use browser::on_loopback;
 pub use caller::AdminApi;
 pub use console::{ConsoleFiles, console};
+pub use media_files::media_files;
+pub use portal::{portal, portal_port};
 pub use router::{InvalidOrigins, Origins, RouterError, router};
 pub use server::serve;

@@ -84,6 +84,7 @@ fn describe(operation: &Operation, tag: &str, generator: &mut SchemaGenerator) -
         path,
         query,
         body,
+        body_type,
         status,
         response,
         has_etag,
@@ -120,7 +121,7 @@ fn describe(operation: &Operation, tag: &str, generator: &mut SchemaGenerator) -
     if let Some((presence, schema)) = body {
         described["requestBody"] = json!({
             "required": presence == Presence::Required,
-            "content": {"application/json": {"schema": schema}},
+            "content": {body_type: {"schema": schema}},
         });
     }
     described

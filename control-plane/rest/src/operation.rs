@@ -11,8 +11,9 @@ use url::form_urlencoded;
 
 use crate::{
     caller::Caller,
-    input::{self, Input, PartValidator, Presence, RequestPart, invalid_field},
+    input::{self, Input, Nothing, PartValidator, Presence, RequestPart, invalid_field},
     response::ApiResponse,
+    upload::{MULTIPART, Upload},
 };
 
 /// A method and a path below an environment, such as `/apis/{apiId}`.
@@ -34,6 +35,9 @@ pub(crate) struct Operation {
     pub summary: &'static str,
     /// True if `If-Match` makes the operation conditional.
     pub takes_etag: bool,
+    /// True if it is also served below the base path of Gravitee's management API v1.
+    pub is_v1: bool,
+    needs_login: bool,
     pub describe: fn(&mut SchemaGenerator) -> Description,
     run: Arc<Run>,
 }
@@ -44,6 +48,8 @@ pub(crate) struct Description {
     pub path: Schema,
     pub query: Schema,
     pub body: Option<(Presence, Schema)>,
+    /// Media type of the body.
+    pub body_type: &'static str,
     pub status: u16,
     /// Media type and schema.
     pub response: Option<(&'static str, Schema)>,
@@ -99,7 +105,49 @@ impl Operation {
             route,
             summary,
             takes_etag: false,
+            is_v1: false,
+            needs_login: true,
             describe: describe::<P, Q, B, A>,
+            run: Arc::new(run),
+        })
+    }
+
+    /// Like [`Operation::new`], for a body that is a file.
+    pub(crate) fn upload<P, A, F, W>(
+        id: &'static str,
+        route: Route,
+        summary: &'static str,
+        handler: F,
+    ) -> Result<Self, jsonschema::ValidationError<'static>>
+    where
+        P: RequestPart,
+        A: ApiResponse + 'static,
+        F: Fn(Caller, P, Upload) -> W + Copy + Send + Sync + 'static,
+        W: Future<Output = Result<A, Problem>> + Send + 'static,
+    {
+        let validator = Arc::new(PartValidator::of::<P>()?);
+        let run = move |caller: Caller, path: PathValues, request: Request| {
+            let validator = Arc::clone(&validator);
+            let response = async move {
+                let (parts, body) = request.into_parts();
+                let file = Upload::read(&parts.headers, body).await?;
+                let path = validator.parameters(path.into_iter())?;
+                handler(caller, path, file).await?.into_response()
+            };
+            Box::pin(response) as BoxFuture<'static, _>
+        };
+        Ok(Self {
+            id,
+            route,
+            summary,
+            takes_etag: false,
+            is_v1: false,
+            needs_login: true,
+            describe: |generator| Description {
+                body: Some((Presence::Required, Upload::schema())),
+                body_type: MULTIPART,
+                ..describe::<P, Nothing, Nothing, A>(generator)
+            },
             run: Arc::new(run),
         })
     }
@@ -112,6 +160,22 @@ impl Operation {
         }
     }
 
+    /// Serves this operation below the base path of Gravitee's management API v1 too.
+    pub(crate) fn also_v1(self) -> Self {
+        Self {
+            is_v1: true,
+            ..self
+        }
+    }
+
+    /// Admits callers without a token. The operation must read no body.
+    pub(crate) fn without_login(self) -> Self {
+        Self {
+            needs_login: false,
+            ..self
+        }
+    }
+
     /// Rejects unauthenticated callers and unsupported preconditions.
     pub(crate) async fn admit(&self, caller: &Caller, headers: &HeaderMap) -> Result<(), Problem> {
         if !self.takes_etag && headers.contains_key(header::IF_MATCH) {
@@ -119,7 +183,10 @@ impl Operation {
             let message = "this operation is not conditional";
             return Err(invalid_field(header::IF_MATCH.as_str(), message));
         }
-        caller.authenticate().await
+        match self.needs_login {
+            true => caller.authenticate().await,
+            false => Ok(()),
+        }
     }
 
     /// Handles the request of an admitted caller.
@@ -141,6 +208,7 @@ fn describe<P: RequestPart, Q: RequestPart, B: RequestPart, A: ApiResponse>(
         query: Q::json_schema(generator),
         body: (B::PRESENCE != Presence::Ignored)
             .then(|| (B::PRESENCE, generator.subschema_for::<B>())),
+        body_type: "application/json",
         status: A::STATUS.as_u16(),
         response: A::content(generator),
         has_etag: A::HAS_ETAG,

@@ -15,6 +15,7 @@ use tidegate_wire::problem::Problem;
 
 const JSON: &str = "application/json";
 const YAML: &str = "application/yaml";
+const TEXT: &str = "text/plain; charset=utf-8";
 const CSV: &str = "text/csv; charset=utf-8";
 
 /// Headers of a [`CsvExport`].
@@ -61,6 +62,10 @@ pub(crate) struct Accepted<T>(pub T);
 /// 204 without a body.
 #[derive(Debug)]
 pub(crate) struct NoContent;
+
+/// 200 with plain text.
+#[derive(Debug)]
+pub(crate) struct Text(pub String);
 
 /// 200 with a JSON attachment.
 #[derive(Debug)]
@@ -133,6 +138,18 @@ impl ApiResponse for NoContent {
 
     fn into_response(self) -> Result<Response, Problem> {
         Ok(Self::STATUS.into_response())
+    }
+}
+
+impl ApiResponse for Text {
+    const STATUS: StatusCode = StatusCode::OK;
+
+    fn content(_: &mut SchemaGenerator) -> Option<(&'static str, Schema)> {
+        Some((TEXT, json_schema!({"type": "string"})))
+    }
+
+    fn into_response(self) -> Result<Response, Problem> {
+        Ok(with_body(Self::STATUS, TEXT, self.0.into_bytes()))
     }
 }
 

@@ -18,6 +18,7 @@ use crate::{
     browser,
     caller::{AdminApi, Caller, IDEMPOTENCY_KEY},
     input::{discard, invalid_field},
+    media_files::media_files,
     openapi,
     operation::{Operation, PathValues},
     response, routes,
@@ -25,6 +26,8 @@ use crate::{
 
 /// Base paths of the environments.
 const BASES: [&str; 2] = ["/management/v2", "/management/v2/organizations/{orgId}"];
+/// Base path of the operations that Gravitee has only in its management API v1.
+pub(crate) const BASE_V1: &str = "/management/organizations/{orgId}";
 /// The only organisation.
 pub(crate) const ORGANIZATION: &str = "DEFAULT";
 /// Maximum number of allowed origins.
@@ -87,23 +90,26 @@ pub enum RouterError {
 pub fn router(admin: &AdminApi, origins: Option<&Origins>) -> Result<Router, RouterError> {
     let groups = routes::all()?;
     let document = Arc::<str>::from(openapi::document(&groups).to_string());
-    let mut methods: BTreeMap<&'static str, MethodRouter> = BTreeMap::new();
+    let mut methods: BTreeMap<String, MethodRouter> = BTreeMap::new();
     for operation in groups.into_iter().flat_map(|(_, operations)| operations) {
         let (method, path) = operation.route.clone();
         let filter = MethodFilter::try_from(method.clone())
             .map_err(|_unknown| RouterError::Method(method))?;
-        let served = methods.remove(path).unwrap_or_default();
-        methods.insert(
-            path,
-            add_operation(served, filter, admin.clone(), operation),
-        );
+        let bases = BASES.into_iter().chain(operation.is_v1.then_some(BASE_V1));
+        let paths = bases.map(|base| format!("{base}/environments/{{envId}}{path}"));
+        // In Gravitee, the caller's own resources belong to no environment.
+        let of_caller = path
+            .starts_with("/user/")
+            .then(|| format!("{BASE_V1}{path}"));
+        for path in paths.chain(of_caller) {
+            let served = methods.remove(&path).unwrap_or_default();
+            let served = add_operation(served, filter, admin.clone(), operation.clone());
+            methods.insert(path, served);
+        }
     }
     let mut router = browser::router(admin.clone());
     for (path, served) in methods {
-        for base in BASES {
-            let path = format!("{base}/environments/{{envId}}{path}");
-            router = router.route(&path, served.clone());
-        }
+        router = router.route(&path, served);
     }
     let show = get(move || async move {
         (
@@ -117,6 +123,13 @@ pub fn router(admin: &AdminApi, origins: Option<&Origins>) -> Result<Router, Rou
         .route("/management/v2/openapi.json", show)
         .fallback(unknown_path)
         .method_not_allowed_fallback(not_allowed);
+    // Media are added after the layer that keeps the responses to a session out of caches.
+    let router = protect(router, origins).merge(media_files(admin.clone()));
+    Ok(allow_origins(router, origins))
+}
+
+/// Adds the protections of sessions. Only `origins` may write from another site.
+pub(crate) fn protect(router: Router, origins: Option<&Origins>) -> Router {
     let named = origins.cloned();
     let router = router.layer(middleware::from_fn(move |request: Request, next: Next| {
         let is_cross_site_write = is_cross_site_write(&request, named.as_ref());
@@ -127,15 +140,18 @@ pub fn router(admin: &AdminApi, origins: Option<&Origins>) -> Result<Router, Rou
             }
         }
     }));
-    let router = router.layer(middleware::from_fn(browser::adapt_response));
-    Ok(match origins {
+    router.layer(middleware::from_fn(browser::adapt_response))
+}
+
+pub(crate) fn allow_origins(router: Router, origins: Option<&Origins>) -> Router {
+    match origins {
         None => router,
         Some(origins) => router.layer(cors(origins)),
-    })
+    }
 }
 
 /// Adds an operation to the method router of its path.
-fn add_operation(
+pub(crate) fn add_operation(
     served: MethodRouter,
     filter: MethodFilter,
     admin: AdminApi,
@@ -217,13 +233,13 @@ async fn reject_origin(request: Request) -> Response {
     response::problem(&Problem::new(kind, "ORIGIN_NOT_ALLOWED", message))
 }
 
-async fn unknown_path(request: Request) -> Response {
+pub(crate) async fn unknown_path(request: Request) -> Response {
     let message = format!("unknown path {}", request.uri().path());
     discard(request.into_body()).await;
     response::problem(&Problem::new(ErrorKind::NotFound, "PATH_UNKNOWN", message))
 }
 
-async fn not_allowed(request: Request) -> Response {
+pub(crate) async fn not_allowed(request: Request) -> Response {
     discard(request.into_body()).await;
     let (status, message) = (
         StatusCode::METHOD_NOT_ALLOWED,

@@ -127,6 +127,7 @@ fn of_page(page: &Value) -> Option<Document> {
     let (kind, format) = match PageType::of(page)? {
         PageType::Openapi => (Type::Openapi, RulesetFormat::Openapi),
         PageType::Asyncapi => (Type::Asyncapi, RulesetFormat::Asyncapi),
+        PageType::Markdown | PageType::Asciidoc | PageType::Folder => return None,
     };
     let name = page["name"].as_str().unwrap_or_default();
     let is_file = [".yaml", ".yml", ".json"]

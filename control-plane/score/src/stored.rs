@@ -11,14 +11,14 @@ use tidegate_state::{Collection as _, Documents, ReadError, StateReader, level};
 pub const RULESETS: Documents<'static> = collection(RULESET.name);
 /// Their functions, by file name.
 pub const FUNCTIONS: Documents<'static> = collection(RULESET_FUNCTION.name);
-/// The pages of an environment. Each has one secondary key, its [`page_key`].
+/// The pages of an environment. Those in OpenAPI and AsyncAPI have a secondary key, their [`page_key`].
 pub const PAGES: Documents<'static> = collection(PAGE.name);
 
 /// Rulesets per environment.
 pub const RULESETS_MAX: usize = 32;
 /// Functions per environment.
 pub const FUNCTIONS_MAX: usize = 100;
-/// Pages per API.
+/// OpenAPI and AsyncAPI pages per API.
 pub const PAGES_MAX: usize = 32;
 
 const fn collection(kind: &'static str) -> Documents<'static> {
@@ -35,7 +35,7 @@ pub fn page_key(page: &Value) -> String {
     format!("{prefix}{}", blake3::hash(page.to_string().as_bytes()))
 }
 
-/// Returns the digest and the ID of each page of an API.
+/// Returns the digest and the ID of each OpenAPI and AsyncAPI page of an API.
 ///
 /// # Errors
 /// When the state cannot be read.

@@ -49,12 +49,14 @@ pub(crate) struct Ports {
     pub addresses: Addresses,
 }
 
-/// The listeners of the REST API and the console.
+/// The listeners of the REST API, the console and the portal.
 #[derive(Debug)]
 pub(crate) struct RestListeners {
     pub tls: TcpListener,
     /// With its address.
     pub plain: Option<(TcpListener, SocketAddr)>,
+    /// Serves only the portal.
+    pub portal: Option<TcpListener>,
 }
 
 /// Where this node listens.
@@ -64,6 +66,7 @@ pub(crate) struct Addresses {
     pub grpc: SocketAddr,
     pub raft: SocketAddr,
     pub rest: SocketAddr,
+    pub portal: Option<SocketAddr>,
 }
 
 impl Ports {
@@ -76,16 +79,25 @@ impl Ports {
             Some(address) => Some(bind("console-http", address).await?),
             None => None,
         };
+        let (portal, portal_address) = match config.portal.address {
+            Some(address) => Some(bind("portal", address).await?).unzip(),
+            None => (None, None),
+        };
         let addresses = Addresses {
             id: config.membership.node_id,
             grpc: grpc_address,
             raft: raft_address,
             rest: rest_address,
+            portal: portal_address,
         };
         Ok(Self {
             grpc,
             raft,
-            rest: RestListeners { tls: rest, plain },
+            rest: RestListeners {
+                tls: rest,
+                plain,
+                portal,
+            },
             addresses,
         })
     }
@@ -128,10 +140,13 @@ async fn bind(
 impl Addresses {
     /// Writes `endpoints.json`, from which scripts read the bound ports.
     pub(crate) fn write(&self, data_dir: &Path) -> Result<(), FileError> {
-        let json = serde_json::json!({
+        let mut json = serde_json::json!({
             "id": self.id, "grpc": self.grpc.to_string(), "raft": self.raft.to_string(),
             "rest": self.rest.to_string(),
         });
+        if let Some(portal) = self.portal {
+            json["portal"] = portal.to_string().into();
+        }
         private_file::write(
             &data_dir.join("endpoints.json"),
             format!("{json}\n").as_bytes(),

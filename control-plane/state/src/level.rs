@@ -48,6 +48,9 @@ pub const DOCUMENTS: u32 = 5;
 /// Level from which subscriptions can have a webhook.
 pub const WEBHOOKS: u32 = 5;
 
+/// Level from which subscriptions record the terms and conditions that were accepted.
+pub const TERMS: u32 = 5;
+
 /// Level that introduces users, their tokens, memberships and reviews.
 pub const USERS: u32 = 5;
 
@@ -60,10 +63,14 @@ pub const SCORES: u32 = 5;
 /// Level that introduces alerts, their states and history, and dashboards.
 pub const ALERTS: u32 = 5;
 
+/// Level that introduces uploaded files and categories.
+pub const MEDIA: u32 = 5;
+
 /// Returns the level that introduced an operation or the fields that it uses.
 pub fn required(op: &Op) -> u32 {
     match op {
         Op::PutSubscription(op) if op.record.webhook.is_some() => WEBHOOKS,
+        Op::PutSubscription(op) if op.record.accepted_terms.is_some() => TERMS,
         Op::PutSubscription(op) if op.record.keys.iter().any(|key| !key.scram.is_empty()) => {
             SCRAM_KEYS
         }

@@ -56,7 +56,7 @@ pub use record::{
     DeploymentRecord, DynamicValuesRecord, EdgeRejection, EnvironmentRecord, IdentityRecord,
     KeyRecord, KeysetRecord, LiveRecord, ManifestRecord, NodeRecord, Role, SigningKeyRecord,
     SigningSecretRecord, Stored, SubscriptionRecord, SubscriptionStatus, TagSet, TokenRecord,
-    ViewRecord, WebhookRecord,
+    TermsRecord, ViewRecord, WebhookRecord,
 };
 pub use rejection::code;
 pub use reply::Reply;

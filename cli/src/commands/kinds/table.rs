@@ -4,8 +4,8 @@ use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
 
 use super::Kind;
 use crate::commands::{
-    alerts, apis, applications, assets, dashboards, documentation, edges, environments, notifiers,
-    plans, roles, score, subscriptions, tokens, user_groups, users,
+    alerts, apis, applications, assets, categories, dashboards, documentation, edges, environments,
+    notifiers, plans, portal, roles, score, subscriptions, tokens, user_groups, users,
 };
 
 /// Every kind, in the order of `--help`.
@@ -22,9 +22,11 @@ pub(crate) const KINDS: &[&Kind] = &[
     &notifiers::KIND,
     &alerts::KIND,
     &dashboards::KIND,
+    &categories::KIND,
     &documentation::KIND,
     &score::RULESET_KIND,
     &score::FUNCTION_KIND,
+    &portal::KIND,
     &environments::KIND,
     &users::KIND,
     &user_groups::KIND,

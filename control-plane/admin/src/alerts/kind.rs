@@ -3,7 +3,7 @@
 use bytes::Bytes;
 use serde_json::Value;
 use tidegate_control_access::decode;
-use tidegate_control_notify::outbox::NOTIFIERS;
+use tidegate_control_notify::outbox::{NOTIFIERS, read_notifier};
 use tidegate_model::{
     Violation,
     alert::{ALERT, Alert},
@@ -74,6 +74,10 @@ impl PlainHooks for Alerts {
             let found = existing(resource::find(state, environment, Plain(&Notifiers), name))?;
             let found =
                 found.ok_or_else(|| unknown(format!("notifiers[{index}]"), name, "a notifier"))?;
+            if !read_notifier(&found.value)?.covers(document["api"].as_str()) {
+                let what = "a notifier of the environment, or of the alert's own API";
+                return Err(unknown(format!("notifiers[{index}]"), name, what).into());
+            }
             document["notifiers"][index] = found.value.id.into();
         }
         Ok(())

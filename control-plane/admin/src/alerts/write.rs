@@ -55,7 +55,10 @@ pub(super) fn prepare(
 
     let event = event_of(state, environment, stored, event_type, status)?;
     for (id, notifier) in notifiers::read_all(state, environment)? {
-        if stored.alert.notifiers.contains(&id) || notifier.selects(&event) {
+        // A named notifier may have moved to another API since.
+        let is_named =
+            stored.alert.notifiers.contains(&id) && notifier.covers(stored.alert.api.as_deref());
+        if is_named || notifier.selects(&event) {
             ops.push(Batch::new(environment, &id, vec![event.clone()]).put_op());
         }
     }
@@ -74,19 +77,10 @@ fn event_of(
     let api = alert.api.as_deref();
     let api = api.map(|id| lookup::api(state, environment, id));
     Ok(Event {
-        event,
-        environment: environment.to_owned(),
-        timestamp: status.since_ms,
-        actor: ACTOR.to_owned(),
         api: api.transpose()?.map(|api| Named {
             id: api.value.id,
             name: api.value.name,
         }),
-        application: None,
-        plan: None,
-        subscription: None,
-        failure_cause: None,
-        message: None,
         alert: Some(AlertInfo {
             id: id.clone(),
             name: name.clone(),
@@ -95,5 +89,6 @@ fn event_of(
             condition: status.condition.clone(),
             detail: status.detail.clone(),
         }),
+        ..Event::new(event, environment, status.since_ms, ACTOR)
     })
 }

@@ -101,7 +101,7 @@ fn parse_token(token: &str) -> Option<(u64, String)> {
 }
 
 /// Removes what only members of the API may see: its endpoints, and what was sent to and from them.
-pub(super) fn keep_consumer_side(record: &mut LogRecord) {
+pub(crate) fn keep_consumer_side(record: &mut LogRecord) {
     const ATTRIBUTES: [&str; 8] = [
         "host",
         "scheme",

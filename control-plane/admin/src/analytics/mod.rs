@@ -6,4 +6,4 @@ mod names;
 mod scope;
 mod service;
 
-pub(crate) use self::service::AnalyticsService;
+pub(crate) use self::{logs::keep_consumer_side, service::AnalyticsService};

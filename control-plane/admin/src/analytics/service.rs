@@ -22,7 +22,7 @@ use super::{
 use crate::{AdminError, Call, Store, environment};
 
 /// Serves `tidegate.admin.v1.AnalyticsService`.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(crate) struct AnalyticsService {
     store: Store,
     analytics: Option<Arc<Analytics>>,

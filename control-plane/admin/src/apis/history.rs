@@ -16,9 +16,10 @@ use tidegate_state::{ApiRecord, StateReader, query};
 
 use super::{
     definition::{deployed_part, text},
+    export_parts::{ApiContents, excluded_fields},
     render,
 };
-use crate::{AdminError, Page, document_text, etag, lookup, members};
+use crate::{AdminError, Page, document_text, etag, lookup, members, pages};
 
 /// Unchanged lines around each change of a text diff.
 const CONTEXT_LINES: usize = 3;
@@ -179,6 +180,7 @@ pub(super) fn export(
     environment: &str,
     request: &ExportApiRequest,
 ) -> Result<ExportApiResponse, AdminError> {
+    let excluded = excluded_fields(&request.exclude)?;
     let stored = lookup::api(state, environment, &request.api)?;
     let record = &stored.value;
     let (mut canonical, etag) = match request.number {
@@ -206,6 +208,21 @@ pub(super) fn export(
         spelling,
         &mut canonical,
     )?;
+    // In the native format, pages are manifests of their own.
+    if spelling != DocumentFormat::Native
+        && request.number == 0
+        && !excluded.contains("pages")
+        && pages::may_read(principal, environment, &record.id)?
+    {
+        let mut contents = ApiContents::read(state, principal, environment, &record.id)?;
+        if excluded.contains("apiMedia") {
+            contents = contents.without_files();
+        }
+        contents.add_to(state, environment, spelling, &mut canonical)?;
+    }
+    if let Some(fields) = canonical.as_object_mut() {
+        fields.retain(|field, _| !excluded.contains(field.as_str()));
+    }
     let api = render::api(state, environment, &stored)?;
     let metadata = ExportInfo {
         etag,

@@ -8,6 +8,7 @@ mod delete;
 mod deploy;
 mod domains;
 mod draft;
+mod export_parts;
 mod history;
 mod ids;
 mod plans;
@@ -21,10 +22,11 @@ mod service;
 
 pub use self::domains::{InvalidDomains, RestrictedDomains};
 pub(super) use self::{
-    apply::{DeployOutcome, state_after},
+    apply::{DeployOutcome, merge_write, state_after},
     definition::{PlanStage, find_plan, plan_id, take_plans, text},
     deploy::{DebugDraft, DeploymentAnnotation},
     draft::to_bytes,
+    export_parts::ApiContents,
     history::{History, deployments, historic_document, unified_diff},
     render::{deployment as render_deployment, notice as render_notice},
 };

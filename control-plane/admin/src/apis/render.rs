@@ -13,8 +13,8 @@ use super::{
     definition::{PlanStage, plan_id, text},
 };
 use crate::{
-    AdminError, assets::fetched, authorization::visibility, document_text, etag, lookup, members,
-    reviews,
+    AdminError, assets::fetched, authorization::visibility, categories, document_text, etag,
+    lookup, members, reviews,
 };
 
 /// Renders an API with its groups, and as much of its document as the caller may see.
@@ -86,6 +86,7 @@ pub(super) fn api(
             &Target::api(environment, &record.id),
         )?),
         groups: Vec::new(),
+        categories: categories::keys_of(state, environment, &document)?,
         review_state: reviews::state_name(state, environment, api)?.to_owned(),
     })
 }

@@ -9,7 +9,7 @@ use tidegate_proto::admin::v1::{
 use tidegate_state::{ApiRecord, Resource, StateReader, query};
 
 use super::{render, text};
-use crate::{AdminError, Page, authorization::visibility, lookup, page, reviews};
+use crate::{AdminError, Page, authorization::visibility, categories, lookup, page, reviews};
 
 /// Page size when reading APIs.
 const PAGE: usize = 500;
@@ -113,7 +113,12 @@ fn filter(
     request: &SearchApisRequest,
     found: Vec<(String, String)>,
 ) -> Result<Vec<(String, String)>, AdminError> {
-    let texts = [&request.r#type, &request.tag, &request.review_state];
+    let texts = [
+        &request.r#type,
+        &request.tag,
+        &request.review_state,
+        &request.category,
+    ];
     if texts.iter().all(|text| text.is_empty())
         && request.state == 0
         && request.deployment_state == 0
@@ -128,6 +133,8 @@ fn filter(
         let is_kept = (request.state == 0 || api.started == (request.state() == ApiState::Started))
             && (request.tag.is_empty()
                 || api.tags.iter().any(|tag| fold(tag) == fold(&request.tag)))
+            && (request.category.is_empty()
+                || categories::contains(state, environment, &request.category, api)?)
             && (request.r#type.is_empty()
                 || text(&lookup::type_and_plans(api)?, "type")
                     .unwrap_or("proxy")

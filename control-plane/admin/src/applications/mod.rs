@@ -4,4 +4,4 @@ mod kind;
 mod service;
 mod validate;
 
-pub(crate) use self::service::ApplicationService;
+pub(crate) use self::service::{ApplicationService, render};

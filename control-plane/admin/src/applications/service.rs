@@ -247,7 +247,7 @@ fn search(
 
 const RENDER: calls::Render<Applications, Application> = |_, _, _, stored| Ok(render(stored));
 
-fn render(application: &Resource<ApplicationRecord>) -> Application {
+pub(crate) fn render(application: &Resource<ApplicationRecord>) -> Application {
     let record = &application.value;
     Application {
         id: record.id.clone(),

@@ -13,7 +13,9 @@ use crate::resource::Kind;
 impl Kind for AssetKind {
     type Collection = StoredKind;
 
-    const IS_FOUND_BY_KEY: bool = true;
+    fn is_found_by_key(self) -> bool {
+        true
+    }
 
     fn collection(self) -> StoredKind {
         stored_kind(self)

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use serde_json::{Value, json};
 use tidegate_control_access::{Membership, Target, decode};
+use tidegate_control_notify::outbox::read_notifier;
 use tidegate_state::{
     Applications, AssetKind, AssetRecord, Collection as _, DocumentRecord, Documents, Op,
     StateReader, SubscriptionRecord, TokenRecord, audit::AuditEntry, level, op::PutApi, query,
@@ -14,8 +15,10 @@ use crate::{
     AdminError,
     alerts::read_alert,
     apis::{plan_id, take_plans, text},
+    inbox::INBOXES,
     lookup,
-    notifiers::subscription_events,
+    media::{self, Media},
+    notifiers::{is_queue, subscription_events},
     pages,
     reviews::{Review, State},
 };
@@ -101,6 +104,7 @@ impl<'a> Entries<'a> {
             Op::DeleteToken(op) => query::token(self.state, &op.id)?
                 .iter()
                 .for_each(|token| self.token(&token.value, false)),
+            Op::PutDocument(op) if media::is_internal(&op.kind) => {}
             Op::PutDocument(op) => {
                 self.document(&op.environment, &op.kind, &op.record.id, Some(&op.record))?
             }
@@ -346,6 +350,12 @@ impl<'a> Entries<'a> {
         id: &str,
         after: Option<&DocumentRecord>,
     ) -> Result<(), AdminError> {
+        if kind == INBOXES.kind || is_queue(kind) {
+            return Ok(());
+        }
+        if pages::is_derived(kind) {
+            return Ok(());
+        }
         let documents = Documents {
             kind,
             level: level::DOCUMENTS,
@@ -369,6 +379,17 @@ impl<'a> Entries<'a> {
             },
             "alert" => AuditEntry {
                 api_id: read_alert(record)?.api.unwrap_or_default(),
+                ..entry(environment, kind, id, &record.name)
+            },
+            "media" => {
+                let Media { name, api, .. } = decode(record)?;
+                AuditEntry {
+                    api_id: api.unwrap_or_default(),
+                    ..entry(environment, kind, id, &name)
+                }
+            }
+            "notifier" => AuditEntry {
+                api_id: read_notifier(record)?.api.unwrap_or_default(),
                 ..entry(environment, kind, id, &record.name)
             },
             "membership" => membership_entry(&decode(record)?),

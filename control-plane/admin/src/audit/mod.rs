@@ -10,5 +10,5 @@ mod write;
 pub use self::write::AuditSettings;
 pub(crate) use self::{
     service::AuditService,
-    write::{record_action, records_of},
+    write::{action_op, record_action, records_of},
 };

@@ -2,9 +2,10 @@
 
 use std::time::Duration;
 
+use serde_json::{Value, json};
 use tidegate_state::{Op, StateReader, audit::AuditEntry, level, op::AppendAudit, query};
 
-use super::entries::Entries;
+use super::{entries::Entries, patch::Patches, values};
 use crate::{AdminError, Call, IdempotentRequest, PreparedWrite, Store};
 
 /// How long records are kept.
@@ -28,6 +29,19 @@ pub(crate) fn records_of(
     }
     let entries = Entries::of(state, ops)?;
     Ok((!entries.is_empty()).then(|| append(call, settings, entries)))
+}
+
+/// Returns the operation that records an action which no other operation describes. Its patch adds `details`.
+pub(crate) fn action_op(
+    state: &dyn StateReader,
+    call: &Call,
+    settings: AuditSettings,
+    entry: AuditEntry,
+    details: Value,
+) -> Result<Option<Op>, AdminError> {
+    let patch = Patches::default().between(json!({}), values::present(details));
+    Ok(is_on(state, call, settings)?
+        .then(|| append(call, settings, vec![AuditEntry { patch, ..entry }])))
 }
 
 /// Records an action that has changed something outside the replicated state, such as the members

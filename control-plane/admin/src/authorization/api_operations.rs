@@ -7,8 +7,8 @@ use tidegate_state::{Op, SubscriptionRecord, SubscriptionStatus, op::PutApi, que
 use super::{operations::Check, require_subscribable};
 use crate::{
     AdminError,
-    apis::{PlanStage, find_plan, take_plans, text},
-    lookup,
+    apis::{find_plan, take_plans, text},
+    lookup, portal,
 };
 
 impl Check<'_> {
@@ -110,8 +110,8 @@ impl Check<'_> {
         }
     }
 
-    /// Returns whether a new subscription is one that a consumer can make: to a published plan, without metadata, which
-    /// policies trust, and accepted only if the plan needs no approval.
+    /// Returns whether a new subscription is one that a consumer can make: to a plan that is offered to them, without
+    /// metadata, which policies trust, and accepted only if the plan needs no approval. Fails if it lacks the plan's terms and conditions.
     fn is_request(
         &self,
         environment: &str,
@@ -127,9 +127,15 @@ impl Check<'_> {
         let Some(plan) = find_plan(&mut plans, &record.plan_id) else {
             return Ok(false);
         };
+        let target = Target::api(environment, &record.api_id);
         let is_manual =
             text(plan, "validation").is_some_and(|mode| mode.eq_ignore_ascii_case("manual"));
-        Ok(PlanStage::of(plan) == PlanStage::Published
+        if record.accepted_terms.is_none()
+            && let Some(terms) = crate::pages::terms_of(self.state, environment, &api.id, plan)?
+        {
+            return Err(crate::pages::terms_not_accepted(&terms));
+        }
+        Ok(portal::is_offered(Some(self.principal), &target, plan)?
             && record.metadata.is_empty()
             && (!is_manual || record.status() == SubscriptionStatus::Pending))
     }

@@ -17,6 +17,7 @@ pub(crate) fn require(
     let (target, name) = match kind {
         "dictionary" => (in_environment(), "DICTIONARY"),
         "shared-policy-group" => (in_environment(), "SHARED_POLICY_GROUP"),
+        // A notifier of one API needs only the permission in that API, where that is known.
         "notifier" => (in_environment(), "NOTIFICATION"),
         "ruleset" | "ruleset-function" => (in_environment(), "QUALITY_RULE"),
         // A page needs only the permission in its own API, where that is known.
@@ -25,6 +26,12 @@ pub(crate) fn require(
         "alert" => (in_environment(), alerts::rights::PERMISSION),
         "dashboard" if action == Action::Read => (Target::Organization, "ENVIRONMENT"),
         "dashboard" => (in_environment(), "DASHBOARD"),
+        // The owners of APIs choose from them.
+        "category" if action == Action::Read => (Target::Organization, "ENVIRONMENT"),
+        "category" => (in_environment(), "CATEGORY"),
+        // For watching. Calls need only the permission in the file's own API or environment.
+        "media" => (Target::AllApis(environment.to_owned()), "DOCUMENTATION"),
+        "portal" => (in_environment(), "SETTINGS"),
         // The flows of the organisation.
         "organization" => (Target::Organization, "POLICIES"),
         "environment" => (Target::Organization, "ENVIRONMENT"),
@@ -58,7 +65,7 @@ pub(crate) fn require_readable(
             "application {name:?} exists, and you are not a member of it"
         ))),
         // Its hooks check the permission in its API.
-        "page" | "alert" => Ok(()),
+        "page" | "alert" | "notifier" => Ok(()),
         kind => require(principal, environment, kind, Action::Read),
     }
 }

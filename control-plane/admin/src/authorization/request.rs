@@ -47,8 +47,10 @@ impl UserCall {
             (Requirement::Environment(name, action), _) => {
                 Ok(principal.require(&Target::in_environment(environment), name, action)?)
             }
-            // Each page and each alert is checked in its API.
-            (Requirement::Kind(_), Object::Kind(kind)) if kind == "page" || kind == "alert" => {
+            // Each page, alert and notifier is checked in its API.
+            (Requirement::Kind(_), Object::Kind(kind))
+                if kind == "page" || kind == "alert" || kind == "notifier" =>
+            {
                 Ok(())
             }
             // The deployments of assets are watched like those of APIs.

@@ -8,7 +8,7 @@ use tidegate_proto::admin::v1 as proto;
 #[derive(Clone, Default)]
 pub(crate) struct Subject {
     /// Empty for the default.
-    pub(super) environment: String,
+    pub(crate) environment: String,
     pub(super) object: Object,
     /// Whether it brings its own API key, which only the API's side may do.
     pub(super) has_custom_key: bool,
@@ -78,6 +78,10 @@ subjects! {
     ListSubscriptionsRequest ListTagsRequest ResetQuotaRequest SearchApisRequest SearchApplicationsRequest TryRulesetRequest
     ListAlertEventsRequest ListAlertsRequest QueryAnalyticsRequest SearchLogsRequest WatchRequest
         => |_| Object::None;
+    DeleteMediaRequest ListMediaRequest UploadMediaRequest => |_| Object::None;
+    BroadcastRequest => |it| Object::Apis(vec![it.api.clone()]);
+    CreatePageRequest GetPageDocumentRequest ListPageTreeRequest PreviewPageRequest UpdatePageRequest
+        => |_| Object::None;
     CompareApiRequest DebugApiRequest DeleteApiRequest DeployApiRequest ExportApiRequest GetApiRequest
     GetReviewRequest GetScoreRequest ListDeploymentsRequest ListKafkaSessionsRequest PlanRequest PromoteApiRequest PutPlanRequest
     RestoreApiRequest ReviewRequest RollbackApiRequest SearchSubscriptionsRequest StartApiRequest StopApiRequest
@@ -101,6 +105,18 @@ subjects! {
     ListAssetsRequest UndeployAssetRequest
         => |it| asset(it.kind());
     DeleteResourceRequest GetResourceRequest ListResourcesRequest => |it| Object::Kind(it.kind.clone());
+}
+
+/// The catalogue checks what it returns, because its callers need no token.
+mod catalogue {
+    use tidegate_proto::portal::v1 as proto;
+
+    use super::{HasSubject, Object, Subject};
+
+    subjects! {
+        GetApiRequest GetPageRequest GetPortalRequest ListCategoriesRequest ListPagesRequest SearchApisRequest
+            => |_| Object::None;
+    }
 }
 
 fn asset(kind: proto::AssetKind) -> Object {

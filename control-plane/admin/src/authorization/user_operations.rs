@@ -3,10 +3,12 @@
 use tidegate_control_access::{
     AccessError, MEMBERSHIPS, Member, Membership, ROLES, Target, USERS, decode,
 };
+use tidegate_control_notify::outbox::{NOTIFIERS, read_notifier};
 use tidegate_control_score::PAGES;
 use tidegate_model::{
     access::{Action, Role},
     alert::Alert,
+    notifier::Notifier,
 };
 use tidegate_state::{
     Collection as _, DocumentRecord, Documents, Op, TokenRecord, level,
@@ -18,7 +20,9 @@ use super::{kinds, operations::Check};
 use crate::{
     AdminError,
     alerts::{ALERTS, read_alert, rights::Need},
-    pages, reviews,
+    inbox,
+    media::{self, MEDIA, Media},
+    notifiers, pages, reviews,
 };
 
 impl Check<'_> {
@@ -57,12 +61,22 @@ impl Check<'_> {
         let action = before.as_ref().map_or(Action::Create, |_| Action::Update);
         match kind.kind {
             // Written only to conflict with its deletion.
-            "user"
+            "user" | "media"
                 if before
                     .as_ref()
                     .is_some_and(|before| before.value == op.record) =>
             {
                 Ok(())
+            }
+            "media" => self.change_media(environment, &op.record, action),
+            kind if media::is_internal(kind) => Ok(()),
+            kind if notifiers::is_queue(kind) => Ok(()),
+            "inbox" if inbox::is_own(self.principal.name(), id) => Ok(()),
+            "notifier" => {
+                let before = before
+                    .map(|before| read_notifier(&before.value))
+                    .transpose()?;
+                self.put_notifier(environment, before.as_ref(), &read_notifier(&op.record)?)
             }
             "password" if self.principal.name() == Some(id) => Ok(()),
             "password" => {
@@ -87,6 +101,7 @@ impl Check<'_> {
                 _ => self.require(&Target::api(environment, id), "REVIEWS", Action::Update),
             },
             "page" => self.change_page(environment, &op.record, action),
+            kind if pages::is_derived(kind) => Ok(()),
             "alert" => {
                 let alert = read_alert(&op.record)?;
                 let before = before.map(|before| read_alert(&before.value)).transpose()?;
@@ -106,11 +121,31 @@ impl Check<'_> {
                     before.map(|before| decode(&before.value)).transpose()?;
                 Ok(self.principal.require_change(before.as_ref(), None)?)
             }
+            kind if pages::is_derived(kind) => Ok(()),
             "page" => PAGES
                 .get(self.state, &op.environment, &op.id)?
                 .map_or(Ok(()), |page| {
                     self.change_page(&op.environment, &page.value, Action::Delete)
                 }),
+            "media" => MEDIA
+                .get(self.state, &op.environment, &op.id)?
+                .map_or(Ok(()), |file| {
+                    self.change_media(&op.environment, &file.value, Action::Delete)
+                }),
+            "inbox" if inbox::is_own(self.principal.name(), &op.id) => Ok(()),
+            "notifier" => {
+                NOTIFIERS
+                    .get(self.state, &op.environment, &op.id)?
+                    .map_or(Ok(()), |stored| {
+                        let notifier = read_notifier(&stored.value)?;
+                        Ok(notifiers::rights::require(
+                            self.principal,
+                            &op.environment,
+                            &notifier,
+                            Action::Delete,
+                        )?)
+                    })
+            }
             "alert" => match ALERTS.get(self.state, &op.environment, &op.id)? {
                 Some(stored) => {
                     let alert = read_alert(&stored.value)?;
@@ -125,6 +160,33 @@ impl Check<'_> {
                 Action::Delete,
             )?),
         }
+    }
+
+    fn put_notifier(
+        &self,
+        environment: &str,
+        before: Option<&Notifier>,
+        notifier: &Notifier,
+    ) -> Result<(), AdminError> {
+        let require = |notifier, action| {
+            notifiers::rights::require(self.principal, environment, notifier, action)
+        };
+        let action = match before {
+            Some(before) if before.api == notifier.api => Action::Update,
+            // It leaves one API, and is new to another.
+            Some(before) => require(before, Action::Delete).map(|()| Action::Create)?,
+            None => Action::Create,
+        };
+        let api = notifier.api.as_ref().map(|id| Target::api(environment, id));
+        if api.is_some_and(|api| self.created.contains(&api)) {
+            return Ok(());
+        }
+        require(notifier, action)?;
+        Ok(notifiers::rights::require_revealed(
+            self.principal,
+            environment,
+            notifier,
+        )?)
     }
 
     fn put_alert(
@@ -161,10 +223,20 @@ impl Check<'_> {
         action: Action,
     ) -> Result<(), AdminError> {
         self.require(
-            &Target::api(environment, &pages::api_of(page)?),
+            &pages::target(environment, &pages::api_of(page)?),
             pages::PERMISSION,
             action,
         )
+    }
+
+    fn change_media(
+        &self,
+        environment: &str,
+        file: &DocumentRecord,
+        action: Action,
+    ) -> Result<(), AdminError> {
+        let target = decode::<Media>(file)?.target(environment);
+        self.require(&target, "DOCUMENTATION", action)
     }
 
     fn change_member(&self, member: &Member, action: Action) -> Result<(), AdminError> {

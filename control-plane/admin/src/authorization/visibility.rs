@@ -4,6 +4,7 @@ use std::ops::Bound;
 
 use serde_json::Value;
 use tidegate_control_access::{AccessError, Principal, Target, Visible};
+use tidegate_control_notify::outbox::{NOTIFIERS, read_notifier};
 use tidegate_control_score::PAGES;
 use tidegate_model::{access::Action, deployed_part::is_management_field};
 use tidegate_proto::admin::v1::Api;
@@ -16,7 +17,7 @@ use crate::{
     AdminError,
     alerts::{self, ALERTS},
     apis::to_bytes,
-    document_text, pages,
+    document_text, notifiers, pages,
 };
 
 /// Fields of a definition that show how to call an API, and not how it is implemented.
@@ -179,9 +180,9 @@ pub(crate) fn sees_event(
         .id
         .strip_prefix("page/")
         .filter(|_| kind == PAGES.kind && !principal.is_admin())
-        && let Some(page) = PAGES.get(state, environment, id)?
+        && let Some(is_readable) = pages::may_read_page(state, principal, environment, id)?
     {
-        return pages::may_read(principal, environment, &pages::api_of(&page.value)?);
+        return Ok(is_readable);
     }
     if let Some(id) = event
         .id
@@ -191,6 +192,18 @@ pub(crate) fn sees_event(
     {
         let alert = alerts::read_alert(&alert.value)?;
         return alerts::rights::may_read(principal, environment, &alert);
+    }
+    if let Some(id) = event
+        .id
+        .strip_prefix("notifier/")
+        .filter(|_| kind == NOTIFIERS.kind && !principal.is_admin())
+        && let Some(notifier) = NOTIFIERS.get(state, environment, id)?
+    {
+        return notifiers::rights::may_read(
+            principal,
+            environment,
+            &read_notifier(&notifier.value)?,
+        );
     }
     match event.kind {
         _ if principal.is_admin() => Ok(true),

@@ -13,8 +13,8 @@ use tidegate_state::{ApiRecord, StateReader, query};
 
 use crate::{
     AdminError,
-    apis::{historic_document, plan_id, text},
-    lookup,
+    apis::{ApiContents, historic_document, plan_id, text},
+    lookup, pages,
 };
 
 /// A request to promote an API.
@@ -79,8 +79,13 @@ impl Promotion {
         Ok(())
     }
 
-    /// Returns the document to apply in the target. Its encrypted properties are in plaintext.
-    pub(super) fn document(&self, state: &dyn StateReader) -> Result<SourceDocument, AdminError> {
+    /// Returns the document to apply in the target, with the current pages if the caller may read them. Its encrypted
+    /// properties are in plaintext.
+    pub(super) fn document(
+        &self,
+        state: &dyn StateReader,
+        principal: &Principal<'_>,
+    ) -> Result<SourceDocument, AdminError> {
         lookup::environment(state, &self.target)?;
         let api = lookup::api(state, &self.source, &self.api)?.value;
         if api.deployed_number == 0 {
@@ -97,6 +102,14 @@ impl Promotion {
                     .iter()
                     .any(|id| plan_id(plan) == Some(id))
             });
+        }
+        if pages::may_read(principal, &self.source, &api.id)? {
+            let mut contents = ApiContents::read(state, principal, &self.source, &api.id)?;
+            // A promotion has no option to exclude them. The import reports the attachments that it then lacks.
+            if !contents.fits() {
+                contents = contents.without_files();
+            }
+            contents.add_to(state, &self.source, DocumentFormat::Native, &mut document)?;
         }
         // Otherwise `apply --prune` of the source's manager would delete the copy.
         clear_manager(&mut document);

@@ -97,7 +97,7 @@ impl environment_service_server::EnvironmentService for EnvironmentService {
             .store
             .read_as(&call, move |state, principal, _revision| {
                 promotion.require_readable(state, principal)?;
-                promotion.document(state)
+                promotion.document(state, principal)
             });
         let apply = ApplyRequest {
             environment: target,

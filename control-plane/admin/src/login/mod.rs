@@ -5,4 +5,4 @@ mod service;
 mod session;
 
 pub use self::oidc::{ClaimMapping, OidcLogin, OidcUsers};
-pub(crate) use self::service::LoginService;
+pub(crate) use self::service::{LoginService, client_network};

@@ -57,14 +57,9 @@ impl LoginService {
 
     /// Counts an attempt of the client. Returns its address and the deadline of the call.
     fn admit<T>(&self, request: &Request<T>) -> Result<(Option<IpAddr>, Deadline), AdminError> {
-        // The REST port calls the service in process.
-        let address = request
-            .remote_addr()
-            .or(request.extensions().get::<SocketAddr>().copied());
-        let address = address.map(|address| address.ip().to_canonical());
-        self.addresses.check(address.map(network))?;
+        self.addresses.check(client_network(request))?;
         let deadline = request.extensions().get().ok_or(AuthError::Missing)?;
-        Ok((address, *deadline))
+        Ok((client_address(request), *deadline))
     }
 
     fn oidc(&self) -> Result<&OidcLogin, AdminError> {
@@ -209,12 +204,18 @@ impl login_service_server::LoginService for LoginService {
     }
 }
 
-/// Returns the /64 of an IPv6 address, all of which one client can use.
-fn network(address: IpAddr) -> IpAddr {
-    match address {
+fn client_address<T>(request: &Request<T>) -> Option<IpAddr> {
+    // The REST port calls the service in process.
+    let in_process = request.extensions().get::<SocketAddr>().copied();
+    Some(request.remote_addr().or(in_process)?.ip().to_canonical())
+}
+
+/// Returns the client's address; of IPv6 the /64, all of which one client can use.
+pub(crate) fn client_network<T>(request: &Request<T>) -> Option<IpAddr> {
+    client_address(request).map(|address| match address {
         IpAddr::V4(_) => address,
         IpAddr::V6(address) => Ipv6Addr::from_bits(address.to_bits() >> 64 << 64).into(),
-    }
+    })
 }
 
 fn oidc_error(error: OidcError) -> AdminError {

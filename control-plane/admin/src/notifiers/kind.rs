@@ -1,6 +1,8 @@
 //! The hooks of the kind `Notifier`.
 
+use bytes::Bytes;
 use serde_json::Value;
+use tidegate_control_access::decode;
 use tidegate_control_notify::outbox::{NOTIFIERS, read_notifier};
 use tidegate_model::{
     Violation,
@@ -8,16 +10,24 @@ use tidegate_model::{
     notifier::{NOTIFIER, Notifier},
 };
 use tidegate_sealing::{SealingKey, is_sealed};
-use tidegate_state::{Applications, Collection as _, DocumentRecord, StateReader};
+use tidegate_state::{
+    Applications, Collection as _, DocumentRecord, ResourceKind, StateReader, key,
+};
 use tidegate_webhook::{Credential, SigningSecret};
 
+use super::rights::may_read;
 use crate::{
     AdminError, PreparedWrite, alerts, lookup,
-    resource::{self, plain::PlainHooks},
+    resource::{
+        self, Request,
+        plain::{PlainHooks, Viewer},
+    },
 };
 
 /// Notifiers per environment. Every write that has an event reads all of them.
-pub(super) const NOTIFIERS_MAX: usize = 256;
+const NOTIFIERS_MAX: usize = 256;
+/// Notifiers per API, so that one team does not use up those of the environment.
+const API_NOTIFIERS_MAX: usize = 10;
 
 pub(crate) struct Notifiers;
 
@@ -54,6 +64,58 @@ impl PlainHooks for Notifiers {
         Ok(())
     }
 
+    fn resolve(
+        &self,
+        Request {
+            state,
+            principal,
+            environment,
+            ..
+        }: Request<'_>,
+        before: Option<&Value>,
+        document: &mut Value,
+    ) -> Result<(), AdminError> {
+        let read = |document: &Value| Notifier::read(document).map_err(AdminError::Invalid);
+        // Two teams may choose the same name. A diff would show the stored notifier.
+        if let Some(before) = before
+            && !may_read(principal, environment, &read(before)?)?
+        {
+            let expected = "a name and an ID that no notifier of another team has";
+            return Err(Violation::new("name", &document["name"], expected).into());
+        }
+        if let Some(name) = &read(document)?.api {
+            let found = lookup::api(state, environment, name);
+            let found = found.map_err(|error| unknown(error, "api".to_owned(), name))?;
+            document["api"] = found.value.id.into();
+        }
+        Ok(())
+    }
+
+    fn owners(&self, environment: &str, document: &Value) -> Vec<Bytes> {
+        let api = document["api"].as_str();
+        Vec::from_iter(api.map(|id| key::resource(ResourceKind::Api, environment, id)))
+    }
+
+    /// Shows the API by its current name.
+    fn view(
+        &self,
+        viewer: Viewer<'_>,
+        record: &DocumentRecord,
+    ) -> Result<Option<String>, AdminError> {
+        let notifier = read_notifier(record)?;
+        if !may_read(viewer.principal, viewer.environment, &notifier)? {
+            return Ok(None);
+        }
+        let mut document: Value = decode(record)?;
+        if let Some(id) = &notifier.api {
+            document["api"] = lookup::api(viewer.state, viewer.environment, id)?
+                .value
+                .name
+                .into();
+        }
+        Ok(Some(document.to_string()))
+    }
+
     fn on_put(
         &self,
         state: &dyn StateReader,
@@ -64,6 +126,14 @@ impl PlainHooks for Notifiers {
     ) -> Result<(), AdminError> {
         if before.is_none() {
             resource::check_count(state, environment, NOTIFIERS, NOTIFIERS_MAX)?;
+        }
+        let is_new_to_api = before.is_none_or(|before| before.owners != record.owners);
+        if let Some(api) = record.owners.first().filter(|_| is_new_to_api) {
+            let others = NOTIFIERS.owned_by(state, environment, api, None, API_NOTIFIERS_MAX)?;
+            if others.items.len() >= API_NOTIFIERS_MAX {
+                let message = format!("an API has at most {API_NOTIFIERS_MAX} notifiers");
+                return Err(AdminError::precondition("LIMIT", message));
+            }
         }
         // A misspelt name would silently select nothing.
         let notifier = read_notifier(record)?;

@@ -1,13 +1,17 @@
-//! Notifiers, and the notifications that a write adds to their outbox.
+//! Notifiers, the events of writes and of time, and the notifications that they cause.
 
 mod events;
+mod expiry;
 mod kind;
 mod notifications;
+mod reader;
+pub(crate) mod rights;
 mod service;
 
 pub(crate) use self::events::of_subscription as subscription_events;
 pub(crate) use self::{
+    expiry::announce_expiries,
     kind::{Notifiers, read_all},
-    notifications::add_notifications,
+    notifications::{Dispatcher, add_notifications, is_queue},
     service::NotifierService,
 };

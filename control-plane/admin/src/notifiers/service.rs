@@ -1,6 +1,7 @@
 //! The `NotifierService` handlers.
 
 use prost::Message as _;
+use tidegate_control_access::Principal;
 use tidegate_control_notify::outbox;
 use tidegate_proto::admin::v1::{
     DeleteNotifierRequest, DeleteNotifierResponse, GetNotifierRequest, ListNotifiersRequest,
@@ -11,8 +12,11 @@ use tonic::{Request, Response, Status};
 
 use super::Notifiers;
 use crate::{
-    AdminError, Call, IdempotentRequest, Page, Store, environment,
-    resource::{Kind as _, ResourceRef, calls, plain::Plain},
+    AdminError, Call, IdempotentRequest, Page, PreparedWrite, Store, environment,
+    resource::{
+        self, Kind as _, ResourceRef,
+        plain::{Plain, Viewer},
+    },
 };
 
 const KIND: Plain = Plain(&Notifiers);
@@ -29,9 +33,10 @@ impl notifier_service_server::NotifierService for NotifierService {
     ) -> Result<Response<Notifier>, Status> {
         let (call, body) = (Call::of(&request)?, request.into_inner());
         let named = ResourceRef::parse(&body.environment, KIND, &body.notifier)?;
-        Ok(Response::new(
-            calls::get(&self.0, &call, named, render).await?,
-        ))
+        let read = self.0.read_as(&call, move |state, principal, _revision| {
+            Ok(find_readable(state, principal, &named)?.1)
+        });
+        Ok(Response::new(read.await?))
     }
 
     async fn list_notifiers(
@@ -45,12 +50,21 @@ impl notifier_service_server::NotifierService for NotifierService {
             &body.page_token,
             &["notifiers", &environment],
         )?;
-        let listed = calls::list(&self.0, &call, environment, KIND, page, render).await?;
-        Ok(Response::new(ListNotifiersResponse {
-            notifiers: listed.items,
-            next_page_token: listed.next_page_token,
-            revision: listed.revision,
-        }))
+        let read = self.0.read_as(&call, move |state, principal, revision| {
+            let (found, mut notifiers) = (
+                resource::list(state, &environment, KIND, &page)?,
+                Vec::new(),
+            );
+            for stored in &found.items {
+                notifiers.extend(render(state, principal, &environment, &stored.value)?);
+            }
+            Ok(ListNotifiersResponse {
+                notifiers,
+                next_page_token: page.next(found.next.as_deref()),
+                revision,
+            })
+        });
+        Ok(Response::new(read.await?))
     }
 
     async fn delete_notifier(
@@ -65,25 +79,55 @@ impl notifier_service_server::NotifierService for NotifierService {
             &body.encode_to_vec(),
         )?;
         let named = ResourceRef::parse(&body.environment, KIND, &body.notifier)?;
-        calls::delete(&self.0, &call, &idempotency, named).await?;
+        let prepare = move |state: &dyn StateReader, principal: &Principal<'_>| {
+            let ((stored, _), mut write) = (
+                find_readable(state, principal, &named)?,
+                PreparedWrite::default(),
+            );
+            resource::delete(state, &mut write, &named.environment, KIND, &stored)?;
+            Ok(write)
+        };
+        self.0.write_as(&call, &idempotency, prepare).await?;
         Ok(Response::new(DeleteNotifierResponse {}))
     }
 }
 
+/// Returns a stored notifier and its message. One that the caller may not read is not found.
+fn find_readable(
+    state: &dyn StateReader,
+    principal: &Principal<'_>,
+    named: &ResourceRef<Plain>,
+) -> Result<(Resource<DocumentRecord>, Notifier), AdminError> {
+    let stored = named.find(state)?;
+    match render(state, principal, &named.environment, &stored.value)? {
+        Some(rendered) => Ok((stored, rendered)),
+        None => Err(AdminError::not_found(KIND.name(), &named.name)),
+    }
+}
+
+/// Returns `None` if the caller may not read the notifier.
 fn render(
     state: &dyn StateReader,
+    principal: &Principal<'_>,
     environment: &str,
-    kind: Plain,
-    stored: &Resource<DocumentRecord>,
-) -> Result<Notifier, AdminError> {
-    let record = &stored.value;
+    record: &DocumentRecord,
+) -> Result<Option<Notifier>, AdminError> {
+    let viewer = Viewer {
+        state,
+        principal,
+        environment,
+        is_list: false,
+    };
+    let Some(document) = KIND.0.view(viewer, record)? else {
+        return Ok(None);
+    };
     let oldest = outbox::oldest(state, &outbox::queue_of(environment, &record.id))?;
-    Ok(Notifier {
+    Ok(Some(Notifier {
         id: record.id.clone(),
         name: record.name.clone(),
-        document: record.document.clone(),
-        etag: kind.etag(record),
+        document: document.into(),
+        etag: KIND.etag(record),
         has_pending: oldest.is_some(),
         last_error: oldest.map(|(batch, _)| batch.error).unwrap_or_default(),
-    })
+    }))
 }

@@ -15,8 +15,10 @@ pub(crate) type Record<K> = <<K as Kind>::Collection as Collection>::Record;
 pub(crate) trait Kind: Copy + Send + Sync + 'static {
     type Collection: Collection;
 
-    /// Whether a request may name a resource by a secondary key.
-    const IS_FOUND_BY_KEY: bool = false;
+    /// Returns whether a request may name a resource by a secondary key.
+    fn is_found_by_key(self) -> bool {
+        false
+    }
 
     fn collection(self) -> Self::Collection;
 

@@ -4,14 +4,14 @@ use bytes::Bytes;
 use serde_json::Value;
 use tidegate_control_access::Principal;
 use tidegate_model::{
-    Violation,
+    Notice, Violation,
     document::{PlainDocument, PlainKind, set_manager},
 };
 use tidegate_sealing::SealingKey;
 use tidegate_state::{DocumentRecord, Documents, Resource, StateReader};
 
 use super::{Declarative, Header, Kind, Prepared, Request, by_id_or_name, check_name_is_free};
-use crate::{AdminError, PreparedWrite, apis::to_bytes, mint};
+use crate::{AdminError, PreparedWrite, apis::to_bytes, media, mint};
 
 /// The hooks of one plain kind.
 ///
@@ -46,6 +46,11 @@ pub(crate) trait PlainHooks: Sync {
         Vec::new()
     }
 
+    /// See [`Kind::is_found_by_key`].
+    fn is_found_by_key(&self) -> bool {
+        false
+    }
+
     /// Encrypts the secrets in the valid document of the resource `id`, before it is compared or stored.
     fn seal(&self, _key: &SealingKey, _id: &str, _canonical: &mut Value) -> Result<(), AdminError> {
         Ok(())
@@ -59,6 +64,21 @@ pub(crate) trait PlainHooks: Sync {
         _canonical: &mut Value,
     ) -> Result<(), AdminError> {
         Ok(())
+    }
+
+    /// Returns the ID or name of the resource of this kind that a document is in. `apply` stores that one first, and
+    /// prunes it last.
+    fn parent<'a>(&self, _canonical: &'a Value) -> Option<&'a str> {
+        None
+    }
+
+    /// Returns what `apply` reports about a resolved document.
+    fn notices(
+        &self,
+        _state: &dyn StateReader,
+        _canonical: &Value,
+    ) -> Result<Vec<Notice>, AdminError> {
+        Ok(Vec::new())
     }
 
     /// Returns the keys of the resources that a resolved document is deleted with.
@@ -150,6 +170,10 @@ impl Kind for Plain {
         }
     }
 
+    fn is_found_by_key(self) -> bool {
+        self.0.is_found_by_key()
+    }
+
     fn name(self) -> &'static str {
         self.0.definition().name
     }
@@ -170,6 +194,7 @@ impl Kind for Plain {
         before: Option<&DocumentRecord>,
         record: &DocumentRecord,
     ) -> Result<(), AdminError> {
+        media::conflict_with_deletion(state, decision, environment, before, record)?;
         self.0.on_put(state, decision, environment, before, record)
     }
 
@@ -250,9 +275,9 @@ impl Declarative for Plain {
                 owners: self.0.owners(request.environment, &canonical),
                 ..record
             },
+            notices: self.0.notices(request.state, &canonical)?,
             canonical: Some(canonical),
             definition: (),
-            notices: Vec::new(),
         })
     }
 }

@@ -39,7 +39,7 @@ pub(crate) fn find<K: Kind>(
     if let Some(found) = collection.get(state, environment, name)? {
         return Ok(found);
     }
-    if K::IS_FOUND_BY_KEY
+    if kind.is_found_by_key()
         && let Some(found) = collection.by_key(state, environment, name)?
     {
         return Ok(found);

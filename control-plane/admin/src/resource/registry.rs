@@ -11,9 +11,11 @@ const PLAIN_KINDS: &[&dyn PlainHooks] = &[
     &crate::notifiers::Notifiers,
     &crate::scores::Functions,
     &crate::scores::Rulesets,
+    &crate::categories::Categories,
     &crate::pages::Pages,
     &crate::alerts::Alerts,
     &crate::dashboards::Dashboards,
+    &crate::portal::Portals,
     #[cfg(test)]
     &super::test_kind::Notebooks,
     #[cfg(test)]

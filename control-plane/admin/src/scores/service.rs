@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use tidegate_control_access::Principal;
-use tidegate_control_score::{Job, Rules, overview};
+use tidegate_control_score::{Job, Rules, overview, pages_of};
 use tidegate_model::access::Action;
 use tidegate_proto::admin::v1::{
     ApiScore, GetScoreRequest, ListScoresRequest, ListScoresResponse, ScoreReport,
@@ -54,19 +54,25 @@ impl ScoreService {
                 require_api(principal, &environment, &stored.id, &api)?
                     .require(FINDINGS_PERMISSION, Action::Read)?;
                 let sees_pages = pages::may_read(principal, &environment, &stored.id)?;
+                let mut hidden = Vec::new();
+                for (_, id) in pages_of(state, &environment, &stored.id)? {
+                    if pages::may_read_page(state, principal, &environment, &id)? != Some(true) {
+                        hidden.push(id);
+                    }
+                }
                 let job = Job::read(
                     state,
                     &environment,
                     stored,
                     Arc::new(rules(state, &environment)?),
                 )?;
-                Ok((job, sees_pages, minimum(state, &environment)?))
+                Ok((job, sees_pages, hidden, minimum(state, &environment)?))
             });
-        let (job, sees_pages, minimum_score) = read.await?;
+        let (job, sees_pages, hidden, minimum_score) = read.await?;
         let mut report = score_in_time(self.store.scorer(), call, job).await?;
-        report
-            .documents
-            .retain(|one| sees_pages || one.r#type() == Type::Definition);
+        report.documents.retain(|one| {
+            one.r#type() == Type::Definition || (sees_pages && !hidden.contains(&one.page_id))
+        });
         Ok(ScoreReport {
             time_ms: now_ms(),
             minimum_score,

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, btree_map::Entry};
 
 use bytes::Bytes;
 use serde_json::Value;
-use tidegate_proto::admin::v1::CreateSubscriptionRequest;
+use tidegate_proto::admin::v1::{CreateSubscriptionRequest, PageRevision};
 use tidegate_state::{
     ApplicationRecord, Applications, KeyRecord, Resource, ResourceKind, StateReader,
     SubscriptionRecord, SubscriptionStatus, WebhookRecord, op::PutApplication, query,
@@ -19,7 +19,7 @@ use super::{
 use crate::{
     AdminError, Committed, PreparedWrite,
     apis::{PlanStage, find_plan, plan_id, text},
-    lookup, mint, resource,
+    lookup, mint, pages, resource,
 };
 
 /// A requested subscription.
@@ -40,6 +40,7 @@ pub(super) struct NewSubscription {
     pub seed: String,
     /// Its webhook, sealed, if the request has one.
     pub webhook: Option<Box<WebhookRecord>>,
+    accepted_terms: Option<PageRevision>,
     /// Location in the request, for errors; empty if the request has only this subscription.
     location: String,
 }
@@ -65,6 +66,7 @@ impl NewSubscription {
             is_accepted: request.accept,
             seed,
             webhook: None,
+            accepted_terms: request.accepted_terms,
             location,
         }
     }
@@ -93,6 +95,7 @@ impl NewSubscription {
             metadata: self.metadata.clone(),
             object_hash: Bytes::new(),
             webhook: self.webhook.clone(),
+            accepted_terms: None,
         }
     }
 }
@@ -127,6 +130,7 @@ pub(super) fn create(
         holders: BTreeMap::new(),
         changed: BTreeMap::new(),
         existing: Existing::new(),
+        terms: PreparedWrite::default(),
     };
     for (position, new) in requested.iter().enumerate() {
         let added = creation.add(position, new);
@@ -158,6 +162,8 @@ struct Creation<'a> {
     /// Subscriptions to write, by the ID of their application, and of their plan or, for a webhook, their own.
     changed: BTreeMap<String, BTreeMap<String, Changed>>,
     existing: Existing,
+    /// Stores the texts of the accepted terms and conditions.
+    terms: PreparedWrite,
 }
 
 /// An API with its [type and plans](lookup::type_and_plans).
@@ -190,14 +196,18 @@ impl Creation<'_> {
         let application = &application.value;
         let plan = find_plan(&mut api.summary, &new.plan);
         let plan: &Value = plan.ok_or_else(|| AdminError::not_found("plan", &new.plan))?;
-        let record = new.record(&api.id, plan, &application.id);
+        let mut record = new.record(&api.id, plan, &application.id);
+        if let Some(terms) = &new.accepted_terms {
+            let write = &mut self.terms;
+            record.accepted_terms =
+                pages::accept_terms(state, write, environment, &api.id, plan, terms)?;
+        }
         let plans = self.changed.entry(application.id.clone()).or_default();
         // An application may have several webhooks on one plan, such as one per channel.
         let is_repeatable = record.webhook.is_some() && self.origin == Origin::New;
-        let slot = if is_repeatable {
-            record.id.clone()
-        } else {
-            record.plan_id.clone()
+        let slot = match is_repeatable {
+            true => record.id.clone(),
+            false => record.plan_id.clone(),
         };
         let open = match plans.get(&slot) {
             _ if is_repeatable => None,
@@ -244,7 +254,7 @@ impl Creation<'_> {
 
     /// Writes the changed subscriptions, and makes the write depend on everything that was read for them.
     fn finish(mut self) -> Result<PreparedWrite, AdminError> {
-        let (environment, mut write) = (self.environment, PreparedWrite::default());
+        let (environment, mut write) = (self.environment, self.terms);
         if !self.existing.is_empty() {
             let existing = serde_json::to_vec(&self.existing);
             let existing = existing.map_err(|error| AdminError::Internal(error.to_string()))?;

@@ -213,6 +213,10 @@ pub(super) fn transfer(
         let message = format!("the plan has the security {security}, not {before}");
         return Err(AdminError::precondition("PLAN_SECURITY", message));
     }
+    if crate::pages::terms_of(state, environment, &api.value.id, target_plan)?.is_some() {
+        let message = "the plan has terms and conditions, which only a new subscription can accept";
+        return Err(AdminError::precondition("TERMS_NOT_ACCEPTED", message));
+    }
     if record.webhook.is_none() {
         reject_duplicate(state, environment, &api.value.id, &plan_id, &application.id)?;
     }

@@ -5,7 +5,8 @@ use std::collections::BTreeMap;
 
 use serde_json::Value;
 use tidegate_proto::admin::v1::{
-    ApiKey, CreateSubscriptionResponse, Subscription, SubscriptionStatus as WireStatus,
+    ApiKey, CreateSubscriptionResponse, PageRevision, Subscription,
+    SubscriptionStatus as WireStatus,
 };
 use tidegate_state::{
     Applications, Collection as _, KeyRecord, Resource, StateReader, SubscriptionRecord,
@@ -100,6 +101,10 @@ pub(super) fn subscription(
         plan_name: plan.cloned().unwrap_or_default(),
         application_name: application.cloned().unwrap_or_default(),
         webhook: record.webhook.as_deref().map(webhook::render),
+        accepted_terms: record.accepted_terms.as_ref().map(|terms| PageRevision {
+            page_id: terms.page_id.clone(),
+            revision: terms.revision,
+        }),
     })
 }
 

@@ -40,6 +40,7 @@ const KINDS: &[&str] = &[
     "user",
     "shared-policy-group",
     "dictionary",
+    "media",
     "organization",
 ];
 

@@ -23,6 +23,8 @@ pub(crate) const MONITORING: Rule = Rule {
 pub(crate) enum Access {
     /// No token required. Such methods reveal nothing about the configuration.
     Public,
+    /// Like [`Access::Read`], but also without a token. The handler then limits the call, and shows only what is public.
+    Visitor,
     /// Any valid token.
     Authenticated,
     /// Admin and viewer tokens, and users.
@@ -40,7 +42,7 @@ impl Access {
         match self {
             Self::Public | Self::Authenticated => true,
             Self::Edge => false,
-            Self::Read => matches!(role, Role::Admin | Role::Viewer | Role::User),
+            Self::Read | Self::Visitor => matches!(role, Role::Admin | Role::Viewer | Role::User),
             Self::Write => matches!(role, Role::Admin | Role::User),
         }
     }
@@ -88,7 +90,7 @@ mod tests {
         let mut seen = 0;
         for file in &set.file {
             let package = file.package();
-            let is_served = ["admin", "analytics", "join", "quota", "sync"]
+            let is_served = ["admin", "analytics", "join", "portal", "quota", "sync"]
                 .iter()
                 .any(|area| package == format!("tidegate.{area}.v1"));
             if !is_served {
@@ -134,6 +136,7 @@ mod tests {
         };
         check(Access::Authenticated, true, true, true);
         check(Access::Read, true, true, false);
+        check(Access::Visitor, true, true, false);
         check(Access::Write, true, false, false);
         check(Access::Edge, false, false, false);
     }

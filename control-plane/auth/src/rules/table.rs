@@ -3,7 +3,7 @@
 use tidegate_model::access::Action::{Create as C, Delete as D, Read as R, Update as U};
 
 use super::{
-    Access::{self, Authenticated, Edge, Public, Read, Write},
+    Access::{self, Authenticated, Edge, Public, Read, Visitor, Write},
     MONITORING,
     Requirement::{
         self, Administrator, Api, Application, Environment, Kind, Organization, PerResource,
@@ -86,6 +86,13 @@ pub(super) const RULES: &[(&str, &[Method])] = &[
         ],
     ),
     (
+        "tidegate.admin.v1.BroadcastService",
+        &[
+            ("SendApiBroadcast", Write, Api("MESSAGE", C)),
+            ("SendEnvironmentBroadcast", Write, Environment("MESSAGE", C)),
+        ],
+    ),
+    (
         "tidegate.admin.v1.CatalogService",
         &[("ListPlugins", Read, PerResource)],
     ),
@@ -143,6 +150,16 @@ pub(super) const RULES: &[(&str, &[Method])] = &[
         ],
     ),
     (
+        "tidegate.admin.v1.MediaService",
+        &[
+            ("UploadMedia", Write, PerResource),
+            ("ListMedia", Read, PerResource),
+            // Browsers load the images of pages without a token.
+            ("DownloadMedia", Public, PerResource),
+            ("DeleteMedia", Write, PerResource),
+        ],
+    ),
+    (
         "tidegate.admin.v1.MemberService",
         &[
             ("GetPermissions", Read, PerResource),
@@ -155,9 +172,21 @@ pub(super) const RULES: &[(&str, &[Method])] = &[
     (
         "tidegate.admin.v1.NotifierService",
         &[
-            ("GetNotifier", Read, Environment("NOTIFICATION", R)),
-            ("ListNotifiers", Read, Environment("NOTIFICATION", R)),
-            ("DeleteNotifier", Write, Environment("NOTIFICATION", D)),
+            ("GetNotifier", Read, PerResource),
+            ("ListNotifiers", Read, PerResource),
+            ("DeleteNotifier", Write, PerResource),
+        ],
+    ),
+    (
+        "tidegate.admin.v1.PageService",
+        &[
+            ("ListPageTree", Read, PerResource),
+            ("GetPageDocument", Read, PerResource),
+            ("CreatePage", Write, PerResource),
+            ("UpdatePage", Write, PerResource),
+            // It runs the caller's template.
+            ("PreviewPage", Write, PerResource),
+            ("GetAcceptedTerms", Read, Subscription(R)),
         ],
     ),
     (
@@ -259,6 +288,50 @@ pub(super) const RULES: &[(&str, &[Method])] = &[
             ("Join", Public, PerResource),
             ("Renew", Public, PerResource),
             ("JoinNode", Public, PerResource),
+        ],
+    ),
+    (
+        "tidegate.portal.v1.InboxService",
+        &[
+            ("ListNotifications", Read, PerResource),
+            ("MarkRead", Write, PerResource),
+            ("DeleteNotifications", Write, PerResource),
+        ],
+    ),
+    (
+        "tidegate.portal.v1.CatalogueService",
+        &[
+            ("GetPortal", Visitor, PerResource),
+            ("ListCategories", Visitor, PerResource),
+            ("SearchApis", Visitor, PerResource),
+            ("GetApi", Visitor, PerResource),
+            ("ListPages", Visitor, PerResource),
+            ("GetPage", Visitor, PerResource),
+        ],
+    ),
+    (
+        // Each has the rule of the operator's method that it calls.
+        "tidegate.portal.v1.ConsumerService",
+        &[
+            ("ListApplications", Read, PerResource),
+            ("CreateApplication", Write, Environment("APPLICATION", C)),
+            ("GetApplication", Read, Application("DEFINITION", R)),
+            ("UpdateApplication", Write, Application("DEFINITION", U)),
+            ("DeleteApplication", Write, Application("DEFINITION", D)),
+            ("CreateSubscription", Write, Subscription(C)),
+            ("ListSubscriptions", Read, PerResource),
+            ("GetSubscription", Read, Subscription(R)),
+            ("UpdateSubscription", Write, Subscription(U)),
+            ("CloseSubscription", Write, Subscription(D)),
+            ("GetConnection", Read, Subscription(R)),
+            ("ListKeys", Read, Subscription(R)),
+            ("RenewKey", Write, Subscription(U)),
+            ("RevokeKey", Write, Subscription(U)),
+            ("RestartWebhook", Write, Subscription(U)),
+            ("RotateSigningSecret", Write, Subscription(U)),
+            ("ListDeliveries", Read, Subscription(R)),
+            ("QueryAnalytics", Read, PerResource),
+            ("SearchLogs", Read, PerResource),
         ],
     ),
     (

@@ -1,4 +1,4 @@
-//! The admin API as gRPC-Web, for the console.
+//! The gRPC services as gRPC-Web, for the console and the portal.
 
 use std::{
     convert::Infallible,
@@ -17,11 +17,14 @@ use crate::{caller::AdminApi, input::discard};
 
 /// Its responses have session tokens, which scripts must not get.
 const LOGIN_SERVICE: &str = "/tidegate.admin.v1.LoginService/";
+/// It needs no token.
+const CATALOGUE_SERVICE: &str = "/tidegate.portal.v1.CatalogueService/";
 
-pub(super) fn router(admin: AdminApi) -> Router {
+/// Returns the route of the services of one protobuf `package`.
+pub(super) fn router(admin: AdminApi, package: &str) -> Router {
     let service = tower::service_fn(move |request: Request<Body>| call(admin.clone(), request));
     Router::new().route(
-        "/tidegate.admin.v1.{service}/{method}",
+        &format!("/{package}.{{service}}/{{method}}"),
         post_service(GrpcWebLayer::new().layer(service)),
     )
 }
@@ -62,7 +65,12 @@ fn admit(head: &mut Parts) -> Result<(), Status> {
         return Ok(());
     }
     // After a login in another tab, this page's CSRF token is that of a session which is gone.
-    let token = session_token(head).map_err(|problem| Status::unauthenticated(problem.message))?;
+    let token = match session_token(head) {
+        Ok(token) => token,
+        // The cookie of an ended session must not keep a visitor out.
+        Err(_) if head.uri.path().starts_with(CATALOGUE_SERVICE) => None,
+        Err(problem) => return Err(Status::unauthenticated(problem.message)),
+    };
     if let Some(mut bearer) =
         token.and_then(|token| HeaderValue::try_from(format!("Bearer {token}")).ok())
     {

@@ -10,7 +10,7 @@ use axum::{
     response::{IntoResponse as _, Redirect, Response},
     routing::get,
 };
-use http::{HeaderMap, HeaderName, HeaderValue, Uri, header, uri::Authority};
+use http::{Uri, header, uri::Authority};
 use tidegate_model::ErrorKind;
 use tidegate_proto::admin::v1::Session;
 use tidegate_wire::{
@@ -18,11 +18,11 @@ use tidegate_wire::{
     problem::Problem,
 };
 
-use super::routes::{Rejection, set_session};
+use super::{
+    renaming,
+    routes::{Rejection, set_session},
+};
 use crate::response;
-
-/// Browsers accept a cookie with this prefix only over HTTPS.
-const SECURE_PREFIX: &str = "__Host-tidegate-";
 
 /// Marks the requests of this listener.
 #[derive(Clone, Copy)]
@@ -72,30 +72,10 @@ async fn adapt(State(prefix): State<String>, mut request: Request, next: Next) -
             message,
         ));
     }
-    // Browsers send this host's secure cookies here too.
-    rewrite(request.headers_mut(), header::COOKIE, |cookies| {
-        cookies
-            .replace(SECURE_PREFIX, "other-")
-            .replace(&prefix, SECURE_PREFIX)
-    });
     request.extensions_mut().insert(PlainHttp);
-    let mut response = next.run(request).await;
-    rewrite(response.headers_mut(), header::SET_COOKIE, |cookie| {
-        cookie
-            .replace(SECURE_PREFIX, &prefix)
-            .replace("; Secure", "")
+    let mut response = renaming::run(&prefix, request, next).await;
+    renaming::rewrite(response.headers_mut(), header::SET_COOKIE, |cookie| {
+        cookie.replace("; Secure", "")
     });
     response
-}
-
-fn rewrite(headers: &mut HeaderMap, name: HeaderName, change: impl Fn(&str) -> String) {
-    if let header::Entry::Occupied(mut values) = headers.entry(name) {
-        for value in values.iter_mut() {
-            if let Ok(changed) =
-                HeaderValue::try_from(change(&String::from_utf8_lossy(value.as_bytes())))
-            {
-                *value = changed;
-            }
-        }
-    }
 }

@@ -4,8 +4,10 @@ mod cookies;
 mod grpc_web;
 mod loopback;
 mod oidc;
+mod renaming;
 mod routes;
 
 pub(crate) use cookies::{adapt_response, session_token};
 pub use loopback::on_loopback;
-pub(crate) use routes::router;
+pub(crate) use renaming::with_portal_cookies;
+pub(crate) use routes::{portal_router, router};

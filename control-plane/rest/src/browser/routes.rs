@@ -29,7 +29,13 @@ use crate::{
 /// Also for a token that lasts longer.
 const COOKIE_LIFETIME_MAX: Duration = Duration::hours(12);
 
+/// Returns the login routes, and all services as gRPC-Web.
 pub(crate) fn router(admin: AdminApi) -> Router {
+    portal_router(admin.clone()).merge(grpc_web::router(admin, "tidegate.admin.v1"))
+}
+
+/// Like [`router`], without the operator API.
+pub(crate) fn portal_router(admin: AdminApi) -> Router {
     Router::new()
         .route("/auth/methods", get(methods))
         .route("/auth/login", post(login))
@@ -38,7 +44,7 @@ pub(crate) fn router(admin: AdminApi) -> Router {
         .route("/auth/oidc/login", get(oidc::begin))
         .route(oidc::CALLBACK_PATH, get(oidc::complete))
         .with_state(admin.clone())
-        .merge(grpc_web::router(admin))
+        .merge(grpc_web::router(admin, "tidegate.portal.v1"))
 }
 
 /// A [`Problem`] that a handler can return to axum.

@@ -80,7 +80,7 @@ pub(super) fn operations() -> Operations {
         Operation::new(
             "exportApiDefinition",
             (Method::GET, "/apis/{apiId}/_export/definition"),
-            "Exports an API with its plans, to be imported elsewhere",
+            "Exports an API with its plans, pages and media, to be imported elsewhere",
             export,
         )?,
         Operation::new(
@@ -178,6 +178,9 @@ struct ApiSearch {
     #[serde(default)]
     #[schemars(length(max = 500))]
     ids: Option<Vec<String>>,
+    /// Only the APIs in the category with this key, name or ID.
+    #[serde(default)]
+    category: Option<String>,
 }
 
 impl RequestPart for ApiSearch {}
@@ -221,6 +224,7 @@ async fn search(
     let request = SearchApisRequest {
         query: input.body.query.unwrap_or_default(),
         ids: input.body.ids.unwrap_or_default(),
+        category: input.body.category.unwrap_or_default(),
         order: order.into(),
         descending,
         ..SearchApisRequest::default()
@@ -290,16 +294,19 @@ pub(super) async fn apply(
     document: &Value,
     request: ApplyRequest,
 ) -> Result<Api, Problem> {
-    apply_with(caller, vec![document.to_string()], request).await
+    Ok(apply_with(caller, vec![document.to_string()], request)
+        .await?
+        .0)
 }
 
-/// Applies an API document and the documents that follow it.
+/// Applies an API document and the documents that follow it. Returns the API and its notices.
 pub(super) async fn apply_with(
     caller: &Caller,
     documents: Vec<String>,
     request: ApplyRequest,
-) -> Result<Api, Problem> {
-    Api::of(find(caller, &apply_documents(caller, documents, request).await?).await?)
+) -> Result<(Api, Vec<proto::Notice>), Problem> {
+    let result = first_result(caller, documents, request).await?;
+    Ok((Api::of(find(caller, &result.id).await?)?, result.notices))
 }
 
 /// Applies documents of any kind, and returns the ID of the first.
@@ -308,6 +315,14 @@ pub(super) async fn apply_documents(
     documents: Vec<String>,
     request: ApplyRequest,
 ) -> Result<String, Problem> {
+    Ok(first_result(caller, documents, request).await?.id)
+}
+
+async fn first_result(
+    caller: &Caller,
+    documents: Vec<String>,
+    request: ApplyRequest,
+) -> Result<proto::ApplyResult, Problem> {
     let source = |text: String| SourceDocument {
         name: SOURCE.to_owned(),
         content: text.into(),
@@ -320,8 +335,8 @@ pub(super) async fn apply_documents(
         ..request
     };
     let applied = caller.apis().apply(request).await?.into_inner();
-    let id = applied.results.into_iter().next().map(|result| result.id);
-    id.ok_or_else(|| internal(&"a document was applied without a result"))
+    let first = applied.results.into_iter().next();
+    first.ok_or_else(|| internal(&"a document was applied without a result"))
 }
 
 #[derive(Debug, Deserialize, JsonSchema)]
@@ -381,40 +396,41 @@ impl RequestPart for Exclusion {}
 #[schemars(inline)]
 pub(super) enum ExportPart {
     Groups,
+    Media,
     Members,
     Metadata,
     Pages,
     Plans,
 }
 
-async fn export(caller: Caller, input: Input<OfApi, Exclusion>) -> Result<Export, Problem> {
-    let exported = exported(&caller, input.path.api_id, 0, Spelling::Gravitee).await?;
-    let mut content = parse_document(&exported.content)?;
-    for part in input.query.exclude_additional_data {
-        exclude_part(&mut content, part);
+impl ExportPart {
+    const fn name(self) -> &'static str {
+        match self {
+            Self::Groups => "groups",
+            Self::Media => "media",
+            Self::Members => "members",
+            Self::Metadata => "metadata",
+            Self::Pages => "pages",
+            Self::Plans => "plans",
+        }
     }
+}
+
+async fn export(caller: Caller, input: Input<OfApi, Exclusion>) -> Result<Export, Problem> {
+    let parts = &input.query.exclude_additional_data;
+    let exported = exported(&caller, input.path.api_id, 0, Spelling::Gravitee, parts).await?;
     Ok(Export {
         file_name: exported.file_name,
-        content,
+        content: parse_document(&exported.content)?,
     })
 }
 
-/// Removes a part from an export.
-pub(super) fn exclude_part(export: &mut Value, part: ExportPart) {
-    let (at, name) = match part {
-        ExportPart::Groups => (export.get_mut("api"), "groups"),
-        ExportPart::Members => (Some(export), "members"),
-        ExportPart::Metadata => (Some(export), "metadata"),
-        ExportPart::Pages => (Some(export), "pages"),
-        ExportPart::Plans => (Some(export), "plans"),
-    };
-    if let Some(fields) = at.and_then(Value::as_object_mut) {
-        fields.shift_remove(name);
-    }
-}
-
-async fn export_manifest(caller: Caller, input: Input<OfApi>) -> Result<Manifest, Problem> {
-    let exported = exported(&caller, input.path.api_id, 0, Spelling::Gko).await?;
+async fn export_manifest(
+    caller: Caller,
+    input: Input<OfApi, Exclusion>,
+) -> Result<Manifest, Problem> {
+    let parts = &input.query.exclude_additional_data;
+    let exported = exported(&caller, input.path.api_id, 0, Spelling::Gko, parts).await?;
     Ok(Manifest {
         file_name: exported.file_name,
         content: exported.content.into(),
@@ -427,12 +443,14 @@ pub(super) async fn exported(
     api: String,
     number: u64,
     spelling: Spelling,
+    excluded: &[ExportPart],
 ) -> Result<proto::ExportApiResponse, Problem> {
     let request = ExportApiRequest {
         environment: caller.environment.clone(),
         api,
         spelling: spelling.into(),
         number,
+        exclude: excluded.iter().map(|part| part.name().to_owned()).collect(),
     };
     Ok(caller.apis().export_api(request).await?.into_inner())
 }

@@ -170,7 +170,13 @@ async fn current(caller: Caller, input: Input<OfApi>) -> Result<Export, Problem>
         let message = format!("API {:?} was never deployed", api.name);
         return Err(Problem::new(ErrorKind::NotFound, "NOT_FOUND", message));
     }
-    let exported = apis::exported(&caller, api.id, api.deployment_number, Spelling::Gravitee);
+    let exported = apis::exported(
+        &caller,
+        api.id,
+        api.deployment_number,
+        Spelling::Gravitee,
+        &[],
+    );
     let exported = exported.await?;
     Ok(Export {
         file_name: exported.file_name,
@@ -247,7 +253,7 @@ async fn get(caller: Caller, input: Input<OfEvent>) -> Result<Found<Event>, Prob
         .into_iter()
         .find(|one| one.number == number);
     let event = Event::of(found.ok_or_else(|| event_not_found(&event_id))?);
-    let exported = apis::exported(&caller, api.id, number, Spelling::Gravitee).await?;
+    let exported = apis::exported(&caller, api.id, number, Spelling::Gravitee, &[]).await?;
     Ok(Found(Event {
         payload: Some(parse_document(&exported.content)?.to_string()),
         ..event

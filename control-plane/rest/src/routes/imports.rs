@@ -1,17 +1,18 @@
-//! Creates APIs from an export, an OpenAPI document or another API.
+//! Creates APIs from an export, an OpenAPI, WSDL or AsyncAPI document, or another API.
 
 use http::Method;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
-use tidegate_model::{OPENAPI_BYTES_MAX, OpenapiImport, import_openapi, page};
+use tidegate_import::{Imported, Options};
+use tidegate_model::{OPENAPI_BYTES_MAX, OpenapiImport, page};
 use tidegate_proto::admin::v1::{ApplyRequest, Spelling};
 use tidegate_wire::{problem::Problem, status::violations_status};
 use tokio::sync::Semaphore;
 
 use super::{
     OfApi, Operations,
-    apis::{Api, ExportPart, apply, apply_with, create_request, exclude_part, exported},
+    apis::{Api, ExportPart, apply, apply_with, create_request, exported},
 };
 use crate::{
     caller::Caller,
@@ -26,13 +27,13 @@ pub(super) fn operations() -> Operations {
         Operation::new(
             "createApiWithImportDefinition",
             (Method::POST, "/apis/_import/definition"),
-            "Creates a stopped API with its plans from an export",
+            "Creates a stopped API with its plans, pages and media from an export",
             import,
         )?,
         Operation::new(
             "createApiFromSwagger",
             (Method::POST, "/apis/_import/swagger"),
-            "Creates a stopped API without plans from an OpenAPI document",
+            "Creates a stopped API without plans from an OpenAPI, WSDL or AsyncAPI document",
             import_from_openapi,
         )?,
         Operation::new(
@@ -57,14 +58,21 @@ struct ApiExport {
     others: Fields,
 }
 
-impl RequestPart for ApiExport {}
+impl RequestPart for ApiExport {
+    const BYTES_MAX: usize = page::PAGE_SOURCE_BYTES_MAX;
+}
 
 async fn import(
     caller: Caller,
     input: Input<Nothing, Nothing, ApiExport>,
-) -> Result<Created<Api>, Problem> {
-    let document = serde_json::to_value(input.body).map_err(|error| internal(&error))?;
-    Ok(Created(apply(&caller, &document, create_request()).await?))
+) -> Result<Created<ImportedApi>, Problem> {
+    let document = serde_json::to_string(&input.body).map_err(|error| internal(&error))?;
+    let (api, notices) = apply_with(&caller, vec![document], create_request()).await?;
+    let of_pages = notices.iter().filter(|one| one.code.starts_with("page-"));
+    Ok(ImportedApi::created(
+        api,
+        of_pages.map(|one| (&one.path, &one.message)),
+    ))
 }
 
 const OPENAPI_EXAMPLE: &str = "openapi: 3.1.0
@@ -73,28 +81,50 @@ servers: [{url: 'https://example.com/pets'}]
 paths: {/: {get: {responses: {'200': {description: All pets}}}}}
 ";
 
-/// An OpenAPI document.
+/// A document that describes an API.
 #[derive(Debug, Deserialize, JsonSchema)]
 #[schemars(example = json!({"payload": OPENAPI_EXAMPLE}))]
 struct DescribedApi {
-    /// The document as text: OpenAPI 3 or Swagger 2.0, in JSON or YAML, of at most 32 MiB.
+    /// The document as text: OpenAPI 3 or Swagger 2.0, or AsyncAPI 2 or 3, in JSON or YAML, of at most 32 MiB; or
+    /// WSDL 1.1, of at most 2 MiB.
     payload: String,
-    /// Adds a flow that checks requests and responses against the document.
+    /// Context path of the API. Defaults to the path of an OpenAPI server, or to the name.
+    #[serde(default, rename = "contextPath")]
+    context_path: Option<String>,
+    /// URL of the upstream, or of the broker, as in `kafka://host:9092`. Defaults to the servers in the document.
+    #[serde(default)]
+    target: Option<String>,
+    /// Checks requests and responses, or published messages, against the document.
     #[serde(default, rename = "withOASValidationPolicy")]
     with_validation: bool,
-    /// Keeps the document as a page of the API, if it has at most 4 MiB.
+    /// Keeps the document as a page of the API, if it has at most 4 MiB. By default, only WSDL and AsyncAPI have one.
     #[serde(default, rename = "withDocumentation")]
     with_documentation: Option<bool>,
 }
 
-/// An API that was created from an OpenAPI document.
+/// An API that was created from a document.
 #[derive(Debug, Serialize, JsonSchema)]
 struct ImportedApi {
     #[serde(flatten)]
     api: Api,
-    /// Why the document is not kept as a page, although that was requested.
+    /// What was left out, such as a page or a channel, and why: one line each.
     #[serde(skip_serializing_if = "Option::is_none")]
     notice: Option<String>,
+}
+
+impl ImportedApi {
+    /// `notices` are paths with their messages.
+    fn created<'n>(
+        api: Api,
+        notices: impl Iterator<Item = (&'n String, &'n String)>,
+    ) -> Created<Self> {
+        let lines = notices.map(|(path, message)| match path.is_empty() {
+            true => message.clone(),
+            false => format!("{path}: {message}"),
+        });
+        let notice = Some(Vec::from_iter(lines).join("\n")).filter(|notice| !notice.is_empty());
+        Created(Self { api, notice })
+    }
 }
 
 impl Entity for ImportedApi {
@@ -117,51 +147,46 @@ async fn import_from_openapi(
     caller: Caller,
     input: Input<Nothing, Nothing, DescribedApi>,
 ) -> Result<Created<ImportedApi>, Problem> {
-    let DescribedApi {
-        payload,
-        with_validation,
-        with_documentation,
-    } = input.body;
-    let import = OpenapiImport {
-        with_flows: true,
-        with_validation,
-        ..OpenapiImport::default()
+    let body = input.body;
+    let is_given = |text: &String| !text.is_empty();
+    let options = Options {
+        definition: OpenapiImport {
+            context_path: body.context_path.filter(is_given),
+            target: body.target.filter(is_given),
+            with_flows: true,
+            with_validation: body.with_validation,
+        },
+        with_documentation: body.with_documentation,
     };
     let permit = IMPORTS.acquire().await.map_err(|error| internal(&error))?;
     // Documents can be large, so parse them off the runtime's worker threads.
     let read = tokio::task::spawn_blocking(move || {
         let _permit = permit;
-        let definition = import_openapi("payload", payload.as_bytes(), &import)?;
-        let page = (with_documentation == Some(true))
-            .then(|| page::documentation(&definition, payload.as_bytes()));
-        Ok::<_, Vec<_>>((definition, page))
+        tidegate_import::import("payload", body.payload.as_bytes(), &options)
     });
     let read = read.await.map_err(|error| internal(&error))?;
-    let (definition, page) =
-        read.map_err(|violations| Problem::of(&violations_status(&violations)))?;
-    let notice = match page {
-        Some(Ok(page)) => {
-            let documents = vec![definition.to_string(), page.to_string()];
-            match apply_with(&caller, documents, create_request()).await {
-                // Released clients send the option without needing the page, so a taken name or an upgrade in
-                // progress must not fail the import. An invalid API fails again below.
-                Err(problem) if matches!(&*problem.technical_code, "FEATURE_LEVEL" | "INVALID") => {
-                    Some(page::not_kept(&problem.message))
-                }
-                applied => {
-                    return Ok(Created(ImportedApi {
-                        api: applied?,
-                        notice: None,
-                    }));
-                }
-            }
+    let Imported {
+        definition,
+        page,
+        mut notices,
+    } = read.map_err(|violations| Problem::of(&violations_status(&violations)))?;
+    let documents = [&definition].into_iter().chain(&page).map(Value::to_string);
+    let api = match apply_with(&caller, documents.collect(), create_request()).await {
+        // Released clients send the option without needing the page, so a taken name or an upgrade in
+        // progress must not fail the import. An invalid API fails again.
+        Err(problem)
+            if page.is_some()
+                && matches!(&*problem.technical_code, "FEATURE_LEVEL" | "INVALID") =>
+        {
+            notices.push(page::not_kept(&problem.message));
+            apply(&caller, &definition, create_request()).await?
         }
-        page => page.and_then(Result::err),
+        applied => applied?.0,
     };
-    Ok(Created(ImportedApi {
-        api: apply(&caller, &definition, create_request()).await?,
-        notice: notice.map(|notice| notice.message),
-    }))
+    Ok(ImportedApi::created(
+        api,
+        notices.iter().map(|one| (&one.path, &one.message)),
+    ))
 }
 
 /// How a copy differs from its original.
@@ -194,6 +219,7 @@ impl RequestPart for Difference {}
 #[schemars(inline)]
 enum FilteredField {
     Groups,
+    Media,
     Members,
     Pages,
     Plans,
@@ -203,6 +229,7 @@ impl From<FilteredField> for ExportPart {
     fn from(field: FilteredField) -> Self {
         match field {
             FilteredField::Groups => Self::Groups,
+            FilteredField::Media => Self::Media,
             FilteredField::Members => Self::Members,
             FilteredField::Pages => Self::Pages,
             FilteredField::Plans => Self::Plans,
@@ -214,7 +241,15 @@ async fn duplicate(
     caller: Caller,
     input: Input<OfApi, Nothing, Difference>,
 ) -> Result<Found<Api>, Problem> {
-    let exported = exported(&caller, input.path.api_id, 0, Spelling::Gravitee).await?;
+    let parts = Vec::from_iter(
+        input
+            .body
+            .filtered_fields
+            .iter()
+            .copied()
+            .map(ExportPart::from),
+    );
+    let exported = exported(&caller, input.path.api_id, 0, Spelling::Gravitee, &parts).await?;
     let mut document = parse_document(&exported.content)?;
     let original = document["api"]["id"]
         .as_str()
@@ -230,9 +265,6 @@ async fn duplicate(
 
 /// Turns the export of an API into that of its copy.
 fn make_copy(export: &mut Value, difference: Difference) -> Result<(), Problem> {
-    for field in &difference.filtered_fields {
-        exclude_part(export, (*field).into());
-    }
     let plans = export.get_mut("plans").and_then(Value::as_array_mut);
     for plan in plans.into_iter().flatten() {
         if let Value::Object(plan) = plan {
@@ -284,10 +316,9 @@ mod tests {
         json!({
             "api": {
                 "id": "a", "crossId": "c", "name": "Shop", "apiVersion": "1", "state": "STARTED",
-                "x-tidegate-metadata": {"managedBy": "repository"}, "groups": ["g"],
+                "x-tidegate-metadata": {"managedBy": "repository"},
                 "listeners": [listener],
             },
-            "pages": [{"id": "p"}],
             "plans": [{"id": "f", "crossId": "c", "name": "Free"}],
         })
     }
@@ -295,9 +326,7 @@ mod tests {
     #[test]
     fn copy_gets_new_name_and_path_without_ids() {
         let mut copy = original(&json!({"type": "HTTP", "paths": [{"path": "/shop"}]}));
-        let difference = json!({
-            "version": "2", "contextPath": "/new", "filteredFields": ["PAGES", "GROUPS"],
-        });
+        let difference = json!({"version": "2", "contextPath": "/new"});
         make_copy(&mut copy, serde_json::from_value(difference).unwrap()).unwrap();
         let expected = json!({
             "api": {

@@ -4,17 +4,24 @@ mod analytics;
 mod apis;
 mod applications;
 mod audits;
+mod categories;
 mod deployments;
+mod documents;
 mod imports;
 mod keys;
+mod media;
 mod members;
+mod metadata;
+mod notifications;
+mod page_forms;
+mod pages;
 mod plans;
 mod reviews;
 mod rulesets;
 mod scores;
 mod subscriptions;
 mod verify;
-mod webhooks;
+pub(crate) mod webhooks;
 
 use schemars::JsonSchema;
 use serde::Deserialize;
@@ -37,6 +44,10 @@ pub(crate) fn all()
         ("Webhooks", webhooks::operations()?),
         ("API keys", keys::operations()?),
         ("Applications", applications::operations()?),
+        ("Categories", categories::operations()?),
+        ("Media", media::operations()?),
+        ("Pages", pages::operations()?),
+        ("API metadata", metadata::operations()?),
         ("Members", members::operations()?),
         ("Reviews", reviews::operations()?),
         ("Scores", scores::operations()?),
@@ -45,6 +56,7 @@ pub(crate) fn all()
         ("Analytics over time", analytics::series::operations()?),
         ("Logs", analytics::logs::operations()?),
         ("Health checks", analytics::health::operations()?),
+        ("Notifications", notifications::operations()?),
         ("Audit log", audits::operations()?),
     ])
 }

@@ -5,27 +5,23 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use tidegate_model::{
-    ExportInfo,
-    document::{PlainKind, export_manifest},
+    document::PlainKind,
     ruleset::{RULESET, RULESET_FUNCTION},
 };
-use tidegate_proto::admin::v1::{
-    ApplyMode, ApplyRequest, DeleteResourceRequest, GetResourceRequest, ListResourcesRequest,
-    Resource,
-};
+use tidegate_proto::admin::v1::{ApplyMode, Resource};
 use tidegate_wire::problem::Problem;
 
-use super::{Operations, apis::apply_documents};
+use super::{
+    Operations,
+    documents::{self, delete, find},
+};
 use crate::{
     caller::Caller,
     input::{Input, Nothing, RequestPart, parse_document},
     operation::Operation,
-    response::{Created, Entity, Found, NoContent, internal},
+    response::{Created, Entity, Found},
     timestamp::Timestamp,
 };
-
-/// More than an environment can have.
-const PAGE_SIZE: u32 = 500;
 
 pub(super) fn operations() -> Operations {
     let ruleset = "/scoring/rulesets/{rulesetId}";
@@ -261,34 +257,8 @@ async fn store(
     etag: Option<String>,
     mode: ApplyMode,
 ) -> Result<ScoringSource, Problem> {
-    let manifest = export_manifest(
-        kind.manifest_kind,
-        document,
-        &ExportInfo {
-            etag,
-            ..ExportInfo::default()
-        },
-    );
-    let manifest = manifest.ok_or_else(|| internal(&"a document is no object"))?;
-    let request = ApplyRequest {
-        mode: mode.into(),
-        ..ApplyRequest::default()
-    };
-    get(
-        caller,
-        kind,
-        apply_documents(caller, vec![manifest], request).await?,
-    )
-    .await
-}
-
-async fn find(caller: &Caller, kind: &PlainKind, resource: String) -> Result<Resource, Problem> {
-    let request = GetResourceRequest {
-        environment: caller.environment.clone(),
-        kind: kind.name.to_owned(),
-        resource,
-    };
-    Ok(caller.resources().get_resource(request).await?.into_inner())
+    let stored = documents::store(caller, kind, document, etag, mode).await?;
+    ScoringSource::of(caller, stored)
 }
 
 async fn get(
@@ -300,33 +270,9 @@ async fn get(
 }
 
 async fn list(caller: Caller, kind: &PlainKind) -> Result<Found<ScoringSources>, Problem> {
-    let request = ListResourcesRequest {
-        environment: caller.environment.clone(),
-        kind: kind.name.to_owned(),
-        page_size: PAGE_SIZE,
-        page_token: String::new(),
-    };
-    let found = caller
-        .resources()
-        .list_resources(request)
-        .await?
-        .into_inner()
-        .resources;
-    let data = found
-        .into_iter()
-        .map(|resource| ScoringSource::of(&caller, resource));
+    let found = documents::list(&caller, kind).await?.into_iter();
+    let data = found.map(|resource| ScoringSource::of(&caller, resource));
     Ok(Found(ScoringSources {
         data: data.collect::<Result<_, _>>()?,
     }))
-}
-
-async fn delete(caller: Caller, kind: &PlainKind, resource: String) -> Result<NoContent, Problem> {
-    let request = DeleteResourceRequest {
-        environment: caller.environment.clone(),
-        kind: kind.name.to_owned(),
-        resource,
-        idempotency_key: caller.idempotency_key.clone(),
-    };
-    caller.resources().delete_resource(request).await?;
-    Ok(NoContent)
 }

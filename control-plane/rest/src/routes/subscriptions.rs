@@ -17,6 +17,7 @@ use tonic::Code;
 use super::{
     OfApi, Operations,
     keys::ApiKey,
+    page_forms::TermsRevision,
     webhooks::{ConsumerConfiguration, Webhook},
 };
 use crate::{
@@ -139,6 +140,9 @@ pub(super) struct Subscription {
     /// The key created by this request.
     #[serde(skip_serializing_if = "Option::is_none")]
     api_key: Option<ApiKey>,
+    /// The terms and conditions that the subscriber has accepted.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    general_conditions_content_revision: Option<TermsRevision>,
     #[serde(flatten)]
     webhook: Option<Webhook>,
 }
@@ -206,6 +210,7 @@ impl From<proto::Subscription> for Subscription {
             created_at: Timestamp(found.created_ms),
             updated_at: Timestamp(found.updated_ms),
             api_key: None,
+            general_conditions_content_revision: found.accepted_terms.map(Into::into),
             webhook: found.webhook.map(Webhook::from),
         }
     }
@@ -337,6 +342,9 @@ struct NewSubscription {
     /// Required for a push plan.
     #[serde(default)]
     consumer_configuration: Option<ConsumerConfiguration>,
+    /// Accepts the terms and conditions of the plan. Required of a consumer if it has any.
+    #[serde(default)]
+    general_conditions_content_revision: Option<TermsRevision>,
 }
 
 impl RequestPart for NewSubscription {}
@@ -355,6 +363,10 @@ async fn create(
         consumer_configuration: ConsumerConfiguration::to_field(input.body.consumer_configuration),
         // As in Gravitee: a subscription that the API's own team creates needs no approval.
         accept: true,
+        accepted_terms: input
+            .body
+            .general_conditions_content_revision
+            .map(Into::into),
         idempotency_key: caller.idempotency_key.clone(),
         ..CreateSubscriptionRequest::default()
     };

@@ -28,12 +28,12 @@ pub(super) fn operations() -> Operations {
 /// The webhook of a subscription to a push plan: `entrypointId`, `channel` and `entrypointConfiguration`. Responses
 /// have a mask in place of each credential.
 #[derive(Debug, Default, Deserialize, Serialize, JsonSchema)]
-pub(super) struct ConsumerConfiguration(Map<String, Value>);
+pub(crate) struct ConsumerConfiguration(Map<String, Value>);
 
 impl ConsumerConfiguration {
     /// Returns the field of a gRPC request, which is empty without a configuration. Clients send a blank one for other
     /// plans.
-    pub(super) fn to_field(configuration: Option<Self>) -> String {
+    pub(crate) fn to_field(configuration: Option<Self>) -> String {
         let is_set =
             |Self(fields): &Self| fields.values().any(|value| !value.is_null() && value != "");
         configuration
@@ -46,7 +46,7 @@ impl ConsumerConfiguration {
 /// The fields that only a subscription to a push plan has.
 #[derive(Debug, Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
-pub(super) struct Webhook {
+pub(crate) struct Webhook {
     consumer_configuration: ConsumerConfiguration,
     consumer_status: ConsumerStatus,
     #[serde(skip_serializing_if = "Option::is_none")]

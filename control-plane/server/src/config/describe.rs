@@ -82,6 +82,7 @@ impl Config {
             line("restricted-domains", format!("{:?}", domains.to_string()));
         }
         text += &super::analytics::describe(self.analytics.as_ref());
+        text += &self.portal.describe();
         text + &self.access.describe() + &self.describe_notifications() + &self.describe_export()
     }
 

@@ -10,6 +10,7 @@ mod join;
 mod load;
 mod notifications;
 mod peers;
+mod portal;
 mod raw;
 mod settings;
 #[cfg(test)]

@@ -134,6 +134,15 @@ pub(crate) struct RawConfig {
     /// Folder with a build of the console to serve instead of the embedded one, for its development.
     #[arg(long, env = "TIDEGATE_CONSOLE_DIR", value_name = "DIR")]
     pub console_dir: Option<PathBuf>,
+    /// Address at which only the developer portal is served, with TLS; off by default.
+    #[arg(long, env = "TIDEGATE_PORTAL", value_name = "ADDRESS", value_parser = address)]
+    pub portal: Option<SocketAddr>,
+    /// The gateways of portals that list none, in JSON or YAML, such as `[{url: "https://api.example.org"}]`.
+    #[arg(long, env = "TIDEGATE_PORTAL_GATEWAYS", value_name = "LIST")]
+    pub portal_gateways: Option<String>,
+    /// Anonymous calls of the portal per second from one address; 100 by default, and `0` for no limit.
+    #[arg(long, env = "TIDEGATE_PORTAL_RATE_LIMIT", value_name = "CALLS")]
+    pub portal_rate_limit: Option<u32>,
     /// How long audit records are kept, such as `90d`; 365 days by default, and `0` turns the log off. Use the same
     /// value on all nodes.
     #[arg(long, env = "TIDEGATE_AUDIT_RETENTION", value_name = "DURATION")]
@@ -228,6 +237,9 @@ impl RawConfig {
             restricted_domains: self.restricted_domains.or(fallback.restricted_domains),
             console_http: self.console_http.or(fallback.console_http),
             console_dir: self.console_dir.or(fallback.console_dir),
+            portal: self.portal.or(fallback.portal),
+            portal_gateways: self.portal_gateways.or(fallback.portal_gateways),
+            portal_rate_limit: self.portal_rate_limit.or(fallback.portal_rate_limit),
             audit_retention: self.audit_retention.or(fallback.audit_retention),
             audit_max_mib: self.audit_max_mib.or(fallback.audit_max_mib),
             analytics_store: self.analytics_store.or(fallback.analytics_store),

@@ -7,7 +7,7 @@ use tidegate_control_distribution::dynamic_values::EgressConfig;
 use tidegate_rest::Origins;
 use tidegate_telemetry::LogFormat;
 
-use super::{access::Access, join::JoinSource, peers::Peer};
+use super::{access::Access, join::JoinSource, peers::Peer, portal::Portal};
 
 /// Timing profile of the consensus protocol.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -90,6 +90,7 @@ pub(crate) struct Config {
     /// Domains that API hosts are restricted to.
     pub restricted_domains: Option<Arc<RestrictedDomains>>,
     pub access: Access,
+    pub portal: Portal,
     /// `None` if they are off.
     pub analytics: Option<tidegate_control_analytics::Settings>,
     /// Free space below which writes are rejected.

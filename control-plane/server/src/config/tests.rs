@@ -228,6 +228,9 @@ fn description_round_trips() {
         webhook_allowed_networks: Some("10.1.0.0/16, ::1".to_owned()),
         console_http: "127.0.0.1:7503".parse().ok(),
         console_dir: Some("dist".into()),
+        portal: "127.0.0.1:7504".parse().ok(),
+        portal_gateways: Some("[{url: \"https://api.example.org\"}]".to_owned()),
+        portal_rate_limit: Some(0),
         audit_retention: Some("400d".to_owned()),
         audit_max_mib: Some(7),
         login_rate_limit: Some(3),
@@ -280,6 +283,7 @@ fn access_errors_name_the_setting() {
     for (text, setting) in [
         ("audit-retention = 'long'".to_owned(), "audit-retention"),
         ("console-http = '0.0.0.0:80'".to_owned(), "console-http"),
+        ("portal-gateways = '[{}]'".to_owned(), "portal-gateways"),
         ("audit-max-mib = 0".to_owned(), "audit-max-mib"),
         ("login-rate-limit = 0".to_owned(), "login-rate-limit"),
         (

@@ -89,6 +89,7 @@ impl Config {
             notifications: super::notifications::settings(raw)?,
             restricted_domains: domains(raw.restricted_domains.as_deref())?,
             access: Access::validate(raw)?,
+            portal: super::portal::Portal::validate(raw)?,
             analytics: super::analytics::settings(raw)?,
             disk_reserve_mib: raw.disk_reserve_mib.unwrap_or(DISK_RESERVE_MIB),
             edges_max: edges_max(raw.edges_max)?,

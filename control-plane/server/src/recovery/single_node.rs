@@ -90,6 +90,7 @@ pub(super) fn member(config: &Config) -> Member {
 
 fn addresses(config: &Config) -> Addresses {
     Addresses {
+        portal: None,
         id: config.membership.node_id,
         grpc: config.grpc,
         raft: config.raft,

@@ -266,7 +266,12 @@ impl Node {
         // One layer per port, so that health checks on the REST port succeed however busy the gRPC
         // port is.
         let auth_layer = || AuthLayer::new(authenticator.clone(), rate_limit.clone());
-        let rest = self.serve_rest(rest, auth_layer().layer(services.clone()), metrics, drain)?;
+        let rest = self.serve_rest(
+            rest,
+            || auth_layer().layer(services.clone()),
+            metrics,
+            drain,
+        )?;
         let grpc = ports::server()
             .layer(auth_layer())
             .add_routes(services)

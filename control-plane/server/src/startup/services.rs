@@ -104,8 +104,10 @@ impl Node {
             restricted_domains: config.restricted_domains.clone(),
             tracer,
             audit: config.access.audit,
+            notifications: config.notifications.clone(),
             login_rate_limit: config.access.login_rate_limit,
             oidc: config.access.oidc_login()?,
+            portal: config.portal.settings.clone(),
         };
         Ok(tidegate_control_admin::routes(admin, calls, tasks)
             .add_service(sync::service(parts, tasks))
@@ -116,23 +118,32 @@ impl Node {
             .add_service(reflection().build_v1alpha()?))
     }
 
-    /// Serves the REST API on top of `services`, plus metrics and health.
+    /// Serves the REST API and the portal, plus metrics and health. `services` gives each port a layer of its own.
     pub(super) fn serve_rest(
         &self,
         listeners: RestListeners,
-        services: AuthService<Routes>,
+        services: impl Fn() -> AuthService<Routes>,
         metrics: Router,
         drain: &CancellationToken,
     ) -> anyhow::Result<JoinHandle<Option<()>>> {
-        let admin = tidegate_rest::AdminApi::new(services);
-        let router = tidegate_rest::router(&admin, self.config.rest.origins.as_ref())?;
+        let admin = tidegate_rest::AdminApi::new(services());
+        let origins = self.config.rest.origins.as_ref();
+        let router = tidegate_rest::router(&admin, origins)?;
         let files = self
             .config
             .rest
             .console_dir
             .clone()
             .map_or(CONSOLE, ConsoleFiles::Folder);
+        if let Some(listener) = listeners.portal {
+            let admin = tidegate_rest::AdminApi::new(services());
+            let router = tidegate_rest::portal_port(&admin, files.clone(), origins)?;
+            let tls = self.trust.tls.config_without_client_auth();
+            let serving = tidegate_rest::serve(listener, Some(tls), router, drain.clone());
+            self.tasks.spawn("portal", serving);
+        }
         let router = router
+            .merge(tidegate_rest::portal(&admin, files.clone(), origins)?)
             .merge(metrics)
             .merge(health::router(admin))
             .merge(tidegate_rest::console(files));

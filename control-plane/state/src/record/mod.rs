@@ -17,6 +17,8 @@ pub use identity::{
     AuthorityRecord, IdentityRecord, KeysetRecord, Role, SigningKeyRecord, TokenRecord,
 };
 pub use stored::Stored;
-pub use subscription::{ApplicationRecord, KeyRecord, SubscriptionRecord, SubscriptionStatus};
+pub use subscription::{
+    ApplicationRecord, KeyRecord, SubscriptionRecord, SubscriptionStatus, TermsRecord,
+};
 pub use view::{LiveRecord, ManifestRecord, TagSet, ViewRecord};
 pub use webhook::{SigningSecretRecord, WebhookRecord};

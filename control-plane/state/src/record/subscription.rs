@@ -94,6 +94,23 @@ pub struct SubscriptionRecord {
     /// Its webhook, if its plan is a push plan.
     #[prost(message, optional, boxed, tag = "11")]
     pub webhook: Option<Box<WebhookRecord>>,
+    /// The terms and conditions that the subscriber has accepted.
+    #[prost(message, optional, boxed, tag = "12")]
+    pub accepted_terms: Option<Box<TermsRecord>>,
+}
+
+/// The acceptance of a plan's terms and conditions.
+#[derive(Clone, PartialEq, Eq, prost::Message)]
+pub struct TermsRecord {
+    /// ID of the page.
+    #[prost(string, tag = "1")]
+    pub page_id: String,
+    /// Revision of its content.
+    #[prost(uint64, tag = "2")]
+    pub revision: u64,
+    /// ID of the document that keeps the text.
+    #[prost(string, tag = "3")]
+    pub text_id: String,
 }
 
 impl SubscriptionRecord {

@@ -60,6 +60,7 @@ use crate::transformation::avro_json::AvroJson;
 use crate::transformation::avro_protobuf::AvroProtobuf;
 use crate::transformation::custom_query_parameters_parser::CustomQueryParametersParser;
 use crate::transformation::html_json::HtmlJson;
+use crate::transformation::json_soap::JsonSoap;
 use crate::transformation::json_to_json::JsonToJson;
 use crate::transformation::json_xml::JsonXml;
 use crate::transformation::override_request_method::OverrideRequestMethod;
@@ -106,6 +107,7 @@ pub const POLICIES: &[&dyn RegisteredPolicy] = &[
     &Interrupt,
     &IpFiltering,
     &Javascript,
+    &JsonSoap,
     &JsonThreatProtection,
     &JsonToJson,
     &JsonValidation,

@@ -28,6 +28,7 @@ pub(super) const RULES: &[Rule] = &[
     Rule {
         name: "tidegate-rest",
         workspace: &[
+            "tidegate-import",
             "tidegate-model",
             "tidegate-proto",
             "tidegate-schema-errors",
@@ -157,8 +158,10 @@ pub(super) const RULES: &[Rule] = &[
             "tidegate-control-quota",
             "tidegate-control-score",
             "tidegate-identity",
+            "tidegate-import",
             "tidegate-jolt",
             "tidegate-model",
+            "tidegate-pages",
             "tidegate-policies",
             "tidegate-proto",
             "tidegate-sasl",

@@ -8,8 +8,10 @@ pub(super) const RULES: &[Rule] = &[
         workspace: &[
             "tidegate-backup",
             "tidegate-check",
+            "tidegate-import",
             "tidegate-input",
             "tidegate-model",
+            "tidegate-pages",
             "tidegate-policies",
             "tidegate-proto",
             "tidegate-score",

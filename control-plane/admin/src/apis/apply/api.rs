@@ -117,7 +117,7 @@ impl<'a> Batch<'a> {
             .transpose()?;
         self.check_mode(api, stored.as_ref(), before.as_ref())?;
         let (canonical, members) = self.take_members(api, before.as_ref())?;
-        let (document, warnings) = match self.prepare(canonical, &id, &seed, before.as_ref())? {
+        let (mut document, warnings) = match self.prepare(canonical, &id, &seed, before.as_ref())? {
             Ok(prepared) => prepared,
             Err(violations) => {
                 self.violations.extend(violations);
@@ -125,6 +125,7 @@ impl<'a> Batch<'a> {
             }
         };
         let mut notices = [api.notices.as_slice(), &warnings, &members.notices].concat();
+        notices.extend(self.take_contents(index, &mut document, before.as_ref())?);
         // In create mode an API is started by a separate call, whatever the document says.
         let creates = self.parsed.mode == ApplyMode::Create;
         let started = match (api.desired_started.filter(|_| !creates), &stored) {

@@ -14,7 +14,13 @@ use tidegate_model::{
 use tidegate_proto::admin::v1::{ApplyResult, Deployment, apply_result::Outcome};
 use tidegate_state::{Applications, StateReader};
 
-use super::{dry_run, request::ParsedApply, resources::Pending, response};
+use super::{
+    contents::{Contents, Rejected},
+    dry_run,
+    request::ParsedApply,
+    resources::Pending,
+    response,
+};
 use crate::{
     AdminError, PreparedWrite,
     apis::render,
@@ -25,6 +31,9 @@ use crate::{
 /// Maximum total size of the drafts and published objects of a request, which must fit into one log
 /// entry.
 const BYTES_MAX: usize = tidegate_state::TXN_BYTES_MAX - (1 << 20);
+
+/// Maximum number of times that a request is prepared, each without more of its pages and files.
+const ATTEMPTS_MAX: usize = 4;
 
 /// Deployment outcome of a document.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -56,7 +65,28 @@ pub(in crate::apis) fn prepare(
     parsed: &ParsedApply,
 ) -> Result<PreparedWrite, AdminError> {
     lookup::environment(state, &parsed.environment)?;
-    let mut batch = Batch::new(state, principal, parsed);
+    let mut rejected = Rejected::new();
+    // One attempt finds the files that cannot be stored, and one the pages.
+    for _ in 0..ATTEMPTS_MAX {
+        match attempt(state, principal, parsed, &rejected)? {
+            Ok(write) => return Ok(write),
+            Err(more) => rejected.extend(more),
+        }
+    }
+    Err(AdminError::field(
+        "documents",
+        "pages and media that fit together",
+    ))
+}
+
+/// Prepares the request without the `rejected` pages and files. Returns those that turn out to be rejected too.
+fn attempt(
+    state: &dyn StateReader,
+    principal: &Principal<'_>,
+    parsed: &ParsedApply,
+    rejected: &Rejected,
+) -> Result<Result<PreparedWrite, Rejected>, AdminError> {
+    let mut batch = Batch::new(state, principal, parsed, rejected);
     // APIs may refer to the groups and roles of the same request.
     batch.add_global(state)?;
     batch.prune_apis()?;
@@ -81,11 +111,15 @@ pub(in crate::apis) fn prepare(
     batch.prune_assets()?;
     batch.add_subscriptions(state)?;
     batch.add_plain(state)?;
+    if !batch.newly_rejected.is_empty() {
+        return Ok(Err(batch.newly_rejected));
+    }
+    batch.report_terms(state)?;
     let write = batch.finish()?;
     if parsed.dry_run {
         dry_run::check(state, &write)?;
     }
-    Ok(write)
+    Ok(Ok(write))
 }
 
 pub(super) struct Batch<'a> {
@@ -104,6 +138,11 @@ pub(super) struct Batch<'a> {
     /// Kind and ID of the non-API resources that the request's documents describe.
     pub(super) described: BTreeSet<(&'static str, String)>,
     pub(super) pending: Vec<Pending>,
+    /// The pages and files of the API documents.
+    pub(super) contents: Vec<Contents>,
+    /// Those that earlier attempts could not store.
+    pub(super) rejected: &'a Rejected,
+    pub(super) newly_rejected: Rejected,
     pub(super) names: BTreeSet<String>,
     pub(super) ids: BTreeSet<String>,
     pub(super) plans: BTreeMap<String, String>,
@@ -117,6 +156,7 @@ impl<'a> Batch<'a> {
         state: &'a dyn StateReader,
         principal: &'a Principal<'a>,
         parsed: &'a ParsedApply,
+        rejected: &'a Rejected,
     ) -> Self {
         Self {
             state,
@@ -129,6 +169,9 @@ impl<'a> Batch<'a> {
             groups: Vec::new(),
             described: BTreeSet::new(),
             pending: Vec::new(),
+            contents: Vec::new(),
+            rejected,
+            newly_rejected: Rejected::new(),
             names: BTreeSet::new(),
             ids: BTreeSet::new(),
             plans: BTreeMap::new(),

@@ -20,7 +20,7 @@ pub(crate) fn after<'a>(
 }
 
 /// Merges `more`, which was prepared on the overlay `after`, into both the overlay and the write.
-pub(super) fn merge(
+pub(crate) fn merge(
     after: &mut Overlay<&dyn StateReader>,
     write: &mut PreparedWrite,
     more: PreparedWrite,

@@ -7,7 +7,7 @@ use tidegate_model::{
 use tidegate_proto::admin::v1::{ApplyMode, ApplyRequest};
 use tidegate_sealing::SealingKey;
 
-use super::prune;
+use super::{import, prune};
 use crate::{
     AdminError,
     apis::{deploy::DeploymentAnnotation, domains::RestrictedDomains},
@@ -54,6 +54,9 @@ pub(in crate::apis) fn parse(
             &format!("at most {FILES_MAX} files"),
         ));
     }
+    if request.import_options.is_some() && request.documents.len() != 1 {
+        return Err(AdminError::field("documents", "one file to import"));
+    }
     let annotation = DeploymentAnnotation::parse(&request.label, &request.message)?;
     let prunable = prune::requested(request)?;
     let mut documents = Vec::new();
@@ -64,7 +67,11 @@ pub(in crate::apis) fn parse(
         } else {
             file.name.chars().take(256).collect()
         };
-        match parse_source(&name, &file.content) {
+        let parsed = match &request.import_options {
+            Some(options) => import::documents(&name, &file.content, options),
+            None => parse_source(&name, &file.content),
+        };
+        match parsed {
             Ok(found) => documents.extend(found.into_iter().map(|one| (name.clone(), one))),
             Err(found) => violations.extend(found),
         }

@@ -5,11 +5,17 @@ use tidegate_control_access::Principal;
 use tidegate_model::{
     Violation,
     document::{Manifest, PlainDocument, SourceDocument},
+    page::PAGE,
 };
 use tidegate_proto::admin::v1::{ApplyMode, apply_result::Outcome};
 use tidegate_state::{Overlay, StateReader};
 
-use super::{batch::Batch, dry_run, request::ParsedApply};
+use super::{
+    batch::Batch,
+    dry_run,
+    nesting::{Nested, parents_first},
+    request::ParsedApply,
+};
 use crate::{
     AdminError, PreparedWrite,
     resource::{self, Applied, Declarative, Kind as _, Request, plain::Plain, plain_kinds},
@@ -23,9 +29,21 @@ pub(super) struct Pending {
     document: PlainDocument,
 }
 
+impl Pending {
+    fn nested(&self) -> Nested<&Self> {
+        let parent = self.kind.0.parent(&self.document.canonical);
+        Nested {
+            item: self,
+            id: self.document.id.clone(),
+            name: self.document.name.clone(),
+            parent: parent.map(str::to_owned),
+        }
+    }
+}
+
 impl ParsedApply {
     /// Prepares the document at `index` on `state`.
-    fn apply<K: Declarative>(
+    pub(super) fn apply<K: Declarative>(
         &self,
         (state, principal): (&dyn StateReader, &Principal<'_>),
         write: &mut PreparedWrite,
@@ -97,13 +115,33 @@ impl Batch<'_> {
     /// Stores and prunes the plain kinds of the environment. `stored` is the state before the request.
     pub(super) fn add_plain(&mut self, stored: &dyn StateReader) -> Result<(), AdminError> {
         let pending = std::mem::take(&mut self.pending);
-        if (pending.is_empty() && self.parsed.prunable.is_none()) || !self.violations.is_empty() {
+        let is_idle =
+            pending.is_empty() && self.contents.is_empty() && self.parsed.prunable.is_none();
+        if is_idle || !self.violations.is_empty() {
             return Ok(());
         }
         let mut after = dry_run::after(stored, &self.write)?;
+        let imported = self.store_contents(&mut after)?;
+        if !self.newly_rejected.is_empty() {
+            return Ok(());
+        }
         self.store_plain(&mut after, &pending)?;
+        self.described
+            .extend(imported.into_iter().map(|id| (PAGE.name, id)));
         for kind in plain_kinds().rev().filter(|kind| !kind.0.is_global()) {
-            for resource in self.undescribed(&after, kind)? {
+            let mut pruned = Vec::new();
+            for stored in self.undescribed(&after, kind)? {
+                let canonical = kind.canonical(&stored.value)?.unwrap_or_default();
+                pruned.push(Nested {
+                    id: Some(stored.value.id.clone()),
+                    name: stored.value.name.clone(),
+                    parent: kind.0.parent(&canonical).map(str::to_owned),
+                    item: stored,
+                });
+            }
+            // Reversed twice, so that unrelated resources keep their order.
+            pruned.reverse();
+            for resource in parents_first(pruned).into_iter().rev() {
                 let write = self.prune(&after, kind, &resource)?;
                 dry_run::merge(&mut after, &mut self.write, write)?;
             }
@@ -119,10 +157,10 @@ impl Batch<'_> {
         pending: &[Pending],
     ) -> Result<(), AdminError> {
         for kind in plain_kinds() {
-            for next in pending
+            let own = pending
                 .iter()
-                .filter(|next| next.kind.name() == kind.name())
-            {
+                .filter(|next| next.kind.name() == kind.name());
+            for next in parents_first(own.map(Pending::nested).collect()) {
                 let mut write = PreparedWrite::default();
                 let mut applied = self.parsed.apply(
                     (after, self.principal),

@@ -1,4 +1,5 @@
-//! The roles that every cluster has. Their permissions are those of Gravitee APIM 4.6.
+//! The roles that every cluster has. Their permissions are those of Gravitee APIM 4.6, except that the
+//! `OWNER` of an API may also send broadcasts.
 
 use std::sync::LazyLock;
 
@@ -36,7 +37,7 @@ const TABLE: &[(Scope, &str, &str)] = &[
     (
         Scope::Api,
         OWNER,
-        "CRU:DEFINITION CR:GATEWAY_DEFINITION CRUD:ALERT,ANALYTICS,AUDIT,DISCOVERY,DOCUMENTATION,EVENT,HEALTH,LOG \
+        "CRU:DEFINITION CR:GATEWAY_DEFINITION,MESSAGE CRUD:ALERT,ANALYTICS,AUDIT,DISCOVERY,DOCUMENTATION,EVENT,HEALTH,LOG \
          CRUD:MEMBER,METADATA,NOTIFICATION,PLAN,RATING,RATING_ANSWER,SUBSCRIPTION",
     ),
     (

@@ -42,10 +42,15 @@ pub const ENVIRONMENT: PlainKind = PlainKind {
     name: "environment",
     manifest_kind: "Environment",
     validate: |spec| {
-        validate(spec, &["description", "review", "minimumScore"], |at| {
-            at.flag("review", false);
-            read_minimum_score(at);
-        })
+        validate(
+            spec,
+            &["description", "review", "minimumScore", "mediaLimit"],
+            |at| {
+                at.flag("review", false);
+                read_minimum_score(at);
+                read_media_limit(at);
+            },
+        )
     },
 };
 
@@ -66,6 +71,18 @@ pub fn minimum_score(environment: &Value) -> u32 {
 
 fn read_minimum_score(at: &JsonCursor<'_>) -> u32 {
     at.unsigned("minimumScore", 0..=100, 0)
+}
+
+/// Returns the limit on the total size of an environment's uploaded files, in bytes.
+#[must_use]
+pub fn media_bytes_max(environment: &Value) -> u64 {
+    let collector = ViolationCollector::default();
+    u64::from(read_media_limit(&JsonCursor::root(environment, &collector))) << 20
+}
+
+/// In MiB. Every node stores the files, and every backup has them.
+fn read_media_limit(at: &JsonCursor<'_>) -> u32 {
+    at.unsigned("mediaLimit", 0..=1024, 256)
 }
 
 /// Returns the role that a group gets in an API whose definition lists it, in upper case.

@@ -16,7 +16,8 @@ use crate::{
 #[must_use]
 pub fn unsupported(kind: &str, name: &str) -> Violation {
     let expected = "Api, Application, SharedPolicyGroup, Dictionary, Organization, Notifier, Page, Ruleset, \
-                    RulesetFunction, Alert, Dashboard, Environment, Group or Role: other kinds are not supported yet";
+                    RulesetFunction, Alert, Dashboard, Category, Portal, Environment, Group or Role: \
+                    other kinds are not supported yet";
     Violation::new("kind", format!("{kind} {name:?}"), expected)
 }
 
@@ -57,7 +58,7 @@ pub fn parse_values(
 
 /// Parses a JSON or YAML file of one or more documents in any format.
 ///
-/// The file must be at most 4 MiB (12 MiB if it has only pages), in an encoding that
+/// The file must be at most 4 MiB (12 MiB with pages and media), in an encoding that
 /// [`decode`](crate::text::decode) reads, nested at most 64 deep, and without duplicate keys. YAML
 /// alias expansion is bounded. Empty documents are skipped. Only what parsing needs is checked;
 /// [`validate_api`](crate::validate::validate_api) does the rest.
@@ -95,7 +96,7 @@ pub fn parse_source(name: &str, content: &[u8]) -> Result<Vec<SourceDocument>, V
     }
 }
 
-/// Returns the documents of a file that is too large for any kind but pages, if they are all pages.
+/// Returns the documents of a file that is too large for any kind but pages, if pages and media make it so.
 fn large_pages(content: &[u8]) -> Option<Vec<source::Located>> {
     if content.len() <= source::SOURCE_BYTES_MAX {
         return None;
@@ -108,7 +109,22 @@ fn large_pages(content: &[u8]) -> Option<Vec<source::Located>> {
     let is_page = |one: &source::Located| {
         one.value["kind"] == PAGE.manifest_kind && one.value["apiVersion"] == "tidegate/v1"
     };
-    (!documents.is_empty() && documents.iter().all(is_page)).then_some(documents)
+    let export = match &documents[..] {
+        [only] => Some(only.value.get("spec").unwrap_or(&only.value)),
+        _ => None,
+    };
+    let is_export = export.and_then(Value::as_object).is_some_and(|fields| {
+        let size = |is_content: bool| {
+            let fields = fields.iter();
+            let fields = fields
+                .filter(|(name, _)| ["pages", "apiMedia"].contains(&name.as_str()) == is_content);
+            fields
+                .map(|(_, value)| value.to_string().len())
+                .sum::<usize>()
+        };
+        size(true) > "[][]".len() && size(false) <= source::SOURCE_BYTES_MAX
+    });
+    (is_export || (!documents.is_empty() && documents.iter().all(is_page))).then_some(documents)
 }
 
 /// Removes a string field from an object. A value of another type is left in place.

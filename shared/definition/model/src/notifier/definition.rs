@@ -25,6 +25,7 @@ pub const NOTIFIER: PlainKind = PlainKind {
         let collector = ViolationCollector::default();
         let at = JsonCursor::root(spec, &collector);
         at.reject_unknown_fields(&[
+            "api",
             "events",
             "apis",
             "applications",
@@ -40,7 +41,9 @@ pub const NOTIFIER: PlainKind = PlainKind {
 /// Selects events, and names where they are sent. An empty list selects all.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Notifier {
-    /// The types of events.
+    /// The API that it belongs to, and whose events alone it gets: ID or name, and the ID once it is stored.
+    pub api: Option<String>,
+    /// The types of events. A broadcast is selected only if its type is listed.
     pub events: Vec<EventType>,
     /// The APIs, by ID or name.
     pub apis: Vec<String>,
@@ -92,7 +95,15 @@ impl Notifier {
                 list.fail("no list: with onlyWhenNamed the notifier selects no event");
             }
         }
+        let api = at.text("api", limits::NAME);
+        if let Some(apis) = at
+            .field("apis")
+            .filter(|apis| api.is_some() && apis.value().get(0).is_some())
+        {
+            apis.fail("api or apis, not both");
+        }
         Some(Self {
+            api,
             only_when_named,
             events: at
                 .list("events", FILTER_ITEMS_MAX)
@@ -105,6 +116,12 @@ impl Notifier {
         })
     }
 
+    /// Whether it may get the events of the API with the ID `api`, or with `None` those of the environment.
+    #[must_use]
+    pub fn covers(&self, api: Option<&str>) -> bool {
+        self.api.is_none() || self.api.as_deref() == api
+    }
+
     /// Whether it reports an event.
     #[must_use]
     pub fn selects(&self, event: &Event) -> bool {
@@ -114,8 +131,10 @@ impl Notifier {
                     names.contains(&resource.id) || names.contains(&resource.name)
                 })
         };
+        let is_implied = self.events.is_empty() && event.event != EventType::Message;
         !self.only_when_named
-            && (self.events.is_empty() || self.events.contains(&event.event))
+            && self.covers(event.api.as_ref().map(|api| api.id.as_str()))
+            && (is_implied || self.events.contains(&event.event))
             && lists(&self.apis, event.api.as_ref())
             && lists(&self.applications, event.application.as_ref())
     }
@@ -193,8 +212,8 @@ mod tests {
                 "events[0]",
             ),
             (
-                json!({"email": {"to": ["a@example.org"]}, "api": "Orders"}),
-                "api",
+                json!({"email": {"to": ["a@example.org"]}, "api": "Orders", "apis": ["Shop"]}),
+                "apis",
             ),
             (
                 json!({"webhook": {"url": "https://example.org"}}),
@@ -226,6 +245,8 @@ mod tests {
                 true,
             ),
             (json!({"apis": ["1"]}), true),
+            (json!({"api": "1"}), true),
+            (json!({"api": "Orders"}), false),
             (json!({"apis": ["Other"]}), false),
             (
                 json!({"apis": ["Orders"], "events": ["API_STOPPED"]}),

@@ -1,11 +1,11 @@
-//! The events that notifiers report. Source of their names, except those of alerts: Gravitee APIM 4.6.
+//! The events that notifiers report. Source of their names, except those of alerts and expiry: Gravitee APIM 4.6.
 
 use serde::{Deserialize, Serialize};
 
 use crate::read::Label;
 
 /// What has happened.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(into = "&str", try_from = "String")]
 pub enum EventType {
     /// An API key was given an expiry time.
@@ -50,6 +50,12 @@ pub enum EventType {
     AlertFired,
     /// An alert has resolved.
     AlertResolved,
+    /// The last valid API key of a subscription expires soon.
+    ApiKeyCloseToExpiry,
+    /// A subscription ends soon.
+    SubscriptionCloseToExpiry,
+    /// A broadcast was sent.
+    Message,
 }
 
 impl Label for EventType {
@@ -75,6 +81,12 @@ impl Label for EventType {
         ("REQUEST_FOR_CHANGES", Self::RequestForChanges),
         ("ALERT_FIRED", Self::AlertFired),
         ("ALERT_RESOLVED", Self::AlertResolved),
+        ("APIKEY_CLOSE_TO_EXPIRY", Self::ApiKeyCloseToExpiry),
+        (
+            "SUBSCRIPTION_CLOSE_TO_EXPIRY",
+            Self::SubscriptionCloseToExpiry,
+        ),
+        ("MESSAGE", Self::Message),
     ];
 }
 
@@ -104,7 +116,7 @@ pub struct Event {
     pub timestamp: u64,
     /// The name of the user or token that has caused it, or of a part of the control plane.
     pub actor: String,
-    /// The API; `None` only for an alert on the whole environment.
+    /// The API; `None` only for an alert or a broadcast of the whole environment.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub api: Option<Named>,
     /// The application, for the events of subscriptions and keys.
@@ -119,12 +131,46 @@ pub struct Event {
     /// Why the subscription has failed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub failure_cause: Option<String>,
-    /// The message of a review.
+    /// When the key or the subscription that is close to expiry expires, in Unix milliseconds.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub expires_at: Option<u64>,
+    /// The title of a broadcast.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub title: Option<String>,
+    /// The message of a review, or the text of a broadcast.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub message: Option<String>,
     /// The alert that has fired or resolved.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub alert: Option<AlertInfo>,
+}
+
+impl Event {
+    /// Returns an event that is about no resource yet.
+    #[must_use]
+    pub fn new(event: EventType, environment: &str, timestamp: u64, actor: &str) -> Self {
+        Self {
+            event,
+            environment: environment.to_owned(),
+            timestamp,
+            actor: actor.to_owned(),
+            api: None,
+            application: None,
+            plan: None,
+            subscription: None,
+            failure_cause: None,
+            expires_at: None,
+            title: None,
+            message: None,
+            alert: None,
+        }
+    }
+
+    /// Returns the name of its API, or else of its environment.
+    #[must_use]
+    pub fn origin(&self) -> &str {
+        self.api.as_ref().map_or(&self.environment, |api| &api.name)
+    }
 }
 
 /// The alert that an event is about.

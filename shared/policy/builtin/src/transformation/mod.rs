@@ -8,6 +8,7 @@ mod conversion;
 pub mod custom_query_parameters_parser;
 mod data_schema;
 pub mod html_json;
+pub mod json_soap;
 pub mod json_to_json;
 pub mod json_xml;
 pub mod override_request_method;

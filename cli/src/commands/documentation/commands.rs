@@ -1,0 +1,260 @@
+//! The commands for single pages.
+
+use std::collections::BTreeMap;
+
+use serde_json::{Value, json};
+use tidegate_model::page::{PAGE, Page};
+use tidegate_proto::admin::v1::{
+    GetPageDocumentRequest, GetResourceRequest, GetSubscriptionRequest, ListPageTreeRequest,
+    PageDocument, TextDocument, UpdatePageRequest, page_service_client::PageServiceClient,
+    resource_service_client::ResourceServiceClient,
+};
+use tonic::Code;
+
+use super::{files, folder};
+use crate::{
+    args::{Format, Global, PageCommand, PageUpload},
+    commands::{
+        apis::MESSAGE_BYTES_MAX, apply, export, idempotency::idempotency_key, kinds::Kind,
+        plain_client::PlainClient,
+    },
+    connection::{self, Cluster},
+    failure::Failure,
+    output::{self, Column, column, wide},
+};
+
+pub(in crate::commands) const KIND: Kind = Kind {
+    aliases: &["pages"],
+    completes: true,
+    folder: Some("pages"),
+    plain: Some(&PAGE),
+    ..Kind::new(PAGE.name, COLUMNS, &CLIENT)
+};
+
+const COLUMNS: &[Column] = &[
+    column("NAME", "name"),
+    column("API", "api"),
+    column("TYPE", "type"),
+    column("TITLE", "title"),
+    column("PUBLISHED", "published"),
+    wide("ID", "id"),
+];
+
+const TREE_COLUMNS: &[Column] = &[
+    column("PATH", "path"),
+    column("TYPE", "type"),
+    column("PUBLISHED", "published"),
+    column("REVISION", "revision"),
+    column("NAME", "name"),
+    wide("HOMEPAGE", "homepage"),
+    wide("TERMS", "isTerms"),
+    wide("ID", "id"),
+];
+
+const CLIENT: PlainClient = PlainClient {
+    kind: &PAGE,
+    summarise: |page, _, document| {
+        for field in ["api", "type", "title", "published"] {
+            page[field] = document[field].clone();
+        }
+    },
+};
+
+pub(in crate::commands) async fn run(global: &Global, command: PageCommand) -> Result<(), Failure> {
+    match command {
+        PageCommand::Apply(args) => folder::apply(global, args).await,
+        PageCommand::Upload(args) => upload(global, args).await,
+        PageCommand::List { api } => list(global, api.unwrap_or_default()).await,
+        PageCommand::Show {
+            page,
+            revision,
+            language,
+        } => {
+            show(
+                global,
+                page,
+                revision.unwrap_or_default(),
+                &language.unwrap_or_default(),
+            )
+            .await
+        }
+        PageCommand::Publish { page } => publish(global, page, true).await,
+        PageCommand::Unpublish { page } => publish(global, page, false).await,
+    }
+}
+
+async fn upload(global: &Global, args: PageUpload) -> Result<(), Failure> {
+    let (content, source) = (files::read(&args.file)?, args.file.display().to_string());
+    let kind = files::type_of(&args.file, &content)
+        .map_err(|found| Failure::failed(found.in_source(&source).to_string()))?;
+    let request = GetResourceRequest {
+        environment: global.environment.clone(),
+        kind: PAGE.name.to_owned(),
+        resource: args.name.clone(),
+    };
+    let resources = ResourceServiceClient::new(connection::connect(global).await?);
+    let (mut page, etag) = match resources
+        .max_decoding_message_size(MESSAGE_BYTES_MAX)
+        .get_resource(request)
+        .await
+    {
+        Ok(stored) => (
+            parse::<Value>(&stored.get_ref().document)?,
+            Some(stored.into_inner().etag),
+        ),
+        Err(status) if status.code() == Code::NotFound => (json!({"name": args.name}), None),
+        Err(status) => return Err(status.into()),
+    };
+    for (field, value) in files::settings(&source, kind, &content)?.0 {
+        page[field] = value;
+    }
+    for (field, value) in [
+        ("api", json!(args.api)),
+        ("type", json!(kind)),
+        ("title", json!(args.title)),
+        ("parent", json!(args.parent)),
+        ("published", json!(args.publish.then_some(true))),
+        ("homepage", json!(args.homepage.then_some(true))),
+        ("content", json!(content)),
+    ] {
+        if !value.is_null() {
+            page[field] = value;
+        }
+    }
+    let text = export::manifest(&PAGE, &page, etag)?;
+    apply::store(global, vec![TextDocument { name: source, text }]).await
+}
+
+/// Returns the pages of an API or the portal without their content, parents first.
+pub(super) async fn tree(
+    global: &Global,
+    api: String,
+) -> Result<Vec<(Page, PageDocument)>, Failure> {
+    let request = ListPageTreeRequest {
+        environment: global.environment.clone(),
+        api,
+    };
+    let found = client(global)
+        .await?
+        .list_page_tree(request)
+        .await?
+        .into_inner()
+        .pages;
+    found
+        .into_iter()
+        .map(|one| Ok((parse(&one.document)?, one)))
+        .collect()
+}
+
+async fn list(global: &Global, api: String) -> Result<(), Failure> {
+    let (mut paths, mut rows) = (BTreeMap::<String, String>::new(), Vec::new());
+    for (page, stored) in tree(global, api).await? {
+        let path = format!(
+            "{}/{}",
+            paths.get(&page.parent).map_or("", String::as_str),
+            page.title("")
+        );
+        rows.push(json!({
+            "id": page.id,
+            "name": page.name,
+            "path": path,
+            "type": page.kind,
+            "published": page.published,
+            "homepage": page.homepage,
+            "revision": stored.revision,
+            "isTerms": stored.is_terms,
+        }));
+        paths.insert(page.id, path);
+    }
+    output::list(global.output, TREE_COLUMNS, rows)
+}
+
+async fn show(global: &Global, page: String, revision: u64, language: &str) -> Result<(), Failure> {
+    let request = GetPageDocumentRequest {
+        environment: global.environment.clone(),
+        page,
+        revision,
+    };
+    let found = client(global)
+        .await?
+        .get_page_document(request)
+        .await?
+        .into_inner();
+    let page: Page = parse(&found.document)?;
+    let value = json!({"id": page.id, "revision": found.revision, "revisions": found.revisions, "content": page.content(language)});
+    print_content(global, &value)
+}
+
+async fn publish(global: &Global, page: String, is_published: bool) -> Result<(), Failure> {
+    let request = UpdatePageRequest {
+        environment: global.environment.clone(),
+        page,
+        fields: json!({"published": is_published}).to_string(),
+        idempotency_key: idempotency_key(),
+        ..UpdatePageRequest::default()
+    };
+    let name = client(global)
+        .await?
+        .update_page(request)
+        .await?
+        .into_inner()
+        .name;
+    output::done(
+        global.output,
+        PAGE.name,
+        &name,
+        if is_published {
+            "published"
+        } else {
+            "unpublished"
+        },
+    )
+}
+
+/// Prints the terms and conditions that were accepted for a subscription.
+pub(in crate::commands) async fn print_accepted_terms(
+    global: &Global,
+    id: String,
+) -> Result<(), Failure> {
+    let request = GetSubscriptionRequest {
+        environment: global.environment.clone(),
+        id,
+    };
+    let terms = client(global)
+        .await?
+        .get_accepted_terms(request)
+        .await?
+        .into_inner();
+    let page = terms.page.unwrap_or_default();
+    let value = json!({
+        "pageId": page.page_id,
+        "revision": page.revision,
+        "title": terms.title,
+        "content": terms.content,
+        "translations": BTreeMap::from_iter(terms.translations),
+    });
+    print_content(global, &value)
+}
+
+fn print_content(global: &Global, value: &Value) -> Result<(), Failure> {
+    let content = value["content"].as_str().unwrap_or_default();
+    match global.output {
+        Format::Json | Format::Yaml => output::one(global.output, value),
+        // A page may have escape sequences.
+        _ if output::is_stdout_terminal() => content
+            .lines()
+            .try_for_each(|line| output::line(&output::printable(line))),
+        Format::Table | Format::Wide => output::raw(content.as_bytes()),
+    }
+}
+
+fn parse<T: serde::de::DeserializeOwned>(document: &str) -> Result<T, Failure> {
+    serde_json::from_str(document).map_err(|error| {
+        Failure::failed(format!("the control plane sent an invalid page: {error}"))
+    })
+}
+
+async fn client(global: &Global) -> Result<PageServiceClient<Cluster>, Failure> {
+    let client = PageServiceClient::new(connection::connect(global).await?);
+    Ok(client.max_decoding_message_size(MESSAGE_BYTES_MAX))
+}

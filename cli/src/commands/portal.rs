@@ -1,0 +1,76 @@
+//! The portal resource kind, and the `publish` and `unpublish` commands.
+
+use serde_json::json;
+use tidegate_model::{
+    ExportInfo,
+    document::{self, DocumentFormat},
+    portal::PORTAL,
+};
+use tidegate_proto::admin::v1::{ApplyRequest, TextDocument};
+
+use super::{
+    apis, apply, export, idempotency::idempotency_key, kinds::Kind, plain_client::PlainClient,
+};
+use crate::{
+    args::Global,
+    failure::Failure,
+    output::{self, Column, column},
+};
+
+pub(super) const KIND: Kind = Kind {
+    aliases: &["portals"],
+    completes: true,
+    folder: Some("portal"),
+    plain: Some(&PORTAL),
+    ..Kind::new(PORTAL.name, COLUMNS, &PORTALS)
+};
+
+const PORTALS: PlainClient = PlainClient {
+    kind: &PORTAL,
+    summarise: |portal, _, document| {
+        portal["title"] = document["title"].clone();
+        portal["gatewayCount"] = json!(document["gateways"].as_array().map_or(0, Vec::len));
+    },
+};
+
+const COLUMNS: &[Column] = &[
+    column("NAME", "name"),
+    column("TITLE", "title"),
+    column("GATEWAYS", "gatewayCount"),
+];
+
+pub(super) async fn publish(global: &Global, api: &str, is_private: bool) -> Result<(), Failure> {
+    let visibility = if is_private { "private" } else { "public" };
+    set_lifecycle(global, api, "published", Some(visibility)).await
+}
+
+pub(super) async fn unpublish(global: &Global, api: &str) -> Result<(), Failure> {
+    set_lifecycle(global, api, "unpublished", None).await
+}
+
+/// Changes the draft. The etag protects concurrent changes.
+async fn set_lifecycle(
+    global: &Global,
+    api: &str,
+    state: &str,
+    visibility: Option<&str>,
+) -> Result<(), Failure> {
+    let api = apis::find(global, api).await?;
+    let mut canonical = export::read(&api.document)?;
+    canonical["lifecycleState"] = json!(state);
+    if let Some(visibility) = visibility {
+        canonical["visibility"] = json!(visibility);
+    }
+    let request = ApplyRequest {
+        environment: global.environment.clone(),
+        text_documents: vec![TextDocument {
+            name: api.name.clone(),
+            text: document::export(&canonical, DocumentFormat::Native, &ExportInfo::default()),
+        }],
+        if_match: api.etag,
+        idempotency_key: idempotency_key(),
+        ..ApplyRequest::default()
+    };
+    apply::send(global, request).await?;
+    output::done(global.output, "api", &api.name, state)
+}

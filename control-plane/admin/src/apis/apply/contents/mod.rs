@@ -1,0 +1,13 @@
+//! The `pages` and `apiMedia` of an API definition, which become pages and files of the API.
+//!
+//! They never make a definition fail. An entry that cannot be stored stays in the draft, with a notice. That is only
+//! known once the draft is written, so the request is then prepared again without that entry.
+
+mod entries;
+mod files;
+mod identity;
+mod store;
+mod take;
+
+pub(in crate::apis) use entries::{FILE_NAME, KEY, TEMPLATE, keys};
+pub(super) use take::{Contents, Rejected};

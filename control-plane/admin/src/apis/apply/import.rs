@@ -1,0 +1,35 @@
+//! Turns a document that describes an API into the documents of an apply request.
+
+use tidegate_import::Options;
+use tidegate_model::{
+    OpenapiImport, Violation,
+    document::{SourceDocument, parse_source},
+};
+use tidegate_proto::admin::v1::ImportOptions;
+
+/// Returns the API of an OpenAPI, WSDL or AsyncAPI document, with the notices of the import, and then its page.
+pub(super) fn documents(
+    name: &str,
+    content: &[u8],
+    options: &ImportOptions,
+) -> Result<Vec<SourceDocument>, Vec<Violation>> {
+    let given = |text: &String| (!text.is_empty()).then(|| text.clone());
+    let options = Options {
+        definition: OpenapiImport {
+            context_path: given(&options.context_path),
+            target: given(&options.target),
+            with_flows: options.with_flows,
+            with_validation: options.with_validation,
+        },
+        with_documentation: options.with_documentation,
+    };
+    let imported = tidegate_import::import(name, content, &options)?;
+    let mut documents = Vec::new();
+    for document in [imported.definition].into_iter().chain(imported.page) {
+        documents.extend(parse_source(name, document.to_string().as_bytes())?);
+    }
+    if let Some(SourceDocument::Api(api)) = documents.first_mut() {
+        api.notices.extend(imported.notices);
+    }
+    Ok(documents)
+}

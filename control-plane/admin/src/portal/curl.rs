@@ -1,0 +1,91 @@
+//! The `curl` lines of an HTTP listener.
+
+use tidegate_model::{
+    api::{
+        HTTP_GET, HTTP_POST, HttpListener, HttpPath, PlanSecurity, SSE, SecurityKind, WEBSOCKET,
+    },
+    portal::{Gateway, HttpAddress},
+};
+use tidegate_policies::access::api_key::{ApiKeyConfig, DEFAULT_HEADER};
+use tidegate_proto::portal::v1::Snippet;
+
+use super::connection::{API_KEY, UNKNOWN_HOST, quote, snippet};
+
+/// Returns one line per entrypoint, for the first gateway that fits.
+pub(super) fn snippets(
+    gateways: &[&Gateway],
+    listener: &HttpListener,
+    security: &PlanSecurity,
+) -> Vec<Snippet> {
+    let fits = |scheme: &str| security.kind != SecurityKind::Mtls || scheme == "https";
+    let gateway = gateways
+        .iter()
+        .copied()
+        .find(|gateway| gateway.url.as_ref().is_some_and(|url| fits(url.scheme())));
+    let paths = shown_paths(listener);
+    let Some(path) = paths.first() else {
+        return Vec::new();
+    };
+    let target = match HttpAddress::of(gateway.and_then(|one| one.url.as_ref()), path) {
+        None => quote_url(&format!("https://{UNKNOWN_HOST}{}", path.path)),
+        Some(address) => match address.through_gateway {
+            None => quote_url(&address.url),
+            Some((url, host)) => format!("{} {}", header("Host", &host), quote_url(&url)),
+        },
+    };
+    let credentials = credentials(gateway, security);
+    let lines = listener.entrypoints.iter().map(|entrypoint| {
+        let mut words = vec!["curl", options(&entrypoint.kind), &credentials, &target];
+        words.retain(|word| !word.is_empty());
+        snippet("curl", words.join(" "))
+    });
+    lines.collect()
+}
+
+/// Returns the paths, beginning with those that are meant for consumers.
+pub(super) fn shown_paths(listener: &HttpListener) -> Vec<&HttpPath> {
+    let mut paths: Vec<_> = listener.paths.iter().collect();
+    paths.sort_by_key(|path| !path.override_access);
+    paths
+}
+
+fn options(entrypoint: &str) -> &'static str {
+    match entrypoint {
+        SSE => "-N -H 'Accept: text/event-stream'",
+        HTTP_GET => "-H 'Accept: application/json'",
+        HTTP_POST => r#"-H 'Content-Type: application/json' -d '{"message": "hello"}'"#,
+        // Many installed versions lack the scheme `ws`.
+        WEBSOCKET => {
+            "-N --http1.1 -o - -H 'Connection: Upgrade' -H 'Upgrade: websocket' -H 'Sec-WebSocket-Version: 13' \
+             -H 'Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ=='"
+        }
+        _ => "",
+    }
+}
+
+fn credentials(gateway: Option<&Gateway>, security: &PlanSecurity) -> String {
+    match security.kind {
+        SecurityKind::KeyLess => String::new(),
+        SecurityKind::ApiKey => {
+            let own = ApiKeyConfig::parse(&security.configuration).ok();
+            let own = own.filter(|own| own.enable_custom_api_key_header);
+            let name = own.and_then(|own| own.api_key_header);
+            let name = name.or_else(|| gateway?.api_key_header.clone());
+            header(name.as_deref().unwrap_or(DEFAULT_HEADER).trim(), API_KEY)
+        }
+        SecurityKind::Jwt | SecurityKind::OAuth2 => {
+            header("Authorization", "Bearer YOUR_ACCESS_TOKEN")
+        }
+        SecurityKind::Mtls => "--cert client.pem --key client.key".to_owned(),
+    }
+}
+
+fn header(name: &str, value: &str) -> String {
+    format!("-H {}", quote(&format!("{name}: {value}")))
+}
+
+fn quote_url(url: &str) -> String {
+    // Otherwise `curl` reads brackets and braces as ranges.
+    let option = if url.contains(['[', '{']) { "-g " } else { "" };
+    format!("{option}{}", quote(url))
+}

@@ -1,0 +1,19 @@
+//! The developer portal, `tidegate.portal.v1`: the catalogue, what consumers do with their applications, and the kind
+//! `Portal`.
+
+mod audience;
+mod catalogue;
+mod connection;
+mod consumer;
+mod curl;
+mod details;
+mod kafka_client;
+mod kind;
+mod listings;
+mod own;
+mod search;
+
+pub use self::catalogue::PortalSettings;
+pub(crate) use self::{
+    audience::is_offered, catalogue::CatalogueService, consumer::ConsumerService, kind::Portals,
+};

@@ -1,0 +1,122 @@
+//! Recognises the format of a document, and imports it.
+
+use serde_json::Value;
+use tidegate_model::{
+    Notice, OPENAPI_BYTES_MAX, OpenapiImport, Violation,
+    document::{SOURCE_BYTES_MAX, SourceOptions, parse_values},
+    import_openapi, page, text,
+};
+
+use crate::{asyncapi, wsdl};
+
+/// Options of an import.
+#[derive(Clone, Debug, Default)]
+pub struct Options {
+    /// The options of the definition. For AsyncAPI, the target is a broker, and there always are flows.
+    pub definition: OpenapiImport,
+    /// Whether the API gets a page. By default it does, except from OpenAPI.
+    pub with_documentation: Option<bool>,
+}
+
+/// The result of an import.
+#[derive(Debug)]
+pub struct Imported {
+    /// The API definition.
+    pub definition: Value,
+    /// The manifest of its page.
+    pub page: Option<Value>,
+    /// What was left out, or remains to be done.
+    pub notices: Vec<Notice>,
+}
+
+const ASYNCAPI: SourceOptions = SourceOptions {
+    bytes_max: OPENAPI_BYTES_MAX,
+    rounds_integers: true,
+    is_string: |path| matches!(path, "asyncapi" | "info.title" | "info.version"),
+    ..SourceOptions::DEFINITION
+};
+
+/// Imports a document of at most [`OPENAPI_BYTES_MAX`]: OpenAPI as an HTTP proxy, WSDL as a REST API in front of
+/// the SOAP service, and AsyncAPI as a message API. `name` is its name in violations.
+///
+/// # Errors
+/// The document is invalid, with line and column for its syntax, or describes nothing that a gateway can serve.
+pub fn import(name: &str, content: &[u8], options: &Options) -> Result<Imported, Vec<Violation>> {
+    let converted = wsdl::from_declared_encoding(content);
+    let content = converted.as_ref().map_or(content, String::as_bytes);
+    let decoded = text::decode(content);
+    let text = decoded.as_deref().unwrap_or_default();
+    let is_xml = text.trim_start().starts_with('<') || content.starts_with(b"<");
+    let imported = match (&decoded, is_xml) {
+        (Err(error), true) => {
+            let found = format!("invalid {}", error.encoding);
+            let source = format!("{name}:{}:{}", error.line, error.column);
+            Err(vec![
+                Violation::new("", found, "a file saved as UTF-8").in_source(source),
+            ])
+        }
+        (_, true) => wsdl::import(name, text, options),
+        (_, false) => match asyncapi_document(text) {
+            Some(document) => asyncapi::import(&document, text, options),
+            None => return openapi(name, content, options),
+        },
+    };
+    imported.and_then(check_size).map_err(|violations| {
+        let located = violations
+            .into_iter()
+            .map(|one| match one.source.is_empty() {
+                true => one.in_source(name),
+                false => one,
+            });
+        located.collect()
+    })
+}
+
+/// Returns a well-formed AsyncAPI document. The OpenAPI import reports syntax errors.
+fn asyncapi_document(text: &str) -> Option<Value> {
+    // Saves parsing most OpenAPI documents twice.
+    if !text.contains("asyncapi") {
+        return None;
+    }
+    let [document] =
+        <[Value; 1]>::try_from(parse_values("", text.as_bytes(), ASYNCAPI).ok()?).ok()?;
+    let has = |field: &str| document.get(field).is_some();
+    (has("asyncapi") && !has("openapi") && !has("swagger")).then_some(document)
+}
+
+fn openapi(name: &str, content: &[u8], options: &Options) -> Result<Imported, Vec<Violation>> {
+    let definition = import_openapi(name, content, &options.definition)?;
+    let is_documented = options.with_documentation == Some(true);
+    let page = is_documented.then(|| page::documentation(&definition, content));
+    Ok(Imported::new(definition, page, Vec::new()))
+}
+
+fn check_size(imported: Imported) -> Result<Imported, Vec<Violation>> {
+    let bytes = imported.definition.to_string().len();
+    if bytes <= SOURCE_BYTES_MAX {
+        return Ok(imported);
+    }
+    let expected = format!(
+        "at most {SOURCE_BYTES_MAX} bytes: import it without validation, or split the document"
+    );
+    Err(vec![Violation::new(
+        "",
+        format!("a definition of {bytes} bytes"),
+        expected,
+    )])
+}
+
+impl Imported {
+    pub(crate) fn new(
+        definition: Value,
+        page: Option<Result<Value, Notice>>,
+        mut notices: Vec<Notice>,
+    ) -> Self {
+        let page = page.and_then(|page| page.map_err(|notice| notices.push(notice)).ok());
+        Self {
+            definition,
+            page,
+            notices,
+        }
+    }
+}
