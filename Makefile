@@ -48,6 +48,7 @@ run: console ## Start a whole system on this machine and print what to try; ARGS
 # Cargo builds the programs for their tests, with other features of crates than `make build`: that would be a second build.
 test: setup console ## Run all tests
 	@$(call fetch,schemathesis)
+	@$(call fetch,spyne)
 	@$(call fetch,consul)
 	@$(call fetch,kafka)
 	@$(call fetch,brokers)

@@ -374,6 +374,7 @@ fn a_backup_becomes_a_cluster_with_the_same_content() -> anyhow::Result<()> {
     }
     let made = system.json(&["cluster", "backup", "--to", &full])?;
     system.ok(&["app", "create", "late"])?;
+    let hash = system.ok(&["media", "upload", &system.write("a.txt", "a file")?])?;
     let from = ["--incremental-from", &full];
     system.ok(&[&["cluster", "backup", "--to", &later][..], &from].concat())?;
     let verify = ["cluster", "backup", "verify"];
@@ -418,6 +419,7 @@ fn a_backup_becomes_a_cluster_with_the_same_content() -> anyhow::Result<()> {
     })?;
     ensure!(node.json(&system, &["get", "apis"])? == apis);
     ensure!(node.ok(&system, &["app", "list"])?.contains("late"));
+    ensure!(node.ok(&system, &["media", "download", hash.trim()])? == "a file");
     node.ok(&system, &["app", "create", "later-still"])?;
     Ok(())
 }

@@ -37,6 +37,16 @@ fn users_and_reviews_work_as_written() -> anyhow::Result<()> {
 }
 
 #[test]
+fn an_api_is_published_as_written() -> anyhow::Result<()> {
+    run_page("docs/portal-setup.md", 4)
+}
+
+#[test]
+fn pages_are_applied_as_written() -> anyhow::Result<()> {
+    run_page("docs/pages.md", 4)
+}
+
+#[test]
 fn a_document_is_scored_as_written() -> anyhow::Result<()> {
     run_page("docs/score.md", 2)
 }
@@ -120,8 +130,13 @@ fn messages_are_published_and_read_as_written() -> anyhow::Result<()> {
 }
 
 #[test]
+fn notifications_are_sent_as_written() -> anyhow::Result<()> {
+    run_page("docs/notifications.md", 8)
+}
+
+#[test]
 fn a_webhook_is_delivered_as_written() -> anyhow::Result<()> {
-    run_page("docs/webhooks.md", 8)
+    run_page("docs/webhooks.md", 6)
 }
 
 #[test]

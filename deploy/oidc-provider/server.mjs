@@ -8,6 +8,7 @@ const redirect_uris = [
   "http://127.0.0.1/callback",
   "https://127.0.0.1/auth/oidc/callback",
   "https://localhost/auth/oidc/callback",
+  "http://localhost/auth/oidc/callback",
 ];
 const provider = new Provider(`http://${host}:${port}`, {
   clients: [{ client_id, client_secret, redirect_uris }],

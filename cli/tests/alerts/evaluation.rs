@@ -10,8 +10,11 @@ use tidegate_testkit::{
     eventually, http,
 };
 
-use super::manifests::{alert, notifier};
-use crate::definitions::{TIDEGATE, keyless, keyless_with};
+use super::manifests::{alert, manifest, notifier};
+use crate::{
+    definitions::{TIDEGATE, keyless, keyless_with},
+    notifications::mail::MailServer,
+};
 
 fn apply(system: &System, manifests: &[String]) -> anyhow::Result<()> {
     let file = system.write("alerts.yaml", &manifests.concat())?;
@@ -143,7 +146,7 @@ fn an_alert_fires_once_and_resolves_once_across_a_killed_leader() -> anyhow::Res
 fn a_silent_edge_is_offline_and_makes_its_traffic_unknown() -> anyhow::Result<()> {
     let upstream = Upstream::start("ok")?;
     let callback = Callback::start(|_| Reply::Status(200))?;
-    let system = System::start(TIDEGATE, &["--no-sample", "--edges", "2"])?;
+    let (mail, system) = MailServer::start_with_system(&["--no-sample", "--edges", "2"])?;
     system.deploy(
         "orders.yaml",
         &keyless("Orders", "/orders", upstream.address()),
@@ -161,6 +164,11 @@ fn a_silent_edge_is_offline_and_makes_its_traffic_unknown() -> anyhow::Result<()
         ),
         alert("edges", "condition: {type: EDGE_OFFLINE}"),
         notifier("all", "", &callback.url("/")),
+        manifest(
+            "Notifier",
+            "team",
+            "api: Orders, email: {to: [team@example.org]}",
+        ),
     ];
     apply(&system, &manifests)?;
     callback.wait_for("/", 2)?;
@@ -189,5 +197,26 @@ fn a_silent_edge_is_offline_and_makes_its_traffic_unknown() -> anyhow::Result<()
         history(&system)?,
         ["edges FIRED", "slow FIRED", "statuses FIRED"]
     );
+    check_only_own_alert_is_mailed(&system, &mail)
+}
+
+/// The notifier `team` of the API gets none of the alerts on the environment.
+fn check_only_own_alert_is_mailed(system: &System, mail: &MailServer) -> anyhow::Result<()> {
+    eventually("an empty outbox", TEST_TIMEOUT, || {
+        Ok(system.json(&["get", "notifier", "team"])?["pending"] == false)
+    })?;
+    let message = &mail.wait_for(1)?[0];
+    assert_eq!(message["Subject"], "[Tidegate] ALERT_FIRED: slow (WARNING)");
+    assert_eq!(message["To"][0]["Address"], "team@example.org");
+    let text = message["Text"].as_str().unwrap_or_default();
+    for line in [
+        "API: Orders",
+        "Alert: slow",
+        "Severity: WARNING",
+        "Condition: ",
+        "Detail: ",
+    ] {
+        assert!(text.contains(line), "{line}: {text}");
+    }
     Ok(())
 }

@@ -1,6 +1,7 @@
 //! Who may write and read alerts and dashboards, and their references and limits.
 
 use serde_json::json;
+use tidegate_testkit::callback::{Callback, Reply};
 
 use super::manifests::{alert, manifest, notifier};
 use crate::users::caller::{Caller, api, start};
@@ -84,7 +85,8 @@ fn references_are_checked_and_the_alerts_of_an_api_are_limited() -> anyhow::Resu
     denied(&admin, &shop, "the ID or name of an API")?;
     admin.apply(&api("Shop", ""), "")?;
     denied(&admin, &shop, "notifiers[0]")?;
-    admin.apply(&(shop + &notifier("oncall", "", "http://127.0.0.1:1")), "")?;
+    let callback = Callback::start(|_| Reply::Status(200))?;
+    admin.apply(&(shop + &notifier("oncall", "", &callback.url("/"))), "")?;
     assert_eq!(admin.column("alert list", "state")?, ["DISABLED"]);
     let exported = admin.ok("export alert shop")?;
     assert!(exported.contains("oncall") && admin.apply(&exported, "")?.contains("unchanged"));

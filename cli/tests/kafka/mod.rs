@@ -11,5 +11,6 @@ mod isolation;
 mod login_client;
 mod peers;
 mod policies;
+mod portal;
 mod secrets;
 mod tracing;

@@ -15,13 +15,13 @@ use super::fixture::{Api, CLIENT, Edge, assert_round_trip, contents, numbers};
 use crate::secrets::fixture::{SecretFiles, secret, step};
 
 /// A topic, and librdkafka as its other client.
-pub(super) struct Cluster {
+pub(crate) struct Cluster {
     pub(super) servers: String,
     topic: String,
 }
 
 impl Cluster {
-    pub(super) fn shared(topic: &str, partitions: u32) -> anyhow::Result<Self> {
+    pub(crate) fn shared(topic: &str, partitions: u32) -> anyhow::Result<Self> {
         Self::of(Kafka::shared()?, topic, partitions)
     }
 
@@ -48,7 +48,7 @@ impl Cluster {
     }
 
     /// Returns key, value and partition of the next records of a group.
-    pub(super) fn consume(
+    pub(crate) fn consume(
         &self,
         group: &str,
         count: usize,

@@ -4,7 +4,7 @@ mod amqp;
 mod entrypoints;
 mod fixture;
 mod flows;
-mod kafka;
+pub(crate) mod kafka;
 mod kafka_delivery;
 mod lifecycle;
 mod mqtt;

@@ -126,7 +126,7 @@ fn the_pages_inside_an_export_are_scored_unless_they_are_broken() -> anyhow::Res
     )?;
     let found = findings(&admin, "Shop")?;
     assert!(
-        !found.is_empty() && found.iter().all(|one| one["source"] == "page Events"),
+        !found.is_empty() && found.iter().all(|one| one["source"] == "page Shop/Events"),
         "{found:?}"
     );
     let output = admin.command("score --api Shop")?.output()?;

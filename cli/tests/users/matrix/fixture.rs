@@ -21,19 +21,25 @@ impl Fixture {
         name: &str,
         environment: &str,
     ) -> anyhow::Result<Self> {
-        let manifest = |kind, spec| {
+        let named = |kind: &str, name: &str, spec: &str| {
             format!(
                 "---\napiVersion: tidegate/v1\nkind: {kind}\nmetadata: {{name: {name}}}\nspec: {spec}\n"
             )
         };
+        let manifest = |kind: &str, spec: &str| named(kind, name, spec);
+        let page = format!("{{api: {name}-api, type: markdown}}");
+        let of_portal = format!("{name}-portal");
         let documents = [
-            api(&format!("{name}-api"), ""),
+            api(&format!("{name}-api"), "  metadata: [{key: team}]\n"),
             manifest("Dictionary", "{type: manual, properties: {a: b}}"),
             manifest(
                 "Notifier",
                 "{events: [REVIEW_OK], email: {to: [team@example.com]}}",
             ),
             manifest("Group", "{}"),
+            manifest("Page", &page),
+            named("Page", &of_portal, "{type: markdown, published: true}"),
+            manifest("Category", "{}"),
             manifest("Ruleset", "{payload: 'rules: {}'}"),
         ];
         admin.apply(
@@ -98,6 +104,8 @@ pub(super) fn is_hidden(message: &str) -> bool {
         "API ",
         "application ",
         "subscription ",
+        "page ",
+        "notifier ",
         "there is no such API key",
     ]
     .iter()

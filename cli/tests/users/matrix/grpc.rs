@@ -1,4 +1,5 @@
-//! The methods of `tidegate.admin.v1`, with requests that are built from their descriptors.
+//! The methods of `tidegate.admin.v1` and of the inbox, with requests that are built from their descriptors. The
+//! portal's other methods depend on visibility and membership instead of roles, and have tests of their own.
 
 use std::collections::BTreeMap;
 
@@ -26,10 +27,9 @@ impl Interface for Grpc {
     async fn connect(system: &System) -> anyhow::Result<Self> {
         let pool = DescriptorPool::decode(tidegate_proto::FILE_DESCRIPTOR_SET)?;
         let mut methods = BTreeMap::new();
-        for service in pool
-            .services()
-            .filter(|service| service.package_name() == "tidegate.admin.v1")
-        {
+        for service in pool.services().filter(|service| {
+            service.package_name() == "tidegate.admin.v1" || service.name() == "InboxService"
+        }) {
             let prefix = service.name().trim_end_matches("Service");
             methods.extend(
                 service
@@ -127,6 +127,11 @@ fn value(operation: &str, field: &str, fixture: &Fixture) -> Option<Value> {
         (_, "subscriptions") => json!([subscription()]),
         ("Subscription" | "Webhook", "id" | "subscription") => json!(fixture.subscription),
         ("Subscription", "key") if method != "SearchSubscriptions" => json!(fixture.key),
+        ("Page", "page") => json!(fixture.name),
+        ("Page", "id") => json!(fixture.subscription),
+        ("Page", "document") => {
+            json!(json!({"api": fixture.api(), "type": "folder", "title": "New"}).to_string())
+        }
         ("Token", "id") => json!(fixture.token),
         ("Asset", "kind") => json!("ASSET_KIND_DICTIONARY"),
         ("Resource", "kind") => json!("user-group"),

@@ -12,6 +12,7 @@ use super::{
     fixture::{Fixture, is_hidden},
     transport,
 };
+use crate::media::files::{MULTIPART, form};
 
 pub(super) struct Rest {
     channel: Channel,
@@ -56,7 +57,7 @@ impl Interface for Rest {
     fn names_no_object(&self, operation: &str) -> bool {
         let (_, path) = &self.operations[operation];
         let mut parameters = path.split('/').filter(|part| part.starts_with('{'));
-        parameters.all(|name| matches!(name, "{envId}" | "{requestId}"))
+        parameters.all(|name| matches!(name, "{envId}" | "{requestId}" | "{notificationId}"))
     }
 
     async fn call(
@@ -67,6 +68,10 @@ impl Interface for Rest {
     ) -> anyhow::Result<Outcome> {
         let (method, path) = &self.operations[operation];
         let (api, application) = (fixture.api(), fixture.application());
+        let page = match path.contains("/portal/") {
+            true => format!("{}-portal", fixture.name),
+            false => fixture.name.clone(),
+        };
         let parameters = [
             ("{envId}", fixture.environment.as_str()),
             ("{apiId}", &api),
@@ -77,17 +82,29 @@ impl Interface for Rest {
             ("{memberId}", &fixture.name),
             ("{rulesetId}", &fixture.name),
             ("{functionName}", &fixture.name),
+            ("{categoryIdOrKey}", &fixture.name),
+            ("{hash}", "unknown"),
+            ("{pageId}", &page),
+            ("{metadataKey}", "team"),
             ("{requestId}", "unknown"),
+            ("{notificationId}", "unknown"),
             ("{eventId}", &fixture.event),
         ];
+        let (content_type, content) = match operation.ends_with("Media") && method == "POST" {
+            true => (MULTIPART, form("a.txt", b"text")),
+            false => (
+                "application/json",
+                body(operation, fixture).to_string().into_bytes(),
+            ),
+        };
         let request = Request::builder()
             .method(method.as_str())
             .uri(parameters.iter().fold(path.clone(), |path, (name, value)| {
                 path.replace(name, value)
             }))
-            .header("content-type", "application/json")
+            .header("content-type", content_type)
             .header("authorization", format!("Bearer {token}"))
-            .body(body(operation, fixture).to_string().into_bytes())?;
+            .body(content)?;
         let (status, _, body) = transport::send(&self.channel, request, false).await?;
         let problem: Value = serde_json::from_slice(&body).unwrap_or_default();
         let is_rejected = match status.as_u16() {
@@ -135,6 +152,14 @@ fn body(operation: &str, fixture: &Fixture) -> Value {
         "importRuleset" => json!({"name": new, "payload": "rules: {}"}),
         "updateRuleset" => json!({"description": new}),
         "importFunction" => json!({"name": fixture.name, "payload": "export default () => []"}),
+        "createCategory" => json!({"name": new}),
+        "updateCategory" => json!({"description": new}),
+        "updateCategories" => json!([{"id": fixture.name, "description": new}]),
+        "createDocumentationPage" => json!({"name": new, "type": "FOLDER"}),
+        "updateDocumentationPage" => json!({"name": new}),
+        "createApiMetadata" | "updateApiMetadata" => {
+            json!({"name": new[new.len() - 12..], "value": new})
+        }
         "createApplication" => json!({"name": new}),
         "updateApplication" => json!({"name": fixture.application()}),
         "createApiSubscription" => {
@@ -142,6 +167,9 @@ fn body(operation: &str, fixture: &Fixture) -> Value {
         }
         "transferApiSubscription" => json!({"planId": "Keyed"}),
         "updateApiSubscriptionApiKey" => json!({"expireAt": "2099-01-01T00:00:00Z"}),
+        "createApiMessage" | "createMessage" => {
+            json!({"channel": "PORTAL", "recipient": {"role_value": ["USER"]}, "title": "News"})
+        }
         "addApiMember" => json!({"userId": fixture.name, "roleName": "USER"}),
         "updateApiMember" => json!({"roleName": "USER"}),
         "transferOwnership" => json!({"userId": fixture.caller_name()}),

@@ -1,0 +1,4 @@
+//! Categories, and the APIs in them.
+
+mod manifests;
+mod rest;

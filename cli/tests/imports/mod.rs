@@ -1,0 +1,7 @@
+//! Imports: WSDL against a SOAP server, AsyncAPI against Kafka, and exports with their pages and media.
+
+mod asyncapi;
+mod exports;
+mod grpc;
+mod publish;
+mod wsdl;

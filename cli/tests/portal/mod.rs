@@ -1,0 +1,7 @@
+//! The server side of the developer portal.
+
+mod catalogue;
+mod consumers;
+mod port;
+mod snippets;
+pub(crate) mod visitor;
