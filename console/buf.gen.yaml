@@ -1,7 +1,7 @@
 version: v2
 inputs:
   - directory: ../proto
-    paths: [../proto/tidegate/admin]
+    paths: [../proto/tidegate/admin, ../proto/tidegate/portal]
   - directory: proto
 plugins:
   - local: protoc-gen-es

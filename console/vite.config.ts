@@ -21,7 +21,13 @@ export default defineConfig({
   base: "/console/",
   plugins: [react(), checkMantineStyles()],
   resolve: { tsconfigPaths: true },
-  // The content security policy allows no fonts or scripts in `data:` URLs.
-  build: { assetsInlineLimit: 0, reportCompressedSize: false, chunkSizeWarningLimit: 1000 },
+  build: {
+    // The content security policy allows no fonts or scripts in `data:` URLs.
+    assetsInlineLimit: 0,
+    reportCompressedSize: false,
+    chunkSizeWarningLimit: 1000,
+    // Asciidoctor imports these only where it runs in Node.js.
+    rolldownOptions: { external: [/^node:/] },
+  },
   test: { include: ["src/**/*.test.ts"] },
 });

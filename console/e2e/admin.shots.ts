@@ -52,6 +52,7 @@ test("administration", async ({ page, system }) => {
     "token create autoscaler --kind edge --uses 50 --tags eu --ttl 30d",
   ])
     await system.run(command);
+  await system.run(["broadcast", "--in-environment", "--title", "Maintenance", "--text", "On Sunday at 6:00 UTC."]);
 
   const press = (name: string) => page.getByRole("button", { name, exact: true }).first().click();
   /** Captures a screen, and then the dialog that a button opens. */
@@ -73,6 +74,9 @@ test("administration", async ({ page, system }) => {
   await show("environments", "environments");
   await show("notifiers", "notifiers", "New notifier");
   await show("notifiers/platform-team", "notifier");
+  await show("apis/invoices/notifiers", "api-notifiers");
+  await show("apis/invoices/broadcast", "api-broadcast");
+  await show("broadcast", "broadcast");
   await show("audit", "audit", "Role created");
   await show("apis/invoices/audit", "api-audit");
   await show("tokens", "tokens");
@@ -83,4 +87,8 @@ test("administration", async ({ page, system }) => {
   await capture(page, "token-secret");
   await openAs(page, system.url(), "dennis");
   await capture(page, "overview-restricted");
+  await openAs(page, system.url(), "margaret");
+  await page.getByRole("button", { name: /^Notifications/ }).click();
+  await expect(page.getByText("On Sunday")).toBeVisible();
+  await capture(page, "inbox-bell");
 });

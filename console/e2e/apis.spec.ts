@@ -103,7 +103,7 @@ test("the wizard creates message and Kafka APIs, which the list finds", async ({
   await expect(page.getByText("No API matches")).toBeVisible();
 });
 
-test("files and OpenAPI documents are imported after a preview", async ({ page, system }) => {
+test("files and descriptions of APIs are imported after a preview", async ({ page, system }) => {
   await page.goto(system.url("import-api"));
   const choose = (spec: object) =>
     page.locator("input[type=file]").setInputFiles({
@@ -129,6 +129,34 @@ test("files and OpenAPI documents are imported after a preview", async ({ page, 
   await button(page, "Create API").click();
   await expect(heading(page, "Imported pets")).toBeVisible();
   expect(await system.run(["export", "Imported pets"])).toContain(server);
+
+  await page.goto(system.url("import-api"));
+  await field(page, "Or paste the text").fill("<definitions>\n<types></definitions>");
+  await button(page, "Preview").click();
+  await expect(page.getByRole("region", { name: "WSDL document" })).toBeVisible();
+  await button(page, "Create API").click();
+  await expect(page.getByRole("alert")).toContainText("2:8");
+  await field(page, "Or paste the text").fill(
+    "asyncapi: 2.6.0\ninfo: {title: Imported events, version: '1'}\nchannels: {orders: {publish: {}}}",
+  );
+  await button(page, "Preview").click();
+  await field(page, "Broker").fill("mqtt://127.0.0.1:9");
+  await expectAccessible(page);
+  await button(page, "Create API").click();
+  await expect(heading(page, "Imported events")).toBeVisible();
+  expect(await system.run(["export", "Imported events"])).toContain("type: mqtt5");
+
+  await page.goto(system.url("apis/Imported events"));
+  const exported = async (...leftOut: string[]) => {
+    await button(page, "Export").click();
+    for (const name of leftOut) await page.getByRole("menuitemcheckbox", { name }).click();
+    const download = page.waitForEvent("download");
+    await page.getByRole("menuitem", { name: "Gravitee export" }).click();
+    await expect(page.getByRole("menu")).toBeHidden();
+    return JSON.parse(await readFile(await (await download).path(), "utf8"));
+  };
+  expect(await exported()).toMatchObject({ pages: [{ type: "ASYNCAPI" }] });
+  expect(await exported("Pages")).not.toHaveProperty("pages");
 });
 
 test("forms show errors, and keep unknown fields and encrypted values", async ({ page, system }) => {

@@ -44,14 +44,15 @@ export async function openAs(page: Page, url: string, user: string): Promise<voi
 
 /** Waits until the page has its heading, and nothing is loading. */
 export async function settled(page: Page): Promise<void> {
-  await expect(page.locator("h1")).toBeAttached();
+  await expect(page.locator("h1").first()).toBeAttached();
   await expect(page.locator("[aria-busy=true]")).toHaveCount(0);
 }
 
-/** Fails if axe-core finds a serious or critical violation in what the page shows. */
-export async function expectAccessible(page: Page): Promise<void> {
+/** Fails if axe-core finds a serious or critical violation in what the page shows, outside `excluded`. */
+export async function expectAccessible(page: Page, excluded: string[] = []): Promise<void> {
   await settled(page);
-  const { violations } = await new AxeBuilder({ page })
+  const { violations } = await excluded
+    .reduce((axe, selector) => axe.exclude(selector), new AxeBuilder({ page }))
     .setLegacyMode()
     .options({ resultTypes: ["violations"] })
     .analyze();

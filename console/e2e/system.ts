@@ -12,7 +12,7 @@ const PROGRAM = resolve(process.env.TIDEGATE_BIN ?? "../target/debug/tidegate");
 export const PASSWORD = "correct horse battery";
 
 interface Endpoints {
-  control: { console: string }[];
+  control: { console: string; portal: string }[];
   edges: { http: string }[];
   upstream: string;
   console_login: string;

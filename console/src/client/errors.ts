@@ -2,6 +2,7 @@
 
 import { Code, ConnectError } from "@connectrpc/connect";
 import { BadRequestSchema, ErrorInfoSchema } from "@/gen/google/rpc/error_details_pb";
+import { SERVER } from "./server";
 
 /** One wrong field, such as `plans[0].name`. */
 export interface Violation {
@@ -33,7 +34,7 @@ export function violationsOf(error: unknown): Violation[] {
 
 /** Returns a sentence for people. */
 export function errorMessage(error: unknown): string {
-  if (isNetworkError(error)) return "The control plane cannot be reached.";
+  if (isNetworkError(error)) return `${SERVER} cannot be reached.`;
   const message = ConnectError.from(error).rawMessage;
   return message.replace(/^[a-z]+ /, (word) => word.charAt(0).toUpperCase() + word.slice(1));
 }

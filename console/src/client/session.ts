@@ -1,5 +1,6 @@
 /** The browser's session. The cookie is HttpOnly, so only the server knows whether there is one. */
 
+import { SERVER } from "./server";
 import { createStore } from "./store";
 
 export interface Session {
@@ -21,13 +22,13 @@ async function request(path: string, body?: object): Promise<Response> {
   const headers = { "Content-Type": "application/json", "X-Xsrf-Token": session.get().current?.csrfToken ?? "" };
   const write = body && { method: "POST", headers, body: JSON.stringify(body) };
   return fetch(`/auth/${path}`, { ...write, signal: AbortSignal.timeout(TIMEOUT_MS) }).catch(() => {
-    throw new Error("The control plane cannot be reached.");
+    throw new Error(`${SERVER} cannot be reached.`);
   });
 }
 
 async function parse<T>(response: Response): Promise<T> {
   const body = await response.json().catch(() => ({}));
-  if (!response.ok) throw new Error(body.message ?? `The control plane responded with status ${response.status}.`);
+  if (!response.ok) throw new Error(body.message ?? `${SERVER} responded with status ${response.status}.`);
   return body;
 }
 
@@ -47,13 +48,13 @@ export async function logIn(credentials: Credentials): Promise<void> {
   session.set({ current: await parse<Session>(await request("login", credentials)) });
 }
 
-/** Ends the session, and forgets all data and unsaved edits. */
-export async function logOut(): Promise<void> {
+/** Ends the session, and forgets all data and unsaved edits by loading `home`. */
+export async function logOut(home = "/console/"): Promise<void> {
   const response = await request("logout", {});
   if (response.status !== 401) await parse(response);
   sessionStorage.clear();
   session.set({});
-  location.assign("/console/");
+  location.assign(home);
 }
 
 export function expireSession(): void {

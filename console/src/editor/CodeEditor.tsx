@@ -19,7 +19,7 @@ export interface Mark {
 }
 
 interface Props extends FieldProps {
-  language?: "yaml" | "javascript";
+  language?: "yaml" | "javascript" | "text";
   marks?: Mark[];
   /** The line to go to, from 1. */
   line?: number;
@@ -49,7 +49,7 @@ export default function CodeEditor({ language = "yaml", marks, line, ...props }:
       extensions: [
         basicSetup,
         lintGutter(),
-        baseExtensions(props.label, language === "javascript" ? javascript() : undefined),
+        baseExtensions(props.label, { javascript: javascript(), text: [], yaml: undefined }[language]),
         EditorState.readOnly.of(input.readOnly),
         EditorView.theme({ "&": { maxHeight: "60vh" }, ".cm-content, .cm-gutter": { minHeight: "160px" } }),
         EditorView.updateListener.of(({ docChanged, transactions, state }) => {

@@ -6,9 +6,9 @@ import { type Credentials, logIn, loginMethods, session } from "@/client/session
 import { ErrorAlert } from "@/ui/QueryState";
 
 /** Logs in with a password, a token or the OpenID provider. */
-export function LoginForm(): ReactNode {
+export function LoginForm({ allowsToken = true }: { allowsToken?: boolean }): ReactNode {
   const { current } = session.use();
-  const [hasToken, setHasToken] = useState(current !== undefined && !current.user);
+  const [hasToken, setHasToken] = useState(allowsToken && current !== undefined && !current.user);
   const methods = useQuery({ queryKey: ["methods"], queryFn: loginMethods, staleTime: "static" });
   const login = useMutation({ mutationFn: logIn, onSuccess: () => void refresh() });
   const next = encodeURIComponent(location.pathname + location.search);
@@ -61,9 +61,11 @@ export function LoginForm(): ReactNode {
         <Button type="submit" loading={login.isPending}>
           Log in
         </Button>
-        <Anchor component="button" type="button" size="sm" onClick={() => setHasToken(!hasToken)}>
-          {hasToken ? "Use a password" : "Use a token"}
-        </Anchor>
+        {allowsToken && (
+          <Anchor component="button" type="button" size="sm" onClick={() => setHasToken(!hasToken)}>
+            {hasToken ? "Use a password" : "Use a token"}
+          </Anchor>
+        )}
       </Stack>
     </form>
   );

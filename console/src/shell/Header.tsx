@@ -11,13 +11,15 @@ import {
   useMantineColorScheme,
 } from "@mantine/core";
 import { IconCheck, IconChevronDown, IconSearch, IconUserCircle } from "@tabler/icons-react";
-import type { ReactNode } from "react";
+import { lazy, type ReactNode, Suspense } from "react";
 import { Link, useLocation, useNavigate } from "react-router";
 import { notifyError, useEnvironment, useRead } from "@/client/calls";
 import { callerName, logOut, session } from "@/client/session";
 import { usePaths } from "@/ui/paths";
 import logo from "./logo.svg";
 import { showShortcuts } from "./shortcuts";
+
+const InboxBell = lazy(() => import("./InboxBell"));
 
 export const THEMES: [MantineColorScheme, string][] = [
   ["light", "Light"],
@@ -32,7 +34,7 @@ interface Props {
 }
 
 export function Header({ isMenuOpen, onToggleMenu, onOpenPalette }: Props): ReactNode {
-  const path = usePaths();
+  const [user, path] = [session.use().current?.user, usePaths()];
   return (
     <Group h="100%" px="md" gap="sm" wrap="nowrap">
       <Burger opened={isMenuOpen} onClick={onToggleMenu} hiddenFrom="sm" size="sm" aria-label="Navigation" />
@@ -58,6 +60,7 @@ export function Header({ isMenuOpen, onToggleMenu, onOpenPalette }: Props): Reac
       >
         Search or go to
       </Button>
+      <Suspense>{user && <InboxBell />}</Suspense>
       <AccountMenu />
     </Group>
   );

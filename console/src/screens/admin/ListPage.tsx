@@ -14,6 +14,8 @@ interface Props<T> {
   description: string;
   /** What one row is called, in lower case. */
   noun: string;
+  /** If it is not the noun with an s. */
+  plural?: string;
   query: Query<T[]> & ComponentProps<typeof LoadMore>["query"];
   rowKey(row: T): string;
   /** The texts in which the search looks. */
@@ -30,6 +32,7 @@ export function ListPage<T>({
   title,
   description,
   noun,
+  plural = `${noun}s`,
   query,
   rowKey,
   searched,
@@ -53,7 +56,7 @@ export function ListPage<T>({
         <Stack gap="sm">
           <Group>
             <SearchInput
-              label={`Search ${noun}s`}
+              label={`Search ${plural}`}
               value={q}
               onChange={(text) => update({ q: text }, { replace: true })}
             />
@@ -67,9 +70,9 @@ export function ListPage<T>({
                 columns={columns}
                 empty={
                   q ? (
-                    <Empty title={`No ${noun}s match`} description={hint} />
+                    <Empty title={`No ${plural} match`} description={hint} />
                   ) : (
-                    <Empty title={`No ${noun}s yet`}>
+                    <Empty title={`No ${plural} yet`}>
                       <ActionButton variant="default" denied={denied} onClick={open}>
                         Create the first {noun}
                       </ActionButton>

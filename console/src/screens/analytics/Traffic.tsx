@@ -92,7 +92,7 @@ function Numbers({ hasMessages, ...shared }: ChartProps & { hasMessages: boolean
 }
 
 /** The dashboard of an environment, an API or an application. It makes two queries for series, and one per ranking. */
-export function Traffic({ view }: { view: View }): ReactNode {
+export function Traffic({ view, rankings = RANKINGS }: { view: View; rankings?: Ranking[] }): ReactNode {
   const query = useAnalytics(view, { withSeries: true });
   const { data, error } = query;
   if (error) return <ErrorAlert error={error} onRetry={query.refetch} />;
@@ -117,14 +117,16 @@ export function Traffic({ view }: { view: View }): ReactNode {
               <Lines {...shared} title="Latency" lines={LATENCY} width={hasMessages ? 12 : 6} />
               <Lines {...shared} title="Bytes" lines={BYTES} />
               {hasMessages && <Lines {...shared} title="Messages" lines={MESSAGES} />}
-              {RANKINGS.filter(({ grouping }) => isShown(view, grouping)).map((ranking, index, all) => (
-                <Top
-                  key={ranking.title}
-                  view={view}
-                  width={index % 2 === 0 && index === all.length - 1 ? 12 : 6}
-                  {...ranking}
-                />
-              ))}
+              {rankings
+                .filter(({ grouping }) => isShown(view, grouping))
+                .map((ranking, index, all) => (
+                  <Top
+                    key={ranking.title}
+                    view={view}
+                    width={index % 2 === 0 && index === all.length - 1 ? 12 : 6}
+                    {...ranking}
+                  />
+                ))}
             </>
           )}
         </Panels>

@@ -40,6 +40,8 @@ export interface Scope {
   allEnvironments?: boolean;
   health?: boolean;
   isLogSearch?: boolean;
+  /** By default the methods of the operator API. */
+  service?: Pick<typeof AnalyticsService.method, "queryAnalytics" | "searchLogs">;
 }
 
 export interface View extends Scope {
@@ -94,7 +96,7 @@ export type Request = Pick<
 
 /** Reads the counts of a view. */
 export function useAnalytics(view: View, request: Request, enabled = true): AnalyticsQuery {
-  const { range, allEnvironments, health } = view;
+  const { range, allEnvironments, health, service = AnalyticsService.method } = view;
   const [environment, input] = [
     useEnvironment(),
     { ...request, allEnvironments, health, filter: toFilter(view.selection) },
@@ -103,8 +105,7 @@ export function useAnalytics(view: View, request: Request, enabled = true): Anal
   return useQuery<QueryAnalyticsResponse>({
     ...STORE_QUERY,
     queryKey: [ANALYTICS_KEY, environment, shape, range, input],
-    queryFn: ({ signal }) =>
-      call(AnalyticsService.method.queryAnalytics, { ...input, ...boundsOf(range) }, environment, signal),
+    queryFn: ({ signal }) => call(service.queryAnalytics, { ...input, ...boundsOf(range) }, environment, signal),
     // Another range or filter shows the previous result while it loads, but other groups do not.
     placeholderData: (previous, query) => (query?.queryKey[2] === shape ? previous : undefined),
     refetchInterval: refreshInterval(view),

@@ -4,6 +4,7 @@ import { IconArrowDown, IconArrowsSort, IconArrowUp } from "@tabler/icons-react"
 import type { ReactNode } from "react";
 import { useRead } from "@/client/calls";
 import { useRights } from "@/client/permissions";
+import { useCategories } from "@/screens/categories/categories";
 import { ActionButton } from "@/ui/ActionButton";
 import { type Column, DataTable, Pager, SearchInput } from "@/ui/DataTable";
 import { Empty } from "@/ui/Empty";
@@ -16,7 +17,7 @@ import { API_TYPES, RunState, useShardingTags } from "./labels";
 const PAGE_SIZE = 25;
 /** Keeps the offset within the 32 bits of its field. */
 const PAGE_MAX = 1_000_000;
-const NO_FILTERS = { q: "", type: "", state: "", deployment: "", tag: "", page: "1" };
+const NO_FILTERS = { q: "", type: "", state: "", deployment: "", tag: "", category: "", page: "1" };
 const STATES = new Map(Object.entries({ started: ApiState.STARTED, stopped: ApiState.STOPPED }));
 const DEPLOYMENTS = new Map(
   Object.entries({ current: DeploymentState.DEPLOYED, changed: DeploymentState.NEED_REDEPLOY }),
@@ -25,6 +26,8 @@ const DEPLOYMENTS = new Map(
 export function Component(): ReactNode {
   const [view, update] = useUrlState({ ...NO_FILTERS, sort: "name" });
   const [path, tags, denied] = [usePaths(), useShardingTags(), useRights("environment").denied("API", "C")];
+  const categories = new Map(useCategories().data?.map(({ key, name }) => [key, name]));
+  const categoryName = (key: string) => categories.get(key) ?? key;
   const page = Math.min(Math.max(Number.parseInt(view.page, 10) || 1, 1), PAGE_MAX);
   const query = useRead(
     ApiService.method.searchApis,
@@ -34,6 +37,7 @@ export function Component(): ReactNode {
       state: STATES.get(view.state),
       deploymentState: DEPLOYMENTS.get(view.deployment),
       tag: view.tag,
+      category: view.category,
       order: view.sort.endsWith("path") ? ApiOrder.PATH : ApiOrder.NAME,
       descending: view.sort.startsWith("-"),
       skip: (page - 1) * PAGE_SIZE,
@@ -68,6 +72,7 @@ export function Component(): ReactNode {
     { title: "Deployment", cell: (api) => <Deployed api={api} /> },
     { title: "Tags", cell: (api) => <Tags tags={api.tags} /> },
     { title: "Updated", cell: (api) => <Time ms={api.updatedMs} /> },
+    { title: "Categories", cell: (api) => api.categories.map(categoryName).join(", ") || NONE },
   ];
   const actions = (
     <>
@@ -117,6 +122,13 @@ export function Component(): ReactNode {
             )}
             {(tags.length > 0 || view.tag) &&
               filter("tag", "Sharding tag", "Any tag", new Set([...tags, view.tag].filter(Boolean)).entries())}
+            {(categories.size > 0 || view.category) &&
+              filter(
+                "category",
+                "Category",
+                "Any category",
+                view.category ? new Map(categories).set(view.category, categoryName(view.category)) : categories,
+              )}
           </Group>
           <QueryState query={query}>
             {({ apis, totalSize }) => (

@@ -1,11 +1,10 @@
 import { ApiService } from "@admin/api_pb";
-import { Checkbox, FileInput, Group, Stack, Textarea } from "@mantine/core";
-import { notifications } from "@mantine/notifications";
+import { FileInput, Group, Stack, Textarea } from "@mantine/core";
 import { IconUpload } from "@tabler/icons-react";
 import { useMutation } from "@tanstack/react-query";
 import { type ReactNode, useState } from "react";
 import { useNavigate } from "react-router";
-import { notifySuccess, refresh, useEnvironment, useWrite } from "@/client/calls";
+import { useEnvironment, useWrite } from "@/client/calls";
 import { useRights } from "@/client/permissions";
 import { call } from "@/client/transport";
 import { AFTER_SAVE, LeaveGuard } from "@/editor/DraftEditor";
@@ -13,8 +12,9 @@ import { ActionButton } from "@/ui/ActionButton";
 import { Page, Section } from "@/ui/Page";
 import { usePaths } from "@/ui/paths";
 import { ErrorAlert } from "@/ui/QueryState";
+import { DescriptionImport } from "./DescriptionImport";
 import { ImportResults } from "./ImportResults";
-import { importOpenapi, isOpenapi } from "./openapi";
+import { formatOf, textOf } from "./openapi";
 
 /** The limit of a request, and of an OpenAPI document. */
 const BYTES_MAX = 32 << 20;
@@ -36,12 +36,13 @@ export function Component(): ReactNode {
   const preview = useMutation({
     mutationFn: async (chosen: File[]) => {
       const documents = await read(chosen);
-      const openapi = documents.map(({ content }) => new TextDecoder().decode(content)).find(isOpenapi);
-      if (openapi && documents.length > 1) throw new Error("Import an OpenAPI document on its own.");
-      const response = openapi
+      const described = documents.map(({ content }) => textOf(content)).find(formatOf);
+      const format = described === undefined ? undefined : formatOf(described);
+      if (format && documents.length > 1) throw new Error(`Import the ${format} document on its own.`);
+      const response = format
         ? undefined
         : await call(ApiService.method.apply, { documents, dryRun: true }, environment);
-      return { documents, openapi, results: response?.results };
+      return { documents, described, format, results: response?.results };
     },
   });
   const open = (id: string) => void navigate(path("apis", id), AFTER_SAVE);
@@ -59,20 +60,20 @@ export function Component(): ReactNode {
     setFiles(chosen);
     if (chosen.length > 0) preview.mutate(chosen);
   };
-  const { documents, openapi, results } = preview.data ?? {};
+  const { documents, described, format, results } = preview.data ?? {};
   return (
     <Page title="Import an API" parents={[["APIs", path("apis")]]}>
       <Stack maw={880}>
         <Section
           title="Source"
-          description="Tidegate YAML, Gravitee exports and Kubernetes manifests, or one OpenAPI document."
+          description="Tidegate YAML, Gravitee exports and Kubernetes manifests, or one OpenAPI, WSDL or AsyncAPI document."
         >
           <FileInput
             multiple
             clearable
             clearButtonProps={{ "aria-label": "Remove the files" }}
             label="Files"
-            placeholder="Choose JSON or YAML files"
+            placeholder="Choose JSON, YAML or WSDL files"
             leftSection={<IconUpload size={16} aria-hidden />}
             value={files}
             onChange={choose}
@@ -105,7 +106,7 @@ export function Component(): ReactNode {
           )}
           <ErrorAlert error={preview.error} />
         </Section>
-        {openapi && <OpenapiImport text={openapi} denied={denied} onCreated={open} />}
+        {described && format && <DescriptionImport format={format} text={described} denied={denied} onCreated={open} />}
         {results && (
           <Section
             title={write.data ? "Imported" : "Preview"}
@@ -128,43 +129,5 @@ export function Component(): ReactNode {
       </Stack>
       {text && !write.data && <LeaveGuard scope={path("import-api")} />}
     </Page>
-  );
-}
-
-function OpenapiImport(props: { text: string; denied?: string; onCreated(id: string): void }): ReactNode {
-  const environment = useEnvironment();
-  const [validates, setValidates] = useState(false);
-  const [withDocumentation, setWithDocumentation] = useState(true);
-  const write = useMutation({
-    mutationFn: () => importOpenapi(environment, props.text, { withOASValidationPolicy: validates, withDocumentation }),
-    onSuccess: ({ id, notice }) => {
-      if (notice) notifications.show({ color: "yellow", message: notice, autoClose: 10_000 });
-      notifySuccess("Imported. Add a plan, then deploy and start the API.");
-      props.onCreated(id);
-      return refresh();
-    },
-  });
-  return (
-    <Section
-      title="OpenAPI document"
-      description="It becomes a stopped API without plans, with a flow for each operation. Requests go to its first server."
-    >
-      <Checkbox
-        label="Validate requests and responses against the document"
-        checked={validates}
-        onChange={(event) => setValidates(event.currentTarget.checked)}
-      />
-      <Checkbox
-        label="Keep the document as a page, which is scored with the API"
-        checked={withDocumentation}
-        onChange={(event) => setWithDocumentation(event.currentTarget.checked)}
-      />
-      <ErrorAlert error={write.error} />
-      <Group justify="flex-end">
-        <ActionButton denied={props.denied} loading={write.isPending} onClick={write.mutate}>
-          Create API
-        </ActionButton>
-      </Group>
-    </Section>
   );
 }

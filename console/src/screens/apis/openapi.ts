@@ -1,25 +1,43 @@
-/** OpenAPI documents, which only the REST API imports. */
+/** Recognises OpenAPI, WSDL and AsyncAPI documents, and imports them through the REST API. */
 
 import { expireSession, session } from "@/client/session";
 import { isObject, listAt, parseObject, textAt } from "@/editor/json";
 
 const TIMEOUT_MS = 60_000;
 
-/** Returns whether JSON or YAML has the field `openapi` or `swagger` at its top level. */
-export function isOpenapi(text: string): boolean {
-  try {
-    const document: unknown = JSON.parse(text);
-    return isObject(document) && ("openapi" in document || "swagger" in document);
-  } catch {
-    return /^["']?(openapi|swagger)["']? *:/m.test(text);
+export type Format = "OpenAPI" | "WSDL" | "AsyncAPI";
+
+/** Decodes a file: UTF-16 has a byte order mark, and XML that is not UTF-8 declares its encoding. */
+export function textOf(content: Uint8Array): string {
+  if (content[0] === 0xff || content[0] === 0xfe) {
+    return new TextDecoder(content[0] === 0xff ? "utf-16le" : "utf-16be").decode(content);
   }
+  const text = new TextDecoder().decode(content);
+  const declared = /^<\?xml[^>]*encoding\s*=\s*["']([\w-]+)/.exec(text.slice(0, 256))?.[1];
+  return declared && text.includes("\ufffd") ? new TextDecoder(declared).decode(content) : text;
 }
 
-/** Creates a stopped API without plans, and returns its ID and why the document is not kept, if it is not. */
-export async function importOpenapi(
+/** Returns the format of a document that describes an API: XML is WSDL, and the others have a field at the top level. */
+export function formatOf(text: string): Format | undefined {
+  if (text.trimStart().startsWith("<")) return "WSDL";
+  let has: (field: string) => boolean;
+  try {
+    const document: unknown = JSON.parse(text);
+    has = (field) => isObject(document) && field in document;
+  } catch {
+    has = (field) => new RegExp(`^["']?${field}["']? *:`, "m").test(text);
+  }
+  if (has("openapi") || has("swagger")) return "OpenAPI";
+  return has("asyncapi") ? "AsyncAPI" : undefined;
+}
+
+export const isOpenapi = (text: string): boolean => formatOf(text) === "OpenAPI";
+
+/** Creates a stopped API without plans, and returns its ID and what was left out. */
+export async function importDescription(
   environment: string,
   payload: string,
-  options: { withOASValidationPolicy: boolean; withDocumentation: boolean },
+  options: { withOASValidationPolicy: boolean; withDocumentation: boolean; contextPath: string; target: string },
 ): Promise<{ id: string; notice: string }> {
   const response = await fetch(`/management/v2/environments/${encodeURIComponent(environment)}/apis/_import/swagger`, {
     method: "POST",

@@ -6,7 +6,7 @@ import { useEnvironment } from "@/client/calls";
 import { call } from "@/client/transport";
 import { type LogRecord, LogType } from "@/gen/tidegate/analytics/v1/records_pb";
 import { boundsOf, type Range, type Selection, toFilter } from "@/screens/analytics/selection";
-import { ANALYTICS_KEY, STORE_QUERY } from "@/screens/analytics/view";
+import { ANALYTICS_KEY, type Scope, STORE_QUERY } from "@/screens/analytics/view";
 
 export interface Search {
   range: Range;
@@ -48,7 +48,12 @@ function join(pages: SearchLogsResponse[]): Found {
 
 type Request = ReturnType<typeof requestOf> & { pageToken?: string };
 
-export function useLogs(search: Search, options: { enabled?: boolean; refetchInterval?: number | false } = {}) {
+interface Options extends Pick<Scope, "service"> {
+  enabled?: boolean;
+  refetchInterval?: number | false;
+}
+
+export function useLogs(search: Search, { service = AnalyticsService.method, ...options }: Options = {}) {
   const environment = useEnvironment();
   const key = JSON.stringify(search, (_, value) => (typeof value === "bigint" ? String(value) : value));
   return useInfiniteQuery({
@@ -59,7 +64,7 @@ export function useLogs(search: Search, options: { enabled?: boolean; refetchInt
     // Further pages keep the start of the first, which moves with the clock.
     queryFn: async ({ signal, pageParam }) => {
       const request: Request = pageParam ?? requestOf(search);
-      return { request, response: await call(AnalyticsService.method.searchLogs, request, environment, signal) };
+      return { request, response: await call(service.searchLogs, request, environment, signal) };
     },
     getNextPageParam: ({ request, response }) =>
       response.nextPageToken ? { ...request, pageToken: response.nextPageToken } : undefined,

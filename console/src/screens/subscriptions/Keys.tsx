@@ -1,5 +1,5 @@
-import { type ApiKey, SubscriptionService, SubscriptionStatus } from "@admin/subscription_pb";
-import { Code, Text } from "@mantine/core";
+import { type ApiKey, SubscriptionService } from "@admin/subscription_pb";
+import { Text } from "@mantine/core";
 import type { ReactNode } from "react";
 import { useRead, useWrite } from "@/client/calls";
 import { ActionButton } from "@/ui/ActionButton";
@@ -8,9 +8,9 @@ import { confirm, FormDialog } from "@/ui/dialogs";
 import { Section } from "@/ui/Page";
 import { useUrlState } from "@/ui/paths";
 import { ErrorAlert } from "@/ui/QueryState";
-import { Status, Time } from "@/ui/values";
 import { fromInput } from "./dates";
 import { CustomKeyInput, customKeyOf, TimeInput } from "./inputs";
+import { keyColumns } from "./keyColumns";
 import { RowActions } from "./RowActions";
 import type { DialogProps } from "./SubscriptionDialogs";
 import { showSecret } from "./secrets";
@@ -32,12 +32,6 @@ export function Keys({ subscription, denied, deniedToConsumer }: SubscriptionCon
       typed: hint,
       onConfirm: () => revoke.mutate({ key: id }),
     });
-  const state = ({ revokedMs, expiresMs }: ApiKey) => {
-    if (revokedMs > 0n) return <Status tone="off">Revoked</Status>;
-    if (expiresMs > 0n && expiresMs <= Date.now()) return <Status tone="off">Expired</Status>;
-    if (subscription.status !== SubscriptionStatus.ACCEPTED) return <Status tone="off">Inactive</Status>;
-    return expiresMs > 0n ? <Status tone="warning">Expiring</Status> : <Status tone="ok">Active</Status>;
-  };
   const actions = (row: ApiKey) =>
     row.revokedMs === 0n &&
     isOpen(subscription) && (
@@ -49,13 +43,7 @@ export function Keys({ subscription, denied, deniedToConsumer }: SubscriptionCon
         ]}
       />
     );
-  const columns: Column<ApiKey>[] = [
-    { title: "Key", cell: ({ id, hint }) => <Code title={`ID ${id}`}>…{hint}</Code> },
-    { title: "Status", cell: state },
-    { title: "Created", cell: ({ createdMs }) => <Time ms={createdMs} /> },
-    { title: "Valid until", cell: ({ revokedMs, expiresMs }) => <Time ms={revokedMs || expiresMs} /> },
-    { title: "", cell: actions },
-  ];
+  const columns: Column<ApiKey>[] = [...keyColumns(subscription), { title: "", cell: actions }];
   const keys = data.keys.toSorted((a, b) => Number(b.createdMs - a.createdMs));
   const expiring = dialog === "expire" && keys.find(({ id }) => id === key);
   return (

@@ -4,11 +4,12 @@ import { Anchor } from "@mantine/core";
 import type { ReactNode } from "react";
 import { Link } from "react-router";
 import { useRead, useWrite } from "@/client/calls";
+import { AcceptedTerms } from "@/screens/pages/terms";
 import { ActionButton } from "@/ui/ActionButton";
 import { confirm } from "@/ui/dialogs";
 import { Section } from "@/ui/Page";
 import { usePaths, useUrlState } from "@/ui/paths";
-import { Copyable, Details, Tags, Time } from "@/ui/values";
+import { Copyable, Details, NONE, Tags, Time } from "@/ui/values";
 import { Keys } from "./Keys";
 import { RowActions } from "./RowActions";
 import { ApproveDialog, DatesDialog, TransferDialog } from "./SubscriptionDialogs";
@@ -45,6 +46,14 @@ export function SubscriptionDetail({ subscription }: { subscription: Subscriptio
             ],
             ["API", link(apiName, provider.may("SUBSCRIPTION", "R"), path("apis", apiId, "subscriptions"))],
             ["Plan", planName || planId],
+            [
+              "Accepted terms",
+              subscription.acceptedTerms ? (
+                <AcceptedTerms key="terms" id={id} terms={subscription.acceptedTerms} />
+              ) : (
+                NONE
+              ),
+            ],
             ["Created", <Time key="created" ms={subscription.createdMs} />],
             ["Starts", <Time key="starts" ms={subscription.startingMs} />],
             ["Ends", <Time key="ends" ms={subscription.endingMs} />],

@@ -108,7 +108,7 @@ function Outcome({ outcome }: WebhookAttempt): ReactNode {
   return <Status tone={tone}>{label}</Status>;
 }
 
-const COLUMNS: Column<WebhookAttempt>[] = [
+export const DELIVERY_COLUMNS: Column<WebhookAttempt>[] = [
   { title: "Time", cell: ({ startedMs }) => <Time ms={startedMs} /> },
   { title: "Outcome", cell: Outcome },
   { title: "Response", cell: ({ status, error }) => status || error || NONE },
@@ -133,7 +133,7 @@ function Deliveries({ id }: { id: string }): ReactNode {
               label="Recent deliveries"
               rows={deliveries?.attempts ?? []}
               rowKey={({ webhookId, attempt, startedMs }) => `${webhookId}/${attempt}/${startedMs}`}
-              columns={COLUMNS}
+              columns={DELIVERY_COLUMNS}
               empty={
                 <Empty
                   title="No recent deliveries"

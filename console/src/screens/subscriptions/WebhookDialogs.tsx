@@ -19,10 +19,15 @@ const OVERLAPS = [
   { value: "2592000", label: "Sign for 30 more days" },
 ];
 
-export function SettingsDialog({ subscription, settings, onClose }: DialogProps & { settings: JsonObject }): ReactNode {
+interface SettingsProps extends DialogProps {
+  settings: JsonObject;
+  method?: typeof SubscriptionService.method.updateSubscription;
+}
+
+export function SettingsDialog({ subscription, settings, method, onClose }: SettingsProps): ReactNode {
   const editor = useWebhookEditor(settings);
   const options = { inlineError: true, success: "Settings saved", onSuccess: onClose };
-  const write = useWrite(SubscriptionService.method.updateSubscription, options);
+  const write = useWrite(method ?? SubscriptionService.method.updateSubscription, options);
   return (
     <FormDialog
       title="Webhook settings"
@@ -57,8 +62,12 @@ export function ReplayDialog({ subscription, onClose }: DialogProps): ReactNode 
   );
 }
 
-export function RotateDialog({ subscription, onClose }: DialogProps): ReactNode {
-  const write = useWrite(WebhookService.method.rotateSigningSecret, {
+interface RotateProps extends DialogProps {
+  method?: typeof WebhookService.method.rotateSigningSecret;
+}
+
+export function RotateDialog({ subscription, method, onClose }: RotateProps): ReactNode {
+  const write = useWrite(method ?? WebhookService.method.rotateSigningSecret, {
     inlineError: true,
     onSuccess: (response) => {
       onClose();

@@ -9,13 +9,17 @@ import { Copyable } from "@/ui/values";
 const prefixed = (prefix: string, names: string) => names.split(" ").map((name) => prefix + name);
 
 const EVENTS = {
-  Subscriptions: prefixed("SUBSCRIPTION_", "NEW ACCEPTED REJECTED PAUSED RESUMED TRANSFERRED CLOSED FAILED"),
+  Subscriptions: prefixed(
+    "SUBSCRIPTION_",
+    "NEW ACCEPTED REJECTED PAUSED RESUMED TRANSFERRED CLOSED FAILED CLOSE_TO_EXPIRY",
+  ),
   "APIs and alerts": [
     ...prefixed("API_", "UPDATED DEPLOYED STARTED STOPPED DEPRECATED"),
     ...prefixed("ALERT_", "FIRED RESOLVED"),
+    "MESSAGE",
   ],
   "Keys and reviews": [
-    ...prefixed("APIKEY_", "RENEWED REVOKED EXPIRED"),
+    ...prefixed("APIKEY_", "RENEWED REVOKED EXPIRED CLOSE_TO_EXPIRY"),
     "ASK_FOR_REVIEW",
     "REVIEW_OK",
     "REQUEST_FOR_CHANGES",
@@ -112,7 +116,7 @@ function SelectionFields(): ReactNode {
     <>
       <Checkbox.Group
         label="Events"
-        description="If none is chosen, all are sent."
+        description="If none is chosen, all but messages are sent."
         value={chosen}
         onChange={(events) => set(["events"], events.length > 0 ? events : undefined)}
       >
@@ -132,7 +136,7 @@ function SelectionFields(): ReactNode {
         </SimpleGrid>
       </Checkbox.Group>
       <SimpleGrid cols={{ base: 1, xs: 2 }}>
-        <TagsField path={["apis"]} label="APIs" description="Names or IDs; all if empty." />
+        {!document.api && <TagsField path={["apis"]} label="APIs" description="Names or IDs; all if empty." />}
         <TagsField path={["applications"]} label="Applications" description="Names or IDs; all if empty." />
       </SimpleGrid>
     </>

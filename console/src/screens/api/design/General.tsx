@@ -2,7 +2,7 @@ import { ApiService, Spelling } from "@admin/api_pb";
 import { EdgeService } from "@admin/edge_pb";
 import { Button, Menu, Text } from "@mantine/core";
 import { IconChevronDown } from "@tabler/icons-react";
-import type { ReactNode } from "react";
+import { type ReactNode, useState } from "react";
 import { useNavigate } from "react-router";
 import { useEnvironment, useRead, useWrite } from "@/client/calls";
 import { useRights } from "@/client/permissions";
@@ -14,6 +14,7 @@ import { Section } from "@/ui/Page";
 import { usePaths } from "@/ui/paths";
 import { Copyable, Details, download, Tags, Time } from "@/ui/values";
 import { useShardingTags } from "../../apis/labels";
+import { CategoriesField } from "../../categories/CategoriesField";
 import { useApi } from "../context";
 import { curlCommand } from "./listeners";
 import { choice, DesignSection, list, required, Settings, text } from "./Settings";
@@ -25,9 +26,12 @@ const LABELS = list("labels", "Labels", "For your own classification.");
 const PUBLICATION = [
   {
     ...choice("visibility", "Visibility", options("Private", "Public"), "private"),
-    description: "Every user can subscribe to an API that is public and published.",
+    description: "In the portal, everyone sees a public API, and only its members a private one.",
   },
-  choice("lifecycleState", "Lifecycle", options("Created", "Published", "Unpublished", "Deprecated", "Archived")),
+  {
+    ...choice("lifecycleState", "Lifecycle", options("Created", "Published", "Unpublished", "Deprecated", "Archived")),
+    description: "The portal lists an API that is published. It needs no deployment.",
+  },
 ];
 const FORMATS = [
   [Spelling.TIDEGATE, "Tidegate YAML"],
@@ -35,6 +39,7 @@ const FORMATS = [
   [Spelling.GKO, "Kubernetes manifest"],
   [Spelling.OPENAPI, "OpenAPI description"],
 ] as const;
+const PARTS = ["Groups", "Members", "Metadata", "Pages", "Media", "Plans"];
 
 export function Component(): ReactNode {
   const { api, draft } = useApi();
@@ -58,6 +63,7 @@ export function Component(): ReactNode {
         <Settings path={[]} settings={IDENTITY} />
         <TextField path={["description"]} label="Description" isMultiline />
         <Settings path={[]} settings={[tags, LABELS, ...PUBLICATION]} />
+        <CategoriesField />
       </DesignSection>
       <Deletion />
     </>
@@ -87,6 +93,7 @@ function useEdgeOrigin(): string {
 
 function ExportMenu({ hasHttp }: { hasHttp: boolean }): ReactNode {
   const { api, rights } = useApi();
+  const [exclude, setExclude] = useState<string[]>([]);
   const write = useWrite(ApiService.method.exportApi, {
     onSuccess: ({ fileName, content }) => download(fileName, content.slice()),
   });
@@ -100,10 +107,19 @@ function ExportMenu({ hasHttp }: { hasHttp: boolean }): ReactNode {
       </Menu.Target>
       <Menu.Dropdown>
         {FORMATS.filter(([spelling]) => hasHttp || spelling !== Spelling.OPENAPI).map(([spelling, label]) => (
-          <Menu.Item key={spelling} onClick={() => write.mutate({ api: api.id, spelling })}>
+          <Menu.Item key={spelling} onClick={() => write.mutate({ api: api.id, spelling, exclude })}>
             {label}
           </Menu.Item>
         ))}
+        <Menu.Divider />
+        <Menu.Label>Leave out</Menu.Label>
+        <Menu.CheckboxGroup value={exclude} onChange={setExclude}>
+          {PARTS.map((part) => (
+            <Menu.CheckboxItem key={part} value={part.toLowerCase()}>
+              {part}
+            </Menu.CheckboxItem>
+          ))}
+        </Menu.CheckboxGroup>
       </Menu.Dropdown>
     </Menu>
   );

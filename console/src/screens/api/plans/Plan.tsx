@@ -6,6 +6,7 @@ import { FormOrYaml } from "@/editor/FormOrYaml";
 import { SelectField, TagsField, TextField } from "@/editor/fields";
 import { listAt, type Path, textAt } from "@/editor/json";
 import { SchemaForm } from "@/editor/schema/SchemaForm";
+import { TermsField } from "@/screens/pages/terms";
 import { RowActions } from "@/screens/subscriptions/RowActions";
 import { ActionButton } from "@/ui/ActionButton";
 import { Empty } from "@/ui/Empty";
@@ -71,6 +72,7 @@ export function Component(): ReactNode {
             )}
           </SimpleGrid>
           <TextField path={at("description")} label="Description" isMultiline />
+          {security !== "key-less" && rights.may("DOCUMENTATION", "R") && <TermsField path={at("generalConditions")} />}
           <TagsField
             path={at("tags")}
             label="Sharding tags"

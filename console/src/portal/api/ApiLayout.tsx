@@ -1,0 +1,62 @@
+import { Alert, Badge, Button } from "@mantine/core";
+import { type Api, CatalogueService } from "@portal/catalogue_pb";
+import type { ReactNode } from "react";
+import { Link, Outlet, useLocation, useParams } from "react-router";
+import { useRead } from "@/client/calls";
+import { needsSubscription, typeName } from "../catalogue/names";
+import { usePageList } from "../pages/reading";
+import { usePaths } from "../paths";
+import { Found } from "../shell/ErrorPages";
+import { Screen } from "../shell/Screen";
+import { ApiContext } from "./context";
+
+export function Component(): ReactNode {
+  const query = useRead(CatalogueService.method.getApi, { api: useParams().api });
+  return (
+    <Found query={query} noun="API">
+      {(api) => <Layout api={api} />}
+    </Found>
+  );
+}
+
+function Layout({ api }: { api: Api }): ReactNode {
+  const [path, { api: segment = "" }, { pathname }] = [usePaths(), useParams(), useLocation()];
+  const below = (...rest: string[]) => path("apis", segment, ...rest);
+  const hasPages = usePageList(api.id).data?.pages.some(({ id, type }) => type !== "folder" && id !== api.homePageId);
+  const tabs: [string, string][] = [
+    ["Overview", below()],
+    ["Plans", below("plans")],
+  ];
+  if (hasPages) tabs.splice(1, 0, ["Documentation", below("pages")]);
+  return (
+    <Screen
+      title={api.name}
+      description={api.description}
+      parents={[["APIs", path()]]}
+      tabs={tabs}
+      badges={
+        <>
+          <Badge>{typeName(api)}</Badge>
+          {api.version && <Badge color="gray">Version {api.version}</Badge>}
+        </>
+      }
+      actions={
+        api.plans.some(needsSubscription) &&
+        pathname !== below("subscribe") && (
+          <Button component={Link} to={below("subscribe")}>
+            Subscribe
+          </Button>
+        )
+      }
+    >
+      {api.deprecated && (
+        <Alert color="yellow" title="This API is deprecated" mb="md">
+          It takes no new subscriptions.
+        </Alert>
+      )}
+      <ApiContext value={api}>
+        <Outlet />
+      </ApiContext>
+    </Screen>
+  );
+}
