@@ -62,6 +62,8 @@ fn schemathesis(configuration: &str, arguments: &[&str]) -> anyhow::Result<()> {
         system.ok(&["app", "create", application])?;
     }
     system.ok(&["user", "create", "ada", "--no-password"])?;
+    let resources = system.write("resources.yaml", include_str!("resources.yaml"))?;
+    system.ok(&["apply", "-f", &resources])?;
     let nowhere = system.address("control", 0, "grpc")?;
     system.deploy("spare.yaml", &keyless("Spare", "/spare", nowhere))?;
     let subscribe = [
