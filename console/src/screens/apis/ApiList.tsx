@@ -72,7 +72,7 @@ export function Component(): ReactNode {
     { title: "Deployment", cell: (api) => <Deployed api={api} /> },
     { title: "Tags", cell: (api) => <Tags tags={api.tags} /> },
     { title: "Updated", cell: (api) => <Time ms={api.updatedMs} /> },
-    { title: "Categories", cell: (api) => api.categories.map(categoryName).join(", ") || NONE },
+    { title: "Categories", cell: (api) => <Tags tags={api.categories.map(categoryName)} /> },
   ];
   const actions = (
     <>
