@@ -10,24 +10,31 @@ function checkMantineStyles(): Plugin {
       const modules = Object.values(bundle).flatMap((file) => (file.type === "chunk" ? file.moduleIds : []));
       const listed = readFileSync("src/shell/mantine.css", "utf8");
       for (const id of modules) {
-        const name = id.match(/@mantine\/core\/.*\/(\w+)\.module\.mjs$/)?.[1];
+        const name = id.match(/@mantine\/core\/.*\/(\w+)\.module\.css\.mjs$/)?.[1];
         if (name && !listed.includes(`/${name}.css`)) this.error(`add ${name}.css to src/shell/mantine.css`);
       }
     },
   };
 }
 
+/** Asciidoctor tries to import modules of Node.js, which a browser would report as a violation of the security policy. */
+function withoutNodeModules(): Plugin {
+  return {
+    name: "without-node-modules",
+    apply: "build",
+    transform: {
+      filter: { id: /@asciidoctor\/core\// },
+      handler: (code) => code.replaceAll(/import\('node:[\w/]+'\)/g, "Promise.reject(new Error('not in a browser'))"),
+    },
+    enforce: "pre",
+  };
+}
+
 export default defineConfig({
   base: "/console/",
-  plugins: [react(), checkMantineStyles()],
+  plugins: [react(), checkMantineStyles(), withoutNodeModules()],
   resolve: { tsconfigPaths: true },
-  build: {
-    // The content security policy allows no fonts or scripts in `data:` URLs.
-    assetsInlineLimit: 0,
-    reportCompressedSize: false,
-    chunkSizeWarningLimit: 1000,
-    // Asciidoctor imports these only where it runs in Node.js.
-    rolldownOptions: { external: [/^node:/] },
-  },
+  // The content security policy allows no fonts or scripts in `data:` URLs.
+  build: { assetsInlineLimit: 0, reportCompressedSize: false, chunkSizeWarningLimit: 1000 },
   test: { include: ["src/**/*.test.ts"] },
 });

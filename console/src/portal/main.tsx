@@ -1,6 +1,7 @@
 import "@/shell/mantine.css";
 import "@mantine/notifications/styles.css";
 import "@/shell/global.css";
+import "./shell/tables.css";
 import { QueryClientProvider } from "@tanstack/react-query";
 import { StrictMode } from "react";
 import { createRoot } from "react-dom/client";

@@ -38,7 +38,14 @@ export function DataTable<T>({ label, rows, rowKey, columns, empty }: Props<T>):
   if (rows.length === 0) return empty;
   const alignment = ({ title, align }: Column<T>) => (title ? align : "right");
   return (
-    <Table.ScrollContainer minWidth={320} type="native" tabIndex={0} role="group" aria-label={`${label}, scrollable`}>
+    <Table.ScrollContainer
+      minWidth={320}
+      pos="relative"
+      type="native"
+      tabIndex={0}
+      role="group"
+      aria-label={`${label}, scrollable`}
+    >
       <Table aria-label={label} highlightOnHover verticalSpacing={8} onKeyDown={moveFocus}>
         <Table.Thead>
           <Table.Tr>
@@ -60,7 +67,7 @@ export function DataTable<T>({ label, rows, rowKey, columns, empty }: Props<T>):
           {rows.map((row) => (
             <Table.Tr key={rowKey(row)}>
               {columns.map((column) => (
-                <Table.Td key={column.title} ta={alignment(column)}>
+                <Table.Td key={column.title} ta={alignment(column)} data-title={column.title}>
                   {column.to ? (
                     <Anchor component={Link} to={column.to(row)} size="sm" fw={500}>
                       {column.cell(row)}

@@ -54,7 +54,7 @@ function Summary(): ReactNode {
     ["Labels", tags(labels)],
   ];
   return (
-    <Paper component="aside" aria-label="About this API" withBorder p="lg" w={{ md: 320 }} flex="none">
+    <Paper component="aside" aria-label="About this API" withBorder p="md" w={{ md: 340 }} flex="none">
       <Title order={2}>About this API</Title>
       <dl style={{ margin: 0 }}>
         {items

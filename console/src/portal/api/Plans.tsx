@@ -22,8 +22,8 @@ export function Component(): ReactNode {
     );
   }
   return (
-    <Stack>
-      <div className={cards.cards}>
+    <Stack maw={960}>
+      <div className={cards.plans}>
         {plans.map((plan) => (
           <PlanCard key={plan.id} plan={plan} />
         ))}
@@ -40,7 +40,7 @@ export function Component(): ReactNode {
 function PlanCard({ plan }: { plan: Plan }): ReactNode {
   const [path, { api = "" }] = [usePaths(), useParams()];
   return (
-    <Paper component="section" aria-label={plan.name} withBorder p="lg">
+    <Paper component="section" aria-label={plan.name} withBorder p="md">
       <Stack gap="xs" h="100%">
         <Title order={2}>{plan.name}</Title>
         <PlanSummary plan={plan} />
@@ -55,7 +55,7 @@ function PlanCard({ plan }: { plan: Plan }): ReactNode {
               Subscribe
             </Button>
           ) : (
-            <Text size="sm" c="dimmed" lh="36px">
+            <Text size="sm" c="dimmed">
               No subscription needed
             </Text>
           )}

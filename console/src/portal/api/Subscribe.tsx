@@ -41,7 +41,7 @@ export function Component(): ReactNode {
     <Stack maw={960}>
       <Section title="Choose a plan">
         <Radio.Group aria-label="Plan" value={plan.id} onChange={choose}>
-          <div className={cards.cards}>
+          <div className={cards.plans}>
             {plans.map((one) => (
               <Paper key={one.id} component="label" withBorder p="md" style={{ cursor: "pointer" }}>
                 <Stack gap="xs">

@@ -3,6 +3,7 @@ import type { Plan } from "@portal/catalogue_pb";
 import { type ReactNode, useState } from "react";
 import { Section } from "@/ui/Page";
 import { QueryState } from "@/ui/QueryState";
+import classes from "../pages/pages.module.css";
 import { usePage } from "../pages/reading";
 import { PageView } from "../viewers/PageView";
 
@@ -27,6 +28,8 @@ export function Terms({ query, accepted, setAccepted }: ReturnType<typeof useTer
             <Paper
               withBorder
               p="md"
+              bg="gray.0"
+              className={classes.terms}
               mah={320}
               style={{ overflowY: "auto" }}
               tabIndex={0}
@@ -36,7 +39,7 @@ export function Terms({ query, accepted, setAccepted }: ReturnType<typeof useTer
               <PageView page={page} />
             </Paper>
             <Checkbox
-              label={`I accept these terms and conditions (revision ${page.revision})`}
+              label={`I accept these terms and conditions (revision\u00a0${page.revision})`}
               required
               checked={accepted !== undefined}
               onChange={(event) => setAccepted(event.currentTarget.checked)}

@@ -1,4 +1,5 @@
-import { Button, Paper, Stack, Text, Title } from "@mantine/core";
+import { Button, Group, Paper, Stack, Text, ThemeIcon, Title } from "@mantine/core";
+import { IconApps } from "@tabler/icons-react";
 import { type ReactNode, useState } from "react";
 import { Link, useNavigate } from "react-router";
 import { LoadMore } from "@/ui/DataTable";
@@ -34,15 +35,24 @@ export function Component(): ReactNode {
               <ul className={cards.cards} aria-label="Applications">
                 {applications.map(({ id, name, description, createdMs }) => (
                   <li key={id} className={cards.card}>
-                    <Title order={2} size="h3">
-                      <Link to={path("applications", id)}>{name}</Link>
-                    </Title>
-                    <Text size="sm" c="dimmed" lineClamp={3}>
-                      {description}
-                    </Text>
-                    <Text size="xs" c="dimmed" mt="auto">
-                      Created <Time ms={createdMs} />
-                    </Text>
+                    <Group gap="sm" wrap="nowrap">
+                      <ThemeIcon variant="light" size={42}>
+                        <IconApps size={24} aria-hidden />
+                      </ThemeIcon>
+                      <div>
+                        <Title order={2} size="h3">
+                          <Link to={path("applications", id)}>{name}</Link>
+                        </Title>
+                        <Text size="xs" c="dimmed">
+                          Created <Time ms={createdMs} />
+                        </Text>
+                      </div>
+                    </Group>
+                    {description && (
+                      <Text size="sm" c="dimmed" lineClamp={3}>
+                        {description}
+                      </Text>
+                    )}
                   </li>
                 ))}
               </ul>

@@ -57,8 +57,7 @@ function columnsOf(names: Map<string, string>): Column<LogRecord>[] {
     { title: "Latency", align: "right", cell: ({ latencyUs }) => formatMicros(latencyUs).replace(" ", "\u00a0") },
     {
       title: "Request ID",
-      width: 1,
-      cell: ({ requestId }) => <Code style={{ whiteSpace: "nowrap" }}>{requestId}</Code>,
+      cell: ({ requestId }) => <Code>{requestId}</Code>,
     },
   ];
 }

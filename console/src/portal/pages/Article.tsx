@@ -4,6 +4,7 @@ import { IconLanguage, IconPaperclip } from "@tabler/icons-react";
 import type { ReactNode } from "react";
 import { Found } from "../shell/ErrorPages";
 import { PageView } from "../viewers/PageView";
+import classes from "./pages.module.css";
 import { useLanguage, usePage } from "./reading";
 
 /** One page of an API or of the portal, with its languages and attachments. */
@@ -21,6 +22,8 @@ export function Article({ api, id }: { api?: Api; id: string }): ReactNode {
                 <NativeSelect
                   aria-label="Language"
                   size="xs"
+                  className={classes.language}
+                  pos="relative"
                   ml="auto"
                   leftSection={<IconLanguage size={16} aria-hidden />}
                   data={[{ value: "", label: "Original" }, ...page.languages.map(languageOption)]}

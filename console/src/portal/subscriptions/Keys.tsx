@@ -1,5 +1,6 @@
 import type { ApiKey, Subscription } from "@admin/subscription_pb";
 import { Alert, Button, Text } from "@mantine/core";
+import { CatalogueService } from "@portal/catalogue_pb";
 import { ConsumerService } from "@portal/consumer_pb";
 import { IconCircleCheck } from "@tabler/icons-react";
 import type { ReactNode } from "react";
@@ -28,12 +29,13 @@ function useKeys(subscription: Subscription) {
 export function Approved({ subscription }: { subscription: Subscription }): ReactNode {
   const { query, renew } = useKeys(subscription);
   const [key, other] = query.data?.keys ?? [];
-  if (!key || other || key.createdMs <= subscription.createdMs || key.revokedMs > 0n) return null;
+  const plans = useRead(CatalogueService.method.getApi, { api: subscription.apiId }).data?.plans;
+  const wasApproved = plans?.some(({ id, manualValidation }) => id === subscription.planId && manualValidation);
+  if (!wasApproved || !key || other || key.revokedMs > 0n) return null;
   return (
     <Alert role="status" color="green" title="Your request is approved" icon={<IconCircleCheck />}>
       <Text size="sm">
-        Create your API key to start. If the API's owner has already given you one, that one then works for two more
-        hours.
+        Create your API key to start. If the API's owner has already given you one, that one works for two more hours.
       </Text>
       <Button mt="sm" loading={renew.isPending} onClick={() => renew.mutate({ subscription: subscription.id })}>
         Create my key
@@ -71,7 +73,7 @@ export function Keys({ subscription }: { subscription: Subscription }): ReactNod
   return (
     <Section
       title="API keys"
-      description="A key is shown only once. If you have lost yours, create a new one."
+      description="A key is shown only once. If you do not have it, create a new one."
       actions={
         <Button variant="default" loading={renew.isPending} onClick={askToRenew}>
           New key

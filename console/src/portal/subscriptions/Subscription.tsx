@@ -9,7 +9,7 @@ import { isOpen, SubscriptionState } from "@/screens/subscriptions/states";
 import { confirm } from "@/ui/dialogs";
 import { Section } from "@/ui/Page";
 import { ErrorAlert } from "@/ui/QueryState";
-import { Details, NONE, Time } from "@/ui/values";
+import { Details, Time } from "@/ui/values";
 import { usePaths } from "../paths";
 import { Found } from "../shell/ErrorPages";
 import { Screen } from "../shell/Screen";
@@ -117,8 +117,8 @@ function Summary({ subscription }: { subscription: Subscription }): ReactNode {
     ],
     ["Plan", planName || planId],
     ["Created", <Time key="created" ms={createdMs} />],
-    ["Accepted terms", acceptedTerms ? `Revision ${acceptedTerms.revision}` : NONE],
   ];
+  if (acceptedTerms) items.push(["Accepted terms", `Revision ${acceptedTerms.revision}`]);
   if (startingMs > createdMs) items.push(["Starts", <Time key="starts" ms={startingMs} />]);
   if (endingMs > 0n) items.push(["Ends", <Time key="ends" ms={endingMs} />]);
   return (

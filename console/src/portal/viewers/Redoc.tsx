@@ -18,7 +18,7 @@ export default function Redoc({ document }: { document: JsonObject }): ReactNode
         headings: { fontFamily, fontWeight: "600" },
         code: { fontFamily: fontFamilyMonospace },
       },
-      spacing: { sectionHorizontal: 20, sectionVertical: 20 },
+      spacing: { sectionHorizontal: 20, sectionVertical: 12 },
       // The page is too narrow for samples beside the text.
       breakpoints: { small: "64rem", medium: "1000rem", large: "1000rem" },
       sidebar: { width: "200px" },
