@@ -1,9 +1,10 @@
-import { mkdir, readFile } from "node:fs/promises";
+import { mkdir, readFile, writeFile } from "node:fs/promises";
+import { join } from "node:path";
 import { gzipSync } from "node:zlib";
-import type { Page } from "@playwright/test";
+import type { Locator, Page } from "@playwright/test";
 import { expect, expectAccessible, settled, submitLogin, test } from "./fixtures";
 import * as portal from "./portal.support";
-import { run, startKafka, startProvider } from "./programs.support";
+import { freePorts, run, startKafka, startProvider } from "./programs.support";
 import { PUSH_API, startCallback } from "./subscriptions.support";
 import { System } from "./system";
 
@@ -12,9 +13,24 @@ const FIRST_LOAD_BYTES_MAX = 300_000;
 
 const heading = (page: Page, name: string) => page.getByRole("heading", { name, exact: true });
 
+// The portal's own port has the node's certificate.
+test.use({ ignoreHTTPSErrors: true });
+
+// That port serves neither the console nor the admin API.
+test.beforeEach(({ page }) => {
+  page.on("request", (request) => expect.soft(request.url()).not.toMatch(/\/(console\/|tidegate\.admin\.)/));
+});
+
 async function createKey(page: Page): Promise<string> {
   await button(page, "Create my key").click();
   return snippet(page, "API key").innerText();
+}
+
+async function refreshUntil(page: Page, shown: Locator): Promise<void> {
+  await expect(async () => {
+    await button(page, "Refresh").click();
+    await expect(shown).toBeVisible({ timeout: 3000 });
+  }).toPass({ timeout: 60_000 });
 }
 
 async function readPages(page: Page): Promise<void> {
@@ -37,7 +53,19 @@ async function readPages(page: Page): Promise<void> {
   await expect(button(page, "Try it out")).toHaveCount(0);
 }
 
+async function subscribeWithoutApproval(page: Page, system: System): Promise<void> {
+  await page.goto(portalUrl(system, "apis/parcels/plans"));
+  await link(page, "Subscribe to Trial").click();
+  await portal.createApplication(page, "portal-trial");
+  await button(page, "Subscribe").click();
+  const key = await snippet(page, "API key").innerText();
+  await page.reload();
+  await expect(page.getByRole("table", { name: "API keys" })).toContainText(key.slice(-4));
+  await expect(page.locator("body")).not.toContainText(key);
+}
+
 test("a consumer finds an API, reads it, accepts its terms, gets approved, and calls it", async ({ page, system }) => {
+  test.slow();
   await system.apply([manifest("Category", "Couriers", {})]);
   await portal.publishParcels(system, "parcels", { categories: ["couriers"] });
   await system.user("portal-ada", "--in-environment");
@@ -79,23 +107,22 @@ test("a consumer finds an API, reads it, accepts its terms, gets approved, and c
   await button(page, "Execute").click();
   await expect(page.locator(".live-responses-table")).toContainText(/200.*\/parcels/s);
 
+  await system.run("broadcast --api parcels --title Maintenance --text <b>Sunday</b>");
   await page.goto(portalUrl(system, "inbox"));
+  await expect(page.getByText("<b>Sunday</b>")).toBeVisible();
+  await button(page, "Delete: parcels: Maintenance").click();
+  await expect(link(page, "Inbox, 1 unread")).toBeVisible();
   await link(page, "Subscription to parcels accepted").click();
+  await expect(link(page, "Inbox")).toBeVisible();
   await button(page, `Revoke: key ${key.slice(-4)}`).click();
   await expect(page.locator("body")).not.toContainText(key);
   await page.getByRole("dialog").getByRole("textbox").fill(key.slice(-4));
   await inDialog(page, "Revoke").click();
   await link(page, "portal-shop").click();
   await link(page, "Logs").click();
-  await expect(async () => {
-    await button(page, "Refresh").click();
-    await expect(page.getByRole("row", { name: /200 GET \/parcels\/parcels/ })).toBeVisible({ timeout: 1000 });
-  }).toPass({ timeout: 60_000 });
+  await refreshUntil(page, page.getByRole("row", { name: /200 GET \/parcels\/parcels/ }));
   await link(page, "Usage").click();
-  await expect(async () => {
-    await button(page, "Refresh").click();
-    await expect(page.getByRole("region", { name: "By API" })).toContainText("parcels", { timeout: 1000 });
-  }).toPass({ timeout: 60_000 });
+  await refreshUntil(page, page.getByRole("region", { name: "By API" }).getByText("parcels"));
   await expect.poll(() => run("sh", ["-c", `${command} -i`])).toContain("HTTP/1.1 401");
 
   await button(page, "Account of portal-ada").click();
@@ -104,12 +131,16 @@ test("a consumer finds an API, reads it, accepts its terms, gets approved, and c
   await system.user("portal-eve", "--in-environment");
   await openAsConsumer(page, system, `subscriptions/${id}`, "portal-eve");
   await expect(heading(page, "Not found")).toBeVisible();
+  await subscribeWithoutApproval(page, system);
 });
 
-test("Kafka's clients connect with the displayed properties", async ({ page }) => {
+test("on the portal's own port, Kafka's clients get properties that work", async ({ page }, { outputDir }) => {
   test.slow();
+  const [[port], settings] = [await freePorts(1), join(outputDir, "node.toml")];
+  await mkdir(outputDir, { recursive: true });
+  await writeFile(settings, `portal = "127.0.0.1:${port}"`);
   // The API takes the edge's only port for Kafka.
-  const system = await System.start("--no-sample");
+  const system = await System.start("--no-sample", "--control-config", settings);
   const kafka = await startKafka(system.folder).catch((error) => system.stop().then(() => Promise.reject(error)));
   try {
     const plans = [portal.plan("Streaming", "api-key", { validation: "manual", generalConditions: "scans-Terms" })];
@@ -120,7 +151,8 @@ test("Kafka's clients connect with the displayed properties", async ({ page }) =
       "--wait",
     );
     await system.user("portal-kim", "--in-environment");
-    await openAsConsumer(page, system, "", "portal-kim");
+    await openAsVisitor(page, `https://127.0.0.1:${port}/portal/login`);
+    await submitLogin(page, "portal-kim");
     await link(page, "scans").click();
     await link(page, "Documentation").click();
     await expect(page.getByText("parcels.scanned")).toBeVisible();
@@ -210,59 +242,66 @@ function untrustedPages(api: string, remote: string): object[] {
   ];
 }
 
-test("pages run no script and load nothing from elsewhere, and hidden ones are not found", async ({ page, system }) => {
-  const [api, remote] = ["portal-untrusted", await startCallback(200)];
-  await system.apply([
-    system.api(api, PUBLIC),
-    system.api("portal-private", { lifecycleState: "published" }),
-    ...untrustedPages(api, remote.url),
-    pageOf(api, "Unpublished", "markdown", "Secret", { published: false }),
-    pageOf(api, "Private", "markdown", "Secret", { visibility: "private" }),
-  ]);
-  const [origins, sizes] = [new Set<string>(), [] as Promise<number>[]];
-  page.on("request", (request) => origins.add(new URL(request.url()).origin));
-  page.on("response", (response) => {
-    if (response.ok() && response.url().includes("/portal/"))
-      sizes.push(
-        response.body().then(
-          (body) => gzipSync(body).length,
-          () => 0,
-        ),
-      );
+test.describe("without the content security policy, which would hide a fault", () => {
+  test.use({ bypassCSP: true });
+
+  test("pages run no script and load nothing from elsewhere, and hidden ones are not found", async ({
+    page,
+    system,
+  }) => {
+    const [api, remote] = ["portal-untrusted", await startCallback(200)];
+    await system.apply([
+      system.api(api, PUBLIC),
+      system.api("portal-private", { lifecycleState: "published" }),
+      ...untrustedPages(api, remote.url),
+      pageOf(api, "Unpublished", "markdown", "Secret", { published: false }),
+      pageOf(api, "Private", "markdown", "Secret", { visibility: "private" }),
+    ]);
+    const [origins, sizes] = [new Set<string>(), [] as Promise<number>[]];
+    page.on("request", (request) => origins.add(new URL(request.url()).origin));
+    page.on("response", (response) => {
+      if (response.ok() && response.url().includes("/portal/"))
+        sizes.push(
+          response.body().then(
+            (body) => gzipSync(body).length,
+            () => 0,
+          ),
+        );
+    });
+    await openAsVisitor(page, portalUrl(system, "?q=portal-"));
+    await expect(link(page, api)).toBeVisible();
+    await expect(link(page, "portal-private")).toHaveCount(0);
+    const bytes = (await Promise.all(sizes)).reduce((sum, size) => sum + size);
+    console.log(`first load of the portal: ${bytes} bytes with gzip`);
+    expect(bytes).toBeLessThanOrEqual(FIRST_LOAD_BYTES_MAX);
+
+    await page.goto(portalUrl(system, `apis/${api}/pages`));
+    const [tree, article] = [page.getByRole("navigation", { name: "Pages" }), page.getByRole("article").first()];
+    const shown = {
+      AsciiDoc: "harmless",
+      AsyncAPI: "Payload",
+      Markdown: "Text",
+      Redoc: "Far response",
+      Swagger: "Far response",
+    };
+    await expect(tree.getByRole("link")).toHaveText(Object.keys(shown));
+    for (const [title, text] of Object.entries(shown)) {
+      await link(page, title).click();
+      await expect(link(page, title)).toHaveAttribute("aria-current", "page");
+      await expect(article).toContainText(text);
+      await expect(article).toContainText("harmless text");
+      await expect(article.locator("script, style, [onerror], [href^=javascript]")).toHaveCount(0);
+    }
+    expect(await page.evaluate(() => Reflect.get(window, "hasRun"))).toBeUndefined();
+    expect([...origins]).toEqual([new URL(portalUrl(system)).origin]);
+    expect(remote.accepted).toBe(0);
+
+    const hidden = ["Unpublished", "Private"].map((title) => system.json(`get page ${api}-${title}`));
+    for (const path of [...(await Promise.all(hidden)).map(({ id }) => `${api}/pages/${id}`), "portal-private"]) {
+      await page.goto(portalUrl(system, `apis/${path}`));
+      await expect(heading(page, "Not found")).toBeVisible();
+    }
   });
-  await openAsVisitor(page, portalUrl(system, "?q=portal-"));
-  await expect(link(page, api)).toBeVisible();
-  await expect(link(page, "portal-private")).toHaveCount(0);
-  const bytes = (await Promise.all(sizes)).reduce((sum, size) => sum + size);
-  console.log(`first load of the portal: ${bytes} bytes with gzip`);
-  expect(bytes).toBeLessThanOrEqual(FIRST_LOAD_BYTES_MAX);
-
-  await page.goto(portalUrl(system, `apis/${api}/pages`));
-  const [tree, article] = [page.getByRole("navigation", { name: "Pages" }), page.getByRole("article")];
-  const shown = {
-    AsciiDoc: "harmless",
-    AsyncAPI: "Payload",
-    Markdown: "Text",
-    Redoc: "Far response",
-    Swagger: "Far response",
-  };
-  await expect(tree.getByRole("link")).toHaveText(Object.keys(shown));
-  for (const [title, text] of Object.entries(shown)) {
-    await link(page, title).click();
-    await expect(link(page, title)).toHaveAttribute("aria-current", "page");
-    await expect(article).toContainText(text);
-    await expect(article).toContainText("harmless text");
-    await expect(article.locator("script, style, [onerror], [href^=javascript]")).toHaveCount(0);
-  }
-  expect(await page.evaluate(() => Reflect.get(window, "hasRun"))).toBeUndefined();
-  expect([...origins]).toEqual([new URL(portalUrl(system)).origin]);
-  expect(remote.accepted).toBe(0);
-
-  const hidden = ["Unpublished", "Private"].map((title) => system.json(`get page ${api}-${title}`));
-  for (const path of [...(await Promise.all(hidden)).map(({ id }) => `${api}/pages/${id}`), "portal-private"]) {
-    await page.goto(portalUrl(system, `apis/${path}`));
-    await expect(heading(page, "Not found")).toBeVisible();
-  }
 });
 
 test("try-it gets a token through the OAuth2 flow of the document", async ({ page, system }) => {

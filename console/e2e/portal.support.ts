@@ -66,7 +66,8 @@ export async function uploadLogo(page: Page, system: System, ...options: string[
 /** Returns a listener at `/<id>` that try-it may call. */
 export function corsListener(system: System, id: string): object {
   const allowOrigin = [new URL(portalUrl(system)).origin];
-  const cors = { enabled: true, allowOrigin, allowMethods: ["GET", "POST"] };
+  const allowHeaders = ["X-Gravitee-Api-Key", "Authorization", "Content-Type"];
+  const cors = { enabled: true, allowOrigin, allowMethods: ["GET", "POST"], allowHeaders };
   return { type: "http", paths: [{ path: `/${id}` }], entrypoints: [{ type: "http-proxy" }], cors };
 }
 
