@@ -5,7 +5,7 @@ use tidegate_proto::{
     admin::v1::CreateSubscriptionRequest,
     portal::v1::{GetPortalRequest, Portal, SearchApisRequest},
 };
-use tidegate_testkit::{TEST_TIMEOUT, eventually};
+use tidegate_testkit::{TEST_TIMEOUT, eventually, http};
 use tonic::Code;
 
 use super::visitor::{PUBLIC, Visitor, api_request, manifest, text};
@@ -190,7 +190,14 @@ fn settings_apply_and_anonymous_calls_are_limited() -> anyhow::Result<()> {
     );
     let spec = "title: Acme, primaryColor: '#0B7285', loginRequired: true, gateways: [{tags: [eu], url: 'https://eu.test'}, \
                 {tags: ['!eu'], url: 'https://api.test/', apiKeyHeader: X-Key}]";
-    admin.ok(&line("default", spec)?)?;
+    let logo = admin.ok(&format!(
+        "media upload {}",
+        system.write("logo.gif", "GIF89a")?
+    ))?;
+    admin.ok(&line(
+        "default",
+        &format!("logo: '{}', {spec}", logo.trim()),
+    )?)?;
     assert_eq!(admin.column("get portal", "title")?, ["Acme"]);
     let shop = known.api("Shop")?;
     assert_eq!(shop.urls, ["https://api.test/Shop"]);
@@ -203,6 +210,10 @@ fn settings_apply_and_anonymous_calls_are_limited() -> anyhow::Result<()> {
     assert_eq!(
         (&*portal.title, &*portal.primary_color),
         ("Acme", "#0b7285")
+    );
+    assert_eq!(
+        http::get(anonymous.address, &portal.logo_url)?.text(),
+        "GIF89a"
     );
     let search =
         |visitor: &Visitor| visitor.code("Catalogue.SearchApis", &SearchApisRequest::default());

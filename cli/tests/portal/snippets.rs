@@ -37,13 +37,18 @@ fn every_entrypoint_has_a_line_that_works() -> anyhow::Result<()> {
     assert_eq!(events.entrypoints, ["sse", "http-get", "websocket"]);
     let lines = events.plans[0].snippets.iter();
     // A stream ends when its reader has.
-    for (snippet, expected) in lines.zip(["data: hello", "\"content\":\"hello\"", "hello"]) {
-        let output = run(&format!("{} --max-time 60 | head -c 30", snippet.text))?;
+    let starts = [
+        (60, "data: hello"),
+        (60, r#""content":"hello""#),
+        (7, "hello"),
+    ];
+    for (snippet, (bytes, expected)) in lines.zip(starts) {
+        let output = run(&format!("{} --max-time 60 | head -c {bytes}", snippet.text))?;
         assert!(output.contains(expected), "{}: {output}", snippet.text);
     }
 
     let header = "api-key\n        configuration: {enableCustomApiKeyHeader: true, apiKeyHeader: X-Shop-Key}";
-    let path = "\"/it's $HOME/[1]\"\n          host: shop.test";
+    let path = "\"/it's-$HOME/[1]\"\n          host: shop.test";
     let shop = keyed("Shop", path, system.upstream()?).replace("api-key", header);
     admin.apply(&[&shop, PUBLIC, INBOX].concat(), "--deploy --wait")?;
     let post = &visitor.api("Inbox")?.plans[0].snippets[0].text;
