@@ -40,11 +40,11 @@ fn json_and_queries_reach_the_operations_of_a_soap_server() -> anyhow::Result<()
 
     let words = http::get(
         edge,
-        "/shop/Shop/find_words?times=2&word=%3C%2Fa%3E%26%C3%A9",
+        "/shop/Shop/find_words?times=2&word=%3C%2Fa%3E+%26%C3%A9",
     )?;
     assert_eq!(
         words.json()?,
-        json!({"find_wordsResult": {"string": ["</a>&é", "</a>&é"]}})
+        json!({"find_wordsResult": {"string": ["</a> &é", "</a> &é"]}})
     );
     let update = |item: &Value| {
         let headers = [

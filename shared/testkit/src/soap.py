@@ -1,5 +1,6 @@
 """A SOAP service for tests. Prints its port, and ends when its standard input is closed."""
 
+import logging
 import sys
 import threading
 from collections.abc import Callable, Iterable
@@ -71,10 +72,14 @@ APPLICATIONS = {
 
 
 def serve(environ: dict[str, Any], start_response: Callable[..., Any]) -> Iterable[bytes]:
-    """Fails for any path but those of the applications."""
+    """Responds to any path but those of the applications without an envelope."""
+    if environ["PATH_INFO"] not in APPLICATIONS:
+        start_response("404 Not Found", [("Content-Type", "text/plain")])
+        return [b"no such service"]
     return APPLICATIONS[environ["PATH_INFO"]](environ, start_response)
 
 
+logging.disable()
 server = make_server("127.0.0.1", 0, serve, handler_class=QuietHandler)
 threading.Thread(target=server.serve_forever, daemon=True).start()
 sys.stdout.write(f"{server.server_port}\n")

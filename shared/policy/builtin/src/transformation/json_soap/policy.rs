@@ -6,11 +6,12 @@ use std::sync::Arc;
 use bytes::Bytes;
 use http::header::{ACCEPT, ACCEPT_ENCODING, ALLOW, HeaderName};
 use http::{HeaderValue, StatusCode};
+use percent_encoding::percent_decode_str;
 use serde_json::{Value, json};
 use tidegate_expression::Text;
 use tidegate_policy::{
     AsyncPolicy, BoxFuture, CompileContext, Compiled, ConfigError, CostEstimate, Exchange, Failure,
-    Interceptor, Invocation, Outcome, Phase, PolicyKind, Progress, Services,
+    Interceptor, Invocation, Outcome, Phase, PolicyKind, Progress, Query, Services,
 };
 use tidegate_wsdl::{Operation, Reply, SoapVersion, Wsdl};
 
@@ -110,21 +111,16 @@ async fn convert_request(
     services: &Services,
 ) -> Result<(), Box<Failure>> {
     let operation = call.operation();
-    let query = operation.reads_query().then(|| {
-        let parameters = exchange.request.query.parameters().iter();
-        let pairs = parameters.map(|one| (one.name.as_str(), one.value.as_deref().unwrap_or("")));
-        call.wsdl.input_of_query(operation, pairs)
-    });
+    let query = operation.reads_query();
+    let query = query.then(|| call.input_of_query(&exchange.request.query));
+    let query = query.transpose().map_err(invalid_request)?;
     let body = MessageSide::Request
         .body(exchange)
         .cloned()
         .unwrap_or_default();
     let effort = CostEstimate::for_bytes(body.len());
     let encoding = services.run_or_offload(effort, call, move |call| call.encode(query, &body));
-    let envelope = encoding.await?.map_err(|cause| {
-        let failure = Failure::new(StatusCode::BAD_REQUEST).with_key("SOAP_INVALID_REQUEST");
-        Box::new(failure.with_message(cause))
-    })?;
+    let envelope = encoding.await?.map_err(invalid_request)?;
 
     let action = &operation.action;
     let (content_type, header) = match operation.version {
@@ -167,6 +163,21 @@ async fn convert_request(
 impl Call {
     fn operation(&self) -> &Operation {
         &self.wsdl.operations[self.index]
+    }
+
+    /// Decodes the parameters like those of a form.
+    fn input_of_query(&self, query: &Query) -> Result<Value, String> {
+        let decoded = |raw: &str| {
+            let bytes = percent_decode_str(&raw.replace('+', " ")).collect();
+            String::from_utf8(bytes).map_err(|_invalid| "query: not UTF-8".to_owned())
+        };
+        let mut pairs = Vec::new();
+        for parameter in query.parameters() {
+            let value = parameter.value.as_deref().unwrap_or_default();
+            pairs.push((decoded(&parameter.name)?, decoded(value)?));
+        }
+        let pairs = pairs.iter().map(|(name, value)| (&**name, &**value));
+        Ok(self.wsdl.input_of_query(self.operation(), pairs))
     }
 
     fn encode(&self, query: Option<Value>, body: &[u8]) -> Result<String, String> {
@@ -244,6 +255,11 @@ fn response(reply: Reply) -> (Option<StatusCode>, Bytes) {
             (Some(status), fault.to_string().into())
         }
     }
+}
+
+fn invalid_request(cause: String) -> Box<Failure> {
+    let failure = Failure::new(StatusCode::BAD_REQUEST).with_key("SOAP_INVALID_REQUEST");
+    Box::new(failure.with_message(cause))
 }
 
 fn internal(cause: impl std::fmt::Display) -> Box<Failure> {

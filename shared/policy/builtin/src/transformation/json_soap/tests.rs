@@ -41,6 +41,7 @@ fn rejects_other_paths_methods_inputs_and_responses() {
         (Method::GET, "/shop/Shop/getItems;a?page=2", 404),
         (Method::POST, "/shop/Shop/getItems", 405),
         (Method::GET, "/shop/Shop/getItems?page=%3C", 400),
+        (Method::GET, "/shop/Shop/getItems?page=2&a=%E9", 400),
     ] {
         assert_eq!(failure(call(method, target).1).status, status);
     }
