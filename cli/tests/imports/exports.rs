@@ -36,7 +36,7 @@ fn export() -> Value {
                 "accessControls": [{"referenceId": "partners", "referenceType": "GROUP"}]},
             {"id": "terms", "name": "Terms", "type": "MARKDOWN", "published": true, "content": "Be kind."},
             {"id": "link", "name": "Blog", "type": "LINK", "parentId": "guides", "content": "https://example.com"},
-            "odd",
+            {"odd": true},
         ],
         "apiMedia": [{"hash": MD5, "fileName": "logo.png", "data": STANDARD.encode(LOGO)}, {"hash": "empty", "data": ""}],
     })
@@ -115,7 +115,8 @@ fn an_export_is_imported_exported_copied_and_promoted_with_all_its_parts() -> an
         assert_eq!(applied(&admin, &text)?["outcome"], "unchanged", "{text}");
     }
     let changed = export().to_string().replace("Be kind.", "Be good.");
-    assert!(admin.apply(&changed, "--dry-run")?.contains("Be good."));
+    let preview = admin.apply(&changed, "--dry-run -o json")?;
+    assert!(preview.contains("Be good."), "{preview}");
     assert_eq!(applied(&admin, &changed)?["outcome"], "updated");
 
     let copy = json!({"name": "Copy", "contextPath": "/copy"});

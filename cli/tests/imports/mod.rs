@@ -3,5 +3,5 @@
 mod asyncapi;
 mod exports;
 mod grpc;
-mod publish;
+pub(crate) mod publish;
 mod wsdl;

@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 use tidegate_testkit::System;
 
 /// Adds a keyless plan and the changes of `edit` to an API, and deploys and starts it.
-pub(super) fn publish(
+pub(crate) fn publish(
     system: &System,
     api: &str,
     edit: impl FnOnce(&mut Value),

@@ -6,6 +6,7 @@ use serde_json::json;
 use tidegate_testkit::{Broker, TEST_TIMEOUT, eventually, http};
 
 use super::fixture::{Api, Edge, assert_keeps_messages, assert_round_trip, numbers, security};
+use crate::imports::publish::publish;
 
 fn mqtt_api(name: &str, broker: &Broker, tls: bool) -> Api {
     let own = json!({"serverHost": broker.host(), "serverPort": if tls { Broker::TLS_PORT } else { Broker::PORT }});
@@ -31,7 +32,24 @@ fn messages_pass_with_and_without_tls() -> anyhow::Result<()> {
     assert_round_trip(&edge, "/tls")?;
     assert_keeps_messages(&edge, "/plain")?;
     assert_eq!(edge.post("/wrong", &[], "a")?.status, 500);
-    Ok(())
+    assert_imported_channel_goes_both_ways(&edge, &broker)
+}
+
+fn assert_imported_channel_goes_both_ways(edge: &Edge, broker: &Broker) -> anyhow::Result<()> {
+    let document = json!({
+        "asyncapi": "3.0.0", "info": {"title": "Home", "version": "1"},
+        "servers": {"s": {"protocol": "mqtt", "host": format!("{}:{}", broker.host(), Broker::PORT)}},
+        "channels": {"rooms": {"address": "rooms/{room}"}},
+    });
+    let file = edge.system.write("home.json", &document.to_string())?;
+    edge.system.ok(&["import", &file])?;
+    publish(&edge.system, "Home", |api| {
+        api["endpointGroups"][0]["sharedConfiguration"]["security"] = security(broker, false);
+        let entrypoints = &mut api["listeners"][0]["entrypoints"];
+        entrypoints[0]["configuration"] = json!({"requestHeadersToMessage": true});
+        entrypoints[2]["configuration"] = json!({"headersAsComment": true});
+    })?;
+    assert_round_trip(edge, "/home/rooms/hall")
 }
 
 #[test]
