@@ -10,10 +10,12 @@ import { Time } from "@/ui/values";
 import { pathIn } from "../paths";
 import { Screen } from "../shell/Screen";
 
+/** Notifications are delivered a moment after their event. */
+const POLL = { staleTime: 0, refetchInterval: 5_000 };
 const { listNotifications, markRead, deleteNotifications } = InboxService.method;
 
 export function Component(): ReactNode {
-  const [query, read] = [useRead(listNotifications, {}, { staleTime: 0 }), useWrite(markRead)];
+  const [query, read] = [useRead(listNotifications, {}, POLL), useWrite(markRead)];
   const unread = query.data?.notifications.filter(({ read }) => !read).map(({ id }) => id) ?? [];
   return (
     <Screen
