@@ -28,6 +28,8 @@ fn a_broadcast_reaches_the_inboxes_of_the_chosen_roles() -> anyhow::Result<()> {
     );
     let copies = notifier("copies", "events: [MESSAGE],", &callback.url("/"));
     admin.apply(&(manual_api("Orders") + &copies), "")?;
+    admin.ok("app create shop")?;
+    admin.ok("app create pending")?;
     admin.ok("sub create --api Orders --plan Keyed --app shop --accept")?;
     admin.ok("sub create --api Orders --plan Keyed --app pending")?;
     let owner = admin.user("owner", &["--api Orders --role OWNER", "--app shop"])?;
@@ -112,6 +114,7 @@ fn each_recipient_gets_a_mail_of_their_own_in_plain_text() -> anyhow::Result<()>
     let (mail, system) = MailServer::start_with_system(&["--edges", "0", "--no-sample"])?;
     let admin = Caller::admin(&system)?;
     admin.apply(&api("Orders", ""), "")?;
+    admin.ok("app create shop")?;
     admin.ok("sub create --api Orders --plan Keyed --app shop")?;
     for (name, email) in [
         ("ada", "ada@example.org"),

@@ -114,23 +114,29 @@ fn a_large_write_is_summarised_and_an_inbox_keeps_its_newest_hundred() -> anyhow
     };
     let entry = |api: &str, app: &str| json!({"api": api, "plan": "Keyed", "app": app});
 
-    import(
-        (0..500)
-            .map(|index| entry("Orders", &format!("app{index}")))
-            .collect(),
-    )?;
-    expect_titles(&chief, &["500 subscriptions to Orders requested"])?;
+    admin.ok("app create other")?;
+    admin.ok("sub create --api Orders --plan Keyed --app other")?;
+    let apps = Vec::from_iter((0..6).map(|index| format!("app{index}")));
+    for app in &apps {
+        admin.ok(&format!("app create {app}"))?;
+        admin.ok(&format!("member add chief --app {app}"))?;
+    }
+    import(apps.iter().map(|app| entry("Orders", app)).collect())?;
+    let summary = "6 subscriptions to Orders accepted";
+    expect_titles(&chief, &["Subscription to Orders requested", summary])?;
 
-    admin.ok("member add chief --app app0")?;
+    let former = admin.user("former", &["--app app0"])?;
+    admin.user("absent", &["--app app0"])?;
+    admin.ok("user disable absent")?;
+    admin.ok("member remove former --app app0")?;
     import(names.iter().map(|name| entry(name, "app0")).collect())?;
-    let newest = Vec::from_iter(
-        names[10..]
-            .iter()
-            .map(|name| format!("Subscription to {name} accepted")),
-    );
-    eventually("a full inbox", TEST_TIMEOUT, || {
-        Ok(titles(&chief)? == newest)
+    eventually("an inbox without the older ones", TEST_TIMEOUT, || {
+        let found = titles(&chief)?;
+        Ok(found.len() == 100 && found.iter().all(|title| title.contains("Small")))
     })?;
+    admin.ok("user enable absent")?;
+    let enabled = admin.token("again", "--user absent")?;
+    assert!(titles(&enabled)?.is_empty() && titles(&former)?.is_empty());
     assert_eq!(chief.json("inbox read --all")?["count"], 100);
     assert_eq!(chief.json("inbox list --unread")?, json!([]));
     Ok(())

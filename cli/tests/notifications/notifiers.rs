@@ -48,6 +48,7 @@ fn an_owner_has_notifiers_only_for_their_own_api() -> anyhow::Result<()> {
         "SUBSCRIPTION",
     )?;
 
+    admin.ok("app create shop")?;
     admin.ok("sub create --api Other --plan Keyed --app shop")?;
     admin.ok("sub create --api Own --plan Keyed --app shop")?;
     admin.ok("delete app shop")?;
@@ -82,6 +83,7 @@ fn a_notifier_that_moves_to_one_api_drops_the_waiting_events_of_others() -> anyh
     let apis = api("Own", "") + "---\n" + &api("Other", "");
     let events = "events: [SUBSCRIPTION_NEW],";
     admin.apply(&(apis + &notifier("all", events, &failing.url("/"))), "")?;
+    admin.ok("app create shop")?;
     admin.ok("sub create --api Other --plan Keyed --app shop")?;
     admin.ok("sub create --api Own --plan Keyed --app shop")?;
     failing.wait_for("/", 1)?;
