@@ -12,6 +12,7 @@ mod render;
 mod template;
 #[cfg(test)]
 mod tests;
+mod unclosed;
 
 pub use self::{
     links::{Links, path_segment, relative_path},

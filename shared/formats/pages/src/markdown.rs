@@ -5,7 +5,7 @@ use std::{borrow::Cow, collections::HashMap};
 use ammonia::{Builder, UrlRelative, UrlRelativeEvaluate};
 use pulldown_cmark::{Event, Options, Parser, Tag, TagEnd, html::push_html};
 
-use crate::links::ID_PREFIX;
+use crate::{links::ID_PREFIX, unclosed::has_few_copies};
 
 /// Returns the URL for a relative link, or `None` to keep the link.
 pub(crate) type Resolve<'a> = &'a (dyn Fn(&str) -> Option<String> + Sync);
@@ -23,12 +23,16 @@ pub(crate) fn html(source: &str, resolve: Resolve<'_>) -> String {
     let source = source.trim_start_matches('\u{feff}');
     let body = front_matter(source).map_or(source, |(_, body)| body);
     let mut events = Vec::from_iter(Parser::new_ext(body, OPTIONS));
+    let preformatted = || format!("<pre>{}</pre>", ammonia::clean_text(source));
     if !is_within_limits(&events) {
-        return format!("<pre>{}</pre>", ammonia::clean_text(source));
+        return preformatted();
     }
     name_headings(&mut events);
     let mut html = String::new();
     push_html(&mut html, events.into_iter());
+    if !has_few_copies(&html) {
+        return preformatted();
+    }
     let mut sanitiser = Builder::default();
     for tag in ["h1", "h2", "h3", "h4", "h5", "h6", "div", "a"] {
         sanitiser.add_tag_attributes(tag, ["id"].as_slice());

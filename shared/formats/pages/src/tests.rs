@@ -101,9 +101,33 @@ fn markdown_is_sanitised() {
     ] {
         assert!(html.contains(present), "{html}");
     }
-    for nested in ["<div>".repeat(100_000), ">".repeat(100_000)] {
-        assert!(rendered("markdown", &nested).starts_with("<pre>&"));
+}
+
+#[test]
+fn markdown_that_is_costly_to_parse_is_shown_as_source() {
+    let (blocks, long) = ("<p>x".repeat(2_000), "x".repeat(20_000));
+    let distinct = String::from_iter((0..1_000).map(|number| format!("<b id={number}>")));
+    for costly in [
+        "<div>".repeat(100_000),
+        ">".repeat(100_000),
+        format!("<p>{distinct}{blocks}"),
+        format!("<p><B title='></b>{long}'>{blocks}"),
+        format!("<p><b title={long}><!--</b>-->{blocks}"),
+        format!("[{blocks}]({long})"),
+        format!(
+            "<table><p><b title={long}></p>\n\n{}",
+            "x\n\n".repeat(2_000)
+        ),
+    ] {
+        assert!(
+            rendered("markdown", &costly).starts_with("<pre>"),
+            "{}",
+            &costly[..30]
+        );
     }
+    let usual =
+        "**[`a`![b](b)](c)** <font color=red>d<br/></font>\n\n```sh\ne\n```\n".repeat(1_000);
+    assert!(rendered("markdown", &format!("<b>open\n\n{usual}")).starts_with("<p><b>open"));
 }
 
 #[test]
