@@ -93,7 +93,7 @@ fn check_removal(rest: &Rest<'_>, folder: &str, id: &str) -> anyhow::Result<()> 
         (&controls, &json!("Redoc"))
     );
     let delete = |id: &str| rest.json("DELETE", &format!("/apis/Shop/pages/{id}"), &[], &json!({}));
-    assert_eq!(delete(folder)?.code(400)?, "FOLDER_NOT_EMPTY");
+    assert_eq!(delete(folder)?.code(409)?, "FOLDER_NOT_EMPTY");
     assert_eq!((delete(id)?.status, delete(id)?.status), (204, 404));
     Ok(())
 }
@@ -111,6 +111,9 @@ fn check_metadata(rest: &Rest<'_>, visitor: &Visitor, id: &str) -> anyhow::Resul
         read(visitor, id, "")?.content.trim(),
         "<p>b@example.org</p>"
     );
+    let sorted = rest.get("/apis/Shop/metadata?sortBy=-key")?.json(200)?;
+    assert_eq!(sorted["data"][0]["key"], "team");
+    assert_eq!(rest.get("/apis/Shop/metadata?sortBy=size")?.status, 400);
     assert_eq!(rest.json("DELETE", key, &[], &json!({}))?.status, 204);
     let left = rest.get("/apis/Shop/metadata")?.json(200)?;
     assert_eq!(

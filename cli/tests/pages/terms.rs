@@ -35,7 +35,8 @@ fn a_consumer_accepts_the_current_terms_and_their_text_is_kept() -> anyhow::Resu
     assert!(!applied.contains("no terms"), "{applied}");
     admin.apply(&terms("Pay ${api.metadata.team}."), "")?;
     consumer.fails(&subscribe("late"), "must be accepted: terms@2")?;
-    let declared = "{apiVersion: tidegate/v1, kind: Subscription, metadata: {name: s}, spec: {api: Shop, plan: Gold, application: late}}";
+    let declared = "{apiVersion: gravitee.io/v1alpha1, kind: Subscription, metadata: {name: s}, \
+                    spec: {api: {name: Shop}, plan: Gold, application: {name: late}}}";
     consumer.fails(&consumer.apply_line(declared)?, "must be accepted")?;
     consumer.fails(
         &(subscribe("late") + " --accept-terms terms@1"),
@@ -62,7 +63,7 @@ fn a_consumer_accepts_the_current_terms_and_their_text_is_kept() -> anyhow::Resu
     );
     assert_eq!(
         rest.post(&transfer, &json!({"planId": "Gold"}))?
-            .code(400)?,
+            .code(409)?,
         "TERMS_NOT_ACCEPTED"
     );
     assert_eq!(

@@ -62,7 +62,7 @@ fn pages_nest_and_keep_their_revisions() -> anyhow::Result<()> {
         "{events:?}"
     );
 
-    author.ok("delete api Shop")?;
+    author.ok("delete api Shop --close-plans")?;
     author.apply(&(shop("Blue") + &all), "")?;
     assert_eq!(author.json("page show leaf")?["revisions"], json!([1]));
     Ok(())

@@ -28,7 +28,7 @@ pub(super) fn operations() -> Operations {
         Operation::new(
             "getApiMetadata",
             (Method::GET, ALL),
-            "Lists the metadata of an API, by key",
+            "Lists the metadata of an API",
             list,
         )?,
         Operation::new(
@@ -123,16 +123,36 @@ impl NewApiMetadata {
     }
 }
 
+#[derive(Debug, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+struct MetadataOrder {
+    #[serde(flatten)]
+    paging: Paging,
+    /// `key` (the default), `name`, `value` or `format`; a leading minus reverses the order.
+    #[serde(default)]
+    #[schemars(pattern(r"^(-?(key|name|value|format))?$"))]
+    sort_by: String,
+}
+
+impl RequestPart for MetadataOrder {}
+
 async fn list(
     caller: Caller,
-    input: Input<OfApi, Paging>,
+    input: Input<OfApi, MetadataOrder>,
 ) -> Result<Found<Page<ApiMetadata>>, Problem> {
     let mut all = metadata(&manifest(&caller, &input.path.api_id).await?["spec"]);
-    all.sort_by(|left, right| left.key.cmp(&right.key));
-    let (entries, total) = input
-        .query
-        .of(all.into_iter().map(ApiMetadata::from).collect());
-    Ok(Found(Page::new(&caller, input.query, entries, total)))
+    let MetadataOrder { paging, sort_by } = input.query;
+    all.sort_by_cached_key(|entry| match sort_by.trim_start_matches('-') {
+        "name" => entry.name.clone(),
+        "value" => entry.value.clone(),
+        "format" => entry.format.clone(),
+        _ => entry.key.clone(),
+    });
+    if sort_by.starts_with('-') {
+        all.reverse();
+    }
+    let (entries, total) = paging.of(all.into_iter().map(ApiMetadata::from).collect());
+    Ok(Found(Page::new(&caller, paging, entries, total)))
 }
 
 async fn create(
