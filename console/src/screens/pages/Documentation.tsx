@@ -13,7 +13,7 @@ import { confirm } from "@/ui/dialogs";
 import { Empty } from "@/ui/Empty";
 import { useUrlState } from "@/ui/paths";
 import { QueryState } from "@/ui/QueryState";
-import { Status, Time } from "@/ui/values";
+import { Status } from "@/ui/values";
 import { Frame } from "./Frame";
 import { NewPageDialog } from "./NewPageDialog";
 import { PAGE_TYPES, type PageTree, type TreePage, usePageTree } from "./tree";
@@ -62,7 +62,6 @@ function Tree({ tree, pages }: { tree: PageTree; pages: TreePage[] }): ReactNode
         { title: "Type", cell: ({ type }) => PAGE_TYPES.get(type) },
         { title: "Status", cell: (page) => <PageStatus page={page} /> },
         { title: "Readers", cell: readers },
-        { title: "Changed", cell: ({ stored }) => <Time ms={stored.updatedMs} /> },
         { title: "Actions", cell: (page) => <RowActions name={page.title} {...actionsOf(page)} /> },
       ]}
       empty={
@@ -83,10 +82,12 @@ function PageTitle({ page, to }: { page: TreePage; to: string }): ReactNode {
   const Icon = page.type === "folder" ? IconFolder : IconFileText;
   return (
     <Group gap={6} pl={page.above.length * 20}>
-      <Icon size={16} aria-hidden />
-      <Anchor component={Link} to={to} size="sm" style={{ overflowWrap: "anywhere" }}>
-        {page.title}
-      </Anchor>
+      <Group gap={6} wrap="nowrap">
+        <Icon size={16} aria-hidden style={{ flexShrink: 0 }} />
+        <Anchor component={Link} to={to} size="sm" miw={64} style={{ overflowWrap: "anywhere" }}>
+          {page.title}
+        </Anchor>
+      </Group>
       {page.document.homepage === true && <Badge color="gray">Home page</Badge>}
       {page.stored.isTerms && <Badge color="gray">Terms</Badge>}
     </Group>
