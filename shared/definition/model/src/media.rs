@@ -95,9 +95,11 @@ pub fn content_type(content: &[u8]) -> &'static str {
 }
 
 fn text_type(content: &[u8]) -> Option<&'static str> {
+    // Binary data can be valid UTF-16, but then has control characters.
+    let is_binary = |c: char| c.is_ascii_control() && !c.is_ascii_whitespace();
     let text = text::decode(content)
         .ok()
-        .filter(|text| !text.contains('\0'))?;
+        .filter(|text| !text.contains(is_binary))?;
     let start: String = text.trim_start().chars().take(MARKUP_CHARS_MAX).collect();
     let start = start.to_ascii_lowercase();
     Some(match start.starts_with('<') {
