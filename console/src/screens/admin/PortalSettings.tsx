@@ -1,7 +1,7 @@
 import { Code } from "@connectrpc/connect";
 import { Button, ColorInput, SimpleGrid } from "@mantine/core";
 import { IconExternalLink } from "@tabler/icons-react";
-import type { ReactNode } from "react";
+import { type ReactNode, useState } from "react";
 import { useLocation } from "react-router";
 import { useEnvironment } from "@/client/calls";
 import { hasCode } from "@/client/errors";
@@ -22,8 +22,11 @@ const DEFAULTS: Stored = { document: { name: NAME, id: NAME }, etag: "" };
 
 export function Component(): ReactNode {
   const query = useStored("portal", NAME);
-  // The first save creates it.
-  const shown = hasCode(query.error, Code.NotFound) ? { ...query, data: DEFAULTS, error: null } : query;
+  const [wasMissing, setWasMissing] = useState(false);
+  const isMissing = hasCode(query.error, Code.NotFound);
+  if (isMissing && !wasMissing) setWasMissing(true);
+  // The first save creates it. Until then each refresh clears the error, which must not unmount the form.
+  const shown = isMissing || (wasMissing && !query.data) ? { ...query, data: DEFAULTS, error: null } : query;
   return <QueryState<Stored> query={shown}>{(stored) => <Editing stored={stored} />}</QueryState>;
 }
 
