@@ -59,7 +59,7 @@ pub(crate) struct ExportArgs {
     pub kind: &'static Kind,
     #[command(flatten)]
     pub version: Version,
-    /// Parts of an API to leave out; only the formats gravitee and gko have pages and media
+    /// Parts of an API to leave out
     #[arg(long, value_name = "PARTS", value_delimiter = ',', ignore_case = true, conflicts_with = "all",
         value_parser = ["groups", "media", "members", "metadata", "pages", "plans"])]
     pub exclude: Vec<String>,

@@ -128,21 +128,21 @@ fn an_export_is_imported_exported_copied_and_promoted_with_all_its_parts() -> an
     let bare = json!({"name": "Bare", "contextPath": "/bare", "filteredFields": ["PAGES"]});
     rest.post("/apis/shop/_duplicate", &bare)?.json(200)?;
     for (export, absent, present) in [
-        (exported(&admin, "Bare")?, ["pages", "apiMedia"], "plans"),
+        (exported(&admin, "Bare")?, &["pages"][..], "apiMedia"),
         (
             exported(&admin, "Shop --exclude media,members")?,
-            ["members", "apiMedia"],
+            &["members", "apiMedia"],
             "pages",
         ),
         (
             rest.get("/apis/shop/_export/definition?excludeAdditionalData=pages,metadata")?
                 .json(200)?,
-            ["pages", "metadata"],
-            "members",
+            &["pages", "metadata"],
+            "apiMedia",
         ),
     ] {
         assert!(
-            absent.iter().all(|part| export[part].is_null()) && export[present].is_array(),
+            absent.iter().all(|part| export[*part].is_null()) && export[present].is_array(),
             "{export}"
         );
     }
@@ -210,6 +210,11 @@ fn the_pages_of_a_manifest_follow_their_keys_and_the_rights_of_the_caller() -> a
     admin.apply(&renamed.replace("content: Hello", restricted), "")?;
     let partial = exported(&editor, "Pets")?;
     assert!(page(&partial, "Specifications").is_ok() && page(&partial, "Hi").is_err());
+    let native = editor.ok("export Pets")?;
+    assert!(
+        native.contains("Specifications") && !native.contains("Hello"),
+        "{native}"
+    );
 
     let (without_page, _) = MANIFEST.split_once("    intro:").context("the page")?;
     admin.apply(without_page, managed)?;

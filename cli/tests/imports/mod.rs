@@ -3,5 +3,6 @@
 mod asyncapi;
 mod exports;
 mod grpc;
+mod inline;
 pub(crate) mod publish;
 mod wsdl;

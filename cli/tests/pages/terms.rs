@@ -61,11 +61,7 @@ fn a_consumer_accepts_the_current_terms_and_their_text_is_kept() -> anyhow::Resu
         "/apis/Shop/subscriptions/{}/_transfer",
         keyed["id"].as_str().context("an ID")?
     );
-    assert_eq!(
-        rest.post(&transfer, &json!({"planId": "Gold"}))?
-            .code(409)?,
-        "TERMS_NOT_ACCEPTED"
-    );
+    assert_transfer(&admin, &transfer)?;
     assert_eq!(
         rest.get("/apis/Shop/pages/terms")?.json(200)?["generalConditions"],
         true
@@ -83,4 +79,18 @@ fn a_consumer_accepts_the_current_terms_and_their_text_is_kept() -> anyhow::Resu
     );
     assert_eq!(consumer.ok(&show)?, "Pay Blue.");
     admin.user("other", &[])?.fails(&show, "does not exist")
+}
+
+/// Only a caller who may create subscriptions without accepting terms may transfer one to `Gold`.
+fn assert_transfer(admin: &Caller<'_>, path: &str) -> anyhow::Result<()> {
+    let role = json!({"apiVersion": "tidegate/v1", "kind": "Role", "metadata": {"name": "SUPPORT"}, "spec": {
+        "scope": "API", "permissions": {"DEFINITION": "R", "PLAN": "R", "SUBSCRIPTION": "RU"},
+    }});
+    admin.apply(&role.to_string(), "")?;
+    let support = admin.user("sam", &["--api Shop --role SUPPORT"])?;
+    let support = Rest::with_token(admin.system, support.token.as_deref().context("a token")?);
+    let body = json!({"planId": "Gold"});
+    assert_eq!(support.post(path, &body)?.code(409)?, "TERMS_NOT_ACCEPTED");
+    Rest::admin(admin.system)?.post(path, &body)?.json(200)?;
+    Ok(())
 }

@@ -28,6 +28,7 @@ const SECRET_ENDINGS: &[&str] = &[
 pub(crate) fn scored_form(mut draft: Value, pages: &[Value]) -> String {
     let own = draft.get_mut("pages").and_then(Value::as_array_mut);
     let mut listed = own.map(std::mem::take).unwrap_or_default();
+    listed.retain(|page| page[tidegate_model::page::STORED_MARK] != true);
     for page in listed.iter_mut().filter_map(Value::as_object_mut) {
         page.shift_remove("content");
     }

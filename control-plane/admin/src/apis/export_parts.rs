@@ -8,12 +8,12 @@ use tidegate_control_access::Principal;
 use tidegate_model::{
     document::{DocumentFormat, SOURCE_BYTES_MAX},
     media::linked_hashes,
-    page::{PAGE_SOURCE_BYTES_MAX, Page, TemplateMode, to_gravitee},
+    page::{PAGE_SOURCE_BYTES_MAX, Page, STORED_MARK, TemplateMode, to_gravitee},
 };
 use tidegate_state::StateReader;
 
 use super::{
-    apply::contents::{FILE_NAME, KEY, TEMPLATE, keys},
+    apply::contents::{FILE_NAME, KEY, SEPARATE, TEMPLATE, is_reference, keys, restore},
     text,
 };
 use crate::{
@@ -25,13 +25,15 @@ use crate::{
 /// Maximum size of the pages and media of an export, so that it can be imported.
 const CONTENTS_BYTES_MAX: usize = PAGE_SOURCE_BYTES_MAX - SOURCE_BYTES_MAX;
 /// What a request can exclude, with the fields of the canonical document.
-const PARTS: [(&str, &[&str]); 6] = [
+const PARTS: [(&str, &[&str]); 7] = [
     ("groups", &["groups"]),
     ("media", &["apiMedia"]),
     ("members", &["members"]),
     ("metadata", &["metadata"]),
-    ("pages", &["pages", "apiMedia"]),
+    ("pages", &["pages"]),
     ("plans", &["plans"]),
+    // All stored pages and files. The draft's references to them stay.
+    ("stored", &[STORED_MARK]),
 ];
 
 /// Returns the fields that have these parts.
@@ -55,6 +57,8 @@ pub(super) fn excluded_fields(parts: &[String]) -> Result<BTreeSet<&'static str>
 /// The pages of an API, and the files that it has or that they use.
 pub(crate) struct ApiContents {
     pages: Vec<Page>,
+    /// The IDs of the pages that the caller does not see.
+    hidden: BTreeSet<String>,
     files: BTreeMap<String, Media>,
 }
 
@@ -66,31 +70,61 @@ impl ApiContents {
         environment: &str,
         api: &str,
     ) -> Result<Self, AdminError> {
-        let (mut pages, mut sees_all) = (Vec::new(), true);
+        let (mut pages, mut hidden) = (Vec::new(), BTreeSet::new());
         for page in pages::all_of(state, environment, api)? {
             match pages::may_read_page(state, principal, environment, &page.id)? {
                 Some(true) => pages.push(page),
-                _ => sees_all = false,
+                _ => hidden.extend([page.id]),
             }
         }
         // A file that none of these pages uses may belong to a hidden one.
         let own = media::of_api(state, environment, api)?.into_iter();
-        let own = own.filter(|_| sees_all);
+        let own = own.filter(|_| hidden.is_empty());
         let mut files: BTreeMap<_, _> = own.map(|file| (file.hash.clone(), file)).collect();
-        let mut used = BTreeSet::new();
-        for page in &pages {
-            used.extend(page.attached_media.iter().map(|file| file.hash.clone()));
-            used.extend(
-                page.contents()
-                    .flat_map(|(_, content)| linked_hashes(content)),
-            );
-        }
-        for hash in used {
+        for hash in used_files(&pages) {
             files.extend(
                 media::find(state, environment, Some(api), &hash)?.map(|file| (hash, file)),
             );
         }
-        Ok(Self { pages, files })
+        Ok(Self {
+            pages,
+            hidden,
+            files,
+        })
+    }
+
+    /// Returns those that the export of a draft has; `None` if it has the draft as it is.
+    pub(super) fn exported(
+        mut self,
+        draft: &Value,
+        format: DocumentFormat,
+        excluded: &BTreeSet<&str>,
+    ) -> Option<Self> {
+        // In the native format, other pages are manifests of their own. Editing uses it, so it is never too large.
+        let is_native = format == DocumentFormat::Native;
+        if is_native {
+            self = self.referred_by(draft);
+        }
+        if excluded.contains("pages") {
+            self.pages.clear();
+        }
+        if excluded.contains("apiMedia") || (is_native && !self.fits()) {
+            self.files.clear();
+        }
+        (!is_native || self.fits()).then_some(self)
+    }
+
+    /// Leaves out the pages that a draft does not refer to, and the files that only they use.
+    fn referred_by(mut self, draft: &Value) -> Self {
+        let entries = draft["pages"].as_array().into_iter().flatten();
+        let references = entries.filter(|entry| is_reference(entry));
+        let ids: BTreeSet<_> = references.filter_map(|entry| text(entry, "id")).collect();
+        let is_separate = |page: &mut Page| !ids.contains(page.id.as_str());
+        let separate = Vec::from_iter(self.pages.extract_if(.., is_separate));
+        for hash in used_files(&separate).difference(&used_files(&self.pages)) {
+            self.files.remove(hash);
+        }
+        self
     }
 
     pub(crate) fn without_files(self) -> Self {
@@ -125,7 +159,8 @@ impl ApiContents {
             );
             return Err(AdminError::precondition("LIMIT", message));
         }
-        if !self.pages.is_empty() {
+        let kept = document["pages"].as_array();
+        if !self.pages.is_empty() || kept.is_some_and(|kept| kept.iter().any(is_reference)) {
             let mut entries = self.entries(document);
             if format == DocumentFormat::Gko {
                 name_parents(&mut entries);
@@ -152,18 +187,21 @@ impl ApiContents {
         let kept = document["pages"].as_array().into_iter().flatten();
         let (of_pages, others): (Vec<_>, Vec<_>) =
             kept.partition(|entry| text(entry, "id").is_some_and(|id| ids.contains(id)));
-        let sources = of_pages
-            .iter()
-            .filter_map(|entry| Some((text(entry, "id")?, entry.get("source")?)));
-        let sources: BTreeMap<_, _> = sources.collect();
+        let of_pages = of_pages
+            .into_iter()
+            .filter_map(|entry| Some((text(entry, "id")?, entry)));
+        let of_pages: BTreeMap<_, _> = of_pages.collect();
+        let (references, others): (Vec<_>, Vec<_>) =
+            others.into_iter().partition(|entry| is_reference(entry));
         let mut entries: Vec<Value> = others.into_iter().cloned().collect();
         for page in &self.pages {
             let first = entries.len();
             entries.extend(to_gravitee(page));
-            let entry = &mut entries[first];
-            if let Some(source) = sources.get(page.id.as_str()) {
-                entry["source"] = (*source).clone();
+            match of_pages.get(page.id.as_str()) {
+                Some(kept) => restore(&mut entries[first..], kept),
+                None => entries[first][SEPARATE] = json!(true),
             }
+            let entry = &mut entries[first];
             if !page.file_name.is_empty() {
                 entry[FILE_NAME] = json!(page.file_name);
             }
@@ -171,6 +209,10 @@ impl ApiContents {
                 entry[TEMPLATE] = json!("none");
             }
         }
+        // The other references are to deleted pages.
+        let is_hidden =
+            |entry: &&Value| text(entry, "id").is_some_and(|id| self.hidden.contains(id));
+        entries.extend(references.into_iter().filter(is_hidden).cloned());
         entries
     }
 
@@ -187,6 +229,19 @@ impl ApiContents {
             }
         }
     }
+}
+
+/// Returns the hashes of the files that pages attach or link.
+fn used_files(pages: &[Page]) -> BTreeSet<String> {
+    let mut used = BTreeSet::new();
+    for page in pages {
+        used.extend(page.attached_media.iter().map(|file| file.hash.clone()));
+        used.extend(
+            page.contents()
+                .flat_map(|(_, content)| linked_hashes(content)),
+        );
+    }
+    used
 }
 
 /// Adds `parent`, the key of the folder in an operator manifest.

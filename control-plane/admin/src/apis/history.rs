@@ -7,6 +7,7 @@ use tidegate_model::{
     deployment::differences,
     document::{self, DocumentFormat, ExportInfo},
     openapi,
+    page::STORED_MARK,
 };
 use tidegate_proto::admin::v1::{
     self as proto, CompareApiRequest, CompareApiResponse, Difference, ExportApiRequest,
@@ -208,17 +209,14 @@ pub(super) fn export(
         spelling,
         &mut canonical,
     )?;
-    // In the native format, pages are manifests of their own.
-    if spelling != DocumentFormat::Native
-        && request.number == 0
-        && !excluded.contains("pages")
+    if request.number == 0
+        && !excluded.contains(STORED_MARK)
         && pages::may_read(principal, environment, &record.id)?
     {
-        let mut contents = ApiContents::read(state, principal, environment, &record.id)?;
-        if excluded.contains("apiMedia") {
-            contents = contents.without_files();
+        let contents = ApiContents::read(state, principal, environment, &record.id)?;
+        if let Some(contents) = contents.exported(&canonical, spelling, &excluded) {
+            contents.add_to(state, environment, spelling, &mut canonical)?;
         }
-        contents.add_to(state, environment, spelling, &mut canonical)?;
     }
     if let Some(fields) = canonical.as_object_mut() {
         fields.retain(|field, _| !excluded.contains(field.as_str()));

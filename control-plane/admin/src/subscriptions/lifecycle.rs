@@ -183,12 +183,14 @@ impl Period {
     }
 }
 
-/// Prepares moving a subscription to another plan of its API with the same security type.
+/// Prepares moving a subscription to another plan of its API with the same security type. `is_exempt` tells by
+/// the ID of the API whether the caller need not accept terms and conditions.
 pub(super) fn transfer(
     state: &dyn StateReader,
     environment: &str,
     id: &str,
     plan: &str,
+    is_exempt: impl FnOnce(&str) -> Result<bool, AdminError>,
 ) -> Result<PreparedWrite, AdminError> {
     let stored = lookup::subscription(state, environment, id)?;
     let record = &stored.value;
@@ -213,7 +215,9 @@ pub(super) fn transfer(
         let message = format!("the plan has the security {security}, not {before}");
         return Err(AdminError::precondition("PLAN_SECURITY", message));
     }
-    if crate::pages::terms_of(state, environment, &api.value.id, target_plan)?.is_some() {
+    if crate::pages::terms_of(state, environment, &api.value.id, target_plan)?.is_some()
+        && !is_exempt(&api.value.id)?
+    {
         let message = "the plan has terms and conditions, which only a new subscription can accept";
         return Err(AdminError::precondition("TERMS_NOT_ACCEPTED", message));
     }

@@ -209,10 +209,10 @@ mod tests {
     #[test]
     fn two_subscriptions_cannot_move_to_one_plan_at_once() {
         let mut world = world(2);
-        let transferred = |id| transfer(&world.0, ENVIRONMENT, id, "two").unwrap();
+        let transferred = |id| transfer(&world.0, ENVIRONMENT, id, "two", |_| Ok(true)).unwrap();
         let (first, second) = (transferred("s0"), transferred("s1"));
         assert!(matches!(world.write(first), Reply::Done { .. }));
         assert!(matches!(world.write(second), Reply::Conflict { .. }));
-        assert!(transfer(&world.0, ENVIRONMENT, "s1", "two").is_err());
+        assert!(transfer(&world.0, ENVIRONMENT, "s1", "two", |_| Ok(true)).is_err());
     }
 }

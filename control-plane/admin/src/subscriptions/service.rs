@@ -3,8 +3,10 @@
 use std::{collections::BTreeMap, slice, sync::Arc};
 
 use prost::Message as _;
+use tidegate_control_access::{Principal, Target};
 use tidegate_control_auth::keys::PropertyKeys;
 use tidegate_control_distribution::edges::EdgeDirectory;
+use tidegate_model::access::Action;
 use tidegate_proto::admin::v1::{
     AcceptSubscriptionRequest, ApiKey, CreateSubscriptionRequest, CreateSubscriptionResponse,
     CreateSubscriptionsRequest, CreateSubscriptionsResponse, ExpireKeyRequest,
@@ -375,10 +377,13 @@ impl subscription_service_server::SubscriptionService for SubscriptionService {
         let idempotency = IdempotentRequest::new(&call, "TransferSubscription", key, &content)?;
         let environment = environment(&body.environment)?;
         let (target, id) = (environment.clone(), body.id.clone());
-        let prepare = move |state: &dyn StateReader| {
-            lifecycle::transfer(state, &target, &body.id, &body.plan)
+        let prepare = move |state: &dyn StateReader, principal: &Principal<'_>| {
+            lifecycle::transfer(state, &target, &body.id, &body.plan, |api| {
+                let api = Target::api(&target, api);
+                Ok(principal.may(&api, "SUBSCRIPTION", Action::Create)?)
+            })
         };
-        let committed = self.store.write(&call, &idempotency, prepare).await?;
+        let committed = self.store.write_as(&call, &idempotency, prepare).await?;
         let (_, message) = self.read_result(&call, &committed, environment, id).await?;
         Ok(Response::new(message))
     }

@@ -9,7 +9,7 @@ use tidegate_model::{
     page::{Metadata, metadata},
     parse_value, slug,
 };
-use tidegate_proto::admin::v1::{ApplyMode, ApplyRequest, Spelling};
+use tidegate_proto::admin::v1::{ApplyMode, ApplyRequest, ExportApiRequest, Spelling};
 use tidegate_wire::problem::Problem;
 
 use super::{OfApi, Operations, apis};
@@ -254,6 +254,13 @@ async fn change(
 
 /// Returns the whole draft with its etag. `GetApi` leaves parts out for some callers.
 async fn manifest(caller: &Caller, api: &str) -> Result<Value, Problem> {
-    let exported = apis::exported(caller, api.to_owned(), 0, Spelling::Tidegate, &[]).await?;
+    let request = ExportApiRequest {
+        environment: caller.environment.clone(),
+        api: api.to_owned(),
+        spelling: Spelling::Tidegate.into(),
+        number: 0,
+        exclude: vec!["stored".to_owned()],
+    };
+    let exported = caller.apis().export_api(request).await?.into_inner();
     parse_value("draft", &exported.content).map_err(|violation| internal(&violation))
 }

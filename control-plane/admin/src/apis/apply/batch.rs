@@ -140,6 +140,8 @@ pub(super) struct Batch<'a> {
     pub(super) pending: Vec<Pending>,
     /// The pages and files of the API documents.
     pub(super) contents: Vec<Contents>,
+    /// How many operations they may still add.
+    pub(super) content_ops_left: usize,
     /// Those that earlier attempts could not store.
     pub(super) rejected: &'a Rejected,
     pub(super) newly_rejected: Rejected,
@@ -170,6 +172,7 @@ impl<'a> Batch<'a> {
             described: BTreeSet::new(),
             pending: Vec::new(),
             contents: Vec::new(),
+            content_ops_left: 0,
             rejected,
             newly_rejected: Rejected::new(),
             names: BTreeSet::new(),

@@ -19,7 +19,10 @@ mod response;
 mod subscription_documents;
 mod terms;
 
-pub(crate) use self::{batch::DeployOutcome, dry_run::{after as state_after, merge as merge_write}};
+pub(crate) use self::{
+    batch::DeployOutcome,
+    dry_run::{after as state_after, merge as merge_write},
+};
 pub(super) use self::{
     batch::prepare,
     request::{ParsedApply, parse},

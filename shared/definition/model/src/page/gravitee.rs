@@ -10,6 +10,9 @@ use serde_json::{Value, json};
 use super::{DEPTH_MAX, PAGE, Page, PageType, Visibility, free_name, is_language};
 use crate::{Notice, Violation, media};
 
+/// Marks the entry of a definition's `pages` that only refers to a stored page.
+pub const STORED_MARK: &str = "x-tidegate-stored";
+
 /// Converts the pages of an export, parents first, and returns each with the ID that it had there.
 ///
 /// A page is named `API/FOLDER/TITLE`, names its parent by that name, and has no ID. Translations become part of their
@@ -36,7 +39,17 @@ pub fn from_gravitee(api_name: &str, pages: &[Value]) -> (Vec<(String, Page)>, V
                 .partition(|child| {
                     text(&pages[*child], "type").eq_ignore_ascii_case("translation")
                 });
-            let mut page = match convert(source, translations.iter().map(|child| &pages[*child])) {
+            let mut by_language = BTreeMap::new();
+            for child in translations {
+                let cause = "a page has one translation per language of two letters";
+                causes[child] = Some(cause.to_owned());
+                let language = text(&pages[child]["configuration"], "lang");
+                if is_language(language) {
+                    by_language.insert(language.to_ascii_lowercase(), child);
+                }
+            }
+            let translations = by_language.values().map(|child| &pages[*child]);
+            let mut page = match convert(source, translations) {
                 Ok(page) => page,
                 Err(found) => {
                     causes[index] =
@@ -44,7 +57,7 @@ pub fn from_gravitee(api_name: &str, pages: &[Value]) -> (Vec<(String, Page)>, V
                     continue;
                 }
             };
-            for kept in translations.into_iter().chain([index]) {
+            for kept in by_language.into_values().chain([index]) {
                 causes[kept] = None;
             }
             let prefix = if parent.is_empty() { api_name } else { &parent };
@@ -112,13 +125,8 @@ fn convert<'a>(
         } else {
             content(translation)
         };
-        if let Some(language) = options["lang"]
-            .as_str()
-            .filter(|language| is_language(language))
-        {
-            spec["translations"][language] =
-                json!({"title": translation["name"], "content": content});
-        }
+        spec["translations"][text(options, "lang")] =
+            json!({"title": translation["name"], "content": content});
     }
     match (PAGE.validate)(&spec) {
         violations if violations.is_empty() => Page::read(&spec),

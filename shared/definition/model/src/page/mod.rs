@@ -10,7 +10,7 @@ mod spec;
 mod tests;
 
 pub use self::{
-    gravitee::{access_from_gravitee, from_gravitee, to_gravitee},
+    gravitee::{STORED_MARK, access_from_gravitee, from_gravitee, to_gravitee},
     import::{documentation, not_kept},
     kind::{PageType, parse_description},
     metadata::{Metadata, metadata},

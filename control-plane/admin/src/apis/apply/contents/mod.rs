@@ -6,8 +6,10 @@
 mod entries;
 mod files;
 mod identity;
+mod reference;
 mod store;
 mod take;
 
 pub(in crate::apis) use entries::{FILE_NAME, KEY, TEMPLATE, keys};
+pub(in crate::apis) use reference::{SEPARATE, is_reference, restore};
 pub(super) use take::{Contents, Rejected};

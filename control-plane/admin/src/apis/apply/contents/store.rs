@@ -21,6 +21,12 @@ use crate::{
     resource::{Kind as _, plain::Plain},
 };
 
+/// Maximum number of operations of a request with its pages and files. A transaction has room for 4,096; the rest is
+/// for pruning and notifications.
+const OPS_MAX: usize = 3584;
+/// The operations that are set aside for each document: its draft, owner and review, or those of a page manifest.
+const OPS_PER_DOCUMENT: usize = 4;
+
 type After<'s> = Overlay<&'s dyn StateReader>;
 
 impl Batch<'_> {
@@ -31,6 +37,14 @@ impl Batch<'_> {
         after: &mut After<'_>,
     ) -> Result<Vec<String>, AdminError> {
         let mut described = Vec::new();
+        // Without the drafts, which differ between attempts.
+        let others = self
+            .write
+            .ops
+            .iter()
+            .filter(|op| !matches!(op, Op::PutApi(_)));
+        let reserved = others.count() + OPS_PER_DOCUMENT * self.parsed.documents.len();
+        self.content_ops_left = OPS_MAX.saturating_sub(reserved);
         for contents in std::mem::take(&mut self.contents) {
             let rejected = self.newly_rejected.len();
             for file in &contents.files {
@@ -179,6 +193,12 @@ impl Batch<'_> {
         action: Action,
         what: &str,
     ) -> Result<(), AdminError> {
+        if self.content_ops_left == 0 {
+            let message = "the request has too many changes: apply it again, or in smaller parts";
+            return Err(AdminError::precondition("LIMIT", message));
+        }
+        let ops = write.ops.len().max(write.preconditions.len());
+        self.content_ops_left = self.content_ops_left.saturating_sub(ops);
         let sizes = write.ops.iter().map(|op| match op {
             Op::PutDocument(op) => op.record.document.len(),
             _ => 0,

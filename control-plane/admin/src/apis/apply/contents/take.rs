@@ -9,13 +9,14 @@ use tidegate_model::{
     access::Action,
     page::{Page, from_gravitee},
 };
-use tidegate_state::StateReader;
+use tidegate_state::{Collection as _, StateReader};
 
 use super::{
     super::batch::Batch,
     entries::Entries,
     files::{File, Hashes},
     identity::link_terms,
+    reference::{self, SEPARATE, is_reference},
 };
 use crate::{AdminError, apis::text, media, pages, resource};
 
@@ -51,6 +52,8 @@ pub(super) struct Import<'a> {
     pub(super) earlier: &'a [Contents],
     pub(super) contents: Contents,
     hashes: Hashes,
+    /// The attachments without a file, by the position of their entry.
+    missing: BTreeMap<usize, Vec<Value>>,
     notices: Vec<Notice>,
 }
 
@@ -81,6 +84,7 @@ impl Batch<'_> {
                 ..Contents::default()
             },
             hashes: Hashes::default(),
+            missing: BTreeMap::new(),
             notices: Vec::new(),
         };
         if let Some(cause) = import.obstacle(document) {
@@ -170,6 +174,8 @@ impl Import<'_> {
         document: &mut Value,
         before: Option<&Value>,
     ) -> Result<Vec<Value>, AdminError> {
+        let (references, entries): (Vec<_>, Vec<_>) = entries.into_iter().partition(is_reference);
+        let mut references: BTreeMap<_, _> = references.iter().map(reference::read).collect();
         let known = Entries::of(&entries);
         let mut normalised = Vec::new();
         for (position, entry) in entries.iter().enumerate() {
@@ -193,25 +199,43 @@ impl Import<'_> {
             .iter()
             .map(|(at, page)| (*at, page.id.clone()))
             .collect();
-        let rest = self.remaining(entries, &known, &ids, causes);
+        let (mut rest, made) = self.remaining(entries, &normalised, &known, &ids, causes);
+        let listed = before.and_then(|before| before[PAGES_FIELD].as_array());
+        let listed = listed.into_iter().flatten();
+        let listed: BTreeSet<_> = listed.filter_map(|entry| text(entry, "id")).collect();
+        for (id, (reference, is_separate)) in made {
+            let stays_separate = is_separate
+                && reference::is_bare(&reference)
+                && !listed.contains(id.as_str())
+                && PAGES.get(self.state, self.environment, &id)?.is_some();
+            if !stays_separate {
+                references.insert(id, reference);
+            }
+        }
         let is_kept =
             |(position, _): &(usize, Page)| self.rejection(PAGES_FIELD, *position).is_none();
         let pages = pages.into_iter().filter(is_kept).collect();
         self.contents.pages = pages;
-        self.contents.described = ids.into_values().collect();
+        self.contents.described = ids
+            .into_values()
+            .chain(references.keys().cloned())
+            .collect();
+        rest.extend(references.into_values());
         Ok(rest)
     }
 
-    /// Returns the entries that are no pages, and the sources of those that are. `ids` has the pages by position, and
-    /// `causes` why entries cannot be converted, by path.
+    /// Returns the entries that are no pages, and by ID the references to those that are, with whether they are marked
+    /// as [`SEPARATE`]. `ids` has the pages by position, and `causes` why entries cannot be converted, by path.
     fn remaining(
         &mut self,
         entries: Vec<Value>,
+        normalised: &[Value],
         known: &Entries,
         ids: &BTreeMap<usize, String>,
         mut causes: BTreeMap<String, String>,
-    ) -> Vec<Value> {
-        let (mut rest, mut sources) = (Vec::new(), BTreeMap::new());
+    ) -> (Vec<Value>, BTreeMap<String, (Value, bool)>) {
+        let (mut rest, mut references) = (Vec::new(), BTreeMap::new());
+        let mut translations = Vec::new();
         for (position, mut entry) in entries.into_iter().enumerate() {
             let (path, parent) = (format!("{PAGES_FIELD}[{position}]"), known.parent(&entry));
             let id = ids.get(&position);
@@ -219,6 +243,7 @@ impl Import<'_> {
             let page = id.map_or(parent, |_| Some(position));
             let rejection = page.and_then(|page| self.rejection(PAGES_FIELD, page));
             let cause = causes.remove(&path).or_else(|| Some(rejection?.clone()));
+            let is_rejected = rejection.is_some();
             let has_source = entry["source"].is_object();
             if has_source && (cause.is_none() || text(&entry, "content").is_none()) {
                 let message = "its source is kept in the definition, and never fetched";
@@ -227,13 +252,18 @@ impl Import<'_> {
             } else if let Some(cause) = &cause {
                 self.notices.push(left_out(&path, cause));
             }
+            let missing = self.missing.remove(&position).unwrap_or_default();
             if cause.is_none() {
-                // A source may have credentials, which the readers of pages must not see.
-                let source = id
-                    .filter(|_| has_source)
-                    .map(|id| (id, json!({"id": id, "source": entry["source"]})));
-                sources.extend(source);
+                if let Some(id) = id {
+                    let reference = reference::new(id, &entry, &missing);
+                    references.insert(id.clone(), (reference, entry[SEPARATE] == true));
+                } else if let Some(page) = parent.and_then(|parent| ids.get(&parent)) {
+                    translations.push((page, entry));
+                }
                 continue;
+            }
+            if is_rejected && !self.hashes.0.is_empty() {
+                keep_links(&mut entry, &normalised[position], &missing);
             }
             if let Some(fields) = entry.as_object_mut() {
                 if let Some(parent) = parent.and_then(|parent| ids.get(&parent)) {
@@ -244,8 +274,12 @@ impl Import<'_> {
             }
             rest.push(entry);
         }
-        rest.extend(sources.into_values());
-        rest
+        for (page, translation) in translations {
+            if let Some((reference, _)) = references.get_mut(page) {
+                reference::add_translation(reference, &translation);
+            }
+        }
+        (rest, references)
     }
 
     /// Points the content and the attachments of an entry at the files here, and drops attachments without one.
@@ -269,6 +303,7 @@ impl Import<'_> {
             {
                 Some(hash) => attached.push(json!({"name": name, "hash": hash})),
                 None => {
+                    self.missing.entry(position).or_default().push(file.clone());
                     let message = format!(
                         "{:?} is not attached: its file is missing",
                         name.unwrap_or(&old)
@@ -283,6 +318,17 @@ impl Import<'_> {
         }
         page["attachedMedia"] = Value::Array(attached);
         Ok(())
+    }
+}
+
+/// Gives an entry that stays the links and attachments of its `relinked` form, because its files leave the draft.
+fn keep_links(entry: &mut Value, relinked: &Value, missing: &[Value]) {
+    if text(entry, "content").is_some() {
+        entry["content"] = relinked["content"].clone();
+    }
+    let attached = relinked["attachedMedia"].as_array();
+    if let Some(attached) = attached.filter(|attached| !attached.is_empty()) {
+        entry["attachedMedia"] = attached.iter().chain(missing).cloned().collect();
     }
 }
 
