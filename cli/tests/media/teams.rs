@@ -43,6 +43,7 @@ fn teams_manage_their_own_files_and_cannot_delete_used_ones() -> anyhow::Result<
     );
 
     shared_files_stay_while_used(&admin, &ada)?;
+    readers_list_only_the_files_of_their_pages(&admin, &ada)?;
 
     ada.ok("delete api shop --close-plans")?;
     assert!(admin.column("media list", "name")?.is_empty());
@@ -54,6 +55,36 @@ fn teams_manage_their_own_files_and_cannot_delete_used_ones() -> anyhow::Result<
     )?;
     admin.ok("environment update DEFAULT --media-limit 0")?;
     admin.fails(&format!("media upload {file}"), "uploads are turned off")
+}
+
+fn readers_list_only_the_files_of_their_pages(
+    admin: &Caller<'_>,
+    ada: &Caller<'_>,
+) -> anyhow::Result<()> {
+    let reader = admin.user(
+        "eve",
+        &["--api shop --role USER", "--in-environment --role USER"],
+    )?;
+    upload(ada, "unused.png", "--api shop")?;
+    let hidden = attaching(&upload(ada, "hidden.png", "--api shop")?);
+    let fields = format!("api: shop, access: {{roles: [reviewer]}}, {hidden}");
+    ada.apply(&page("hidden", &fields), "")?;
+    let shared = upload(admin, "draft.png", "")?;
+    admin.apply(&page("draft", &attaching(&shared)), "")?;
+    for line in ["media list", "media list --api shop"] {
+        assert_eq!(reader.column(line, "name")?, ["chart.png"], "{line}");
+    }
+    assert_eq!(
+        ada.column("media list --api shop", "name")?,
+        ["chart.png", "hidden.png", "unused.png"]
+    );
+    admin.ok("page publish draft")?;
+    assert_eq!(
+        reader.column("media list", "name")?,
+        ["chart.png", "draft.png"]
+    );
+    admin.ok("delete page draft")?;
+    admin.ok(&format!("media delete {shared}")).map(drop)
 }
 
 fn shared_files_stay_while_used(admin: &Caller<'_>, ada: &Caller<'_>) -> anyhow::Result<()> {

@@ -5,8 +5,12 @@ use tonic::Code;
 
 use super::inputs::{listed, page, request, shop};
 use crate::{
+    media::files::upload,
     portal::visitor::Visitor,
-    users::caller::{Caller, start},
+    users::{
+        caller::{Caller, start},
+        revocation::Watch,
+    },
 };
 
 const PRICES: &str = "{openapi: 3.1.0, info: {title: Prices, version: '1'}}";
@@ -95,6 +99,7 @@ fn access_is_checked_on_every_ancestor() -> anyhow::Result<()> {
     }
 
     check_operator_api(&rival, &partner)?;
+    check_errors(&rival, &partner)?;
     for line in ["export Shop --format gravitee", "score --api Shop -o json"] {
         for (caller, sees) in [(&owner, true), (&reviewer, false)] {
             // Findings make `score` fail.
@@ -102,6 +107,39 @@ fn access_is_checked_on_every_ancestor() -> anyhow::Result<()> {
             assert!(output.contains("Shop"), "{line}: {output}");
             assert_eq!(output.contains("prices"), sees, "{line}: {output}");
         }
+    }
+    check_watch(&admin)
+}
+
+/// No error tells a hidden API, folder or page from a missing one.
+fn check_errors(member: &Caller<'_>, outsider: &Caller<'_>) -> anyhow::Result<()> {
+    for api in ["Shop", "Missing"] {
+        let line = outsider.apply_line(&page("probe", &json!({"api": api})))?;
+        outsider.fails(&line, "the ID or name of an API")?;
+    }
+    for (name, parent, cause) in [
+        ("probe", "partners", "DOCUMENTATION[C]"),
+        ("probe", "missing", "DOCUMENTATION[C]"),
+        ("roadmap", "missing", "DOCUMENTATION[C]"),
+        ("open", "partners", "DOCUMENTATION[U]"),
+        ("open", "missing", "DOCUMENTATION[U]"),
+    ] {
+        let line = member.apply_line(&page(name, &json!({"parent": parent})))?;
+        member.fails(&line, cause)?;
+    }
+    Ok(())
+}
+
+/// A reader of all APIs learns neither the names of deleted pages nor the hashes of files.
+fn check_watch(admin: &Caller<'_>) -> anyhow::Result<()> {
+    let reader = admin.user("reader", &["--all-apis --role USER"])?;
+    let hash = upload(admin, "prices.png", "--api Shop")?;
+    admin.ok("delete page prices")?;
+    admin.apply(&page("the-last", &json!({})), "")?;
+    for (caller, name, sees) in [(admin, "admin", true), (&reader, "reader", false)] {
+        let events = Watch::start(caller, name)?.until("the-last")?;
+        let seen = [events.contains("prices"), events.contains(&hash)];
+        assert_eq!(seen, [sees; 2], "{events}");
     }
     Ok(())
 }
@@ -131,6 +169,5 @@ fn check_operator_api(rival: &Caller<'_>, partner: &Caller<'_>) -> anyhow::Resul
         "probe",
         &json!({"content": "<#if api.metadata.team == 'Blue'><#stop></#if>"}),
     );
-    rival.fails(&rival.apply_line(&probe)?, "DOCUMENTATION")?;
-    partner.fails(&partner.apply_line(&probe)?, "DOCUMENTATION")
+    rival.fails(&rival.apply_line(&probe)?, "DOCUMENTATION")
 }

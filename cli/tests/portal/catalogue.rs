@@ -157,6 +157,10 @@ fn check_changes(admin: &Caller<'_>, anonymous: &Visitor, member: &Visitor) -> a
         anonymous.rest("POST /apis/_search?q=faq", &Value::Null, 200)?["data"][0]["name"],
         "Draft"
     );
+    assert_eq!(member.search("salaries", "")?, "Payroll");
+    let renamed = "api: Payroll, type: markdown, content: Hi, title: Wages, published: true";
+    admin.apply(&manifest("Page", "salaries", renamed), "")?;
+    assert_eq!(member.search("wages", "")?, "Payroll");
     admin.ok("publish Draft --private")?;
     assert_eq!(
         (anonymous.search("", "")?, member.search("faq", "")?),
@@ -223,5 +227,22 @@ fn settings_apply_and_anonymous_calls_are_limited() -> anyhow::Result<()> {
         Ok(search(&anonymous)? == Code::ResourceExhausted)
     })?;
     assert_eq!(search(&known)?, Code::Ok);
+    check_downloads(&anonymous, &portal.logo_url)
+}
+
+/// The images of a page load after the limit on calls is reached, up to a limit of their own.
+fn check_downloads(anonymous: &Visitor, url: &str) -> anyhow::Result<()> {
+    let download = || anyhow::Ok(http::get(anonymous.address, url)?.status);
+    let at_once = |count| {
+        std::thread::scope(|scope| {
+            let threads = Vec::from_iter((0..count).map(|_| scope.spawn(download)));
+            let ended = threads.into_iter().map(|thread| thread.join().ok()?.ok());
+            Vec::from_iter(ended)
+        })
+    };
+    assert_eq!(at_once(40), [Some(200); 40]);
+    eventually("the limit on downloads", TEST_TIMEOUT, || {
+        Ok(at_once(40).contains(&Some(429)))
+    })?;
     Ok(())
 }

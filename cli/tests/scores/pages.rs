@@ -63,14 +63,14 @@ fn a_page_is_covered_by_the_rights_in_its_api() -> anyhow::Result<()> {
     for line in ["get page Orders", "delete page Orders", "score --api Shop"] {
         other.fails(line, "does not exist")?;
     }
-    for api in ["Shop", "Other"] {
-        let line = other.apply_line(&page("Orders", api, "openapi: 3.1.0"))?;
-        other.fails(&format!("{line} --dry-run"), "no page of another API")?;
+    for (name, api, cause) in [
+        ("Orders", "Other", "no page of another API"),
+        ("Orders", "Shop", "the ID or name of an API"),
+        ("Mine", "Shop", "the ID or name of an API"),
+    ] {
+        let line = other.apply_line(&page(name, api, "openapi: 3.1.0"))?;
+        other.fails(&format!("{line} --dry-run"), cause)?;
     }
-    other.fails(
-        &other.apply_line(&page("Mine", "Shop", OPENAPI))?,
-        "DOCUMENTATION",
-    )?;
 
     assert_eq!(
         (reader.column("get pages", "name")?, score(&reader, "Shop")?),

@@ -8,5 +8,5 @@ mod login;
 mod matrix;
 mod oidc;
 mod reviews;
-mod revocation;
+pub(crate) mod revocation;
 mod visibility;

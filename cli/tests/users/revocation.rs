@@ -12,10 +12,10 @@ use super::caller::{Caller, api};
 use crate::definitions::TIDEGATE;
 
 /// A running `tidegate watch`, from the first revision on.
-struct Watch(Child, PathBuf);
+pub(crate) struct Watch(Child, PathBuf);
 
 impl Watch {
-    fn start(caller: &Caller<'_>, name: &str) -> anyhow::Result<Self> {
+    pub(crate) fn start(caller: &Caller<'_>, name: &str) -> anyhow::Result<Self> {
         let path = caller.system.data_dir().join(format!("{name}.watch"));
         let output = File::create(&path)?;
         Ok(Self(
@@ -28,7 +28,7 @@ impl Watch {
         ))
     }
 
-    fn until(&self, text: &str) -> anyhow::Result<String> {
+    pub(crate) fn until(&self, text: &str) -> anyhow::Result<String> {
         eventually(text, TEST_TIMEOUT, || {
             Ok(fs::read_to_string(&self.1)?.contains(text))
         })?;

@@ -60,7 +60,7 @@ use crate::{
     mint::SecretDeriver,
     notifiers::{self, NotifierService},
     pages::PageService,
-    portal::{CatalogueService, ConsumerService, PortalSettings},
+    portal::{Admission, CatalogueService, ConsumerService, PortalSettings},
     quotas::QuotaService,
     resource::ResourceService,
     reviews::ReviewService,
@@ -162,7 +162,6 @@ pub fn routes(parts: AdminParts, calls: &Tasks, tasks: &Tasks) -> Routes {
 
     let routes = access_routes(store.clone(), parts.login_rate_limit, parts.oidc);
     add_portal(routes, &subscriptions, &analytics, &parts.portal)
-        .add_service(MediaServiceServer::new(MediaService(store.clone())))
         .add_service(
             PageServiceServer::new(PageService(store.clone()))
                 .max_decoding_message_size(API_MESSAGE_BYTES_MAX),
@@ -189,20 +188,23 @@ pub fn routes(parts: AdminParts, calls: &Tasks, tasks: &Tasks) -> Routes {
         .add_service(join::service(parts.join, parts.last_seen))
 }
 
-/// Adds the catalogue, and the service that passes consumers' calls to the operator's services.
+/// Adds the catalogue, the media that it shows, and the service that passes consumers' calls to the operator's services.
 fn add_portal(
     routes: Routes,
     subscriptions: &SubscriptionService,
     analytics: &AnalyticsService,
     settings: &PortalSettings,
 ) -> Routes {
-    let catalogue = CatalogueService::new(subscriptions.store.clone(), settings);
+    let admission = Arc::new(Admission::new(settings.rate_limit));
+    let media = MediaService(subscriptions.store.clone(), Arc::clone(&admission));
+    let catalogue = CatalogueService::new(subscriptions.store.clone(), settings, admission);
     let catalogue = CatalogueServiceServer::new(catalogue)
         .max_decoding_message_size(CATALOGUE_REQUEST_BYTES_MAX);
     let gateways = Arc::clone(&settings.gateways);
     let consumer = ConsumerService::new(subscriptions.clone(), analytics.clone(), gateways);
     routes
         .add_service(catalogue)
+        .add_service(MediaServiceServer::new(media))
         .add_service(ConsumerServiceServer::new(consumer))
 }
 

@@ -29,8 +29,6 @@ pub(crate) fn require(
         // The owners of APIs choose from them.
         "category" if action == Action::Read => (Target::Organization, "ENVIRONMENT"),
         "category" => (in_environment(), "CATEGORY"),
-        // For watching. Calls need only the permission in the file's own API or environment.
-        "media" => (Target::AllApis(environment.to_owned()), "DOCUMENTATION"),
         "portal" => (in_environment(), "SETTINGS"),
         // The flows of the organisation.
         "organization" => (Target::Organization, "POLICIES"),

@@ -17,7 +17,9 @@ use crate::{
     AdminError,
     alerts::{self, ALERTS},
     apis::to_bytes,
-    document_text, notifiers, pages,
+    document_text,
+    media::{self, MEDIA},
+    notifiers, pages,
 };
 
 /// Fields of a definition that show how to call an API, and not how it is implemented.
@@ -180,9 +182,15 @@ pub(crate) fn sees_event(
         .id
         .strip_prefix("page/")
         .filter(|_| kind == PAGES.kind && !principal.is_admin())
-        && let Some(is_readable) = pages::may_read_page(state, principal, environment, id)?
     {
-        return Ok(is_readable);
+        return sees_page_event(state, principal, environment, id);
+    }
+    if let Some(id) = event
+        .id
+        .strip_prefix("media/")
+        .filter(|_| kind == MEDIA.kind)
+    {
+        return media::may_watch(principal, environment, id);
     }
     if let Some(id) = event
         .id
@@ -226,4 +234,23 @@ pub(crate) fn sees_event(
             result => Ok(result.is_ok()),
         },
     }
+}
+
+/// The API and the rules of a deleted page are unknown, so only those who see every page see its events.
+fn sees_page_event(
+    state: &dyn StateReader,
+    principal: &Principal<'_>,
+    environment: &str,
+    id: &str,
+) -> Result<bool, ReadError> {
+    let edits = |target| pages::may_edit(principal, &target);
+    Ok(
+        match pages::may_read_page(state, principal, environment, id)? {
+            Some(is_readable) => is_readable,
+            None => {
+                edits(Target::AllApis(environment.to_owned()))?
+                    && edits(Target::in_environment(environment))?
+            }
+        },
+    )
 }

@@ -1,5 +1,7 @@
 //! The `MediaService` handlers.
 
+use std::sync::Arc;
+
 use prost::Message as _;
 use tidegate_control_access::{Principal, Target, decode};
 use tidegate_control_auth::Deadline;
@@ -13,12 +15,13 @@ use tidegate_state::{Collection as _, StateReader};
 use tonic::{Request, Response, Status};
 
 use super::{
+    access::Lister,
     stored::{self, MEDIA, Media},
     upload, uses,
 };
 use crate::{
     AdminError, Call, IdempotentRequest, PreparedWrite, Store, authorization::require_api,
-    environment, lookup, page,
+    environment, login::client_network, lookup, page, portal::Admission,
 };
 
 const PERMISSION: &str = "DOCUMENTATION";
@@ -28,7 +31,7 @@ const HASHES_MAX: usize = 500;
 
 /// Serves `tidegate.admin.v1.MediaService`.
 #[derive(Debug)]
-pub(crate) struct MediaService(pub(crate) Store);
+pub(crate) struct MediaService(pub(crate) Store, pub(crate) Arc<Admission>);
 
 #[tonic::async_trait]
 impl media_service_server::MediaService for MediaService {
@@ -89,9 +92,12 @@ impl media_service_server::MediaService for MediaService {
         let deadline = deadline.ok_or_else(|| Status::internal("the call carries no deadline"))?;
         // Knowing the hash is the permission.
         let call = Call::internal("anonymous", deadline.remaining());
+        let address = client_network(&request);
         let body = request.into_inner();
         let (environment, hash) = (environment(&body.environment)?, valid_hash(&body.hash)?);
+        let permit = self.1.download(&call, address).await?;
         let read = self.0.read(&call, move |state| {
+            let _permit = permit;
             let media = stored::find_any(state, &environment, &hash)?;
             let media = media.ok_or_else(|| AdminError::not_found(NOUN, &hash))?;
             let content =
@@ -185,6 +191,14 @@ fn list(
         let is_named = |hash: &String| hash.eq_ignore_ascii_case(&media.hash);
         is_in_scope && (request.hashes.is_empty() || request.hashes.iter().any(is_named))
     });
+    if request.hashes.is_empty() {
+        let mut lister = Lister::new(state, principal, environment);
+        for file in std::mem::take(&mut files) {
+            if lister.sees(&file.0)? {
+                files.push(file);
+            }
+        }
+    }
     files.sort_by_cached_key(|(media, _)| media.name.to_lowercase());
     let (files, total_size) = page::by_offset(files, request.skip, request.page_size);
     let media = files

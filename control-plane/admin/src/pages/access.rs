@@ -39,6 +39,15 @@ pub(crate) fn may_read(
     principal.may(&target(environment, api_id), PERMISSION, Action::Read)
 }
 
+/// Returns whether the caller may change pages in `target`, and therefore sees all of them.
+pub(crate) fn may_edit(principal: &Principal<'_>, target: &Target) -> Result<bool, ReadError> {
+    let rights = principal.rights(target)?;
+    let changes = [Action::Create, Action::Update, Action::Delete];
+    Ok(changes
+        .iter()
+        .any(|action| rights.allows(PERMISSION, *action)))
+}
+
 /// Returns whether the caller may read a page outside the portal; `None` if it does not exist.
 pub(crate) fn may_read_page(
     state: &dyn StateReader,
@@ -75,11 +84,7 @@ impl<'a> Reader<'a> {
         let (mut roles, mut is_editor) = (BTreeSet::new(), false);
         if let Some(principal) = principal {
             let own = target(environment, api_id);
-            let rights = principal.rights(&own)?;
-            let changes = [Action::Create, Action::Update, Action::Delete];
-            is_editor = changes
-                .iter()
-                .any(|action| rights.allows(PERMISSION, *action));
+            is_editor = may_edit(principal, &own)?;
             for target in [
                 own,
                 Target::AllApis(environment.to_owned()),
@@ -119,7 +124,8 @@ impl<'a> Reader<'a> {
         tree
     }
 
-    fn admits(&self, page: &Page) -> bool {
+    /// Applies the rules of the page itself, and not those of its folders.
+    pub(super) fn admits(&self, page: &Page) -> bool {
         let access = &page.access;
         let has_access = match self.principal {
             None => page.visibility == Visibility::Public && access.is_empty(),

@@ -111,6 +111,11 @@ fn require_empty(
     Err(AdminError::precondition("FOLDER_NOT_EMPTY", message))
 }
 
+/// Returns the ID of the event that accompanies every write of the pages of an API.
+pub(crate) fn tree_event_id(api_id: &str) -> String {
+    format!("{}/{}", TREES.kind, digest(api_id))
+}
+
 /// Makes the write conflict with any other in the same tree, so that two cannot together make a cycle or an orphan.
 fn rewrite_tree(
     state: &dyn StateReader,

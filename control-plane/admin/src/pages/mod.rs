@@ -15,7 +15,8 @@ mod stored;
 mod terms;
 
 pub(crate) use self::{
-    access::{PERMISSION, Visitor, may_read, may_read_page, target},
+    access::{PERMISSION, Visitor, may_edit, may_read, may_read_page, target},
+    derived::tree_event_id,
     hooks::Pages,
     service::PageService,
     stored::{all_of, api_of, is_derived},

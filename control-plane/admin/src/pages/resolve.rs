@@ -13,8 +13,10 @@ use tidegate_model::{
 use tidegate_state::StateReader;
 
 use super::{
-    PERMISSION, may_read, rendering,
-    stored::{self, TREE_SIZE_MAX},
+    PERMISSION,
+    access::Reader,
+    may_edit, may_read, may_read_page, rendering,
+    stored::{self, Outline, TREE_SIZE_MAX},
     target,
 };
 use crate::{
@@ -44,23 +46,22 @@ pub(super) fn resolve(
         let unknown =
             || Violation::new("api", format!("{:?}", page.api), "the ID or name of an API");
         let api = existing(lookup::api(state, environment, &page.api))?.ok_or_else(unknown)?;
-        (page.api, is_new_api) = (api.value.id, api.revision == UNCOMMITTED);
-    }
-    let is_readable = may_read(principal, environment, &page.api)?;
-    match &before {
-        // Two teams may choose the same name. A diff would also show the stored page.
-        Some(before) if before.api != page.api || !is_readable => {
-            let expected = "a name that no page of another API has";
-            return Err(Violation::new("name", format!("{:?}", page.name), expected).into());
+        is_new_api = api.revision == UNCOMMITTED;
+        if !is_new_api && !finds_api(principal, environment, &api.value.id)? {
+            return Err(unknown().into());
         }
-        // The operations are checked only later, and the errors below tell about the API.
-        None if !is_readable && !is_new_api => {
-            principal.require(&target(environment, &page.api), PERMISSION, Action::Create)?;
-        }
-        _ => {}
+        page.api = api.value.id;
     }
+    authorize(
+        state,
+        principal,
+        environment,
+        before.as_ref(),
+        &page,
+        is_new_api,
+    )?;
     check_limits(state, environment, before.as_ref(), &page)?;
-    page.parent = folder(state, environment, before.as_ref(), &page)?;
+    page.parent = folder(state, principal, environment, before.as_ref(), &page)?;
     let api = Some(page.api.as_str()).filter(|id| !id.is_empty());
     for (index, file) in page.attached_media.iter().enumerate() {
         media::require(
@@ -89,6 +90,50 @@ pub(super) fn resolve(
         resolved.append(given);
     }
     *document = resolved;
+    Ok(())
+}
+
+/// Returns whether the caller may know that an API exists.
+fn finds_api(principal: &Principal<'_>, environment: &str, id: &str) -> Result<bool, AdminError> {
+    let api = target(environment, id);
+    Ok(principal.may(&api, "DEFINITION", Action::Read)?
+        || may_read(principal, environment, id)?
+        || may_edit(principal, &api)?)
+}
+
+/// The operations are checked only later, and the errors until then tell about hidden pages. A reader may still
+/// apply a page as it is.
+fn authorize(
+    state: &dyn StateReader,
+    principal: &Principal<'_>,
+    environment: &str,
+    before: Option<&Page>,
+    page: &Page,
+    is_new_api: bool,
+) -> Result<(), AdminError> {
+    let require = |action| match is_new_api {
+        true => Ok(()),
+        false => principal.require(&target(environment, &page.api), PERMISSION, action),
+    };
+    let Some(before) = before else {
+        return Ok(require(Action::Create)?);
+    };
+    // Two teams may choose the same name. A diff would also show the stored page.
+    if before.api != page.api
+        || !may_read(principal, environment, &page.api)?
+        || may_read_page(state, principal, environment, &before.id)? == Some(false)
+    {
+        require(Action::Create)?;
+        let expected = "a name that no page of another API has";
+        return Err(Violation::new("name", format!("{:?}", page.name), expected).into());
+    }
+    let parent = Outline::find(state, environment, &page.parent)?;
+    let parent = parent
+        .as_ref()
+        .map_or(&page.parent, |found| &found.value.page.id);
+    if *parent != before.parent || page.kind != before.kind {
+        require(Action::Update)?;
+    }
     Ok(())
 }
 
@@ -121,6 +166,7 @@ fn check_limits(
 /// Returns the ID of the folder of a page; empty at the top.
 fn folder(
     state: &dyn StateReader,
+    principal: &Principal<'_>,
     environment: &str,
     before: Option<&Page>,
     page: &Page,
@@ -132,9 +178,16 @@ fn folder(
         Err(Violation::new("parent", format!("{:?}", page.parent), expected).into())
     };
     let ancestry = stored::ancestry(state, environment, &page.parent)?;
+    // A request that also writes the API gets here without any permission, and may bring its own folders.
+    let reader = Reader::member(principal, environment, &page.api)?;
+    let mut is_hidden = false;
+    for above in ancestry.iter().filter(|above| !reader.admits(above)) {
+        let found = Outline::find(state, environment, &above.id)?;
+        is_hidden |= found.is_some_and(|found| found.revision != UNCOMMITTED);
+    }
     let Some(folder) = ancestry
         .first()
-        .filter(|found| found.kind == PageType::Folder && found.api == page.api)
+        .filter(|found| !is_hidden && found.kind == PageType::Folder && found.api == page.api)
     else {
         return wrong("the ID or name of a folder of the same API");
     };

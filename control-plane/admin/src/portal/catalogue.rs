@@ -3,7 +3,7 @@
 use std::{num::NonZeroU32, sync::Arc};
 
 use tidegate_control_access::Principal;
-use tidegate_control_auth::{AuthError, Identity, RateLimit};
+use tidegate_control_auth::{AuthError, Identity};
 use tidegate_model::{
     media,
     portal::{self, Gateway},
@@ -14,17 +14,13 @@ use tidegate_proto::portal::v1::{
     SearchApisResponse, catalogue_service_server,
 };
 use tidegate_state::StateReader;
-use tokio::{sync::Semaphore, time::timeout_at};
 use tonic::{Request, Response, Status};
 
-use super::{audience::Shown, details, kind, listings::Listings, search};
+use super::{Admission, audience::Shown, details, kind, listings::Listings, search};
 use crate::{
     AdminError, Call, Store, authorization::HasSubject, environment, login::client_network,
     pages::Visitor,
 };
-
-/// Concurrent reads of anonymous visitors, so that most of the store's threads are left to operators.
-const ANONYMOUS_READS_MAX: usize = 4;
 
 /// The settings of a node that concern the portal.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -41,8 +37,7 @@ pub(crate) struct CatalogueService {
     store: Store,
     gateways: Arc<[Gateway]>,
     listings: Arc<Listings>,
-    addresses: Option<RateLimit>,
-    anonymous_reads: Arc<Semaphore>,
+    admission: Arc<Admission>,
 }
 
 /// What a handler reads from.
@@ -71,14 +66,12 @@ impl<'a> Visit<'a> {
 }
 
 impl CatalogueService {
-    pub(crate) fn new(store: Store, settings: &PortalSettings) -> Self {
-        let limit = |limit| RateLimit::per_second(limit, "anonymous calls");
+    pub(crate) fn new(store: Store, settings: &PortalSettings, admission: Arc<Admission>) -> Self {
         Self {
             store,
             gateways: Arc::clone(&settings.gateways),
             listings: Arc::default(),
-            addresses: settings.rate_limit.map(limit),
-            anonymous_reads: Arc::new(Semaphore::new(ANONYMOUS_READS_MAX)),
+            admission,
         }
     }
 
@@ -90,22 +83,18 @@ impl CatalogueService {
     {
         let is_anonymous = request.extensions().get::<Identity>().is_none();
         let call = match is_anonymous {
-            true => self.admit_anonymous(&request)?,
+            true => anonymous_call(&request)?,
             false => Call::of(&request)?,
         };
+        let address = client_network(&request);
         let body = request.into_inner();
         let environment = environment(&body.subject().environment)?;
-        let mut permit = None;
-        if is_anonymous {
-            let waiting = Arc::clone(&self.anonymous_reads).acquire_owned();
-            let waited = timeout_at(call.deadline.at(), waiting).await;
-            permit = waited
-                .map_err(|_elapsed| AuthError::Overloaded.status())?
-                .ok();
-        }
+        let permit = match is_anonymous {
+            true => self.admission.anonymous(&call, address).await?,
+            false => self.admission.user(&call).await?,
+        };
         let gateways = Arc::clone(&self.gateways);
         let read = move |state: &dyn StateReader, principal: &Principal<'_>, revision| {
-            // The work holds it, because it goes on if the client leaves.
             let _permit = permit;
             let visit = Visit {
                 visitor: Visitor {
@@ -120,14 +109,11 @@ impl CatalogueService {
         };
         Ok(Response::new(self.store.read_as(&call, read).await?))
     }
+}
 
-    fn admit_anonymous<R>(&self, request: &Request<R>) -> Result<Call, AdminError> {
-        if let Some(addresses) = &self.addresses {
-            addresses.check(client_network(request))?;
-        }
-        let deadline = request.extensions().get().ok_or(AuthError::Missing)?;
-        Ok(Call::login("", "", *deadline))
-    }
+fn anonymous_call<R>(request: &Request<R>) -> Result<Call, AdminError> {
+    let deadline = request.extensions().get().ok_or(AuthError::Missing)?;
+    Ok(Call::login("", "", *deadline))
 }
 
 #[tonic::async_trait]

@@ -15,7 +15,12 @@ use tidegate_state::{
 };
 
 use super::audience::{has, texts};
-use crate::{AdminError, apis::text, lookup, page, pages::Visitor};
+use crate::{
+    AdminError,
+    apis::text,
+    lookup, page,
+    pages::{Visitor, tree_event_id},
+};
 
 /// Records that a scan holds at once; each may have 4 MiB.
 const BATCH: usize = 32;
@@ -86,7 +91,7 @@ fn update(
         )?;
         return published.with_titles(state, environment);
     };
-    let mut changed = BTreeSet::new();
+    let (mut changed, mut documents) = (BTreeSet::new(), BTreeSet::new());
     let mut after = EventCursor::after_revision(published.revision);
     loop {
         let events = query::events(state, after, query::PAGE_MAX)?;
@@ -100,11 +105,15 @@ fn update(
             }
             if event.kind == ResourceKind::Api {
                 changed.insert(event.id);
-            } else if event.id.starts_with("page/") {
-                // The event does not name the API of its page.
-                published.titles.clear();
+            } else if event.kind == ResourceKind::Document {
+                documents.insert(event.id);
             }
         }
+    }
+    if !documents.is_empty() {
+        published
+            .titles
+            .retain(|api, _| !documents.contains(&tree_event_id(api)));
     }
     for id in changed {
         published.apis.remove(&id);

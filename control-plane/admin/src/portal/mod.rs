@@ -1,6 +1,7 @@
 //! The developer portal, `tidegate.portal.v1`: the catalogue, what consumers do with their applications, and the kind
 //! `Portal`.
 
+mod admission;
 mod audience;
 mod catalogue;
 mod connection;
@@ -15,5 +16,6 @@ mod search;
 
 pub use self::catalogue::PortalSettings;
 pub(crate) use self::{
-    audience::is_offered, catalogue::CatalogueService, consumer::ConsumerService, kind::Portals,
+    admission::Admission, audience::is_offered, catalogue::CatalogueService,
+    consumer::ConsumerService, kind::Portals,
 };
