@@ -73,19 +73,13 @@ impl UserCall {
                 })
             }
             (Requirement::Application(name, action), Object::Application(application)) => {
-                let Some(found) = existing(resource::find(
-                    state,
-                    environment,
-                    Applications,
-                    application,
-                ))?
-                else {
+                let found = resource::find(state, environment, Applications, application);
+                let Some(found) = existing(found)? else {
                     return Ok(());
                 };
-                Ok(
-                    require_application(principal, environment, &found.value.id, application)?
-                        .require(name, action)?,
-                )
+                let id = &found.value.id;
+                let rights = require_application(principal, environment, id, application)?;
+                Ok(rights.require(name, action)?)
             }
             (Requirement::Subscription(_), Object::NewSubscription { api, application }) => {
                 self.check_new_subscription(state, principal, environment, (api, application))
