@@ -11,7 +11,7 @@ use std::{
 
 use crate::http::get;
 
-/// Sends requests until stopped and counts the failures.
+/// Sends requests until it is finished or dropped, and counts the failures.
 #[derive(Debug)]
 pub struct Traffic {
     stop: Arc<AtomicBool>,
@@ -45,13 +45,23 @@ impl Traffic {
 
     /// Stops and returns the numbers of sent and failed requests.
     pub fn finish(mut self) -> (u64, u64) {
-        self.stop.store(true, Ordering::Relaxed);
-        if let Some(thread) = self.thread.take() {
-            let _ = thread.join();
-        }
+        self.join();
         (
             self.sent.load(Ordering::Relaxed),
             self.failed.load(Ordering::Relaxed),
         )
+    }
+
+    fn join(&mut self) {
+        self.stop.store(true, Ordering::Relaxed);
+        if let Some(thread) = self.thread.take() {
+            let _ = thread.join();
+        }
+    }
+}
+
+impl Drop for Traffic {
+    fn drop(&mut self) {
+        self.join();
     }
 }
