@@ -304,7 +304,12 @@ mod tests {
             let commands = help.replace("\\\n", "");
             let mut count = 0;
             for example in commands.lines().filter_map(|line| line.strip_prefix("  ")) {
-                let words = example.split_whitespace();
+                // What is in quotes is one word.
+                let parts = example.split('\'').enumerate();
+                let words = parts.flat_map(|(index, part)| match index % 2 {
+                    0 => part.split_whitespace().collect(),
+                    _ => vec![part],
+                });
                 let words = words.take_while(|word| !["#", ">"].contains(word));
                 if let Err(error) = Cli::try_parse_from(words) {
                     panic!("{example}: {error}");
