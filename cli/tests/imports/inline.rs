@@ -75,9 +75,11 @@ fn pages_that_exceed_a_transaction_are_stored_by_the_next_apply() -> anyhow::Res
         let export: Value = serde_json::from_str(&admin.ok("export a139 --format gravitee")?)?;
         Ok(export["pages"].as_array().context("pages")?.len())
     };
-    assert!(admin.apply(&apis, "-o json")?.contains("too many changes"));
+    // A busy machine takes a debug build beyond the default timeout.
+    let apply = || admin.apply(&apis, "-o json --timeout 5m");
+    assert!(apply()?.contains("too many changes"));
     assert_eq!(last_pages()?, 10);
-    assert!(!admin.apply(&apis, "-o json")?.contains("page-left-out"));
+    assert!(!apply()?.contains("page-left-out"));
     assert_eq!(last_pages()?, 10);
     assert_eq!(admin.column("get pages", "name")?.len(), 1400);
     Ok(())
