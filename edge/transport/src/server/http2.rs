@@ -158,7 +158,8 @@ async fn handle_request<H: Handler>(
         handshake.write(request.headers_mut());
     }
     let method = request.method().clone();
-    match worker.handler.handle(request.into(), info).await {
+    // Boxed, because the future is large, and hyper and the runtime move a stream's task many times.
+    match Box::pin(worker.handler.handle(request.into(), info)).await {
         // A 2xx status would mean that the WebSocket is open, which the endpoint has not agreed to.
         Reply::Response(response) if handshake.is_some() && response.status.is_success() => {
             status_only(StatusCode::BAD_GATEWAY)
