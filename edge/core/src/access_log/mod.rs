@@ -5,6 +5,7 @@
 //! bodies.
 
 mod backlog;
+mod line;
 mod messages;
 mod queue;
 mod record;

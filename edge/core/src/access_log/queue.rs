@@ -10,13 +10,11 @@ use std::{
 
 use super::{
     backlog::{Backlog, LineInfo},
+    line,
     record::AccessRecord,
     sample_rate::SampleRate,
     writer,
 };
-
-/// Most lines fit.
-const LINE_BYTES: usize = 1024;
 
 /// Poll interval while waiting for the writer to exit.
 const JOIN_POLL: Duration = Duration::from_millis(10);
@@ -111,8 +109,7 @@ impl AccessLog {
     /// # Errors
     /// The queue is full; the record is lost and should be counted.
     pub fn record(&self, record: &AccessRecord) -> Result<(), Dropped> {
-        let mut line = Vec::with_capacity(LINE_BYTES);
-        serde_json::to_writer(&mut line, record).map_err(|_invalid_timestamp| Dropped)?;
+        let line = line::format(record).ok_or(Dropped)?;
         let info = LineInfo {
             timestamp: record.timestamp,
             span: record.trace_id.zip(record.span_id),

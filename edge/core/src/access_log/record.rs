@@ -17,7 +17,7 @@ const TIMESTAMP: &[BorrowedFormatItem<'_>] =
 /// One completed request. Fields that do not apply are omitted.
 ///
 /// The names follow the request metrics of Gravitee APIM 4.6, so that existing pipelines find the
-/// same fields.
+/// same fields. A new field must also be added to `line::format`.
 #[derive(Debug, Clone, Default, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub struct AccessRecord {
