@@ -1,7 +1,7 @@
 //! Determines which resource type a string field names. Most fields have a fixed type; some have it
 //! in a sibling field.
 
-use tidegate_kafka_codec::{ApiKey, Field, Layout, Meaning, Struct};
+use tidegate_kafka_codec::{ApiKey, Field, Layout, Meaning, Shape, Struct};
 use tidegate_policy::KafkaResource;
 
 /// Fields that hold names.
@@ -74,5 +74,8 @@ pub(crate) fn has_names(layout: &Layout) -> bool {
 
 /// Whether any field of a structure has one of some meanings, however deep.
 pub(crate) fn mentions_any(layout: &Layout, meanings: &[Meaning]) -> bool {
-    meanings.iter().any(|meaning| layout.mentions(*meaning))
+    layout.fields().iter().any(|field| {
+        field.meaning.is_some_and(|meaning| meanings.contains(&meaning))
+            || matches!(&field.shape, Shape::Struct(inner) | Shape::Structs(inner) if mentions_any(inner, meanings))
+    })
 }

@@ -12,8 +12,6 @@ pub struct Layout {
     pub(crate) is_flexible: bool,
     /// Minimum encoded size; at least 1.
     pub(crate) bytes_min: usize,
-    /// The meanings of all fields, however deep, as a bit set.
-    meanings: u32,
 }
 
 /// One field of a structure.
@@ -102,10 +100,6 @@ pub enum Meaning {
 }
 
 impl Meaning {
-    fn bit(self) -> u32 {
-        1 << self as u32
-    }
-
     pub(crate) fn parse(text: &str) -> Option<Self> {
         Some(match text {
             "topic" => Self::Topic,
@@ -140,12 +134,7 @@ impl Layout {
             .iter()
             .map(|field| field.bytes_min(is_flexible));
         let bytes_min = sizes.sum::<usize>() + usize::from(is_flexible);
-        let meanings = fields.iter().fold(0, |all, field| {
-            let inner = field.shape.layout().map_or(0, |inner| inner.meanings);
-            all | inner | field.meaning.map_or(0, Meaning::bit)
-        });
         Self {
-            meanings,
             fields: fields.into(),
             tagged,
             is_flexible,
@@ -176,7 +165,13 @@ impl Layout {
     /// Whether any field in it, however deep, has a meaning.
     #[must_use]
     pub fn mentions(&self, meaning: Meaning) -> bool {
-        self.meanings & meaning.bit() != 0
+        self.fields.iter().any(|field| {
+            field.meaning == Some(meaning)
+                || field
+                    .shape
+                    .layout()
+                    .is_some_and(|inner| inner.mentions(meaning))
+        })
     }
 }
 

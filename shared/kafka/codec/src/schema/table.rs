@@ -1,6 +1,9 @@
 //! Looks up message layouts by API key and version.
 
-use std::sync::{LazyLock, OnceLock};
+use std::{
+    collections::HashMap,
+    sync::{LazyLock, OnceLock},
+};
 
 use super::{
     layout::Layout,
@@ -32,23 +35,6 @@ pub(super) enum Name {
     Embedded(Embedded),
 }
 
-impl Name {
-    /// Its place in [`ENTRIES`]; API keys are small and dense.
-    fn index(self) -> Option<usize> {
-        Some(match self {
-            Self::Embedded(Embedded::Subscription) => 0,
-            Self::Embedded(Embedded::Assignment) => 1,
-            Self::Message(direction, key) => {
-                2 + 2 * usize::try_from(key.0).ok()? + direction as usize
-            }
-        })
-    }
-
-    fn entry(self) -> Option<&'static Entry> {
-        ENTRIES.get(self.index()?)?.as_ref()
-    }
-}
-
 /// One message in all its versions; layouts are built on first use.
 #[derive(Debug)]
 struct Entry {
@@ -56,23 +42,18 @@ struct Entry {
     layouts: Box<[OnceLock<Layout>]>,
 }
 
-static ENTRIES: LazyLock<Vec<Option<Entry>>> = LazyLock::new(|| {
+static ENTRIES: LazyLock<HashMap<Name, Entry>> = LazyLock::new(|| {
     let messages = parse::parse(include_str!("messages.txt"));
     #[expect(
         clippy::expect_used,
         reason = "the table is part of the program; a test reads it"
     )]
     let messages = messages.expect("messages.txt is well-formed");
-    let mut entries = Vec::new();
-    for message in messages {
-        let Some(index) = message.name.index() else {
-            continue;
-        };
-        entries.resize_with(entries.len().max(index + 1), || None);
+    let entries = messages.into_iter().map(|message| {
         let layouts = message.versions.iter().map(|_| OnceLock::new()).collect();
-        entries[index] = Some(Entry { message, layouts });
-    }
-    entries
+        (message.name, Entry { message, layouts })
+    });
+    entries.collect()
 });
 
 /// The layout of a message, or `None` if this version of it is not known.
@@ -85,29 +66,28 @@ pub fn layout(direction: Direction, key: ApiKey, version: i16) -> Option<&'stati
 /// known version is a prefix of all later ones.
 #[must_use]
 pub fn embedded(kind: Embedded, version: i16) -> Option<&'static Layout> {
-    let newest = Name::Embedded(kind).entry()?.message.versions.last;
+    let newest = ENTRIES.get(&Name::Embedded(kind))?.message.versions.last;
     find(Name::Embedded(kind), version.min(newest))
 }
 
 /// The versions of a message that are known, first and last; `None` for an unknown one.
 #[must_use]
 pub fn versions(key: ApiKey) -> Option<(i16, i16)> {
-    let entry = Name::Message(Direction::Request, key).entry()?;
+    let entry = ENTRIES.get(&Name::Message(Direction::Request, key))?;
     let versions = entry.message.versions;
     Some((versions.first, versions.last))
 }
 
 /// All messages that are known.
 pub fn api_keys() -> impl Iterator<Item = ApiKey> {
-    let entries = ENTRIES.iter().flatten();
-    entries.filter_map(|entry| match entry.message.name {
-        Name::Message(Direction::Request, key) => Some(key),
+    ENTRIES.keys().filter_map(|name| match name {
+        Name::Message(Direction::Request, key) => Some(*key),
         _ => None,
     })
 }
 
 fn find(name: Name, version: i16) -> Option<&'static Layout> {
-    let entry = name.entry()?;
+    let entry = ENTRIES.get(&name)?;
     let index = version.checked_sub(entry.message.versions.first)?;
     let slot = entry.layouts.get(usize::try_from(index).ok()?)?;
     Some(slot.get_or_init(|| entry.message.layout(version)))
