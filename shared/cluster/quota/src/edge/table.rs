@@ -14,15 +14,16 @@ use super::account::Account;
 use super::local_tokens::LocalTokens;
 use crate::CounterId;
 
-/// Maximum slots per page, enough for the page list to stay in the L1 cache.
-const SLOTS_PER_PAGE: usize = 4096;
+/// Maximum slots per page. While the table is sparse, each counter allocates a page, so pages are
+/// small; the list of the default table still fits in the L2 cache.
+const SLOTS_PER_PAGE: usize = 128;
 
 /// Number of slots probed for a counter. With twice as many slots as counters, they are almost
 /// never all taken.
 const PROBE_LENGTH: usize = 64;
 
 /// Maximum number of pages, enough for 33 million counters.
-const PAGES_MAX: usize = 1 << 14;
+const PAGES_MAX: usize = 1 << 19;
 
 /// All slots. A page is allocated with its first counter and never freed.
 pub(super) struct Table {
@@ -126,5 +127,49 @@ pub(super) type Guard<'a> = MutexGuard<'a, Option<Box<Account>>>;
 impl fmt::Debug for Table {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Table").finish_non_exhaustive()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::{
+        CounterHasher, TenantId,
+        edge::acquire::LimitSpec,
+        mode::{Mode, Unreachable},
+    };
+
+    /// The default of an edge.
+    const COUNTERS_MAX: usize = 1 << 18;
+
+    fn table_with(counters: usize) -> Table {
+        let spec = LimitSpec {
+            tenant: TenantId(1),
+            limit: 10,
+            length_ms: 1000,
+            mode: Mode::Lease,
+            unreachable: Unreachable::Closed,
+        };
+        let table = Table::new(COUNTERS_MAX);
+        for number in 0..counters {
+            let counter = CounterHasher::default().counter_id(&number.to_string());
+            assert!(table.add(counter, Account::new(number as u64, spec)));
+            assert!(table.find(counter).is_some());
+        }
+        table
+    }
+
+    #[test]
+    fn fifty_counters_take_less_than_a_megabyte() {
+        let table = table_with(50);
+        let pages = table.pages.iter().filter_map(OnceLock::get);
+        let sizes = pages.map(|page| size_of_val(&*page.tokens) + size_of_val(&*page.accounts));
+        let bytes: usize = sizes.sum();
+        assert!(bytes < 1 << 20, "{bytes}");
+    }
+
+    #[test]
+    fn every_counter_up_to_the_capacity_has_a_slot() {
+        table_with(COUNTERS_MAX);
     }
 }
