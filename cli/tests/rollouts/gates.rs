@@ -1,4 +1,4 @@
-//! Gates that roll a version back, or cannot judge it.
+//! Gates that roll a version back, or cannot evaluate it.
 
 use std::{collections::BTreeSet, process::Stdio};
 
@@ -128,7 +128,10 @@ fn too_few_requests_pause_and_high_latency_still_rolls_back() -> anyhow::Result<
         Ok(Some(fleet.status()?).filter(|status| status["state"] != "running"))
     })?;
     let reason = paused["reason"].as_str().context("a reason")?;
-    assert!(reason.contains("too few requests to judge p99"), "{paused}");
+    assert!(
+        reason.contains("too few requests to evaluate p99"),
+        "{paused}"
+    );
 
     std::thread::scope(|scope| {
         for edge in fleet.addresses()? {

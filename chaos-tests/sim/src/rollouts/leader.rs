@@ -28,7 +28,7 @@ pub(crate) async fn run(world: World, id: Address, consensus: Consensus) {
         sleep(INTERVAL).await;
         let state = consensus.state().snapshot();
         let stored = Rollout::read(&state, ENVIRONMENT, API).expect("in-memory reads cannot fail");
-        let stored = stored.filter(|stored| !stored.value.status.has_ended());
+        let stored = stored.filter(|stored| !stored.value.status.is_finished());
         let Some(stored) = stored.filter(|_| consensus.status().is_leader) else {
             deployment = 0;
             continue;

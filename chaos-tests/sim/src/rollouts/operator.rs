@@ -201,7 +201,7 @@ fn read(state: &StateView) -> Option<Resource<Rollout>> {
 }
 
 fn unfinished(state: &StateView) -> Option<Resource<Rollout>> {
-    read(state).filter(|stored| !stored.value.status.has_ended())
+    read(state).filter(|stored| !stored.value.status.is_finished())
 }
 
 fn deployed_number(state: &StateView) -> u64 {

@@ -31,7 +31,7 @@ const TIMEOUT: Duration = Duration::from_secs(120);
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 /// How long the operator waits to see the new version on an edge before acting.
 const FIRST_WAVE_WAIT: Duration = Duration::from_secs(5);
-/// The operator aborts a bad version that the gates could not judge for this long. Its wave is then
+/// The operator aborts a bad version that the gates could not evaluate for this long. Its wave is then
 /// empty, because the leader listed none of the edges when it started.
 const UNJUDGED_TIMEOUT: Duration = Duration::from_secs(30);
 /// Rollouts per run, including those that repeat a case which ended in another legitimate way.

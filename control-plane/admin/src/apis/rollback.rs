@@ -44,7 +44,7 @@ pub(super) fn roll_back(
     let redeployed = redeploy(state, environment, api, number, annotation);
     let id = lookup::api(state, environment, api)?.value.id;
     let stored = Rollout::read(state, environment, &id)?;
-    let Some(stored) = stored.filter(|stored| !stored.value.status.has_ended()) else {
+    let Some(stored) = stored.filter(|stored| !stored.value.status.is_finished()) else {
         return redeployed;
     };
     let candidate = stored.value.deployment;

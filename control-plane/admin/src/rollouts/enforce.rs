@@ -22,7 +22,7 @@ pub(crate) fn enforce(
         };
         let is_deletion = |op: &Op| matches!(op, Op::DeleteApi(op) if op.id == *id);
         let stored = Rollout::read(state, environment, id)?;
-        let stored = stored.filter(|stored| !stored.value.status.has_ended());
+        let stored = stored.filter(|stored| !stored.value.status.is_finished());
         let Some(stored) = stored.filter(|_| !ops.iter().any(is_deletion)) else {
             continue;
         };

@@ -29,7 +29,7 @@ const QUERIES_MAX: usize = 64;
 /// See [`RolloutsAsk`].
 const APIS_PER_QUERY_MAX: usize = 100;
 
-/// The newest rollout of an API, with what selects and judges its edges.
+/// The newest rollout of an API, with what selects and evaluates its edges.
 #[derive(Debug)]
 pub(super) struct Observed {
     pub environment: String,

@@ -57,7 +57,7 @@ pub(super) fn details(
         }
         let detail = match state {
             State::Rejecting => edge.rejection.clone().unwrap_or_default(),
-            State::Old if !edge.follows_waves && !stored.value.status.has_ended() => {
+            State::Old if !edge.follows_waves && !stored.value.status.is_finished() => {
                 "its release has no waves: it gets the new version when the rollout completes"
                     .into()
             }

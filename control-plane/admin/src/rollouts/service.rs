@@ -51,12 +51,12 @@ impl RolloutService {
         let actor = call.identity.name.clone();
         let prepare = move |state: &dyn StateReader| {
             let (api, Observed { stored, .. }) = find(state, &target, &api)?;
-            if stored.value.status.has_ended() {
+            if stored.value.status.is_finished() {
                 let (number, name) = (stored.value.deployment, &api.name);
                 let message = format!(
                     "the rollout of deployment {number} of API {name:?} is not in progress"
                 );
-                return Err(AdminError::precondition("ROLLOUT_ENDED", message));
+                return Err(AdminError::precondition("ROLLOUT_FINISHED", message));
             }
             let next = next(&stored.value, &actor);
             if next == stored.value {
@@ -94,7 +94,7 @@ impl RolloutService {
             Ok((edges, rollouts))
         };
         let (edges, [mut observed]) = self.store.read_local(call, assign).await?;
-        if !observed.stored.value.status.has_ended() {
+        if !observed.stored.value.status.is_finished() {
             edges.count_traffic(&self.edges, vec![&mut observed]).await;
         }
         Ok(render::details(&api, &observed.stored, &observed.edges))

@@ -34,7 +34,7 @@ impl Change {
         next: &Rollout,
     ) -> Result<Self, ReadError> {
         let mut ops = vec![next.put_op(environment, api_id)];
-        if next.status.has_ended() {
+        if next.status.is_finished() {
             let remaining = match next.status {
                 Status::Completed => CANDIDATE_KIND,
                 _ => ObjectKind::Api.as_str(),

@@ -93,7 +93,7 @@ impl<'a> Round<'a> {
             rollout,
             edges,
             members,
-            traffic: gates::judge(&rollout.strategy, &groups, has_soaked),
+            traffic: gates::evaluate(&rollout.strategy, &groups, has_soaked),
             has_soaked,
             now_ms,
         }

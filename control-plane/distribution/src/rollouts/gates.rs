@@ -37,8 +37,8 @@ pub(super) struct Groups<'a> {
     pub old: Vec<&'a RolloutEdge>,
 }
 
-/// Judges the traffic. The newest edges are judged by themselves, since a large earlier wave would hide their errors.
-pub(super) fn judge(strategy: &Strategy, groups: &Groups<'_>, has_soaked: bool) -> Verdict {
+/// Evaluates the traffic gates. The newest edges are evaluated separately, since a large earlier wave would hide their errors.
+pub(super) fn evaluate(strategy: &Strategy, groups: &Groups<'_>, has_soaked: bool) -> Verdict {
     let of = |edges: &[&RolloutEdge]| {
         let errors = error_rate(strategy, &total(edges), has_soaked);
         errors.max(latency(strategy, edges, &groups.old, has_soaked))
@@ -66,7 +66,7 @@ fn error_rate(strategy: &Strategy, new: &Measures, has_soaked: bool) -> Verdict 
     let (errors, requests, needed) = (new.errors, new.requests, strategy.min_requests);
     if requests < u64::from(needed) {
         return Verdict::Undecided(format!(
-            "too few requests to judge the error rate: {requests} on the new version, {needed} needed"
+            "too few requests to evaluate the error rate: {requests} on the new version, {needed} needed"
         ));
     }
     let allowed = requests as f64 * limit / 100.0;
@@ -104,7 +104,7 @@ fn latency(
     let (new_ms, old_ms) = (p99_ms(&new), p99_ms(&old));
     if new_count.min(old_count) < needed {
         Verdict::Undecided(format!(
-            "too few requests to judge p99 latency: {new_count} on the new version and {old_count} on the old one, \
+            "too few requests to evaluate p99 latency: {new_count} on the new version and {old_count} on the old one, \
              {needed} needed on each"
         ))
     } else if (has_soaked || new_count.min(old_count) >= P99_REQUESTS_EARLY)

@@ -69,7 +69,8 @@ impl Status {
         }
     }
 
-    pub fn has_ended(&self) -> bool {
+    /// Whether it has completed or was rolled back.
+    pub fn is_finished(&self) -> bool {
         matches!(self, Self::Completed | Self::RolledBack { .. })
     }
 

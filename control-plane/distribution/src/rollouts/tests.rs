@@ -55,7 +55,7 @@ impl Fleet {
             self.now_ms += 1000;
             let now = self.origin + Duration::from_millis(self.now_ms);
             let Self { rollout, edges, .. } = self;
-            if !rollout.status.has_ended()
+            if !rollout.status.is_finished()
                 && let Some(next) =
                     self.controller
                         .decide(rollout, edges, self.is_list_settled, now, self.now_ms)
@@ -153,8 +153,8 @@ fn error_rate_fails_early_only_beyond_chance() {
         let mut fleet = Fleet::new(&strategy, &["", ""]);
         fleet.serve(0, 100, errors, 1);
         fleet.serve(1, 100, 100, 1);
-        assert_eq!(fleet.run(30).has_ended(), fails_early, "{errors}");
-        assert_eq!(fleet.run(60).has_ended(), fails, "{errors}");
+        assert_eq!(fleet.run(30).is_finished(), fails_early, "{errors}");
+        assert_eq!(fleet.run(60).is_finished(), fails, "{errors}");
     }
 }
 
@@ -190,7 +190,7 @@ fn latency_is_compared_within_the_region_and_above_the_noise() {
         fleet.serve(1, nearby_requests, 0, nearby_ms);
         fleet.serve(2, 20_000, 0, 1);
         assert_eq!(*fleet.run(30), Status::Running);
-        assert_eq!(fleet.run(60).has_ended(), fails, "{new_ms} {nearby_ms}");
+        assert_eq!(fleet.run(60).is_finished(), fails, "{new_ms} {nearby_ms}");
     }
 }
 
@@ -198,7 +198,7 @@ fn latency_is_compared_within_the_region_and_above_the_noise() {
 fn rejection_rolls_back_even_a_paused_rollout() {
     let mut fleet = Fleet::new(&json!({"waves": ["50%"], "approval": true}), &["", ""]);
     fleet.edges[1].rejection = Some("outside the wave".to_owned());
-    assert!(!fleet.run(100).has_ended());
+    assert!(!fleet.run(100).is_finished());
     fleet.edges[0].rejection = Some("two\nlines".repeat(500));
     let reason = fleet.run(1).reason();
     assert!(reason.contains("e0 rejected the new version: two lines") && reason.len() == 1024);
