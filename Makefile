@@ -4,7 +4,8 @@
 # Tests start servers that Debian installs there, and only root has these directories in its PATH.
 export PATH := $(PATH):/usr/sbin:/sbin
 # Downloads fail now and then.
-fetch = for pause in 5 60 0; do sh deploy/setup-$(1).sh >/dev/null && exit; sleep $$pause; done; exit 1
+fetch = (for pause in 5 60 0; do sh deploy/setup-$(1).sh >/dev/null && exit; sleep $$pause; done; exit 1)
+test_tools = schemathesis spyne consul kafka brokers mailpit oidc-provider vault kubernetes helm
 console = TIDEGATE_BIN=$$(realpath $${CARGO_TARGET_DIR:-target})/debug/tidegate sh deploy/console.sh
 .PHONY: help setup console screenshots build release package image run test peers lint fmt fix bench phases instructions decisions chaos fuzz doc
 
@@ -46,17 +47,10 @@ run: console ## Start a whole system on this machine and print what to try; ARGS
 	@$${CARGO_TARGET_DIR:-target}/debug/tidegate dev $(ARGS)
 
 # Cargo builds the programs for their tests, with other features of crates than `make build`: that would be a second build.
+# The tools that tests start are downloaded meanwhile.
 test: setup console ## Run all tests
-	@$(call fetch,schemathesis)
-	@$(call fetch,spyne)
-	@$(call fetch,consul)
-	@$(call fetch,kafka)
-	@$(call fetch,brokers)
-	@$(call fetch,mailpit)
-	@$(call fetch,oidc-provider)
-	@$(call fetch,vault)
-	@$(call fetch,kubernetes)
-	@$(call fetch,helm)
+	@(for tool in $(test_tools); do $(call fetch,$$tool) || exit; done) & downloads=$$!; \
+		cargo test --locked --workspace --no-run; built=$$?; wait $$downloads && exit $$built
 	cargo test --locked --workspace --no-fail-fast
 	$(console) test
 
