@@ -18,6 +18,7 @@ mod dynamic_values;
 mod edges;
 mod encrypted_properties;
 mod environments;
+mod extra_node;
 mod failures;
 mod gitops;
 mod gravitee;

@@ -2,6 +2,7 @@
 
 mod fixture;
 mod gates;
+mod limits;
 mod released;
 mod strategy;
 mod waves;
