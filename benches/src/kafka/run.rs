@@ -40,12 +40,13 @@ pub(crate) fn run() -> anyhow::Result<()> {
     let (_, files_max) = getrlimit(Resource::RLIMIT_NOFILE)?;
     setrlimit(Resource::RLIMIT_NOFILE, files_max, files_max)?;
     let kafka = Kafka::start_for_load(&[1], RETENTION)?;
+    let direct = Target::new("direct", kafka.bootstrap(Listener::Plaintext));
+    // It listens on the ports after its own too, which the many connections below could occupy.
+    let proxy = kroxylicious::start_proxy(&direct.servers)?;
     // Each in an edge of its own, which has no freed memory to use again.
     let plain_kib = connection_kib(&Edge::start(&kafka)?.plain)?;
     let with_policies_kib = connection_kib(&Edge::start(&kafka)?.with_policies)?;
     let edge = Edge::start(&kafka)?;
-    let direct = Target::new("direct", kafka.bootstrap(Listener::Plaintext));
-    let proxy = kroxylicious::start_proxy(&direct.servers)?;
     let peer = Target {
         pid: Some(proxy.pid()?),
         ..Target::new("Kroxylicious, pass-through", proxy.address().to_string())
