@@ -1,8 +1,7 @@
 //! The counter table of an edge, in which workers find tokens without a lock.
 //!
-//! Counters are stored in pages by ID, which is a hash. A request needs one cache line of a
-//! counter, and the page list is short enough to stay cached, so a lookup among a million counters
-//! costs about one cache miss.
+//! Counters are stored in pages by ID, which is a hash. A request needs one cache line of the
+//! page list and one of its counter.
 
 use std::fmt;
 use std::iter;
