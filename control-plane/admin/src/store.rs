@@ -4,13 +4,17 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
+use futures::future::BoxFuture;
 use tidegate_consensus::{Consensus, ProposeError};
 use tidegate_control_access::Principal;
 use tidegate_control_score::Scorer;
 use tidegate_state::{Op, Precondition, Reply, ResourceKind, StateReader, Txn, query};
 use tidegate_telemetry::clock::now_ms;
 use tidegate_tracer::Tracer;
-use tokio::{sync::Semaphore, time::timeout_at};
+use tokio::{
+    sync::{Semaphore, oneshot},
+    time::timeout_at,
+};
 
 use super::{
     AdminError, Call, IdempotentRequest, audit::AuditSettings, deployment_spans::DeploymentSpans,
@@ -23,6 +27,10 @@ const ATTEMPTS_MAX: u32 = 32;
 /// Maximum concurrent blocking reads. More would only compete for the same cores, each with its own
 /// thread and memory.
 const READS_MAX: usize = 16;
+
+/// Prepares one attempt of a write.
+type Prepare =
+    Arc<dyn Fn(&dyn StateReader, &Txn) -> Result<PreparedWrite, AdminError> + Send + Sync>;
 
 /// The operations of a write and the revisions that they depend on.
 #[derive(Debug, Default)]
@@ -273,7 +281,7 @@ impl Store {
     {
         let (caller, audit) = (call.clone(), self.shared.audit);
         let scorer = self.scorer().clone();
-        let prepare = Arc::new(move |state: &dyn StateReader, txn: &Txn| {
+        let prepare: Prepare = Arc::new(move |state: &dyn StateReader, txn: &Txn| {
             let principal = caller.authorize(state)?;
             write_rules::complete(
                 state,
@@ -284,42 +292,52 @@ impl Store {
                 prepare(state, &principal)?,
             )
         });
-        let mut guard = None;
-        for attempt in 0..ATTEMPTS_MAX {
-            let base_txn = Arc::new(transaction(call, idempotency, attempt));
-            let outcome = match self.write_as_leader(call, &base_txn, &prepare).await? {
-                LeaderWrite::Attempted(outcome) => outcome,
-                LeaderWrite::NotWritten => {
-                    self.write_linearizable(call, &base_txn, &prepare).await?
-                }
-                LeaderWrite::Unknown => {
-                    let outcome = self.write_linearizable(call, &base_txn, &prepare).await;
-                    outcome.map_err(AdminError::into_outcome_unknown)?
-                }
-            };
-            match outcome {
-                AttemptOutcome::Done(committed) => return Ok(committed),
-                AttemptOutcome::Conflict(resource) => {
-                    let waiting = self.shared.write_locks.acquire(guard.take(), &resource);
-                    let waited = timeout_at(call.deadline.at(), waiting).await;
-                    guard = Some(waited.map_err(|_elapsed| AdminError::Contention)?);
+        self.commit(call, idempotency, prepare).await
+    }
+
+    /// Attempts a write until it meets no conflict. It is not generic and its future is boxed, so that it is compiled
+    /// once instead of for each handler.
+    fn commit<'a>(
+        &'a self,
+        call: &'a Call,
+        idempotency: &'a IdempotentRequest,
+        prepare: Prepare,
+    ) -> BoxFuture<'a, Result<Committed, AdminError>> {
+        Box::pin(async move {
+            let mut guard = None;
+            for attempt in 0..ATTEMPTS_MAX {
+                let base_txn = Arc::new(transaction(call, idempotency, attempt));
+                let outcome = match self.write_as_leader(call, &base_txn, &prepare).await? {
+                    LeaderWrite::Attempted(outcome) => outcome,
+                    LeaderWrite::NotWritten => {
+                        self.write_linearizable(call, &base_txn, &prepare).await?
+                    }
+                    LeaderWrite::Unknown => {
+                        let outcome = self.write_linearizable(call, &base_txn, &prepare).await;
+                        outcome.map_err(AdminError::into_outcome_unknown)?
+                    }
+                };
+                match outcome {
+                    AttemptOutcome::Done(committed) => return Ok(committed),
+                    AttemptOutcome::Conflict(resource) => {
+                        let waiting = self.shared.write_locks.acquire(guard.take(), &resource);
+                        let waited = timeout_at(call.deadline.at(), waiting).await;
+                        guard = Some(waited.map_err(|_elapsed| AdminError::Contention)?);
+                    }
                 }
             }
-        }
-        Err(AdminError::Contention)
+            Err(AdminError::Contention)
+        })
     }
 
     /// Fast path without a read-index round: a write prepared on the leader's applied state is
     /// valid if it commits under the same leadership.
-    async fn write_as_leader<F>(
+    async fn write_as_leader(
         &self,
         call: &Call,
         base_txn: &Arc<Txn>,
-        prepare: &Arc<F>,
-    ) -> Result<LeaderWrite, AdminError>
-    where
-        F: Fn(&dyn StateReader, &Txn) -> Result<PreparedWrite, AdminError> + Send + Sync + 'static,
-    {
+        prepare: &Prepare,
+    ) -> Result<LeaderWrite, AdminError> {
         let Some(leadership) = self.consensus.leadership(call.deadline.remaining()).await else {
             return Ok(LeaderWrite::NotWritten);
         };
@@ -349,15 +367,12 @@ impl Store {
     }
 
     /// Prepares the write after a linearizable read and proposes it to the current leader.
-    async fn write_linearizable<F>(
+    async fn write_linearizable(
         &self,
         call: &Call,
         base_txn: &Arc<Txn>,
-        prepare: &Arc<F>,
-    ) -> Result<AttemptOutcome, AdminError>
-    where
-        F: Fn(&dyn StateReader, &Txn) -> Result<PreparedWrite, AdminError> + Send + Sync + 'static,
-    {
+        prepare: &Prepare,
+    ) -> Result<AttemptOutcome, AdminError> {
         self.consensus.read_index(call.deadline.remaining()).await?;
         let attempt = || self.read_in_time(call, prepare_attempt(call, base_txn, prepare));
         match retry_when_scored(self.scorer(), call, attempt).await? {
@@ -403,15 +418,26 @@ where
     T: Send + 'static,
     W: FnOnce() -> Result<T, AdminError> + Send + 'static,
 {
+    let (sender, result) = oneshot::channel();
+    // The send fails if the caller is cancelled.
+    run_boxed(permits, Box::new(move || drop(sender.send(work())))).await?;
+    result.await.map_err(|_dropped| AdminError::Shutdown)?
+}
+
+/// The part of [`run_blocking`] that is compiled once: Tokio's code for a task is large, and there are hundreds of reads.
+async fn run_boxed(
+    permits: &Arc<Semaphore>,
+    work: Box<dyn FnOnce() + Send>,
+) -> Result<(), AdminError> {
     let permit = Arc::clone(permits).acquire_owned().await;
     let permit = permit.map_err(|_closed| AdminError::Shutdown)?;
     let working = move || {
         let _permit = permit;
-        work()
+        work();
     };
     tokio::task::spawn_blocking(working)
         .await
-        .map_err(|panicked| AdminError::Internal(format!("read failed: {panicked}")))?
+        .map_err(|panicked| AdminError::Internal(format!("read failed: {panicked}")))
 }
 
 /// Outcome of a write on the leader's fast path.
@@ -439,14 +465,11 @@ enum AttemptOutcome {
 }
 
 /// Returns a read that finds the recorded outcome of a repeated call, or else runs `prepare`.
-fn prepare_attempt<F>(
+fn prepare_attempt(
     call: &Call,
     base_txn: &Arc<Txn>,
-    prepare: &Arc<F>,
-) -> impl FnOnce(&dyn StateReader) -> Result<Preparation, AdminError> + Send + use<F>
-where
-    F: Fn(&dyn StateReader, &Txn) -> Result<PreparedWrite, AdminError> + Send + Sync + 'static,
-{
+    prepare: &Prepare,
+) -> impl FnOnce(&dyn StateReader) -> Result<Preparation, AdminError> + Send + use<> {
     let (base_txn, prepare) = (Arc::clone(base_txn), Arc::clone(prepare));
     let restricted = call.is_restricted().then(|| call.clone());
     move |state| match query::recorded_reply(state, &base_txn)? {

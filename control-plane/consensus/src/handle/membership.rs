@@ -2,6 +2,7 @@
 
 use std::{collections::BTreeMap, time::Duration};
 
+use futures::future::BoxFuture;
 use openraft::{
     async_runtime::WatchReceiver as _,
     errors::{InitializeError, RaftError},
@@ -33,32 +34,34 @@ impl Consensus {
     ///
     /// # Errors
     /// Fails if this node is not among the members, or consensus has stopped.
-    pub async fn bootstrap(&self, members: Vec<Member>) -> Result<(), Error> {
-        if self.is_initialized() {
-            return Ok(());
-        }
-        let nodes: BTreeMap<u64, PeerNode> = members
-            .into_iter()
-            .map(|member| {
-                let Member {
-                    id,
-                    raft_address,
-                    grpc_address,
-                } = member;
-                (
-                    id,
-                    PeerNode {
+    pub fn bootstrap(&self, members: Vec<Member>) -> BoxFuture<'_, Result<(), Error>> {
+        Box::pin(async move {
+            if self.is_initialized() {
+                return Ok(());
+            }
+            let nodes: BTreeMap<u64, PeerNode> = members
+                .into_iter()
+                .map(|member| {
+                    let Member {
+                        id,
                         raft_address,
                         grpc_address,
-                    },
-                )
-            })
-            .collect();
-        match self.shared.raft.initialize(nodes).await {
-            Ok(()) | Err(RaftError::APIError(InitializeError::NotAllowed(_))) => Ok(()),
-            Err(RaftError::APIError(error)) => Err(Error::Bootstrap(error.to_string())),
-            Err(RaftError::Fatal(fatal)) => Err(Error::Stopped(fatal.to_string())),
-        }
+                    } = member;
+                    (
+                        id,
+                        PeerNode {
+                            raft_address,
+                            grpc_address,
+                        },
+                    )
+                })
+                .collect();
+            match self.shared.raft.initialize(nodes).await {
+                Ok(()) | Err(RaftError::APIError(InitializeError::NotAllowed(_))) => Ok(()),
+                Err(RaftError::APIError(error)) => Err(Error::Bootstrap(error.to_string())),
+                Err(RaftError::Fatal(fatal)) => Err(Error::Stopped(fatal.to_string())),
+            }
+        })
     }
 
     /// True if this node belongs to a cluster.
@@ -76,15 +79,17 @@ impl Consensus {
     ///
     /// # Errors
     /// Fails if there is no leader, or no voter takes over in time.
-    pub async fn transfer_leader(&self, to: Option<u64>) -> Result<(), Error> {
-        let Shared {
-            raft,
-            peers,
-            status,
-            ..
-        } = &*self.shared;
-        let deadline = Instant::now() + TRANSFER_TIMEOUT;
-        transfer::transfer_and_wait(raft, peers, status.clone(), to, deadline).await
+    pub fn transfer_leader(&self, to: Option<u64>) -> BoxFuture<'_, Result<(), Error>> {
+        Box::pin(async move {
+            let Shared {
+                raft,
+                peers,
+                status,
+                ..
+            } = &*self.shared;
+            let deadline = Instant::now() + TRANSFER_TIMEOUT;
+            transfer::transfer_and_wait(raft, peers, status.clone(), to, deadline).await
+        })
     }
 
     /// Changes the membership through the leader.
@@ -92,16 +97,18 @@ impl Consensus {
     /// # Errors
     /// [`MembershipChangeError::Rejected`] gives the reason; [`MembershipChangeError::Unknown`]
     /// leaves the outcome unknown.
-    pub async fn change_members(
-        &self,
-        change: &MemberChange,
+    pub fn change_members<'a>(
+        &'a self,
+        change: &'a MemberChange,
         timeout: Duration,
-    ) -> Result<(), MembershipChangeError> {
-        let Shared {
-            raft, peers, tasks, ..
-        } = &*self.shared;
-        let deadline = Instant::now() + timeout;
-        members::change_with_retry(raft, peers, tasks, || self.status(), change, deadline).await
+    ) -> BoxFuture<'a, Result<(), MembershipChangeError>> {
+        Box::pin(async move {
+            let Shared {
+                raft, peers, tasks, ..
+            } = &*self.shared;
+            let deadline = Instant::now() + timeout;
+            members::change_with_retry(raft, peers, tasks, || self.status(), change, deadline).await
+        })
     }
 
     /// Notifies a removed node so that it stops. An unreachable node finds out when it reconnects.

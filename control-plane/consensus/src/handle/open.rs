@@ -2,6 +2,7 @@
 
 use std::{fmt, sync::Arc, time::Duration};
 
+use futures::future::BoxFuture;
 use openraft::{Config, Raft, SnapshotPolicy, async_runtime::WatchReceiver as _};
 use tidegate_storage::{LogLimits, Storage};
 use tidegate_telemetry::tasks::Tasks;
@@ -71,11 +72,16 @@ impl Consensus {
     ///
     /// # Errors
     /// Fails if the storage is corrupt or a setting is invalid.
+    pub fn open_on(io: NodeIo, options: Options) -> BoxFuture<'static, Result<Self, Error>> {
+        // Boxed, so that openraft is compiled once, in this crate, instead of in each crate that polls the future.
+        Box::pin(Self::start(io, options))
+    }
+
     #[expect(
         clippy::too_many_lines,
         reason = "wires up the parts of a node in order"
     )]
-    pub async fn open_on(io: NodeIo, options: Options) -> Result<Self, Error> {
+    async fn start(io: NodeIo, options: Options) -> Result<Self, Error> {
         let config = Arc::new(config(&options)?);
         let storage = io.storage;
         let (state, snapshots) = (storage.state, storage.snapshots);

@@ -1,7 +1,10 @@
 //! Proposals and linearizable reads.
+//!
+//! The futures are boxed: otherwise the compiler walks openraft's types again for every caller, to prove them `Send`.
 
 use std::time::Duration;
 
+use futures::future::BoxFuture;
 use tidegate_state::{Reply, Txn};
 use tokio::{sync::oneshot, time::Instant};
 
@@ -20,19 +23,25 @@ impl Consensus {
     ///
     /// # Errors
     /// [`ProposeError::Timeout`] leaves the outcome unknown; a retry with the same key is safe.
-    pub async fn propose(&self, mut txn: Txn, timeout: Duration) -> Result<Reply, ProposeError> {
-        if txn.idempotency_key.is_empty() {
-            txn.idempotency_key = uuid::Uuid::new_v4().to_string();
-        }
-        let deadline = Instant::now() + timeout;
-        let Shared {
-            raft,
-            forwarder,
-            reserve,
-            ..
-        } = &*self.shared;
-        propose::propose_with_retry(raft, reserve, forwarder, || self.status(), &txn, deadline)
-            .await
+    pub fn propose(
+        &self,
+        mut txn: Txn,
+        timeout: Duration,
+    ) -> BoxFuture<'_, Result<Reply, ProposeError>> {
+        Box::pin(async move {
+            if txn.idempotency_key.is_empty() {
+                txn.idempotency_key = uuid::Uuid::new_v4().to_string();
+            }
+            let deadline = Instant::now() + timeout;
+            let Shared {
+                raft,
+                forwarder,
+                reserve,
+                ..
+            } = &*self.shared;
+            propose::propose_with_retry(raft, reserve, forwarder, || self.status(), &txn, deadline)
+                .await
+        })
     }
 
     /// Returns the current leadership once this node has applied everything acknowledged under it
@@ -40,17 +49,19 @@ impl Consensus {
     ///
     /// A decision based on that state is valid only if proposed with [`Consensus::propose_under`].
     /// Returns `None` if there is no established leader or it does not respond in time.
-    pub async fn leadership(&self, timeout: Duration) -> Option<Leadership> {
-        let own = Leadership::local(&self.shared.raft);
-        if own.is_some() {
-            return own;
-        }
-        let deadline = Instant::now() + timeout;
-        let (sender, receiver) = oneshot::channel();
-        self.shared.writers.send(sender).await.ok()?;
-        let (leadership, index) = with_deadline(deadline, receiver).await?.ok()?;
-        self.applied(index, deadline).await.ok()?;
-        Some(leadership)
+    pub fn leadership(&self, timeout: Duration) -> BoxFuture<'_, Option<Leadership>> {
+        Box::pin(async move {
+            let own = Leadership::local(&self.shared.raft);
+            if own.is_some() {
+                return own;
+            }
+            let deadline = Instant::now() + timeout;
+            let (sender, receiver) = oneshot::channel();
+            self.shared.writers.send(sender).await.ok()?;
+            let (leadership, index) = with_deadline(deadline, receiver).await?.ok()?;
+            self.applied(index, deadline).await.ok()?;
+            Some(leadership)
+        })
     }
 
     /// Commits a transaction if `leadership` is still current, and returns its reply.
@@ -61,20 +72,22 @@ impl Consensus {
     /// # Errors
     /// As [`Consensus::propose`], but with a single attempt: [`ProposeError::Timeout`] may be
     /// returned well before `timeout`.
-    pub async fn propose_under(
-        &self,
+    pub fn propose_under<'a>(
+        &'a self,
         leadership: Leadership,
-        txn: &Txn,
+        txn: &'a Txn,
         timeout: Duration,
-    ) -> Result<Option<Reply>, ProposeError> {
-        let Shared {
-            raft,
-            forwarder,
-            reserve,
-            ..
-        } = &*self.shared;
-        let deadline = Instant::now() + timeout;
-        propose::under(leadership, raft, reserve, forwarder, txn, deadline).await
+    ) -> BoxFuture<'a, Result<Option<Reply>, ProposeError>> {
+        Box::pin(async move {
+            let Shared {
+                raft,
+                forwarder,
+                reserve,
+                ..
+            } = &*self.shared;
+            let deadline = Instant::now() + timeout;
+            propose::under(leadership, raft, reserve, forwarder, txn, deadline).await
+        })
     }
 
     /// Returns once this node has applied everything that was committed anywhere before the call, with that index.
@@ -83,23 +96,25 @@ impl Consensus {
     ///
     /// # Errors
     /// Fails if no leader can confirm in time, or the node is stopping.
-    pub async fn read_index(&self, timeout: Duration) -> Result<u64, ReadError> {
-        let deadline = Instant::now() + timeout;
-        let (sender, receiver) = oneshot::channel();
-        let confirmed = async {
-            self.shared
-                .readers
-                .send(sender)
-                .await
-                .map_err(|_stopped| ReadError::Shutdown)?;
-            receiver.await.map_err(|_stopped| ReadError::Shutdown)?
-        };
-        let index = match with_deadline(deadline, confirmed).await {
-            Some(confirmed) => confirmed?,
-            // Whatever this node assumes, a leader without a quorum does not count.
-            None => return Err(ReadError::NoLeader),
-        };
-        self.applied(index, deadline).await.map(|()| index)
+    pub fn read_index(&self, timeout: Duration) -> BoxFuture<'_, Result<u64, ReadError>> {
+        Box::pin(async move {
+            let deadline = Instant::now() + timeout;
+            let (sender, receiver) = oneshot::channel();
+            let confirmed = async {
+                self.shared
+                    .readers
+                    .send(sender)
+                    .await
+                    .map_err(|_stopped| ReadError::Shutdown)?;
+                receiver.await.map_err(|_stopped| ReadError::Shutdown)?
+            };
+            let index = match with_deadline(deadline, confirmed).await {
+                Some(confirmed) => confirmed?,
+                // Whatever this node assumes, a leader without a quorum does not count.
+                None => return Err(ReadError::NoLeader),
+            };
+            self.applied(index, deadline).await.map(|()| index)
+        })
     }
 
     /// Returns once this node has applied the entry at `index`.
