@@ -1,7 +1,7 @@
 //! Counts the instructions that the edge executes per request, which machine noise does not affect.
 //!
 //! callgrind measures two runs that differ only in the number of requests, so start-up cost cancels
-//! out. The edge runs without a control plane (`edge/http/examples/gateway.rs`).
+//! out. The edge runs without a control plane (`benches/examples/gateway.rs`).
 //!
 //! Each API is measured without analytics, with counting alone, and with a log record for every request. The figures
 //! include the thread that masks and encodes batches, but not their transmission.
@@ -98,7 +98,7 @@ pub(crate) fn count() -> anyhow::Result<()> {
     let gateway = std::env::current_exe()?.with_file_name("examples/gateway");
     ensure!(
         gateway.is_file(),
-        "{} is missing: cargo build --release -p tidegate-edge-http --example gateway",
+        "{} is missing: cargo build --release -p tidegate-benches --example gateway",
         gateway.display()
     );
     let upstream = nginx::start_upstream(BODY_BYTES)?;

@@ -2,6 +2,7 @@
 
 mod dependencies;
 mod dependency_rules;
+mod features;
 mod files;
 mod monitoring;
 mod policies;

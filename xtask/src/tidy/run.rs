@@ -5,7 +5,8 @@ use std::{fs, path::Path, process::Command};
 use anyhow::{Context as _, bail};
 
 use super::{
-    dependencies, files, monitoring, policies, third_party, unused_dependencies, vocabulary,
+    dependencies, features, files, monitoring, policies, third_party, unused_dependencies,
+    vocabulary,
 };
 
 /// Runs every lint and fails with all violations.
@@ -13,7 +14,11 @@ pub(crate) fn run(root: &Path) -> anyhow::Result<()> {
     let sources = files::tracked(root, &["*.rs"])?;
     let documents = files::tracked(root, &["*.md", "*.proto"])?;
     let mut violations = files::check(root, &sources)?;
-    violations.extend(dependencies::check(&metadata(root, &["--no-deps"])?)?);
+    let members = metadata(root, &["--no-deps"])?;
+    violations.extend(dependencies::check(&members)?);
+    let workspace = feature_tree(root, &["--workspace", "--exclude", "tidegate-fuzz"])?;
+    let hack = feature_tree(root, &["--package", features::HACK])?;
+    violations.extend(features::check(&members, &workspace, &hack));
     let deny = fs::read_to_string(root.join("deny.toml")).context("cannot read deny.toml")?;
     let graph = metadata(root, &[])?;
     violations.extend(unused_dependencies::check(root, &graph, &sources)?);
@@ -33,6 +38,12 @@ fn metadata(root: &Path, options: &[&str]) -> anyhow::Result<serde_json::Value> 
         &[&["metadata", "--format-version", "1", "--locked"], options].concat(),
     )?;
     serde_json::from_str(&json).context("cargo metadata printed invalid JSON")
+}
+
+/// Lists what a build of these packages compiles, with its features.
+fn feature_tree(root: &Path, packages: &[&str]) -> anyhow::Result<String> {
+    let tree = ["tree", "--locked", "--prefix=none", "--format={p}|{f}"];
+    cargo(root, &[&tree, packages].concat())
 }
 
 /// Names of all crates that are built for some target.

@@ -37,8 +37,9 @@ pub(super) fn check(metadata: &Value, built: &[String], deny: &str) -> anyhow::R
             violations.push(format!("{name} is banned by deny.toml"));
         }
         let licence = package["license"].as_str().unwrap_or("none");
-        let is_exception = exceptions.chunks(2).any(|pair| pair == [name, licence]);
-        if !is_exception && !is_allowed(licence, &allowed) {
+        let own = exceptions.chunks_exact(2).filter(|pair| pair[0] == name);
+        let allowed = Vec::from_iter(allowed.iter().chain(own.map(|pair| &pair[1])).cloned());
+        if !is_allowed(licence, &allowed) {
             violations.push(format!(
                 "{name}: licence {licence} is not on the list of deny.toml"
             ));
@@ -98,6 +99,7 @@ mod tests {
     #[test]
     fn an_exception_holds_for_its_crate_and_licence_only() {
         assert_eq!(violations("css", "MPL-2.0", REGISTRY), 0);
+        assert_eq!(violations("css", "MIT AND MPL-2.0", REGISTRY), 0);
         assert_eq!(violations("css", "GPL-3.0", REGISTRY), 1);
         assert_eq!(violations("a", "MPL-2.0", REGISTRY), 1);
     }

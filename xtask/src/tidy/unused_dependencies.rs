@@ -8,6 +8,8 @@ use std::{
 use anyhow::Context as _;
 use serde_json::Value;
 
+use super::features::HACK;
+
 /// Checks that a member uses every workspace dependency, and that each member's sources name its
 /// own dependencies. `metadata` is the output of `cargo metadata` with the resolved graph.
 pub(super) fn check(
@@ -17,7 +19,8 @@ pub(super) fn check(
 ) -> anyhow::Result<Vec<String>> {
     let mut problems = Vec::new();
     let mut declared_by_members = Vec::new();
-    for package in array(&metadata["packages"]).filter(|package| package["source"].is_null()) {
+    let members = array(&metadata["packages"]).filter(|package| package["source"].is_null());
+    for package in members.filter(|package| package["name"] != HACK) {
         let manifest = package["manifest_path"].as_str().context("no manifest")?;
         let folder = Path::new(manifest).parent().context("no package folder")?;
         let mut code = String::new();
@@ -30,7 +33,7 @@ pub(super) fn check(
             .find(|node| node["id"] == package["id"])
             .context("a member is missing from the resolved graph")?;
         let generates_code = folder.join("build.rs").exists();
-        for name in names(&node["deps"]) {
+        for name in names(&node["deps"]).filter(|name| name.replace('_', "-") != HACK) {
             if !generates_code && !mentions(&code, name) {
                 problems.push(format!("{manifest}: {name} is not used"));
             }
