@@ -11,6 +11,8 @@ RUN apt-get update -qq && apt-get install -y -qq --no-install-recommends make >/
 WORKDIR /tidegate
 COPY . .
 COPY --from=console /tidegate/console/dist console/dist
+# The context has no Git checkout that would name the commit.
+ARG TIDEGATE_COMMIT
 RUN --mount=type=cache,target=/usr/local/cargo/registry \
     --mount=type=cache,target=/tidegate/target \
     make release \

@@ -36,7 +36,7 @@ use crate::commands::kinds::{self, Kind};
 #[derive(Debug, Parser)]
 #[command(
     name = "tidegate",
-    version,
+    version = tidegate_version::VERSION,
     max_term_width = 100,
     arg_required_else_help = true,
     subcommand_required = true,

@@ -79,10 +79,10 @@ pub(crate) const EDGE_COLUMNS: &[Column] = &[
     column("REVISION", "revision"),
     column("LAG", "lag"),
     column("STATE", "state"),
+    column("VERSION", "version"),
     column("REFUSED AT", "lastRefusalAt"),
     column("LAST REFUSAL", "lastRefusal"),
     wide("NODE", "nodeId"),
-    wide("VERSION", "version"),
     wide("LAST SEEN", "lastSeenAt"),
     wide("ENVIRONMENT", "environment"),
 ];

@@ -1,15 +1,33 @@
 //! Rejections and states in `tidegate edges` and `doctor`.
 
-use std::process::{Child, Command, Stdio};
+use std::{
+    path::Path,
+    process::{Child, Command, Stdio},
+};
 
 use anyhow::{Context as _, ensure};
 use tidegate_testkit::{System, TEST_TIMEOUT, eventually};
+use tidegate_version::VERSION;
 
 use super::{
     fixtures::REJECTED_STEP, fixtures::bundle, fixtures::deploy_rejected, fixtures::finding,
     fixtures::join, fixtures::listed, fixtures::mock, fixtures::shop,
 };
 use crate::definitions::TIDEGATE;
+
+#[test]
+fn programs_edges_and_nodes_show_the_commit_of_their_build() -> anyhow::Result<()> {
+    let system = System::start(TIDEGATE, &["--no-sample"])?;
+    for program in ["tidegate", "tidegate-control", "tidegate-edge"] {
+        let mut command = Command::new(Path::new(TIDEGATE).with_file_name(program));
+        let printed = String::from_utf8(command.arg("--version").output()?.stdout)?;
+        assert_eq!(printed, format!("{program} {VERSION}\n"));
+    }
+    assert!(system.ok(&["edges"])?.contains(VERSION));
+    let status = system.json(&["cluster", "status"])?;
+    assert_eq!(status["members"][0]["version"], VERSION);
+    Ok(())
+}
 
 #[test]
 fn a_rejection_has_a_name_and_a_time_until_the_api_is_fixed() -> anyhow::Result<()> {

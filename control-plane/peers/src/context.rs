@@ -19,6 +19,8 @@ pub struct NodeContext {
     pub cluster_id: String,
     pub incarnation: Incarnation,
     pub region: String,
+    /// The version of the program, with its commit.
+    pub version: &'static str,
     pub data_dir: PathBuf,
     pub disk_reserve_bytes: u64,
     pub tls: Tls,
@@ -37,7 +39,7 @@ impl NodeContext {
             cluster_id: self.cluster_id.clone(),
             incarnation: Bytes::copy_from_slice(&self.incarnation),
             region: self.region.clone(),
-            version: env!("CARGO_PKG_VERSION").to_owned(),
+            version: self.version.to_owned(),
             feature_level: level::SUPPORTED,
             initialized: self.consensus.is_initialized(),
             applied: status.applied,

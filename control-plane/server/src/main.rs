@@ -62,7 +62,7 @@ const LOG_ALIASES: &[(&str, &str)] = &[
 #[derive(Debug, clap::Parser)]
 #[command(
     name = "tidegate-control",
-    version,
+    version = tidegate_version::VERSION,
     args_conflicts_with_subcommands = true,
     after_help = "To create a cluster: tidegate-control --bootstrap\nTo see all settings in effect, with \
      defaults: tidegate-control --check-config\nTo log more: TIDEGATE_LOG=debug in the \

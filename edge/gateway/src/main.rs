@@ -43,7 +43,7 @@ static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 #[derive(Debug, clap::Parser)]
 #[command(
     name = "tidegate-edge",
-    version,
+    version = tidegate_version::VERSION,
     after_help = "To join a cluster: tidegate-edge --join FILE, from `tidegate token create --kind edge`\n\
                   To see all settings in effect, with defaults: tidegate-edge --check-config\n\
                   To log more: TIDEGATE_LOG=debug in the environment"

@@ -462,7 +462,7 @@ fn session(
     let info = EdgeInfo {
         edge_id: endpoints.id.clone(),
         boot_id: boot_id.to_string(),
-        version: env!("CARGO_PKG_VERSION").to_owned(),
+        version: tidegate_version::VERSION.to_owned(),
         region: config.identity.region.clone(),
         environment: member.environment().to_owned(),
         tags: config.identity.tags.clone(),

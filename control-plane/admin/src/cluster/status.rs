@@ -29,7 +29,8 @@ impl ClusterService {
         };
         let mut status = consensus.status();
         status.leader_id = status.leader_id.filter(|_| has_leader);
-        Ok(summary(cluster, &status, &peer_status))
+        let version = self.peers.local().node.version;
+        Ok(summary(cluster, version, &status, &peer_status))
     }
 }
 
@@ -42,6 +43,7 @@ fn is_leader_plausible(status: &Consensus, peer_status: &BTreeMap<u64, PeerStatu
 
 fn summary(
     cluster: ClusterRecord,
+    version: String,
     status: &Consensus,
     peer_status: &BTreeMap<u64, PeerStatus>,
 ) -> ClusterStatus {
@@ -77,7 +79,7 @@ fn summary(
         term: status.term,
         node_id: status.node_id,
         members: members.collect(),
-        version: env!("CARGO_PKG_VERSION").to_owned(),
+        version,
         feature_level: cluster.feature_level.max(1),
         feature_level_available: levels.min().unwrap_or_default(),
         changing: status.is_joint,

@@ -211,6 +211,7 @@ impl Node {
             cluster_id: self.cluster_id.clone(),
             incarnation: self.file.incarnation(),
             region: membership.region.clone(),
+            version: tidegate_version::VERSION,
             data_dir: self.config.data_dir.clone(),
             disk_reserve_bytes: reserve_bytes(&self.config),
             tls: self.trust.tls.clone(),

@@ -92,7 +92,7 @@ fn node(context: &TechnicalContext) -> serde_json::Value {
     });
     json!({
         "id": context.edge_id,
-        "version": env!("CARGO_PKG_VERSION"),
+        "version": tidegate_version::VERSION,
         "region": context.region,
         "environment": context.environment,
         "tags": context.tags,

@@ -202,6 +202,7 @@ pub(super) const RULES: &[Rule] = &[
             "tidegate-state",
             "tidegate-storage",
             "tidegate-telemetry",
+            "tidegate-version",
             "tidegate-view",
         ],
         never: &["openraft", "rocksdb"],

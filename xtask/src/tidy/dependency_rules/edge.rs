@@ -177,6 +177,7 @@ pub(super) const RULES: &[Rule] = &[
             "tidegate-sync",
             "tidegate-telemetry",
             "tidegate-tracer",
+            "tidegate-version",
             "tidegate-view",
             "tidegate-wire",
         ],

@@ -5,6 +5,7 @@ use super::rule::{PURE, RUNTIME, Rule, leaf};
 pub(super) const RULES: &[Rule] = &[
     leaf("tidegate-proto", &[]),
     leaf("tidegate-secret", PURE),
+    leaf("tidegate-version", PURE),
     Rule {
         name: "tidegate-model",
         workspace: &["tidegate-secret"],
