@@ -9,7 +9,8 @@ use bytes::{Bytes, BytesMut};
 use http::HeaderMap;
 
 use super::fields::parse_trailers;
-use super::{ChunkError, HeadScan};
+use super::scan::has_bare_line_feed;
+use super::{ChunkError, HeadError, HeadScan};
 
 /// Maximum bytes of chunk extensions in one message: in practice they are used only to exhaust
 /// parsers (CVE-2023-39326).
@@ -160,6 +161,10 @@ impl ChunkDecoder {
         let section = input.split_to(end).freeze();
         if end == 2 {
             return Ok(Decoded::End);
+        }
+        // The scanner reports this error first if the section arrives in parts.
+        if has_bare_line_feed(&section, 0) {
+            return Err(ChunkError::Trailer(HeadError::BareLineFeed));
         }
         let trailers = parse_trailers(&section, TRAILER_FIELDS_MAX).map_err(ChunkError::Trailer)?;
         Ok(if trailers.is_empty() {

@@ -68,9 +68,7 @@ impl HeadScan {
             self.scanned = 0;
             return Ok(Some(from + offset + 4));
         }
-        let mut feeds = memchr::memchr_iter(b'\n', &window[self.scanned..]);
-        let is_bare = |feed: usize| feed == 0 || window[feed - 1] != b'\r';
-        if feeds.any(|offset| is_bare(self.scanned + offset)) {
+        if has_bare_line_feed(window, self.scanned) {
             return Err(HeadError::BareLineFeed);
         }
         self.scanned = window.len();
@@ -80,4 +78,10 @@ impl HeadScan {
             Ok(None)
         }
     }
+}
+
+/// Whether `text` has a line feed without a carriage return at `from` or later.
+pub(super) fn has_bare_line_feed(text: &[u8], from: usize) -> bool {
+    let mut feeds = memchr::memchr_iter(b'\n', &text[from..]).map(|offset| from + offset);
+    feeds.any(|feed| feed == 0 || text[feed - 1] != b'\r')
 }

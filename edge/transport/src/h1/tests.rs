@@ -441,6 +441,14 @@ fn split<'a>(bytes: &'a [u8], cuts: &[prop::sample::Index]) -> Vec<&'a [u8]> {
     at.windows(2).map(|pair| &bytes[pair[0]..pair[1]]).collect()
 }
 
+#[test]
+fn trailers_with_two_errors_get_the_same_one_in_any_split() {
+    let body = b"0\r\nno colon\r\na\nb\r\n\r\n";
+    for cut in 0..body.len() {
+        assert_eq!(decode(&[&body[..cut], &body[cut..]]), decode(&[body]));
+    }
+}
+
 proptest! {
     #[test]
     fn any_split_of_a_chunked_body_decodes_to_the_same(
