@@ -18,9 +18,9 @@ pub(crate) fn control() -> PathBuf {
     Path::new(TIDEGATE).with_file_name("tidegate-control")
 }
 
-/// Returns a free port below the ephemeral range, so that it is still free when the node starts.
+/// Returns a free port below the ranges of `tidegate dev` and of the kernel, so that it is still free when the node starts.
 pub(crate) fn free_port() -> anyhow::Result<u16> {
-    let port = || rand::random_range(20_000..32_000_u16);
+    let port = || rand::random_range(10_000..18_000_u16);
     let free = (0..100)
         .map(|_| port())
         .find(|port| TcpListener::bind(("127.0.0.1", *port)).is_ok());

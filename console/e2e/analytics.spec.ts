@@ -120,6 +120,8 @@ test("a custom dashboard is created, and its new widget has a preview and leads 
   expect(await system.run("export dashboard Counted")).toMatch(/type: PIE[\s\S]*type: LINE/);
 
   await page.getByRole("link", { name: "View", exact: true }).click();
+  // The editor shows the same widget until the next screen has loaded.
+  await expect(page.getByRole("link", { name: "Edit", exact: true })).toBeVisible();
   await region(page, "Requests by status class").locator("path").last().click();
   await expect(records(page)).toHaveText([/503/, /503/]);
 });

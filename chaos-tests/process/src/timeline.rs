@@ -7,7 +7,7 @@ use std::{
     time::Instant,
 };
 
-/// Maximum number of violations stored, since one bug tends to cause many.
+/// Maximum number of different violations stored, since one bug tends to cause many.
 const VIOLATIONS_MAX: usize = 20;
 
 /// The event log of one run.
@@ -66,7 +66,7 @@ impl Timeline {
     pub fn violation(&self, event: String) {
         let mut inner = self.inner();
         inner.violated += 1;
-        if inner.violations.len() < VIOLATIONS_MAX {
+        if inner.violations.len() < VIOLATIONS_MAX && !inner.violations.contains(&event) {
             self.add(&mut inner, &format_args!("VIOLATED: {event}"));
             inner.violations.push(event);
         }

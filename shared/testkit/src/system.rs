@@ -18,6 +18,9 @@ use tempfile::TempDir;
 
 use crate::{TEST_TIMEOUT, wait_for};
 
+/// How much of its log is shown for a process that has exited.
+const LOG_LINES: usize = 40;
+
 /// A running `tidegate dev`; stopped when dropped.
 #[derive(Debug)]
 pub struct System {
@@ -270,10 +273,11 @@ impl System {
         let (pid, arguments) = self.find(name)?;
         kill(pid, signal)?;
         if matches!(signal, Signal::SIGKILL | Signal::SIGTERM) {
-            self.reap();
+            // Its command line disappears earlier, while other threads still hold its ports.
+            let process = PathBuf::from(format!("/proc/{pid}"));
             wait_for(&format!("{name} to exit"), TEST_TIMEOUT, || {
                 self.reap();
-                Ok(self.find(name).is_err().then_some(()))
+                Ok((!process.exists()).then_some(()))
             })?;
         }
         Ok(Stopped {
@@ -420,7 +424,10 @@ impl System {
                 return Ok((Pid::from_raw(pid), words));
             }
         }
-        bail!("{name} is not running")
+        let log = fs::read_to_string(self.data_dir.join(format!("logs/{name}.log")))?;
+        let lines: Vec<&str> = log.lines().collect();
+        let last = lines[lines.len().saturating_sub(LOG_LINES)..].join("\n");
+        bail!("{name} is not running; its log ends with:\n{last}")
     }
 
     fn reap(&self) {
