@@ -1,11 +1,11 @@
 //! A release of the chart, in a namespace of its own.
 
-use std::{fs, io::Write as _, path::Path, process::Command, sync::OnceLock};
+use std::{fs, io::Write as _, path::Path, process::Command};
 
 use anyhow::{Context as _, anyhow, ensure};
 use serde_json::{Value, json};
 use tidegate_model::document::parse_value;
-use tidegate_testkit::{Kubernetes, TEST_TIMEOUT, eventually};
+use tidegate_testkit::{Kubernetes, TEST_TIMEOUT, eventually, once_per_run};
 
 const ROOT: &str = env!("CARGO_MANIFEST_DIR");
 /// Makes the API server reject unknown fields, and store nothing.
@@ -77,10 +77,8 @@ pub(super) struct Release {
 impl Release {
     /// Creates the namespace, which admits only pods of the security level `restricted`.
     pub(super) fn new(name: &'static str) -> anyhow::Result<Self> {
-        static DEFINED: OnceLock<anyhow::Result<()>> = OnceLock::new();
         let kubernetes = Kubernetes::shared()?;
-        let defined = DEFINED.get_or_init(|| define_service_monitors(kubernetes));
-        defined.as_ref().map_err(|error| anyhow!("{error:#}"))?;
+        once_per_run("service-monitors", |_| define_service_monitors(kubernetes))?;
         let namespace = kubernetes.namespace()?;
         let labels = json!({"pod-security.kubernetes.io/enforce": "restricted"});
         let restricted = json!({"metadata": {"name": namespace, "labels": labels}});

@@ -3,29 +3,29 @@
 use std::{
     fs::{self, File},
     io::Write as _,
-    net::{SocketAddr, TcpListener, TcpStream},
+    net::{SocketAddr, TcpStream},
     path::{Path, PathBuf},
     process::{Child, Command, Stdio},
-    sync::{
-        OnceLock,
-        atomic::{AtomicUsize, Ordering},
-    },
+    sync::OnceLock,
     time::Duration,
 };
 
-use anyhow::{Context as _, anyhow, ensure};
+use anyhow::{Context as _, ensure};
 use rcgen::KeyPair;
 use serde_json::{Value, json};
-use tempfile::TempDir;
 
 use crate::{
     TEST_TIMEOUT, eventually,
     install::installed,
-    kafka::{REMOVE_AT_EXIT, STDIN_BOUND_WRAPPER, own_address},
+    kafka::STDIN_BOUND_WRAPPER,
+    test_run::{SharedServer, keep_for_run, once_per_run},
 };
 
 /// The server starts in seconds on an idle machine, but needs much CPU for that.
 const START_TIMEOUT: Duration = Duration::from_secs(300);
+const API_PORT: u16 = 6443;
+const ETCD_CLIENT_PORT: u16 = 2379;
+const ETCD_PEER_PORT: u16 = 2380;
 const ADMIN_TOKEN: &str = "test-admin";
 const RBAC: &str = "/apis/rbac.authorization.k8s.io/v1";
 
@@ -33,9 +33,7 @@ const RBAC: &str = "/apis/rbac.authorization.k8s.io/v1";
 #[derive(Debug)]
 pub struct Kubernetes {
     address: SocketAddr,
-    directory: TempDir,
-    /// Each ends when its standard input closes, which is when this process exits.
-    processes: Vec<Child>,
+    directory: PathBuf,
 }
 
 /// The credentials of a service account.
@@ -48,15 +46,19 @@ pub struct ServiceAccount {
 }
 
 impl Kubernetes {
-    /// Returns the server of this process, which runs until the process exits. Each test uses its own
+    /// Returns the server that all tests of the run share. Each test uses its own
     /// [namespace](Self::namespace).
     ///
     /// # Errors
     /// Fails if it cannot be installed or does not start.
     pub fn shared() -> anyhow::Result<&'static Self> {
-        static SHARED: OnceLock<anyhow::Result<Kubernetes>> = OnceLock::new();
-        let started = SHARED.get_or_init(Self::start).as_ref();
-        started.map_err(|error| anyhow!("the Kubernetes API server did not start: {error:#}"))
+        static SHARED: OnceLock<Kubernetes> = OnceLock::new();
+        let describe = |directory: &Path| Self {
+            address: (SharedServer::Kubernetes.address(), API_PORT).into(),
+            directory: directory.to_owned(),
+        };
+        let directory = once_per_run("kubernetes", |directory| describe(directory).start())?;
+        Ok(SHARED.get_or_init(|| describe(&directory)))
     }
 
     /// Returns the URL of the server.
@@ -68,7 +70,7 @@ impl Kubernetes {
     /// Returns the PEM file that verifies the server.
     #[must_use]
     pub fn ca_file(&self) -> PathBuf {
-        self.directory.path().join("certs/apiserver.crt")
+        self.directory.join("certs/apiserver.crt")
     }
 
     /// Creates a namespace and returns its name.
@@ -76,11 +78,10 @@ impl Kubernetes {
     /// # Errors
     /// As [`Kubernetes::call`].
     pub fn namespace(&self) -> anyhow::Result<String> {
-        static NEXT: AtomicUsize = AtomicUsize::new(1);
-        let name = format!("test-{:03}", NEXT.fetch_add(1, Ordering::Relaxed));
-        let namespace = json!({"metadata": {"name": name}});
-        self.call("POST", "/api/v1/namespaces", Some(&namespace))?;
-        Ok(name)
+        let namespace = json!({"metadata": {"generateName": "test-"}});
+        let created = self.call("POST", "/api/v1/namespaces", Some(&namespace))?;
+        let name = created["metadata"]["name"].as_str();
+        Ok(name.context("a namespace has a name")?.to_owned())
     }
 
     /// Creates a service account and a Role with one `rule` for it, and waits until that is in effect.
@@ -116,8 +117,8 @@ impl Kubernetes {
         let token = issued["status"]["token"].as_str().context("a token")?;
         let file = |kind| format!("{namespace}.{name}.{kind}");
         let account = ServiceAccount {
-            token_file: self.directory.path().join(file("token")),
-            kubeconfig: self.directory.path().join(file("kubeconfig")),
+            token_file: self.directory.join(file("token")),
+            kubeconfig: self.directory.join(file("kubeconfig")),
         };
         let kubeconfig = json!({"apiVersion": "v1", "kind": "Config", "current-context": "test",
             "clusters": [{"name": "test", "cluster": {"server": self.url(), "certificate-authority": self.ca_file()}}],
@@ -135,7 +136,7 @@ impl Kubernetes {
     pub fn helm(&self) -> anyhow::Result<Command> {
         let mut helm = Command::new(installed("helm")?);
         helm.env_clear()
-            .env("HOME", self.directory.path())
+            .env("HOME", &self.directory)
             .env("HELM_KUBEAPISERVER", self.url())
             .env("HELM_KUBECAFILE", self.ca_file())
             .env("HELM_KUBETOKEN", ADMIN_TOKEN);
@@ -165,19 +166,11 @@ impl Kubernetes {
         Ok(serde_json::from_str(&text).unwrap_or_else(|_| text.as_ref().into()))
     }
 
-    fn start() -> anyhow::Result<Self> {
+    fn start(&self) -> anyhow::Result<()> {
         let programs = installed("kubernetes")?;
-        // On an address of its own, no other test takes a port before the server listens on it.
-        let host = own_address();
-        let free = || TcpListener::bind((host, 0));
-        let [address, client, peer] = [free()?, free()?, free()?].map(|it| it.local_addr());
-        let (address, client, peer) = (address?, client?, peer?);
-        let mut server = Self {
-            address,
-            directory: tempfile::tempdir()?,
-            processes: Vec::new(),
-        };
-        let directory = server.directory.path().to_owned();
+        let (address, host, directory) = (self.address, self.address.ip(), &self.directory);
+        let [client, peer] =
+            [ETCD_CLIENT_PORT, ETCD_PEER_PORT].map(|port| SocketAddr::new(host, port));
         let key = KeyPair::generate()?;
         fs::write(directory.join("sa.key"), key.serialize_pem())?;
         fs::write(directory.join("sa.pub"), key.public_key_pem())?;
@@ -199,37 +192,28 @@ impl Kubernetes {
             address.port()
         );
         let log = || fs::read_to_string(directory.join("log")).unwrap_or_default();
-        server
-            .launch(&programs.join("etcd"), &etcd, client)
-            .with_context(log)?;
-        server
-            .launch(&programs.join("kube-apiserver"), &api, address)
-            .with_context(log)?;
+        let processes = [
+            self.launch(&programs.join("etcd"), &etcd, client)
+                .with_context(log)?,
+            self.launch(&programs.join("kube-apiserver"), &api, address)
+                .with_context(log)?,
+        ];
         eventually("the API server to be ready", START_TIMEOUT, || {
-            server.call("GET", "/readyz", None).map(|_| true)
+            self.call("GET", "/readyz", None).map(|_| true)
         })
         .with_context(log)?;
-        // A static is never dropped, so another process has to remove the files.
-        let cleanup = Command::new("sh")
-            .args(["-c", REMOVE_AT_EXIT])
-            .arg(&directory)
-            .stdin(Stdio::piped())
-            .stdout(Stdio::null())
-            .stderr(Stdio::null())
-            .spawn()?;
-        server.processes.push(cleanup);
-        Ok(server)
+        processes.into_iter().try_for_each(keep_for_run)
     }
 
     /// Starts a program in the server's directory, and waits until it listens at `address`.
-    fn launch(&mut self, program: &Path, flags: &str, address: SocketAddr) -> anyhow::Result<()> {
-        let log = self.directory.path().join("log");
+    fn launch(&self, program: &Path, flags: &str, address: SocketAddr) -> anyhow::Result<Child> {
+        let log = self.directory.join("log");
         let log = File::options().create(true).append(true).open(log)?;
         let mut process = Command::new("sh")
             .args(["-c", STDIN_BOUND_WRAPPER, "kubernetes"])
             .arg(program)
             .args(flags.split(' '))
-            .current_dir(self.directory.path())
+            .current_dir(&self.directory)
             .stdin(Stdio::piped())
             .stdout(log.try_clone()?)
             .stderr(log)
@@ -238,7 +222,6 @@ impl Kubernetes {
             Ok(process.try_wait()?.is_some() || TcpStream::connect(address).is_ok())
         })?;
         ensure!(process.try_wait()?.is_none(), "{program:?} exited");
-        self.processes.push(process);
-        Ok(())
+        Ok(process)
     }
 }

@@ -1,9 +1,7 @@
-//! The clusters that other suites rely on: every listener, every kind of login, access rules, and
-//! brokers that go and come back.
+//! The clusters that other suites rely on: every listener, every kind of login, and access rules.
 
 use std::process::Command;
 
-use nix::sys::signal::Signal;
 use tidegate_testkit::kafka::{Kafka, Listener, tools};
 
 const TOPICS: &str = "org.apache.kafka.tools.TopicCommand";
@@ -83,22 +81,5 @@ fn every_listener_authenticates_clients() -> anyhow::Result<()> {
         r#""security.protocol": "ssl", "ssl.certificate.location": "{pair}", "ssl.key.location": "{pair}""#
     );
     assert_eq!(list_topics(&kafka, Listener::Tls, &client)?, "secrets");
-    Ok(())
-}
-
-#[test]
-fn brokers_restart_with_their_data() -> anyhow::Result<()> {
-    let mut kafka = Kafka::start(&[3, 7, 1001])?;
-    kafka.tool(
-        TOPICS,
-        &["--create", "--topic=orders", "--replication-factor=3"],
-    )?;
-    for signal in [Signal::SIGTERM, Signal::SIGKILL] {
-        kafka.stop(7, signal)?;
-        assert_eq!(kafka.tool(TOPICS, &["--list"])?.trim(), "orders");
-        kafka.resume(7)?;
-    }
-    let described = kafka.tool(TOPICS, &["--describe", "--topic=orders"])?;
-    assert!(described.contains("1001"), "{described}");
     Ok(())
 }

@@ -7,7 +7,10 @@ use std::{
 
 use anyhow::{Context as _, ensure};
 use serde_json::{Value, json};
-use tidegate_testkit::kafka::tools;
+use tidegate_testkit::{
+    kafka::{class_path, quick_jvm_options, tools},
+    once_per_run,
+};
 
 /// Timeout for a client script, in seconds.
 const TIMEOUT_S: &str = "180";
@@ -63,30 +66,47 @@ impl Client {
     }
 
     fn command(self, client_settings: &ClientSettings, prefix: &str) -> anyhow::Result<Command> {
-        let jars = format!("{}/jars/*", tools()?.display());
-        let java = [
-            "java",
-            "-Xmx400m",
-            "-XX:+UseSerialGC",
-            "-XX:TieredStopAtLevel=1",
-            "-cp",
-            &jars,
-        ];
-        let (program, script) = match self {
-            Self::Librdkafka => (&["python"][..], "librdkafka.py"),
-            Self::KafkaPython => (&["python"][..], "kafka_python.py"),
-            Self::Aiokafka => (&["python"][..], "aio.py"),
-            Self::KafkaJs => (&["node"][..], "kafkajs.js"),
-            Self::Java => (&java[..], "JavaClient.java"),
+        let (interpreter, script) = match self {
+            Self::Librdkafka => ("python", "librdkafka.py"),
+            Self::KafkaPython => ("python", "kafka_python.py"),
+            Self::Aiokafka => ("python", "aio.py"),
+            Self::KafkaJs => ("node", "kafkajs.js"),
+            Self::Java => return java_client(client_settings, prefix),
         };
-        let mut command = client_settings.command(program, script)?;
-        if self == Self::Java {
-            command.arg(prefix).args(client_settings.properties());
-        } else {
-            command.arg(client_settings.settings(prefix).to_string());
-        }
+        let mut command = client_settings.command(&[interpreter], script)?;
+        command.arg(client_settings.settings(prefix).to_string());
         Ok(command)
     }
+}
+
+fn java_client(client_settings: &ClientSettings, prefix: &str) -> anyhow::Result<Command> {
+    let libraries = class_path()?;
+    let classes = once_per_run("java-client", |classes| {
+        let mut javac = Command::new("javac");
+        javac.args([
+            "-J-XX:TieredStopAtLevel=1",
+            "-cp",
+            &libraries,
+            "-proc:none",
+            "-d",
+        ]);
+        let output = javac.arg(classes).arg(source("JavaClient.java")).output()?;
+        ensure!(output.status.success(), "{output:?}");
+        Ok(())
+    })?;
+    let mut command = client_settings.program_within(TIMEOUT_S, &["java"])?;
+    command
+        .args(quick_jvm_options()?)
+        .args(["-cp", &format!("{libraries}:{}", classes.display())])
+        .args(["JavaClient", prefix])
+        .args(client_settings.properties());
+    Ok(command)
+}
+
+fn source(name: &str) -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR"))
+        .join("tests/kafka/clients")
+        .join(name)
 }
 
 /// Starts a client that produces until it is stopped and then consumes everything. It prints
@@ -188,6 +208,12 @@ impl ClientSettings {
         interpreter: &[&str],
         script: &str,
     ) -> anyhow::Result<Command> {
+        let mut command = self.program_within(seconds, interpreter)?;
+        command.arg(source(script));
+        Ok(command)
+    }
+
+    fn program_within(&self, seconds: &str, program: &[&str]) -> anyhow::Result<Command> {
         let tools = tools()?;
         let mut command = Command::new("timeout");
         command.arg(seconds);
@@ -198,12 +224,7 @@ impl ClientSettings {
         }
         let path = std::env::var("PATH").unwrap_or_default();
         command
-            .args(interpreter)
-            .arg(
-                Path::new(env!("CARGO_MANIFEST_DIR"))
-                    .join("tests/kafka/clients")
-                    .join(script),
-            )
+            .args(program)
             .env("PATH", format!("{}/python/bin:{path}", tools.display()))
             .env("PYTHONDONTWRITEBYTECODE", "1")
             .env("NODE_PATH", tools.join("node_modules"))

@@ -104,14 +104,14 @@ impl Kafka {
     pub(super) fn java(&self) -> Command {
         let mut command = Command::new("java");
         // Codecs unpack their libraries there, and a broker that is killed does not remove them.
-        let temporary = format!("-Djava.io.tmpdir={}", self.directory.path().display());
+        let temporary = format!("-Djava.io.tmpdir={}", self.directory.display());
         command.arg(temporary).args(&self.jvm);
         command.args(["-cp", &self.jars]);
         command
     }
 
-    fn file(&self, id: u32, extension: &str) -> PathBuf {
-        self.directory.path().join(format!("{id}.{extension}"))
+    pub(super) fn file(&self, id: u32, extension: &str) -> PathBuf {
+        self.directory.join(format!("{id}.{extension}"))
     }
 
     pub(super) fn broker(&mut self, id: u32) -> anyhow::Result<&mut Broker> {

@@ -3,7 +3,7 @@
 use std::{
     fs,
     net::{Ipv4Addr, SocketAddr},
-    path::PathBuf,
+    path::{Path, PathBuf},
     process::Stdio,
     sync::atomic::{AtomicU8, Ordering},
     time::Duration,
@@ -16,7 +16,7 @@ use nix::{
 };
 use tempfile::TempDir;
 
-use super::{broker::Broker, certificates, properties};
+use super::{broker::Broker, certificates, class_path, properties, quick_jvm_options};
 use crate::{TEST_TIMEOUT, install::installed, wait_for};
 
 /// Timeout for a broker's first response.
@@ -25,9 +25,6 @@ pub(super) const RESPONSE_TIMEOUT: Duration = Duration::from_secs(2);
 /// Runs a program until its standard input ends, so that no broker outlives the test that started it.
 pub(crate) const STDIN_BOUND_WRAPPER: &str =
     r#"exec 3<&0; (read -r _ <&3; kill -KILL $$) >/dev/null 2>&1 & exec "$@" 3<&- </dev/null"#;
-
-/// JVM options for a quick start and low memory use, rather than throughput.
-const QUICK_JVM_OPTIONS: [&str; 3] = ["-Xmx400m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"];
 
 /// Users of all SASL listeners and mechanisms with their passwords. Access rules hold for all but `admin`.
 pub const USERS: [(&str, &str); 3] = [
@@ -54,9 +51,11 @@ pub enum Listener {
 #[derive(Debug)]
 pub struct Kafka {
     pub(super) jars: String,
-    pub(super) jvm: Vec<&'static str>,
+    pub(super) jvm: Vec<String>,
     pub(super) brokers: Vec<Broker>,
-    pub(super) directory: TempDir,
+    pub(super) directory: PathBuf,
+    /// Removes `directory`, unless the cluster is shared.
+    temporary: Option<TempDir>,
 }
 
 impl Kafka {
@@ -73,7 +72,7 @@ impl Kafka {
     /// # Errors
     /// As [`Kafka::start`].
     pub fn start_with(ids: &[u32], settings: &str) -> anyhow::Result<Self> {
-        Self::start_on(&QUICK_JVM_OPTIONS, ids, settings)
+        Self::start_on(quick_jvm_options()?, ids, settings)
     }
 
     /// As [`Kafka::start_with`], with production JVM options, for load tests and benchmarks.
@@ -81,46 +80,52 @@ impl Kafka {
     /// # Errors
     /// As [`Kafka::start`].
     pub fn start_for_load(ids: &[u32], settings: &str) -> anyhow::Result<Self> {
-        Self::start_on(&["-Xmx1g", "-Xms1g"], ids, settings)
+        Self::start_on(vec!["-Xmx1g".into(), "-Xms1g".into()], ids, settings)
     }
 
-    fn start_on(jvm: &[&'static str], ids: &[u32], settings: &str) -> anyhow::Result<Self> {
-        let directory = tempfile::tempdir()?;
-        let brokers: Vec<Broker> = ids
-            .iter()
-            .map(|id| Broker {
-                id: *id,
-                address: own_address(),
-                process: None,
-            })
-            .collect();
-        let voters: Vec<(u32, Ipv4Addr)> = brokers
-            .iter()
-            .map(|broker| (broker.id, broker.address))
-            .collect();
-        let addresses: Vec<Ipv4Addr> = brokers.iter().map(|broker| broker.address).collect();
-        certificates::write(directory.path(), &addresses)?;
-        for (id, address) in &voters {
-            let text = properties::server(*id, *address, &voters, directory.path());
-            fs::write(
-                directory.path().join(format!("{id}.properties")),
-                text + settings,
-            )?;
-        }
-        let mut cluster = Self {
-            jars: format!("{}/jars/*", tools()?.display()),
-            jvm: jvm.to_vec(),
-            brokers,
-            directory,
-        };
-        cluster.format()?;
-        for id in ids {
-            cluster.launch(*id)?;
-        }
-        for id in ids {
-            cluster.wait_until_ready(*id)?;
-        }
+    pub(super) fn start_on(jvm: Vec<String>, ids: &[u32], settings: &str) -> anyhow::Result<Self> {
+        let temporary = tempfile::tempdir()?;
+        let brokers = Vec::from_iter(ids.iter().map(|id| (*id, own_address())));
+        let mut cluster = Self::new(jvm, &brokers, temporary.path())?;
+        cluster.temporary = Some(temporary);
+        cluster.format_and_launch(settings)?;
         Ok(cluster)
+    }
+
+    /// Describes a cluster of brokers with these IDs and addresses, and starts nothing.
+    pub(super) fn new(
+        jvm: Vec<String>,
+        brokers: &[(u32, Ipv4Addr)],
+        directory: &Path,
+    ) -> anyhow::Result<Self> {
+        let brokers = brokers.iter().map(|&(id, address)| Broker {
+            id,
+            address,
+            process: None,
+        });
+        Ok(Self {
+            jars: class_path()?,
+            jvm,
+            brokers: brokers.collect(),
+            directory: directory.to_owned(),
+            temporary: None,
+        })
+    }
+
+    /// Writes the brokers' files, starts them, and waits until all respond.
+    pub(super) fn format_and_launch(&mut self, settings: &str) -> anyhow::Result<()> {
+        let voters = Vec::from_iter(self.brokers.iter().map(|it| (it.id, it.address)));
+        let addresses = Vec::from_iter(self.brokers.iter().map(|it| it.address));
+        certificates::write(&self.directory, &addresses)?;
+        for (id, address) in &voters {
+            let text = properties::server(*id, *address, &voters, &self.directory);
+            fs::write(self.file(*id, "properties"), text + settings)?;
+        }
+        self.format()?;
+        voters.iter().try_for_each(|(id, _)| self.launch(*id))?;
+        voters
+            .iter()
+            .try_for_each(|(id, _)| self.wait_until_ready(*id))
     }
 
     /// Returns the comma-separated bootstrap servers.
@@ -137,13 +142,13 @@ impl Kafka {
     /// The authority that signed the certificates of the brokers.
     #[must_use]
     pub fn authority(&self) -> PathBuf {
-        self.directory.path().join(certificates::AUTHORITY)
+        self.directory.join(certificates::AUTHORITY)
     }
 
     /// A certificate for [`Listener::Tls`], followed by its key.
     #[must_use]
     pub fn client_certificate(&self) -> PathBuf {
-        self.directory.path().join(certificates::CLIENT)
+        self.directory.join(certificates::CLIENT)
     }
 
     /// Runs a console tool such as `org.apache.kafka.tools.TopicCommand` on

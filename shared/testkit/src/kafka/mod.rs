@@ -4,10 +4,11 @@ mod api;
 mod broker;
 pub(crate) mod certificates;
 mod cluster;
+mod jvm;
 mod properties;
 mod shared;
 
 pub use self::api::NativeApi;
 pub(crate) use cluster::STDIN_BOUND_WRAPPER;
 pub use cluster::{Kafka, Listener, USERS, own_address, tools};
-pub(crate) use shared::REMOVE_AT_EXIT;
+pub use jvm::{class_path, quick_jvm_options};

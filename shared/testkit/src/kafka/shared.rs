@@ -1,42 +1,30 @@
-//! One broker for all tests of a process.
+//! One broker for all tests of a run.
 
-use std::{
-    process::{Child, Command, Stdio},
-    sync::OnceLock,
-};
+use std::{path::Path, sync::OnceLock};
 
-use anyhow::anyhow;
-
-use super::Kafka;
-
-/// Removes a directory when standard input closes, after the broker in it has been killed.
-pub(crate) const REMOVE_AT_EXIT: &str = r#"read -r _; sleep 1; rm -rf "$0""#;
+use super::{Kafka, quick_jvm_options};
+use crate::test_run::{SharedServer, keep_for_run, once_per_run};
 
 impl Kafka {
-    /// Returns a cluster of one broker, with node ID 1, that runs until this process exits.
+    /// Returns a cluster of one broker, with node ID 1, that runs until all tests have ended.
     ///
-    /// For tests that change no broker setting or ACL, and whose topic and group names no other
-    /// test of the process uses.
+    /// For tests that change no broker setting or ACL, and whose topic and group names no other test uses.
     ///
     /// # Errors
     /// As [`Kafka::start`].
     pub fn shared() -> anyhow::Result<&'static Self> {
-        static SHARED: OnceLock<anyhow::Result<(Kafka, Child)>> = OnceLock::new();
-        let started = SHARED.get_or_init(|| {
-            let kafka = Self::start(&[1])?;
-            // A static is never dropped, so another process has to remove the files.
-            let cleanup = Command::new("sh")
-                .args(["-c", REMOVE_AT_EXIT])
-                .arg(kafka.directory.path())
-                .stdin(Stdio::piped())
-                .stdout(Stdio::null())
-                .stderr(Stdio::null())
-                .spawn()?;
-            Ok((kafka, cleanup))
-        });
-        match started {
-            Ok((kafka, _cleanup)) => Ok(kafka),
-            Err(error) => Err(anyhow!("the shared broker did not start: {error:#}")),
-        }
+        static SHARED: OnceLock<Kafka> = OnceLock::new();
+        let brokers = [(1, SharedServer::Kafka.address())];
+        let describe = |directory: &Path| Self::new(quick_jvm_options()?, &brokers, directory);
+        let directory = once_per_run("kafka", |directory| {
+            let mut kafka = describe(directory)?;
+            kafka.format_and_launch("")?;
+            let processes = kafka.brokers.iter_mut();
+            processes
+                .filter_map(|broker| broker.process.take())
+                .try_for_each(keep_for_run)
+        })?;
+        let kafka = describe(&directory)?;
+        Ok(SHARED.get_or_init(|| kafka))
     }
 }
