@@ -10,4 +10,4 @@ mod lifecycle;
 mod mqtt;
 mod options;
 mod telemetry;
-mod webhooks;
+pub(crate) mod webhooks;

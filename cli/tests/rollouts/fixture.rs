@@ -12,7 +12,7 @@ use tidegate_testkit::{EdgeAddresses, System, TEST_TIMEOUT, eventually, http, wa
 use crate::definitions::{TIDEGATE, keyless_with};
 
 /// The API `Shop` on `/shop`, with a keyless plan and one for keys. `steps` come before the one that responds.
-pub(super) fn shop(steps: &str, status: u16, version: &str) -> String {
+pub(crate) fn shop(steps: &str, status: u16, version: &str) -> String {
     let mock =
         format!("{{policy: mock, configuration: {{status: '{status}', content: {version}}}}}");
     let more = format!(

@@ -1,6 +1,6 @@
 //! Deployments in waves, with the real programs.
 
-mod fixture;
+pub(crate) mod fixture;
 mod gates;
 mod limits;
 mod released;

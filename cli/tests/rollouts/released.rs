@@ -1,11 +1,11 @@
-//! An edge of the last release in a cluster that uses rollouts.
+//! An edge of the first release in a cluster that uses rollouts.
 
 use super::fixture::{Fleet, shop};
 
 #[test]
-#[ignore = "builds the last release; run by make chaos"]
+#[ignore = "builds the first release; run by make chaos"]
 fn a_released_edge_changes_only_when_a_rollout_completes() -> anyhow::Result<()> {
-    let program = tidegate_testkit::released::edge()?;
+    let program = tidegate_testkit::released::first_edge()?;
     let mut fleet = Fleet::start("1")?;
     fleet.join("current", &[])?;
     let bundle = fleet.bundle("released", &[])?;

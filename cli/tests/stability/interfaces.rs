@@ -34,36 +34,14 @@ fn get_from_node(system: &System, path: &str) -> anyhow::Result<String> {
     )
 }
 
-fn fields(object: &Value) -> impl Iterator<Item = (&String, &Value)> {
-    object.as_object().into_iter().flatten()
-}
-
 /// The REST crate's own tests show that its OpenAPI document lists exactly the routes that are served.
 #[test]
 fn released_rest_routes_are_kept() -> anyhow::Result<()> {
     let system = System::start(TIDEGATE, &["--edges", "0", "--no-sample"])?;
     let document: Value = serde_json::from_str(&get_from_node(&system, "/openapi.json")?)?;
-    let mut lines = Vec::new();
+    let mut lines = released::rest_routes(&document);
     for server in document["servers"].as_array().context("servers")? {
         lines.push(format!("server {}", server["url"]));
-    }
-    for (path, methods) in fields(&document["paths"]) {
-        for (method, operation) in fields(methods) {
-            let route = format!("{} {path}", method.to_uppercase());
-            let statuses = fields(&operation["responses"]).map(|(status, _)| status);
-            let successes = statuses.filter(|status| status.starts_with('2'));
-            lines.extend(successes.map(|status| format!("{route} responds {status}")));
-            let parameters = operation["parameters"].as_array().into_iter().flatten();
-            let names = parameters
-                .filter(|it| it["in"] != "path")
-                .filter_map(|it| it["name"].as_str());
-            lines.extend(names.map(|name| format!("{route} takes {name}")));
-        }
-    }
-    for (name, schema) in fields(&document["components"]["schemas"]) {
-        lines.extend(
-            fields(&schema["properties"]).map(|(field, _)| format!("schema {name}.{field}")),
-        );
     }
     released::check("rest", lines)
 }

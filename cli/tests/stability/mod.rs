@@ -1,7 +1,9 @@
 //! Checks the guarantees of `docs/stability.md`: released interfaces remain, and released data is
 //! fully readable. Each program's own tests check its command line.
 
+mod archive;
 mod interfaces;
+mod level_5;
 mod protobuf;
 mod record;
 mod stored;

@@ -1,30 +1,60 @@
-//! Records what a release stores, for `stored.rs`. See `docs/stability.md` for when and how to run
-//! it.
+//! Records what a release stores. See `docs/stability.md` for when and how to run it.
 
-use std::{env, fs, process::Command};
+use std::{env, fs, process::Command, time::SystemTime};
 
 use anyhow::{Context as _, ensure};
-use serde_json::Value;
-use tidegate_testkit::{System, TEST_TIMEOUT, eventually, http};
+use serde_json::{Value, json};
+use tidegate_testkit::{
+    HANG_TIMEOUT, System, TEST_TIMEOUT,
+    callback::{Callback, Reply},
+    eventually, http,
+};
 
-use super::stored::releases;
-
-/// API keys and the status of a request with each.
-pub(crate) const KEYS: [(&str, u16); 4] = [
-    ("valid-key-0001", 200),
-    ("revoked-key-0002", 401),
-    ("paused-key-0003", 401),
-    ("late-key-0004", 200),
-];
-/// Shows the second deployment and the clear text of the encrypted property.
-pub(crate) const RESPONSE: &str = "second s3cret";
-/// An incremental backup and the full one before it.
-pub(crate) const BACKUPS: [&str; 2] = ["later.backup", "full.backup"];
-/// Commands with the JSON that the release printed for them.
-pub(crate) const OUTPUTS: &str = "outputs.json";
+use super::archive::{
+    self, ANALYTICS_OUTPUTS, BACKUPS, CALLBACK, CREDENTIALS, IMAGE, KEYS, NOTIFIER_SECRET, OUTPUTS,
+    Outputs,
+};
+use crate::{media::files::png, rollouts::fixture::shop, users::caller::PASSWORD};
 
 /// Policies respond by themselves, so that no address of an upstream is stored.
 const DEFINITIONS: &str = include_str!("definitions.yaml");
+const RESOURCES: &str = include_str!("resources.yaml");
+/// The cluster stores its node's addresses, so they are outside the ranges from which other tests take ports.
+const PLAN: &str = r#"{"cluster_id": "released", "edges": [], "upstream": "127.0.0.1:19750", "control": [
+    {"grpc": "127.0.0.1:19751", "raft": "127.0.0.1:19752", "rest": "127.0.0.1:19753", "console": "127.0.0.1:19754"}]}"#;
+
+/// Commands that read the replicated state. After ` / ` come the fields that change while a node runs.
+const COMMANDS: &[&str] = &[
+    "get apis",
+    "get applications",
+    "get dictionaries",
+    "get shared-policy-groups",
+    "export Orders --format gravitee",
+    "export Stopped --format gravitee",
+    "history Orders",
+    "history dictionary Regions",
+    "plan list --api Orders",
+    "subscription list --api Orders",
+    "subscription list --api Events / edge leaseEpoch etag updatedAt",
+    "get environments",
+    "get users",
+    "get user-groups",
+    "get role API_READER",
+    "member list --of ada",
+    "member list --api Orders",
+    "get page guide",
+    "get categories",
+    "get portal",
+    "get rulesets",
+    "media list",
+    "get notifiers",
+    "get alerts",
+    "alert list / detail",
+    "alert history",
+    "get dashboards",
+    "history Shop",
+    "rollout status Shop / regions edges",
+];
 
 #[test]
 #[ignore = "writes the archive of a new release"]
@@ -33,49 +63,46 @@ fn record_a_release() -> anyhow::Result<()> {
         env::var("RELEASE_PROGRAM").context("RELEASE_PROGRAM: the tidegate of the release")?;
     let name = env::var("RELEASE_NAME").context("RELEASE_NAME: its commit")?;
     let folder = tempfile::tempdir()?;
+    fs::write(folder.path().join("dev.json"), PLAN)?;
+    let callback = Callback::listen(CALLBACK.parse()?, None, |_| Reply::Status(200))?;
     let system = System::start_in(&program, folder.path(), &["--no-sample"])?;
-    fill(&system)?;
+    store_apis(&system)?;
+    store_resources(&system)?;
+    send_traffic(&system, &callback)?;
+    cause_raft_snapshot(&system)?;
     // RocksDB turns its write-ahead log into tables when it opens, so the archive holds both.
     system.stop()?;
     let system = System::start_in(&program, folder.path(), &["--no-sample"])?;
-    system.ok(&["app", "create", "after-restart"])?;
-    let backup = |name: &str| folder.path().join(name).display().to_string();
-    system.ok(&[
-        "cluster",
-        "backup",
-        "--to",
-        &backup(BACKUPS[0]),
-        "--incremental-from",
-        &backup(BACKUPS[1]),
-    ])?;
-    eventually("the edge to have the last key", TEST_TIMEOUT, || {
-        let key = [("X-Gravitee-Api-Key", KEYS[3].0)];
-        Ok(http::get_with(system.edge(0)?, "/orders", &key)?.status == 200)
-    })?;
-    system.write(OUTPUTS, &serde_json::to_string_pretty(&outputs(&system)?)?)?;
+    run(&system, "app create after-restart")?;
+    let [later, full] = BACKUPS.map(|name| folder.path().join(name).display().to_string());
+    let backup = format!("cluster backup --to {later} --incremental-from {full}");
+    write_outputs(&system)?;
+    run(&system, &backup)?;
     system.stop()?;
     fs::remove_file(folder.path().join("edge-1/endpoints.json"))?;
     let mut tar = Command::new("tar");
     tar.current_dir(folder.path());
     // RocksDB's text logs name the paths of the recording machine.
     tar.args(["--owner=0", "--group=0", "--exclude=LOG*", "-czf"]);
-    tar.arg(releases().join(format!("{name}.tar.gz")));
-    tar.args([
-        "control-1",
-        "edge-1",
-        "pki/ca.pem",
-        "pki/cluster.key",
-        "admin-token",
-        "dev.json",
-        OUTPUTS,
-    ]);
-    ensure!(tar.args(BACKUPS).status()?.success());
+    tar.arg(archive::path(&name));
+    tar.args(["control-1", "edge-1", "pki/ca.pem", "pki/cluster.key"]);
+    tar.args(["admin-token", "dev.json", CREDENTIALS, IMAGE]);
+    ensure!(
+        tar.args([OUTPUTS, ANALYTICS_OUTPUTS])
+            .args(BACKUPS)
+            .status()?
+            .success()
+    );
     Ok(())
 }
 
-fn fill(system: &System) -> anyhow::Result<()> {
-    let run = |command: &str| system.json(&command.split(' ').collect::<Vec<_>>());
-    let backup = |name: &str| system.data_dir().join(name).display().to_string();
+fn run(system: &System, command: &str) -> anyhow::Result<Value> {
+    system.json(&command.split(' ').collect::<Vec<_>>())
+}
+
+fn store_apis(system: &System) -> anyhow::Result<()> {
+    let run = |command: &str| run(system, command);
+    let backup = system.data_dir().join(BACKUPS[1]);
     let subscribe = |app: &str, key: &str| -> anyhow::Result<String> {
         run(&format!("app create {app}"))?;
         let created = run(&format!(
@@ -91,40 +118,108 @@ fn fill(system: &System) -> anyhow::Result<()> {
     subscribe("shop", KEYS[0].0)?;
     subscribe("former", KEYS[1].0)?;
     let paused = subscribe("paused", KEYS[2].0)?;
-    run(&format!("cluster backup --to {}", backup(BACKUPS[1])))?;
+    run(&format!("cluster backup --to {}", backup.display()))?;
     run(&format!("key revoke {}", KEYS[1].0))?;
     run(&format!("subscription pause {paused}"))?;
     subscribe("late", KEYS[3].0)?;
     Ok(())
 }
 
-fn outputs(system: &System) -> anyhow::Result<Vec<(Vec<String>, Value)>> {
-    let mut commands = [
-        "get apis",
-        "get applications",
-        "get dictionaries",
-        "get shared-policy-groups",
-        "export Orders --format gravitee",
-        "export Stopped --format gravitee",
-        "history Orders",
-        "history dictionary Regions",
-        "plan list --api Orders",
-        "subscription list",
-    ]
-    .map(str::to_owned)
-    .to_vec();
-    for subscription in system
-        .json(&["subscription", "list"])?
-        .as_array()
-        .context("a list")?
-    {
+/// Stores what feature level 5 added.
+fn store_resources(system: &System) -> anyhow::Result<()> {
+    let run = |command: &str| run(system, command);
+    let hash = system.ok(&["media", "upload", &png(system, IMAGE, 100)?])?;
+    let resources = RESOURCES
+        .replace("IMAGE_HASH", &format!("'{}'", hash.trim()))
+        .replace("CALLBACK", CALLBACK)
+        .replace("NOTIFIER_SECRET", NOTIFIER_SECRET);
+    system.deploy("resources.yaml", &resources)?;
+
+    let mut create = system.command(&["user", "create", "ada", "--password-stdin"]);
+    let password = fs::File::open(system.write("password", PASSWORD)?)?;
+    ensure!(create.stdin(password).status()?.success());
+    run("member add ada --group payments")?;
+    run("member add ada --api Orders --role API_READER")?;
+    let token = run("token create script --user ada")?;
+    let webhook = run(&format!(
+        "subscription create --api Events --plan Push --app shop --callback-url http://{CALLBACK}/webhook"
+    ))?;
+    let credentials = json!({"token": token["secret"], "signingSecret": webhook["signingSecret"]});
+    system.write(CREDENTIALS, &credentials.to_string())?;
+
+    // No edge is in the first wave, so the rollout pauses until a test resumes it.
+    system.deploy("shop.yaml", &shop("", 200, "old"))?;
+    let candidate = system.write("shop.yaml", &shop("", 200, "new"))?;
+    run(&format!("apply -f {candidate}"))?;
+    run("deploy Shop --waves region=canary --soak 1s")?;
+    eventually("the rollout to pause", TEST_TIMEOUT, || {
+        Ok(run("rollout status Shop")?["state"] == "paused")
+    })
+}
+
+/// Fills the analytics files, and makes the alert fire.
+fn send_traffic(system: &System, callback: &Callback) -> anyhow::Result<()> {
+    for (key, status) in KEYS {
+        let response = http::get_with(system.edge(0)?, "/orders", &[("X-Gravitee-Api-Key", key)])?;
+        ensure!(response.status == status, "{key}: {}", response.status);
+    }
+    callback.wait_for("/webhook", 1)?;
+    callback.wait_for("/notifier", 1)?;
+    eventually("all requests to be stored", TEST_TIMEOUT, || {
+        Ok(run(system, "stats Orders")?["total"]["requests"] == KEYS.len())
+    })
+}
+
+/// Writes until a Raft snapshot has replaced the entries of everything that is stored.
+fn cause_raft_snapshot(system: &System) -> anyhow::Result<()> {
+    let revision = run(system, "cluster status")?["revision"].as_u64();
+    eventually("the log to be purged", HANG_TIMEOUT, || {
+        run(system, "app create temporary")?;
+        run(system, "delete app temporary --yes")?;
+        let log = fs::read_to_string(system.data_dir().join("logs/control-1.log"))?;
+        let purged = log.rsplit("raft log purged through=").next();
+        let purged = purged.and_then(|rest| rest.lines().next()?.parse().ok());
+        Ok(purged >= revision)
+    })
+}
+
+fn write_outputs(system: &System) -> anyhow::Result<()> {
+    let now = humantime::format_rfc3339_millis(SystemTime::now()).to_string();
+    let mut commands = Vec::from_iter(COMMANDS.iter().map(|it| (*it).to_owned()));
+    commands.push(format!(
+        "audit list --organization --limit 1000 --until {now}"
+    ));
+    let subscriptions = run(system, "subscription list --api Orders")?;
+    for subscription in subscriptions.as_array().context("a list")? {
         let id = subscription["id"].as_str().context("an id")?;
         commands.push(format!("key list --subscription {id}"));
     }
-    let outputs = commands.iter().map(|command| {
-        let words: Vec<&str> = command.split(' ').collect();
-        let output = system.json(&words)?;
-        Ok((words.into_iter().map(str::to_owned).collect(), output))
-    });
-    outputs.collect()
+    // Whole days, because the finer counts are deleted after one.
+    let day = now.split('T').next().context("a date")?;
+    let range = format!("Orders --since {day}T00:00:00Z --until {day}T23:59:59Z");
+    let analytics = [
+        format!("stats {range} / gaps"),
+        format!("logs --details {range}"),
+    ];
+    for (file, commands) in [(OUTPUTS, &commands[..]), (ANALYTICS_OUTPUTS, &analytics)] {
+        let outputs = commands.iter().map(|command| output(system, command));
+        let outputs: Outputs = outputs.collect::<anyhow::Result<_>>()?;
+        system.write(file, &serde_json::to_string_pretty(&outputs)?)?;
+    }
+    Ok(())
+}
+
+/// Runs a line of [`COMMANDS`].
+fn output(system: &System, line: &str) -> anyhow::Result<(Vec<String>, Value)> {
+    let (command, changing) = line.split_once(" / ").unwrap_or((line, ""));
+    let mut output = run(system, command)?;
+    let items = match &mut output {
+        Value::Array(items) => &mut items[..],
+        one => std::slice::from_mut(one),
+    };
+    ensure!(!items.is_empty(), "{command} shows nothing");
+    for item in items.iter_mut().filter_map(Value::as_object_mut) {
+        item.retain(|name, _| !changing.split(' ').any(|field| field == name));
+    }
+    Ok((command.split(' ').map(str::to_owned).collect(), output))
 }

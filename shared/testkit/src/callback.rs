@@ -88,8 +88,20 @@ impl Callback {
         pem: Option<&str>,
         decide: impl FnMut(&Call) -> Reply + Send + 'static,
     ) -> anyhow::Result<Self> {
+        Self::listen((host, 0).into(), pem, decide)
+    }
+
+    /// As [`Callback::start_at`], on a given port.
+    ///
+    /// # Errors
+    /// Fails if the address cannot be bound, or the certificate is invalid.
+    pub fn listen(
+        address: SocketAddr,
+        pem: Option<&str>,
+        decide: impl FnMut(&Call) -> Reply + Send + 'static,
+    ) -> anyhow::Result<Self> {
         let (listener, tls) = (
-            TcpListener::bind((host, 0))?,
+            TcpListener::bind(address)?,
             pem.map(mutual_tls).transpose()?.map(Arc::new),
         );
         let state = Arc::new(Mutex::new(State {

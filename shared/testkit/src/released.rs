@@ -1,10 +1,20 @@
 //! Compares an interface with the released one. `released/NAME.txt` lists what was released, one fact per line; lines
 //! may be added to the interface, and none may disappear.
 
-use std::{collections::BTreeSet, env, fs, path::Path};
+use std::{
+    collections::BTreeSet,
+    env, fs,
+    path::{Path, PathBuf},
+};
 
 use anyhow::{Context as _, ensure};
+use serde_json::Value;
 
+use crate::install::installed_with;
+
+/// The commits of the first and the latest release.
+const FIRST: &str = "1a46b3e7";
+const LATEST: &str = "975d98d7";
 /// Set at a release, to add the current interfaces to the lists.
 const RECORD_VARIABLE: &str = "RECORD_RELEASE";
 
@@ -113,12 +123,50 @@ fn properties(argument: &clap::Arg) -> Vec<String> {
     properties
 }
 
-/// Returns the path of the edge of the last release. The first call builds it, which takes minutes.
+/// Describes the routes of an OpenAPI document: their parameters, success statuses and the fields of their JSON.
+#[must_use]
+pub fn rest_routes(document: &Value) -> Vec<String> {
+    let mut lines = Vec::new();
+    for (path, methods) in fields(&document["paths"]) {
+        for (method, operation) in fields(methods) {
+            let route = format!("{} {path}", method.to_uppercase());
+            let statuses = fields(&operation["responses"]).map(|(status, _)| status);
+            let successes = statuses.filter(|status| status.starts_with('2'));
+            lines.extend(successes.map(|status| format!("{route} responds {status}")));
+            let parameters = operation["parameters"].as_array().into_iter().flatten();
+            let names = parameters
+                .filter(|it| it["in"] != "path")
+                .filter_map(|it| it["name"].as_str());
+            lines.extend(names.map(|name| format!("{route} takes {name}")));
+        }
+    }
+    for (name, schema) in fields(&document["components"]["schemas"]) {
+        lines.extend(
+            fields(&schema["properties"]).map(|(field, _)| format!("schema {name}.{field}")),
+        );
+    }
+    lines
+}
+
+fn fields(object: &Value) -> impl Iterator<Item = (&String, &Value)> {
+    object.as_object().into_iter().flatten()
+}
+
+/// Returns the path of the edge of the first release. The first call builds it, which takes minutes.
 ///
 /// # Errors
 /// Fails if it cannot be built.
-pub fn edge() -> anyhow::Result<std::path::PathBuf> {
-    crate::install::installed("released-edge")
+pub fn first_edge() -> anyhow::Result<PathBuf> {
+    Ok(installed_with("released", &[FIRST, "tidegate-edge"])?.join("tidegate-edge"))
+}
+
+/// Returns the folder with the three programs of the latest release. The first call builds them, which takes minutes.
+///
+/// # Errors
+/// Fails if they cannot be built.
+pub fn latest_programs() -> anyhow::Result<PathBuf> {
+    let arguments = [LATEST, "tidegate", "tidegate-control", "tidegate-edge"];
+    installed_with("released", &arguments)
 }
 
 #[cfg(test)]

@@ -164,7 +164,7 @@ impl<'s> Subscription<'s> {
 }
 
 /// Checks a signature with the reference implementation.
-pub(super) fn is_signed(call: &Call, secret: &str) -> bool {
+pub(crate) fn is_signed(call: &Call, secret: &str) -> bool {
     standardwebhooks::Webhook::new(secret)
         .is_ok_and(|webhook| webhook.verify(call.body.as_bytes(), &call.headers).is_ok())
 }

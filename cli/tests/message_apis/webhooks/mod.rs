@@ -2,7 +2,7 @@
 
 mod authentication;
 mod brokers;
-mod fixture;
+pub(crate) mod fixture;
 mod guards;
 mod leases;
 mod notifiers;

@@ -29,16 +29,8 @@ pub fn portal(
     files: ConsoleFiles,
     origins: Option<&Origins>,
 ) -> Result<Router, RouterError> {
-    let public = [catalogue::operations()?, pages::operations()?].concat();
-    let operations = public
-        .into_iter()
-        .map(Operation::without_login)
-        .chain(applications::operations()?)
-        .chain(subscriptions::operations()?)
-        .chain(keys::operations()?)
-        .chain(usage::operations()?);
     let mut methods: BTreeMap<&str, MethodRouter> = BTreeMap::new();
-    for operation in operations {
+    for operation in operations()? {
         let (method, path) = operation.route.clone();
         let filter = MethodFilter::try_from(method.clone())
             .map_err(|_unknown| RouterError::Method(method))?;
@@ -58,6 +50,18 @@ pub fn portal(
     Ok(allow_origins(protect(router, origins), origins)
         .layer(middleware::from_fn_with_state(files.clone(), show_screen))
         .merge(console::portal_files(files)))
+}
+
+fn operations() -> Result<Vec<Operation>, RouterError> {
+    let public = [catalogue::operations()?, pages::operations()?].concat();
+    let operations = public
+        .into_iter()
+        .map(Operation::without_login)
+        .chain(applications::operations()?)
+        .chain(subscriptions::operations()?)
+        .chain(keys::operations()?)
+        .chain(usage::operations()?);
+    Ok(operations.collect())
 }
 
 /// Returns the routes of the portal's own port: the portal, its gRPC-Web services, the login and media downloads.
@@ -91,4 +95,20 @@ async fn show_screen(State(files): State<ConsoleFiles>, request: Request, next: 
         return console::serve(&console::PORTAL, &files, &head.uri, &head.headers).await;
     }
     next.run(request).await
+}
+
+#[cfg(test)]
+mod tests {
+    use tidegate_testkit::released;
+
+    use super::*;
+    use crate::openapi;
+
+    #[test]
+    fn released_portal_routes_are_kept() {
+        let document = openapi::document(&[("portal", operations().unwrap())]);
+        let mut lines = released::rest_routes(&document);
+        lines.push(format!("base {BASE}"));
+        released::check("portal", lines).unwrap();
+    }
 }
