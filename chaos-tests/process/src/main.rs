@@ -5,22 +5,21 @@ use std::{
     io::{self, Write as _},
     path::{Path, PathBuf},
     process::ExitCode,
-    sync::atomic::{AtomicBool, AtomicUsize, Ordering},
+    sync::atomic::{AtomicUsize, Ordering},
     thread,
     time::{Duration, Instant},
 };
 
-use anyhow::{Context as _, anyhow};
+use anyhow::{Context as _, anyhow, ensure};
 use clap::Parser as _;
 use tidegate_chaos::{
+    cluster::previous_programs,
     report::{HEADER, Report, Row},
     sandbox,
     scenarios::{SCENARIOS, Scenario, by_name},
     world,
 };
 
-/// Time budget unless `MINUTES` is set. With the simulated scenarios the total is ten minutes.
-const TIME_BUDGET: Duration = Duration::from_secs(8 * 60);
 /// CPUs needed per run (a cluster and its clients). With fewer, runs fail from overload.
 const CPUS_PER_RUN: usize = 2;
 /// Number of timeline lines shown for a failed run.
@@ -36,10 +35,10 @@ struct Arguments {
     /// Runs only the short scenarios
     #[arg(long)]
     short: bool,
-    /// Minutes to keep running; by default each scenario runs once, within eight minutes
+    /// Minutes to keep running; every scenario runs at least once
     #[arg(long, env = "MINUTES", default_value = "")]
     minutes: String,
-    /// Seed of a simulated run; if set, this program does nothing
+    /// Seed of a simulated run; the real programs have none
     #[arg(long, env = "SEED", default_value = "")]
     seed: String,
 }
@@ -63,62 +62,47 @@ fn main() -> ExitCode {
 
 /// Starts the runs in sandboxes. Returns true if all passed.
 fn outside(arguments: &Arguments) -> anyhow::Result<bool> {
-    let Some(mut scenarios) = selected_scenarios(arguments)? else {
+    let Some(scenarios) = selected_scenarios(arguments)? else {
         return Ok(true);
     };
-    if let Err(error) = sandbox::check() {
-        print_line(&format!("skipped: {error:#}"));
-        return Ok(true);
+    sandbox::check()?;
+    if scenarios.iter().any(|one| one.spec.uses_previous_release) {
+        // A build needs the network, which a sandbox lacks.
+        previous_programs()?;
     }
     let minutes = Some(arguments.minutes.as_str()).filter(|minutes| !minutes.is_empty());
     let minutes: Option<u64> = minutes.map(str::parse).transpose().context("MINUTES")?;
-    let time = minutes.map_or(TIME_BUDGET, |minutes| {
-        Duration::from_secs(minutes.clamp(1, 100_000) * 60)
-    });
-    let end = Instant::now() + time;
-    resume_from_skipped(&mut scenarios)?;
+    let end = Instant::now() + Duration::from_mins(minutes.unwrap_or(0).min(100_000));
     print_line(&HEADER.to_string());
-    loop {
-        let passed = run_each(&scenarios, end)?;
-        if !passed || minutes.is_none() || Instant::now() >= end {
-            return Ok(passed);
-        }
+    let results = run_all(&scenarios, end)?;
+    let failed = results.iter().filter(|passed| !**passed).count();
+    let passed = results.len() - failed;
+    print_line(&format!("{passed} passed, {failed} failed"));
+    Ok(failed == 0)
+}
+
+/// Runs every scenario once, several in parallel, and repeats them until `end` or the first failure. Returns for each
+/// run whether it passed.
+fn run_all(scenarios: &[&Scenario], end: Instant) -> anyhow::Result<Vec<bool>> {
+    let mut results = run_each(scenarios, None)?;
+    while Instant::now() < end && !results.contains(&false) {
+        results.extend(run_each(scenarios, Some(end))?);
     }
+    Ok(results)
 }
 
-/// Rotates the list to start with the scenarios that the last invocation skipped.
-fn resume_from_skipped(scenarios: &mut [&Scenario]) -> anyhow::Result<()> {
-    let skipped = fs::read_to_string(skipped_file()?).unwrap_or_default();
-    let first = scenarios.iter().position(|one| one.name == skipped);
-    scenarios.rotate_left(first.unwrap_or_default());
-    Ok(())
-}
-
-/// Path of the file that names the first scenario skipped for lack of time.
-fn skipped_file() -> anyhow::Result<PathBuf> {
-    Ok(output_root()?.join("left-out"))
-}
-
-/// Runs every scenario once, several in parallel, and starts none after `end`. Returns true if all
-/// passed.
-fn run_each(scenarios: &[&Scenario], end: Instant) -> anyhow::Result<bool> {
+/// Runs one round, and starts no scenario after `end`.
+fn run_each(scenarios: &[&Scenario], end: Option<Instant>) -> anyhow::Result<Vec<bool>> {
     let next = AtomicUsize::new(0);
-    let has_skipped = AtomicBool::new(false);
-    let work = || -> anyhow::Result<bool> {
-        let mut passed = true;
-        while let Some(scenario) = scenarios.get(next.fetch_add(1, Ordering::Relaxed)) {
-            if Instant::now() >= end {
-                if !has_skipped.swap(true, Ordering::Relaxed) {
-                    fs::write(skipped_file()?, scenario.name)?;
-                }
-                print_line(&format!("{:<20}   not run, out of time", scenario.name));
-                continue;
-            }
+    let work = || -> anyhow::Result<Vec<bool>> {
+        let mut results = Vec::new();
+        while let Some(scenario) = scenarios.get(next.fetch_add(1, Ordering::Relaxed))
+            && end.is_none_or(|end| Instant::now() < end)
+        {
             let is_verbose = scenarios.len() == 1;
             let report = run_inside(scenario, is_verbose)?;
             let mut text = Row::of(scenario.name, &report).to_string();
             if report.violated > 0 {
-                passed = false;
                 text.push('\n');
                 if !is_verbose {
                     text.push_str(&tail(&report.story));
@@ -126,27 +110,29 @@ fn run_each(scenarios: &[&Scenario], end: Instant) -> anyhow::Result<bool> {
                 text.push_str(&explain(scenario, &report)?);
             }
             print_line(&text);
+            results.push(report.violated == 0);
         }
-        Ok(passed)
+        Ok(results)
     };
     let processors = thread::available_parallelism().map_or(1, usize::from);
     let threads = (processors / CPUS_PER_RUN).max(1);
     thread::scope(|scope| {
         let threads: Vec<_> = (0..threads).map(|_| scope.spawn(work)).collect();
-        let mut passed = true;
+        let mut results = Vec::new();
         for thread in threads {
-            passed &= thread
-                .join()
-                .map_err(|_panic| anyhow!("a run panicked"))??;
+            let joined = thread.join().map_err(|_panic| anyhow!("a run panicked"));
+            results.extend(joined??);
         }
-        Ok(passed)
+        Ok(results)
     })
 }
 
 /// Returns the scenarios to run, or `None` if a simulated one was requested.
 fn selected_scenarios(arguments: &Arguments) -> anyhow::Result<Option<Vec<&'static Scenario>>> {
     let name = arguments.scenario.as_str();
+    let is_simulated = include_str!("../../README.md").contains(&format!("`sim: {name}`"));
     if !arguments.seed.is_empty() {
+        ensure!(is_simulated, "SEED needs the SCENARIO of a simulated run");
         return Ok(None);
     }
     if name.is_empty() {
@@ -155,16 +141,12 @@ fn selected_scenarios(arguments: &Arguments) -> anyhow::Result<Option<Vec<&'stat
             all.filter(|one| one.is_short || !arguments.short).collect(),
         ));
     }
-    if let Some(scenario) = by_name(name) {
-        return Ok(Some(vec![scenario]));
-    }
-    let simulated = format!("`sim: {name}`");
-    match include_str!("../../README.md").contains(&simulated) {
-        true => Ok(None),
-        false => Err(anyhow!(
-            "there is no scenario {name}: see chaos-tests/README.md"
-        )),
-    }
+    let scenario = by_name(name);
+    ensure!(
+        scenario.is_some() || is_simulated,
+        "there is no scenario {name}: see chaos-tests/README.md"
+    );
+    Ok(scenario.map(|scenario| vec![scenario]))
 }
 
 /// Output directory of all runs.

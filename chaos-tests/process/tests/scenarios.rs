@@ -4,40 +4,44 @@ use std::process::Command;
 
 use tidegate_chaos::scenarios::{SCENARIOS, by_name};
 
-/// Runs the program and returns whether it passed, and its output.
-fn run(argument: &str) -> anyhow::Result<(bool, String)> {
-    let output = Command::new(env!("CARGO_BIN_EXE_tidegate-chaos"))
+fn chaos(argument: &str) -> Command {
+    let mut command = Command::new(env!("CARGO_BIN_EXE_tidegate-chaos"));
+    command
         .arg(argument)
         .env_remove("SCENARIO")
         .env_remove("MINUTES")
-        .env_remove("SEED")
-        .output()?;
-    let stdout = String::from_utf8_lossy(&output.stdout).into_owned();
-    // Shows the reason if this machine cannot run scenarios.
-    print(&stdout);
-    Ok((output.status.success(), stdout))
+        .env_remove("SEED");
+    command
 }
 
-#[expect(clippy::print_stdout, reason = "shown with --nocapture")]
-fn print(stdout: &str) {
-    println!("{stdout}");
+/// Returns whether the program passed, and its output.
+fn run(command: &mut Command) -> anyhow::Result<(bool, String)> {
+    let output = command.output()?;
+    let stdout = String::from_utf8_lossy(&output.stdout).into_owned();
+    Ok((output.status.success(), stdout))
 }
 
 #[test]
 fn guarantees_hold_when_nodes_crash() -> anyhow::Result<()> {
-    let (passed, stdout) = run("--short")?;
+    let (passed, stdout) = run(&mut chaos("--short"))?;
     anyhow::ensure!(passed, "{stdout}");
     Ok(())
 }
 
 #[test]
 fn detects_lost_writes() -> anyhow::Result<()> {
-    let (passed, stdout) = run("forgotten-writes")?;
+    let (passed, stdout) = run(&mut chaos("forgotten-writes"))?;
     let is_found = stdout.contains("has lost") && stdout.contains("is not linearizable");
-    anyhow::ensure!(
-        stdout.contains("skipped") || !passed && is_found,
-        "{stdout}"
-    );
+    anyhow::ensure!(!passed && is_found, "{stdout}");
+    Ok(())
+}
+
+#[test]
+fn fails_if_no_scenario_can_run() -> anyhow::Result<()> {
+    let (passed, stdout) = run(chaos("killed").env("PATH", "/nonexistent"))?;
+    anyhow::ensure!(!passed && stdout.contains("is missing"), "{stdout}");
+    let (passed, stdout) = run(chaos("upgraded").env("SEED", "1"))?;
+    anyhow::ensure!(!passed && stdout.contains("SEED"), "{stdout}");
     Ok(())
 }
 

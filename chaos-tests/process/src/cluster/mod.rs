@@ -7,6 +7,6 @@ mod start;
 mod topology;
 
 pub use edges::Edge;
-pub use start::Cluster;
 pub(crate) use start::last_lines;
+pub use start::{Cluster, previous_programs};
 pub use topology::{ClusterSpec, DEFAULT_CLUSTER};

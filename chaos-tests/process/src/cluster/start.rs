@@ -11,7 +11,7 @@ use std::{
 
 use anyhow::{Context as _, ensure};
 use serde_json::Value;
-use tidegate_testkit::{Upstream, eventually, wait_for};
+use tidegate_testkit::{Upstream, eventually, released, wait_for};
 
 use super::{
     edges::Edge,
@@ -225,9 +225,10 @@ impl Cluster {
         arguments: Vec<String>,
     ) -> anyhow::Result<Process> {
         let faults = self.path(&format!("{name}.orders"));
-        let previous = std::env::var_os("PREVIOUS").filter(|_| self.spec.uses_previous_release);
-        let previous = previous.filter(|directory| !directory.is_empty());
-        let programs = previous.map_or_else(|| self.programs.clone(), PathBuf::from);
+        let programs = match self.spec.uses_previous_release {
+            true => previous_programs()?,
+            false => self.programs.clone(),
+        };
         Ok(Process {
             faults: self.interposer.fault_control(&faults)?,
             log: self.path(&format!("{name}.txt")),
@@ -285,6 +286,17 @@ fn programs() -> anyhow::Result<PathBuf> {
         ensure!(path.exists(), "{} is missing: make build", path.display());
     }
     Ok(here.to_owned())
+}
+
+/// Returns the directory of the programs that an upgrade begins with: `PREVIOUS`, or a build of the latest release.
+///
+/// # Errors
+/// Fails if the release cannot be built.
+pub fn previous_programs() -> anyhow::Result<PathBuf> {
+    match std::env::var_os("PREVIOUS").filter(|directory| !directory.is_empty()) {
+        Some(directory) => Ok(directory.into()),
+        None => released::latest_programs(),
+    }
 }
 
 /// Returns the last lines of a log.

@@ -6,10 +6,7 @@ use anyhow::ensure;
 use tidegate_testkit::eventually;
 
 use super::Scenario;
-use crate::{
-    cluster::{ClusterSpec, DEFAULT_CLUSTER},
-    world::World,
-};
+use crate::{cluster::DEFAULT_CLUSTER, world::World};
 
 const TIMEOUT: Duration = Duration::from_secs(60);
 
@@ -81,31 +78,6 @@ pub(super) const SHRUNK: Scenario = Scenario {
             let node = add(world, host)?;
             change(world, &["promote", &node.to_string()])?;
         }
-        world.workload.await_deployment()
-    },
-};
-
-/// Two releases interoperate during a rolling upgrade, and nothing is lost or rejected.
-pub(super) const UPGRADED: Scenario = Scenario {
-    name: "upgraded",
-    description: "nodes, the leader last, and then the edges restart in order, with the programs under test",
-    spec: ClusterSpec {
-        uses_previous_release: true,
-        ..DEFAULT_CLUSTER
-    },
-    is_short: false,
-    run: |world| {
-        let leader = world.cluster.leader()?;
-        for node in world.cluster.others(leader).into_iter().chain([leader]) {
-            world.cluster.upgrade(node)?;
-            world.workload.await_writes(20)?;
-            // Includes edges that are older than the node they follow.
-            world.workload.await_deployment()?;
-        }
-        for edge in 0..world.cluster.edges.len() {
-            world.cluster.upgrade_edge(edge)?;
-        }
-        world.cluster.ok(&["cluster", "raise-level"])?;
         world.workload.await_deployment()
     },
 };

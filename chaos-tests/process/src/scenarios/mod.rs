@@ -13,5 +13,6 @@ mod quotas;
 mod recovery;
 mod registry;
 mod rollouts;
+mod upgrade;
 
 pub use registry::{DEFECTS, SCENARIOS, Scenario, by_name};

@@ -1,7 +1,7 @@
 //! The list of scenarios, and lookup by name.
 
 use super::{
-    clocks, corruption, crashes, disks, edges, links, members, quotas, recovery, rollouts,
+    clocks, corruption, crashes, disks, edges, links, members, quotas, recovery, rollouts, upgrade,
 };
 use crate::{cluster::ClusterSpec, world::World};
 
@@ -41,7 +41,7 @@ pub const SCENARIOS: &[Scenario] = &[
     members::WIPED_VOTER,
     members::MEMBERS_CHANGE,
     members::SHRUNK,
-    members::UPGRADED,
+    upgrade::UPGRADED,
     recovery::SURVIVOR,
     recovery::RESTORED,
     edges::KILLED_EDGES,
