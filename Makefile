@@ -5,19 +5,32 @@
 export PATH := $(PATH):/usr/sbin:/sbin
 # Downloads fail now and then.
 fetch = (for pause in 5 60 0; do sh deploy/setup-$(1).sh >/dev/null && exit; sleep $$pause; done; exit 1)
-test_tools = schemathesis spyne consul kafka brokers mailpit oidc-provider vault kubernetes helm
-console = TIDEGATE_BIN=$$(realpath $${CARGO_TARGET_DIR:-target})/debug/tidegate sh deploy/console.sh
-.PHONY: help setup console screenshots build release package image run test peers lint fmt fix bench phases instructions decisions chaos fuzz doc
+test_tools = nextest schemathesis spyne consul kafka brokers mailpit oidc-provider vault kubernetes helm
+console = TIDEGATE_BIN=$$(realpath $${CARGO_TARGET_DIR:-target})/debug/tidegate $(1) sh deploy/console.sh
+# `$(step) NAME COMMAND` records the result and time of a command for the report that ends a target.
+step = sh deploy/step.sh
+programs = --bin tidegate --bin tidegate-control --bin tidegate-edge
+nextest = "$$(sh deploy/setup-nextest.sh)" nextest
+run_tests = $(nextest) run --locked --workspace
+# A name that only the end-to-end tests contain needs no other test program.
+filtered_targets = $$(git grep --untracked -qFe '$(lastword $(subst ::, ,$(FILTER)))' -- '*.rs' ':!cli/tests' \
+	&& echo --tests || echo --test system)
+# Tests wait about half of their time.
+export NEXTEST_TEST_THREADS ?= $(shell echo $$((2 * $$(nproc) + 1)))
+.PHONY: help new-report setup console screenshots build release package image run check test peers lint fmt fix bench phases instructions decisions chaos fuzz doc
 
 help: ## Show this list
 	@grep -hE '^[a-z]+:.*##' $(MAKEFILE_LIST) | sed -E 's/:[^#]*## /\t/' | expand -t 14
 
-setup: ## Install what builds, tests and benchmarks need and this machine lacks (Debian, root)
-	@sh deploy/setup-debian.sh
-	@sh deploy/setup-rocksdb.sh
+# `.ci/run` sets KEEP_REPORT, to report on all its targets together.
+new-report:
+	@[ -n "$$KEEP_REPORT" ] || rm -rf target/report
 
-console: ## Build the web console, which the next build of tidegate-control embeds
-	@sh deploy/console.sh build
+setup: new-report ## Install what builds, tests and benchmarks need and this machine lacks (Debian, root)
+	@$(step) setup sh -c 'sh deploy/setup-debian.sh && sh deploy/setup-rocksdb.sh'
+
+console: new-report ## Build the web console, which the next build of tidegate-control embeds
+	@$(step) 'build the console' sh deploy/console.sh build
 
 screenshots: setup build ## Take screenshots of every screen of the console, and update those of the documentation
 	$(console) screenshots
@@ -26,54 +39,63 @@ screenshots: setup build ## Take screenshots of every screen of the console, and
 build: console ## Build all programs
 	@sh deploy/setup-debian.sh build
 	@sh deploy/setup-rocksdb.sh
-	cargo build --locked --workspace --bins
+	cargo build --locked --workspace --exclude tidegate-fuzz --bins
 
 release: console ## Build the programs for production, compiled with a profile of mixed traffic
 	@sh deploy/setup-debian.sh release
 	@ROCKSDB_COMPILE=1 sh deploy/setup-rocksdb.sh
 	sh deploy/setup-profiler.sh
-	cargo xtask release $(RELEASE_FLAGS)
+	AWS_LC_SYS_NO_JITTER_ENTROPY=0 cargo xtask release $(RELEASE_FLAGS)
 
 package: release ## Make a Debian package of them, with units for systemd
 	@sh deploy/package.sh
 
 image: ## Make a container image of them; IMAGE= names it (default tidegate)
-	docker build --file deploy/Dockerfile --tag $(or $(IMAGE),tidegate) .
+	docker build --file deploy/Dockerfile --build-arg TIDEGATE_COMMIT=$$(git rev-parse HEAD) --tag $(or $(IMAGE),tidegate) .
 
 run: console ## Start a whole system on this machine and print what to try; ARGS= are those of tidegate dev
 	@sh deploy/setup-debian.sh build
 	@sh deploy/setup-rocksdb.sh
-	cargo build --locked --workspace --bin tidegate --bin tidegate-control --bin tidegate-edge
+	cargo build --locked --workspace $(programs)
 	@$${CARGO_TARGET_DIR:-target}/debug/tidegate dev $(ARGS)
 
-# Cargo builds the programs for their tests, with other features of crates than `make build`: that would be a second build.
-# The tools that tests start are downloaded meanwhile.
-test: setup console ## Run all tests
-	@(for tool in $(test_tools); do $(call fetch,$$tool) || exit; done) & downloads=$$!; \
-		cargo test --locked --workspace --no-run; built=$$?; wait $$downloads && exit $$built
-	cargo test --locked --workspace --no-fail-fast
-	$(console) test
+check: setup ## Check format and Clippy, and run the tests that start no program
+	$(step) format cargo fmt --all --check
+	$(step) clippy cargo clippy --locked --workspace --all-targets -- -D warnings
+	$(step) 'build and run the tests' $(run_tests) --tests --profile check
+	@cargo xtask report
 
-peers: setup build ## Run what other projects test of their Kafka clients on a cluster and through the gateway, the examples with grpcurl and the Collector, Artemis, Keycloak, OpenSearch and Spectral; takes minutes
-	PATH="$$(dirname "$$(sh deploy/setup-from-conda.sh grpcurl)"):$$(dirname "$$(sh deploy/setup-collector.sh)"):$$PATH" \
-		cargo test --locked --package tidegate-cli --test system tour:: -- --ignored
-	cargo test --locked --package tidegate-cli --test system kafka::peers -- --ignored --test-threads=1
-	cargo test --locked --package tidegate-cli --test system message_apis:: -- --ignored
-	cargo test --locked --package tidegate-control-oidc --test login -- --ignored
-	cargo test --locked --package tidegate-cli --test system users::oidc -- --ignored
-	cargo test --locked --package tidegate-control-analytics --test stores -- --ignored
-	cargo test --locked --package tidegate-cli --test system analytics:: -- --ignored
-	SPECTRAL=$$(sh deploy/setup-spectral.sh) cargo test --locked --package tidegate-score --test spectral -- --ignored --nocapture
+# The tools that tests start are downloaded during the build.
+test: setup console ## Run all tests; FILTER= runs only the Rust tests whose names contain it
+ifdef FILTER
+	cargo build --locked --workspace $(programs)
+	$(run_tests) $(filtered_targets) --status-level pass -- '$(FILTER)'
+else
+	@(for tool in $(test_tools); do $(call fetch,$$tool) || exit; done) & downloads=$$!; \
+		$(step) 'build the tests' cargo test --locked --workspace --tests --no-run; built=$$?; \
+		wait $$downloads && exit $$built
+	$(step) 'Rust tests' $(run_tests) --tests
+	$(call console,$(step) 'console tests') test
+	@cargo xtask report
+endif
+
+peers: setup build ## Run the tests with slow third-party programs: Kafka clients' own suites, grpcurl, the Collector, Artemis, Keycloak, OpenSearch and Spectral
+	grpcurl=$$(sh deploy/setup-from-conda.sh grpcurl) && collector=$$(sh deploy/setup-collector.sh) && \
+		spectral=$$(sh deploy/setup-spectral.sh) && PATH="$${grpcurl%/*}:$${collector%/*}:$$PATH" SPECTRAL=$$spectral \
+		$(step) peers $(run_tests) --tests --profile peers --run-ignored only --test-threads 2 --status-level pass
+	$(step) 'check the benchmark of decisions' cargo check --locked --manifest-path benches/decisions/Cargo.toml
+	@cargo xtask report
 
 lint: setup ## Check format, lints, dependencies and the project's own rules; changes nothing
-	cargo fmt --all --check
-	cargo clippy --locked --workspace --all-targets -- -D warnings
-	sh deploy/lint-scripts.sh
-	sh deploy/console.sh lint
-	cargo xtask tidy
-	cargo xtask deny
-	cargo xtask docs --check
-	RUSTDOCFLAGS="-D warnings" cargo doc --locked --workspace --no-deps --quiet
+	$(step) format cargo fmt --all --check
+	$(step) clippy cargo clippy --locked --workspace --all-targets -- -D warnings
+	$(step) 'lint the scripts' sh deploy/lint-scripts.sh
+	$(step) 'lint the console' sh deploy/console.sh lint
+	$(step) tidy cargo xtask tidy
+	$(step) 'licences and advisories' cargo xtask deny
+	$(step) 'generated pages' cargo xtask docs --check
+	RUSTDOCFLAGS="-D warnings" $(step) rustdoc cargo doc --locked --workspace --no-deps --quiet
+	@cargo xtask report
 
 fmt: ## Format the code
 	cargo fmt --all
@@ -92,24 +114,26 @@ phases: setup ## Measure the phases of a request, and 10,000 APIs on one edge; w
 	cargo bench --locked --quiet --package tidegate-benches --bench phases
 
 instructions: setup ## Count the instructions of a request through the edge; needs valgrind
-	cargo build --locked --release --package tidegate-edge-http --example gateway
+	cargo build --locked --release --package tidegate-benches --example gateway
 	cargo run --locked --release --quiet --package tidegate-benches -- http instructions
 
 decisions: setup ## Time quota decisions beside governor
 	cargo run --locked --release --quiet --manifest-path benches/decisions/Cargo.toml
 
 chaos: setup build ## Break simulated and real clusters; SCENARIO= (and SEED=) replay one run, MINUTES= keeps going
-	RUNS=$(or $(RUNS),200) cargo test --locked --package tidegate-sim --test scenarios every_scenario -- --nocapture
-	@$${CARGO_TARGET_DIR:-target}/debug/tidegate-chaos
+	RUNS=$(or $(RUNS),200) $(step) simulation $(run_tests) --test scenarios --profile chaos --ignore-default-filter \
+		--no-capture every_scenario
+	$(step) 'real programs' $${CARGO_TARGET_DIR:-target}/debug/tidegate-chaos
 ifndef SCENARIO
-	cargo test --locked --package tidegate-cli --test system ::soak_ -- --ignored
-	cargo test --locked --package tidegate-cli --test system rollouts::released -- --ignored
-	DIFFERENTIAL_CASES=1000 cargo test --locked --package tidegate-xslt --package tidegate-xsd differential
+	$(step) 'soak tests' $(run_tests) --tests --profile chaos --run-ignored only --test-threads 2 --status-level pass
+	DIFFERENTIAL_CASES=1000 $(step) 'XSLT and XSD' $(run_tests) --tests --status-level pass differential::
 endif
+	@cargo xtask report
 
 fuzz: setup build ## Send the REST API random requests, and run every fuzz target, for MINUTES (default 1) each
-	cargo test --locked --package tidegate-cli --test system random_requests -- --ignored
-	cargo xtask fuzz $(or $(MINUTES),1)
+	$(step) 'random requests' $(run_tests) --test system --profile fuzz --run-ignored only
+	$(step) 'fuzz targets' cargo xtask fuzz $(or $(MINUTES),1)
+	@cargo xtask report
 
 doc: ## Generate the reference pages and the API documentation
 	cargo xtask docs

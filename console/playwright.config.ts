@@ -3,11 +3,11 @@ import { defineConfig } from "@playwright/test";
 export default defineConfig({
   testDir: "e2e",
   outputDir: process.env.TEST_OUTPUT_DIR ?? "test-results",
-  // One system serves all tests, which name their own resources.
+  // Each worker has one system for all its tests, which name their own resources.
   workers: 1,
   timeout: 180_000,
   expect: { timeout: 30_000 },
-  reporter: "list",
+  reporter: [["list"], ["junit", { outputFile: "../target/report/browser/junit.xml" }]],
   use: {
     launchOptions: { executablePath: process.env.CHROMIUM ?? "/usr/bin/chromium" },
     viewport: { width: 1440, height: 900 },

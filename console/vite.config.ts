@@ -36,5 +36,8 @@ export default defineConfig({
   resolve: { tsconfigPaths: true },
   // The content security policy allows no fonts or scripts in `data:` URLs.
   build: { assetsInlineLimit: 0, reportCompressedSize: false, chunkSizeWarningLimit: 1000 },
-  test: { include: ["src/**/*.test.ts"] },
+  test: {
+    include: ["src/**/*.test.ts"],
+    reporters: ["default", ["junit", { outputFile: "../target/report/console/junit.xml" }]],
+  },
 });

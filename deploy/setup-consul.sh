@@ -1,6 +1,6 @@
 #!/bin/sh
-# Prints the path of the consul that a test starts: $CONSUL, the one on PATH, or one from conda-forge below target/. Prints
-# nothing where none can be had.
+# Prints the path of the consul that a test starts: $CONSUL, the one on PATH, or one from conda-forge below target/. Fails
+# where none can be had.
 set -eu
 
 if [ -n "${CONSUL:-}" ]; then

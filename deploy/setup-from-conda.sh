@@ -1,6 +1,6 @@
 #!/bin/sh
 # Prints the path of the program that is named: the one on PATH, or one from conda-forge below target/, which is installed
-# when it is missing. Prints nothing where there is neither the program nor a micromamba to fetch it.
+# when it is missing. Fails where there is neither the program nor a micromamba to fetch it.
 set -eu
 program=$1
 
@@ -9,8 +9,7 @@ if command -v "$program"; then
 fi
 place="$(cd "$(dirname "$0")/.." && pwd)/target/tools/$program"
 if [ ! -x "$place/bin/$program" ]; then
-    command -v micromamba >/dev/null 2>&1 || exit 0
-    # Without the network it is one check that says that it was skipped, not all of them that do not run.
-    micromamba create --yes --quiet --prefix "$place" --channel conda-forge "$program" >&2 || exit 0
+    command -v micromamba >/dev/null 2>&1 || { echo "$program is missing, and installing it needs micromamba" >&2; exit 1; }
+    micromamba create --yes --quiet --prefix "$place" --channel conda-forge "$program" >&2
 fi
 echo "$place/bin/$program"

@@ -1,10 +1,9 @@
-//! Runs `cargo deny` with `deny.toml`: licences, sources, bans, and advisories if their database
-//! can be fetched.
+//! Runs `cargo deny` with `deny.toml`: licences, sources, bans and advisories.
 
 use std::{
     io::{self, Write as _},
     path::Path,
-    process::{Command, Stdio},
+    process::{Command, ExitCode, Stdio},
 };
 
 use anyhow::{Context as _, ensure};
@@ -13,13 +12,12 @@ use crate::programs;
 
 /// Timeout for fetching the database, since a firewall may drop packets silently.
 const FETCH_SECONDS: &str = "60";
+/// The exit code that `deploy/step.sh` counts as skipped.
+const SKIPPED: u8 = 77;
 
-/// Runs all checks that are possible here, and reports those that are skipped.
-pub(crate) fn run(root: &Path) -> anyhow::Result<()> {
-    let found = programs::locate(root, "setup-from-conda.sh", &["cargo-deny"])?;
-    let Some(program) = found else {
-        return note("skipped: there is no cargo-deny, and no micromamba to fetch it");
-    };
+/// Runs all checks. Returns [`SKIPPED`] if all pass but the advisories, whose database cannot be fetched.
+pub(crate) fn run(root: &Path) -> anyhow::Result<ExitCode> {
+    let program = programs::locate(root, "setup-from-conda.sh", &["cargo-deny"])?;
     check(root, &program, &["bans", "licenses", "sources"])?;
     let fetched = Command::new("timeout")
         .arg(FETCH_SECONDS)
@@ -31,11 +29,14 @@ pub(crate) fn run(root: &Path) -> anyhow::Result<()> {
         .status()
         .context("cannot run timeout")?;
     if !fetched.success() {
-        return note("advisories skipped: their database cannot be fetched");
+        let reason = "advisories skipped: their database cannot be fetched";
+        writeln!(io::stderr().lock(), "{reason}")?;
+        return Ok(SKIPPED.into());
     }
     // An unmaintained crate cannot be replaced immediately, so it is only a warning.
     let advisories = ["--disable-fetch", "--warn", "unmaintained", "advisories"];
-    check(root, &program, &advisories)
+    check(root, &program, &advisories)?;
+    Ok(ExitCode::SUCCESS)
 }
 
 fn check(root: &Path, program: &Path, what: &[&str]) -> anyhow::Result<()> {
@@ -51,8 +52,4 @@ fn check(root: &Path, program: &Path, what: &[&str]) -> anyhow::Result<()> {
         what.join(" ")
     );
     Ok(())
-}
-
-fn note(text: &str) -> anyhow::Result<()> {
-    Ok(writeln!(io::stderr().lock(), "cargo deny: {text}")?)
 }

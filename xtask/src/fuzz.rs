@@ -9,15 +9,16 @@ use crate::programs;
 /// Longest input a target is given, in bytes.
 const INPUT_BYTES_MAX: u32 = 65_536;
 
-/// Runs each target of `fuzz/` for the given number of minutes; stops at the first finding.
+/// Runs each target of `fuzz/` for the given number of minutes, and fails with those that found something.
 pub(crate) fn run(root: &Path, minutes: u32) -> anyhow::Result<()> {
-    let program = programs::locate(root, "setup-fuzz.sh", &[])?.context("no cargo-fuzz")?;
+    let program = programs::locate(root, "setup-fuzz.sh", &[])?;
     let targets = root.join("fuzz").join("fuzz_targets");
     let mut names: Vec<String> = fs::read_dir(&targets)
         .with_context(|| format!("no targets in {}", targets.display()))?
         .filter_map(|entry| Some(entry.ok()?.path().file_stem()?.to_str()?.to_owned()))
         .collect();
     names.sort();
+    let mut failed = Vec::new();
     for name in names {
         let corpus = root.join("fuzz").join("corpus").join(&name);
         fs::create_dir_all(&corpus)?;
@@ -26,6 +27,8 @@ pub(crate) fn run(root: &Path, minutes: u32) -> anyhow::Result<()> {
             .current_dir(root)
             // The instrumentation needs unstable flags of an otherwise stable compiler.
             .env("RUSTC_BOOTSTRAP", "1")
+            // The workspace's setting would optimise the whole program again for each target.
+            .env("CARGO_PROFILE_RELEASE_LTO", "off")
             .args(["fuzz", "run", &name])
             // New inputs are written to the first directory; the others are read-only.
             .arg(&corpus)
@@ -35,7 +38,8 @@ pub(crate) fn run(root: &Path, minutes: u32) -> anyhow::Result<()> {
             .arg(format!("-max_len={INPUT_BYTES_MAX}"))
             .status()
             .with_context(|| format!("cannot run {}", program.display()))?;
-        ensure!(status.success(), "fuzz target {name} found something");
+        failed.extend((!status.success()).then_some(name));
     }
+    ensure!(failed.is_empty(), "failed: {}", failed.join(", "));
     Ok(())
 }

@@ -7,12 +7,8 @@ use std::{
 
 use anyhow::{Context as _, ensure};
 
-/// The program that a script of `deploy/` prints; `None` where it can neither find nor fetch it.
-pub(crate) fn locate(
-    root: &Path,
-    script: &str,
-    arguments: &[&str],
-) -> anyhow::Result<Option<PathBuf>> {
+/// The program that a script of `deploy/` prints.
+pub(crate) fn locate(root: &Path, script: &str, arguments: &[&str]) -> anyhow::Result<PathBuf> {
     let output = Command::new("sh")
         .arg(root.join("deploy").join(script))
         .args(arguments)
@@ -22,7 +18,5 @@ pub(crate) fn locate(
         .context("cannot run sh")?;
     ensure!(output.status.success(), "deploy/{script} failed");
     let path = String::from_utf8(output.stdout).context("paths of programs are UTF-8")?;
-    Ok(Some(path.trim())
-        .filter(|path| !path.is_empty())
-        .map(PathBuf::from))
+    Ok(path.trim().into())
 }

@@ -15,7 +15,7 @@ use bytes::Bytes;
 use tempfile::TempDir;
 use tidegate_storage::{LogLimits, LogStore};
 
-/// Passes the log directory to a child process; unset in a normal run.
+/// Passes the log directory to a child process.
 const DIRECTORY: &str = "TIDEGATE_TEST_LOG_DIRECTORY";
 const CHILD_TEST: &str = "child_that_appends_until_it_dies";
 
@@ -27,10 +27,9 @@ fn entry(index: u64) -> Bytes {
 
 /// Appends forever, with a vote after every entry, and prints each index once it is durable.
 #[test]
+#[ignore = "runs as the child process of another test"]
 fn child_that_appends_until_it_dies() -> Outcome {
-    let Ok(directory) = env::var(DIRECTORY) else {
-        return Ok(());
-    };
+    let directory = env::var(DIRECTORY)?;
     let mut log = LogStore::open(Path::new(&directory), LogLimits::default())?;
     for index in 0.. {
         let (sender, done) = mpsc::channel();
@@ -85,7 +84,7 @@ fn check_log(directory: &Path, last: u64) -> Outcome {
 fn acknowledged_entries_and_votes_survive_kill_9() -> Outcome {
     let directory = TempDir::new()?;
     let mut child = Command::new(env::current_exe()?)
-        .args(["--exact", CHILD_TEST, "--nocapture"])
+        .args(["--ignored", "--exact", CHILD_TEST, "--nocapture"])
         .env(DIRECTORY, directory.path())
         .stdout(Stdio::null())
         .stderr(Stdio::piped())
@@ -103,7 +102,7 @@ fn failed_write_aborts_without_ack() -> Outcome {
     let mut child = Command::new("bash")
         .args(["-c", script])
         .arg(env::current_exe()?)
-        .args(["--exact", CHILD_TEST, "--nocapture"])
+        .args(["--ignored", "--exact", CHILD_TEST, "--nocapture"])
         .env(DIRECTORY, directory.path())
         .stdout(Stdio::null())
         .stderr(Stdio::piped())

@@ -88,7 +88,18 @@ fn check_one(path: &Path, text: &str) -> Vec<String> {
     if !is_test && !is_root_of_docs && !text.starts_with("#![") {
         report(1, "a module must start with a //! doc comment");
     }
+    let mut is_in_block = false;
     for (index, line) in text.lines().enumerate() {
+        let doc = ["//! ```", "/// ```"].map(|fence| line.trim_start().strip_prefix(fence));
+        if let Some(language) = doc[0].or(doc[1]) {
+            is_in_block = !is_in_block;
+            if is_in_block && language != "text" {
+                report(
+                    index + 1,
+                    "doctests do not run: write a test, or a `text` block",
+                );
+            }
+        }
         if line.starts_with("#[path") {
             report(index + 1, "#[path] hides where a module lives");
         }
@@ -151,6 +162,12 @@ mod tests {
             ),
             0
         );
+    }
+
+    #[test]
+    fn rejects_doctests() {
+        assert_eq!(violations("a.rs", "//! ```text\n//! a\n//! ```\n"), 0);
+        assert_eq!(violations("a.rs", "//! ```\n//! a();\n//! ```\n"), 1);
     }
 
     #[test]

@@ -268,12 +268,11 @@ fn bit_rot_of_the_file_is_found_before_the_state_changes() {
 /// The environment variable by which the test below finds its node when it runs as a child.
 const DIRECTORY: &str = "TIDEGATE_TEST_INSTALL_DIRECTORY";
 
-/// Installs in a child process that dies at a crash point; does nothing in a normal run.
+/// Installs in a child process that dies at a crash point.
 #[test]
+#[ignore = "runs as the child process of another test"]
 fn child_that_crashes_while_it_installs() {
-    let Ok(directory) = std::env::var(DIRECTORY) else {
-        return;
-    };
+    let directory = std::env::var(DIRECTORY).unwrap();
     let directory = Path::new(&directory);
     let source = leader(&directory.join("leader"));
     let follower = Node::open(&directory.join("follower"));
@@ -296,6 +295,7 @@ fn a_crash_while_installing_leaves_the_old_state_or_the_new_one() {
         let old = Node::open(&follower).state.digest().unwrap();
         let child = Command::new(std::env::current_exe().unwrap())
             .args([
+                "--ignored",
                 "--exact",
                 "raft_snapshot::tests::child_that_crashes_while_it_installs",
             ])

@@ -18,12 +18,13 @@ use super::{
 };
 use crate::{Member, types::Command};
 
-/// Passes the data directory to a child process; unset in a normal run.
+/// Passes the data directory to a child process.
 const DIRECTORY: &str = "TIDEGATE_TEST_NODE_DIRECTORY";
 
 fn child(test: &str, directory: &Path) -> process::Child {
     process::Command::new(env::current_exe().unwrap())
         .args([
+            "--ignored",
             "--exact",
             &format!("handle::tests::process::{test}"),
             "--nocapture",
@@ -49,10 +50,9 @@ async fn lone_node(directory: &Path) -> Node {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "runs as the child process of another test"]
 async fn child_that_writes_until_it_is_killed() {
-    let Ok(directory) = env::var(DIRECTORY) else {
-        return;
-    };
+    let directory = env::var(DIRECTORY).unwrap();
     let node = lone_node(Path::new(&directory)).await;
     for number in 0.. {
         write(&node, &format!("env-{number}")).await;
@@ -92,10 +92,9 @@ async fn acknowledged_writes_survive_kill_9() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "runs as the child process of another test"]
 async fn child_with_unknown_entry() {
-    let Ok(directory) = env::var(DIRECTORY) else {
-        return;
-    };
+    let directory = env::var(DIRECTORY).unwrap();
     let node = lone_node(Path::new(&directory)).await;
     write(&node, "before").await;
     let raft = node.consensus.shared.raft.clone();
@@ -115,10 +114,9 @@ async fn undecodable_entry_exits_process() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "runs as the child process of another test"]
 async fn child_whose_consensus_task_dies() {
-    let Ok(directory) = env::var(DIRECTORY) else {
-        return;
-    };
+    let directory = env::var(DIRECTORY).unwrap();
     let node = lone_node(Path::new(&directory)).await;
     write(&node, "before").await;
     // Stops the core task without notifying the supervisor.

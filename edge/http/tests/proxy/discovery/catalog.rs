@@ -155,10 +155,6 @@ impl Agent {
         assert!(output.status.success(), "{output:?}");
         let program = String::from_utf8(output.stdout).unwrap();
         let program = program.trim();
-        assert!(
-            !program.is_empty(),
-            "Consul is missing: put consul or micromamba on PATH, or set CONSUL"
-        );
         let directory = tempfile::tempdir().unwrap();
         let [http, serf, server] = [(); 3].map(|()| {
             let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).unwrap();
