@@ -1,6 +1,6 @@
 //! Runs every fuzz target for a while.
 
-use std::{fs, path::Path, process::Command};
+use std::{env, fs, path::Path, process::Command};
 
 use anyhow::{Context as _, ensure};
 
@@ -18,6 +18,8 @@ pub(crate) fn run(root: &Path, minutes: u32) -> anyhow::Result<()> {
         .filter_map(|entry| Some(entry.ok()?.path().file_stem()?.to_str()?.to_owned()))
         .collect();
     names.sort();
+    // cargo-fuzz sets RUSTFLAGS, which replaces the flag that tells a program where the prebuilt RocksDB is.
+    let rocksdb = env::var_os("ROCKSDB_LIB_DIR").map(|links| Path::new(&links).join("../lib"));
     let mut failed = Vec::new();
     for name in names {
         let corpus = root.join("fuzz").join("corpus").join(&name);
@@ -29,7 +31,8 @@ pub(crate) fn run(root: &Path, minutes: u32) -> anyhow::Result<()> {
             .env("RUSTC_BOOTSTRAP", "1")
             // The workspace's setting would optimise the whole program again for each target.
             .env("CARGO_PROFILE_RELEASE_LTO", "off")
-            .args(["fuzz", "run", &name])
+            .envs(rocksdb.iter().map(|folder| ("LD_LIBRARY_PATH", folder)))
+            .args(["fuzz", "run", "--codegen-units", "16", &name])
             // New inputs are written to the first directory; the others are read-only.
             .arg(&corpus)
             .args(seeds.exists().then_some(&seeds))
