@@ -31,6 +31,7 @@ pub(crate) fn access_log(exporter: &Exporter) -> Option<RecordExport> {
     let logs = exporter.logs()?;
     Some(Box::new(move |info, body| {
         logs.send(LogEntry {
+            event: "tidegate.access",
             time: SystemTime::UNIX_EPOCH + Duration::from_millis(info.timestamp),
             body,
             span: info.span,

@@ -29,6 +29,20 @@ impl<T: Send + 'static> Batches<T> {
         }
     }
 
+    /// Runs an export of `items` that were not queued, and returns whether it has succeeded. Their sender keeps them, so a
+    /// failure drops none.
+    pub(crate) async fn deliver(
+        &self,
+        items: usize,
+        export: impl Future<Output = OTelSdkResult>,
+    ) -> bool {
+        let result = bounded(self.timeout, export).await;
+        let is_delivered = result.is_ok();
+        self.counts
+            .record(if is_delivered { items } else { 0 }, result);
+        is_delivered
+    }
+
     /// Exports each full batch, and what there is after each interval. After `stop` it empties the queue and returns.
     pub(crate) async fn run<F: Future<Output = OTelSdkResult>>(
         &self,

@@ -126,7 +126,7 @@ impl Exporter {
         self.tracer.clone()
     }
 
-    /// Returns where access-log records go, if they are exported.
+    /// Returns where log records go, if they are exported.
     #[must_use]
     pub fn logs(&self) -> Option<LogSink> {
         self.logs.clone()
@@ -183,9 +183,13 @@ impl Exporter {
                 Batches::new(signal),
             );
             exporter.set_resource(resource);
-            self.logs = Some(LogSink(Arc::clone(&batches.queue)));
+            let (deliveries, received) = tokio::sync::mpsc::channel(1);
+            self.logs = Some(LogSink {
+                queue: Arc::clone(&batches.queue),
+                deliveries,
+            });
             self.counts.push(Arc::clone(&batches.counts));
-            tasks.spawn(logs::export(batches, exporter, self.stop.clone()));
+            tasks.spawn(logs::export(batches, received, exporter, self.stop.clone()));
         }
         if let Some(signal) = &config.metrics {
             let export = MetricsExport {

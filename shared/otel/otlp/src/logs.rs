@@ -9,13 +9,16 @@ use opentelemetry::{
 use opentelemetry_otlp::LogExporter;
 use opentelemetry_sdk::logs::{LogBatch, LogExporter as _, SdkLoggerProvider};
 use tidegate_tracer::{Queue, SpanId, TraceId};
+use tokio::sync::{mpsc, oneshot};
 use tokio_util::sync::CancellationToken;
 
 use crate::batches::Batches;
 
-/// One record of an access log.
+/// One record of the access log or the audit log.
 #[derive(Debug)]
 pub struct LogEntry {
+    /// The name of the event, such as `tidegate.access`.
+    pub event: &'static str,
     /// When the event began.
     pub time: SystemTime,
     /// The line of the log, already masked.
@@ -26,18 +29,32 @@ pub struct LogEntry {
 
 /// Takes records for export. Clones share the queue.
 #[derive(Clone, Debug)]
-pub struct LogSink(pub(crate) Arc<Queue<LogEntry>>);
+pub struct LogSink {
+    pub(crate) queue: Arc<Queue<LogEntry>>,
+    pub(crate) deliveries: mpsc::Sender<Delivery>,
+}
+
+/// Records whose sender waits for the collector's response.
+pub(crate) type Delivery = (Vec<LogEntry>, oneshot::Sender<bool>);
 
 impl LogSink {
     /// Queues a record, or drops and counts it; never blocks.
     pub fn send(&self, entry: LogEntry) {
         let bytes = size_of::<LogEntry>() + entry.body.len();
-        self.0.push(entry, bytes);
+        self.queue.push(entry, bytes);
+    }
+
+    /// Exports records at once, and returns whether the collector has accepted them. A failure is logged, and the caller
+    /// can try again.
+    pub async fn deliver(&self, entries: Vec<LogEntry>) -> bool {
+        let (reply, response) = oneshot::channel();
+        self.deliveries.send((entries, reply)).await.is_ok() && response.await == Ok(true)
     }
 }
 
 pub(crate) async fn export(
     batches: Batches<LogEntry>,
+    mut deliveries: mpsc::Receiver<Delivery>,
     exporter: LogExporter,
     stop: CancellationToken,
 ) {
@@ -46,7 +63,7 @@ pub(crate) async fn export(
     let scope = InstrumentationScope::builder("tidegate").build();
     let record = |entry: LogEntry| {
         let mut record = logger.create_log_record();
-        record.set_event_name("tidegate.access");
+        record.set_event_name(entry.event);
         record.set_timestamp(entry.time);
         record.set_observed_timestamp(SystemTime::now());
         record.set_severity_number(Severity::Info);
@@ -61,5 +78,14 @@ pub(crate) async fn export(
         let batch: Vec<_> = records.iter().map(|record| (record, &scope)).collect();
         exporter.export(LogBatch::new(&batch)).await
     };
-    batches.run(&stop, export).await;
+    let deliver = async {
+        while let Some((entries, reply)) = deliveries.recv().await {
+            // The sender may have stopped waiting.
+            let _ = reply.send(batches.deliver(entries.len(), export(entries)).await);
+        }
+    };
+    tokio::join!(
+        batches.run(&stop, &export),
+        stop.run_until_cancelled(deliver)
+    );
 }
