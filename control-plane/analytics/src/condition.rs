@@ -1,7 +1,8 @@
 //! Queries as lists of conditions, which each store translates. Names of columns are constants,
 //! and everything that a user has written is a value.
 
-use tidegate_proto::analytics::v1::{Filter, LogQuery, LogType, RollupQuery};
+use std::collections::BTreeMap;
+use tidegate_proto::analytics::v1::{Dimension, Filter, LogQuery, LogType, RollupQuery};
 
 use crate::schema;
 
@@ -17,6 +18,8 @@ pub(crate) enum Condition {
     IsSet(&'static str),
     /// Earlier than this time, or at it with a smaller id.
     Before(u64, String),
+    /// Not earlier than the time that its value in this column has, if any.
+    NotBefore(&'static str, BTreeMap<String, u64>),
 }
 
 /// Returns the conditions of a query, without its table and time range.
@@ -67,11 +70,23 @@ fn of_filter(filter: Option<Filter>) -> Vec<Condition> {
     let statuses = filter.statuses.iter();
     let statuses: Vec<_> = statuses.map(|it| (it.min.into(), it.max.into())).collect();
     let statuses = (!statuses.is_empty()).then_some(Condition::Within("status", statuses));
+    let (apis, applications) = (&filter.api_created_ms, &filter.application_created_ms);
+    let created = [
+        (Dimension::Api, apis),
+        (Dimension::Application, applications),
+    ]
+    .map(|(dimension, times)| {
+        let times: BTreeMap<_, _> = times.iter().map(|(id, ms)| (id.clone(), *ms)).collect();
+        (!times.is_empty()).then(|| Condition::NotBefore(schema::column(dimension), times))
+    });
     let texts = schema::TEXT_DIMENSIONS.into_iter().filter_map(|dimension| {
         let values = std::mem::take(schema::values(&mut filter, dimension)?);
         one_of(schema::column(dimension), values)
     });
-    texts.chain(statuses).collect()
+    texts
+        .chain(statuses)
+        .chain(created.into_iter().flatten())
+        .collect()
 }
 
 fn one_of(column: &'static str, values: Vec<String>) -> Option<Condition> {

@@ -31,6 +31,7 @@ pub(super) fn filter(api: Option<&str>, flags: &TrafficFilter) -> Filter {
         mapped_paths: flags.mapped_path.clone(),
         error_keys: flags.error.clone(),
         endpoints: flags.endpoint.clone(),
+        ..Filter::default()
     }
 }
 

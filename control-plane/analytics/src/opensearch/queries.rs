@@ -31,6 +31,12 @@ fn filter(conditions: &[Condition]) -> Value {
             json!({"range": {"time_ms": {"lt": time_ms}}}),
             json!({"range": {"id": {"lt": id}}}),
         ]),
+        Condition::NotBefore(field, times) => {
+            let earlier = times.iter().map(|(id, ms)| {
+        json!({"bool": {"filter": [{"term": {*field: id}}, {"range": {"time_ms": {"lt": ms}}}]}})
+    });
+            json!({"bool": {"must_not": earlier.collect::<Value>()}})
+        }
     };
     json!({"bool": {"filter": conditions.iter().map(clause).collect::<Value>()}})
 }

@@ -1,10 +1,15 @@
 //! Sums the rollups that match a query.
 
-use std::{collections::HashMap, path::Path, time::Instant};
+use std::{
+    collections::{BTreeSet, HashMap},
+    path::Path,
+    time::Instant,
+};
 
 use rusqlite::{Connection, Row, params_from_iter, types::ValueRef};
 use tidegate_analytics::measures::{self, SUM_NAMES};
 use tidegate_proto::analytics::v1::{Cell, Dimension, Measures, RollupQuery};
+use tidegate_telemetry::clock::now_ms;
 
 use super::{
     connection, histogram,
@@ -19,6 +24,9 @@ use crate::{
     store::CELLS_MAX,
 };
 
+/// The shortest period that is kept for longer than a day.
+const COARSE_PERIOD_MS: u64 = 15 * 60 * 1000;
+
 pub(super) fn aggregate(
     folder: &Path,
     query: &RollupQuery,
@@ -30,6 +38,7 @@ pub(super) fn aggregate(
         .filter(|period| *period >= resolution_ms && query.interval_ms.is_multiple_of(*period))
         .collect();
     let clause = Clause::of(&condition::of_rollups(query));
+    let cuts = cuts(query, &periods);
     let mut sums = Sums::new(query);
     let days = rollup_files::days(folder).map_err(|error| StoreError::in_file(folder, &error))?;
     for file in days.into_iter().flat_map(RollupFile::of_day) {
@@ -37,7 +46,15 @@ pub(super) fn aggregate(
             query.from_ms.max(file.day_ms),
             query.to_ms.min(file.day_ms + DAY_MS),
         );
-        let mut parts = range::cover(from_ms, to_ms, &periods);
+        let inner = cuts
+            .iter()
+            .copied()
+            .filter(|cut| (from_ms..to_ms).contains(cut));
+        let ends: Vec<_> = [from_ms].into_iter().chain(inner).chain([to_ms]).collect();
+        let ranges = ends.iter().zip(ends.iter().skip(1));
+        let mut parts: Vec<_> = ranges
+            .flat_map(|(from, to)| range::cover(*from, *to, &periods))
+            .collect();
         parts.retain(|(period, ..)| file.periods_ms().any(|stored| stored == *period));
         if !parts.is_empty() {
             connection::read(&file.path(folder), deadline, |connection| {
@@ -48,6 +65,24 @@ pub(super) fn aggregate(
         }
     }
     sums.into_cells()
+}
+
+/// Returns the times that no period of a query should span. A period that begins before an ID was used again is left
+/// out, so it should be a short one.
+fn cuts(query: &RollupQuery, periods: &[u64]) -> BTreeSet<u64> {
+    let created = query.filter.iter().flat_map(|it| {
+        it.api_created_ms
+            .values()
+            .chain(it.application_created_ms.values())
+    });
+    let cut = |time_ms: &u64| {
+        let is_recent = now_ms().saturating_sub(*time_ms) < DAY_MS;
+        let stored = periods
+            .iter()
+            .filter(|period| is_recent || **period >= COARSE_PERIOD_MS);
+        time_ms.checked_next_multiple_of(*stored.min()?)
+    };
+    created.filter_map(cut).collect()
 }
 
 /// The sums so far. They are added here, because SQLite would sort the rows to group them.

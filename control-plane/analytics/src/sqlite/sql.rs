@@ -53,6 +53,17 @@ impl Clause {
                 parameters.extend([number(*time_ms), id.clone().into()]);
                 "(time_ms, id) < (?, ?)".to_owned()
             }
+            Condition::NotBefore(column, times) => {
+                // A CASE is flat, whereas SQLite limits the depth of a chain of ANDs.
+                let pairs = times
+                    .iter()
+                    .flat_map(|(id, ms)| [id.clone().into(), number(*ms)]);
+                parameters.extend(pairs);
+                format!(
+                    "time_ms >= CASE {column} {} ELSE 0 END",
+                    "WHEN ? THEN ? ".repeat(times.len())
+                )
+            }
         }
     }
 }

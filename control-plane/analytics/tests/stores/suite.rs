@@ -209,7 +209,14 @@ async fn gaps_are_not_zeros(store: &Arc<dyn Store>, from_ms: u64) {
 }
 
 /// Filters, and the requests that each must match.
-const FILTERS: [(Edit, Predicate); 13] = [
+const FILTERS: [(Edit, Predicate); 14] = [
+    (
+        |it, _| {
+            it.apis = vec!["orders".into(), ODD_TEXT.into()];
+            it.api_created_ms = [("orders".into(), now_ms() + DAY_MS), (ODD_TEXT.into(), 1)].into();
+        },
+        |one| one.api_id == ODD_TEXT,
+    ),
     (
         |it, _| it.apis.push(ODD_TEXT.into()),
         |one| one.api_id == ODD_TEXT,
