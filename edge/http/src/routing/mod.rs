@@ -5,6 +5,8 @@
 //! bytes (percent-encoding untouched, case-sensitive), hosts ignore ASCII case and a trailing dot.
 
 mod builder;
+#[cfg(test)]
+mod claim_tests;
 mod host;
 mod path_table;
 mod router;

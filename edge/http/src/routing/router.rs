@@ -3,6 +3,7 @@
 use std::collections::HashMap;
 
 use ahash::RandomState;
+use tidegate_model::validate::without_port;
 
 use super::{host, path_table::PathTable};
 
@@ -82,12 +83,4 @@ impl Router {
 #[must_use]
 pub fn path_info<'p>(context_path: &str, path: &'p str) -> &'p str {
     path.get(context_path.len() - 1..).unwrap_or("")
-}
-
-/// Cuts a port off a host; an IPv6 literal keeps its brackets.
-pub(super) fn without_port(host: &str) -> &str {
-    match host.rfind(':') {
-        Some(colon) if !host[colon..].contains(']') => &host[..colon],
-        Some(_) | None => host,
-    }
 }

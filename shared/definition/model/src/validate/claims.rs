@@ -1,6 +1,6 @@
 //! Conflicts of listeners: inside an API, and with the other APIs of its environment.
 
-use std::iter::successors;
+use std::{fmt, iter::successors};
 
 use crate::{
     api::{Api, Listener},
@@ -12,7 +12,7 @@ use crate::{
 pub struct ListenerClaim {
     /// The API that listens.
     pub api_id: String,
-    /// Its name, for messages.
+    /// Its name, for messages; empty if they must not reveal the API.
     pub api_name: String,
     /// The host in lower case; `None` for HTTP paths on every host.
     pub host: Option<String>,
@@ -36,12 +36,48 @@ impl ListenerClaim {
         self.path.starts_with(&other.path) || other.path.starts_with(&self.path)
     }
 
+    /// Returns `true` if an edge with both claims could route to this one a request that `other` matches. The router
+    /// prefers a host with a port to the same host without, and both to no host, whatever their paths.
+    #[must_use]
+    pub fn takes_requests_from(&self, other: &Self) -> bool {
+        if self.conflicts_with(other) {
+            return true;
+        }
+        let is_preferred = match (&self.host, &other.host) {
+            _ if self.path.is_empty() || other.path.is_empty() => false,
+            (Some(host), Some(other)) => without_port(host) == other,
+            (host, _) => host.is_some(),
+        };
+        is_preferred && (self.path.starts_with(&other.path) || other.path.starts_with(&self.path))
+    }
+
     fn is_broker_of(&self, other: &Self) -> bool {
         let (Some(name), Some(host)) = (&self.host, &other.host) else {
             return false;
         };
         let mut hosts = successors(host_of_broker(name), |host| host_of_broker(host));
         other.has_brokers && hosts.any(|found| found == host)
+    }
+}
+
+impl fmt::Display for ListenerClaim {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(
+            formatter,
+            "{}{}",
+            self.host.as_deref().unwrap_or_default(),
+            self.path
+        )
+    }
+}
+
+/// Cuts a port off a host; an IPv6 literal keeps its brackets.
+#[inline]
+#[must_use]
+pub fn without_port(host: &str) -> &str {
+    match host.rfind(':') {
+        Some(colon) if !host[colon..].contains(']') => &host[..colon],
+        Some(_) | None => host,
     }
 }
 
@@ -109,7 +145,7 @@ pub(super) fn check(api: &Api, others: &[ListenerClaim], collector: &ViolationCo
         if !seen.insert((&claim.host, &claim.path)) {
             collector.report_text(
                 path,
-                &display_claim(claim),
+                &claim.to_string(),
                 "a path or host that the API does not list twice",
             );
         }
@@ -117,21 +153,15 @@ pub(super) fn check(api: &Api, others: &[ListenerClaim], collector: &ViolationCo
             .iter()
             .find(|other| other.api_id != claim.api_id && other.conflicts_with(claim));
         if let Some(other) = taken {
-            let expected = format!(
-                "a path or host no other API uses: {} already exists in {:?} ({})",
-                display_claim(other),
-                other.api_name,
-                other.api_id
-            );
-            collector.report_text(path, &display_claim(claim), expected);
+            let expected = match other.api_name.as_str() {
+                "" => "a path or host no other API uses: it overlaps that of another team's API"
+                    .to_owned(),
+                name => format!(
+                    "a path or host no other API uses: {other} already exists in {name:?} ({})",
+                    other.api_id
+                ),
+            };
+            collector.report_text(path, &claim.to_string(), expected);
         }
     }
-}
-
-fn display_claim(claim: &ListenerClaim) -> String {
-    format!(
-        "{}{}",
-        claim.host.as_deref().unwrap_or_default(),
-        claim.path
-    )
 }
