@@ -42,6 +42,11 @@ fn users_and_reviews_work_as_written() -> anyhow::Result<()> {
 }
 
 #[test]
+fn access_in_git_works_as_written() -> anyhow::Result<()> {
+    run_page("docs/access-in-git.md", 6)
+}
+
+#[test]
 fn an_api_is_published_as_written() -> anyhow::Result<()> {
     run_page("docs/portal-setup.md", 4)
 }

@@ -4,20 +4,28 @@ use clap::{Args, Subcommand};
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum EnvironmentCommand {
-    /// Create an environment; it cannot be renamed or deleted
+    /// Create an environment; it cannot be renamed
     Create {
         /// Up to 64 letters, digits, '-', '_' or '.'
         id: String,
     },
     /// List environments
     List,
+    /// Delete an empty environment with its memberships
+    Delete {
+        /// Environment ID
+        id: String,
+    },
     /// Change the settings of an environment
     Update {
         /// Environment ID
         id: String,
         /// Whether a draft needs an accepted review before it is deployed
-        #[arg(long, value_parser = ["on", "off"], required_unless_present_any = ["minimum_score", "media_limit"])]
+        #[arg(long, value_parser = ["on", "off"], required_unless_present_any = ["minimum_score", "media_limit", "reviewers"])]
         review: Option<String>,
+        /// Who alone may review: user names and group:NAME, separated by commas; empty for all with the permission
+        #[arg(long, value_name = "NAMES")]
+        reviewers: Option<String>,
         /// The score that an API needs to be deployed; 0 for none
         #[arg(long, value_name = "PERCENT", value_parser = clap::value_parser!(u32).range(..=100))]
         minimum_score: Option<u32>,

@@ -13,7 +13,7 @@ pub(crate) enum MemberCommand {
         name: String,
         #[command(flatten)]
         target: TargetArgs,
-        /// Role of the target's scope; can be repeated. Defaults to USER; a group takes none
+        /// Role of the target's scope; can be repeated. Defaults to USER; a group takes none, or LEAD
         #[arg(long)]
         role: Vec<String>,
     },
@@ -34,8 +34,8 @@ pub(crate) enum MemberCommand {
         #[arg(long, value_name = "NAME")]
         of: Option<String>,
     },
-    /// Make a user or group the primary owner of an API or application
-    #[command(group = ArgGroup::new("target").required(true).args(["api", "application"]))]
+    /// Make a user or group the primary owner of an API, application, shared policy group or dictionary
+    #[command(group = ArgGroup::new("target").required(true).args(["api", "application", "policy_group", "dictionary"]))]
     Transfer {
         /// User name, or group:NAME
         name: String,
@@ -45,6 +45,12 @@ pub(crate) enum MemberCommand {
         /// Application, by ID or name
         #[arg(long, alias = "app", value_name = "APP")]
         application: Option<String>,
+        /// Shared policy group, by ID or name
+        #[arg(long, value_name = "GROUP")]
+        policy_group: Option<String>,
+        /// Dictionary, by ID or name
+        #[arg(long)]
+        dictionary: Option<String>,
         /// Role of the previous primary owner from now on; defaults to OWNER
         #[arg(long, value_name = "ROLE")]
         previous_role: Option<String>,
@@ -60,6 +66,12 @@ pub(crate) struct TargetArgs {
     /// An application, by ID or name
     #[arg(long, alias = "app", value_name = "APP")]
     pub application: Option<String>,
+    /// A shared policy group, by ID or name
+    #[arg(long, value_name = "GROUP")]
+    pub policy_group: Option<String>,
+    /// A dictionary, by ID or name
+    #[arg(long)]
+    pub dictionary: Option<String>,
     /// Every API of the environment, including future ones
     #[arg(long)]
     pub all_apis: bool,
@@ -78,6 +90,8 @@ fn one_target() -> ArgGroup {
     ArgGroup::new("target").args([
         "api",
         "application",
+        "policy_group",
+        "dictionary",
         "all_apis",
         "group",
         "organization",

@@ -49,5 +49,5 @@ pub(crate) use reviews::{ReviewArgs, ReviewCommand};
 pub(crate) use roles::{GroupCommand, NewRole, RoleCommand};
 pub(crate) use rollouts::{RolloutCommand, StrategyArgs};
 pub(crate) use score::{FindingsFormat, RulesetArgs, RulesetCommand, ScoreArgs};
-pub(crate) use users::{LoginArgs, NewUser, UserCommand};
+pub(crate) use users::{LinkArgs, LoginArgs, NewUser, UserCommand};
 pub(crate) use webhooks::{WebhookArgs, WebhookCommand};

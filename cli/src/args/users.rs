@@ -31,7 +31,32 @@ pub(crate) enum UserCommand {
         /// User name
         name: String,
     },
-    /// Set a password, and end the user's other sessions
+    /// Let a person log in to an account through the OpenID provider
+    #[command(group = ArgGroup::new("link").required(true).args(["subject", "claim"]))]
+    Link {
+        /// User name
+        name: String,
+        #[command(flatten)]
+        link: LinkArgs,
+    },
+    /// End the link of an account to the OpenID provider
+    Unlink {
+        /// User name
+        name: String,
+    },
+    /// Show all that a user has; then disable them, revoke their sessions and tokens, suspend their notifiers and transfer
+    /// what they own
+    Offboard {
+        /// User name
+        name: String,
+        /// The new primary owner: a user name, or group:NAME
+        #[arg(long, value_name = "NAME")]
+        to: Option<String>,
+        /// Only show what the user has
+        #[arg(long)]
+        dry_run: bool,
+    },
+    /// Set a password, and end the user's other sessions; for another user, revoke their tokens too
     Password {
         /// User name; omit it to change your own password, which needs the current one
         name: Option<String>,
@@ -39,6 +64,9 @@ pub(crate) enum UserCommand {
         /// one, each on a line
         #[arg(long)]
         password_stdin: bool,
+        /// Leave the tokens of the other user valid
+        #[arg(long, requires = "name")]
+        keep_tokens: bool,
     },
     /// Delete a user with their tokens and memberships
     Delete {
@@ -59,6 +87,26 @@ pub(crate) struct NewUser {
     /// Set no password, for an account that only uses tokens
     #[arg(long, conflicts_with = "password_stdin")]
     pub no_password: bool,
+    #[command(flatten)]
+    pub link: LinkArgs,
+}
+
+/// Who logs in to an account through the OpenID provider.
+#[derive(Debug, Args)]
+pub(crate) struct LinkArgs {
+    /// The person's subject at the OpenID provider
+    #[arg(long, conflicts_with = "claim")]
+    pub subject: Option<String>,
+    /// Another claim that identifies the person, such as email=ada@example.org; an address must be verified
+    #[arg(long, value_name = "NAME=VALUE", value_parser = parse_claim)]
+    pub claim: Option<(String, String)>,
+}
+
+fn parse_claim(text: &str) -> Result<(String, String), &'static str> {
+    let parts = text.split_once('=').filter(|(name, _)| !name.is_empty());
+    parts
+        .map(|(name, value)| (name.to_owned(), value.to_owned()))
+        .ok_or("expected NAME=VALUE")
 }
 
 #[derive(Debug, Args)]

@@ -1,4 +1,4 @@
-//! `environment create|list|update` and `promote`.
+//! `environment create|list|update|delete` and `promote`.
 
 use serde_json::{Value, json};
 use tidegate_model::access::{ENVIRONMENT, minimum_score, requires_review};
@@ -77,15 +77,26 @@ pub(super) async fn run(global: &Global, command: EnvironmentCommand) -> Result<
             output::done(global.output, KIND.name, &created.get_ref().id, "created")
         }
         EnvironmentCommand::List => resources::get(global, &KIND, None).await,
+        EnvironmentCommand::Delete { id } => SETTINGS.remove(global, id).await,
         EnvironmentCommand::Update {
             id,
             review,
+            reviewers,
             minimum_score,
             media_limit,
         } => {
             let review = review.map(|review| review == "on");
+            let names = reviewers.as_deref().map(|names| {
+                Vec::from_iter(
+                    names
+                        .split(',')
+                        .map(str::trim)
+                        .filter(|name| !name.is_empty()),
+                )
+            });
             let fields = [
                 ("review", json!(review)),
+                ("reviewers", json!(names)),
                 ("minimumScore", json!(minimum_score)),
                 ("mediaLimit", json!(media_limit)),
             ];

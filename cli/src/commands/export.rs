@@ -14,14 +14,20 @@ use tidegate_model::{
 };
 
 use super::{
-    apis,
+    apis, export_access,
     kinds::{KINDS, Kind},
+    media,
 };
 use crate::{
     args::{ExportArgs, Global, ResourceRef, Version},
     failure::Failure,
     output,
 };
+
+/// What only a backup has.
+const NEVER_EXPORTED: &str = "subscriptions and their keys, passwords, tokens, deployment history, reviews, the audit log and analytics";
+/// About what fits into one log entry.
+const REQUEST_BYTES_MAX: usize = 15 << 20;
 
 /// File contents by relative path.
 type Files = BTreeMap<PathBuf, String>;
@@ -64,7 +70,7 @@ pub(super) async fn definition(
 
 async fn write_all(global: &Global, folder: &Path) -> Result<(), Failure> {
     ensure_empty(folder)?;
-    let mut files = Files::new();
+    let (mut files, mut left_out) = (Files::new(), Vec::new());
     for kind in KINDS {
         let Some(subfolder) = kind.folder else {
             continue;
@@ -72,7 +78,7 @@ async fn write_all(global: &Global, folder: &Path) -> Result<(), Failure> {
         let exported = match manifests(global, kind).await {
             // A team member may read APIs without reading what the whole environment shares.
             Err(failure) if failure.is_denied() && kind.name != apis::KIND.name => {
-                output::note(&format!("warning: {subfolder} left out: {failure}"));
+                left_out.push(format!("{subfolder} left out: {failure}"));
                 continue;
             }
             exported => exported?,
@@ -81,6 +87,28 @@ async fn write_all(global: &Global, folder: &Path) -> Result<(), Failure> {
             add(&mut files, subfolder, &name, text);
         }
     }
+    for (subfolder, exported) in [
+        ("media", media::manifests(global).await),
+        (
+            "access",
+            export_access::manifests(global, &mut left_out).await,
+        ),
+    ] {
+        match exported {
+            Err(failure) if failure.is_denied() => {
+                left_out.push(format!("{subfolder} left out: {failure}"))
+            }
+            exported => exported?
+                .into_iter()
+                .for_each(|(name, text)| add(&mut files, subfolder, &name, text)),
+        }
+    }
+    left_out.extend(limits(&files));
+    left_out
+        .iter()
+        .for_each(|line| output::note(&format!("warning: {line}")));
+    output::note(&format!("not in an export: {NEVER_EXPORTED}"));
+    left_out.push(NEVER_EXPORTED.to_owned());
     for (relative_path, text) in &files {
         let path = folder.join(relative_path);
         let explain = |error| Failure::failed(format!("cannot write {}: {error}", path.display()));
@@ -93,8 +121,28 @@ async fn write_all(global: &Global, folder: &Path) -> Result<(), Failure> {
     output::outcome(
         global.output,
         &format!("{count} {unit} in {folder}"),
-        &json!({ "files": files.keys().collect::<Vec<_>>(), "folder": folder.to_string() }),
+        &json!({ "files": files.keys().collect::<Vec<_>>(), "folder": folder.to_string(), "leftOut": left_out }),
     )
+}
+
+/// Describes what keeps the files from being applied to another cluster as they are.
+fn limits(files: &Files) -> Vec<String> {
+    let sealed = files.iter().filter(|(_, text)| {
+        text.split([' ', '\n', '"', '\''])
+            .any(tidegate_sealing::is_sealed)
+    });
+    let mut limits: Vec<_> = sealed
+        .map(|(path, _)| {
+            format!(
+                "{} has encrypted values, which open only in this environment of this cluster",
+                path.display()
+            )
+        })
+        .collect();
+    if files.values().map(String::len).sum::<usize>() > REQUEST_BYTES_MAX {
+        limits.push("the files may be too large for one `apply`: give it the folders apis and media first, in parts".to_owned());
+    }
+    limits
 }
 
 /// Rejects a non-empty directory: a stale file would make `apply` recreate a deleted resource.

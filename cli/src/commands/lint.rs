@@ -6,8 +6,8 @@ use tidegate_model::{
     Api, Asset, Notice, Violation,
     deployed_part::{deployed_part, map_to_draft},
     document::{
-        ApiDocument, AssetDocument, Manifest, SourceDocument, parse_source, resolve_references,
-        unsupported,
+        ApiDocument, AssetDocument, DECLARED_KINDS, Manifest, SourceDocument, parse_source,
+        resolve_references, unsupported,
     },
 };
 
@@ -204,7 +204,10 @@ fn undeployable(draft: &Value) -> Vec<Violation> {
 }
 
 fn check_manifest(manifest: &Manifest) -> Vec<Violation> {
-    let mut kinds = KINDS.iter().filter_map(|kind| kind.plain);
+    let mut kinds = KINDS
+        .iter()
+        .filter_map(|kind| kind.plain)
+        .chain(DECLARED_KINDS);
     match kinds.find(|kind| kind.manifest_kind == manifest.kind) {
         Some(kind) => kind.read(manifest).err().unwrap_or_default(),
         None => vec![manifest.unsupported()],

@@ -2,6 +2,7 @@
 
 use std::path::Path;
 
+use base64::{Engine as _, engine::general_purpose::STANDARD};
 use serde_json::{Value, json};
 use tidegate_model::media::{self, MEDIA_BYTES_MAX};
 use tidegate_proto::admin::v1::{
@@ -9,7 +10,7 @@ use tidegate_proto::admin::v1::{
     media_service_client::MediaServiceClient,
 };
 
-use super::{idempotency::idempotency_key, pages::PAGE_SIZE, sources};
+use super::{export, idempotency::idempotency_key, pages::PAGE_SIZE, sources};
 use crate::{
     args::{Global, MediaCommand},
     connection::{self, Cluster},
@@ -65,8 +66,40 @@ async fn upload(
     output::outcome(global.output, &stored.hash, &row(global, &stored))
 }
 
+/// Returns the name and the manifest of every file that the caller may list.
+pub(super) async fn manifests(global: &Global) -> Result<Vec<(String, String)>, Failure> {
+    let (mut client, mut manifests) = (client(global).await?, Vec::new());
+    for file in all(global, String::new()).await? {
+        let request = DownloadMediaRequest {
+            environment: global.environment.clone(),
+            hash: file.hash,
+            omit_content: false,
+        };
+        let content = client.download_media(request).await?.into_inner().content;
+        let mut document = json!({"name": file.name});
+        if !file.api_name.is_empty() {
+            document["api"] = file.api_name.into();
+        }
+        document["data"] = STANDARD.encode(content).into();
+        manifests.push((
+            file.name,
+            export::manifest(&media::MEDIA_MANIFEST, &document, None)?,
+        ));
+    }
+    Ok(manifests)
+}
+
 async fn list(global: &Global, api: String) -> Result<(), Failure> {
-    let (mut client, mut rows) = (client(global).await?, Vec::new());
+    let rows = all(global, api)
+        .await?
+        .iter()
+        .map(|file| row(global, file))
+        .collect();
+    output::list(global.output, COLUMNS, rows)
+}
+
+async fn all(global: &Global, api: String) -> Result<Vec<Media>, Failure> {
+    let (mut client, mut files) = (client(global).await?, Vec::new());
     for skip in (0..).map(|page| page * PAGE_SIZE) {
         let request = ListMediaRequest {
             environment: global.environment.clone(),
@@ -76,12 +109,12 @@ async fn list(global: &Global, api: String) -> Result<(), Failure> {
             ..ListMediaRequest::default()
         };
         let page = client.list_media(request).await?.into_inner();
-        rows.extend(page.media.iter().map(|file| row(global, file)));
+        files.extend(page.media);
         if skip + PAGE_SIZE >= page.total_size {
             break;
         }
     }
-    output::list(global.output, COLUMNS, rows)
+    Ok(files)
 }
 
 async fn download(global: &Global, hash: String, to: Option<&Path>) -> Result<(), Failure> {

@@ -35,16 +35,7 @@ pub(super) async fn run(global: &Global, command: MemberCommand) -> Result<(), F
                 roles: role,
                 idempotency_key: idempotency_key(),
             };
-            let mut sentence = format!("{name} is a member of {}", label(request.target.as_ref()));
-            let added = client(global)
-                .await?
-                .put_member(request)
-                .await?
-                .into_inner();
-            if !added.roles.is_empty() {
-                sentence.push_str(&format!(" as {}", added.roles.join(", ")));
-            }
-            (sentence, render::membership(&added))
+            add(global, &name, request).await?
         }
         MemberCommand::Remove { name, target } => {
             let request = RemoveMemberRequest {
@@ -63,11 +54,15 @@ pub(super) async fn run(global: &Global, command: MemberCommand) -> Result<(), F
             name,
             api,
             application,
+            policy_group,
+            dictionary,
             previous_role,
         } => {
             let target = TargetArgs {
                 api,
                 application,
+                policy_group,
+                dictionary,
                 ..TargetArgs::default()
             };
             let request = TransferOwnershipRequest {
@@ -83,6 +78,23 @@ pub(super) async fn run(global: &Global, command: MemberCommand) -> Result<(), F
         }
     };
     output::outcome(global.output, &sentence, &value)
+}
+
+async fn add(
+    global: &Global,
+    name: &str,
+    request: PutMemberRequest,
+) -> Result<(String, Value), Failure> {
+    let mut sentence = format!("{name} is a member of {}", label(request.target.as_ref()));
+    let added = client(global)
+        .await?
+        .put_member(request)
+        .await?
+        .into_inner();
+    if !added.roles.is_empty() {
+        sentence.push_str(&format!(" as {}", added.roles.join(", ")));
+    }
+    Ok((sentence, render::membership(&added)))
 }
 
 /// Returns the members of `target`, or else the memberships of `member`, or else those of the caller.
@@ -111,7 +123,7 @@ async fn client(global: &Global) -> Result<MemberServiceClient<Cluster>, Failure
 }
 
 /// Parses a user name, or `group:NAME`.
-fn member(text: &str) -> MemberRef {
+pub(super) fn member(text: &str) -> MemberRef {
     let (kind, name) = match text.strip_prefix(render::GROUP_PREFIX) {
         Some(name) => (MemberKind::Group, name),
         None => (MemberKind::User, text),
@@ -127,6 +139,8 @@ fn wire_target(global: &Global, args: TargetArgs) -> Option<Target> {
     let choices = [
         (TargetKind::Api, args.api),
         (TargetKind::Application, args.application),
+        (TargetKind::SharedPolicyGroup, args.policy_group),
+        (TargetKind::Dictionary, args.dictionary),
         (TargetKind::Group, args.group),
         (TargetKind::AllApis, args.all_apis.then(String::new)),
         (
@@ -154,6 +168,8 @@ fn label(target: Option<&Target>) -> String {
     match target.kind() {
         TargetKind::Api => format!("api {}", target.id),
         TargetKind::Application => format!("application {}", target.id),
+        TargetKind::SharedPolicyGroup => format!("shared policy group {}", target.id),
+        TargetKind::Dictionary => format!("dictionary {}", target.id),
         TargetKind::Group => format!("group {}", target.id),
         TargetKind::AllApis => format!("all APIs of environment {}", target.environment),
         TargetKind::Environment => format!("environment {}", target.environment),

@@ -1,6 +1,7 @@
 //! `token create|list|revoke`.
 
 use serde_json::{Value, json};
+use std::time::Duration;
 use tidegate_proto::admin::v1::{
     CreateTokenRequest, CreateTokenResponse, ListTokensRequest, RevokeTokenRequest,
     Role as WireRole, token_service_client::TokenServiceClient,
@@ -15,7 +16,7 @@ use crate::{
     args::{DeleteArgs, Format, Global, NewToken, Role, TokenCommand},
     connection,
     failure::Failure,
-    output, private_file, render,
+    output, private_file, render, timestamp,
 };
 
 pub(super) const KIND: Kind = Kind {
@@ -94,6 +95,16 @@ pub(crate) async fn issue(global: &Global, new: &NewToken) -> Result<CreateToken
 async fn create(global: &Global, new: NewToken) -> Result<(), Failure> {
     let created = issue(global, &new).await?;
     let joins = !created.bundle.is_empty();
+    if let Some(token) = created.token.as_ref().filter(|token| token.expires_ms > 0) {
+        // The node takes the two times one after the other.
+        let ttl = Duration::from_millis(token.expires_ms.saturating_sub(token.created_ms) + 1000);
+        if new.ttl.map_or(!joins, |wanted| ttl < wanted) {
+            let end = output::cell(&json!(timestamp::to_text(token.expires_ms)));
+            output::note(&format!(
+                "warning: the token expires at {end}, the latest that your own token and the cluster allow"
+            ));
+        }
+    }
     if let Some(path) = &new.write {
         let secret = if joins {
             &created.bundle

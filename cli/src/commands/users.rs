@@ -2,19 +2,20 @@
 
 use serde_json::{Value, json};
 use tidegate_proto::admin::v1::{
-    CreateUserRequest, DeleteUserRequest, GetUserRequest, ListUsersRequest, MemberKind, MemberRef,
-    SetPasswordRequest, UpdateUserRequest, User, user_service_client::UserServiceClient,
+    AccountLink, CreateUserRequest, DeleteUserRequest, GetUserRequest, ListUsersRequest,
+    MemberKind, MemberRef, SetPasswordRequest, UpdateUserRequest, User,
+    user_service_client::UserServiceClient,
 };
 
 use super::{
     idempotency::idempotency_key,
     kinds::{Kind, KindClient},
-    members,
+    members, offboard,
     pages::{PAGE_SIZE, all_pages},
     resources,
 };
 use crate::{
-    args::{DeleteArgs, Global, NewUser, UserCommand},
+    args::{DeleteArgs, Global, LinkArgs, NewUser, UserCommand},
     connection::{self, Cluster},
     failure::{Failure, if_permitted},
     output::{self, NestedTable},
@@ -80,6 +81,11 @@ pub(super) async fn run(global: &Global, command: UserCommand) -> Result<(), Fai
         disabled: Some(disabled),
         ..UpdateUserRequest::default()
     };
+    let set_link = |user, link| UpdateUserRequest {
+        user,
+        link: Some(link),
+        ..UpdateUserRequest::default()
+    };
     match command {
         UserCommand::Create(new) => create(global, new).await,
         UserCommand::List => resources::get(global, &KIND, None).await,
@@ -97,16 +103,33 @@ pub(super) async fn run(global: &Global, command: UserCommand) -> Result<(), Fai
         }
         UserCommand::Disable { name } => update(global, set_disabled(name, true), "disabled").await,
         UserCommand::Enable { name } => update(global, set_disabled(name, false), "enabled").await,
+        UserCommand::Link { name, link } => {
+            update(
+                global,
+                set_link(name, link_of(link).unwrap_or_default()),
+                "linked",
+            )
+            .await
+        }
+        UserCommand::Unlink { name } => {
+            update(global, set_link(name, AccountLink::default()), "unlinked").await
+        }
+        UserCommand::Offboard { name, to, dry_run } => {
+            offboard::run(global, name, to, dry_run).await
+        }
         UserCommand::Password {
             name,
             password_stdin,
-        } => set_password(global, name, password_stdin).await,
+            keep_tokens,
+        } => set_password(global, name, password_stdin, keep_tokens).await,
         UserCommand::Delete { name } => delete(global, name).await,
     }
 }
 
 async fn create(global: &Global, new: NewUser) -> Result<(), Failure> {
-    if !new.no_password && !new.password_stdin && !output::is_interactive() {
+    let link = link_of(new.link);
+    let has_no_password = new.no_password || (link.is_some() && !new.password_stdin);
+    if !has_no_password && !new.password_stdin && !output::is_interactive() {
         return Err(Failure::usage(
             "no terminal to prompt for a password: pass --password-stdin or --no-password",
         ));
@@ -115,7 +138,8 @@ async fn create(global: &Global, new: NewUser) -> Result<(), Failure> {
         name: new.name,
         display_name: new.profile.display_name.unwrap_or_default(),
         email: new.profile.email.unwrap_or_default(),
-        password: match new.no_password {
+        link,
+        password: match has_no_password {
             true => String::new(),
             false => password::new(new.password_stdin)?,
         },
@@ -123,6 +147,14 @@ async fn create(global: &Global, new: NewUser) -> Result<(), Failure> {
     };
     let user = client(global).await?.create_user(request).await?;
     print(global, user.get_ref(), "created")
+}
+
+fn link_of(args: LinkArgs) -> Option<AccountLink> {
+    let (claim, value) = args
+        .subject
+        .map(|subject| ("sub".to_owned(), subject))
+        .or(args.claim)?;
+    Some(AccountLink { claim, value })
 }
 
 async fn update(
@@ -139,6 +171,7 @@ async fn set_password(
     global: &Global,
     name: Option<String>,
     from_stdin: bool,
+    keep_tokens: bool,
 ) -> Result<(), Failure> {
     let [current_password, password] = match name {
         Some(_) => [String::new(), password::new(from_stdin)?],
@@ -148,10 +181,19 @@ async fn set_password(
         user: name.clone().unwrap_or_default(),
         password,
         current_password,
+        keep_tokens,
         idempotency_key: idempotency_key(),
     };
-    client(global).await?.set_password(request).await?;
-    let value = json!({"kind": KIND.name, "name": name, "outcome": "password changed"});
+    let revoked = client(global)
+        .await?
+        .set_password(request)
+        .await?
+        .into_inner()
+        .revoked_tokens;
+    if revoked > 0 {
+        output::note(&format!("tokens revoked: {revoked}"));
+    }
+    let value = json!({"kind": KIND.name, "name": name, "outcome": "password changed", "revokedTokens": revoked});
     output::outcome(global.output, "password changed", &value)
 }
 
@@ -182,6 +224,6 @@ fn print(global: &Global, user: &User, outcome: &str) -> Result<(), Failure> {
     output::outcome(global.output, &sentence, &render::user(user))
 }
 
-async fn client(global: &Global) -> Result<UserServiceClient<Cluster>, Failure> {
+pub(super) async fn client(global: &Global) -> Result<UserServiceClient<Cluster>, Failure> {
     Ok(UserServiceClient::new(connection::connect(global).await?))
 }

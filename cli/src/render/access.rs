@@ -43,6 +43,7 @@ pub(crate) fn user(user: &pb::User) -> Value {
         "disabled": user.disabled,
         "hasPassword": user.has_password,
         "external": user.is_external,
+        "link": user.link.as_ref().map(|link| json!({"claim": link.claim, "value": link.value})),
         "createdAt": timestamp::to_text(user.created_ms),
         "lastLoginAt": timestamp::to_text(user.last_login_ms),
     })
@@ -88,6 +89,7 @@ pub(crate) fn review(review: &pb::Review) -> Value {
         "actor": text(&review.actor),
         "time": timestamp::to_text(review.time_ms),
         "message": text(&review.message),
+        "sharedPolicyGroups": review.shared_policy_groups,
         "etag": review.etag,
     })
 }

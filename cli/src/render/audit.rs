@@ -12,7 +12,7 @@ use crate::{
 pub(crate) const AUDIT_COLUMNS: &[Column] = &[
     column("SEQ", "sequence"),
     column("TIME", "createdAt"),
-    column("ACTOR", "actor"),
+    column("ACTOR", "actorId"),
     column("EVENT", "event"),
     column("ENVIRONMENT", "environment"),
     column("KIND", "kind"),
@@ -31,6 +31,10 @@ pub(crate) fn audit_record(record: &AuditRecord) -> Value {
         "revision": record.revision,
         "createdAt": timestamp::to_text(record.time_ms),
         "actor": record.actor,
+        "actorId": match record.is_user && !record.actor.starts_with("user:") {
+            true => format!("user:{}", record.actor),
+            false => record.actor.clone(),
+        },
         "isUser": record.is_user,
         "tokenId": text(&record.token_id),
         "event": record.event,

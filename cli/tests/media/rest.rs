@@ -62,7 +62,7 @@ fn images_are_shown_and_cached(anonymous: &Rest<'_>) -> anyhow::Result<()> {
     for (name, value) in [
         ("content-type", "image/gif"),
         ("etag", &etag),
-        ("cache-control", "public, max-age=86400, immutable"),
+        ("cache-control", "private, no-cache"),
         (
             "content-disposition",
             "inline; filename=\"Z-rich--1.gif\"; filename*=UTF-8''Z%C3%BCrich%3B%201.gif",

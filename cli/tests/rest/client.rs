@@ -65,6 +65,14 @@ impl<'a> Rest<'a> {
         }
     }
 
+    /// Returns a client without credentials that connects from another loopback address.
+    pub(crate) fn from_address(system: &'a System, address: &str) -> Self {
+        Self {
+            system,
+            credentials: ["--interface", address].map(str::to_owned).to_vec(),
+        }
+    }
+
     pub(crate) fn send(
         &self,
         method: &str,

@@ -146,33 +146,24 @@ fn the_last_administrator_stays() -> anyhow::Result<()> {
 }
 
 #[test]
-fn a_shared_policy_group_is_no_way_into_other_apis() -> anyhow::Result<()> {
+fn only_an_administrator_changes_a_running_group_where_reviews_are_on() -> anyhow::Result<()> {
     let system = start()?;
     let admin = Caller::admin(&system)?;
     let (ada, bob) = (admin.publisher("ada")?, admin.publisher("bob")?);
-    let group = |status: u16| {
-        let spec = format!(
-            "{{crossId: g, apiType: proxy, phase: request, steps: [{{policy: mock, configuration: {{status: '{status}'}}}}]}}"
-        );
-        format!(
-            "apiVersion: tidegate/v1\nkind: SharedPolicyGroup\nmetadata: {{name: g}}\nspec: {spec}\n"
-        )
-    };
-    bob.apply(&group(200), "--deploy")?;
-    let step = "{policy: shared-policy-group-policy, configuration: {sharedPolicyGroupId: g}}";
-    ada.apply(
-        &api("Shop", &format!("  flows: [{{request: [{step}]}}]\n")),
-        "--deploy",
-    )?;
-
-    bob.fails(
-        &(bob.apply_line(&group(201))? + " --deploy"),
-        "can edit all of them",
-    )?;
-    ada.apply(&group(202), "--deploy")?;
+    let group = |value| super::teams::group("g", "g", value);
+    bob.apply(&group("1"), "--deploy")?;
+    ada.fails("export shared-policy-group g", "does not exist")?;
+    assert!(ada.column("get shared-policy-groups", "name")?.is_empty());
+    bob.ok("member add ada --policy-group g")?;
+    let flows = format!(
+        "  flows: [{{request: [{}]}}]\n",
+        super::teams::group_step("g")
+    );
+    ada.apply(&api("Shop", &flows), "--deploy")?;
+    bob.apply(&group("2"), "--deploy")?;
     admin.ok("environment update DEFAULT --review on")?;
-    ada.fails(
-        &(ada.apply_line(&group(203))? + " --deploy"),
+    bob.fails(
+        &(bob.apply_line(&group("3"))? + " --deploy"),
         "an administrator",
     )
 }

@@ -82,3 +82,15 @@ fn admin_calls_are_limited_per_caller() -> anyhow::Result<()> {
     assert!(responses.text.contains("RATE_LIMITED"), "{responses:?}");
     Ok(())
 }
+
+#[test]
+fn passwords_can_be_turned_off() -> anyhow::Result<()> {
+    let system = start_with(&[("TIDEGATE_PASSWORD_LOGIN", "false")])?;
+    Caller::admin(&system)?.create_with_password("ada")?;
+    let output = Caller::anonymous(&system, "ada").log_in("ada", PASSWORD)?;
+    assert!(
+        String::from_utf8_lossy(&output.stderr).contains("accepts no passwords"),
+        "{output:?}"
+    );
+    Ok(())
+}

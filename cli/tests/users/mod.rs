@@ -9,4 +9,5 @@ mod matrix;
 mod oidc;
 mod reviews;
 pub(crate) mod revocation;
+mod teams;
 mod visibility;

@@ -16,6 +16,8 @@ use super::caller::{Caller, PASSWORD, api, succeeded};
 use crate::definitions::TIDEGATE;
 
 const MAPPINGS: &str = r#"
+allow = [{ claim = "groups", value = "payments" }, { claim = "email", value = "ANA@example.com" }]
+
 [[oidc.mappings]]
 claim = "groups"
 value = "payments"
@@ -51,6 +53,20 @@ fn check(mut provider: IdentityProvider, can_change_groups: bool) -> anyhow::Res
     let ana = log_in(&system, &provider, "ana")?;
     assert_eq!(ana.json("user show")?["email"], "ana@example.com");
     assert_eq!(ana.column("get apis", "name")?, ["Other", "Pay"]);
+    // A right that follows from a claim stays one.
+    admin.ok("group create ops")?;
+    for target in [
+        "--organization --role ADMIN",
+        "--api Other --role OWNER",
+        "--group ops",
+    ] {
+        ana.fails(
+            &format!("member add ana {target}"),
+            "come from the OpenID provider",
+        )?;
+    }
+    assert!(ana.json("token create ci --user ana")?["expiresAt"].is_string());
+
     // Each login replaces the mapped memberships, and keeps the others.
     admin.ok("member add ana --api Other")?;
     if can_change_groups {
@@ -59,19 +75,21 @@ fn check(mut provider: IdentityProvider, can_change_groups: bool) -> anyhow::Res
         assert_eq!(ana.column("member list", "target")?, ["Other"]);
     }
 
-    // A local account is not taken over by its name.
-    admin.create_with_password("ben")?;
-    let error = log_in(&system, &provider, "ben")
-        .err()
-        .context("a rejection")?;
-    assert!(
-        error.to_string().contains("belongs to another account"),
-        "{error}"
-    );
-    admin.ok("user delete ben")?;
+    check_links(&system, &provider)?;
     let ben = log_in(&system, &provider, "ben")?;
     assert_eq!(ben.column("get apis", "name")?, ["Pay"]);
     ben.apply(&api("Mine", ""), "")?;
+    if can_change_groups {
+        provider.set_groups("ben", &["sales"])?;
+        let error = log_in(&system, &provider, "ben")
+            .err()
+            .context("a rejection")?;
+        assert!(
+            error.to_string().contains("no rule of oidc.allow"),
+            "{error}"
+        );
+        provider.set_groups("ben", &["payments"])?;
+    }
     admin.ok("user disable ben")?;
     assert!(log_in(&system, &provider, "ben").is_err());
 
@@ -83,6 +101,33 @@ fn check(mut provider: IdentityProvider, can_change_groups: bool) -> anyhow::Res
         &Caller::anonymous(&system, "local").log_in("local", PASSWORD)?,
     )
     .map(drop)
+}
+
+fn check_links(system: &System, provider: &IdentityProvider) -> anyhow::Result<()> {
+    let admin = Caller::admin(system)?;
+    // A local account is not taken over by its name.
+    admin.create_with_password("ben")?;
+    let error = log_in(system, provider, "ben")
+        .err()
+        .context("a rejection")?;
+    assert!(
+        error.to_string().contains("belongs to another account"),
+        "{error}"
+    );
+    admin.ok("user delete ben")?;
+    // An account can have roles before its first login.
+    admin.ok("user create benjamin --claim email=Ben@example.com")?;
+    admin.ok("member add benjamin --all-apis --role REVIEWER")?;
+    assert_eq!(
+        log_in(system, provider, "ben")?.column("get apis", "name")?,
+        ["Other", "Pay"]
+    );
+    admin.ok("user unlink benjamin")?;
+    assert_eq!(
+        admin.column("member list --of benjamin", "targetKind")?,
+        ["all-apis"]
+    );
+    Ok(())
 }
 
 fn start(provider: &IdentityProvider) -> anyhow::Result<System> {

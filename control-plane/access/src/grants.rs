@@ -1,6 +1,6 @@
 //! The rule that a caller grants, and takes away, no more than the caller holds.
 
-use tidegate_model::access::{ADMIN, Action, PRIMARY_OWNER, Role};
+use tidegate_model::access::{ADMIN, Action, LEAD, PRIMARY_OWNER, Role};
 
 use crate::{
     AccessError, Member, Membership, Principal, Rights, Target, collections::custom_role, role,
@@ -25,6 +25,13 @@ impl Principal<'_> {
         let target = &membership.target;
         let rights = self.rights(target)?;
         if rights.is_admin {
+            return Ok(());
+        }
+        let is_plain = before
+            .into_iter()
+            .chain(after)
+            .all(|one| one.roles.is_empty());
+        if is_plain && matches!(target, Target::Group(_)) && self.roles(target)?.contains(LEAD) {
             return Ok(());
         }
         if !target.is_owned() {
@@ -70,7 +77,26 @@ impl Principal<'_> {
         Ok(())
     }
 
-    /// Requires every right that `member` has. Acting as a member, joining one and deleting one need this.
+    /// Requires that the caller administers whatever `member` does. Locking a member out needs this, and none of their
+    /// other rights: it gives the caller none.
+    ///
+    /// # Errors
+    /// Names what the member administers.
+    pub fn require_authority_over(&self, member: &Member) -> Result<(), AccessError> {
+        if self.is_admin() {
+            return Ok(());
+        }
+        for Membership { target, roles, .. } in Membership::all_of(self.state, member)? {
+            match target {
+                Target::Group(group) => self.require_authority_over(&Member::Group(group))?,
+                target if roles.contains(ADMIN) => self.rights(&target)?.require_admin()?,
+                _ => {}
+            }
+        }
+        Ok(())
+    }
+
+    /// Requires every right that `member` has. Acting as a member and joining one need this.
     ///
     /// # Errors
     /// Names a missing right.

@@ -7,9 +7,10 @@
 use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
-use tidegate_model::access::{PRIMARY_OWNER, built_in_roles};
+use tidegate_model::access::{LEAD, PRIMARY_OWNER, built_in_roles};
 use tidegate_state::{
-    Collection as _, DocumentRecord, Op, Page, ReadError, Resource, StateReader, query::PAGE_MAX,
+    Collection as _, DocumentRecord, Documents, Op, Page, ReadError, Resource, StateReader, level,
+    query::PAGE_MAX,
 };
 
 use crate::{MEMBERSHIPS, Member, ROLES, Target, decode, encode};
@@ -20,7 +21,7 @@ use crate::{MEMBERSHIPS, Member, ROLES, Target, decode, encode};
 pub struct Membership {
     pub target: Target,
     pub member: Member,
-    /// Empty in a group.
+    /// In a group, none or `LEAD`.
     pub roles: BTreeSet<String>,
     /// The roles that confined the caller who granted it, and so confine it too.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
@@ -28,6 +29,9 @@ pub struct Membership {
     /// Whether it follows from claims of the OpenID provider.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_mapped: bool,
+    /// Whether it is an ownership that someone else has transferred to the member, who was not asked.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_received: bool,
 }
 
 impl Membership {
@@ -43,6 +47,7 @@ impl Membership {
             roles,
             confined_by: BTreeSet::new(),
             is_mapped: false,
+            is_received: false,
         }
     }
 
@@ -54,6 +59,19 @@ impl Membership {
         self.roles.contains(PRIMARY_OWNER)
     }
 
+    /// Returns whether it is that of a group's lead.
+    pub fn is_lead(&self) -> bool {
+        self.target.scope().is_none() && self.roles.contains(LEAD)
+    }
+
+    /// Returns the feature level that all nodes need to read it.
+    pub fn level(&self) -> u32 {
+        match self.is_lead() || self.is_received || self.target.asset_kind().is_some() {
+            true => level::OWNERSHIP,
+            false => level::USERS,
+        }
+    }
+
     /// Returns the operation that stores it.
     pub fn put_op(&self) -> Op {
         let (kind, environment, id) = self.target.parts();
@@ -61,7 +79,9 @@ impl Membership {
         let mut keys: Vec<_> = self.roles.iter().map(|role| key(role)).collect();
         keys.extend(self.roles.is_empty().then(|| key("")));
         keys.extend(self.is_primary_owner().then(|| owner_key(&self.target)));
-        let is_custom = |name: &&String| built_in_roles().iter().all(|role| role.name != **name);
+        let is_custom = |name: &&String| {
+            !self.is_lead() && built_in_roles().iter().all(|role| role.name != **name)
+        };
         let roles = self.roles.union(&self.confined_by).filter(is_custom);
         let mut owners = vec![self.target.resource_key(), self.member.resource_key()];
         owners.extend(roles.map(|role| ROLES.resource_key("", role)));
@@ -72,7 +92,11 @@ impl Membership {
             document: encode(self).into(),
             owners,
         };
-        MEMBERSHIPS.put_op("", record)
+        Documents {
+            level: self.level(),
+            ..MEMBERSHIPS
+        }
+        .put_op("", record)
     }
 
     /// Reads a membership with its revision.

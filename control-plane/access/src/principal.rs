@@ -19,6 +19,8 @@ pub struct Principal<'a> {
     /// The user, then their groups; empty for a caller who is not a user.
     pub(crate) members: Vec<Member>,
     is_admin: bool,
+    /// Whether the memberships that follow from claims of the OpenID provider are left out.
+    ignores_mapped: bool,
 }
 
 impl fmt::Debug for Principal<'_> {
@@ -53,6 +55,7 @@ impl<'a> Principal<'a> {
             state,
             members: Vec::new(),
             is_admin: true,
+            ignores_mapped: false,
         }
     }
 
@@ -68,7 +71,52 @@ impl<'a> Principal<'a> {
             state,
             members: [user].into_iter().chain(groups).collect(),
             is_admin: false,
+            ignores_mapped: false,
         };
+        principal.is_admin = has_admin(&principal.memberships(&Target::Organization)?);
+        Ok(principal)
+    }
+
+    /// Returns a user, or a caller who has only the memberships of a group.
+    ///
+    /// # Errors
+    /// Fails if the state cannot be read.
+    pub fn of_member(state: &'a dyn StateReader, member: &Member) -> Result<Self, ReadError> {
+        if let Member::User(name) = member {
+            return Self::user(state, name);
+        }
+        let mut group = Self {
+            state,
+            members: vec![member.clone()],
+            is_admin: false,
+            ignores_mapped: false,
+        };
+        group.is_admin = has_admin(&group.memberships(&Target::Organization)?);
+        Ok(group)
+    }
+
+    /// Returns the caller with only the rights that remain without any claim of the OpenID provider.
+    ///
+    /// # Errors
+    /// Fails if the state cannot be read.
+    pub fn without_mapped(&self) -> Result<Self, ReadError> {
+        let Some((user, groups)) = self.members.split_first() else {
+            return Ok(Self::unrestricted(self.state));
+        };
+        let mut principal = Self {
+            state: self.state,
+            members: vec![user.clone()],
+            is_admin: false,
+            ignores_mapped: true,
+        };
+        for group in groups {
+            if !principal
+                .memberships(&Target::Group(group.name().to_owned()))?
+                .is_empty()
+            {
+                principal.members.push(group.clone());
+            }
+        }
         principal.is_admin = has_admin(&principal.memberships(&Target::Organization)?);
         Ok(principal)
     }
@@ -115,7 +163,7 @@ impl<'a> Principal<'a> {
             return Ok(rights);
         }
         match target {
-            Target::Api(..) => {
+            Target::Api(..) | Target::SharedPolicyGroup(..) | Target::Dictionary(..) => {
                 own.extend(self.memberships(&Target::AllApis(environment.to_owned()))?)
             }
             Target::Organization => {
@@ -247,7 +295,11 @@ impl<'a> Principal<'a> {
             .members
             .iter()
             .filter_map(|member| Membership::get(self.state, target, member).transpose());
-        found.map(|found| Ok(found?.0)).collect()
+        let mut found = found
+            .map(|found| Ok(found?.0))
+            .collect::<Result<Vec<_>, _>>()?;
+        found.retain(|own| !(self.ignores_mapped && own.is_mapped));
+        Ok(found)
     }
 }
 

@@ -5,7 +5,7 @@ use std::fmt;
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 use tidegate_model::access::Scope;
-use tidegate_state::{Collection as _, ResourceKind, key};
+use tidegate_state::{AssetKind, Collection as _, ResourceKind, key};
 
 use crate::{GROUPS, USERS};
 
@@ -22,6 +22,10 @@ pub enum Target {
     Api(String, String),
     /// Environment and ID.
     Application(String, String),
+    /// Environment and ID.
+    SharedPolicyGroup(String, String),
+    /// Environment and ID.
+    Dictionary(String, String),
 }
 
 impl Target {
@@ -31,6 +35,25 @@ impl Target {
 
     pub fn application(environment: &str, id: &str) -> Self {
         Self::Application(environment.to_owned(), id.to_owned())
+    }
+
+    /// Returns `None` for a kind of asset that has no members.
+    pub fn asset(kind: AssetKind, environment: &str, id: &str) -> Option<Self> {
+        let (environment, id) = (environment.to_owned(), id.to_owned());
+        match kind {
+            AssetKind::SharedPolicyGroup => Some(Self::SharedPolicyGroup(environment, id)),
+            AssetKind::Dictionary => Some(Self::Dictionary(environment, id)),
+            AssetKind::Organization | AssetKind::Unspecified => None,
+        }
+    }
+
+    /// Returns its kind, if it is an asset.
+    pub fn asset_kind(&self) -> Option<AssetKind> {
+        match self {
+            Self::SharedPolicyGroup(..) => Some(AssetKind::SharedPolicyGroup),
+            Self::Dictionary(..) => Some(AssetKind::Dictionary),
+            _ => None,
+        }
     }
 
     pub fn in_environment(environment: &str) -> Self {
@@ -43,7 +66,10 @@ impl Target {
             Self::Organization => Some(Scope::Organization),
             Self::Environment(_) => Some(Scope::Environment),
             Self::Group(_) => None,
-            Self::AllApis(_) | Self::Api(..) => Some(Scope::Api),
+            Self::AllApis(_)
+            | Self::Api(..)
+            | Self::SharedPolicyGroup(..)
+            | Self::Dictionary(..) => Some(Scope::Api),
             Self::Application(..) => Some(Scope::Application),
         }
     }
@@ -53,14 +79,14 @@ impl Target {
         self.parts().1
     }
 
-    /// Returns the ID of a group, API or application; else nothing.
+    /// Returns the ID of a group or of what has a primary owner; else nothing.
     pub fn id(&self) -> &str {
         self.parts().2
     }
 
     /// Returns whether it has a primary owner.
     pub fn is_owned(&self) -> bool {
-        matches!(self, Self::Api(..) | Self::Application(..))
+        matches!(self, Self::Api(..) | Self::Application(..)) || self.asset_kind().is_some()
     }
 
     /// Returns its kind, environment and ID, as they appear in keys.
@@ -72,11 +98,13 @@ impl Target {
             Self::AllApis(environment) => ("all-apis", environment, ""),
             Self::Api(environment, id) => ("api", environment, id),
             Self::Application(environment, id) => ("application", environment, id),
+            Self::SharedPolicyGroup(environment, id) => ("shared-policy-group", environment, id),
+            Self::Dictionary(environment, id) => ("dictionary", environment, id),
         }
     }
 
     /// Returns a text without `/` that identifies it.
-    pub(crate) fn digest(&self) -> String {
+    pub fn digest(&self) -> String {
         let (kind, environment, id) = self.parts();
         let hash = blake3::hash([kind, environment, id].join("\0").as_bytes());
         hash.to_hex()[..32].to_owned()
@@ -94,6 +122,12 @@ impl Target {
             Self::Application(environment, id) => {
                 key::resource(ResourceKind::Application, environment, id)
             }
+            Self::SharedPolicyGroup(environment, id) => {
+                AssetKind::SharedPolicyGroup.resource_key(environment, id)
+            }
+            Self::Dictionary(environment, id) => {
+                AssetKind::Dictionary.resource_key(environment, id)
+            }
         }
     }
 }
@@ -107,6 +141,8 @@ impl fmt::Display for Target {
             Self::AllApis(id) => write!(f, "all APIs of environment {id:?}"),
             Self::Api(_, id) => write!(f, "API {id:?}"),
             Self::Application(_, id) => write!(f, "application {id:?}"),
+            Self::SharedPolicyGroup(_, id) => write!(f, "shared policy group {id:?}"),
+            Self::Dictionary(_, id) => write!(f, "dictionary {id:?}"),
         }
     }
 }

@@ -1,6 +1,7 @@
 //! The stored account of a user.
 
 use serde::{Deserialize, Serialize};
+use tidegate_model::access::AccountLink;
 use tidegate_state::{Collection as _, DocumentRecord, ReadError, Resource, StateReader};
 
 use crate::{USERS, decode, encode};
@@ -16,6 +17,9 @@ pub struct User {
     pub disabled: bool,
     /// Identifies the user at the OpenID provider; empty for a local user.
     pub external_id: String,
+    /// Who may log in to it while it has no external ID.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub link: Option<AccountLink>,
     /// 0 before the first login.
     pub last_login_ms: u64,
 }
@@ -50,14 +54,42 @@ impl User {
         })
     }
 
-    /// Returns the record to store. Its secondary key is the external ID.
+    /// Reads the user who has this link.
+    ///
+    /// # Errors
+    /// Fails if the state cannot be read.
+    pub fn linked_to(
+        state: &dyn StateReader,
+        link: &AccountLink,
+    ) -> Result<Option<Resource<Self>>, ReadError> {
+        USERS
+            .by_key(state, "", &link_key(link))?
+            .map(Self::of)
+            .transpose()
+    }
+
+    /// Returns the record to store. Its secondary keys are the external ID and the link.
     pub fn record(&self) -> DocumentRecord {
         DocumentRecord {
             id: self.name.clone(),
             name: self.name.clone(),
-            keys: vec![self.external_id.clone()],
+            keys: [self.external_id.clone()]
+                .into_iter()
+                .chain(self.link.as_ref().map(link_key))
+                .collect(),
             document: encode(self).into(),
             owners: Vec::new(),
         }
     }
+}
+
+fn link_key(AccountLink { claim, value }: &AccountLink) -> String {
+    let value = match claim.as_str() {
+        "email" => value.to_lowercase(),
+        _ => value.clone(),
+    };
+    format!(
+        "link/{}",
+        blake3::hash([claim.as_str(), &value].join("\0").as_bytes())
+    )
 }

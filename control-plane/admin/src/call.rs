@@ -6,7 +6,7 @@ use std::{
 };
 
 use tidegate_control_access::Principal;
-use tidegate_control_auth::{Deadline, Identity, Requirement, Role};
+use tidegate_control_auth::{AuthError, Deadline, Identity, Requirement, Role};
 use tidegate_model::{Violation, check_name};
 use tidegate_state::StateReader;
 use tidegate_telemetry::clock::now_ms;
@@ -23,6 +23,18 @@ pub const ENVIRONMENT_DEFAULT: &str = "DEFAULT";
 const ENVIRONMENT_CHARS_MAX: usize = 64;
 /// Maximum length of an idempotency key.
 const IDEMPOTENCY_KEY_BYTES_MAX: usize = 128;
+
+/// The names under which the first admin token and the control plane itself write.
+const BUILT_IN_ACTORS: [&str; 6] = [
+    "admin",
+    "administrator",
+    "alerts",
+    "anonymous",
+    "expiry",
+    "rollouts",
+];
+/// Marks the actor of a write as a user.
+pub(crate) const USER_PREFIX: &str = "user:";
 
 /// Caller identity and deadline of a call.
 #[derive(Debug, Clone)]
@@ -90,6 +102,12 @@ impl Call {
         }
     }
 
+    /// Returns the context of a call without a token. Nothing limits it, so the handler must decide what is public.
+    pub(crate) fn anonymous<R>(request: &Request<R>) -> Result<Self, AdminError> {
+        let deadline = request.extensions().get().ok_or(AuthError::Missing)?;
+        Ok(Self::login("", "", *deadline))
+    }
+
     /// Reads the extensions that the authentication layer added to the request.
     pub(crate) fn of<T: HasSubject>(request: &Request<T>) -> Result<Self, Status> {
         let extensions = request.extensions();
@@ -114,6 +132,26 @@ impl Call {
             deadline: *deadline,
             started: SystemTime::now(),
             authority,
+        })
+    }
+
+    /// Returns the author of its writes. People choose their names at an OpenID provider, so one that could be mistaken
+    /// gets a prefix.
+    pub(crate) fn actor(&self) -> String {
+        match self.identity.user() {
+            Some(name) if BUILT_IN_ACTORS.contains(&name) || name.starts_with(USER_PREFIX) => {
+                format!("{USER_PREFIX}{name}")
+            }
+            _ => self.identity.name.clone(),
+        }
+    }
+
+    /// Returns whether an admin token or an administrator of the organisation makes it.
+    pub(crate) fn is_of_administrator(&self, state: &dyn StateReader) -> Result<bool, AdminError> {
+        Ok(match self.authority {
+            Authority::Token => self.identity.role == Role::Admin,
+            Authority::User(_) => self.identity.principal(state)?.is_admin(),
+            Authority::Login | Authority::Internal | Authority::InternalAudited => false,
         })
     }
 

@@ -31,6 +31,7 @@ mod environments;
 mod error;
 mod etag;
 mod inbox;
+mod isolation;
 mod join;
 mod login;
 mod lookup;
@@ -58,9 +59,9 @@ mod write_rules;
 
 pub use self::{
     apis::{InvalidDomains, RestrictedDomains},
-    audit::AuditSettings,
+    audit::{AuditExport, AuditLine, AuditSettings},
     call::ENVIRONMENT_DEFAULT,
-    login::{ClaimMapping, OidcLogin, OidcUsers},
+    login::{ClaimMapping, ClaimRule, LoginSettings, OidcLogin, OidcUsers},
     portal::PortalSettings,
     routes::{AdminParts, routes},
     tokens::long_lived_join_tokens,

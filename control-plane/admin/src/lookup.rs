@@ -61,25 +61,32 @@ pub(crate) fn apis_by_cross_id(
     state: &dyn StateReader,
     environment: &str,
 ) -> Result<BTreeMap<String, String>, AdminError> {
-    #[derive(Deserialize)]
-    struct Draft {
-        #[serde(rename = "crossId", default)]
-        cross_id: Value,
-    }
-    let finder = memmem::Finder::new(br#""crossId""#);
     let mut ids = BTreeMap::new();
     page::for_each(
         |after| query::apis(state, environment, after, APIS_PAGE),
         |Resource { value: api, .. }| {
-            // The text may also occur in a plan. A draft that does not parse has no cross ID.
-            let draft = finder.find(&api.document).map(|_| &*api.document);
-            let draft = draft.and_then(|draft| serde_json::from_slice::<Draft>(draft).ok());
-            if let Some(Value::String(cross_id)) = draft.map(|draft| draft.cross_id) {
+            if let Some(cross_id) = cross_id(&api) {
                 ids.entry(cross_id).or_insert(api.id);
             }
         },
     )?;
     Ok(ids)
+}
+
+/// Returns the cross ID of a draft.
+pub(crate) fn cross_id(api: &ApiRecord) -> Option<String> {
+    #[derive(Deserialize)]
+    struct Draft {
+        #[serde(rename = "crossId")]
+        cross_id: String,
+    }
+    // The text may also occur in a plan.
+    memmem::find(&api.document, br#""crossId""#)?;
+    let draft = serde_json::from_slice::<Draft>(&api.document);
+    draft
+        .ok()
+        .map(|draft| draft.cross_id)
+        .filter(|id| !id.is_empty())
 }
 
 /// Looks up a subscription by ID.

@@ -1,6 +1,6 @@
 //! Builds the services of this crate. A new service is added here.
 
-use std::{fmt, num::NonZeroU32, sync::Arc};
+use std::{fmt, sync::Arc, time::Duration};
 
 use tidegate_consensus::Consensus;
 use tidegate_control_analytics::Analytics;
@@ -12,40 +12,41 @@ use tidegate_control_auth::{
 use tidegate_control_distribution::edges::{EdgeDirectory, LastSeenTracker};
 use tidegate_control_peers::Peers;
 use tidegate_control_quota::Quotas;
-use tidegate_proto::admin::v1::{
-    alert_service_server::AlertServiceServer, analytics_service_server::AnalyticsServiceServer,
-    api_service_server::ApiServiceServer, application_service_server::ApplicationServiceServer,
-    asset_service_server::AssetServiceServer, audit_service_server::AuditServiceServer,
-    catalog_service_server::CatalogServiceServer, cluster_service_server::ClusterServiceServer,
-    debug_service_server::DebugServiceServer, edge_service_server::EdgeServiceServer,
-    environment_service_server::EnvironmentServiceServer, login_service_server::LoginServiceServer,
-    media_service_server::MediaServiceServer, member_service_server::MemberServiceServer,
-    notifier_service_server::NotifierServiceServer, page_service_server::PageServiceServer,
-    quota_service_server::QuotaServiceServer, resource_service_server::ResourceServiceServer,
-    review_service_server::ReviewServiceServer, rollout_service_server::RolloutServiceServer,
-    score_service_server::ScoreServiceServer,
-    subscription_service_server::SubscriptionServiceServer,
-    token_service_server::TokenServiceServer, user_service_server::UserServiceServer,
-    watch_service_server::WatchServiceServer, webhook_service_server::WebhookServiceServer,
-};
-use tidegate_proto::portal::v1::{
-    catalogue_service_server::CatalogueServiceServer,
-    consumer_service_server::ConsumerServiceServer,
-};
 use tidegate_proto::{
-    admin::v1::broadcast_service_server::BroadcastServiceServer,
-    portal::v1::inbox_service_server::InboxServiceServer,
+    admin::v1::{
+        alert_service_server::AlertServiceServer, analytics_service_server::AnalyticsServiceServer,
+        api_service_server::ApiServiceServer, application_service_server::ApplicationServiceServer,
+        asset_service_server::AssetServiceServer, audit_service_server::AuditServiceServer,
+        broadcast_service_server::BroadcastServiceServer,
+        catalog_service_server::CatalogServiceServer, cluster_service_server::ClusterServiceServer,
+        debug_service_server::DebugServiceServer, edge_service_server::EdgeServiceServer,
+        environment_service_server::EnvironmentServiceServer,
+        login_service_server::LoginServiceServer, media_service_server::MediaServiceServer,
+        member_service_server::MemberServiceServer, notifier_service_server::NotifierServiceServer,
+        page_service_server::PageServiceServer, quota_service_server::QuotaServiceServer,
+        resource_service_server::ResourceServiceServer, review_service_server::ReviewServiceServer,
+        rollout_service_server::RolloutServiceServer, score_service_server::ScoreServiceServer,
+        subscription_service_server::SubscriptionServiceServer,
+        token_service_server::TokenServiceServer, user_service_server::UserServiceServer,
+        watch_service_server::WatchServiceServer, webhook_service_server::WebhookServiceServer,
+    },
+    portal::v1::{
+        catalogue_service_server::CatalogueServiceServer,
+        consumer_service_server::ConsumerServiceServer, inbox_service_server::InboxServiceServer,
+    },
 };
 use tidegate_telemetry::tasks::Tasks;
 use tidegate_tracer::Tracer;
 use tonic::service::Routes;
 
 use crate::{
+    AuditExport, LoginSettings,
     alerts::{self, AlertService, Evaluator},
     analytics::AnalyticsService,
     apis::{ApiService, RestrictedDomains},
     applications::ApplicationService,
     assets::AssetService,
+    audit,
     audit::{AuditService, AuditSettings},
     broadcasts::BroadcastService,
     catalog::CatalogService,
@@ -55,7 +56,7 @@ use crate::{
     environments::EnvironmentService,
     inbox::{self, InboxService},
     join,
-    login::{LoginService, OidcLogin},
+    login::LoginService,
     media::MediaService,
     members::MemberService,
     mint::SecretDeriver,
@@ -102,10 +103,11 @@ pub struct AdminParts {
     pub audit: AuditSettings,
     /// Where broadcasts may be sent.
     pub notifications: tidegate_control_notify::Settings,
-    /// Login attempts per minute for one user name.
-    pub login_rate_limit: NonZeroU32,
-    /// `None` without an OpenID provider.
-    pub oidc: Option<OidcLogin>,
+    /// Where the audit log is sent; `None` for nowhere.
+    pub audit_export: Option<AuditExport>,
+    pub login: LoginSettings,
+    /// The longest lifetime of a new token, other than a join token.
+    pub token_ttl_max: Option<Duration>,
     pub portal: PortalSettings,
 }
 
@@ -151,7 +153,7 @@ pub fn routes(parts: AdminParts, calls: &Tasks, tasks: &Tasks) -> Routes {
     let broadcasts = BroadcastService::new(store.clone(), parts.notifications);
     let rotation = Rotation::new(parts.keys, signing(), parts.tls.clone());
     let cluster = ClusterService::new(store.clone(), edges(), parts.peers, signing(), rotation);
-    let tokens = TokenService::new(store.clone(), mint, parts.tls);
+    let tokens = TokenService::new(store.clone(), mint, parts.tls, parts.token_ttl_max);
     let debug = DebugService::new(store.clone(), edges(), signing());
     let edges = EdgeService::new(store.clone(), edges());
     let quotas = QuotaService::new(store.clone(), parts.quotas);
@@ -159,7 +161,7 @@ pub fn routes(parts: AdminParts, calls: &Tasks, tasks: &Tasks) -> Routes {
     let scores = ScoreService::new(store.clone(), tasks.clone());
     let analytics = AnalyticsService::new(store.clone(), parts.analytics.clone());
 
-    let routes = access_routes(store.clone(), parts.login_rate_limit, parts.oidc);
+    let routes = access_routes(store.clone(), parts.login);
     let routes = add_apis(routes, &store, &parts.edges, apis);
     add_portal(routes, &subscriptions, &analytics, &parts.portal)
         .add_service(
@@ -239,6 +241,9 @@ fn spawn_leader_loops(store: &Store, parts: &AdminParts, tasks: &Tasks) {
         analytics: parts.analytics.clone(),
     };
     tasks.spawn("alerts", Evaluator::new(sources).run());
+    if let Some(export) = parts.audit_export.clone() {
+        tasks.spawn("audit export", audit::stream(store.clone(), export));
+    }
     tasks.spawn("inboxes", inbox::deliver(store.clone()));
     tasks.spawn(
         "expiry notices",
@@ -247,14 +252,9 @@ fn spawn_leader_loops(store: &Store, parts: &AdminParts, tasks: &Tasks) {
 }
 
 /// Returns the services for users, their rights, their notifications and the records of what they do.
-fn access_routes(store: Store, login_rate_limit: NonZeroU32, oidc: Option<OidcLogin>) -> Routes {
-    let passwords = Arc::new(PasswordChecks::new(login_rate_limit));
-    let login = LoginService::new(
-        store.clone(),
-        Arc::clone(&passwords),
-        login_rate_limit,
-        oidc,
-    );
+fn access_routes(store: Store, login: LoginSettings) -> Routes {
+    let passwords = Arc::new(PasswordChecks::new(login.rate_limit));
+    let login = LoginService::new(store.clone(), Arc::clone(&passwords), login);
     Routes::new(LoginServiceServer::new(login))
         .add_service(UserServiceServer::new(UserService {
             store: store.clone(),

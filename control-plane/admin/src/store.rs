@@ -12,14 +12,15 @@ use tidegate_state::{Op, Precondition, Reply, ResourceKind, StateReader, Txn, qu
 use tidegate_telemetry::clock::now_ms;
 use tidegate_tracer::Tracer;
 use tokio::{
-    sync::{Semaphore, oneshot},
+    sync::{Semaphore, oneshot, watch},
     time::timeout_at,
 };
 
 use super::{
     AdminError, Call, IdempotentRequest, audit::AuditSettings, deployment_spans::DeploymentSpans,
-    scores::retry_when_scored, write_queue::KeyedLock, write_rules,
+    scores::retry_when_scored, write_queue::KeyedLock,
 };
+use crate::{isolation::Notices, write_rules::WriteRules};
 
 /// Maximum attempts of a write whose preconditions keep failing. Each failure means that another
 /// write succeeded, and conflicting writes of this node are queued.
@@ -69,6 +70,8 @@ pub(crate) struct Committed {
     pub numbers: Vec<u64>,
     /// Response data of the committed write.
     pub response: Bytes,
+    /// What the rules between teams have to tell. A repeated call gets none.
+    pub notices: Notices,
 }
 
 impl Committed {
@@ -92,8 +95,7 @@ struct Shared {
     write_locks: KeyedLock,
     reads: Arc<Semaphore>,
     tracer: Option<Tracer>,
-    audit: AuditSettings,
-    scorer: Scorer,
+    rules: WriteRules,
 }
 
 impl std::fmt::Debug for Store {
@@ -108,8 +110,7 @@ impl Store {
             write_locks: KeyedLock::default(),
             reads: Arc::new(Semaphore::new(READS_MAX)),
             tracer,
-            audit,
-            scorer: Scorer::default(),
+            rules: WriteRules::new(audit),
         };
         Self {
             consensus,
@@ -128,11 +129,15 @@ impl Store {
     }
 
     pub(crate) fn audit_settings(&self) -> AuditSettings {
-        self.shared.audit
+        self.shared.rules.audit
     }
 
     pub(crate) fn scorer(&self) -> &Scorer {
-        &self.shared.scorer
+        &self.shared.rules.scorer
+    }
+
+    pub(crate) fn rules(&self) -> &WriteRules {
+        &self.shared.rules
     }
 
     pub(crate) fn consensus(&self) -> &Consensus {
@@ -279,20 +284,25 @@ impl Store {
             + Sync
             + 'static,
     {
-        let (caller, audit) = (call.clone(), self.shared.audit);
-        let scorer = self.scorer().clone();
+        let (caller, shared) = (call.clone(), Arc::clone(&self.shared));
+        let (sender, notices) = watch::channel(Notices::default());
         let prepare: Prepare = Arc::new(move |state: &dyn StateReader, txn: &Txn| {
             let principal = caller.authorize(state)?;
-            write_rules::complete(
+            let mut write = prepare(state, &principal)?;
+            sender.send_replace(shared.rules.complete(
                 state,
                 (&caller, &principal),
                 txn,
-                audit,
-                &scorer,
-                prepare(state, &principal)?,
-            )
+                &mut write,
+            )?);
+            Ok(write)
         });
-        self.commit(call, idempotency, prepare).await
+        let committed = self.commit(call, idempotency, prepare).await?;
+        let notices = notices.borrow().clone();
+        Ok(Committed {
+            notices,
+            ..committed
+        })
     }
 
     /// Attempts a write until it meets no conflict. It is not generic and its future is boxed, so that it is compiled
@@ -503,6 +513,7 @@ fn attempt_outcome(reply: Reply) -> Result<AttemptOutcome, AdminError> {
             revision,
             numbers,
             response,
+            notices: Notices::default(),
         })),
         Reply::Rejected {
             code,
@@ -523,7 +534,7 @@ fn transaction(call: &Call, idempotency: &IdempotentRequest, attempt: u32) -> Tx
     Txn {
         idempotency_key: attempt_key(&idempotency.key, attempt),
         request_digest: Bytes::copy_from_slice(&idempotency.digest),
-        actor: call.identity.name.clone(),
+        actor: call.actor(),
         time_ms: now_ms(),
         ..Txn::default()
     }

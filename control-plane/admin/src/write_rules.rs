@@ -9,47 +9,80 @@ use tidegate_state::{Op, StateReader, Txn};
 use crate::{
     AdminError, Call, PreparedWrite,
     audit::{self, AuditSettings},
-    authorization, notifiers, reviews, rollouts, scores,
+    authorization,
+    isolation::{self, Notices, RouteCache},
+    notifiers, reviews, rollouts, scores,
 };
 
-/// Authorises a prepared write, and adds what belongs in the same log entry: owners, audit records,
-/// notifications and the state of reviews and rollouts. `txn` has the time and the author.
-pub(crate) fn complete(
-    state: &dyn StateReader,
-    (call, principal): (&Call, &Principal<'_>),
-    txn: &Txn,
-    settings: AuditSettings,
-    scorer: &Scorer,
-    mut write: PreparedWrite,
-) -> Result<PreparedWrite, AdminError> {
-    authorization::check_operations(state, principal, &changes(&write.ops))?;
-    authorization::keep_administrator(state, &mut write)?;
-    authorization::add_primary_owners(state, principal, &mut write.ops)?;
-    let ended = rollouts::enforce(state, &txn.actor, &write.ops)?;
-    write.preconditions.extend(ended.preconditions);
-    write.ops.extend(ended.ops);
-    let changes = changes(&write.ops);
-    // Reviews that only follow a draft are neither audited nor reported.
-    let followed = reviews::enforce(state, txn, &changes)?;
-    scores::enforce(state, scorer, &write)?;
-    let records = audit::records_of(state, call, settings, &changes)?;
-    notifiers::add_notifications(state, txn, call.identity.user(), &mut write.ops)?;
-    write.preconditions.extend(followed.preconditions);
-    write.ops.extend(followed.ops.into_iter().chain(records));
-    Ok(write)
+/// The settings and caches of the rules.
+pub(crate) struct WriteRules {
+    pub audit: AuditSettings,
+    pub scorer: Scorer,
+    pub routes: RouteCache,
 }
 
-/// Fails where [`complete`] would for lack of a right, a review or a sufficient score.
-pub(crate) fn check_dry_run(
-    state: &dyn StateReader,
-    principal: &Principal<'_>,
-    scorer: &Scorer,
-    write: &PreparedWrite,
-) -> Result<(), AdminError> {
-    let changes = changes(&write.ops);
-    authorization::check_operations(state, principal, &changes)?;
-    reviews::enforce(state, &Txn::default(), &changes)?;
-    scores::enforce(state, scorer, write)
+impl WriteRules {
+    pub(crate) fn new(audit: AuditSettings) -> Self {
+        Self {
+            audit,
+            scorer: Scorer::default(),
+            routes: RouteCache::default(),
+        }
+    }
+
+    /// Authorises a prepared write, and adds what belongs in the same log entry: owners, audit records, notifications and
+    /// the state of reviews and rollouts. `txn` has the time and the author.
+    pub(crate) fn complete(
+        &self,
+        state: &dyn StateReader,
+        (call, principal): (&Call, &Principal<'_>),
+        txn: &Txn,
+        write: &mut PreparedWrite,
+    ) -> Result<Notices, AdminError> {
+        let notices = self.authorize(state, principal, &changes(&write.ops))?;
+        authorization::keep_administrator(state, write)?;
+        isolation::add_owners(state, principal, &mut write.ops)?;
+        notifiers::suspend_orphaned(state, write)?;
+        let ended = rollouts::enforce(state, &txn.actor, &write.ops)?;
+        write.preconditions.extend(ended.preconditions);
+        write.ops.extend(ended.ops);
+        let changes = changes(&write.ops);
+        // Reviews that only follow a draft are neither audited nor reported.
+        let followed = reviews::enforce(state, txn, &changes)?;
+        scores::enforce(state, &self.scorer, write)?;
+        let used_ids = isolation::record_used_ids(state, &changes)?;
+        let records = audit::records_of(state, call, self.audit, &changes)?;
+        notifiers::add_notifications(state, txn, call.identity.user(), &mut write.ops)?;
+        write.preconditions.extend(followed.preconditions);
+        write
+            .ops
+            .extend(followed.ops.into_iter().chain(used_ids).chain(records));
+        Ok(notices)
+    }
+
+    /// Fails where [`Self::complete`] would for lack of a right, a review or a sufficient score.
+    pub(crate) fn check_dry_run(
+        &self,
+        state: &dyn StateReader,
+        principal: &Principal<'_>,
+        write: &PreparedWrite,
+    ) -> Result<Notices, AdminError> {
+        let changes = changes(&write.ops);
+        let notices = self.authorize(state, principal, &changes)?;
+        reviews::enforce(state, &Txn::default(), &changes)?;
+        scores::enforce(state, &self.scorer, write)?;
+        Ok(notices)
+    }
+
+    fn authorize(
+        &self,
+        state: &dyn StateReader,
+        principal: &Principal<'_>,
+        ops: &[Op],
+    ) -> Result<Notices, AdminError> {
+        authorization::check_operations(state, principal, ops)?;
+        isolation::check(state, principal, &self.routes, ops)
+    }
 }
 
 /// Returns the operations without those that only empty an API before its deletion, as pruning does.

@@ -30,6 +30,10 @@ impl RateLimit {
         Self::new(Quota::per_minute(limit), counted)
     }
 
+    pub fn per_hour(limit: NonZeroU32, counted: &'static str) -> Self {
+        Self::new(Quota::per_hour(limit), counted)
+    }
+
     fn new(quota: Quota, counted: &'static str) -> Self {
         Self {
             limiter: RateLimiter::keyed(quota),

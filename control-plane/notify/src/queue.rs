@@ -110,6 +110,7 @@ impl Sender {
         let Some(notifier) = stored
             .map(|stored| outbox::read_notifier(&stored.value))
             .transpose()?
+            .filter(|notifier| !notifier.is_suspended)
         else {
             return Ok(None);
         };

@@ -23,7 +23,68 @@ pub struct Claims {
     pub(crate) all: Map<String, Value>,
 }
 
+/// The claims that users can set to anything, each with those that say that the provider has verified it.
+/// `xms_edov` is Entra ID's.
+const VERIFIED_BY: [(&str, &[&str]); 2] = [
+    ("email", &["email_verified", "xms_edov"]),
+    ("phone_number", &["phone_number_verified"]),
+];
+
 impl Claims {
+    /// Adds the claims of the UserInfo response that the ID token lacks.
+    pub(crate) fn add_user_info(&mut self, mut info: Map<String, Value>) {
+        for (claim, flags) in VERIFIED_BY {
+            // Its flags would be about another address.
+            if self
+                .all
+                .get(claim)
+                .is_some_and(|own| info.get(claim) != Some(own))
+            {
+                info.retain(|name, _| !flags.contains(&name.as_str()));
+            }
+        }
+        for (name, value) in info {
+            self.all.entry(name).or_insert(value);
+        }
+    }
+
+    /// Returns the names of the top-level claims.
+    pub fn names(&self) -> impl Iterator<Item = &str> {
+        self.all.keys().map(String::as_str)
+    }
+
+    /// Returns whether a top-level claim is a list.
+    #[must_use]
+    pub fn is_list(&self, name: &str) -> bool {
+        self.all.get(name).is_some_and(Value::is_array)
+    }
+
+    /// Like [`Claims::values`], but without an e-mail address or a phone number that is not verified.
+    #[must_use]
+    pub fn verified_values(&self, path: &str) -> Vec<String> {
+        let is_set = |flag: &&str| {
+            self.values(flag)
+                .iter()
+                .any(|value| value == "true" || value == "1")
+        };
+        match VERIFIED_BY.iter().find(|(claim, _)| *claim == path) {
+            Some((_, flags)) if !flags.iter().any(is_set) => Vec::new(),
+            _ => self.values(path),
+        }
+    }
+
+    /// Returns whether the user has this claim, but the provider has only said where to fetch it. Entra ID does so for
+    /// more than 200 groups.
+    #[must_use]
+    pub fn is_withheld(&self, name: &str) -> bool {
+        let is_elsewhere = self
+            .all
+            .get("_claim_names")
+            .is_some_and(|names| names.get(name).is_some());
+        !self.all.contains_key(name)
+            && (is_elsewhere || (name == "groups" && self.all.contains_key("hasgroups")))
+    }
+
     /// Returns the values of the claim with exactly this name, or else at this dotted path, such as
     /// `realm_access.roles`. A string, boolean or number gives one value, and a list gives those that it contains.
     #[must_use]

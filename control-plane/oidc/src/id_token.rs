@@ -9,7 +9,10 @@ use openidconnect::{
     },
 };
 
-use crate::claims::{Claims, OtherClaims, to_map};
+use crate::{
+    Settings,
+    claims::{Claims, OtherClaims, to_map},
+};
 
 /// Unlike `CoreIdToken`, this keeps all claims.
 type FullIdToken = IdToken<
@@ -23,7 +26,7 @@ type FullIdToken = IdToken<
 pub(crate) fn verify(
     tokens: &CoreTokenResponse,
     metadata: &CoreProviderMetadata,
-    client_id: &ClientId,
+    settings: &Settings,
     nonce: &Nonce,
 ) -> Result<Claims, ClaimsVerificationError> {
     let token: FullIdToken = tokens
@@ -35,13 +38,25 @@ pub(crate) fn verify(
         *algorithm != CoreJwsSigningAlgorithm::None && !algorithm.uses_shared_secret()
     });
     let (issuer, keys) = (metadata.issuer().clone(), metadata.jwks().clone());
-    let verifier = CoreIdTokenVerifier::new_public_client(client_id.clone(), issuer, keys)
-        .set_allowed_algs(algorithms.cloned());
+    let verifier = CoreIdTokenVerifier::new_public_client(
+        ClientId::new(settings.client_id.clone()),
+        issuer,
+        keys,
+    )
+    .set_other_audience_verifier_fn(|audience| settings.other_audiences.contains(audience))
+    .set_allowed_algs(algorithms.cloned());
     let claims = token.claims(&verifier, nonce)?;
     if let Some(expected) = claims.access_token_hash()
         && hash(tokens.access_token(), &token, &verifier).as_ref() != Some(expected)
     {
         return Err(invalid("at_hash does not match the access token"));
+    }
+    // OpenID Connect Core if claims.subject().is_empty() {3.1.3.7: with several audiences, `azp` names the client that the token was issued to.
+    let party = claims.authorized_party().map(|party| party.as_str());
+    if claims.audiences().len() > 1 && party != Some(&settings.client_id) {
+        return Err(invalid(
+            "it has several audiences, and azp is not this client",
+        ));
     }
     if claims.subject().is_empty() {
         return Err(invalid("the subject is empty"));

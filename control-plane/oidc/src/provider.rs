@@ -121,21 +121,19 @@ impl Provider {
         let (metadata, nonce) = (self.discovery.metadata().await?, nonce(&verifier));
         let mut client = exchange::client(&self.settings, &metadata, redirect_uri.clone());
         let tokens = exchange::tokens(&client, &self.http, code, verifier).await?;
-        let mut verified = id_token::verify(&tokens, &metadata, client.client_id(), &nonce);
+        let mut verified = id_token::verify(&tokens, &metadata, &self.settings, &nonce);
         // The provider may have rotated its keys. Only a valid code gets this far.
         if let Err(ClaimsVerificationError::SignatureVerification(_)) = verified {
             let metadata = self.discovery.refresh().await?;
             client = exchange::client(&self.settings, &metadata, redirect_uri);
-            verified = id_token::verify(&tokens, &metadata, client.client_id(), &nonce);
+            verified = id_token::verify(&tokens, &metadata, &self.settings, &nonce);
         }
         let mut claims = verified
             .map_err(|error| OidcError::Rejected(format!("ID token: {}", with_sources(&error))))?;
         // A failure here fails the login, or the user would seem to have left all groups.
         let user_info =
             exchange::user_info(&client, &self.http, tokens.access_token(), &claims.subject);
-        for (name, value) in user_info.await? {
-            claims.all.entry(name).or_insert(value);
-        }
+        claims.add_user_info(user_info.await?);
         Ok(claims)
     }
 }

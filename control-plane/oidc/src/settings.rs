@@ -20,6 +20,8 @@ pub struct Settings {
     pub authorities: Option<String>,
     /// Scopes to request besides `openid`.
     pub scopes: Vec<String>,
+    /// Audiences that an ID token may have besides this client.
+    pub other_audiences: Vec<String>,
 }
 
 impl Settings {

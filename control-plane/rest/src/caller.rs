@@ -5,23 +5,21 @@ use std::{convert::Infallible, net::SocketAddr, time::Duration};
 use base64::{Engine as _, engine::general_purpose::STANDARD};
 use http::{HeaderMap, HeaderName, Request, Response, header, request::Parts};
 use tidegate_model::ErrorKind;
-use tidegate_proto::admin::v1::{
-    WhoAmIRequest, analytics_service_client::AnalyticsServiceClient,
-    api_service_client::ApiServiceClient, application_service_client::ApplicationServiceClient,
-    audit_service_client::AuditServiceClient, media_service_client::MediaServiceClient,
-    member_service_client::MemberServiceClient, page_service_client::PageServiceClient,
-    resource_service_client::ResourceServiceClient, review_service_client::ReviewServiceClient,
-    score_service_client::ScoreServiceClient,
-    subscription_service_client::SubscriptionServiceClient,
-    token_service_client::TokenServiceClient, webhook_service_client::WebhookServiceClient,
-};
-use tidegate_proto::portal::v1::{
-    catalogue_service_client::CatalogueServiceClient,
-    consumer_service_client::ConsumerServiceClient,
-};
 use tidegate_proto::{
-    admin::v1::broadcast_service_client::BroadcastServiceClient,
-    portal::v1::inbox_service_client::InboxServiceClient,
+    admin::v1::{
+        WhoAmIRequest, analytics_service_client::AnalyticsServiceClient,
+        api_service_client::ApiServiceClient, application_service_client::ApplicationServiceClient,
+        audit_service_client::AuditServiceClient, broadcast_service_client::BroadcastServiceClient,
+        media_service_client::MediaServiceClient, member_service_client::MemberServiceClient,
+        page_service_client::PageServiceClient, resource_service_client::ResourceServiceClient,
+        review_service_client::ReviewServiceClient, score_service_client::ScoreServiceClient,
+        subscription_service_client::SubscriptionServiceClient,
+        token_service_client::TokenServiceClient, webhook_service_client::WebhookServiceClient,
+    },
+    portal::v1::{
+        catalogue_service_client::CatalogueServiceClient,
+        consumer_service_client::ConsumerServiceClient, inbox_service_client::InboxServiceClient,
+    },
 };
 use tidegate_wire::problem::Problem;
 use tonic::{
@@ -72,10 +70,7 @@ impl Caller {
         environment: String,
     ) -> Result<Self, Problem> {
         let headers = &request.headers;
-        let client = match authorization(headers)? {
-            None => client(admin, request, session_token(request)?.as_deref())?,
-            authorization => Credentials::attach(admin, request, authorization),
-        };
+        let client = client_of(admin, request)?;
         let target = request.uri.path_and_query().map(ToString::to_string);
         let idempotency_key = text(headers, &IDEMPOTENCY_KEY)?;
         if idempotency_key
@@ -186,6 +181,14 @@ pub(crate) fn client(
         .transpose();
     let bearer = bearer.map_err(|_not_visible| malformed_credentials())?;
     Ok(Credentials::attach(admin, request, bearer))
+}
+
+/// Returns a client with the credentials of a request, if it has any.
+pub(crate) fn client_of(admin: AdminApi, request: &Parts) -> Result<Client, Problem> {
+    match authorization(&request.headers)? {
+        None => client(admin, request, session_token(request)?.as_deref()),
+        authorization => Ok(Credentials::attach(admin, request, authorization)),
+    }
 }
 
 /// Adds the client's token, its address and a timeout to every call.

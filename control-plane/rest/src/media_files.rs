@@ -1,4 +1,4 @@
-//! Serves uploaded files without a token, on the origin of the console and the portal. So only raster images are shown,
+//! Serves uploaded files on the origin of the console and the portal. So only raster images are shown,
 //! and every other file is a download that a browser does not interpret.
 
 use axum::{
@@ -14,9 +14,10 @@ use serde::Deserialize;
 use tidegate_model::{ErrorKind, media::is_raster_image};
 use tidegate_proto::admin::v1::{DownloadMediaRequest, media_service_client::MediaServiceClient};
 use tidegate_wire::problem::Problem;
+use tonic::Code;
 
 use crate::{
-    caller::{AdminApi, client},
+    caller::{AdminApi, client, client_of},
     input::invalid_field,
     response::{self, internal},
     router::{BASE_V1, ORGANIZATION},
@@ -24,6 +25,8 @@ use crate::{
 
 /// The content never changes, but a deleted file should leave caches within a day.
 const CACHE_CONTROL: &str = "public, max-age=86400, immutable";
+/// The caller may lose access, so the browser asks again each time, with the etag.
+const CACHE_CONTROL_PRIVATE: &str = "private, no-cache";
 const CONTENT_SECURITY_POLICY: &str = "default-src 'none'; style-src 'unsafe-inline'; sandbox";
 
 /// Returns the routes that serve uploaded files by their hashes.
@@ -67,16 +70,37 @@ async fn download(admin: AdminApi, path: OfFile, request: &Parts) -> Result<Resp
         .filter_map(|value| value.to_str().ok())
         .flat_map(|value| value.split(','))
         .any(|tag| ["*", &etag].contains(&tag.trim().trim_start_matches("W/")));
-    let mut media = MediaServiceClient::new(client(admin, request, None)?);
-    let file = media.download_media(DownloadMediaRequest {
+    let wanted = DownloadMediaRequest {
         environment: path.env_id,
         hash: path.hash,
         omit_content: is_cached,
-    });
-    let file = file.await?.into_inner();
+    };
+    // An expired session must not hide a public file, so the credentials come second.
+    let anonymous = MediaServiceClient::new(client(admin.clone(), request, None)?)
+        .download_media(wanted.clone())
+        .await;
+    let has_credentials = [header::AUTHORIZATION, header::COOKIE]
+        .iter()
+        .any(|name| request.headers.contains_key(name));
+    let file = match anonymous {
+        Err(status) if status.code() == Code::NotFound && has_credentials => {
+            MediaServiceClient::new(client_of(admin, request)?)
+                .download_media(wanted)
+                .await
+        }
+        file => file,
+    };
+    let file = file?.into_inner();
     let response = Response::builder()
         .header(header::ETAG, etag)
-        .header(header::CACHE_CONTROL, CACHE_CONTROL)
+        .header(
+            header::CACHE_CONTROL,
+            if file.is_public {
+                CACHE_CONTROL
+            } else {
+                CACHE_CONTROL_PRIVATE
+            },
+        )
         .header(header::X_CONTENT_TYPE_OPTIONS, "nosniff")
         .header(header::CONTENT_SECURITY_POLICY, CONTENT_SECURITY_POLICY);
     let (content_type, presentation) = match is_raster_image(&file.content_type) {

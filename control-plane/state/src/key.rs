@@ -14,7 +14,7 @@
 //! Marks of quotas are watermarks in [`Table::Meta`], behind a name and a `0`: `quota-mark`:
 //! counter (16), window, u64 big-endian; `quota-end`, which orders them: end, u64 big-endian,
 //! counter, window; `quota-count`: tenant, u64 big-endian. The audit log is there too:
-//! `audit-head`, and `audit`, `0`, complement of the sequence, u64 big-endian (newest first).
+//! `audit-head`; `audit-actor`, `0`, actor; and `audit`, `0`, complement of the sequence, u64 big-endian (newest first).
 //!
 //! Environments and ids hold no control characters (the rules reject them), so a zero byte
 //! terminates each of them.

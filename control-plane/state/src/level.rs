@@ -5,7 +5,7 @@
 //! everywhere alike. A transaction that demands more than the release has is fatal: skipping it would diverge.
 
 use crate::{
-    ApplyError, Op, StateReader, code,
+    ApplyError, AssetSharing, Op, StateReader, code,
     query::{self},
     rejection::{OpError, reject},
 };
@@ -13,9 +13,9 @@ use crate::{
 /// The highest feature level of this release.
 ///
 /// 1: the first release. 2: node records and replica checks. 3: pruning of departed edges, and
-/// quota counters owned by nodes. 4: SCRAM for API keys of native APIs, and relays. 5: see the
-/// constants of that level below.
-pub const SUPPORTED: u32 = 5;
+/// quota counters owned by nodes. 4: SCRAM for API keys of native APIs, and relays. 5 and 6: see the
+/// constants of those levels below.
+pub const SUPPORTED: u32 = 6;
 
 /// Level that introduces node records and replica checks.
 pub const NODE_RECORDS: u32 = 2;
@@ -69,6 +69,13 @@ pub const MEDIA: u32 = 5;
 /// Level that introduces rollouts.
 pub const ROLLOUTS: u32 = 5;
 
+/// Level that introduces what keeps teams apart: members of assets, leads of groups, linked accounts, suspended
+/// notifiers, the record of used IDs, the owning group in deployments, and each user's share of the audit log.
+pub const OWNERSHIP: u32 = 6;
+
+/// Level from which environments can be deleted.
+pub const ENVIRONMENT_DELETION: u32 = 6;
+
 /// Returns the level that introduced an operation or the fields that it uses.
 pub fn required(op: &Op) -> u32 {
     match op {
@@ -84,6 +91,9 @@ pub fn required(op: &Op) -> u32 {
             CLOSED_PLANS
         }
         Op::PutToken(op) if !op.record.user.is_empty() => USERS,
+        Op::PutAsset(op) if op.record.sharing() != AssetSharing::Unspecified => OWNERSHIP,
+        Op::DeleteEnvironment(_) => ENVIRONMENT_DELETION,
+        Op::AppendAudit(op) if op.is_charged_to_actor => OWNERSHIP,
         Op::AppendAudit(_) => AUDIT,
         Op::PutFallback(_) => FALLBACKS,
         Op::Deploy(op) if op.is_candidate => ROLLOUTS,

@@ -52,11 +52,11 @@ pub use query::{Page, Resource};
 pub use quota::{QuotaAccount, QuotaHandover, QuotaMark, QuotaOwner, QuotaOwnersRecord};
 pub use read_ahead::ReadAhead;
 pub use record::{
-    ApiRecord, ApplicationRecord, AssetKind, AssetRecord, AuthorityRecord, ClusterRecord,
-    DeploymentRecord, DynamicValuesRecord, EdgeRejection, EnvironmentRecord, IdentityRecord,
-    KeyRecord, KeysetRecord, LiveRecord, ManifestRecord, NodeRecord, Role, SigningKeyRecord,
-    SigningSecretRecord, Stored, SubscriptionRecord, SubscriptionStatus, TagSet, TermsRecord,
-    TokenRecord, ViewRecord, WebhookRecord,
+    ApiRecord, ApplicationRecord, AssetKind, AssetRecord, AssetSharing, AuthorityRecord,
+    ClusterRecord, DeploymentRecord, DynamicValuesRecord, EdgeRejection, EnvironmentRecord,
+    IdentityRecord, KeyRecord, KeysetRecord, LiveRecord, ManifestRecord, NodeRecord, Role,
+    SigningKeyRecord, SigningSecretRecord, Stored, SubscriptionRecord, SubscriptionStatus, TagSet,
+    TermsRecord, TokenRecord, ViewRecord, WebhookRecord,
 };
 pub use rejection::code;
 pub use reply::Reply;

@@ -4,6 +4,8 @@ use crate::settings::{AllowRule, ProviderSettings};
 
 /// Stands for the ID of the API in a path prefix.
 const API_PLACEHOLDER: &str = "{api}";
+/// Stands for the group that owns the API.
+const GROUP_PLACEHOLDER: &str = "{group}";
 
 /// The API that refers to a secret.
 #[derive(Clone, Copy, Debug)]
@@ -12,6 +14,8 @@ pub struct Requester<'a> {
     pub environment: &'a str,
     /// Its ID.
     pub api: &'a str,
+    /// The group of users that owns it, in lower case.
+    pub group: Option<&'a str>,
     /// Its sharding tags.
     pub tags: &'a [String],
 }
@@ -63,8 +67,11 @@ impl Access {
             };
             let mut prefixes = rule.paths.iter();
             admits(rule.apis.as_deref(), |api| api == requester.api)
+                && admits(rule.groups.as_deref(), |group| {
+                    requester.group == Some(&group.to_lowercase())
+                })
                 && admits(rule.tags.as_deref(), has_tag)
-                && prefixes.any(|prefix| is_under(path, prefix, requester.api))
+                && prefixes.any(|prefix| is_under(path, prefix, requester))
         };
         match &self.allow {
             Some(rules) if !rules.iter().any(grants) => Err(AccessError::Path),
@@ -78,10 +85,22 @@ fn admits(list: Option<&[String]>, matches: impl Fn(&str) -> bool) -> bool {
     list.is_none_or(|list| list.iter().any(|item| matches(item)))
 }
 
-fn is_under(path: &str, prefix: &str, api: &str) -> bool {
+fn is_under(path: &str, prefix: &str, requester: Requester<'_>) -> bool {
+    if requester.group.is_none() && prefix.contains(GROUP_PLACEHOLDER) {
+        return false;
+    }
+    // Each placeholder is replaced once: an author chooses the ID, which may contain one.
+    let expand = |segment: &str| {
+        let parts = segment
+            .split(GROUP_PLACEHOLDER)
+            .map(|part| part.replace(API_PLACEHOLDER, requester.api));
+        parts
+            .collect::<Vec<_>>()
+            .join(requester.group.unwrap_or_default())
+    };
     let mut segments = path.split('/');
     let mut expected = prefix.split('/').filter(|segment| !segment.is_empty());
-    expected.all(|expected| segments.next() == Some(&expected.replace(API_PLACEHOLDER, api)))
+    expected.all(|expected| segments.next() == Some(&expand(expected)))
 }
 
 #[cfg(test)]
@@ -94,9 +113,30 @@ mod tests {
         let requester = Requester {
             environment: "prod",
             api,
+            group: api.strip_prefix("of-"),
             tags: &[format!("{api}-team")],
         };
         Access::new(&serde_json::from_value(settings.clone()).unwrap()).check(requester, path)
+    }
+
+    #[test]
+    fn rules_grant_by_the_group_that_owns_an_api() {
+        let settings = json!({"allow": [{"paths": ["teams/{group}", "apis/{api}"]}, {"paths": ["pci"], "groups": ["Pay"]}]});
+        for (api, path, is_granted) in [
+            ("of-pay", "teams/pay/db", true),
+            ("of-pay", "pci", true),
+            ("of-shop", "teams/pay", false),
+            ("of-shop", "pci", false),
+            ("pay", "teams/pay", false),
+            ("pay", "teams/{group}", false),
+            ("of-{group}", "apis/of-of-", false),
+        ] {
+            assert_eq!(
+                check(&settings, api, path).is_ok(),
+                is_granted,
+                "{api} {path}"
+            );
+        }
     }
 
     #[test]

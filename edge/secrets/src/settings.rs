@@ -45,10 +45,13 @@ pub struct ProviderSettings {
 #[derive(Clone, Debug, Default, Deserialize, Serialize)]
 #[serde(deny_unknown_fields)]
 pub struct AllowRule {
-    /// Path prefixes, matched by whole segments. `{api}` stands for the ID of the API.
+    /// Path prefixes, matched by whole segments. `{api}` stands for the ID of the API, and `{group}` for the group
+    /// that owns it.
     pub paths: Vec<String>,
     /// If present, only the APIs with one of these IDs.
     pub apis: Option<Vec<String>>,
+    /// If present, only the APIs that one of these groups of users owns.
+    pub groups: Option<Vec<String>>,
     /// If present, only the APIs with one of these sharding tags.
     pub tags: Option<Vec<String>>,
 }

@@ -65,6 +65,7 @@ pub fn object(definition: Value) -> Arc<ApiObject> {
         started: true,
         deployment_number: 1,
         deployed_ms: 0,
+        owner_group: None,
         groups: Default::default(),
     })
 }

@@ -134,6 +134,7 @@ fn start() -> Workers {
         started: true,
         deployment_number: 1,
         deployed_ms: 0,
+        owner_group: None,
         groups: Default::default(),
     };
     let configuration = ConfigSnapshot {

@@ -3,11 +3,12 @@
 use tidegate_control_access::{Principal, Target, Visible};
 use tidegate_model::access::Action;
 use tidegate_proto::analytics::v1::Filter;
-use tidegate_state::{Applications, StateReader, query};
+use tidegate_state::{Applications, Collection as _, StateReader, query};
 
 use crate::{
     AdminError,
     authorization::{require_api, require_application},
+    isolation::was_used,
     lookup::{self, existing},
     page, resource,
 };
@@ -80,6 +81,7 @@ impl Scope {
             }
             filter.apis.extend(ids);
         }
+        leave_out_predecessors(state, environment, &mut filter)?;
         Ok(Self {
             environments: vec![environment.to_owned()],
             filter,
@@ -94,9 +96,11 @@ impl Scope {
         principal: &Principal<'_>,
         current: &str,
         permission: &'static str,
-        filter: Filter,
+        mut filter: Filter,
     ) -> Result<Self, AdminError> {
         check(&filter)?;
+        filter.api_created_ms.clear();
+        filter.application_created_ms.clear();
         let (mut all, mut environments) = (Vec::new(), Vec::new());
         page::for_each(
             |after| query::environments(state, after, query::PAGE_MAX),
@@ -125,6 +129,32 @@ impl Scope {
             is_consumer: false,
         })
     }
+}
+
+/// Confines each API and application of a filter to its own time, if a deleted one has had its ID.
+fn leave_out_predecessors(
+    state: &dyn StateReader,
+    environment: &str,
+    filter: &mut Filter,
+) -> Result<(), AdminError> {
+    filter.api_created_ms.clear();
+    filter.application_created_ms.clear();
+    for id in &filter.apis {
+        if was_used(state, &Target::api(environment, id))? {
+            filter.api_created_ms.extend(
+                query::api(state, environment, id)?.map(|api| (id.clone(), api.created_ms)),
+            );
+        }
+    }
+    for id in &filter.applications {
+        if was_used(state, &Target::application(environment, id))? {
+            let found = Applications.get(state, environment, id)?;
+            filter
+                .application_created_ms
+                .extend(found.map(|found| (id.clone(), found.created_ms)));
+        }
+    }
+    Ok(())
 }
 
 /// Replaces names by IDs, and returns whether the filter has applications and the caller has

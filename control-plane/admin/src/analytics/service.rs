@@ -2,6 +2,7 @@
 
 use std::{collections::HashMap, sync::Arc};
 
+use tidegate_control_access::Target;
 use tidegate_control_analytics::{Analytics, Partial, ReportQuery, StoreError, to_csv};
 use tidegate_proto::{
     admin::v1::{
@@ -19,7 +20,7 @@ use super::{
     names,
     scope::Scope,
 };
-use crate::{AdminError, Call, Store, environment};
+use crate::{AdminError, Call, Store, environment, isolation::was_used, lookup};
 
 /// Serves `tidegate.admin.v1.AnalyticsService`.
 #[derive(Clone, Debug)]
@@ -92,7 +93,7 @@ impl AnalyticsService {
     async fn prepare(
         &self,
         call: &Call,
-        request: SearchLogsRequest,
+        mut request: SearchLogsRequest,
         limit: u32,
     ) -> Result<(Scope, LogQuery), AdminError> {
         let environment = environment(&request.environment)?;
@@ -107,6 +108,11 @@ impl AnalyticsService {
                     permission,
                     filter.unwrap_or_default(),
                 )?;
+                if was_used(state, &Target::in_environment(&environment))? {
+                    request.from_ms = request
+                        .from_ms
+                        .max(lookup::environment(state, &environment)?.created_ms);
+                }
                 let query = logs::query(&request, &scope, limit)?;
                 Ok((scope, query))
             });

@@ -1,7 +1,7 @@
 //! Pure JSON transformations of canonical documents: restore, update and plan lookup.
 
 use serde_json::{Map, Value};
-pub(super) use tidegate_model::deployed_part::deployed_part;
+pub(crate) use tidegate_model::deployed_part::deployed_part;
 use tidegate_model::deployed_part::{
     EXTENSION_PREFIX, is_management_field, is_plan_management_field,
 };

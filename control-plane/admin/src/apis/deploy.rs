@@ -21,7 +21,7 @@ use super::{definition::deployed_part, draft::to_bytes};
 use crate::{
     AdminError, PreparedWrite,
     assets::{Groups, References, check_transformation},
-    etag, lookup,
+    etag, isolation, lookup,
     rollouts::{self, StrategyChoice},
 };
 
@@ -134,6 +134,9 @@ pub(super) fn set_started(
 #[derive(Debug)]
 pub(crate) struct DebugDraft {
     pub(crate) api_id: String,
+    pub(crate) api_name: String,
+    /// IDs of the shared policy groups that it runs.
+    pub(crate) groups: Vec<String>,
     /// The object that edges would receive, marked as started.
     pub(crate) object: Bytes,
     pub(crate) tags: Vec<String>,
@@ -170,9 +173,12 @@ impl DebugDraft {
             let message = "only HTTP proxy APIs can be debugged";
             return Err(AdminError::precondition("NOT_DEBUGGABLE", message));
         }
+        let owner = isolation::owner_group(state, environment, &record.id)?;
         Ok(Self {
             api_id: record.id,
-            object: deploy.object,
+            api_name: record.name,
+            object: isolation::with_owner_group(deploy.object, owner)?,
+            groups: deploy.groups,
             tags: deploy.tags,
             plan_tags: deploy.plan_tags.into_iter().map(|set| set.tags).collect(),
         })
@@ -249,6 +255,8 @@ pub(super) fn deployment(
         deployment_number: number,
         deployed_ms: now_ms(),
         groups: references,
+        // The write rules add it, because the same write may change the owner.
+        owner_group: None,
     };
     Ok(Ok(Deploy {
         groups: group_ids.into_iter().collect(),
@@ -305,7 +313,7 @@ pub(super) fn undeployable(violations: Vec<Violation>) -> AdminError {
     AdminError::precondition_with("API_NOT_DEPLOYABLE", subject, violations)
 }
 
-fn object_bytes(object: &ApiObject<Value>) -> Result<Bytes, AdminError> {
+pub(crate) fn object_bytes(object: &ApiObject<Value>) -> Result<Bytes, AdminError> {
     serde_json::to_value(object)
         .map_err(|error| AdminError::Internal(format!("cannot serialise an object: {error}")))
         .and_then(|value| to_bytes(&value))

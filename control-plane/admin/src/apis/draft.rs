@@ -5,8 +5,10 @@ use std::collections::BTreeSet;
 use bytes::Bytes;
 use serde_json::Value;
 use tidegate_check::Checked;
+use tidegate_control_access::{Principal, Target};
 use tidegate_model::{
     Api, Notice, Violation,
+    access::Action,
     validate::{ListenerClaim, check_api, listener_claims},
 };
 use tidegate_state::{ApiRecord, ResourceKind, level, op::PutApi, query};
@@ -31,13 +33,14 @@ pub(super) struct CheckedDraft {
 /// and that closed plans stay closed.
 pub(super) fn check(
     groups: Groups<'_>,
+    principal: &Principal<'_>,
     mut document: Value,
     started: bool,
     batch_claims: &[ListenerClaim],
 ) -> Result<Result<CheckedDraft, Vec<Violation>>, AdminError> {
     let api_id = text(&document, "id").unwrap_or_default();
     let Some(stored) = query::api(groups.state, groups.environment, api_id)? else {
-        return check_content(groups, document, started, batch_claims);
+        return check_content(groups, principal, document, started, batch_claims);
     };
     if let Some(violation) = changed_type(&lookup::type_and_plans(&stored.value)?, &document) {
         return Ok(Err(vec![violation]));
@@ -45,7 +48,7 @@ pub(super) fn check(
     let closed = ClosedPlans::of(&stored.value)?;
     let notices = closed.enforce(&mut document);
     let level = query::feature_level(groups.state)?;
-    let checked = check_content(groups, document, started, batch_claims)?;
+    let checked = check_content(groups, principal, document, started, batch_claims)?;
     Ok(checked.map(|mut checked| {
         checked.notices.extend(notices);
         if level >= level::CLOSED_PLANS {
@@ -68,6 +71,7 @@ fn changed_type(stored: &Value, document: &Value) -> Option<Violation> {
 
 fn check_content(
     groups: Groups<'_>,
+    principal: &Principal<'_>,
     document: Value,
     started: bool,
     batch_claims: &[ListenerClaim],
@@ -85,6 +89,15 @@ fn check_content(
     let mut others = Vec::new();
     if excess.is_none() {
         others = claims::competing_claims(state, environment, api_id, &own)?;
+        for other in &mut others {
+            if !principal.may(
+                &Target::api(environment, &other.api_id),
+                "DEFINITION",
+                Action::Read,
+            )? {
+                other.api_name.clear();
+            }
+        }
         others.extend(batch_claims.iter().cloned());
     }
     let Checked {
@@ -122,6 +135,12 @@ fn check_content(
         claims: listener_claims(&api),
         notices,
     }))
+}
+
+/// Returns the listener claims of a valid document.
+pub(crate) fn claims_of(document: &Value) -> Vec<ListenerClaim> {
+    let api = check_api(&listener_fields(document), &[]).api;
+    api.as_ref().map(listener_claims).unwrap_or_default()
 }
 
 /// Returns the fields that determine a document's listener claims. The whole document is validated

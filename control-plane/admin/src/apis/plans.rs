@@ -1,6 +1,7 @@
 //! Edits of individual plans in a draft. Edges see them after the next deployment.
 
 use serde_json::{Value, json};
+use tidegate_control_access::Principal;
 use tidegate_model::document::{SourceDocument, parse_source};
 use tidegate_state::{
     ApiRecord, Resource, StateReader, SubscriptionStatus, op::PutSubscription, query,
@@ -49,11 +50,17 @@ pub(super) fn advance(
     }
     next.write(found);
     let started = stored.value.started;
-    let checked =
-        draft::check(groups(state, environment), document, started, &[])?.map_err(|found| {
-            let summary = format!("the API is not valid with plan {plan:?} {}", next.as_str());
-            AdminError::precondition_with("PLAN_REFUSED", summary, found)
-        })?;
+    let checked = draft::check(
+        groups(state, environment),
+        &Principal::unrestricted(state),
+        document,
+        started,
+        &[],
+    )?
+    .map_err(|found| {
+        let summary = format!("the API is not valid with plan {plan:?} {}", next.as_str());
+        AdminError::precondition_with("PLAN_REFUSED", summary, found)
+    })?;
     draft::put(&mut write, environment, &checked, stored.revision);
     if next == PlanStage::Closed {
         close_subscriptions(state, &mut write, environment, &stored.value.id, &id)?;
@@ -169,8 +176,14 @@ fn store(
     plan_id: String,
 ) -> Result<PreparedWrite, AdminError> {
     let started = stored.value.started;
-    let checked = draft::check(groups(state, environment), document, started, &[])?
-        .map_err(AdminError::Invalid)?;
+    let checked = draft::check(
+        groups(state, environment),
+        &Principal::unrestricted(state),
+        document,
+        started,
+        &[],
+    )?
+    .map_err(AdminError::Invalid)?;
     let mut write = PreparedWrite {
         response: plan_id.into(),
         ..PreparedWrite::default()

@@ -1,6 +1,7 @@
 //! Prepares the writes that restore a draft from an earlier deployment. Nothing is proposed here.
 
 use serde_json::Value;
+use tidegate_control_access::Principal;
 use tidegate_control_distribution::rollouts::{Change, Rollout, Status};
 use tidegate_model::Notice;
 use tidegate_state::{
@@ -23,11 +24,12 @@ const SUBSCRIPTIONS_PAGE: usize = 500;
 /// the old content may have another name.
 pub(super) fn restore(
     state: &dyn StateReader,
+    principal: &Principal<'_>,
     environment: &str,
     api: &str,
     number: u64,
 ) -> Result<PreparedWrite, AdminError> {
-    Ok(restored_draft(state, environment, api, number)?.write)
+    Ok(restored_draft(state, principal, environment, api, number)?.write)
 }
 
 /// Like [`restore`], but also deploys the restored content.
@@ -36,12 +38,13 @@ pub(super) fn restore(
 /// has subscriptions, this aborts the rollout and keeps the draft.
 pub(super) fn roll_back(
     state: &dyn StateReader,
+    principal: &Principal<'_>,
     environment: &str,
     api: &str,
     number: u64,
     annotation: &DeploymentAnnotation,
 ) -> Result<PreparedWrite, AdminError> {
-    let redeployed = redeploy(state, environment, api, number, annotation);
+    let redeployed = redeploy(state, principal, environment, api, number, annotation);
     let id = lookup::api(state, environment, api)?.value.id;
     let stored = Rollout::read(state, environment, &id)?;
     let Some(stored) = stored.filter(|stored| !stored.value.status.is_finished()) else {
@@ -69,6 +72,7 @@ pub(super) fn roll_back(
 
 fn redeploy(
     state: &dyn StateReader,
+    principal: &Principal<'_>,
     environment: &str,
     api: &str,
     number: u64,
@@ -78,7 +82,7 @@ fn redeploy(
         mut write,
         checked,
         next_number,
-    } = restored_draft(state, environment, api, number)?;
+    } = restored_draft(state, principal, environment, api, number)?;
     let groups = groups(state, environment);
     let (record, document) = (&checked.record, &checked.document);
     let deploy =
@@ -130,6 +134,7 @@ struct RestoredDraft {
 
 fn restored_draft(
     state: &dyn StateReader,
+    principal: &Principal<'_>,
     environment: &str,
     api: &str,
     number: u64,
@@ -143,8 +148,14 @@ fn restored_draft(
     }
     let started = stored.value.started;
     let summary = format!("deployment {number} is no longer valid in this environment");
-    let mut checked = draft::check(groups(state, environment), document, started, &[])?
-        .map_err(|found| AdminError::precondition_with("ROLLBACK_REFUSED", &summary, found))?;
+    let mut checked = draft::check(
+        groups(state, environment),
+        principal,
+        document,
+        started,
+        &[],
+    )?
+    .map_err(|found| AdminError::precondition_with("ROLLBACK_REFUSED", &summary, found))?;
     let name = &checked.record.name;
     let holder = query::api_by_name(state, environment, name)?;
     if holder.is_some_and(|holder| holder.value.id != stored.value.id) {

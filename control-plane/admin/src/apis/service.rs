@@ -4,7 +4,7 @@
 use std::{sync::Arc, time::Duration};
 
 use prost::Message as _;
-use tidegate_control_access::Principal;
+use tidegate_control_access::{Principal, Target};
 use tidegate_control_auth::keys::PropertyKeys;
 use tidegate_control_distribution::edges::EdgeDirectory;
 use tidegate_model::document::parse_value;
@@ -34,7 +34,7 @@ use super::{
 use crate::{
     AdminError, Call, Committed, IdempotentRequest, Store, client_address, document_text,
     environment, lookup, mint, rollouts::StrategyChoice, scores::retry_when_scored,
-    subscriptions::propagate_remaining, write_rules,
+    subscriptions::propagate_remaining,
 };
 
 /// Default timeout for watching a deployment.
@@ -86,12 +86,12 @@ impl ApiService {
         }
         let parsed = Arc::new(parsed);
         let attempt = || {
-            let (parsed, scorer) = (Arc::clone(&parsed), self.store.scorer().clone());
+            let (parsed, store) = (Arc::clone(&parsed), self.store.clone());
             self.store
                 .read_as(call, move |state, principal, _revision| {
                     let write = apply::prepare(state, principal, &parsed)?;
-                    write_rules::check_dry_run(state, principal, &scorer, &write)?;
                     Ok(Committed {
+                        notices: store.rules().check_dry_run(state, principal, &write)?,
                         response: write.response,
                         ..Committed::default()
                     })
@@ -127,10 +127,12 @@ impl ApiService {
     ) -> Result<Response<Deployment>, Status> {
         let api = committed.response_text();
         let number = committed.numbers.first().copied().unwrap_or_default();
+        let of_rules: Vec<_> = committed.notices.about("Api", &api).cloned().collect();
         let work = move |state: &dyn StateReader| {
             let stored = lookup::api(state, &environment, &api)?;
             let record = lookup::deployment(state, &environment, &stored.value, number)?;
-            let notices = rollback::notices(state, &environment, &record)?;
+            let mut notices = rollback::notices(state, &environment, &record)?;
+            notices.extend(of_rules);
             let deployment = Deployment {
                 notices: notices.iter().map(render::notice).collect(),
                 ..render::deployment(&record, stored.value.deployed_number)
@@ -235,6 +237,7 @@ impl api_service_server::ApiService for ApiService {
         request: Request<ApplyRequest>,
     ) -> Result<Response<ApplyResponse>, Status> {
         let call = Call::of(&request)?;
+        let promoted_from = request.extensions().get::<Target>().cloned();
         let body = document_text::merged(request.into_inner());
         let environment = environment(&body.environment)?;
         let keys = &self.property_keys;
@@ -247,7 +250,8 @@ impl api_service_server::ApiService for ApiService {
         // Documents can be large, so parse them off the runtime's worker threads.
         let domains = self.domains.clone();
         let parsed = tokio::task::spawn_blocking(move || {
-            let parsed = apply::parse(target, key, &body, seed)?;
+            let mut parsed = apply::parse(target, key, &body, seed)?;
+            parsed.promoted_from = promoted_from;
             match &domains {
                 Some(domains) => parsed.restricted(domains),
                 None => Ok(parsed),
@@ -401,10 +405,17 @@ impl api_service_server::ApiService for ApiService {
         let environment = environment(&body.environment)?;
         let annotation = DeploymentAnnotation::parse(&body.label, &body.message)?;
         let target = environment.clone();
-        let prepare = move |state: &dyn StateReader| {
-            rollback::roll_back(state, &target, &body.api, body.number, &annotation)
+        let prepare = move |state: &dyn StateReader, principal: &Principal<'_>| {
+            rollback::roll_back(
+                state,
+                principal,
+                &target,
+                &body.api,
+                body.number,
+                &annotation,
+            )
         };
-        let committed = self.store.write(&call, &idempotency, prepare).await?;
+        let committed = self.store.write_as(&call, &idempotency, prepare).await?;
         self.deployment_response(&call, &committed, environment)
             .await
     }
@@ -420,10 +431,10 @@ impl api_service_server::ApiService for ApiService {
             IdempotentRequest::new(&call, "RestoreApi", &body.idempotency_key, &content)?;
         let environment = environment(&body.environment)?;
         let target = environment.clone();
-        let prepare = move |state: &dyn StateReader| {
-            rollback::restore(state, &target, &body.api, body.number)
+        let prepare = move |state: &dyn StateReader, principal: &Principal<'_>| {
+            rollback::restore(state, principal, &target, &body.api, body.number)
         };
-        let committed = self.store.write(&call, &idempotency, prepare).await?;
+        let committed = self.store.write_as(&call, &idempotency, prepare).await?;
         let api = committed.response_text();
         self.api_response(&call, &committed, environment, api).await
     }

@@ -11,7 +11,7 @@ use tidegate_model::{
 use tidegate_state::{AssetKind as StoredKind, Collection as _, StateReader};
 
 use super::{deployed_definition, parse_definition};
-use crate::AdminError;
+use crate::{AdminError, lookup};
 
 /// Maximum length of a group reference in bytes.
 const REFERENCE_BYTES_MAX: usize = 512;
@@ -54,7 +54,7 @@ impl Groups<'_> {
             let Some(reference) = step.shared_policy_group() else {
                 continue;
             };
-            match self.find(reference)? {
+            match self.find(api, reference)? {
                 Some(found) => {
                     ids.insert(found.id);
                 }
@@ -82,7 +82,7 @@ impl Groups<'_> {
             };
             let phase = path.rsplit('.').next().unwrap_or_default();
             let phase = phase.split('[').next().unwrap_or_default();
-            let found = self.find(reference)?;
+            let found = self.find(api, reference)?;
             match found.map(|found| check_compatible(api, phase, found)) {
                 Some(Ok(id)) => {
                     references.insert(reference.to_owned(), id);
@@ -105,7 +105,7 @@ impl Groups<'_> {
     }
 
     /// Finds a group by ID, then by cross ID.
-    fn find(&self, reference: &str) -> Result<Option<ResolvedGroup>, AdminError> {
+    fn find(&self, api: &Api, reference: &str) -> Result<Option<ResolvedGroup>, AdminError> {
         if reference.is_empty()
             || reference.len() > REFERENCE_BYTES_MAX
             || reference.chars().any(char::is_control)
@@ -117,13 +117,23 @@ impl Groups<'_> {
             return self.resolve(&group.id).map(Some);
         }
         let kind = StoredKind::SharedPolicyGroup;
+        let by_alias = kind.by_key(self.state, self.environment, reference)?;
         if let Some(stored) = kind.get(self.state, self.environment, reference)? {
+            // Two groups may answer to one reference. An API keeps the one that it runs.
+            if let Some(other) = by_alias
+                .as_ref()
+                .filter(|other| other.value.id != stored.value.id)
+                && let Some(live) =
+                    lookup::live_object(self.state, self.environment, api.id.as_str())?
+                && live.groups.get(reference) == Some(&other.value.id)
+            {
+                return self.resolve(&other.value.id).map(Some);
+            }
             return self.resolve(&stored.value.id).map(Some);
         }
         if let Some(group) = new(&|group| group.cross_id == reference) {
             return self.resolve(&group.id).map(Some);
         }
-        let by_alias = kind.by_key(self.state, self.environment, reference)?;
         match by_alias {
             Some(stored) => self.resolve(&stored.value.id).map(Some),
             None => Ok(None),

@@ -43,6 +43,13 @@ impl Kind for AssetKind {
     }
 }
 
+/// Converts the state machine's kind of an asset.
+pub(crate) fn model_kind(stored: StoredKind) -> Option<AssetKind> {
+    AssetKind::ALL
+        .into_iter()
+        .find(|kind| stored_kind(*kind) == stored)
+}
+
 /// Converts an asset kind to that of the state machine.
 pub(crate) const fn stored_kind(kind: AssetKind) -> StoredKind {
     match kind {

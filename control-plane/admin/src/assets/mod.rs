@@ -13,7 +13,7 @@ pub(crate) use self::{
     apply::group_of,
     deploy::check_transformation,
     groups::{Groups, NewGroup, References},
-    kind::stored_kind,
+    kind::{model_kind, stored_kind},
     render::fetched,
     service::{AssetService, kind_of},
 };

@@ -18,7 +18,7 @@ use super::{deploy, render, stored_kind};
 use crate::{
     AdminError, Call, Committed, IdempotentRequest, Page, PreparedWrite, Store,
     apis::{self, DeploymentAnnotation},
-    await_propagation, client_address, environment,
+    authorization, await_propagation, client_address, environment,
     resource::{self, ResourceRef, calls},
 };
 
@@ -69,13 +69,26 @@ impl asset_service_server::AssetService for AssetService {
         let kind = kind_of(body.kind())?;
         let list = ["assets", &environment, kind.as_str()];
         let page = Page::parse(body.page_size, &body.page_token, &list)?;
-        let listed =
-            calls::list(&self.store, &call, environment, kind, page, render::summary).await?;
-        Ok(Response::new(ListAssetsResponse {
-            revision: listed.revision,
-            assets: listed.items,
-            next_page_token: listed.next_page_token,
-        }))
+        let read = self
+            .store
+            .read_as(&call, move |state, principal, revision| {
+                let (found, mut assets) = (
+                    resource::list(state, &environment, kind, &page)?,
+                    Vec::new(),
+                );
+                for stored in &found.items {
+                    if authorization::may_list_asset(state, principal, &environment, &stored.value)?
+                    {
+                        assets.push(render::summary(state, &environment, kind, stored)?);
+                    }
+                }
+                Ok(ListAssetsResponse {
+                    revision,
+                    assets,
+                    next_page_token: page.next(found.next.as_deref()),
+                })
+            });
+        Ok(Response::new(read.await?))
     }
 
     async fn delete_asset(

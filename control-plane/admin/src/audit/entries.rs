@@ -39,11 +39,12 @@ impl<'a> Entries<'a> {
     pub(super) fn of(
         state: &'a dyn StateReader,
         ops: &'a [Op],
+        patches: Patches,
     ) -> Result<Vec<AuditEntry>, AdminError> {
         let mut collected = Self {
             state,
             ops,
-            patches: Patches::default(),
+            patches,
             entries: Vec::new(),
         };
         ops.iter().try_for_each(|op| collected.operation(op))?;
@@ -121,6 +122,11 @@ impl<'a> Entries<'a> {
             Op::PutEnvironment(op) => (
                 entry(&op.id, "environment", &op.id, &op.id),
                 "CREATED",
+                json!({}),
+            ),
+            Op::DeleteEnvironment(op) => (
+                entry("", "environment", &op.id, &op.id),
+                "DELETED",
                 json!({}),
             ),
             Op::RevokeIdentity(op) => (global("identity", &op.id), "REVOKED", json!({})),

@@ -41,6 +41,10 @@ const FREE_FIELDS: &[&str] = &[
     "webhook",
 ];
 
+/// Whole names of fields that hold a credential: Consul's token, the key of a signature or a key store, and the
+/// adapter configuration of Keycloak.
+const SECRET_FIELDS: &[&str] = &["acl", "jwk", "jwks", "key", "keycloakconfiguration", "pem"];
+
 /// Replaces each secret with a hash of it.
 pub(super) fn fingerprint(value: &mut Value) {
     walk(value, false);
@@ -102,14 +106,16 @@ fn is_secret_name(name: &str) -> bool {
         .filter(char::is_ascii_alphanumeric)
         .map(|c| c.to_ascii_lowercase())
         .collect();
-    FREE_FIELDS.iter().any(|field| name.ends_with(field))
+    SECRET_FIELDS.contains(&name.as_str())
+        || FREE_FIELDS.iter().any(|field| name.ends_with(field))
         || SECRET_PARTS.iter().any(|part| name.contains(part))
 }
 
-/// Returns whether a text has a private key, an encrypted value, or a URL with a user or a query.
+/// Returns whether a text has a private key, a JAAS configuration, an encrypted value, or a URL with a user or a query.
 fn has_credentials(text: &str) -> bool {
     let after_scheme = text.split_once("://").map_or("", |(_, rest)| rest);
     after_scheme.contains(['@', '?'])
+        || text.contains("LoginModule")
         || text.contains("PRIVATE KEY")
         || tidegate_sealing::is_sealed(text)
 }
@@ -149,6 +155,17 @@ mod tests {
             "\"limit\":7",
         ] {
             assert!(text.contains(kept), "{kept}: {text}");
+        }
+    }
+
+    #[test]
+    fn masks_every_field_that_the_model_holds_as_a_secret() {
+        let names = "acl token password keyPassword secretKey sessionToken clientSecret extensionValue contextSourcePassword keycloakConfiguration key";
+        for name in names.split(' ') {
+            let mut document = serde_json::json!({"services": {"discovery": {"configuration": {name: "hunter2"}}}});
+            fingerprint(&mut document);
+            mask(&mut document);
+            assert!(!document.to_string().contains("hunter2"), "{name}");
         }
     }
 }

@@ -10,6 +10,8 @@ use super::masking;
 const PATCH_BYTES_MAX: usize = 64 * 1024;
 /// Maximum size of the patches of one write, which must fit into its log entry.
 const WRITE_BYTES_MAX: usize = 384 * 1024;
+/// Maximum size of a patch whose actor has filled their share of the log.
+const SHORT_BYTES_MAX: usize = 1024;
 /// Stands for a value that does not fit.
 const OMITTED: &str = "(omitted)";
 
@@ -17,9 +19,14 @@ const OMITTED: &str = "(omitted)";
 #[derive(Debug, Default)]
 pub(super) struct Patches {
     bytes: usize,
+    is_short: bool,
 }
 
 impl Patches {
+    pub(super) fn new(is_short: bool) -> Self {
+        Self { bytes: 0, is_short }
+    }
+
     /// Returns the patch from `before` to `after`, which are objects. One that is too large loses
     /// its largest values, or else replaces the whole resource.
     pub(super) fn between(&mut self, mut before: Value, mut after: Value) -> String {
@@ -27,7 +34,12 @@ impl Patches {
         masking::fingerprint(&mut after);
         let mut patch = json!(json_patch::diff(&before, &after));
         masking::mask(&mut patch);
-        let limit = PATCH_BYTES_MAX.min(WRITE_BYTES_MAX.saturating_sub(self.bytes));
+        let own_limit = if self.is_short {
+            SHORT_BYTES_MAX
+        } else {
+            PATCH_BYTES_MAX
+        };
+        let limit = own_limit.min(WRITE_BYTES_MAX.saturating_sub(self.bytes));
         let mut text = patch.to_string();
         if text.len() > limit {
             let mut excess = text.len() - limit;

@@ -13,7 +13,8 @@ use tidegate_state::{
 use tonic::{Request, Response, Status};
 
 use crate::{
-    AdminError, Call, Page, Store, authorization::require_api, environment, lookup, resource,
+    AdminError, Call, Page, Store, authorization::require_api, call::USER_PREFIX, environment,
+    lookup, resource,
 };
 
 /// Records that one call examines.
@@ -92,7 +93,7 @@ fn resolve(
 ) -> Result<ListAuditRecordsRequest, AdminError> {
     filter.environment = environment(&filter.environment)?;
     let environment = &filter.environment;
-    lookup::environment(state, environment)?;
+    let created_ms = lookup::environment(state, environment)?.created_ms;
     filter.organization &= filter.api.is_empty() && filter.application.is_empty();
     let api = lookup::existing(lookup::api(state, environment, &filter.api))?;
     let whole = if filter.organization {
@@ -101,6 +102,10 @@ fn resolve(
         Target::in_environment(environment)
     };
     let reads_all = |target| principal.may(target, "AUDIT", Action::Read);
+    if !reads_all(&Target::Organization)? {
+        // Earlier records are those of a deleted environment with the same name.
+        filter.from_ms = filter.from_ms.max(created_ms);
+    }
     if !reads_all(&Target::Organization)? && !reads_all(&whole)? {
         match &api {
             _ if filter.api.is_empty() => principal.require(&whole, "AUDIT", Action::Read)?,
@@ -121,9 +126,45 @@ fn resolve(
         Applications,
         &filter.application,
     ))?;
-    filter.api = api.map_or(filter.api, |api| api.value.id);
-    filter.application = application.map_or(filter.application, |application| application.value.id);
+    filter.api = match api {
+        Some(api) => api.value.id,
+        None => deleted_id(state, environment, Subject::Api(&filter.api))?,
+    };
+    filter.application = match application {
+        Some(application) => application.value.id,
+        None => deleted_id(
+            state,
+            environment,
+            Subject::Application(&filter.application),
+        )?,
+    };
     Ok(filter)
+}
+
+/// Returns the ID of the deleted object that has last had a name, or else the name. Only the log still knows it.
+fn deleted_id(
+    state: &dyn StateReader,
+    environment: &str,
+    subject: Subject<'_>,
+) -> Result<String, AdminError> {
+    let (event, name) = match subject {
+        Subject::Api(name) => ("API_DELETED", name),
+        Subject::Application(name) => ("APPLICATION_DELETED", name),
+    };
+    let is_id = name.is_empty()
+        || !audit::records(state, Some((environment, subject)), u64::MAX, 1)?.is_empty();
+    let mut before = (!is_id).then_some(u64::MAX);
+    while let Some(sequence) = before {
+        let batch = audit::records(state, None, sequence, BATCH)?;
+        before = batch.last().map(|oldest| oldest.sequence);
+        let mut entries = batch.into_iter().map(|stored| stored.record.entry);
+        if let Some(found) = entries.find(|entry| {
+            entry.event == event && entry.environment == environment && entry.name == name
+        }) {
+            return Ok(found.id);
+        }
+    }
+    Ok(name.to_owned())
 }
 
 fn list(
@@ -178,7 +219,7 @@ fn matches(filter: &ListAuditRecordsRequest, record: &audit::AuditRecord) -> boo
     let entry = &record.entry;
     (filter.organization || entry.environment == filter.environment)
         && (filter.application.is_empty() || entry.application_id == filter.application)
-        && (filter.actor.is_empty() || record.actor.eq_ignore_ascii_case(&filter.actor))
+        && (filter.actor.is_empty() || is_actor(record, &filter.actor))
         && (filter.events.is_empty()
             || filter
                 .events
@@ -186,6 +227,24 @@ fn matches(filter: &ListAuditRecordsRequest, record: &audit::AuditRecord) -> boo
                 .any(|event| event.eq_ignore_ascii_case(&entry.event)))
         && record.time_ms >= filter.from_ms
         && (filter.to_ms == 0 || record.time_ms <= filter.to_ms)
+}
+
+/// Returns whether `wanted`, a name with or without `user:` or `token:`, is the actor of a record.
+fn is_actor(record: &audit::AuditRecord, wanted: &str) -> bool {
+    let (prefix, name) = match record.is_user {
+        true => (
+            USER_PREFIX,
+            record
+                .actor
+                .strip_prefix(USER_PREFIX)
+                .unwrap_or(&record.actor),
+        ),
+        false => ("token:", record.actor.as_str()),
+    };
+    wanted.eq_ignore_ascii_case(&record.actor)
+        || wanted
+            .strip_prefix(prefix)
+            .is_some_and(|wanted| wanted.eq_ignore_ascii_case(name))
 }
 
 fn render(

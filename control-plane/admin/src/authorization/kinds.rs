@@ -2,7 +2,9 @@
 
 use tidegate_control_access::{AccessError, Principal, Target};
 use tidegate_model::access::Action;
+use tidegate_state::{AssetKind, Collection as _, StateReader};
 
+use super::assets;
 use crate::{alerts, pages};
 
 /// Requires `action` on the resources of `kind` in an environment. Only administrators have any
@@ -44,6 +46,7 @@ pub(crate) fn require(
 
 /// Requires that the caller may read a stored resource other than an API, given as ID and name.
 pub(crate) fn require_readable(
+    state: &dyn StateReader,
     principal: &Principal<'_>,
     environment: &str,
     kind: &str,
@@ -62,6 +65,22 @@ pub(crate) fn require_readable(
         "application" => Err(AccessError::Denied(format!(
             "application {name:?} exists, and you are not a member of it"
         ))),
+        "shared-policy-group" | "dictionary" => {
+            let stored = if kind == "dictionary" {
+                AssetKind::Dictionary
+            } else {
+                AssetKind::SharedPolicyGroup
+            };
+            match stored.get(state, environment, id)? {
+                Some(asset) if !assets::may_read(state, principal, environment, &asset.value)? => {
+                    require(principal, environment, kind, Action::Read)?;
+                    Err(AccessError::Denied(format!(
+                        "{kind} {name:?} exists, and you are not a member of it"
+                    )))
+                }
+                _ => Ok(()),
+            }
+        }
         // Its hooks check the permission in its API.
         "page" | "alert" | "notifier" => Ok(()),
         kind => require(principal, environment, kind, Action::Read),

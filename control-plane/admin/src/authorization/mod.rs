@@ -9,6 +9,7 @@
 
 mod administrators;
 mod api_operations;
+mod assets;
 mod kinds;
 mod operations;
 mod request;
@@ -18,8 +19,9 @@ pub(crate) mod visibility;
 
 pub(crate) use self::{
     administrators::{keep_administrator, rely_on_admin_user},
+    assets::{may_list as may_list_asset, may_read as may_read_asset, may_use as may_use_asset},
     kinds::{require as require_kind, require_readable},
-    operations::{add_primary_owners, check_operations},
+    operations::{allows, check_operations},
     request::{UserCall, require_api, require_application, require_subscribable},
     subject::HasSubject,
 };

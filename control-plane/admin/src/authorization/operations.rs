@@ -2,24 +2,19 @@
 
 use std::collections::BTreeSet;
 
-use tidegate_control_access::{
-    AccessError, MEMBERSHIPS, Member, Membership, Principal, Target, decode,
-};
-use tidegate_model::access::{Action, PRIMARY_OWNER};
-use tidegate_state::{
-    Applications, AssetKind, Collection as _, Op, StateReader, key::Index, op::PutApplication,
-    query,
-};
+use tidegate_control_access::{Principal, Target};
+use tidegate_control_auth::AuthError;
+use tidegate_model::access::Action;
+use tidegate_state::{Applications, Collection as _, Op, StateReader, op::PutApplication, query};
 
-use super::kinds;
-use crate::{AdminError, reviews};
+use crate::AdminError;
 
 /// The checks of one write.
 pub(super) struct Check<'a> {
     pub(super) state: &'a dyn StateReader,
     pub(super) principal: &'a Principal<'a>,
     pub(super) ops: &'a [Op],
-    /// The APIs and applications that earlier operations create. The caller owns them.
+    /// The APIs, applications and assets that earlier operations create. The caller owns them.
     pub(super) created: BTreeSet<Target>,
 }
 
@@ -29,65 +24,29 @@ pub(crate) fn check_operations(
     principal: &Principal<'_>,
     ops: &[Op],
 ) -> Result<(), AdminError> {
-    if principal.is_admin() {
-        return Ok(());
-    }
     let mut check = Check {
         state,
         principal,
         ops,
         created: BTreeSet::new(),
     };
-    ops.iter().try_for_each(|op| check.operation(op))
+    if !principal.is_admin() {
+        ops.iter().try_for_each(|op| check.operation(op))?;
+    }
+    ops.iter()
+        .try_for_each(|op| check.keep_mapped_temporary(op))
 }
 
-/// Makes a user the primary owner of the APIs and applications that `ops` create.
-pub(crate) fn add_primary_owners(
+/// Returns whether the caller may perform `op`.
+pub(crate) fn allows(
     state: &dyn StateReader,
     principal: &Principal<'_>,
-    ops: &mut Vec<Op>,
-) -> Result<(), AdminError> {
-    let Some(user) = principal.name() else {
-        return Ok(());
-    };
-    let mut created = BTreeSet::new();
-    for op in &*ops {
-        created.extend(match op {
-            Op::PutApi(op) if query::api(state, &op.environment, &op.record.id)?.is_none() => {
-                Some(Target::api(&op.environment, &op.record.id))
-            }
-            Op::PutApplication(op)
-                if Applications
-                    .get(state, &op.environment, &op.record.id)?
-                    .is_none() =>
-            {
-                Some(Target::application(&op.environment, &op.record.id))
-            }
-            _ => None,
-        });
+    op: Op,
+) -> Result<bool, AdminError> {
+    match check_operations(state, principal, &[op]) {
+        Err(AdminError::Auth(AuthError::Denied(_))) => Ok(false),
+        checked => checked.map(|()| true),
     }
-    // An imported definition may name the owner.
-    for op in &*ops {
-        if let Op::PutDocument(op) = op
-            && op.kind == MEMBERSHIPS.kind
-            && let owner = decode::<Membership>(&op.record)?
-            && owner.is_primary_owner()
-        {
-            created.remove(&owner.target);
-        }
-    }
-    for target in created {
-        let confined_by = principal.rights(&target)?.confined_by().cloned().collect();
-        let owner = Membership::new(target, Member::User(user.to_owned()), [PRIMARY_OWNER]);
-        ops.push(
-            Membership {
-                confined_by,
-                ..owner
-            }
-            .put_op(),
-        );
-    }
-    Ok(())
 }
 
 impl Check<'_> {
@@ -111,17 +70,15 @@ impl Check<'_> {
                 "DEFINITION",
                 Action::Delete,
             ),
-            Op::PutAsset(op) => {
-                let kind = op.record.kind();
-                self.change_asset(
-                    &op.environment,
-                    kind,
-                    self.put_action(kind, &op.environment, &op.record.id)?,
-                )
-            }
+            Op::PutAsset(op) => self.put_asset(&op.environment, &op.record),
             Op::DeployAsset(op) => self.deploy_asset(&op.environment, op.kind(), &op.id),
             Op::WithdrawAsset(op) => self.deploy_asset(&op.environment, op.kind(), &op.id),
-            Op::DeleteAsset(op) => self.change_asset(&op.environment, op.kind(), Action::Delete),
+            Op::DeleteAsset(op) => {
+                self.change_asset(&op.environment, op.kind(), &op.id, Action::Delete)
+            }
+            Op::DeleteEnvironment(_) => {
+                self.require(&Target::Organization, "ENVIRONMENT", Action::Delete)
+            }
             Op::PutToken(op) => self.change_token(&op.record, Action::Create),
             Op::DeleteToken(op) => query::token(self.state, &op.id)?.map_or(Ok(()), |token| {
                 self.change_token(&token.value, Action::Delete)
@@ -185,70 +142,6 @@ impl Check<'_> {
                     "APPLICATION",
                     Action::Create,
                 )
-            }
-        }
-    }
-
-    /// Deploying a shared policy group changes every API that runs it.
-    fn deploy_asset(&self, environment: &str, kind: AssetKind, id: &str) -> Result<(), AdminError> {
-        self.change_asset(environment, kind, Action::Update)?;
-        if kind != AssetKind::SharedPolicyGroup
-            || self
-                .principal
-                .rights(&Target::in_environment(environment))?
-                .is_admin()
-        {
-            return Ok(());
-        }
-        let apis = query::users_of_asset(
-            self.state,
-            Index::AssetLiveUse,
-            environment,
-            id,
-            query::PAGE_MAX,
-        )?;
-        let denied = |who: &str| {
-            Err(AccessError::Denied(format!(
-                "deployed APIs run this shared policy group, so only {who} may change it"
-            ))
-            .into())
-        };
-        if !apis.is_empty() && reviews::is_required(self.state, environment)? {
-            return denied("an administrator of an environment with reviews");
-        }
-        let all = (apis.len() == query::PAGE_MAX).then(|| Target::AllApis(environment.to_owned()));
-        for target in apis
-            .iter()
-            .map(|api| Target::api(environment, api))
-            .chain(all)
-        {
-            if !self.principal.may(&target, "DEFINITION", Action::Update)? {
-                return denied("a caller who can edit all of them");
-            }
-        }
-        Ok(())
-    }
-
-    fn change_asset(
-        &self,
-        environment: &str,
-        kind: AssetKind,
-        action: Action,
-    ) -> Result<(), AdminError> {
-        kinds::require(self.principal, environment, kind.name(), action)?;
-        match self
-            .principal
-            .rights(&Target::in_environment(environment))?
-            .confined_by()
-            .next()
-        {
-            None => Ok(()),
-            Some(role) => {
-                let message = format!(
-                    "the role {role} confines you to sharding tags, and a {} reaches every edge",
-                    kind.name()
-                );
-                Err(AccessError::Denied(message).into())
             }
         }
     }

@@ -4,11 +4,11 @@ use std::collections::BTreeSet;
 
 use tidegate_control_access::{AccessError, Principal, Rights, Target};
 use tidegate_control_auth::Requirement;
-use tidegate_model::access::Action;
+use tidegate_model::{access::Action, asset::AssetKind};
 use tidegate_state::{ApiRecord, Applications, StateReader, SubscriptionRecord};
 
 use super::{
-    kinds,
+    assets, kinds,
     subject::{Object, Subject},
 };
 use crate::{
@@ -52,6 +52,9 @@ impl UserCall {
                 if kind == "page" || kind == "alert" || kind == "notifier" =>
             {
                 Ok(())
+            }
+            (Requirement::Kind(action), Object::Asset(kind, name)) => {
+                check_asset(state, principal, environment, (*kind, name), action)
             }
             // The deployments of assets are watched like those of APIs.
             (
@@ -168,6 +171,35 @@ impl UserCall {
             true => Ok(()),
             false => provider.require("SUBSCRIPTION", action),
         }
+    }
+}
+
+/// An asset of another team is not found.
+fn check_asset(
+    state: &dyn StateReader,
+    principal: &Principal<'_>,
+    environment: &str,
+    (kind, name): (AssetKind, &str),
+    action: Action,
+) -> Result<(), AdminError> {
+    let found = existing(resource::find(state, environment, kind, name))?.map(|found| found.value);
+    let is_readable = found
+        .as_ref()
+        .map(|found| assets::may_read(state, principal, environment, found))
+        .transpose()?;
+    // A reviewer may have no role in the environment.
+    if action != Action::Read || is_readable != Some(true) {
+        kinds::require(principal, environment, kind.as_str(), action)?;
+    }
+    match found.filter(|_| is_readable == Some(false)) {
+        Some(found) if assets::may_use(principal, environment, &found)? => {
+            Err(AccessError::Denied(format!(
+                "only those who publish APIs may read the {kind} {name:?}"
+            ))
+            .into())
+        }
+        Some(_) => Err(AdminError::not_found(kind.as_str(), name)),
+        None => Ok(()),
     }
 }
 

@@ -1,7 +1,9 @@
 //! The resources that each request names. A handler cannot take a request that is not listed here.
 
+use crate::assets::kind_of;
 use std::fmt;
 
+use tidegate_model::asset::AssetKind;
 use tidegate_proto::admin::v1 as proto;
 
 /// What a request is about, as the client has named it.
@@ -29,6 +31,7 @@ pub(super) enum Object {
         application: String,
     },
     Kind(String),
+    Asset(AssetKind, String),
 }
 
 impl fmt::Debug for Subject {
@@ -65,7 +68,7 @@ macro_rules! subjects {
 without_subject! {
     AddMemberRequest BackupRequest CreateEnvironmentRequest CreateTokenRequest CreateUserRequest DeleteUserRequest
     DiagnoseRequest GetEdgeRequest GetPermissionsRequest GetStatusRequest GetUserRequest ListAuditRecordsRequest ListEdgesRequest
-    ListEnvironmentsRequest ListMembersRequest ListTokensRequest ListUsersRequest LogoutRequest MemberRequest
+    ListEnvironmentsRequest ListMembersRequest ListTokensRequest ListUsersRequest LogoutRequest MemberRequest OffboardUserRequest
     PrepareSigningKeyRequest PutMemberRequest RaiseFeatureLevelRequest RemoveMemberRequest RepairMembersRequest
     ReplaceMemberRequest RevokeEdgeRequest RevokeTokenRequest RotateAuthorityRequest RotateSigningKeyRequest
     SetPasswordRequest TransferLeaderRequest TransferOwnershipRequest UpdateUserRequest VerifyAuditLogRequest
@@ -78,7 +81,7 @@ subjects! {
     ListRolloutsRequest ListSubscriptionsRequest ListTagsRequest ResetQuotaRequest SearchApisRequest SearchApplicationsRequest TryRulesetRequest
     ListAlertEventsRequest ListAlertsRequest QueryAnalyticsRequest SearchLogsRequest WatchRequest
         => |_| Object::None;
-    DeleteMediaRequest ListMediaRequest UploadMediaRequest => |_| Object::None;
+    DeleteMediaRequest DownloadMediaRequest ListMediaRequest UploadMediaRequest => |_| Object::None;
     BroadcastRequest => |it| Object::Apis(vec![it.api.clone()]);
     CreatePageRequest GetPageDocumentRequest ListPageTreeRequest PreviewPageRequest UpdatePageRequest
         => |_| Object::None;
@@ -102,9 +105,9 @@ subjects! {
     ListKeysRequest => |it| Object::Subscription(it.subscription.clone());
     RenewKeyRequest => |it| Object::Subscription(it.subscription.clone()), key: it.api_key;
     ExpireKeyRequest KeyActionRequest => |it| Object::Key(it.key.clone());
-    DeleteAssetRequest DeployAssetRequest ExportAssetRequest GetAssetRequest ListAssetDeploymentsRequest
-    ListAssetsRequest UndeployAssetRequest
-        => |it| asset(it.kind());
+    DeleteAssetRequest DeployAssetRequest ExportAssetRequest GetAssetRequest ListAssetDeploymentsRequest UndeployAssetRequest
+        => |it| kind_of(it.kind()).map_or(Object::None, |kind| Object::Asset(kind, it.asset.clone()));
+    ListAssetsRequest => |it| kind_of(it.kind()).map_or(Object::None, |kind| Object::Kind(kind.as_str().to_owned()));
     DeleteResourceRequest GetResourceRequest ListResourcesRequest => |it| Object::Kind(it.kind.clone());
 }
 
@@ -118,8 +121,4 @@ mod catalogue {
         GetApiRequest GetPageRequest GetPortalRequest ListCategoriesRequest ListPagesRequest SearchApisRequest
             => |_| Object::None;
     }
-}
-
-fn asset(kind: proto::AssetKind) -> Object {
-    crate::assets::kind_of(kind).map_or(Object::None, |kind| Object::Kind(kind.as_str().to_owned()))
 }

@@ -1,7 +1,7 @@
 //! Checks the operations on tokens and on documents: users, groups, roles, memberships and the rest.
 
 use tidegate_control_access::{
-    AccessError, MEMBERSHIPS, Member, Membership, ROLES, Target, USERS, decode,
+    AccessError, MEMBERSHIPS, Member, Membership, ROLES, Target, USERS, User, decode,
 };
 use tidegate_control_notify::outbox::{NOTIFIERS, read_notifier};
 use tidegate_control_score::PAGES;
@@ -11,7 +11,7 @@ use tidegate_model::{
     notifier::Notifier,
 };
 use tidegate_state::{
-    Collection as _, DocumentRecord, Documents, Op, TokenRecord, level,
+    Collection as _, DocumentRecord, Documents, Op, Table, TokenRecord, level,
     op::{DeleteDocument, PutDocument},
     query,
 };
@@ -45,9 +45,11 @@ impl Check<'_> {
         if action != Action::Delete || !manages_users {
             rights.require("USER_TOKEN", action)?;
         }
-        Ok(self
-            .principal
-            .require_rights_of(&Member::User(token.user.clone()))?)
+        let user = Member::User(token.user.clone());
+        Ok(match action {
+            Action::Delete => self.principal.require_authority_over(&user),
+            _ => self.principal.require_rights_of(&user),
+        }?)
     }
 
     pub(super) fn put_document(&self, op: &PutDocument) -> Result<(), AdminError> {
@@ -82,7 +84,10 @@ impl Check<'_> {
             "password" => {
                 self.change_member(&Member::User(id.clone()), self.put_action(USERS, "", id)?)
             }
-            "user" => self.change_member(&Member::User(id.clone()), action),
+            "user" => self.put_user(
+                before.map(|before| decode(&before.value)).transpose()?,
+                &decode(&op.record)?,
+            ),
             "user-group" => self.change_member(&Member::Group(id.clone()), action),
             "membership" => self.put_membership(&decode(&op.record)?),
             "role" => {
@@ -114,7 +119,7 @@ impl Check<'_> {
 
     pub(super) fn delete_document(&self, op: &DeleteDocument) -> Result<(), AdminError> {
         match op.kind.as_str() {
-            "user" => self.change_member(&Member::User(op.id.clone()), Action::Delete),
+            "user" => self.lock_out(&op.id, Action::Delete),
             "user-group" => self.change_member(&Member::Group(op.id.clone()), Action::Delete),
             "membership" => {
                 let before = MEMBERSHIPS.get(self.state, "", &op.id)?;
@@ -238,6 +243,62 @@ impl Check<'_> {
     ) -> Result<(), AdminError> {
         let target = decode::<Media>(file)?.target(environment);
         self.require(&target, "DOCUMENTATION", action)
+    }
+
+    fn put_user(&self, before: Option<User>, after: &User) -> Result<(), AdminError> {
+        let action = before.as_ref().map_or(Action::Create, |_| Action::Update);
+        let before = before.unwrap_or_default();
+        // Whoever logs in to the account brings the rights of their claims to it.
+        if (&before.link, &before.external_id) != (&after.link, &after.external_id) {
+            return Ok(self
+                .principal
+                .rights(&Target::Organization)?
+                .require_admin()?);
+        }
+        match (User {
+            disabled: after.disabled,
+            ..before
+        }) == *after
+        {
+            true => self.lock_out(&after.name, action),
+            false => self.change_member(&Member::User(after.name.clone()), action),
+        }
+    }
+
+    fn lock_out(&self, user: &str, action: Action) -> Result<(), AdminError> {
+        self.require(&Target::Organization, "USER", action)?;
+        Ok(self
+            .principal
+            .require_authority_over(&Member::User(user.to_owned()))?)
+    }
+
+    /// Rejects a membership by which the caller would keep a right that only the claims of the OpenID provider give.
+    pub(super) fn keep_mapped_temporary(&self, op: &Op) -> Result<(), AdminError> {
+        let after: Membership = match op {
+            Op::PutDocument(op) if op.kind == MEMBERSHIPS.kind => decode(&op.record)?,
+            _ => return Ok(()),
+        };
+        let is_new = || {
+            Ok::<_, AdminError>(
+                self.state
+                    .get(Table::Resource, &after.target.resource_key())?
+                    .is_none(),
+            )
+        };
+        if !self.principal.is(&after.member) || (after.target.is_owned() && is_new()?) {
+            return Ok(());
+        }
+        let lasting = self.principal.without_mapped()?;
+        let before =
+            Membership::get(self.state, &after.target, &after.member)?.map(|(before, _)| before);
+        match lasting.require_change(before.as_ref(), Some(&after)) {
+        Err(AccessError::Denied(_)) if lasting.is(&after.member) => Err(AccessError::Denied(format!(
+            "your rights in {} come from the OpenID provider, so someone else must grant you a role there",
+            after.target
+        )).into()),
+        Err(AccessError::Read(error)) => Err(error.into()),
+        _ => Ok(()),
+    }
     }
 
     fn change_member(&self, member: &Member, action: Action) -> Result<(), AdminError> {

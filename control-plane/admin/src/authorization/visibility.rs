@@ -9,7 +9,8 @@ use tidegate_control_score::PAGES;
 use tidegate_model::{access::Action, deployed_part::is_management_field};
 use tidegate_proto::admin::v1::Api;
 use tidegate_state::{
-    Collection as _, Event, Page, ReadError, ResourceKind, StateReader, SubscriptionRecord, query,
+    AssetKind, Collection as _, Event, Page, ReadError, ResourceKind, StateReader,
+    SubscriptionRecord, query,
 };
 
 use super::kinds;
@@ -229,6 +230,7 @@ pub(crate) fn sees_event(
             Some(found) => sees_subscription(principal, environment, &found.value),
             None => reads(Target::AllApis(environment.clone()), "SUBSCRIPTION"),
         },
+        ResourceKind::Asset if !sees_asset(state, principal, event)? => Ok(false),
         _ => match kinds::require(principal, environment, kind, Action::Read) {
             Err(AccessError::Read(error)) => Err(error),
             result => Ok(result.is_ok()),
@@ -253,4 +255,23 @@ fn sees_page_event(
             }
         },
     )
+}
+
+/// The members of a deleted asset are unknown, so its deletion is shown to all who may list the kind.
+fn sees_asset(
+    state: &dyn StateReader,
+    principal: &Principal<'_>,
+    event: &Event,
+) -> Result<bool, ReadError> {
+    let (kind, id) = event.id.split_once('/').unwrap_or_default();
+    let kind = [AssetKind::SharedPolicyGroup, AssetKind::Dictionary]
+        .into_iter()
+        .find(|known| known.name() == kind);
+    let found = kind
+        .map(|kind| kind.get(state, &event.environment, id))
+        .transpose()?
+        .flatten();
+    found.map_or(Ok(true), |found| {
+        super::assets::may_list(state, principal, &event.environment, &found.value)
+    })
 }

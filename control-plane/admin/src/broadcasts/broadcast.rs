@@ -87,12 +87,7 @@ impl Broadcast {
             }),
             title: (!title.is_empty()).then(|| title.to_owned()),
             message: (!text.is_empty()).then_some(text),
-            ..Event::new(
-                EventType::Message,
-                &environment,
-                now_ms(),
-                &call.identity.name,
-            )
+            ..Event::new(EventType::Message, &environment, now_ms(), &call.actor())
         };
         Ok(Self {
             destination: destination(state, call, settings, &event, request)?,

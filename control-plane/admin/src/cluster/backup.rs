@@ -58,6 +58,9 @@ impl ClusterService {
         })?;
         let consensus = self.store.consensus();
         consensus.read_index(call.deadline.remaining()).await?;
+        // Before the state is read, so that the backup has its own record.
+        let node = ("node", consensus.status().node_id.to_string());
+        crate::audit::record_action(&self.store, call, "BACKUP_STARTED", "", node).await;
         let view = consensus.state().snapshot();
         let signer = self.signing.current();
         let signer = signer.map_err(|error| AdminError::Internal(error.to_string()))?;

@@ -11,7 +11,7 @@ use tidegate_state::{StateReader, TokenRecord};
 use tidegate_telemetry::clock::now_ms;
 
 use super::{doctor_edges, doctor_secrets, service::ClusterService};
-use crate::{AdminError, Call, has_joined_with, long_lived_join_tokens};
+use crate::{AdminError, Call, has_joined_with, isolation, long_lived_join_tokens};
 
 /// Maximum replication lag, in entries, that is not reported.
 const LAG_MAX: u64 = 1_000;
@@ -54,6 +54,10 @@ impl ClusterService {
         });
         doctor_edges::add(&mut diagnosis, of_edges);
         doctor_edges::add(&mut diagnosis, of_secrets);
+        let store = self.store.clone();
+        let check =
+            move |state: &dyn StateReader| isolation::findings(state, &store.rules().routes);
+        doctor_edges::add(&mut diagnosis, self.store.read_local(call, check).await?);
         Ok(diagnosis)
     }
 }
@@ -102,7 +106,7 @@ fn diagnose(context: &CheckContext<'_>) -> Diagnosis {
     }
 }
 
-pub(super) fn finding(
+pub(crate) fn finding(
     severity: Severity,
     code: &str,
     message: impl Into<String>,

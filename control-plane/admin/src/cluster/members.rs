@@ -194,7 +194,7 @@ impl ClusterService {
                 ..NodeRecord::default()
             };
             let txn = Txn {
-                actor: call.identity.name.clone(),
+                actor: call.actor(),
                 time_ms: now_ms(),
                 ops: vec![PutNode { record }.into()],
                 ..Txn::default()

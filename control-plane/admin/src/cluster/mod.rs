@@ -11,3 +11,5 @@ mod service;
 mod status;
 
 pub(crate) use self::{rotation::Rotation, service::ClusterService};
+
+pub(crate) use self::doctor::finding;

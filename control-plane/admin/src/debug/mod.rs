@@ -4,6 +4,7 @@
 //! is valid for that edge only, and for one run, which the edge opens with a challenge.
 
 mod request;
+mod secrets;
 mod service;
 
 pub(crate) use self::service::DebugService;

@@ -4,6 +4,7 @@ use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
 use bytes::Bytes;
 use prost::Message as _;
+use serde_json::json;
 use tidegate_control_auth::keys::SigningKeys;
 use tidegate_control_distribution::edges::{EdgeDirectory, QueryError};
 use tidegate_model::{Violation, tags::TagSelector};
@@ -13,14 +14,14 @@ use tidegate_proto::{
     report::v1::Trace,
     sync::v1::{ChallengeAsk, DebugOrder, DebugRefusal, answer, ask, debug_result},
 };
-use tidegate_state::{StateReader, query};
+use tidegate_state::{audit::AuditEntry, query};
 use tidegate_telemetry::clock::now_ms;
 use tidegate_view::{DebugRequest, Hash, OBJECT_BYTES_MAX, SignedDebugRequest};
 use tokio::time::{Instant, timeout_at};
 use tonic::{Request, Response, Status};
 
-use super::request;
-use crate::{AdminError, Call, Store, apis::DebugDraft, environment};
+use super::{request, secrets};
+use crate::{AdminError, Call, Store, apis::DebugDraft, audit, environment};
 
 /// Number of edges to try in turn if the caller names none.
 const EDGE_ATTEMPTS_MAX: usize = 3;
@@ -157,9 +158,24 @@ impl debug_service_server::DebugService for DebugService {
         let environment = environment(&target)?;
         let request = request::validate(request.unwrap_or_default())?;
         let target = environment.clone();
-        let work = move |state: &dyn StateReader| DebugDraft::of_draft(state, &target, &api);
-        let draft = self.store.read(&call, work).await?;
+        let read = self
+            .store
+            .read_as(&call, move |state, principal, _revision| {
+                let draft = DebugDraft::of_draft(state, &target, &api)?;
+                secrets::require_accepted(state, principal, &target, &draft).map(|()| draft)
+            });
+        let draft = read.await?;
         let session = self.open(&call, &draft, &environment, &edge).await?;
+        let entry = AuditEntry {
+            event: "API_DEBUGGED".to_owned(),
+            environment,
+            api_id: draft.api_id.clone(),
+            kind: "api".to_owned(),
+            id: draft.api_id.clone(),
+            name: draft.api_name,
+            ..AuditEntry::default()
+        };
+        audit::try_record(&self.store, &call, entry, json!({"edge": session.edge_id})).await?;
         let left = call.deadline.remaining();
         let time = left.saturating_sub(DEADLINE_MARGIN.min(left / 4));
         let time_ms = time.min(REQUEST_TIME_MAX).as_millis();
@@ -271,6 +287,8 @@ mod tests {
     #[test]
     fn selects_connected_entitled_edges() {
         let draft = DebugDraft {
+            api_name: String::new(),
+            groups: Vec::new(),
             api_id: "a".to_owned(),
             object: Bytes::new(),
             tags: vec!["eu".to_owned()],

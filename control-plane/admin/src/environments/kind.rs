@@ -1,13 +1,20 @@
 //! The kind `Environment`: the settings of an environment. Applying it creates the environment.
 
 use serde_json::{Value, json};
-use tidegate_control_access::ENVIRONMENTS;
+use tidegate_control_access::{ENVIRONMENTS, decode};
 use tidegate_control_auth::random_hex;
-use tidegate_model::{Violation, access::ENVIRONMENT, document::PlainKind};
-use tidegate_state::{Collection as _, DocumentRecord, StateReader, query};
+use tidegate_model::{
+    Violation,
+    access::{ENVIRONMENT, reviewers},
+    document::PlainKind,
+};
+use tidegate_state::{Collection as _, DocumentRecord, StateReader, level, query};
 
-use super::create;
-use crate::{AdminError, PreparedWrite, resource::plain::PlainHooks};
+use super::{create, delete};
+use crate::{
+    AdminError, PreparedWrite,
+    resource::{check_level, plain::PlainHooks},
+};
 
 pub(crate) struct Environments;
 
@@ -47,6 +54,9 @@ impl PlainHooks for Environments {
         _before: Option<&DocumentRecord>,
         record: &DocumentRecord,
     ) -> Result<(), AdminError> {
+        if !reviewers(&decode(record)?).is_empty() {
+            check_level(state, "a list of reviewers", level::OWNERSHIP)?;
+        }
         if query::environment(state, &record.id)?.is_none() {
             let created = create::prepare(state, &record.id, random_hex::<32>()?.into())?;
             write.preconditions.extend(created.preconditions);
@@ -57,14 +67,20 @@ impl PlainHooks for Environments {
 
     fn on_delete(
         &self,
-        _state: &dyn StateReader,
-        _write: &mut PreparedWrite,
+        state: &dyn StateReader,
+        write: &mut PreparedWrite,
         _environment: &str,
-        _record: &DocumentRecord,
+        record: &DocumentRecord,
     ) -> Result<(), AdminError> {
-        Err(AdminError::precondition(
-            "NOT_DELETABLE",
-            "an environment cannot be deleted",
-        ))
+        self.delete_implicit(state, write, &record.id).map(drop)
+    }
+
+    fn delete_implicit(
+        &self,
+        state: &dyn StateReader,
+        write: &mut PreparedWrite,
+        id: &str,
+    ) -> Result<bool, AdminError> {
+        delete::prepare(state, write, id).map(|()| true)
     }
 }

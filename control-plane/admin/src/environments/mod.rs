@@ -1,8 +1,9 @@
 //! Environments, and the promotion of APIs between them.
 
 mod create;
+mod delete;
 mod kind;
-mod promotion;
+pub(crate) mod promotion;
 mod service;
 
 pub(crate) use self::{kind::Environments, service::EnvironmentService};

@@ -1,15 +1,15 @@
 //! Turns the live deployment of an API into a document to apply in another environment.
 
 use serde_json::Value;
-use tidegate_control_access::{Member, Membership, Principal, Target};
+use tidegate_control_access::{Membership, Principal, Target, role};
 use tidegate_model::{
     ApiId,
-    access::Action,
+    access::{Action, Scope},
     document::{self, DocumentFormat, ExportInfo, clear_manager},
 };
 use tidegate_proto::admin::v1::SourceDocument;
 use tidegate_sealing::{PropertyRef, SealingKey, is_sealed};
-use tidegate_state::{ApiRecord, StateReader, query};
+use tidegate_state::{StateReader, query};
 
 use crate::{
     AdminError,
@@ -29,54 +29,19 @@ pub(super) struct Promotion {
 }
 
 impl Promotion {
-    /// Requires that the caller may read the whole definition, which the copy would reveal.
-    pub(super) fn require_readable(
+    /// Returns the API, whose whole definition the caller must be allowed to read: the copy would reveal it.
+    pub(super) fn original(
         &self,
         state: &dyn StateReader,
         principal: &Principal<'_>,
-    ) -> Result<(), AdminError> {
+    ) -> Result<Target, AdminError> {
         lookup::environment(state, &self.source)?;
         let api = Target::api(
             &self.source,
             &lookup::api(state, &self.source, &self.api)?.value.id,
         );
-        Ok(principal.require(&api, "GATEWAY_DEFINITION", Action::Read)?)
-    }
-
-    /// Rejects a promotion into the API of a stranger, who could have created it to receive the copy.
-    fn require_trusted_owner(
-        &self,
-        state: &dyn StateReader,
-        original: &ApiRecord,
-        cross_id: &str,
-        name: &str,
-    ) -> Result<(), AdminError> {
-        let source = Target::api(&self.source, &original.id);
-        let by_cross_id = lookup::apis_by_cross_id(state, &self.target)?.remove(cross_id);
-        for candidate in [cross_id, name].into_iter().chain(by_cross_id.as_deref()) {
-            let found = lookup::existing(lookup::api(state, &self.target, candidate))?;
-            let owner = found.map(|api| {
-                Membership::primary_owner(state, &Target::api(&self.target, &api.value.id))
-            });
-            let Some((Membership { member, .. }, _)) = owner.transpose()?.flatten() else {
-                continue;
-            };
-            let is_trusted = match &member {
-                Member::User(user) => {
-                    Principal::user(state, user)?.may(&source, "DEFINITION", Action::Update)?
-                }
-                Member::Group(_) => Membership::get(state, &source, &member)?.is_some(),
-            };
-            if !is_trusted {
-                let message = format!(
-                    "the API that this would replace in {} belongs to {}, who cannot edit the original; transfer it first",
-                    self.target,
-                    member.name()
-                );
-                return Err(AdminError::precondition("FOREIGN_OWNER", message));
-            }
-        }
-        Ok(())
+        principal.require(&api, "GATEWAY_DEFINITION", Action::Read)?;
+        Ok(api)
     }
 
     /// Returns the document to apply in the target, with the current pages if the caller may read them. Its encrypted
@@ -123,12 +88,7 @@ impl Promotion {
         replace_ids(&mut document);
         // If the target holds the original, that has no cross ID to be matched by.
         let cross_id = text(&document, "crossId").unwrap_or_default().to_owned();
-        self.require_trusted_owner(
-            state,
-            &api,
-            &cross_id,
-            text(&document, "name").unwrap_or_default(),
-        )?;
+
         if ApiId::parse(cross_id.as_str()).is_ok()
             && query::api(state, &self.target, &cross_id)?.is_some()
         {
@@ -140,6 +100,62 @@ impl Promotion {
             content: content.into(),
         })
     }
+}
+
+/// Gives the document of a promotion the visibility and the lifecycle state of the draft that it replaces.
+pub(crate) fn keep_audience(document: &mut Value, before: Option<&Value>) {
+    let (Some(fields), Some(before)) = (document.as_object_mut(), before) else {
+        return;
+    };
+    for name in ["visibility", "lifecycleState"] {
+        match before.get(name) {
+            Some(value) => fields.insert(name.to_owned(), value.clone()),
+            None => fields.shift_remove(name),
+        };
+    }
+}
+
+/// Rejects a promotion into an API with a member who would gain access to the definition. A stranger could have created
+/// it to receive the copy. For an administrator, only the primary owner counts.
+pub(crate) fn require_trusted_members(
+    state: &dyn StateReader,
+    caller: &Principal<'_>,
+    original: &Target,
+    copy: &Target,
+) -> Result<(), AdminError> {
+    let is_admin = caller.rights(copy)?.is_admin();
+    for membership in Membership::all_in(state, copy)?
+        .iter()
+        .filter(|one| one.is_primary_owner() || !is_admin)
+    {
+        let mut roles = Vec::new();
+        for name in &membership.roles {
+            roles.extend(role(state, Scope::Api, name)?);
+        }
+        let needs = [
+            ("DEFINITION", Action::Update, "edit"),
+            ("GATEWAY_DEFINITION", Action::Read, "read"),
+        ];
+        for (name, action, verb) in needs {
+            if roles
+                .iter()
+                .any(|role| role.permissions.allows(name, action))
+                && !Principal::of_member(state, &membership.member)?.may(original, name, action)?
+            {
+                let (environment, member) = (copy.environment(), membership.member.name());
+                let message = match membership.is_primary_owner() {
+                    true => format!(
+                        "the API that this would replace in {environment} belongs to {member}, who cannot {verb} the original; transfer it first"
+                    ),
+                    false => format!(
+                        "the API that this would replace in {environment} has the member {member}, who cannot {verb} the original; remove them there, or add them here"
+                    ),
+                };
+                return Err(AdminError::precondition("FOREIGN_OWNER", message));
+            }
+        }
+    }
+    Ok(())
 }
 
 /// Replaces the IDs of the API and its plans with cross IDs, by which the target finds its own.

@@ -96,18 +96,22 @@ impl environment_service_server::EnvironmentService for EnvironmentService {
         let document = self
             .store
             .read_as(&call, move |state, principal, _revision| {
-                promotion.require_readable(state, principal)?;
-                promotion.document(state, principal)
+                Ok((
+                    promotion.original(state, principal)?,
+                    promotion.document(state, principal)?,
+                ))
             });
+        let (original, document) = document.await?;
         let apply = ApplyRequest {
             environment: target,
-            documents: vec![document.await?],
+            documents: vec![document],
             dry_run: body.dry_run,
             idempotency_key: body.idempotency_key,
             ..ApplyRequest::default()
         };
         // The rest is an ordinary apply, under the caller's rights in the target.
         extensions.insert(Requirement::PerResource);
+        extensions.insert(original);
         let request = Request::from_parts(metadata, extensions, apply);
         self.apis.apply(request).await
     }

@@ -44,6 +44,8 @@ impl Audience {
             | E::ApiKeyExpired
             | E::ApiKeyCloseToExpiry => &[Self::Consumers],
             E::AskForReview => &[Self::Reviewers],
+            E::SubscriptionCredentialsChanged => &[Self::Providers],
+            E::NotifierSuspended => &[Self::Editors],
             E::ReviewOk | E::RequestForChanges | E::RolloutPaused | E::RolloutRolledBack => {
                 &[Self::Editors]
             }
@@ -64,6 +66,7 @@ impl Audience {
             Self::Consumers => {
                 Target::application(&event.environment, &event.application.as_ref()?.id)
             }
+            Self::Editors if event.api.is_none() => Target::in_environment(&event.environment),
             _ => Target::api(&event.environment, &event.api.as_ref()?.id),
         })
     }
@@ -185,8 +188,10 @@ fn users(
     };
     let mut members = Members::default();
     members.add(state, target, is_included)?;
-    if let Target::Api(environment, _) = target {
-        members.add(state, &Target::AllApis(environment.clone()), is_included)?;
+    if let Target::Api(environment, _) | Target::Environment(environment) = target {
+        if target.is_owned() {
+            members.add(state, &Target::AllApis(environment.clone()), is_included)?;
+        }
         // The administrators own an API that has no primary owner.
         if Membership::primary_owner(state, target)?.is_none() {
             for outer in [Target::Organization, Target::in_environment(environment)] {

@@ -75,6 +75,8 @@ fn words(event: EventType) -> (&'static str, &'static str) {
         EventType::ApiKeyExpired => ("API key", "given an expiry time"),
         EventType::ApiKeyCloseToExpiry => ("API key", "expiring soon"),
         EventType::AskForReview => ("Review", "requested"),
+        EventType::SubscriptionCredentialsChanged => ("Subscription", "given other credentials"),
+        EventType::NotifierSuspended => ("Notifier", "suspended"),
         EventType::ReviewOk => ("Draft", "accepted"),
         EventType::RequestForChanges => ("Draft", "needs changes"),
         EventType::RolloutPaused => ("Rollout", "paused"),

@@ -18,7 +18,7 @@ use tidegate_proto::admin::v1::{
 use tidegate_state::StateReader;
 use tonic::{Request, Response, Status};
 
-use super::{OidcLogin, session};
+use super::{OidcLogin, failures::Failures, oidc::ExternalUser, session};
 use crate::{
     AdminError, Call, IdempotentRequest, PreparedWrite, Store,
     users::{PasswordChecks, stored_hash},
@@ -27,31 +27,42 @@ use crate::{
 /// A client address may try this many times as often as a user name: people share addresses.
 const USERS_PER_ADDRESS: NonZeroU32 = NonZeroU32::MIN.saturating_add(9);
 
+/// How users log in to a node.
+#[derive(Debug)]
+pub struct LoginSettings {
+    /// Attempts per minute for one user name from one address.
+    pub rate_limit: NonZeroU32,
+    pub accepts_passwords: bool,
+    /// `None` without an OpenID provider.
+    pub oidc: Option<OidcLogin>,
+}
+
 /// Serves `tidegate.admin.v1.LoginService`.
 #[derive(Debug)]
 pub(crate) struct LoginService {
     store: Store,
     passwords: Arc<PasswordChecks>,
     addresses: RateLimit,
-    oidc: Option<OidcLogin>,
+    failures: Failures,
+    settings: LoginSettings,
 }
 
 impl LoginService {
     pub(crate) fn new(
         store: Store,
         passwords: Arc<PasswordChecks>,
-        attempts_per_minute: NonZeroU32,
-        oidc: Option<OidcLogin>,
+        settings: LoginSettings,
     ) -> Self {
         let addresses = RateLimit::per_minute(
-            attempts_per_minute.saturating_mul(USERS_PER_ADDRESS),
+            settings.rate_limit.saturating_mul(USERS_PER_ADDRESS),
             "login attempts",
         );
         Self {
+            failures: Failures::new(store.clone(), settings.rate_limit),
             store,
             passwords,
             addresses,
-            oidc,
+            settings,
         }
     }
 
@@ -63,9 +74,28 @@ impl LoginService {
     }
 
     fn oidc(&self) -> Result<&OidcLogin, AdminError> {
-        self.oidc.as_ref().ok_or_else(|| {
+        self.settings.oidc.as_ref().ok_or_else(|| {
             AdminError::precondition("OIDC_NOT_CONFIGURED", "this cluster has no OpenID provider")
         })
+    }
+
+    async fn start_external_session(
+        &self,
+        external: Arc<ExternalUser>,
+        deadline: Deadline,
+    ) -> Result<Session, AdminError> {
+        let (reader, anonymous) = (Arc::clone(&external), Call::login("", "", deadline));
+        let (actor, _) = self
+            .store
+            .read(&anonymous, move |state| reader.resolve(state))
+            .await?;
+        let started = self.start_session(&actor.name, deadline, move |state, token| {
+            let (user, revision) = external.resolve(state)?;
+            let mut write = session::start(state, user.clone(), revision, token)?;
+            external.map_memberships(state, &user.name, &mut write)?;
+            Ok(write)
+        });
+        started.await
     }
 
     /// Commits the write that `prepare` makes of a new token.
@@ -108,24 +138,33 @@ impl login_service_server::LoginService for LoginService {
         _request: Request<GetLoginMethodsRequest>,
     ) -> Result<Response<LoginMethods>, Status> {
         Ok(Response::new(LoginMethods {
-            oidc: self.oidc.is_some(),
+            oidc: self.settings.oidc.is_some(),
+            passwords_disabled: !self.settings.accepts_passwords,
         }))
     }
 
     async fn login(&self, request: Request<LoginRequest>) -> Result<Response<Session>, Status> {
         let (address, deadline) = self.admit(&request)?;
+        if !self.settings.accepts_passwords {
+            let message = "this cluster accepts no passwords; log in through its OpenID provider";
+            return Err(AdminError::precondition("PASSWORDS_DISABLED", message).into());
+        }
+        let network = client_network(&request);
         let LoginRequest { user, password } = request.into_inner();
         let name = user.to_lowercase();
         let Some(hash) = self
             .passwords
-            .verify(&self.store, &Call::login("", "", deadline), &name, password)
+            .verify(
+                &self.store,
+                &Call::login("", "", deadline),
+                (&name, network),
+                password,
+            )
             .await?
         else {
-            // Without the name, which is sometimes a password in the wrong field.
-            tracing::info!(
-                address = address.map(tracing::field::display),
-                "login failed"
-            );
+            self.failures
+                .record(&name, address, "wrong name or password", deadline)
+                .await;
             return Err(AuthError::LoginFailed.status());
         };
         let actor = name.clone();
@@ -137,7 +176,13 @@ impl login_service_server::LoginService for LoginService {
                 _ => Err(AuthError::LoginFailed.into()),
             }
         });
-        Ok(Response::new(started.await?))
+        let started = started.await;
+        if let Err(AdminError::Auth(AuthError::LoginFailed)) = started {
+            self.failures
+                .record(&actor, address, "the user is disabled", deadline)
+                .await;
+        }
+        Ok(Response::new(started?))
     }
 
     async fn begin_oidc_login(
@@ -162,28 +207,20 @@ impl login_service_server::LoginService for LoginService {
         &self,
         request: Request<CompleteOidcLoginRequest>,
     ) -> Result<Response<Session>, Status> {
-        let (_, deadline) = self.admit(&request)?;
+        let (address, deadline) = self.admit(&request)?;
         let (oidc, body) = (self.oidc()?, request.into_inner());
         let claims = oidc
             .provider
             .complete(&body.redirect_uri, &body.verifier, &body.code)
             .await;
         let external = Arc::new(oidc.users.user_of(&claims.map_err(oidc_error)?));
-        let (reader, anonymous) = (Arc::clone(&external), Call::login("", "", deadline));
-        let (actor, _) = self
-            .store
-            .read(&anonymous, move |state| reader.resolve(state))
-            .await?;
-        let started = self.start_session(&actor.name, deadline, move |state, token| {
-            let (user, revision) = external.resolve(state)?;
-            if user.disabled {
-                return Err(AuthError::LoginRejected("the user is disabled".to_owned()).into());
-            }
-            let mut write = session::start(state, user.clone(), revision, token)?;
-            external.map_memberships(state, &user.name, &mut write)?;
-            Ok(write)
-        });
-        Ok(Response::new(started.await?))
+        let started = self
+            .start_external_session(Arc::clone(&external), deadline)
+            .await;
+        if let Err(AdminError::Auth(AuthError::LoginRejected(reason))) = &started {
+            self.failures.record("", address, reason, deadline).await;
+        }
+        Ok(Response::new(started?))
     }
 
     async fn logout(

@@ -1,4 +1,4 @@
-//! Who may learn the hash of a file, which is enough to download it.
+//! Who may find and download a file.
 
 use std::collections::{BTreeMap, btree_map::Entry};
 
@@ -7,7 +7,7 @@ use tidegate_control_score::PAGES;
 use tidegate_state::{ReadError, StateReader};
 
 use super::{stored::Media, uses};
-use crate::{AdminError, pages, resource::Kind as _};
+use crate::{AdminError, pages, pages::Visitor, portal, resource::Kind as _};
 
 /// Decides which files a caller with the permission to read them finds in a list.
 pub(super) struct Lister<'a> {
@@ -67,4 +67,45 @@ pub(crate) fn may_watch(
         false => Target::in_environment(environment),
     };
     pages::may_edit(principal, &target)
+}
+
+/// How far a file may be passed on.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Reach {
+    /// To the caller alone.
+    Caller,
+    /// To everyone.
+    Public,
+}
+
+/// Returns how a visitor may have a file; `None` if they can see nothing that uses it.
+pub(super) fn reach(visitor: Visitor<'_>, media: &Media) -> Result<Option<Reach>, AdminError> {
+    let Visitor {
+        state,
+        environment,
+        principal,
+    } = visitor;
+    let users = uses::users(state, environment, media)?;
+    // Nothing restricts an unused file yet, but a page may soon.
+    let mut is_seen = users.is_empty();
+    for (kind, id) in users {
+        // Every visitor sees the portal's logo and the categories.
+        if kind.name() != PAGES.kind
+            || portal::shows_page(
+                Visitor {
+                    principal: None,
+                    ..visitor
+                },
+                &id,
+            )?
+        {
+            return Ok(Some(Reach::Public));
+        }
+        if let Some(principal) = principal.filter(|_| !is_seen) {
+            is_seen = pages::may_edit(principal, &media.target(environment))?
+                || pages::may_read_page(state, principal, environment, &id)? == Some(true)
+                || portal::shows_page(visitor, &id)?;
+        }
+    }
+    Ok(is_seen.then_some(Reach::Caller))
 }

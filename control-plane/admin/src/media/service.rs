@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use prost::Message as _;
 use tidegate_control_access::{Principal, Target, decode};
-use tidegate_control_auth::Deadline;
+use tidegate_control_auth::Identity;
 use tidegate_model::{access::Action, media::parse_hash};
 use tidegate_proto::admin::v1::{
     self as proto, DeleteMediaRequest, DeleteMediaResponse, DownloadMediaRequest,
@@ -15,13 +15,13 @@ use tidegate_state::{Collection as _, StateReader};
 use tonic::{Request, Response, Status};
 
 use super::{
-    access::Lister,
+    access::{self, Lister, Reach},
     stored::{self, MEDIA, Media},
     upload, uses,
 };
 use crate::{
     AdminError, Call, IdempotentRequest, PreparedWrite, Store, authorization::require_api,
-    environment, login::client_network, lookup, page, portal::Admission,
+    environment, login::client_network, lookup, page, pages::Visitor, portal::Admission,
 };
 
 const PERMISSION: &str = "DOCUMENTATION";
@@ -88,22 +88,36 @@ impl media_service_server::MediaService for MediaService {
         &self,
         request: Request<DownloadMediaRequest>,
     ) -> Result<Response<DownloadMediaResponse>, Status> {
-        let deadline = request.extensions().get::<Deadline>();
-        let deadline = deadline.ok_or_else(|| Status::internal("the call carries no deadline"))?;
-        // Knowing the hash is the permission.
-        let call = Call::internal("anonymous", deadline.remaining());
+        let is_anonymous = request.extensions().get::<Identity>().is_none();
+        let call = match is_anonymous {
+            true => Call::anonymous(&request)?,
+            false => Call::of(&request)?,
+        };
         let address = client_network(&request);
         let body = request.into_inner();
         let (environment, hash) = (environment(&body.environment)?, valid_hash(&body.hash)?);
         let permit = self.1.download(&call, address).await?;
-        let read = self.0.read(&call, move |state| {
+        let read = self.0.read_as(&call, move |state, principal, _revision| {
             let _permit = permit;
-            let media = stored::find_any(state, &environment, &hash)?;
-            let media = media.ok_or_else(|| AdminError::not_found(NOUN, &hash))?;
+            let visitor = Visitor {
+                state,
+                environment: &environment,
+                principal: (!is_anonymous).then_some(principal),
+            };
+            let copies = stored::copies(state, &environment, &hash)?.into_iter();
+            let mut seen = copies.filter_map(|media| {
+                access::reach(visitor, &media)
+                    .map(|reach| Some((reach?, media)))
+                    .transpose()
+            });
+            let (reach, media) = seen
+                .next()
+                .ok_or_else(|| AdminError::not_found(NOUN, &hash))??;
             let content =
                 (!body.omit_content).then(|| stored::content(state, &environment, &media));
             Ok(DownloadMediaResponse {
                 content: content.transpose()?.unwrap_or_default(),
+                is_public: reach == Reach::Public,
                 name: media.name,
                 content_type: media.content_type,
             })
@@ -177,7 +191,7 @@ fn list(
         false => authorize(state, principal, environment, &request.api, Action::Read)?,
     };
     let shared = Target::in_environment(environment);
-    // A caller who names a hash can download its file anyway.
+    // Pages of any API can use the files of the environment.
     let has_shared = (is_all || request.shared)
         && (!request.hashes.is_empty() || principal.may(&shared, PERMISSION, Action::Read)?);
     let apis = principal.visible_apis(environment, PERMISSION)?;

@@ -124,18 +124,21 @@ pub(crate) fn find(
     Ok(found.map(|found| decode(&found.value)).transpose()?)
 }
 
-/// Returns a file with a valid `hash`, whatever it belongs to.
-pub(super) fn find_any(
+/// Returns every copy of the file with a valid `hash`, whatever it belongs to.
+pub(super) fn copies(
     state: &dyn StateReader,
     environment: &str,
     hash: &str,
-) -> Result<Option<Media>, AdminError> {
-    let mut first = MEDIA.keys_from(state, environment, &format!("{hash}/"), None, 1)?;
-    let Some((_, id)) = first.items.pop() else {
-        return Ok(None);
-    };
-    let found = MEDIA.get(state, environment, &id)?;
-    Ok(found.map(|found| decode(&found.value)).transpose()?)
+) -> Result<Vec<Media>, AdminError> {
+    let (prefix, mut ids) = (format!("{hash}/"), Vec::new());
+    page::for_each(
+        |after| MEDIA.keys_from(state, environment, &prefix, after, PAGE_MAX),
+        |(_, id)| ids.push(id),
+    )?;
+    let found = ids
+        .iter()
+        .filter_map(|id| MEDIA.get(state, environment, id).transpose());
+    found.map(|found| Ok(decode(&found?.value)?)).collect()
 }
 
 pub(crate) fn content(

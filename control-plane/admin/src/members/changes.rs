@@ -5,16 +5,13 @@
 use std::collections::BTreeSet;
 
 use prost::Message as _;
-use tidegate_control_access::{MEMBERSHIPS, Member, Membership, Principal, Target};
-use tidegate_model::access::{OWNER, PRIMARY_OWNER, USER};
+use tidegate_control_access::{AccessError, MEMBERSHIPS, Member, Membership, Principal, Target};
+use tidegate_model::access::{LEAD, OWNER, PRIMARY_OWNER, ROLES_MAX, USER};
 use tidegate_proto::admin::v1::{PutMemberRequest, RemoveMemberRequest, TransferOwnershipRequest};
-use tidegate_state::{Collection as _, StateReader, level};
+use tidegate_state::{Collection as _, StateReader, level, query};
 
 use super::names::{self, grantable_role};
 use crate::{AdminError, PreparedWrite, resource::check_level};
-
-/// Maximum roles of one member in one target.
-pub(super) const ROLES_MAX: usize = 16;
 
 /// The response is the membership.
 pub(super) fn put(
@@ -24,29 +21,7 @@ pub(super) fn put(
 ) -> Result<PreparedWrite, AdminError> {
     let target = names::target(state, principal, request.target.as_ref())?;
     let member = names::member(request.member.as_ref())?;
-    let roles = match (target.scope(), request.roles.as_slice()) {
-        (None, _) if matches!(member, Member::Group(_)) => {
-            return Err(AdminError::field(
-                "member",
-                "a user: groups do not contain groups",
-            ));
-        }
-        (None, []) => Vec::new(),
-        (None, _) => {
-            return Err(AdminError::field(
-                "roles",
-                "none: the members of a group have its roles",
-            ));
-        }
-        (Some(_), []) => vec![USER.to_owned()],
-        (Some(_), roles) if roles.len() > ROLES_MAX => {
-            return Err(AdminError::field("roles", &format!("at most {ROLES_MAX}")));
-        }
-        (Some(scope), roles) => roles
-            .iter()
-            .map(|role| grantable_role(state, scope, "roles", role))
-            .collect::<Result<_, _>>()?,
-    };
+    let roles = roles_in(state, &target, &member, &request.roles)?;
     let after = granted(principal, &target, member, roles)?;
     let before = Membership::get(state, &target, &after.member)?;
     principal.require_change(before.as_ref().map(|(before, _)| before), Some(&after))?;
@@ -54,6 +29,35 @@ pub(super) fn put(
         .iter()
         .try_for_each(|(before, _)| keep_primary_owner(before))?;
     respond_with(state, &after, PreparedWrite::default())
+}
+
+/// Validates the roles that `member` is to have in `target`, and returns them in upper case.
+pub(super) fn roles_in(
+    state: &dyn StateReader,
+    target: &Target,
+    member: &Member,
+    roles: &[String],
+) -> Result<Vec<String>, AdminError> {
+    match (target.scope(), roles) {
+        (None, _) if matches!(member, Member::Group(_)) => Err(AdminError::field(
+            "member",
+            "a user: groups do not contain groups",
+        )),
+        (None, []) => Ok(Vec::new()),
+        (None, [role]) if role.eq_ignore_ascii_case(LEAD) => Ok(vec![LEAD.to_owned()]),
+        (None, _) => Err(AdminError::field(
+            "roles",
+            "none, or LEAD: the members of a group have its roles",
+        )),
+        (Some(_), []) => Ok(vec![USER.to_owned()]),
+        (Some(_), roles) if roles.len() > ROLES_MAX => {
+            Err(AdminError::field("roles", &format!("at most {ROLES_MAX}")))
+        }
+        (Some(scope), roles) => roles
+            .iter()
+            .map(|role| grantable_role(state, scope, "roles", role))
+            .collect(),
+    }
 }
 
 pub(super) fn remove(
@@ -91,14 +95,19 @@ pub(super) fn transfer(
 ) -> Result<PreparedWrite, AdminError> {
     let target = names::target(state, principal, request.target.as_ref())?;
     let scope = target.scope().filter(|_| target.is_owned());
-    let scope = scope.ok_or_else(|| AdminError::field("target", "an API or an application"))?;
+    let scope = scope.ok_or_else(|| {
+        AdminError::field(
+            "target",
+            "an API, an application, a shared policy group or a dictionary",
+        )
+    })?;
     let role = Some(request.previous_owner_role.as_str()).filter(|role| !role.is_empty());
     let role = grantable_role(state, scope, "previous_owner_role", role.unwrap_or(OWNER))?;
-    let after = granted(
+    let after = ownership(
+        state,
         principal,
         &target,
         names::member(request.member.as_ref())?,
-        [PRIMARY_OWNER],
     )?;
     principal.require_change(None, Some(&after))?;
     let mut write = PreparedWrite::default();
@@ -111,6 +120,47 @@ pub(super) fn transfer(
         store(state, &mut write, &demoted)?;
     }
     respond_with(state, &after, write)
+}
+
+/// Returns the membership of a primary owner whom the caller chooses.
+pub(super) fn ownership(
+    state: &dyn StateReader,
+    principal: &Principal<'_>,
+    target: &Target,
+    owner: Member,
+) -> Result<Membership, AdminError> {
+    let is_foreign = !principal.is(&owner) && !principal.rights(target)?.is_admin();
+    // Access rules of secrets trust the group that owns an API.
+    if is_foreign && matches!(owner, Member::Group(_)) {
+        let message =
+            format!("only a member of {owner} or an administrator may make it a primary owner");
+        return Err(AccessError::Denied(message).into());
+    }
+    let is_received = is_foreign && query::feature_level(state)? >= level::OWNERSHIP;
+    Ok(Membership {
+        is_received,
+        ..granted(principal, target, owner, [PRIMARY_OWNER])?
+    })
+}
+
+/// Adds to an administrator's write that `successor` replaces a primary owner, who keeps no role.
+pub(crate) fn hand_over(
+    state: &dyn StateReader,
+    write: &mut PreparedWrite,
+    owned: &Membership,
+    successor: &Member,
+) -> Result<(), AdminError> {
+    delete(state, write, owned)?;
+    store(
+        state,
+        write,
+        &ownership(
+            state,
+            &Principal::unrestricted(state),
+            &owned.target,
+            successor.clone(),
+        )?,
+    )
 }
 
 /// Returns a membership that the caller grants. It is confined as the caller is.
@@ -138,7 +188,7 @@ pub(super) fn store(
     write: &mut PreparedWrite,
     membership: &Membership,
 ) -> Result<(), AdminError> {
-    check_level(state, "a membership", level::USERS)?;
+    check_level(state, "a membership", membership.level())?;
     let (before, revision) =
         Membership::get(state, &membership.target, &membership.member)?.unzip();
     if before.as_ref() != Some(membership) {
@@ -152,13 +202,33 @@ pub(super) fn store(
     Ok(())
 }
 
-/// Rejects the deletion of a user or group that is a primary owner.
+/// Adds the removal of a stored membership to a write.
+pub(super) fn delete(
+    state: &dyn StateReader,
+    write: &mut PreparedWrite,
+    membership: &Membership,
+) -> Result<(), AdminError> {
+    let (id, stored) = (
+        membership.id(),
+        Membership::get(state, &membership.target, &membership.member)?,
+    );
+    write.preconditions.push(MEMBERSHIPS.precondition(
+        "",
+        &id,
+        stored.map_or(0, |(_, revision)| revision),
+    ));
+    write.ops.push(MEMBERSHIPS.delete_op("", &id));
+    Ok(())
+}
+
+/// Rejects the deletion of a user or group that is a primary owner, except of what another user has transferred to them.
 pub(crate) fn require_no_ownership(
     state: &dyn StateReader,
     member: &Member,
 ) -> Result<(), AdminError> {
     Membership::all_of(state, member)?
         .iter()
+        .filter(|one| !one.is_received)
         .try_for_each(keep_primary_owner)
 }
 

@@ -10,14 +10,14 @@ use tidegate_control_access::{GROUPS, Member, Membership, Principal, Target, Use
 use tidegate_model::{
     Notice,
     access::{
-        MEMBER_NAME_BYTES_MAX, OWNER, PRIMARY_OWNER, Scope, USER, check_access_name,
+        MEMBER_NAME_BYTES_MAX, OWNER, PRIMARY_OWNER, ROLES_MAX, Scope, USER, check_access_name,
         default_api_role,
     },
 };
 use tidegate_state::{Collection as _, StateReader};
 
 use super::{changes, names::grantable_role};
-use crate::{AdminError, PreparedWrite, apis::text};
+use crate::{AdminError, PreparedWrite, apis::text, authorization};
 
 /// The memberships that one definition asks for.
 #[derive(Debug, Default)]
@@ -25,6 +25,8 @@ pub(crate) struct Import {
     users: BTreeMap<String, BTreeSet<String>>,
     /// With the role of a new membership.
     groups: BTreeMap<String, String>,
+    /// Those of the API that the definition is promoted from.
+    copied: Vec<Membership>,
     pub notices: Vec<Notice>,
 }
 
@@ -55,6 +57,47 @@ impl Import {
             }
         }
         Ok(import)
+    }
+
+    /// Gives a promoted API the current members of its `original` that it lacks. `copy` is the API, if it exists; a new one
+    /// gets the primary owner too.
+    pub(crate) fn copy_from(
+        &mut self,
+        state: &dyn StateReader,
+        principal: &Principal<'_>,
+        original: &Target,
+        copy: Option<&Target>,
+    ) -> Result<(), AdminError> {
+        for mut membership in Membership::all_in(state, original)? {
+            match &membership.member {
+                Member::User(name) => drop(self.users.remove(name)),
+                Member::Group(name) => drop(self.groups.remove(name)),
+            }
+            if let Some(copy) = copy {
+                if Membership::get(state, copy, &membership.member)?.is_some() {
+                    continue;
+                }
+                if membership.roles.remove(PRIMARY_OWNER) {
+                    membership.roles.insert(OWNER.to_owned());
+                    membership.is_received = false;
+                }
+                if !authorization::allows(
+                    state,
+                    principal,
+                    moved(principal, &membership, copy)?.put_op(),
+                )? {
+                    let message = format!(
+                        "{} is not added, because you may not grant their roles here",
+                        membership.member
+                    );
+                    self.notices
+                        .push(Notice::new("member-not-copied", "members", message));
+                    continue;
+                }
+            }
+            self.copied.push(membership);
+        }
+        Ok(())
     }
 
     fn add_user(&mut self, state: &dyn StateReader, entry: &Value) -> Result<bool, AdminError> {
@@ -91,8 +134,13 @@ impl Import {
         is_new: bool,
         write: &mut PreparedWrite,
     ) -> Result<Vec<String>, AdminError> {
+        let mut changed = Vec::new();
+        for original in &self.copied {
+            changes::store(state, write, &moved(principal, original, api)?)?;
+            changed.push(becomes(original));
+        }
         if self.users.is_empty() && self.groups.is_empty() {
-            return Ok(Vec::new());
+            return Ok(changed);
         }
         let mut wanted = Vec::new();
         // Only an administrator can make someone else the owner, and only if the API has none.
@@ -103,7 +151,7 @@ impl Import {
             .map(|(name, _)| name.as_str());
         let owner = match (Membership::primary_owner(state, api)?, listed) {
             (Some((owner, _)), _) => Some(owner.member),
-            (None, Some(name)) if principal.rights(api)?.is_admin() => {
+            (None, Some(name)) if self.copied.is_empty() && principal.rights(api)?.is_admin() => {
                 wanted.push((
                     Member::User(name.to_owned()),
                     BTreeSet::from([PRIMARY_OWNER]),
@@ -130,12 +178,11 @@ impl Import {
                 .iter()
                 .map(|(name, role)| (Member::Group(name.clone()), BTreeSet::from([role.as_str()]))),
         );
-        let mut changed = Vec::new();
         for (member, roles) in wanted {
-            if roles.len() > changes::ROLES_MAX {
+            if roles.len() > ROLES_MAX {
                 return Err(AdminError::field(
                     "members",
-                    &format!("at most {} roles for {}", changes::ROLES_MAX, member.name()),
+                    &format!("at most {ROLES_MAX} roles for {}", member.name()),
                 ));
             }
             let after = changes::granted(principal, api, member, roles)?;
@@ -145,15 +192,33 @@ impl Import {
             };
             if !Membership::get(state, api, &after.member)?.is_some_and(is_kept) {
                 changes::store(state, write, &after)?;
-                changed.push(format!(
-                    "{} becomes {}",
-                    after.member,
-                    Vec::from_iter(after.roles).join(", ")
-                ));
+                changed.push(becomes(&after));
             }
         }
         Ok(changed)
     }
+}
+
+/// Returns a membership as the caller grants it in another API.
+fn moved(
+    principal: &Principal<'_>,
+    original: &Membership,
+    api: &Target,
+) -> Result<Membership, AdminError> {
+    let mut copy = changes::granted(principal, api, original.member.clone(), &original.roles)?;
+    copy.confined_by
+        .extend(original.confined_by.iter().cloned());
+    Ok(Membership {
+        is_received: original.is_received,
+        ..copy
+    })
+}
+
+fn becomes(Membership { member, roles, .. }: &Membership) -> String {
+    format!(
+        "{member} becomes {}",
+        Vec::from_iter(roles.clone()).join(", ")
+    )
 }
 
 /// Removes the entries of a list for which `takes` returns true. Returns how many remain.

@@ -4,12 +4,13 @@ use tidegate_control_access::{GROUPS, Member, Membership, Principal, Target, Use
 use tidegate_model::{
     Violation,
     access::{MEMBER_NAME_BYTES_MAX, PRIMARY_OWNER, ROLE_NAME_BYTES_MAX, Scope, check_access_name},
+    asset::AssetKind,
 };
 use tidegate_proto::admin::v1::{self as proto, MemberKind, MemberRef, TargetKind};
 use tidegate_state::{Applications, Collection as _, StateReader, query};
 
 use crate::{
-    AdminError,
+    AdminError, authorization,
     authorization::{require_api, require_application},
     environment, lookup, resource,
 };
@@ -54,11 +55,23 @@ pub(super) fn target(
             require_application(principal, &environment, &id, &named.id)?;
             Target::Application(environment, id)
         }
+        TargetKind::SharedPolicyGroup | TargetKind::Dictionary => {
+            let (kind, target): (_, fn(_, _) -> _) = match named.kind() {
+                TargetKind::Dictionary => (AssetKind::Dictionary, Target::Dictionary),
+                _ => (AssetKind::SharedPolicyGroup, Target::SharedPolicyGroup),
+            };
+            let environment = environment()?;
+            let asset = resource::find(state, &environment, kind, &named.id)?.value;
+            if !authorization::may_read_asset(state, principal, &environment, &asset)? {
+                return Err(AdminError::not_found(kind.as_str(), &named.id));
+            }
+            target(environment, asset.id)
+        }
     })
 }
 
 /// Parses a member, who need not exist.
-pub(super) fn member(named: Option<&MemberRef>) -> Result<Member, AdminError> {
+pub(crate) fn member(named: Option<&MemberRef>) -> Result<Member, AdminError> {
     let named = named.cloned().unwrap_or_default();
     let name = named.name.to_lowercase();
     check_access_name("member.name", &name, MEMBER_NAME_BYTES_MAX)?;
@@ -71,7 +84,7 @@ pub(super) fn member(named: Option<&MemberRef>) -> Result<Member, AdminError> {
     }
 }
 
-pub(super) fn require_exists(state: &dyn StateReader, member: &Member) -> Result<(), AdminError> {
+pub(crate) fn require_exists(state: &dyn StateReader, member: &Member) -> Result<(), AdminError> {
     let (kind, documents) = match member {
         Member::User(_) => ("user", tidegate_control_access::USERS),
         Member::Group(_) => ("group", GROUPS),
@@ -146,7 +159,7 @@ pub(super) fn render_member(
     })
 }
 
-pub(super) fn render_target(
+pub(crate) fn render_target(
     state: &dyn StateReader,
     target: &Target,
 ) -> Result<proto::Target, AdminError> {
@@ -165,6 +178,10 @@ pub(super) fn render_target(
                 .get(state, environment, id)?
                 .map(|found| found.value.name),
         ),
+        Target::SharedPolicyGroup(..) => {
+            (TargetKind::SharedPolicyGroup, asset_name(state, target)?)
+        }
+        Target::Dictionary(..) => (TargetKind::Dictionary, asset_name(state, target)?),
     };
     Ok(proto::Target {
         kind: kind.into(),
@@ -172,4 +189,11 @@ pub(super) fn render_target(
         id: target.id().to_owned(),
         name: name.unwrap_or_default(),
     })
+}
+
+fn asset_name(state: &dyn StateReader, target: &Target) -> Result<Option<String>, AdminError> {
+    let found = target
+        .asset_kind()
+        .map(|kind| kind.get(state, target.environment(), target.id()));
+    Ok(found.transpose()?.flatten().map(|asset| asset.value.name))
 }

@@ -128,20 +128,27 @@ fn membership_response(committed: Committed) -> Result<Response<proto::Membershi
         .map_err(|error| AdminError::Internal(error.to_string()))
 }
 
+/// Requires the right to see the members of `target`.
+pub(super) fn require_listable(
+    principal: &Principal<'_>,
+    target: &Target,
+) -> Result<(), AdminError> {
+    match target {
+        _ if target.is_owned() => principal.require(target, "MEMBER", Action::Read)?,
+        Target::Group(group) if principal.is(&Member::Group(group.clone())) => {}
+        _ if principal.rights(target)?.is_admin() => {}
+        _ => principal.require(&Target::Organization, "USER", Action::Read)?,
+    }
+    Ok(())
+}
+
 fn in_target(
     state: &dyn StateReader,
     principal: &Principal<'_>,
     request: &ListMembersRequest,
 ) -> Result<ListMembersResponse, AdminError> {
     let target = names::target(state, principal, request.target.as_ref())?;
-    match &target {
-        Target::Api(..) | Target::Application(..) => {
-            principal.require(&target, "MEMBER", Action::Read)?
-        }
-        Target::Group(group) if principal.is(&Member::Group(group.clone())) => {}
-        _ if principal.rights(&target)?.is_admin() => {}
-        _ => principal.require(&Target::Organization, "USER", Action::Read)?,
-    }
+    require_listable(principal, &target)?;
     let page = Page::parse(
         request.page_size,
         &request.page_token,

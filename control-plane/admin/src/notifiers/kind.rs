@@ -7,11 +7,11 @@ use tidegate_control_notify::outbox::{NOTIFIERS, read_notifier};
 use tidegate_model::{
     Violation,
     document::PlainKind,
-    notifier::{NOTIFIER, Notifier},
+    notifier::{EventType, NOTIFIER, Notifier},
 };
 use tidegate_sealing::{SealingKey, is_sealed};
 use tidegate_state::{
-    Applications, Collection as _, DocumentRecord, ResourceKind, StateReader, key,
+    Applications, Collection as _, DocumentRecord, ResourceKind, StateReader, key, level,
 };
 use tidegate_webhook::{Credential, SigningSecret};
 
@@ -135,8 +135,15 @@ impl PlainHooks for Notifiers {
                 return Err(AdminError::precondition("LIMIT", message));
             }
         }
-        // A misspelt name would silently select nothing.
         let notifier = read_notifier(record)?;
+        let newer = [
+            EventType::SubscriptionCredentialsChanged,
+            EventType::NotifierSuspended,
+        ];
+        if notifier.is_suspended || notifier.events.iter().any(|event| newer.contains(event)) {
+            resource::check_level(state, "this notifier", level::OWNERSHIP)?;
+        }
+        // A misspelt name would silently select nothing.
         for (index, name) in notifier.apis.iter().enumerate() {
             let found = lookup::api(state, environment, name).map(drop);
             found.map_err(|error| unknown(error, format!("apis[{index}]"), name))?;
@@ -159,7 +166,7 @@ impl PlainHooks for Notifiers {
     }
 }
 
-/// Returns the notifiers of an environment, each with its ID.
+/// Returns the active notifiers of an environment, each with its ID.
 pub(crate) fn read_all(
     state: &dyn StateReader,
     environment: &str,
@@ -167,11 +174,13 @@ pub(crate) fn read_all(
     // Concurrent writes can exceed the limit by a few.
     let stored = NOTIFIERS.list(state, environment, None, 2 * NOTIFIERS_MAX)?;
     let read = |record: DocumentRecord| Ok((record.id.clone(), read_notifier(&record)?));
-    stored
+    let mut all = stored
         .items
         .into_iter()
         .map(|one| read(one.value))
-        .collect()
+        .collect::<Result<Vec<_>, AdminError>>()?;
+    all.retain(|(_, notifier)| !notifier.is_suspended);
+    Ok(all)
 }
 
 fn unknown(error: AdminError, path: String, name: &str) -> AdminError {

@@ -4,16 +4,19 @@ use std::collections::{BTreeMap, BTreeSet, btree_map::Entry};
 
 use tidegate_control_access::decode;
 use tidegate_control_distribution::rollouts::ROLLOUTS;
+use tidegate_control_notify::outbox::{NOTIFIERS, read_notifier};
 use tidegate_model::notifier::{Event, EventType, Named};
 use tidegate_state::{
-    ApiRecord, Applications, Collection as _, DocumentRecord, Op, Page, ReadError, Resource,
-    StateReader, SubscriptionRecord,
+    ApiRecord, ApplicationRecord, Applications, Collection as _, DocumentRecord, Op, Page,
+    ReadError, Resource, StateReader, SubscriptionRecord, level,
     query::{self, PAGE_MAX},
 };
 
 use super::events;
 use crate::{
-    AdminError, lookup,
+    AdminError,
+    apis::find_plan,
+    lookup, page,
     reviews::{REVIEWS, Review, State},
     rollouts::RolloutEvent,
     subscriptions::plan_names,
@@ -28,10 +31,13 @@ pub(super) fn environment_of(op: &Op) -> Option<&str> {
         Op::PutApi(op) => Some(&op.environment),
         Op::DeleteApi(op) => Some(&op.environment),
         Op::DeleteApplication(op) => Some(&op.environment),
+        Op::PutApplication(op) => Some(&op.environment),
         Op::Deploy(op) => Some(&op.environment),
         Op::SetApiState(op) => Some(&op.environment),
         Op::PutSubscription(op) => Some(&op.environment),
-        Op::PutDocument(op) if [REVIEWS.kind, ROLLOUTS.kind].contains(&op.kind.as_str()) => {
+        Op::PutDocument(op)
+            if [REVIEWS.kind, ROLLOUTS.kind, NOTIFIERS.kind].contains(&op.kind.as_str()) =>
+        {
             Some(&op.environment)
         }
         _ => None,
@@ -127,7 +133,10 @@ impl<'a> EventReader<'a> {
             Op::PutApplication(op) => {
                 self.applications
                     .insert(op.record.id.clone(), op.record.name.clone());
-                return Ok(());
+                return self.read_credentials(&op.record);
+            }
+            Op::PutDocument(op) if op.kind == NOTIFIERS.kind => {
+                return self.read_suspension(&op.record);
             }
             _ => return Ok(()),
         };
@@ -163,6 +172,80 @@ impl<'a> EventReader<'a> {
                 ..self.api_event(event, &record.id)?
             };
             self.events.push(event);
+        }
+        Ok(())
+    }
+
+    fn read_suspension(&mut self, record: &DocumentRecord) -> Result<(), AdminError> {
+        let (notifier, before) = (
+            read_notifier(record)?,
+            NOTIFIERS.get(self.state, self.environment, &record.id)?,
+        );
+        if let Some(before) = before.filter(|_| notifier.is_suspended)
+            && !read_notifier(&before.value)?.is_suspended
+        {
+            let event = match &notifier.api {
+                Some(api) => self.api_event(EventType::NotifierSuspended, api)?,
+                None => Event::new(
+                    EventType::NotifierSuspended,
+                    self.environment,
+                    self.time_ms,
+                    self.actor,
+                ),
+            };
+            let message = format!(
+                "The notifier {:?}, which {} has stored last, sends nothing until it is stored without `suspended`.",
+                record.name, before.actor
+            );
+            self.events.push(Event {
+                message: Some(message),
+                ..event
+            });
+        }
+        Ok(())
+    }
+
+    /// An approval was given to one client ID or certificate, so those who gave it are told of another.
+    fn read_credentials(&mut self, record: &ApplicationRecord) -> Result<(), AdminError> {
+        let (state, environment) = (self.state, self.environment);
+        let Some(Resource { value: before, .. }) =
+            Applications.get(state, environment, &record.id)?
+        else {
+            return Ok(());
+        };
+        let message = match (
+            before.client_id != record.client_id,
+            before.client_certificate != record.client_certificate,
+        ) {
+            (false, false) => return Ok(()),
+            _ if query::feature_level(state)? < level::OWNERSHIP => return Ok(()),
+            (true, _) => format!(
+                "The client ID was {:?}, and is now {:?}.",
+                before.client_id, record.client_id
+            ),
+            (false, true) => "The client certificate has changed.".to_owned(),
+        };
+        let mut open = Vec::new();
+        page::for_each(
+            |after| {
+                query::subscriptions_of_application(state, environment, &record.id, after, PAGE_MAX)
+            },
+            |found| open.extend(Some(found.value).filter(|one| one.status().is_open())),
+        )?;
+        for subscription in open.iter().take(EVENTS_MAX) {
+            let mut plans = lookup::type_and_plans(
+                &lookup::api(state, environment, &subscription.api_id)?.value,
+            )?;
+            if find_plan(&mut plans, &subscription.plan_id)
+                .is_some_and(|plan| events::approves_credentials(plan))
+            {
+                let event = self
+                    .subscription_event(EventType::SubscriptionCredentialsChanged, subscription)?;
+                self.events.push(Event {
+                    message: Some(message.clone()),
+                    ..event
+                });
+            }
         }
         Ok(())
     }

@@ -2,7 +2,7 @@
 
 use prost::Message as _;
 use tidegate_control_access::Principal;
-use tidegate_control_notify::outbox;
+use tidegate_control_notify::{outbox, outbox::read_notifier};
 use tidegate_proto::admin::v1::{
     DeleteNotifierRequest, DeleteNotifierResponse, GetNotifierRequest, ListNotifiersRequest,
     ListNotifiersResponse, Notifier, notifier_service_server,
@@ -128,6 +128,9 @@ fn render(
         document: document.into(),
         etag: KIND.etag(record),
         has_pending: oldest.is_some(),
-        last_error: oldest.map(|(batch, _)| batch.error).unwrap_or_default(),
+        last_error: match read_notifier(record)?.is_suspended {
+            true => "suspended".to_owned(),
+            false => oldest.map(|(batch, _)| batch.error).unwrap_or_default(),
+        },
     }))
 }

@@ -63,6 +63,19 @@ impl Visitor<'_> {
         })
     }
 
+    /// Returns the API of a page whose own rules, and those of its folders, admit the visitor.
+    pub(crate) fn api_of_admitted(self, page_id: &str) -> Result<Option<String>, AdminError> {
+        let ancestry = stored::ancestry(self.state, self.environment, page_id)?;
+        let Some(page) = ancestry.first() else {
+            return Ok(None);
+        };
+        let reader = Reader::visitor(self.principal, self.environment, &page.api)?;
+        Ok(ancestry
+            .iter()
+            .all(|page| reader.admits(page))
+            .then(|| page.api.clone()))
+    }
+
     fn tree(self, api_id: &str) -> Result<Vec<Resource<Outline>>, AdminError> {
         let tree = stored::tree(self.state, self.environment, api_id)?;
         if tree.is_empty() {

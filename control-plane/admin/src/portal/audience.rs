@@ -81,6 +81,14 @@ pub(crate) fn is_offered(
     })
 }
 
+/// Returns whether the portal shows a page to the visitor.
+pub(crate) fn shows_page(visitor: Visitor<'_>, page: &str) -> Result<bool, AdminError> {
+    Ok(match visitor.api_of_admitted(page)? {
+        Some(api) => api.is_empty() || lookup::existing(Shown::find(visitor, &api))?.is_some(),
+        None => false,
+    })
+}
+
 fn is_subscriber(
     visitor: Visitor<'_>,
     principal: &Principal<'_>,

@@ -83,7 +83,7 @@ impl CatalogueService {
     {
         let is_anonymous = request.extensions().get::<Identity>().is_none();
         let call = match is_anonymous {
-            true => anonymous_call(&request)?,
+            true => Call::anonymous(&request)?,
             false => Call::of(&request)?,
         };
         let address = client_network(&request);
@@ -109,11 +109,6 @@ impl CatalogueService {
         };
         Ok(Response::new(self.store.read_as(&call, read).await?))
     }
-}
-
-fn anonymous_call<R>(request: &Request<R>) -> Result<Call, AdminError> {
-    let deadline = request.extensions().get().ok_or(AuthError::Missing)?;
-    Ok(Call::login("", "", *deadline))
 }
 
 #[tonic::async_trait]

@@ -16,6 +16,9 @@ mod search;
 
 pub use self::catalogue::PortalSettings;
 pub(crate) use self::{
-    admission::Admission, audience::is_offered, catalogue::CatalogueService,
-    consumer::ConsumerService, kind::Portals,
+    admission::Admission,
+    audience::{is_offered, shows_page},
+    catalogue::CatalogueService,
+    consumer::ConsumerService,
+    kind::Portals,
 };

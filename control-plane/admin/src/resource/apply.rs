@@ -36,6 +36,7 @@ pub(crate) fn apply<K: Declarative>(
     if let Some(old) = old {
         // Otherwise an outcome, a diff or an etag would reveal it. The operations are checked later.
         require_readable(
+            request.state,
             request.principal,
             environment,
             kind.name(),

@@ -1,20 +1,13 @@
-//! The get, list and delete calls of a service, for any kind.
+//! The get and delete calls of a service, for any kind.
 
 use tidegate_state::{Resource, StateReader};
 
 use super::{Kind, Record, ResourceRef};
-use crate::{AdminError, Call, Committed, IdempotentRequest, Page, PreparedWrite, Store};
+use crate::{AdminError, Call, Committed, IdempotentRequest, PreparedWrite, Store};
 
 /// Converts a stored resource of an environment to the message of its service.
 pub(crate) type Render<K, T> =
     fn(&dyn StateReader, &str, K, &Resource<Record<K>>) -> Result<T, AdminError>;
-
-/// One page of a list, with the revision that it was read at.
-pub(crate) struct Listed<T> {
-    pub items: Vec<T>,
-    pub next_page_token: String,
-    pub revision: u64,
-}
 
 /// Reads one resource, linearizably.
 pub(crate) async fn get<K: Kind, T: Send + 'static>(
@@ -41,28 +34,6 @@ pub(crate) async fn get_after<K: Kind, T: Send + 'static>(
         render(state, &named.environment, named.kind, &named.find(state)?)
     };
     store.read_after(call, committed, work).await
-}
-
-/// Reads one page of resources, linearizably.
-pub(crate) async fn list<K: Kind, T: Send + 'static>(
-    store: &Store,
-    call: &Call,
-    environment: String,
-    kind: K,
-    page: Page,
-    render: Render<K, T>,
-) -> Result<Listed<T>, AdminError> {
-    let work = move |state: &dyn StateReader, revision| {
-        let found = super::list(state, &environment, kind, &page)?;
-        let items = found.items.iter();
-        let items = items.map(|stored| render(state, &environment, kind, stored));
-        Ok(Listed {
-            items: items.collect::<Result<_, _>>()?,
-            next_page_token: page.next(found.next.as_deref()),
-            revision,
-        })
-    };
-    store.read_with_revision(call, work).await
 }
 
 /// Deletes one resource. A retry with the same idempotency key succeeds again.

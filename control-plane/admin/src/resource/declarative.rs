@@ -10,6 +10,7 @@ use super::{Kind, Record};
 use crate::{
     AdminError,
     apis::{DeployOutcome, DeploymentAnnotation},
+    authorization::require_readable,
 };
 
 /// Parameters shared by all documents of a request.
@@ -115,11 +116,17 @@ pub(crate) fn check_name_is_free<K: Kind>(
         && let Some(other) = by_name(request, kind, header.name)?
         && other.value.id() != id
     {
-        let expected = format!(
-            "a unique name: the {} {:?} already has this one",
+        let holder = match require_readable(
+            request.state,
+            request.principal,
+            request.environment,
             kind.name(),
-            other.value.id()
-        );
+            (other.value.id(), header.name),
+        ) {
+            Ok(()) => format!("the {} {:?}", kind.name(), other.value.id()),
+            Err(_denied) => format!("another {}", kind.name()),
+        };
+        let expected = format!("a unique name: {holder} already has this one");
         return Err(Violation::new("name", header.name, expected).into());
     }
     Ok(())

@@ -5,7 +5,7 @@ use serde_json::Value;
 use tidegate_control_access::Principal;
 use tidegate_model::{
     Notice, Violation,
-    document::{PlainDocument, PlainKind, set_manager},
+    document::{PlainDocument, PlainKind, managed_by, set_manager},
 };
 use tidegate_sealing::SealingKey;
 use tidegate_state::{DocumentRecord, Documents, Resource, StateReader};
@@ -39,6 +39,16 @@ pub(crate) trait PlainHooks: Sync {
     /// Returns ID and document of each resource that exists without being stored.
     fn implicit(&self, _state: &dyn StateReader) -> Result<Vec<(String, Value)>, AdminError> {
         Ok(Vec::new())
+    }
+
+    /// Adds the deletion of such a resource to a write. Returns false if it cannot be deleted.
+    fn delete_implicit(
+        &self,
+        _state: &dyn StateReader,
+        _write: &mut PreparedWrite,
+        _id: &str,
+    ) -> Result<bool, AdminError> {
+        Ok(false)
     }
 
     /// Returns the secondary keys of a valid document. Each is unique in the kind, and at most 512 bytes long.
@@ -268,7 +278,12 @@ impl Declarative for Plain {
         let mut canonical = document.canonical.clone();
         self.0.seal(request.key, &id, &mut canonical)?;
         self.0.resolve(request, before, &mut canonical)?;
-        set_manager(&mut canonical, before, request.managed_by)?;
+        // The exports of several environments, each with its own manager, have the same roles and groups.
+        let is_copy = self.0.is_global()
+            && before.is_some_and(|before| managed_by(before).is_some() && *before == canonical);
+        if !is_copy {
+            set_manager(&mut canonical, before, request.managed_by)?;
+        }
         let record = self.record(&id, name.as_ref().unwrap_or(&document.name), &mut canonical)?;
         Ok(Prepared {
             record: DocumentRecord {

@@ -106,11 +106,14 @@ impl resource_service_server::ResourceService for ResourceService {
         )?;
         let named = resource_ref(&body.environment, &body.kind, &body.resource)?;
         let prepare = move |state: &dyn StateReader, principal: &Principal<'_>| {
+            let mut write = PreparedWrite::default();
             if let Some(found) = find_implicit(state, &named)? {
+                if named.kind.0.delete_implicit(state, &mut write, &found.id)? {
+                    return Ok(write);
+                }
                 let message = format!("the {} {} cannot be deleted", named.kind.name(), found.name);
                 return Err(AdminError::precondition("NOT_DELETABLE", message));
             }
-            let mut write = PreparedWrite::default();
             super::delete(
                 state,
                 &mut write,

@@ -4,10 +4,10 @@
 use std::collections::BTreeMap;
 
 use tidegate_state::{
-    Collection as _, DEPLOYMENTS_PER_API_MAX, Op, StateReader, Txn, op::Deploy, query,
+    AssetKind, Collection as _, DEPLOYMENTS_PER_API_MAX, Op, StateReader, Txn, op::Deploy, query,
 };
 
-use super::{REVIEWS, Review, State, is_required};
+use super::{REVIEWS, Review, State, groups, is_required};
 use crate::{AdminError, PreparedWrite};
 
 /// Rejects `ops` if they deploy without an accepted review. Otherwise returns what keeps the reviews
@@ -17,6 +17,7 @@ pub(crate) fn enforce(
     txn: &Txn,
     ops: &[Op],
 ) -> Result<PreparedWrite, AdminError> {
+    let all = ops;
     let mut by_api: BTreeMap<_, Vec<&Op>> = BTreeMap::new();
     for op in ops {
         let api = match op {
@@ -47,7 +48,13 @@ pub(crate) fn enforce(
                     name = &put.record.name;
                     review.follow(&put.record, &txn.actor, txn.time_ms);
                 }
-                Op::Deploy(deploy) => admit(&mut review, deploy, name)?,
+                Op::Deploy(deploy) => {
+                    admit(&mut review, deploy, name)?;
+                    let running = stored
+                        .as_ref()
+                        .map_or(&[][..], |api| &api.value.deployed_groups);
+                    admit_groups(state, &mut review, deploy, running, all, &mut write)?;
+                }
                 // The history gets a copy of the deployment before the withdrawn one.
                 Op::EndRollout(end) => {
                     let digest = review.accepted.get(&end.number.saturating_sub(1)).cloned();
@@ -96,5 +103,44 @@ fn admit(review: &mut Review, deploy: &Deploy, name: &str) -> Result<(), AdminEr
     review
         .accepted
         .retain(|number, _| number + DEPLOYMENTS_PER_API_MAX > deploy.number);
+    Ok(())
+}
+
+/// Requires that each group which a deployment adds to those that are `running` is in a version that was accepted.
+fn admit_groups(
+    state: &dyn StateReader,
+    review: &mut Review,
+    deploy: &Deploy,
+    running: &[String],
+    ops: &[Op],
+    write: &mut PreparedWrite,
+) -> Result<(), AdminError> {
+    let environment = &deploy.environment;
+    for id in &deploy.groups {
+        let hash = groups::version(state, environment, id)?
+            .map(|(hash, _)| hash)
+            .unwrap_or_default();
+        let is_redeployed = ops.iter().any(|op| matches!(op, Op::DeployAsset(op) if op.kind() == AssetKind::SharedPolicyGroup && op.id == *id));
+        let accepted = if deploy.rollback_of == 0 {
+            &review.groups
+        } else {
+            &review.accepted_groups
+        };
+        if !running.contains(id) && (is_redeployed || accepted.get(id) != Some(&hash)) {
+            let message = format!(
+                "the API would run a version of the shared policy group {id:?} that no review has covered: ask for another"
+            );
+            return Err(AdminError::precondition("REVIEW_REQUIRED", message));
+        }
+        // Otherwise a deployment of the group could be committed in between.
+        let kind = AssetKind::SharedPolicyGroup;
+        let revision = kind
+            .get(state, environment, id)?
+            .map_or(0, |group| group.revision);
+        write
+            .preconditions
+            .push(kind.precondition(environment, id, revision));
+        review.accepted_groups.insert(id.clone(), hash);
+    }
     Ok(())
 }

@@ -1,6 +1,7 @@
 //! Reviews of drafts, in environments that require them.
 
 mod enforce;
+mod groups;
 mod record;
 mod service;
 

@@ -3,13 +3,16 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
-use tidegate_control_access::{ENVIRONMENTS, decode, encode};
-use tidegate_model::access::requires_review;
+use tidegate_control_access::{
+    AccessError, ENVIRONMENTS, Member, Principal, Target, decode, encode,
+};
+use tidegate_model::access::{requires_review, reviewers};
 use tidegate_state::{
     ApiRecord, Collection as _, DocumentRecord, Documents, Op, Resource, ResourceKind, StateReader,
     key, level,
 };
 
+use super::groups::{self, Versions};
 use crate::{AdminError, etag};
 
 /// By the ID of their API, which owns them.
@@ -55,11 +58,17 @@ pub(crate) struct Review {
     pub message: String,
     /// The digest of the accepted draft, by the number of each deployment that runs one.
     pub(super) accepted: BTreeMap<u64, String>,
+    /// The groups as they were deployed when the review was asked for.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub(super) groups: Versions,
+    /// The newest accepted version of each group that the API has used, for rollbacks.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub(super) accepted_groups: Versions,
 }
 
 impl Review {
     /// Reads the review of the draft `api`, and the revision of its record; 0 without one.
-    pub(super) fn of(
+    pub(crate) fn of(
         state: &dyn StateReader,
         environment: &str,
         api: &Resource<ApiRecord>,
@@ -70,7 +79,33 @@ impl Review {
         };
         // The draft may have changed while no review was required. Only its last writer is known then.
         review.follow(&api.value, &api.actor, api.updated_ms);
+        if matches!(review.state, State::InReview | State::ReviewOk) {
+            review.follow_groups(state, environment, api)?;
+        }
         Ok((review, revision))
+    }
+
+    /// Withdraws a request or an acceptance if the draft would run a group that has changed since. A group that the API
+    /// already runs can be changed only by an administrator.
+    fn follow_groups(
+        &mut self,
+        state: &dyn StateReader,
+        environment: &str,
+        api: &Resource<ApiRecord>,
+    ) -> Result<(), AdminError> {
+        for (id, hash) in groups::of_draft(state, environment, &api.value)? {
+            if self.groups.get(&id) != Some(&hash) && !api.value.deployed_groups.contains(&id) {
+                let author = groups::version(state, environment, &id)?
+                    .map(|(_, author)| author)
+                    .unwrap_or_default();
+                let message = format!(
+                    "the shared policy group {id:?} has changed since the review was asked for"
+                );
+                self.set(State::Draft, &author, self.time_ms, &message);
+                self.authors.insert(author);
+            }
+        }
+        Ok(())
     }
 
     /// Withdraws a request or an acceptance if `draft` is not the one that it was about.
@@ -121,4 +156,36 @@ pub(crate) fn state_name(
         true => Ok(Review::of(state, environment, api)?.0.state.name()),
         false => Ok(""),
     }
+}
+
+/// Requires that the caller is among the reviewers that the environment names, if it names any.
+pub(super) fn require_reviewer(
+    state: &dyn StateReader,
+    principal: &Principal<'_>,
+    environment: &str,
+) -> Result<(), AdminError> {
+    let settings = ENVIRONMENTS
+        .get(state, "", environment)?
+        .map(|found| decode(&found.value))
+        .transpose()?;
+    let names = reviewers(&settings.unwrap_or_default());
+    let is_caller = |name: &String| {
+        principal.is(&name.strip_prefix("group:").map_or_else(
+            || Member::User(name.clone()),
+            |group| Member::Group(group.to_owned()),
+        ))
+    };
+    if names.is_empty()
+        || names.iter().any(is_caller)
+        || principal
+            .rights(&Target::in_environment(environment))?
+            .is_admin()
+    {
+        return Ok(());
+    }
+    Err(AccessError::Denied(format!(
+        "in {environment}, only these may review: {}",
+        names.join(", ")
+    ))
+    .into())
 }

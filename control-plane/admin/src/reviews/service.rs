@@ -1,7 +1,7 @@
 //! The `ReviewService` handlers.
 
 use prost::Message as _;
-use tidegate_control_access::AccessError;
+use tidegate_control_access::{AccessError, Principal};
 use tidegate_proto::admin::v1::{
     self as proto, GetReviewRequest, ReviewRequest, review_service_server,
 };
@@ -9,7 +9,7 @@ use tidegate_state::{Collection as _, ResourceKind, StateReader};
 use tidegate_telemetry::clock::now_ms;
 use tonic::{Request, Response, Status};
 
-use super::{REVIEWS, Review, State, is_required};
+use super::{REVIEWS, Review, State, groups, is_required, record::require_reviewer};
 use crate::{
     AdminError, Call, IdempotentRequest, PreparedWrite, Store, bounded, environment, etag, lookup,
 };
@@ -35,9 +35,14 @@ impl ReviewService {
         )?;
         bounded("message", &body.message, 0, MESSAGE_CHARS_MAX)?;
         let environment = environment(&body.environment)?;
-        let (target, actor) = (environment.clone(), call.identity.name.clone());
-        let prepare = move |state: &dyn StateReader| prepare(state, &target, &body, &actor, next);
-        let committed = self.0.write(&call, &idempotency, prepare).await?;
+        let (target, actor) = (environment.clone(), call.actor());
+        let prepare = move |state: &dyn StateReader, principal: &Principal<'_>| {
+            if next != State::InReview {
+                require_reviewer(state, principal, &target)?;
+            }
+            prepare(state, &target, &body, &actor, next)
+        };
+        let committed = self.0.write_as(&call, &idempotency, prepare).await?;
         let api = committed.response_text();
         let work = move |state: &dyn StateReader| render(state, &environment, &api);
         Ok(Response::new(
@@ -105,6 +110,7 @@ fn prepare(
     match (review.state, next) {
         (State::Draft | State::RequestForChanges, State::InReview) => {
             review.authors.insert(actor.to_owned());
+            review.groups = groups::of_draft(state, environment, &api.value)?;
         }
         (State::InReview, State::ReviewOk) if review.authors.contains(actor) => {
             return Err(AccessError::Denied(format!(
@@ -155,6 +161,7 @@ fn render(
         actor: review.actor,
         time_ms: review.time_ms,
         message: review.message,
+        shared_policy_groups: review.groups.into_keys().collect(),
         ..of_api
     })
 }

@@ -48,7 +48,7 @@ impl RolloutService {
             IdempotentRequest::new(&call, method, &body.idempotency_key, &body.encode_to_vec())?;
         let environment = environment(&body.environment)?;
         let (target, api) = (environment.clone(), body.api.clone());
-        let actor = call.identity.name.clone();
+        let actor = call.actor();
         let prepare = move |state: &dyn StateReader| {
             let (api, Observed { stored, .. }) = find(state, &target, &api)?;
             if stored.value.status.is_finished() {

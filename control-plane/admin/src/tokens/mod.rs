@@ -2,6 +2,7 @@
 //! nodes.
 
 mod bundle;
+mod lifetime;
 mod long_lived;
 mod render;
 mod service;
@@ -10,3 +11,5 @@ mod validate;
 
 pub use self::long_lived::long_lived_join_tokens;
 pub(crate) use self::{long_lived::has_joined_with, service::TokenService};
+
+pub(crate) use self::render::render;

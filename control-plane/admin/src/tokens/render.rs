@@ -14,7 +14,7 @@ pub(super) fn wire_role(role: Option<Role>) -> WireRole {
     }
 }
 
-pub(super) fn render(token: &Resource<TokenRecord>) -> WireToken {
+pub(crate) fn render(token: &Resource<TokenRecord>) -> WireToken {
     let record = &token.value;
     WireToken {
         id: record.id.clone(),

@@ -2,6 +2,7 @@
 
 use bytes::Bytes;
 use prost::Message as _;
+use std::time::Duration;
 use tidegate_control_access::Principal;
 use tidegate_control_auth::{Role, Token, tls::Tls};
 use tidegate_proto::admin::v1::{
@@ -17,7 +18,7 @@ use tidegate_telemetry::clock::now_ms;
 use tonic::{Request, Response, Status};
 
 use super::{
-    bundle,
+    bundle, lifetime,
     render::{render, wire_role},
     user_tokens,
     validate::{check, require_other_admin},
@@ -35,11 +36,51 @@ pub(crate) struct TokenService {
     store: Store,
     mint: SecretDeriver,
     tls: Tls,
+    ttl_max: Option<Duration>,
 }
 
 impl TokenService {
-    pub(crate) fn new(store: Store, mint: SecretDeriver, tls: Tls) -> Self {
-        Self { store, mint, tls }
+    pub(crate) fn new(
+        store: Store,
+        mint: SecretDeriver,
+        tls: Tls,
+        ttl_max: Option<Duration>,
+    ) -> Self {
+        Self {
+            store,
+            mint,
+            tls,
+            ttl_max,
+        }
+    }
+}
+
+fn record_of(
+    body: CreateTokenRequest,
+    role: Role,
+    token: &Token,
+    environment: String,
+) -> TokenRecord {
+    let is_join_token = matches!(role, Role::Edge | Role::Node);
+    let ttl_seconds = match body.ttl_seconds {
+        0 if is_join_token => JOIN_TTL_SECONDS,
+        seconds => seconds,
+    };
+    let ttl_ms = ttl_seconds.saturating_mul(1000);
+    TokenRecord {
+        id: token.id().to_owned(),
+        name: body.name,
+        role: role.stored().into(),
+        secret_hash: Bytes::copy_from_slice(token.secret_hash().as_bytes()),
+        created_ms: now_ms(),
+        expires_ms: (ttl_ms > 0).then(|| now_ms().saturating_add(ttl_ms)),
+        tags: body.tags,
+        region: body.region,
+        environment,
+        uses_left: is_join_token.then(|| body.uses.max(1)),
+        relays: body.relays,
+        user: body.user.to_lowercase(),
+        is_session: false,
     }
 }
 
@@ -113,12 +154,6 @@ impl token_service_server::TokenService for TokenService {
             .secret("token", &idempotency.seed())
             .map_err(AdminError::from)?;
         let token = Token::derive(&secret);
-        let is_join_token = matches!(role, Role::Edge | Role::Node);
-        let ttl_seconds = match body.ttl_seconds {
-            0 if is_join_token => JOIN_TTL_SECONDS,
-            seconds => seconds,
-        };
-        let ttl_ms = ttl_seconds.saturating_mul(1000);
         let environment = match role {
             Role::Edge => environment(&body.environment)?,
             Role::Admin | Role::Viewer | Role::Node | Role::User => String::new(),
@@ -131,26 +166,13 @@ impl token_service_server::TokenService for TokenService {
             self.store.consensus(),
             &self.tls,
         )?;
-        let record = TokenRecord {
-            id: token.id().to_owned(),
-            name: body.name,
-            role: role.stored().into(),
-            secret_hash: Bytes::copy_from_slice(token.secret_hash().as_bytes()),
-            created_ms: now_ms(),
-            expires_ms: (ttl_ms > 0).then(|| now_ms().saturating_add(ttl_ms)),
-            tags: body.tags,
-            region: body.region,
-            environment,
-            uses_left: is_join_token.then(|| body.uses.max(1)),
-            relays: body.relays,
-            user: body.user.to_lowercase(),
-            is_session: false,
-        };
-        let id = record.id.clone();
+        let record = record_of(body, role, &token, environment);
+        let (id, caller, ttl_max) = (record.id.clone(), call.identity.clone(), self.ttl_max);
         let written = self
             .store
             .write_as(&call, &idempotency, move |state, principal| {
-                prepare_token(state, principal, &record)
+                let limited = lifetime::limited(state, &caller, &record, ttl_max)?;
+                prepare_token(state, principal, &limited)
             });
         let committed = written.await?;
         let work = move |state: &dyn StateReader| {

@@ -1,11 +1,11 @@
 //! Prepares the writes that create, change and delete users.
 
-use tidegate_control_access::{Member, PASSWORDS, USERS, User};
+use tidegate_control_access::{MEMBERSHIPS, Member, Membership, PASSWORDS, USERS, User};
 use tidegate_model::{
     Violation,
-    access::{MEMBER_NAME_BYTES_MAX, check_access_name},
+    access::{AccountLink, MEMBER_NAME_BYTES_MAX, check_access_name},
 };
-use tidegate_proto::admin::v1::UpdateUserRequest;
+use tidegate_proto::admin::{v1 as proto, v1::UpdateUserRequest};
 use tidegate_state::{
     Collection as _, DocumentRecord, Op, Resource, StateReader, TokenRecord, level,
     op::DeleteToken, query,
@@ -16,6 +16,8 @@ use crate::{AdminError, PreparedWrite, bounded_name, lookup, members, resource::
 const DISPLAY_NAME_CHARS_MAX: usize = 128;
 /// The limit of RFC 5321.
 const EMAIL_CHARS_MAX: usize = 254;
+/// The limit of OpenID Connect for a subject.
+const LINK_CHARS_MAX: usize = 255;
 
 /// Validates the name of a new user, and returns it in lower case.
 pub(crate) fn user_name(requested: &str) -> Result<String, Violation> {
@@ -77,6 +79,7 @@ pub(super) fn create(
             message: format!("user {:?} already exists", user.name),
         });
     }
+    check_link(state, user)?;
     let mut write = put(state, user, 0)?;
     write
         .ops
@@ -90,29 +93,81 @@ pub(super) fn update(
 ) -> Result<PreparedWrite, AdminError> {
     let stored = find(state, &request.user)?;
     let before = stored.value.clone();
-    let user = User {
+    let mut user = User {
         display_name: request.display_name.clone().unwrap_or(before.display_name),
         email: request.email.clone().unwrap_or(before.email),
         disabled: request.disabled.unwrap_or(before.disabled),
         ..before
     };
-    check_profile(&user)?;
-    if user == stored.value {
+    if let Some(link) = &request.link {
+        (user.link, user.external_id) = (link_of(link.clone()), String::new());
+    }
+    replace(state, &stored, &user)
+}
+
+/// Returns the write that changes an account; an empty one if nothing differs.
+pub(super) fn replace(
+    state: &dyn StateReader,
+    stored: &Resource<User>,
+    user: &User,
+) -> Result<PreparedWrite, AdminError> {
+    check_profile(user)?;
+    if *user == stored.value {
         return Ok(PreparedWrite::default());
     }
-    let mut write = put(state, &user, stored.revision)?;
+    check_link(state, user)?;
+    let mut write = put(state, user, stored.revision)?;
+    // The next login may be that of another person.
+    let is_unbound = user.external_id != stored.value.external_id;
     write.ops.extend(delete_tokens(state, &user.name, |token| {
-        user.disabled && token.is_session
+        (user.disabled || is_unbound) && token.is_session
     })?);
+    if is_unbound {
+        let memberships = Membership::all_of(state, &Member::User(user.name.clone()))?;
+        write.ops.extend(
+            memberships
+                .iter()
+                .filter(|one| one.is_mapped)
+                .map(|one| MEMBERSHIPS.delete_op("", &one.id())),
+        );
+    }
     Ok(write)
 }
 
-/// Stores a password, and ends every session of the user except `kept_token`.
+/// Converts the link of a request; `None` for one without a claim.
+pub(super) fn link_of(
+    proto::AccountLink { claim, value }: proto::AccountLink,
+) -> Option<AccountLink> {
+    (!claim.is_empty()).then_some(AccountLink { claim, value })
+}
+
+fn check_link(state: &dyn StateReader, user: &User) -> Result<(), AdminError> {
+    let Some(link) = &user.link else {
+        return Ok(());
+    };
+    check_level(state, "a linked account", level::OWNERSHIP)?;
+    bounded_name("link.claim", &link.claim, 1, LINK_CHARS_MAX)?;
+    bounded_name("link.value", &link.value, 1, LINK_CHARS_MAX)?;
+    match User::linked_to(state, link)?.filter(|other| other.value.name != user.name) {
+        None => Ok(()),
+        Some(other) => Err(AdminError::Exists {
+            key: "LINK_TAKEN",
+            message: format!(
+                "user {:?} has this link; unlink or delete that account first",
+                other.value.name
+            ),
+        }),
+    }
+}
+
+/// Stores a password, and ends every session of the user except `kept_token`. The response is the number of tokens that
+/// it `revokes` as well.
 pub(super) fn set_password(
     state: &dyn StateReader,
     name: &str,
     hash: &str,
     kept_token: &str,
+    revokes: bool,
 ) -> Result<PreparedWrite, AdminError> {
     let user = find(state, name)?;
     // A concurrent login writes the user too, so its session is either ended here or never starts.
@@ -121,6 +176,9 @@ pub(super) fn set_password(
     write.ops.extend(delete_tokens(state, name, |token| {
         token.is_session && token.id != kept_token
     })?);
+    let revoked = delete_tokens(state, name, |token| revokes && !token.is_session)?;
+    write.response = revoked.len().to_string().into();
+    write.ops.extend(revoked);
     Ok(write)
 }
 
@@ -148,7 +206,7 @@ fn put_password(name: &str, hash: &str) -> Op {
     PASSWORDS.put_op("", record)
 }
 
-fn delete_tokens(
+pub(super) fn delete_tokens(
     state: &dyn StateReader,
     name: &str,
     is_deleted: impl Fn(&TokenRecord) -> bool,

@@ -1,6 +1,6 @@
 //! Validates new passwords and verifies given ones.
 
-use std::num::NonZeroU32;
+use std::{net::IpAddr, num::NonZeroU32};
 
 use tidegate_control_access::PASSWORDS;
 use tidegate_control_auth::{Passwords, RateLimit};
@@ -11,11 +11,15 @@ use crate::{AdminError, Call, Store, users::user_name};
 const CHARS_MIN: usize = 12;
 const CHARS_MAX: usize = 1024;
 
-/// Hashes passwords, and limits the attempts per user name whether or not the user exists.
+/// A name may be tried from this many addresses at their full rate. That bounds guessing from many.
+const ADDRESSES_PER_NAME: NonZeroU32 = NonZeroU32::MIN.saturating_add(9);
+
+/// Hashes passwords, and limits the attempts per user name and address, whether or not the user exists.
 #[derive(Debug)]
 pub(crate) struct PasswordChecks {
     passwords: Passwords,
     attempts: RateLimit,
+    attempts_per_name: RateLimit,
 }
 
 impl PasswordChecks {
@@ -23,6 +27,10 @@ impl PasswordChecks {
         Self {
             passwords: Passwords::default(),
             attempts: RateLimit::per_minute(attempts_per_minute, "login attempts"),
+            attempts_per_name: RateLimit::per_minute(
+                attempts_per_minute.saturating_mul(ADDRESSES_PER_NAME),
+                "login attempts",
+            ),
         }
     }
 
@@ -42,10 +50,11 @@ impl PasswordChecks {
         &self,
         store: &Store,
         call: &Call,
-        name: &str,
+        (name, network): (&str, Option<IpAddr>),
         password: String,
     ) -> Result<Option<String>, AdminError> {
-        self.attempts.check(name)?;
+        self.attempts.check((name, network))?;
+        self.attempts_per_name.check(name)?;
         let Some(name) = user_name(name)
             .ok()
             .filter(|_| password.chars().count() <= CHARS_MAX)

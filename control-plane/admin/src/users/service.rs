@@ -7,13 +7,13 @@ use tidegate_control_access::{Principal, Target, USERS, User};
 use tidegate_model::access::Action;
 use tidegate_proto::admin::v1::{
     self as proto, CreateUserRequest, DeleteUserRequest, DeleteUserResponse, GetUserRequest,
-    ListUsersRequest, ListUsersResponse, SetPasswordRequest, SetPasswordResponse,
-    UpdateUserRequest, user_service_server,
+    ListUsersRequest, ListUsersResponse, OffboardUserRequest, OffboardUserResponse,
+    SetPasswordRequest, SetPasswordResponse, UpdateUserRequest, user_service_server,
 };
 use tidegate_state::{Collection as _, Resource, StateReader};
 use tonic::{Request, Response, Status};
 
-use super::{PasswordChecks, account, stored_hash};
+use super::{PasswordChecks, account, offboard, stored_hash};
 use crate::{AdminError, Call, Committed, IdempotentRequest, Page, Store};
 
 /// Serves `tidegate.admin.v1.UserService`.
@@ -57,6 +57,7 @@ impl user_service_server::UserService for UserService {
             name: name.clone(),
             display_name: body.display_name,
             email: body.email,
+            link: body.link.and_then(account::link_of),
             ..User::default()
         };
         account::check_profile(&user)?;
@@ -147,7 +148,7 @@ impl user_service_server::UserService for UserService {
         let verified = match is_own {
             true => {
                 self.passwords
-                    .verify(&self.store, &call, &name, body.current_password)
+                    .verify(&self.store, &call, (&name, None), body.current_password)
                     .await?
             }
             false => None,
@@ -165,10 +166,30 @@ impl user_service_server::UserService for UserService {
                         "your current password",
                     ));
                 }
-                account::set_password(state, &name, &hash, &token_id)
+                account::set_password(state, &name, &hash, &token_id, !is_own && !body.keep_tokens)
             });
-        written.await?;
-        Ok(Response::new(SetPasswordResponse {}))
+        let revoked_tokens = written.await?.response_text().parse().unwrap_or_default();
+        Ok(Response::new(SetPasswordResponse { revoked_tokens }))
+    }
+
+    async fn offboard_user(
+        &self,
+        request: Request<OffboardUserRequest>,
+    ) -> Result<Response<OffboardUserResponse>, Status> {
+        let (call, body) = (Call::of(&request)?, request.into_inner());
+        let idempotency = IdempotentRequest::new(
+            &call,
+            "OffboardUser",
+            &body.idempotency_key,
+            &body.encode_to_vec(),
+        )?;
+        let written = self.store.write(&call, &idempotency, move |state| {
+            offboard::prepare(state, &body)
+        });
+        let response = OffboardUserResponse::decode(written.await?.response);
+        Ok(Response::new(response.map_err(|error| {
+            AdminError::Internal(error.to_string())
+        })?))
     }
 
     async fn delete_user(
@@ -220,7 +241,11 @@ fn render(
 ) -> Result<proto::User, AdminError> {
     Ok(proto::User {
         has_password: stored_hash(state, &user.name)?.is_some(),
-        is_external: !user.external_id.is_empty(),
+        is_external: !user.external_id.is_empty() || user.link.is_some(),
+        link: user.link.map(|link| proto::AccountLink {
+            claim: link.claim,
+            value: link.value,
+        }),
         name: user.name,
         display_name: user.display_name,
         email: user.email,

@@ -155,7 +155,7 @@ pub(super) const RULES: &[(&str, &[Method])] = &[
             ("UploadMedia", Write, PerResource),
             ("ListMedia", Read, PerResource),
             // Browsers load the images of pages without a token.
-            ("DownloadMedia", Public, PerResource),
+            ("DownloadMedia", Visitor, PerResource),
             ("DeleteMedia", Write, PerResource),
         ],
     ),
@@ -273,6 +273,7 @@ pub(super) const RULES: &[(&str, &[Method])] = &[
             ("UpdateUser", Write, Organization("USER", U)),
             ("SetPassword", Write, PerResource),
             ("DeleteUser", Write, Organization("USER", D)),
+            ("OffboardUser", Write, Administrator),
         ],
     ),
     (

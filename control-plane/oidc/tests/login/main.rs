@@ -6,6 +6,7 @@ mod mock;
 mod real_providers;
 mod server;
 mod tls;
+mod token_shapes;
 mod verification;
 
 use tidegate_control_oidc::Settings;
@@ -20,6 +21,7 @@ fn settings(issuer: &str) -> Settings {
         client_id: CLIENT_ID.to_owned(),
         client_secret: Some(CLIENT_SECRET.to_owned()),
         authorities: None,
+        other_audiences: vec!["https://api.example.org".to_owned()],
         scopes: vec!["profile".to_owned(), "email".to_owned()],
     }
 }

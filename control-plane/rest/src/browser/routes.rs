@@ -63,8 +63,11 @@ impl IntoResponse for Rejection {
 }
 
 #[derive(Serialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
 struct LoginMethods {
     oidc: bool,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    passwords_disabled: bool,
 }
 
 impl Entity for LoginMethods {}
@@ -139,8 +142,12 @@ pub(super) fn set_session(
 async fn methods(State(admin): State<AdminApi>, request: Parts) -> Result<Response, Rejection> {
     let mut logins = LoginServiceClient::new(client(admin, &request, None)?);
     let methods = logins.get_login_methods(GetLoginMethodsRequest {}).await?;
-    let oidc = methods.into_inner().oidc;
-    Ok(Found(LoginMethods { oidc }).into_response()?)
+    let methods = methods.into_inner();
+    Ok(Found(LoginMethods {
+        oidc: methods.oidc,
+        passwords_disabled: methods.passwords_disabled,
+    })
+    .into_response()?)
 }
 
 async fn login(

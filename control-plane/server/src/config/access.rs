@@ -3,7 +3,9 @@
 use std::{num::NonZeroU32, path::PathBuf, time::Duration};
 
 use serde::Deserialize;
-use tidegate_control_admin::{AuditSettings, ClaimMapping, OidcLogin, OidcUsers};
+use tidegate_control_admin::{
+    AuditSettings, ClaimMapping, ClaimRule, LoginSettings, OidcLogin, OidcUsers,
+};
 use tidegate_control_oidc::{Provider, Settings};
 use tidegate_input::read_text;
 
@@ -24,6 +26,9 @@ pub(crate) struct RawOidc {
     ca_file: Option<PathBuf>,
     scopes: Option<Vec<String>>,
     name_claim: Option<String>,
+    allow: Option<Vec<ClaimRule>>,
+    #[serde(default)]
+    other_audiences: Vec<String>,
     #[serde(default)]
     mappings: Vec<ClaimMapping>,
 }
@@ -32,8 +37,10 @@ pub(crate) struct RawOidc {
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) struct Access {
     pub audit: AuditSettings,
-    /// Attempts per minute for one user name.
-    pub login_rate_limit: NonZeroU32,
+    /// Attempts per minute for one user name from one address.
+    login_rate_limit: NonZeroU32,
+    accepts_passwords: bool,
+    pub token_ttl_max: Option<Duration>,
     /// Calls per second of one caller.
     pub admin_rate_limit: Option<NonZeroU32>,
     oidc: Option<(Settings, OidcUsers)>,
@@ -41,15 +48,14 @@ pub(crate) struct Access {
 
 impl Access {
     pub(super) fn validate(raw: &RawConfig) -> Result<Self, ConfigError> {
-        let retention = raw
-            .audit_retention
-            .as_deref()
-            .map(humantime::parse_duration)
-            .transpose();
-        let retention = retention.map_err(|error| ConfigError::Invalid {
-            setting: "audit-retention",
-            reason: error.to_string(),
-        })?;
+        let duration = |setting, text: &Option<String>| {
+            let parsed = text.as_deref().map(humantime::parse_duration).transpose();
+            parsed.map_err(|error| ConfigError::Invalid {
+                setting,
+                reason: error.to_string(),
+            })
+        };
+        let retention = duration("audit-retention", &raw.audit_retention)?;
         let positive = |setting, value| {
             NonZeroU32::new(value).ok_or(ConfigError::Invalid {
                 setting,
@@ -67,14 +73,26 @@ impl Access {
                 raw.login_rate_limit.unwrap_or(LOGIN_RATE_LIMIT),
             )?,
             admin_rate_limit: raw.admin_rate_limit.and_then(NonZeroU32::new),
+            accepts_passwords: raw.password_login.unwrap_or(true),
+            token_ttl_max: duration("token-max-ttl", &raw.token_max_ttl)?
+                .filter(|ttl| !ttl.is_zero()),
             oidc: raw.oidc.clone().map(read_oidc).transpose()?,
         };
         access.oidc_login()?;
         Ok(access)
     }
 
+    /// Returns how users log in.
+    pub(crate) fn login(&self) -> Result<LoginSettings, ConfigError> {
+        Ok(LoginSettings {
+            rate_limit: self.login_rate_limit,
+            accepts_passwords: self.accepts_passwords,
+            oidc: self.oidc_login()?,
+        })
+    }
+
     /// Creates the client of the OpenID provider, which connects only at the first login.
-    pub(crate) fn oidc_login(&self) -> Result<Option<OidcLogin>, ConfigError> {
+    fn oidc_login(&self) -> Result<Option<OidcLogin>, ConfigError> {
         let Some((settings, users)) = self.oidc.clone() else {
             return Ok(None);
         };
@@ -106,7 +124,12 @@ impl Access {
         let own = format!(
             "audit-retention = \"{retention}\"\naudit-max-mib = {mib}\nlogin-rate-limit = {logins}\nadmin-rate-limit = {calls}\n"
         );
-        [own].into_iter().chain(oidc).collect()
+        let ttl = humantime::format_duration(self.token_ttl_max.unwrap_or_default());
+        let logins = format!(
+            "password-login = {}\ntoken-max-ttl = \"{ttl}\"\n",
+            self.accepts_passwords
+        );
+        [own, logins].into_iter().chain(oidc).collect()
     }
 }
 
@@ -119,6 +142,7 @@ fn read_oidc(raw: RawOidc) -> Result<(Settings, OidcUsers), ConfigError> {
     let settings = Settings {
         issuer: raw.issuer,
         client_id: raw.client_id,
+        other_audiences: raw.other_audiences,
         client_secret: secret.map(|secret| secret.trim().to_owned()),
         authorities: raw.ca_file.as_deref().map(read_text).transpose()?,
         scopes: raw
@@ -132,6 +156,7 @@ fn read_oidc(raw: RawOidc) -> Result<(Settings, OidcUsers), ConfigError> {
         settings,
         OidcUsers {
             name_claim,
+            allow: raw.allow,
             mappings: raw.mappings,
         },
     ))

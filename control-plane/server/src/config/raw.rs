@@ -180,9 +180,16 @@ pub(crate) struct RawConfig {
     /// PEM file with authorities of the search engine, which are trusted besides the system's.
     #[arg(long, env = "TIDEGATE_ANALYTICS_CA_FILE", value_name = "FILE")]
     pub analytics_ca_file: Option<PathBuf>,
-    /// Login attempts per minute for one user name on this node; 10 by default. A client address gets ten times as many.
+    /// Login attempts per minute for one user name from one address on this node; 10 by default. The name and the
+    /// address each get ten times as many.
     #[arg(long, env = "TIDEGATE_LOGIN_RATE_LIMIT", value_name = "N")]
     pub login_rate_limit: Option<u32>,
+    /// Whether users can log in to this node with a password; true by default. Tokens work either way.
+    #[arg(long, env = "TIDEGATE_PASSWORD_LOGIN", value_name = "BOOL")]
+    pub password_login: Option<bool>,
+    /// Longest lifetime of a new token, other than a join token, such as `90d`; no limit by default, or with `0`.
+    #[arg(long, env = "TIDEGATE_TOKEN_MAX_TTL", value_name = "DURATION")]
+    pub token_max_ttl: Option<String>,
     /// Admin calls per second of one user or token on this node; no limit by default, or with `0`.
     #[arg(long, env = "TIDEGATE_ADMIN_RATE_LIMIT", value_name = "N")]
     pub admin_rate_limit: Option<u32>,
@@ -253,6 +260,8 @@ impl RawConfig {
                 .or(fallback.analytics_index_prefix),
             analytics_ca_file: self.analytics_ca_file.or(fallback.analytics_ca_file),
             login_rate_limit: self.login_rate_limit.or(fallback.login_rate_limit),
+            password_login: self.password_login.or(fallback.password_login),
+            token_max_ttl: self.token_max_ttl.or(fallback.token_max_ttl),
             admin_rate_limit: self.admin_rate_limit.or(fallback.admin_rate_limit),
             oidc: self.oidc.or(fallback.oidc),
             log_format: self.log_format.or(fallback.log_format),

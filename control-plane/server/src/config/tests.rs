@@ -234,6 +234,8 @@ fn description_round_trips() {
         audit_retention: Some("400d".to_owned()),
         audit_max_mib: Some(7),
         login_rate_limit: Some(3),
+        password_login: Some(false),
+        token_max_ttl: Some("90d".to_owned()),
         admin_rate_limit: Some(50),
         analytics_store: Some("embedded".to_owned()),
         analytics_retention: Some("400d".to_owned()),

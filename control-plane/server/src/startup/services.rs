@@ -1,9 +1,12 @@
 //! Wires the services of the gRPC and REST ports.
 
-use std::sync::Arc;
+use std::{
+    sync::Arc,
+    time::{Duration, UNIX_EPOCH},
+};
 
 use axum::Router;
-use tidegate_control_admin::AdminParts;
+use tidegate_control_admin::{AdminParts, AuditExport, AuditLine};
 use tidegate_control_analytics::{Analytics, ingest_service};
 use tidegate_control_auth::{
     AuthService, Authenticator, EdgeAccess,
@@ -17,7 +20,7 @@ use tidegate_control_distribution::{
 };
 use tidegate_control_peers::Peers;
 use tidegate_control_quota::{QuotaParts, Quotas};
-use tidegate_otlp::Exporter;
+use tidegate_otlp::{Exporter, LogEntry};
 use tidegate_rest::ConsoleFiles;
 use tidegate_telemetry::tasks::Tasks;
 use tokio::task::JoinHandle;
@@ -25,8 +28,7 @@ use tokio_util::sync::CancellationToken;
 use tonic::service::Routes;
 
 use super::{credentials::Trust, lifecycle::Node};
-use crate::health;
-use crate::ports::RestListeners;
+use crate::{health, ports::RestListeners};
 
 const CONSOLE: ConsoleFiles =
     ConsoleFiles::Embedded(include!(concat!(env!("OUT_DIR"), "/console.rs")));
@@ -62,13 +64,7 @@ impl Node {
         let tracer = self.exporter.as_ref().and_then(Exporter::tracer);
         let views = Views::start(consensus.clone(), signing.clone(), tracer.clone(), tasks);
         let last_seen = LastSeenTracker::start(consensus, &live.edges, tls.lifetime(), tasks);
-        let join = JoinEndpoint {
-            consensus: consensus.clone(),
-            authenticator: authenticator.clone(),
-            tls: tls.clone(),
-            cluster: Arc::clone(cluster),
-            property_keys: property_keys.clone(),
-        };
+        let join = self.join_endpoint(&authenticator, &property_keys);
         let access = EdgeAccess::follow(consensus, authenticator, tls.clone(), tasks);
         let (health_service, isolated) = health::service(consensus, tasks, drain).await;
         let parts = SyncParts {
@@ -105,8 +101,9 @@ impl Node {
             tracer,
             audit: config.access.audit,
             notifications: config.notifications.clone(),
-            login_rate_limit: config.access.login_rate_limit,
-            oidc: config.access.oidc_login()?,
+            audit_export: self.exporter.as_ref().and_then(audit_export),
+            login: config.access.login()?,
+            token_ttl_max: config.access.token_ttl_max,
             portal: config.portal.settings.clone(),
         };
         Ok(tidegate_control_admin::routes(admin, calls, tasks)
@@ -116,6 +113,20 @@ impl Node {
             .add_service(health_service)
             .add_service(reflection().build_v1()?)
             .add_service(reflection().build_v1alpha()?))
+    }
+
+    fn join_endpoint(
+        &self,
+        authenticator: &Authenticator,
+        property_keys: &PropertyKeys,
+    ) -> JoinEndpoint {
+        JoinEndpoint {
+            consensus: self.consensus.clone(),
+            authenticator: authenticator.clone(),
+            tls: self.trust.tls.clone(),
+            cluster: Arc::clone(&self.trust.cluster),
+            property_keys: property_keys.clone(),
+        }
     }
 
     /// Serves the REST API and the portal, plus metrics and health. `services` gives each port a layer of its own.
@@ -170,4 +181,19 @@ fn reflection() -> tonic_reflection::server::Builder<'static> {
         .register_encoded_file_descriptor_set(tonic_health::pb::FILE_DESCRIPTOR_SET)
         // Lets clients decode error details.
         .register_encoded_file_descriptor_set(tonic_types::pb::FILE_DESCRIPTOR_SET)
+}
+
+/// Returns what sends audit records as OTLP logs, if those are exported.
+fn audit_export(exporter: &Exporter) -> Option<AuditExport> {
+    let logs = exporter.logs()?;
+    Some(Arc::new(move |lines| {
+        let entry = |line: AuditLine| LogEntry {
+            event: "tidegate.audit",
+            time: UNIX_EPOCH + Duration::from_millis(line.time_ms),
+            body: line.json,
+            span: None,
+        };
+        let (logs, entries) = (logs.clone(), lines.into_iter().map(entry).collect());
+        Box::pin(async move { logs.deliver(entries).await })
+    }))
 }

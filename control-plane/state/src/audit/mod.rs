@@ -6,9 +6,9 @@ mod record;
 mod tests;
 mod verify;
 
-pub(crate) use self::record::{Head, chain, index_keys, record_key};
+pub(crate) use self::record::{Head, actor_key, chain, index_keys, record_key};
 pub use self::{
-    read::{Subject, records},
+    read::{Subject, actor_bytes, records, records_after},
     record::{AuditEntry, AuditRecord, StoredRecord},
     verify::{Anchor, Damage, Verification, verify},
 };

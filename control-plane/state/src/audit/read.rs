@@ -3,7 +3,7 @@
 use bytes::Bytes;
 
 use super::{
-    StoredRecord,
+    Head, StoredRecord, actor_key,
     record::{PREFIX, newest_first},
 };
 use crate::{
@@ -57,4 +57,33 @@ pub fn records(
         stored.map_err(|damage| ReadError::corrupt(Table::Meta, damage.to_string()))
     };
     entries.into_iter().map(decode).collect()
+}
+
+/// Lists up to `limit` retained records after the sequence `after`, oldest first.
+///
+/// # Errors
+/// When the state cannot be read.
+pub fn records_after(
+    reader: &dyn StateReader,
+    after: u64,
+    limit: u16,
+) -> Result<Vec<StoredRecord>, ReadError> {
+    let head = Head::read(reader)?;
+    let after = after.max(head.pruned);
+    let count =
+        u16::try_from(head.last.saturating_sub(after)).map_or(limit, |left| left.min(limit));
+    let mut found = records(reader, None, after + u64::from(count) + 1, count.into())?;
+    found.reverse();
+    Ok(found)
+}
+
+/// Returns the total size of the retained records that are charged to `actor`.
+///
+/// # Errors
+/// When the state cannot be read.
+pub fn actor_bytes(reader: &dyn StateReader, actor: &str) -> Result<u64, ReadError> {
+    let stored = reader.get(Table::Meta, &actor_key(actor))?;
+    Ok(stored
+        .and_then(|bytes| bytes.first_chunk().copied())
+        .map_or(0, u64::from_be_bytes))
 }

@@ -59,6 +59,9 @@ pub struct AuditRecord {
     /// The change.
     #[prost(message, required, tag = "6")]
     pub entry: AuditEntry,
+    /// See [`AppendAudit::is_charged_to_actor`](crate::op::AppendAudit::is_charged_to_actor).
+    #[prost(bool, tag = "7")]
+    pub is_charged_to_actor: bool,
 }
 
 /// A record in the chain. It is stored as its hash, followed by its content.
@@ -108,7 +111,7 @@ pub(crate) struct Head {
     pub(crate) last: u64,
     #[prost(bytes = "bytes", tag = "4")]
     pub(crate) last_hash: Bytes,
-    /// Total size of the retained contents.
+    /// Total size of the retained contents that are not charged to their actors.
     #[prost(uint64, tag = "5")]
     pub(crate) bytes: u64,
     /// No later than the time of the oldest retained record, which most appends then need not read.
@@ -134,6 +137,11 @@ pub(crate) fn chain(previous: &[u8], sequence: u64, content: &[u8]) -> Hash {
         .update(content)
         .finalize()
         .as_bytes()
+}
+
+/// Returns the key of the total size of the retained contents that are charged to `actor`.
+pub(crate) fn actor_key(actor: &str) -> Bytes {
+    [b"audit-actor\0", actor.as_bytes()].concat().into()
 }
 
 pub(crate) fn record_key(sequence: u64) -> Bytes {

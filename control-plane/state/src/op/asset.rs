@@ -3,6 +3,7 @@
 
 use bytes::Bytes;
 
+use super::ownership;
 use crate::{
     AssetKind, AssetRecord, Collection as _, DeploymentRecord, LiveRecord, ReadError, ResourceKind,
     Table, code,
@@ -120,7 +121,7 @@ impl Rules for AssetKind {
         fallback::clear(overlay, environment, self.name(), &record.id)?;
         feed::remove(overlay, environment, self.name(), &record.id)?;
         deployment::remove_all(overlay, environment, &self.owner(&record.id))?;
-        Ok(())
+        ownership::delete_owned(overlay, &self.resource_key(environment, &record.id))
     }
 }
 

@@ -5,7 +5,10 @@ use prost::Message as _;
 
 use crate::{
     ReadError, Table,
-    audit::{AuditEntry, AuditRecord, Head, StoredRecord, chain, index_keys, record_key},
+    audit::{
+        AuditEntry, AuditRecord, Head, StoredRecord, actor_bytes, actor_key, chain, index_keys,
+        record_key,
+    },
     bounds::PRUNE_BATCH,
     txn_overlay::TxnOverlay,
 };
@@ -29,6 +32,10 @@ pub struct AppendAudit {
     /// Total size of the records above which the oldest are deleted.
     #[prost(uint64, tag = "5")]
     pub bytes_max: u64,
+    /// Whether the size of these records counts for their actor instead of for `bytes_max`, so that they push out no
+    /// others. Needs [`level::OWNERSHIP`](crate::level::OWNERSHIP).
+    #[prost(bool, tag = "6")]
+    pub is_charged_to_actor: bool,
 }
 
 pub(super) fn append(overlay: &mut TxnOverlay<'_>, op: &AppendAudit) -> Result<(), ReadError> {
@@ -42,11 +49,12 @@ pub(super) fn append(overlay: &mut TxnOverlay<'_>, op: &AppendAudit) -> Result<(
             is_user: op.is_user,
             token_id: op.token_id.clone(),
             entry: entry.clone(),
+            is_charged_to_actor: op.is_charged_to_actor,
         };
         head.last += 1;
         let content = record.encode_to_vec();
         head.last_hash = Bytes::copy_from_slice(&chain(&head.last_hash, head.last, &content));
-        head.bytes += size(&content);
+        account(overlay, &mut head, &record, |bytes| bytes + size(&content))?;
         let value = [&head.last_hash[..], &content].concat();
         overlay.write(Table::Meta, record_key(head.last), Some(value.into()));
         for key in index_keys(entry, head.last) {
@@ -69,7 +77,9 @@ pub(super) fn append(overlay: &mut TxnOverlay<'_>, op: &AppendAudit) -> Result<(
         for key in index_keys(&oldest.record.entry, oldest.sequence) {
             overlay.write(Table::Index, key, None);
         }
-        head.bytes = head.bytes.saturating_sub(size(&oldest.content));
+        account(overlay, &mut head, &oldest.record, |bytes| {
+            bytes.saturating_sub(size(&oldest.content))
+        })?;
         (head.pruned, head.pruned_hash) = (oldest.sequence, oldest.hash);
     }
     overlay.write(
@@ -77,6 +87,23 @@ pub(super) fn append(overlay: &mut TxnOverlay<'_>, op: &AppendAudit) -> Result<(
         Bytes::from_static(Head::KEY),
         Some(head.encode_to_vec().into()),
     );
+    Ok(())
+}
+
+/// Changes the total that the size of `record` counts for.
+fn account(
+    overlay: &mut TxnOverlay<'_>,
+    head: &mut Head,
+    record: &AuditRecord,
+    change: impl FnOnce(u64) -> u64,
+) -> Result<(), ReadError> {
+    if record.is_charged_to_actor {
+        let bytes = change(actor_bytes(overlay.state(), &record.actor)?);
+        let value = (bytes > 0).then(|| Bytes::copy_from_slice(&bytes.to_be_bytes()));
+        overlay.write(Table::Meta, actor_key(&record.actor), value);
+    } else {
+        head.bytes = change(head.bytes);
+    }
     Ok(())
 }
 

@@ -1,6 +1,7 @@
 //! The operations as the log encodes them, and the function that applies each.
 
 use super::{
+    DeleteEnvironment,
     api::{self, DeleteApi, PutApi},
     application::{self, DeleteApplication, PutApplication},
     asset::{self, DeleteAsset, DeployAsset, PutAsset, WithdrawAsset},
@@ -143,6 +144,9 @@ pub enum Op {
     /// Adds records to the audit log.
     #[prost(message, tag = "52")]
     AppendAudit(AppendAudit),
+    /// Removes an environment that has no API, application or asset.
+    #[prost(message, tag = "60")]
+    DeleteEnvironment(DeleteEnvironment),
 }
 
 macro_rules! into_op {
@@ -195,6 +199,7 @@ into_op!(
     PutDocument,
     DeleteDocument,
     AppendAudit,
+    DeleteEnvironment,
 );
 
 /// Wraps one operation, since protobuf cannot repeat a oneof.
@@ -202,7 +207,7 @@ into_op!(
 pub(crate) struct OpEnvelope {
     #[prost(
         oneof = "Op",
-        tags = "1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25, 26, 27, 28, 29, 30, 31, 32, 33, 40, 41, 45, 50, 51, 52"
+        tags = "1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25, 26, 27, 28, 29, 30, 31, 32, 33, 40, 41, 45, 50, 51, 52, 60"
     )]
     pub(crate) kind: Option<Op>,
 }
@@ -220,6 +225,7 @@ pub(crate) fn run(overlay: &mut TxnOverlay<'_>, op: &Op) -> Result<(), OpError> 
         Op::PutToken(op) => token::put(overlay, op),
         Op::DeleteToken(op) => token::delete(overlay, op),
         Op::PutEnvironment(op) => environment::put(overlay, op),
+        Op::DeleteEnvironment(op) => environment::delete(overlay, op),
         Op::PutKeyset(op) => cluster::put_keyset(overlay, op),
         Op::PutCluster(op) => cluster::put(overlay, op),
         Op::RegisterView(op) => view::register(overlay, op),

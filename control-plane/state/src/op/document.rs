@@ -31,7 +31,7 @@ pub struct DocumentRecord {
     /// The content. The rules never parse it, so a kind can gain fields without a new feature level.
     #[prost(bytes = "bytes", tag = "4")]
     pub document: Bytes,
-    /// [Keys](crate::key::resource) of APIs, applications and documents. Each must exist, and the
+    /// [Keys](crate::key::resource) of other resources. Each must exist, and the
     /// document is deleted with any of them.
     #[prost(bytes = "bytes", repeated, tag = "5")]
     pub owners: Vec<Bytes>,

@@ -2,8 +2,9 @@
 
 use bytes::Bytes;
 
+use super::{DeleteDocument, UnregisterView, document, ownership, view};
 use crate::{
-    EnvironmentRecord, ResourceKind, code,
+    EnvironmentRecord, ReadError, ResourceKind, Table, code, key,
     rejection::{OpError, check_id, reject},
     txn_overlay::TxnOverlay,
 };
@@ -22,6 +23,15 @@ pub struct PutEnvironment {
     /// HMAC key under which API keys are hashed; at least 32 bytes, never changes.
     #[prost(bytes = "bytes", tag = "2")]
     pub api_key_pepper: Bytes,
+}
+
+/// Removes an environment with its documents, views and the documents that it owns. Rejected while it has an API, an
+/// application or an asset.
+#[derive(Clone, PartialEq, Eq, prost::Message)]
+pub struct DeleteEnvironment {
+    /// ID of the environment.
+    #[prost(string, tag = "1")]
+    pub id: String,
 }
 
 pub(super) fn put(overlay: &mut TxnOverlay<'_>, op: &PutEnvironment) -> Result<(), OpError> {
@@ -53,4 +63,54 @@ pub(super) fn put(overlay: &mut TxnOverlay<'_>, op: &PutEnvironment) -> Result<(
     overlay.put_record("", id, &record)?;
     overlay.changed(ResourceKind::Environment, "", id, id, false);
     Ok(())
+}
+
+pub(super) fn delete(overlay: &mut TxnOverlay<'_>, op: &DeleteEnvironment) -> Result<(), OpError> {
+    let id = &op.id;
+    overlay.require_environment(id)?;
+    for kind in [
+        ResourceKind::Api,
+        ResourceKind::Application,
+        ResourceKind::Asset,
+    ] {
+        if first_id(overlay, &key::resource_prefix(kind, id))?.is_some() {
+            return Err(reject(
+                code::ASSET_IN_USE,
+                "id",
+                "the environment is not empty",
+            ));
+        }
+    }
+    while let Some(name) = first_id(overlay, &key::resource_prefix(ResourceKind::Document, id))? {
+        let (kind, document) = name.split_once('/').unwrap_or_default();
+        let op = DeleteDocument {
+            environment: id.clone(),
+            kind: kind.to_owned(),
+            id: document.to_owned(),
+        };
+        document::delete(overlay, &op)?;
+    }
+    let views = key::resource(ResourceKind::View, "", &format!("{id}/"));
+    while let Some(tags) = first_id(overlay, &views)? {
+        view::unregister(
+            overlay,
+            &UnregisterView {
+                view_id: format!("{id}/{tags}"),
+            },
+        )?;
+    }
+    ownership::delete_owned(overlay, &key::resource(ResourceKind::Environment, "", id))?;
+    overlay.delete_record(ResourceKind::Claims, id, "");
+    overlay.delete_record(ResourceKind::Environment, "", id);
+    overlay.changed(ResourceKind::Environment, "", id, id, true);
+    Ok(())
+}
+
+/// Returns what follows `prefix` in the key of the first resource that has it.
+fn first_id(overlay: &TxnOverlay<'_>, prefix: &[u8]) -> Result<Option<String>, ReadError> {
+    let mut found = overlay.state().scan(Table::Resource, prefix, None, 1)?;
+    let rest = |key: Bytes| {
+        String::from_utf8_lossy(key.get(prefix.len()..).unwrap_or_default()).into_owned()
+    };
+    Ok(found.pop().map(|(key, _)| rest(key)))
 }

@@ -34,7 +34,7 @@ pub use dispatch::Op;
 pub(crate) use dispatch::{OpEnvelope, run};
 pub use document::{DeleteDocument, DocumentRecord, PutDocument};
 pub use edge_rejection::RecordRejection;
-pub use environment::PutEnvironment;
+pub use environment::{DeleteEnvironment, PutEnvironment};
 pub use fallback::PutFallback;
 pub use feed::PutDynamicValues;
 pub use identity::{ForgetIdentities, Join, RevokeIdentity, SeeIdentities};

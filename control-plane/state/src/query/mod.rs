@@ -25,8 +25,8 @@ pub use page::{PAGE_MAX, Page};
 pub(crate) use page::{page_of, text};
 pub use publication::{
     CANDIDATE_KIND, LiveObject, candidates, cluster, deployment, deployments, feature_level,
-    hash_of, keyset, keysets, live, live_objects, manifest, node, nodes, object, object_references,
-    view, views,
+    hash_of, keyset, keysets, live, live_objects, live_of_kind, manifest, node, nodes, object,
+    object_references, view, views,
 };
 pub(crate) use quota::quota_mark;
 pub use quota::{quota_marks, quota_owners};

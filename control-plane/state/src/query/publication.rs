@@ -134,6 +134,22 @@ pub fn live_objects(
     })
 }
 
+/// Like [`live_objects`], for one kind.
+///
+/// # Errors
+/// When the state cannot be read.
+pub fn live_of_kind(
+    reader: &dyn StateReader,
+    environment: &str,
+    kind: &str,
+    after: Option<&str>,
+    limit: usize,
+) -> Result<Page<Resource<LiveRecord>>, ReadError> {
+    let prefix = key::live(environment, kind, "");
+    page_of(reader, Table::Live, &prefix, after, limit)?
+        .map(|_, bytes| decode_resource(Table::Live, bytes))
+}
+
 /// Object kind of the new version of an API that is being rolled out.
 pub const CANDIDATE_KIND: &str = "api-candidate";
 

@@ -16,6 +16,18 @@ pub enum AssetKind {
     Organization = 3,
 }
 
+/// Who may read and use an asset. The state machine only stores it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, prost::Enumeration)]
+#[repr(i32)]
+pub enum AssetSharing {
+    /// It is from before assets had members: the roles of the environment decide.
+    Unspecified = 0,
+    /// An administrator has created it for the whole environment. Only its members change it.
+    Environment = 1,
+    /// Only its members.
+    Members = 2,
+}
+
 /// Prefix of an asset's owner ID, used where an API ID is expected. Real IDs contain no control
 /// characters.
 const OWNER_PREFIX: char = '\u{1}';
@@ -70,6 +82,9 @@ pub struct AssetRecord {
     /// Whether the last deployed version has dynamic entries. Maintained by the state machine.
     #[prost(bool, tag = "8")]
     pub has_dynamic_values: bool,
+    /// An [`AssetSharing`]. Needs [`level::OWNERSHIP`](crate::level::OWNERSHIP).
+    #[prost(enumeration = "AssetSharing", tag = "9")]
+    pub sharing: i32,
 }
 
 /// Fetch state of a dynamic dictionary or of an API's dynamic properties.

@@ -11,7 +11,7 @@ mod view;
 mod webhook;
 
 pub use api::{ApiRecord, DeploymentRecord, EdgeRejection};
-pub use asset::{AssetKind, AssetRecord, DynamicValuesRecord};
+pub use asset::{AssetKind, AssetRecord, AssetSharing, DynamicValuesRecord};
 pub use cluster::{ClusterRecord, EnvironmentRecord, NodeRecord};
 pub use identity::{
     AuthorityRecord, IdentityRecord, KeysetRecord, Role, SigningKeyRecord, TokenRecord,

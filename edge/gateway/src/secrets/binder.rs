@@ -248,6 +248,7 @@ impl Binder {
         let requester = Requester {
             environment: &api.environment,
             api: api.id.as_str(),
+            group: api.owner_group.as_deref(),
             tags,
         };
         let is_new = self.wait.is_some() && references.first_seen == self.references.generation;

@@ -44,6 +44,7 @@ pub(super) fn object(definition: Value) -> Arc<ApiObject> {
         started: true,
         deployment_number: 1,
         deployed_ms: 0,
+        owner_group: None,
         groups: Default::default(),
     })
 }

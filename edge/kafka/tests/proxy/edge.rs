@@ -77,6 +77,7 @@ fn snapshot(definitions: &[Value], shared: SharedObjects) -> ConfigSnapshot {
             environment: "default".to_owned(),
             definition: definition.clone().into(),
             groups: groups.clone(),
+            owner_group: None,
             started: true,
             deployment_number: 1,
             deployed_ms: 0,

@@ -97,6 +97,7 @@ fn object(definition: Value) -> Arc<ApiObject> {
         id: ApiId::parse(definition["id"].as_str().unwrap()).unwrap(),
         environment: "default".to_owned(),
         definition: definition.into(),
+        owner_group: None,
         groups: Default::default(),
         started: true,
         deployment_number: 1,

@@ -114,6 +114,9 @@ pub struct ApiObject<Definition = DefinitionText> {
     /// IDs of the shared policy groups used by its steps, keyed by the reference in the step.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub groups: BTreeMap<String, String>,
+    /// The group of users that was its primary owner when it was deployed. Access rules of secrets can name it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub owner_group: Option<String>,
 }
 
 /// A deployed shared policy group.

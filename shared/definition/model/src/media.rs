@@ -2,10 +2,29 @@
 
 use std::collections::BTreeSet;
 
-use crate::{read::JsonCursor, text};
+use crate::{
+    document::PlainKind,
+    limits,
+    read::{JsonCursor, ViolationCollector},
+    text,
+};
 
 /// Maximum size of one file in bytes.
 pub const MEDIA_BYTES_MAX: usize = 1024 * 1024;
+/// A file with its content in base64, of the environment or of one API. Its name is that of the file.
+pub const MEDIA_MANIFEST: PlainKind = PlainKind {
+    name: "media",
+    manifest_kind: "Media",
+    validate: |spec| {
+        let collector = ViolationCollector::default();
+        let at = JsonCursor::root(spec, &collector);
+        at.reject_unknown_fields(&["api", "data"]);
+        at.text("api", limits::NAME);
+        at.required_text("data", 2 * MEDIA_BYTES_MAX);
+        collector.finish(()).err().unwrap_or_default()
+    },
+};
+
 /// Hexadecimal digits of a SHA-256.
 const HASH_CHARS: usize = 64;
 /// What most file systems allow.

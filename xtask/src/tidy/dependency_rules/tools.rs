@@ -16,6 +16,7 @@ pub(super) const RULES: &[Rule] = &[
             "tidegate-progress",
             "tidegate-proto",
             "tidegate-score",
+            "tidegate-sealing",
             "tidegate-version",
             "tidegate-view",
             "tidegate-wire",

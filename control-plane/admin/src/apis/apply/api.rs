@@ -16,7 +16,7 @@ use crate::{
         history::unified_diff,
         render,
     },
-    etag, lookup,
+    etag, isolation, lookup,
     members::Import,
     mint,
     rollouts::{self, StrategyChoice},
@@ -72,7 +72,13 @@ impl<'a> Batch<'a> {
             return Ok(());
         };
         let (document, started) = (desired.document.clone(), desired.started);
-        match draft::check(self.groups(), document, started, &self.claims)? {
+        match draft::check(
+            self.groups(),
+            self.principal,
+            document,
+            started,
+            &self.claims,
+        )? {
             Ok(checked) => self.add_draft(index, source, &desired, &checked),
             Err(violations) => {
                 self.violations.extend(violations);
@@ -241,7 +247,11 @@ impl<'a> Batch<'a> {
         let same = newest
             .as_ref()
             .is_some_and(|newest| newest.definition == definition)
-            && self.runs_same_groups(&definition, newest.as_ref())?;
+            && self.runs_same_groups(&definition, newest.as_ref())?
+            && newest
+                .as_ref()
+                .and_then(|newest| newest.owner_group.clone())
+                == isolation::owner_group(self.state, environment, &record.id)?;
         let deploys = match (self.parsed.deploy, same) {
             (false, true) => DeployOutcome::Skipped,
             (false, false) => DeployOutcome::Pending,

@@ -12,7 +12,7 @@ use tidegate_model::{
     validate::ListenerClaim,
 };
 use tidegate_proto::admin::v1::{ApplyResult, Deployment, apply_result::Outcome};
-use tidegate_state::{Applications, StateReader};
+use tidegate_state::{Applications, StateReader, query};
 
 use super::{
     contents::{Contents, Rejected},
@@ -59,12 +59,11 @@ impl DeployOutcome {
 
 /// Prepares a parsed request. The response data holds the result of each document. A dry run does
 /// the same and adds diffs.
-pub(in crate::apis) fn prepare(
+pub(crate) fn prepare(
     state: &dyn StateReader,
     principal: &Principal<'_>,
     parsed: &ParsedApply,
 ) -> Result<PreparedWrite, AdminError> {
-    lookup::environment(state, &parsed.environment)?;
     let mut rejected = Rejected::new();
     // One attempt finds the files that cannot be stored, and one the pages.
     for _ in 0..ATTEMPTS_MAX {
@@ -89,8 +88,15 @@ fn attempt(
     let mut batch = Batch::new(state, principal, parsed, rejected);
     // APIs may refer to the groups and roles of the same request.
     batch.add_global(state)?;
+    batch.add_users(state)?;
     batch.prune_apis()?;
     let pruned = dry_run::after(state, &batch.write)?;
+    // The request may have created it.
+    if batch.violations.is_empty() {
+        lookup::environment(&pruned, &parsed.environment)?;
+    } else if query::environment(&pruned, &parsed.environment)?.is_none() {
+        return Err(AdminError::Invalid(batch.violations));
+    }
     let mut batch = Batch {
         state: &pruned,
         ..batch
@@ -110,10 +116,12 @@ fn attempt(
     }
     batch.prune_assets()?;
     batch.add_subscriptions(state)?;
+    batch.add_media(state)?;
     batch.add_plain(state)?;
     if !batch.newly_rejected.is_empty() {
         return Ok(Err(batch.newly_rejected));
     }
+    batch.add_members(state)?;
     batch.report_terms(state)?;
     let write = batch.finish()?;
     if parsed.dry_run {

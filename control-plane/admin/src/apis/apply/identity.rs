@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 
 use serde_json::Value;
-use tidegate_control_access::AccessError;
+use tidegate_control_access::{AccessError, Target};
 use tidegate_model::{
     ApiId, Notice, Violation,
     access::Action,
@@ -25,7 +25,8 @@ use super::{
     request::ParsedApply,
 };
 use crate::{
-    AdminError, EditConflict, authorization::require_api, etag, lookup, members::Import, mint,
+    AdminError, EditConflict, authorization::require_api, environments::promotion, etag, lookup,
+    members::Import, mint,
 };
 
 /// Maximum number of changes listed in a conflict.
@@ -53,7 +54,7 @@ impl Batch<'_> {
             };
             return Ok(match (by_cross_id, by_name) {
                 (Some(matched), Some(other)) if matched.value.id != other.value.id => {
-                    Err(taken_name(api, &other))
+                    Err(self.taken_name(api, &other)?)
                 }
                 (Some(matched), _) => Ok(Some(matched)),
                 (None, by_name) => Ok(by_name),
@@ -63,9 +64,30 @@ impl Batch<'_> {
             return Ok(Err(Violation::new("id", id, error.to_string())));
         }
         if let Some(other) = by_name.filter(|other| other.value.id != *id) {
-            return Ok(Err(taken_name(api, &other)));
+            return Ok(Err(self.taken_name(api, &other)?));
         }
         Ok(Ok(query::api(self.state, environment, id)?))
+    }
+
+    fn taken_name(
+        &self,
+        api: &ApiDocument,
+        other: &Resource<ApiRecord>,
+    ) -> Result<Violation, AdminError> {
+        let id = &other.value.id;
+        let holder = match self.principal.may(
+            &Target::api(&self.parsed.environment, id),
+            "DEFINITION",
+            Action::Read,
+        )? {
+            true => format!("API {id:?}"),
+            false => "another API".to_owned(),
+        };
+        Ok(Violation::new(
+            "name",
+            &api.name,
+            format!("a unique name: {holder} already has this one"),
+        ))
     }
 
     /// The API whose draft has this cross ID.
@@ -97,6 +119,10 @@ impl Batch<'_> {
             mode,
             ..
         } = self.parsed;
+        if stored.is_none() && *mode != ApplyMode::Update {
+            self.principal
+                .require(&Target::in_environment(environment), "API", Action::Create)?;
+        }
         let replaced =
             stored.map(|stored| (&stored.value.id, api.id.as_ref().unwrap_or(&api.name)));
         for (id, name) in replaced
@@ -118,6 +144,10 @@ impl Batch<'_> {
             rights.require("DEFINITION", Action::Update)?;
             rights.require("GATEWAY_DEFINITION", Action::Read)?;
         }
+        if let (Some(original), Some(stored)) = (&self.parsed.promoted_from, stored) {
+            let copy = Target::api(environment, &stored.value.id);
+            promotion::require_trusted_members(self.state, self.principal, original, &copy)?;
+        }
         Ok(())
     }
 
@@ -132,7 +162,14 @@ impl Batch<'_> {
         if let Some(fields) = canonical.as_object_mut().filter(|_| replaced.is_some()) {
             fields.shift_remove("members");
         }
-        let members = Import::take(self.state, &mut canonical, before)?;
+        let mut members = Import::take(self.state, &mut canonical, before)?;
+        if let Some(original) = &self.parsed.promoted_from {
+            promotion::keep_audience(&mut canonical, before);
+            let copy = before
+                .and_then(|before| text(before, "id"))
+                .map(|id| Target::api(&self.parsed.environment, id));
+            members.copy_from(self.state, self.principal, original, copy.as_ref())?;
+        }
         Ok((
             replaced
                 .map(|before| updated(&canonical, before))
@@ -302,12 +339,4 @@ fn describe(change: &Difference) -> String {
         side(&change.from),
         side(&change.to)
     )
-}
-
-fn taken_name(api: &ApiDocument, other: &Resource<ApiRecord>) -> Violation {
-    let expected = format!(
-        "a unique name: API {:?} already has this one",
-        other.value.id
-    );
-    Violation::new("name", &api.name, expected)
 }

@@ -1,6 +1,7 @@
 //! Applies documents as drafts, atomically: computes the outcome of each, all violations, and the
 //! operations.
 
+mod access;
 mod api;
 mod asset_documents;
 mod batch;
@@ -8,6 +9,7 @@ pub(super) mod contents;
 mod dry_run;
 mod identity;
 mod import;
+mod media;
 mod nesting;
 #[cfg(test)]
 mod plain_tests;
@@ -20,11 +22,9 @@ mod subscription_documents;
 mod terms;
 
 pub(crate) use self::{
-    batch::DeployOutcome,
+    batch::{DeployOutcome, prepare},
     dry_run::{after as state_after, merge as merge_write},
-};
-pub(super) use self::{
-    batch::prepare,
     request::{ParsedApply, parse},
-    response::{complete, updated_applications},
 };
+
+pub(super) use self::response::{complete, updated_applications};

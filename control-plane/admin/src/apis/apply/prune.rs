@@ -5,8 +5,10 @@ use std::collections::BTreeSet;
 use bytes::Bytes;
 use memchr::memmem;
 use serde_json::Value;
+use tidegate_control_access::Target;
 use tidegate_model::{
-    AssetKind,
+    AssetKind, Notice,
+    access::Action,
     document::{SourceDocument, managed_by},
 };
 use tidegate_proto::admin::v1::{ApplyRequest, ApplyResult, apply_result::Outcome};
@@ -18,7 +20,9 @@ use tidegate_state::{
 
 use super::{super::history::unified_diff, batch::Batch};
 use crate::{
-    AdminError, PreparedWrite, bounded, page,
+    AdminError, PreparedWrite,
+    apis::render_notice,
+    authorization, bounded, page,
     resource::{self, Kind, Record},
 };
 
@@ -69,6 +73,7 @@ impl Batch<'_> {
                 }
             },
         )?;
+        let pruned = self.deletable(pruned)?;
         if pruned.is_empty() {
             return Ok(());
         }
@@ -135,7 +140,17 @@ impl Batch<'_> {
                 }
             },
         )?;
-        Ok(pruned)
+        // Any team can give its resources the name of another's manager.
+        let mut own = Vec::new();
+        for stored in pruned {
+            let deletion = kind
+                .collection()
+                .delete_op(&parsed.environment, stored.value.id());
+            if authorization::allows(state, self.principal, deletion)? {
+                own.push(stored);
+            }
+        }
+        Ok(own)
     }
 
     /// Reports that a resource is pruned, and returns the write that deletes it.
@@ -169,6 +184,40 @@ impl Batch<'_> {
         Ok(Some(ids))
     }
 
+    /// Returns the APIs that the caller may delete, and reports the others. Any team can give its API the name of this
+    /// manager, and add the caller to it.
+    fn deletable(
+        &mut self,
+        apis: Vec<Resource<ApiRecord>>,
+    ) -> Result<Vec<Resource<ApiRecord>>, AdminError> {
+        let mut own = Vec::new();
+        for api in apis {
+            if self.principal.may(
+                &Target::api(&self.parsed.environment, &api.value.id),
+                "DEFINITION",
+                Action::Delete,
+            )? {
+                own.push(api);
+                continue;
+            }
+            let notice = Notice::new(
+                "not-pruned",
+                "",
+                "no document describes it, but you may not delete it",
+            );
+            let result = ApplyResult {
+                kind: "Api".to_owned(),
+                id: api.value.id,
+                name: api.value.name,
+                outcome: Outcome::Unchanged.into(),
+                notices: vec![render_notice(&notice)],
+                ..ApplyResult::default()
+            };
+            self.results.push((LAST, result));
+        }
+        Ok(own)
+    }
+
     fn reject_subscribed(&self, pruned: &[Resource<ApiRecord>]) -> Result<(), AdminError> {
         let environment = &self.parsed.environment;
         let mut subscribed = Vec::new();
@@ -196,7 +245,7 @@ impl Batch<'_> {
     }
 
     /// Records a deletion in the results. Fails if the client has not confirmed it.
-    fn record_deletion(
+    pub(super) fn record_deletion(
         &mut self,
         kind: &str,
         id: &str,

@@ -1,5 +1,6 @@
 //! Parses the files and options of an apply request.
 
+use tidegate_control_access::Target;
 use tidegate_model::{
     Violation,
     document::{SourceDocument, parse_source, resolve_references},
@@ -7,7 +8,7 @@ use tidegate_model::{
 use tidegate_proto::admin::v1::{ApplyMode, ApplyRequest};
 use tidegate_sealing::SealingKey;
 
-use super::{import, prune};
+use super::{import, prune, resources::has_own_step};
 use crate::{
     AdminError,
     apis::{deploy::DeploymentAnnotation, domains::RestrictedDomains},
@@ -17,10 +18,12 @@ use crate::{
 const FILES_MAX: usize = 1000;
 /// Maximum number of documents per request, across all files.
 const DOCUMENTS_MAX: usize = 500;
+/// Maximum number of users, member lists and media files besides those.
+const DECLARED_MAX: usize = 4000;
 
 /// A parsed apply request.
 #[derive(Debug)]
-pub(in crate::apis) struct ParsedApply {
+pub(crate) struct ParsedApply {
     pub environment: String,
     /// Source name and document.
     pub(super) documents: Vec<(String, SourceDocument)>,
@@ -39,10 +42,12 @@ pub(in crate::apis) struct ParsedApply {
     pub(super) seed: String,
     /// Key that seals properties.
     pub(super) key: SealingKey,
+    /// The API in another environment that the only document is a copy of.
+    pub promoted_from: Option<Target>,
 }
 
 /// Parses all files; violations of all files are reported together.
-pub(in crate::apis) fn parse(
+pub(crate) fn parse(
     environment: String,
     key: SealingKey,
     request: &ApplyRequest,
@@ -80,12 +85,7 @@ pub(in crate::apis) fn parse(
         return Err(AdminError::Invalid(violations));
     }
     resolve_references(&mut documents);
-    if documents.is_empty() || documents.len() > DOCUMENTS_MAX {
-        return Err(AdminError::field(
-            "documents",
-            &format!("1 to {DOCUMENTS_MAX} documents, not {}", documents.len()),
-        ));
-    }
+    check_counts(&documents)?;
     let apis = documents
         .iter()
         .filter(|(_, one)| matches!(one, SourceDocument::Api(_)))
@@ -109,7 +109,26 @@ pub(in crate::apis) fn parse(
         prunable,
         seed,
         key,
+        promoted_from: None,
     })
+}
+
+fn check_counts(documents: &[(String, SourceDocument)]) -> Result<(), AdminError> {
+    let is_declared = |one: &SourceDocument| matches!(one, SourceDocument::Manifest(manifest) if has_own_step(manifest));
+    let declared = documents.iter().filter(|(_, one)| is_declared(one)).count();
+    let others = documents.len() - declared;
+    if documents.is_empty() || others > DOCUMENTS_MAX {
+        return Err(AdminError::field(
+            "documents",
+            &format!("1 to {DOCUMENTS_MAX} documents, not {others}"),
+        ));
+    }
+    if declared > DECLARED_MAX {
+        let expected =
+            format!("at most {DECLARED_MAX} of the kinds User, Members and Media, not {declared}");
+        return Err(AdminError::field("documents", &expected));
+    }
+    Ok(())
 }
 
 impl ParsedApply {

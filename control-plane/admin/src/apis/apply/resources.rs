@@ -4,13 +4,14 @@
 use tidegate_control_access::Principal;
 use tidegate_model::{
     Violation,
-    document::{Manifest, PlainDocument, SourceDocument},
+    document::{DECLARED_KINDS, Manifest, PlainDocument, PlainKind, SourceDocument},
     page::PAGE,
 };
-use tidegate_proto::admin::v1::{ApplyMode, apply_result::Outcome};
+use tidegate_proto::admin::v1::{ApplyMode, ApplyResult, apply_result::Outcome};
 use tidegate_state::{Overlay, StateReader};
 
 use super::{
+    DeployOutcome,
     batch::Batch,
     dry_run,
     nesting::{Nested, parents_first},
@@ -83,7 +84,9 @@ impl Batch<'_> {
     /// Validates the manifests of plain kinds, and stores those of global kinds.
     pub(super) fn add_global(&mut self, stored: &dyn StateReader) -> Result<(), AdminError> {
         for (index, (source, document)) in self.parsed.documents.iter().enumerate() {
-            if let SourceDocument::Manifest(manifest) = document {
+            if let SourceDocument::Manifest(manifest) = document
+                && !has_own_step(manifest)
+            {
                 self.read_manifest(index, source, manifest);
             }
         }
@@ -92,6 +95,41 @@ impl Batch<'_> {
             .extract_if(.., |next| next.kind.0.is_global())
             .collect();
         self.store_plain(&mut Overlay::new(stored), &global)
+    }
+
+    /// Returns index, source and content of the valid manifests of a kind that has its own step.
+    pub(super) fn manifests(&mut self, kind: &PlainKind) -> Vec<(usize, String, PlainDocument)> {
+        let mut valid = Vec::new();
+        for (index, (source, document)) in self.parsed.documents.iter().enumerate() {
+            if let SourceDocument::Manifest(manifest) = document
+                && manifest.kind == kind.manifest_kind
+            {
+                match kind.read(manifest) {
+                    Ok(document) => valid.push((index, source.clone(), document)),
+                    Err(found) => self
+                        .violations
+                        .extend(found.into_iter().map(|one| one.in_source(source))),
+                }
+            }
+        }
+        valid
+    }
+
+    /// Records the result of such a manifest, or its violations.
+    pub(super) fn record_step(
+        &mut self,
+        index: usize,
+        source: &str,
+        result: Result<ApplyResult, AdminError>,
+    ) -> Result<(), AdminError> {
+        match result {
+            Ok(result) => self.push(index, source, result, DeployOutcome::Skipped),
+            Err(AdminError::Invalid(found)) => self
+                .violations
+                .extend(found.into_iter().map(|one| one.in_source(source))),
+            Err(error) => return Err(error.at(source)),
+        }
+        Ok(())
     }
 
     fn read_manifest(&mut self, index: usize, source: &str, manifest: &Manifest) {
@@ -226,4 +264,11 @@ impl Batch<'_> {
         self.violations.extend(located);
         Ok(None)
     }
+}
+
+/// Returns whether a manifest is of a kind that is not stored as a document.
+pub(super) fn has_own_step(manifest: &Manifest) -> bool {
+    DECLARED_KINDS
+        .iter()
+        .any(|kind| kind.manifest_kind == manifest.kind)
 }

@@ -53,6 +53,12 @@ pub(in crate::apis) fn complete(
         ))
     })?;
     for result in &mut response.results {
+        result.notices.extend(
+            committed
+                .notices
+                .about(&result.kind, &result.id)
+                .map(render::notice),
+        );
         if let Some(deployment) = &mut result.deployment {
             fill(state, environment, &result.kind, deployment)?;
         }

@@ -11,6 +11,8 @@ pub const ADMIN: &str = "ADMIN";
 pub const PRIMARY_OWNER: &str = "PRIMARY_OWNER";
 /// Manages an API or application.
 pub const OWNER: &str = "OWNER";
+/// A member of a group who adds and removes the others. It is no role of a scope, and has no permissions.
+pub const LEAD: &str = "LEAD";
 /// The default role of each scope. Every user has that of the organisation.
 pub const USER: &str = "USER";
 

@@ -6,11 +6,13 @@ use super::{ROLE_NAME_BYTES_MAX, Role, USER};
 use crate::{
     Violation,
     document::PlainKind,
+    limits,
     read::{JsonCursor, ViolationCollector},
     rollout::Strategy,
 };
 
 const DESCRIPTION_CHARS_MAX: usize = 1024;
+const REVIEWERS_MAX: usize = 100;
 
 /// A custom role.
 pub const ROLE: PlainKind = PlainKind {
@@ -51,11 +53,13 @@ pub const ENVIRONMENT: PlainKind = PlainKind {
                 "minimumScore",
                 "mediaLimit",
                 "rollout",
+                "reviewers",
             ],
             |at| {
                 at.flag("review", false);
                 read_minimum_score(at);
                 read_media_limit(at);
+                read_reviewers(at);
                 if let Some(strategy) = at.field("rollout").filter(|it| it.fields().is_some()) {
                     Strategy::read(&strategy);
                 }
@@ -68,6 +72,21 @@ pub const ENVIRONMENT: PlainKind = PlainKind {
 #[must_use]
 pub fn requires_review(environment: &Value) -> bool {
     JsonCursor::root(environment, &ViolationCollector::default()).flag("review", false)
+}
+
+/// Returns who alone may decide the reviews of an environment: users and `group:NAME`, in lower case. Empty for all who
+/// have the permission.
+#[must_use]
+pub fn reviewers(environment: &Value) -> Vec<String> {
+    read_reviewers(&JsonCursor::root(
+        environment,
+        &ViolationCollector::default(),
+    ))
+}
+
+fn read_reviewers(at: &JsonCursor<'_>) -> Vec<String> {
+    let names = at.texts("reviewers", REVIEWERS_MAX, limits::NAME);
+    names.iter().map(|name| name.to_lowercase()).collect()
 }
 
 /// Returns the score in percent that an API needs to be deployed in an environment; 0 for none.

@@ -2,14 +2,20 @@
 
 mod built_in;
 mod kinds;
+mod manifests;
 mod name;
 mod permission;
 mod role;
 
 pub use self::{
-    built_in::{ADMIN, OWNER, PRIMARY_OWNER, USER, built_in_role, built_in_roles},
+    built_in::{ADMIN, LEAD, OWNER, PRIMARY_OWNER, USER, built_in_role, built_in_roles},
     kinds::{
-        ENVIRONMENT, GROUP, ROLE, default_api_role, media_bytes_max, minimum_score, requires_review,
+        ENVIRONMENT, GROUP, ROLE, default_api_role, media_bytes_max, minimum_score,
+        requires_review, reviewers,
+    },
+    manifests::{
+        AccountLink, MEMBERS, MemberSpec, MembersSpec, MembersTarget, ROLES_MAX, USER_MANIFEST,
+        UserSpec,
     },
     name::{MEMBER_NAME_BYTES_MAX, ROLE_NAME_BYTES_MAX, check_access_name},
     permission::{Action, Permission, Permissions, Scope},

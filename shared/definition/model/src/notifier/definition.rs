@@ -30,6 +30,7 @@ pub const NOTIFIER: PlainKind = PlainKind {
             "apis",
             "applications",
             "onlyWhenNamed",
+            "suspended",
             "email",
             "webhook",
         ]);
@@ -51,6 +52,8 @@ pub struct Notifier {
     pub applications: Vec<String>,
     /// Whether it selects no event, and so reports only the alerts that name it.
     pub only_when_named: bool,
+    /// Whether it sends nothing.
+    pub is_suspended: bool,
     /// Where the events go.
     pub channel: Channel,
 }
@@ -105,6 +108,7 @@ impl Notifier {
         Some(Self {
             api,
             only_when_named,
+            is_suspended: at.flag("suspended", false),
             events: at
                 .list("events", FILTER_ITEMS_MAX)
                 .into_iter()

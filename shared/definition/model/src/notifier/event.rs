@@ -62,6 +62,10 @@ pub enum EventType {
     SubscriptionCloseToExpiry,
     /// A broadcast was sent.
     Message,
+    /// An application has changed the client ID or the certificate of a subscription that needed approval.
+    SubscriptionCredentialsChanged,
+    /// A notifier was suspended.
+    NotifierSuspended,
 }
 
 impl Label for EventType {
@@ -96,6 +100,11 @@ impl Label for EventType {
             Self::SubscriptionCloseToExpiry,
         ),
         ("MESSAGE", Self::Message),
+        (
+            "SUBSCRIPTION_CREDENTIALS_CHANGED",
+            Self::SubscriptionCredentialsChanged,
+        ),
+        ("NOTIFIER_SUSPENDED", Self::NotifierSuspended),
     ];
 }
 

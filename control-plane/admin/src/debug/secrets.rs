@@ -1,0 +1,53 @@
+//! Keeps secrets from drafts that no review has accepted. A draft can send them anywhere.
+
+use memchr::memmem;
+use tidegate_control_access::{Principal, Target};
+use tidegate_state::{AssetKind, StateReader, query};
+
+use crate::{
+    AdminError,
+    apis::{DebugDraft, deployed_part, text},
+    lookup,
+    reviews::{self, Review, State},
+};
+
+/// Rejects a draft that would get a secret, if its environment requires a review that it has not passed.
+pub(super) fn require_accepted(
+    state: &dyn StateReader,
+    principal: &Principal<'_>,
+    environment: &str,
+    draft: &DebugDraft,
+) -> Result<(), AdminError> {
+    if !reviews::is_required(state, environment)?
+        || principal
+            .rights(&Target::in_environment(environment))?
+            .is_admin()
+    {
+        return Ok(());
+    }
+    let api = lookup::api(state, environment, &draft.api_id)?;
+    let definition = deployed_part(&lookup::document(&api.value)?);
+    let is_live = lookup::live_object(state, environment, &draft.api_id)?
+        .is_some_and(|live| live.definition == definition);
+    if is_live || Review::of(state, environment, &api)?.0.state == State::ReviewOk {
+        return Ok(());
+    }
+    let mentions = |object: &[u8]| memmem::find(object, b"#secrets").is_some();
+    let mut properties = definition["properties"].as_array().into_iter().flatten();
+    let mut has_secrets = mentions(&draft.object)
+        || properties.any(|one| text(one, "value").is_some_and(tidegate_sealing::is_sealed));
+    for id in &draft.groups {
+        if let Some(live) =
+            query::live(state, environment, AssetKind::SharedPolicyGroup.name(), id)?
+        {
+            has_secrets |= query::object(state, &query::hash_of(&live.value.object_hash)?)?
+                .is_some_and(|group| mentions(&group));
+        }
+    }
+    let message = "this draft uses secrets or encrypted properties, and no review has accepted it: \
+                   debug it without them, in another environment, or after the review";
+    match has_secrets {
+        true => Err(AdminError::precondition("REVIEW_REQUIRED", message)),
+        false => Ok(()),
+    }
+}

@@ -1,0 +1,5 @@
+//! The rules between teams on a state in memory, from manifests to committed writes.
+
+mod cluster;
+mod property;
+mod rules;

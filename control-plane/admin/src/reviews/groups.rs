@@ -1,0 +1,46 @@
+//! The shared policy groups that a review covers. Their steps run in the API, but are deployed on their own.
+
+use std::collections::BTreeMap;
+
+use memchr::memmem;
+use tidegate_model::Api;
+use tidegate_state::{ApiRecord, AssetKind, StateReader, query};
+
+use crate::{AdminError, apis, assets::Groups, lookup};
+
+/// The hash of the deployed version of each group, by its ID.
+pub(super) type Versions = BTreeMap<String, String>;
+
+/// Returns the versions of the deployed groups that a deployment of `draft` would run.
+pub(super) fn of_draft(
+    state: &dyn StateReader,
+    environment: &str,
+    draft: &ApiRecord,
+) -> Result<Versions, AdminError> {
+    let mut versions = Versions::new();
+    if memmem::find(&draft.document, b"sharedPolicyGroupId").is_some()
+        && let Ok(api) = Api::from_canonical(&apis::deployed_part(&lookup::document(draft)?))
+    {
+        for id in (Groups {
+            state,
+            environment,
+            new: &[],
+        })
+        .of_draft(&api)?
+        .0
+        {
+            versions.extend(version(state, environment, &id)?.map(|(hash, _)| (id, hash)));
+        }
+    }
+    Ok(versions)
+}
+
+/// Returns the hash of the deployed version of a group, and who has deployed it.
+pub(super) fn version(
+    state: &dyn StateReader,
+    environment: &str,
+    id: &str,
+) -> Result<Option<(String, String)>, AdminError> {
+    let live = query::live(state, environment, AssetKind::SharedPolicyGroup.name(), id)?;
+    Ok(live.map(|live| (format!("{:x}", live.value.object_hash), live.actor)))
+}
