@@ -162,3 +162,25 @@ test("a new environment gets reviews, a notifier and a join token", async ({ pag
   await expect(page.getByRole("row", { name: /frankfurt/ })).toContainText("Edge join, 3 uses left");
   await expectAccessible(page);
 });
+
+test("an administrator off-boards a user, and finds the new owner", async ({ page, system }) => {
+  await system.apply([
+    system.api("payroll"),
+    ...["leaver", "heir"].map((name) => ({ apiVersion: "tidegate/v1", kind: "User", metadata: { name }, spec: {} })),
+    {
+      apiVersion: "tidegate/v1",
+      kind: "Members",
+      metadata: { name: "payroll" },
+      spec: { target: "api/payroll", members: [{ user: "leaver", roles: ["PRIMARY_OWNER"] }] },
+    },
+  ]);
+  await page.goto(system.url("users/leaver"));
+  await open(page, "Off-board", { Name: "heir" });
+  await page.getByRole("option", { name: "heir" }).click();
+  await expect(page.getByRole("dialog").getByRole("row", { name: /payroll/ })).toContainText("Transfer");
+  await expectAccessible(page);
+  await submit(page, "Off-board");
+  await expect(button(page, "Enable")).toBeVisible();
+  await page.goto(system.url("users/heir"));
+  await expect(page.getByRole("row", { name: /payroll/ })).toContainText("PRIMARY_OWNER");
+});

@@ -4,7 +4,12 @@ import { MemberService, TargetKind } from "@admin/member_pb";
 import { useEnvironment, useRead } from "./calls";
 
 export type Action = "C" | "R" | "U" | "D";
-export type Target = "organization" | "environment" | { api: string } | { application: string };
+/** A shared policy group or a dictionary. */
+export interface AssetTarget {
+  kind: TargetKind;
+  asset: string;
+}
+export type Target = "organization" | "environment" | { api: string } | { application: string } | AssetTarget;
 
 export interface Rights {
   /** False until they are known; nothing is allowed until then. */
@@ -20,6 +25,7 @@ const VERBS = { C: "create", R: "read", U: "update", D: "delete" };
 function named(target: Target): { kind: TargetKind; id?: string } {
   if (target === "organization") return { kind: TargetKind.ORGANIZATION };
   if (target === "environment") return { kind: TargetKind.ENVIRONMENT };
+  if ("asset" in target) return { kind: target.kind, id: target.asset };
   return "api" in target
     ? { kind: TargetKind.API, id: target.api }
     : { kind: TargetKind.APPLICATION, id: target.application };

@@ -40,7 +40,7 @@ export async function resumeSession(): Promise<boolean> {
   return true;
 }
 
-export async function loginMethods(): Promise<{ oidc: boolean }> {
+export async function loginMethods(): Promise<{ oidc: boolean; passwordsDisabled?: boolean }> {
   return parse(await request("methods"));
 }
 

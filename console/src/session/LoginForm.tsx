@@ -11,6 +11,7 @@ export function LoginForm({ allowsToken = true }: { allowsToken?: boolean }): Re
   const [hasToken, setHasToken] = useState(allowsToken && current !== undefined && !current.user);
   const methods = useQuery({ queryKey: ["methods"], queryFn: loginMethods, staleTime: "static" });
   const login = useMutation({ mutationFn: logIn, onSuccess: () => void refresh() });
+  const hasPasswords = !methods.data?.passwordsDisabled;
   const next = encodeURIComponent(location.pathname + location.search);
   return (
     <form
@@ -25,7 +26,7 @@ export function LoginForm({ allowsToken = true }: { allowsToken?: boolean }): Re
             <Button component="a" variant="default" href={`/auth/oidc/login?next=${next}`}>
               Continue with single sign-on
             </Button>
-            <Divider label="or" />
+            {(hasPasswords || hasToken) && <Divider label="or" />}
           </>
         )}
         {hasToken ? (
@@ -39,29 +40,34 @@ export function LoginForm({ allowsToken = true }: { allowsToken?: boolean }): Re
             withAsterisk={false}
           />
         ) : (
-          <>
-            <TextInput
-              name="user"
-              label="User"
-              defaultValue={current?.user}
-              autoComplete="username"
-              required
-              withAsterisk={false}
-            />
-            <PasswordInput
-              name="password"
-              label="Password"
-              autoComplete="current-password"
-              required
-              withAsterisk={false}
-            />
-          </>
+          hasPasswords && (
+            <>
+              {" "}
+              <TextInput
+                name="user"
+                label="User"
+                defaultValue={current?.user}
+                autoComplete="username"
+                required
+                withAsterisk={false}
+              />
+              <PasswordInput
+                name="password"
+                label="Password"
+                autoComplete="current-password"
+                required
+                withAsterisk={false}
+              />
+            </>
+          )
         )}
         <ErrorAlert error={login.error} />
-        <Button type="submit" loading={login.isPending}>
-          Log in
-        </Button>
-        {allowsToken && (
+        {(hasPasswords || hasToken) && (
+          <Button type="submit" loading={login.isPending}>
+            Log in
+          </Button>
+        )}
+        {allowsToken && (hasPasswords || !hasToken) && (
           <Anchor component="button" type="button" size="sm" onClick={() => setHasToken(!hasToken)}>
             {hasToken ? "Use a password" : "Use a token"}
           </Anchor>

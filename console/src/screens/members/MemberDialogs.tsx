@@ -13,7 +13,7 @@ interface Member {
   name: string;
 }
 
-const NO_MEMBER: Member = { kind: MemberKind.USER, name: "" };
+export const NO_MEMBER: Member = { kind: MemberKind.USER, name: "" };
 const KINDS = [
   { value: String(MemberKind.USER), label: "User" },
   { value: String(MemberKind.GROUP), label: "Group" },
@@ -27,7 +27,7 @@ interface InputProps {
 }
 
 /** Suggests the names that the caller may list, and accepts any other. */
-function MemberInput({ value, allowsGroups, error, onChange }: InputProps): ReactNode {
+export function MemberInput({ value, allowsGroups, error, onChange }: InputProps): ReactNode {
   const enabled = useRights("organization").may("USER", "R");
   const users = useRead(UserService.method.listUsers, { pageSize: 500 }, { enabled }).data?.users;
   const groups = useManifests("user-group").data;
@@ -108,6 +108,14 @@ export function MemberDialog({
             ))}
           </SimpleGrid>
         </Checkbox.Group>
+      )}
+      {!scope && (
+        <Checkbox
+          label="Lead"
+          description="A lead adds and removes the other members."
+          checked={roles.includes("LEAD")}
+          onChange={(event) => setRoles(event.currentTarget.checked ? ["LEAD"] : [])}
+        />
       )}
     </FormDialog>
   );

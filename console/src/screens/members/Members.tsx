@@ -1,4 +1,4 @@
-import { MemberKind, MemberService, type Membership, TargetKind } from "@admin/member_pb";
+import { MemberKind, MemberService, type Membership } from "@admin/member_pb";
 import { Anchor, Group, Text } from "@mantine/core";
 import { type ReactNode, useState } from "react";
 import { Link } from "react-router";
@@ -45,17 +45,15 @@ export function Members({ target: named, title = "Members", description }: Props
   const actions = (row: Membership) =>
     !row.roles.includes("PRIMARY_OWNER") && (
       <Group gap={4} justify="flex-end" wrap="nowrap">
-        {scope && (
-          <ActionButton
-            variant="subtle"
-            size="compact-sm"
-            aria-label={`Change roles of ${row.member?.name}`}
-            denied={denied("U")}
-            onClick={() => setDialog(row)}
-          >
-            Change roles
-          </ActionButton>
-        )}
+        <ActionButton
+          variant="subtle"
+          size="compact-sm"
+          aria-label={`Change roles of ${row.member?.name}`}
+          denied={denied("U")}
+          onClick={() => setDialog(row)}
+        >
+          Change roles
+        </ActionButton>
         <ActionButton
           variant="subtle"
           size="compact-sm"
@@ -71,7 +69,7 @@ export function Members({ target: named, title = "Members", description }: Props
   const columns: Column<Membership>[] = [
     { title: "Name", cell: (row) => <MemberName {...row} />, width: "30%" },
     { title: "Kind", cell: ({ member }) => KINDS[member?.kind ?? 0], width: "15%" },
-    ...(target.kind === TargetKind.GROUP ? [] : [{ title: "Roles", cell: (row: Membership) => <Roles {...row} /> }]),
+    { title: "Roles", cell: (row) => <Roles {...row} /> },
     { title: "", cell: actions },
   ];
   return (

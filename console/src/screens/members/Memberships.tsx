@@ -15,6 +15,10 @@ function describe({ kind, id, name, environment }: Target): [string, string, str
       return ["API", name || id, ["apis", id, "members"]];
     case TargetKind.APPLICATION:
       return ["Application", name || id, ["applications", id]];
+    case TargetKind.SHARED_POLICY_GROUP:
+      return ["Policy group", name || id, ["policy-groups", id]];
+    case TargetKind.DICTIONARY:
+      return ["Dictionary", name || id, ["dictionaries", id]];
     case TargetKind.GROUP:
       return ["Group", name || id, ["groups", id]];
     case TargetKind.ALL_APIS:

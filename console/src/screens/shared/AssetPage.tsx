@@ -1,4 +1,5 @@
-import { type Asset, AssetService } from "@admin/asset_pb";
+import { type Asset, AssetKind, AssetService } from "@admin/asset_pb";
+import { TargetKind } from "@admin/member_pb";
 import { Tabs } from "@mantine/core";
 import { type ReactNode, useMemo } from "react";
 import { useParams } from "react-router";
@@ -8,6 +9,7 @@ import { DraftEditor } from "@/editor/DraftEditor";
 import { parseObject, textAt } from "@/editor/json";
 import { YamlEditor } from "@/editor/lazy";
 import { useDraft } from "@/editor/useDraft";
+import { Members } from "@/screens/members/Members";
 import { Page } from "@/ui/Page";
 import { usePaths, useUrlState } from "@/ui/paths";
 import { Loading, QueryState } from "@/ui/QueryState";
@@ -49,6 +51,11 @@ function Loaded({
   const text = useMemo(() => new TextDecoder().decode(asset.document), [asset.document]);
   const stored = useMemo(() => ({ document: parseObject(text), etag: asset.etag }), [text, asset.etag]);
   const draft = useDraft({ kind: kind.manifest, id: asset.id, stored, isReadOnly: !rights.may(kind.permission, "U") });
+  const target = {
+    kind: kind.kind === AssetKind.DICTIONARY ? TargetKind.DICTIONARY : TargetKind.SHARED_POLICY_GROUP,
+    asset: asset.id,
+  };
+  const showsMembers = useRights(target).may("MEMBER", "R");
   const manager = textAt(stored.document, "x-tidegate-metadata", "managedBy");
   return (
     <Page
@@ -69,6 +76,7 @@ function Loaded({
             <Tabs.Tab value="settings">Settings</Tabs.Tab>
             <Tabs.Tab value="yaml">YAML</Tabs.Tab>
             <Tabs.Tab value="deployments">Deployments</Tabs.Tab>
+            {showsMembers && <Tabs.Tab value="members">Members</Tabs.Tab>}
           </Tabs.List>
           <Tabs.Panel value="settings">{children(asset)}</Tabs.Panel>
           <Tabs.Panel value="yaml">
@@ -76,6 +84,9 @@ function Loaded({
           </Tabs.Panel>
           <Tabs.Panel value="deployments">
             <AssetHistory kind={kind} asset={asset} />
+          </Tabs.Panel>
+          <Tabs.Panel value="members">
+            <Members target={target} description="Owners change and deploy it. Every member can read it and use it." />
           </Tabs.Panel>
         </Tabs>
       </DraftEditor>

@@ -1,5 +1,5 @@
 import { type User, UserService } from "@admin/user_pb";
-import { Text, TextInput } from "@mantine/core";
+import { Checkbox, Text, TextInput } from "@mantine/core";
 import { type ReactNode, useState } from "react";
 import { useNavigate } from "react-router";
 import { useWrite } from "@/client/calls";
@@ -84,7 +84,13 @@ export function PasswordDialog({ user, isOwn, onClose }: Props & { isOwn: boolea
     const password = entered(values, "password");
     const isRepeated = password === entered(values, "repeated");
     setDiffers(!isRepeated);
-    if (isRepeated) write.mutate({ user: user.name, password, currentPassword: entered(values, "current") });
+    if (isRepeated)
+      write.mutate({
+        user: user.name,
+        password,
+        currentPassword: entered(values, "current"),
+        keepTokens: !values.has("revoke"),
+      });
   };
   return (
     <FormDialog
@@ -94,7 +100,8 @@ export function PasswordDialog({ user, isOwn, onClose }: Props & { isOwn: boolea
       onSubmit={submit}
       onClose={onClose}
     >
-      <Text size="sm">This ends {isOwn ? "your other" : "their"} sessions. Tokens stay valid.</Text>
+      <Text size="sm">{isOwn ? "This ends your other sessions. Tokens stay valid." : "This ends their sessions."}</Text>
+      {!isOwn && <Checkbox name="revoke" defaultChecked label="Revoke their tokens too" />}
       {isOwn && (
         <TextInput
           data-autofocus

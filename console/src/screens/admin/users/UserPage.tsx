@@ -15,6 +15,7 @@ import { Details, Time } from "@/ui/values";
 import { TokenDialog } from "../tokens/TokenDialog";
 import { TokenTable } from "../tokens/TokenTable";
 import { loginMethod, UserStatus } from "./account";
+import { OffboardDialog } from "./OffboardDialog";
 import { PasswordDialog, ProfileDialog } from "./UserDialogs";
 
 export function Component(): ReactNode {
@@ -90,6 +91,7 @@ function AccountActions({ user: { name, disabled } }: { user: User }): ReactNode
     success: `${name} deleted`,
     onSuccess: () => navigate(path("users"), { replace: true }),
   });
+  const [isOffboarding, setOffboarding] = useState(false);
   const toggle = () => update.mutate({ user: name, disabled: !disabled });
   const askToDisable = () =>
     confirm({
@@ -116,6 +118,14 @@ function AccountActions({ user: { name, disabled } }: { user: User }): ReactNode
       >
         {disabled ? "Enable" : "Disable"}
       </ActionButton>
+      <ActionButton
+        variant="default"
+        denied={!rights.isAdmin && "Needs an administrator of the organisation"}
+        onClick={() => setOffboarding(true)}
+      >
+        Off-board
+      </ActionButton>
+      {isOffboarding && <OffboardDialog user={name} onClose={() => setOffboarding(false)} />}
       <ActionButton
         variant="default"
         denied={rights.denied("USER", "D")}
