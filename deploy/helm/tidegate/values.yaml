@@ -6,6 +6,8 @@ image:
   repository: ""
   # By default the chart's appVersion.
   tag: ""
+  # Pins the image, whatever the tag points to: sha256:…
+  digest: ""
   pullPolicy: IfNotPresent
   # Names of Secrets with credentials for the registry.
   pullSecrets: []
@@ -36,6 +38,8 @@ serviceMonitor:
 
 control:
   enabled: true
+  # `repository`, `tag` and `digest` for nodes alone. With its own repository or tag, `image.digest` does not apply.
+  image: {}
   # A new pod has to be added to the cluster, and a node removed from it before its pod is.
   replicas: 3
   # Whether the first pod creates a cluster while `joinSecret` does not exist. Off for nodes that join another release.
@@ -92,6 +96,8 @@ control:
 
 edge:
   enabled: true
+  # As `control.image`, for edges.
+  image: {}
   # Ignored with `autoscaling`.
   replicas: 2
   # A Secret whose key `edge.join` holds a reusable join bundle for edges. By default NAME-edge.

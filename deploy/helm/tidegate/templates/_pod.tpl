@@ -48,11 +48,18 @@ imagePullSecrets:
 {{- end }}
 {{- end }}
 
+{{- define "tidegate.image" -}}
+{{- $shared := .root.Values.image }}
+{{- $own := (get .root.Values .component).image | default dict }}
+{{- $own.repository | default $shared.repository }}:{{ coalesce $own.tag $shared.tag .root.Chart.AppVersion }}
+{{- /* A digest overrides the tag, so the shared one would undo a part's own choice. */}}
+{{- with $own.digest | default (and (not $own.repository) (not $own.tag) $shared.digest) }}@{{ . }}{{ end }}
+{{- end }}
+
 {{- define "tidegate.container" -}}
-{{- $image := .root.Values.image -}}
 name: {{ .component }}
-image: {{ printf "%s:%s" $image.repository ($image.tag | default .root.Chart.AppVersion) | quote }}
-imagePullPolicy: {{ $image.pullPolicy }}
+image: {{ include "tidegate.image" . | quote }}
+imagePullPolicy: {{ .root.Values.image.pullPolicy }}
 resources:
   {{- toYaml (get .root.Values .component).resources | nindent 2 }}
 securityContext:
