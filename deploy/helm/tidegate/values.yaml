@@ -73,8 +73,10 @@ control:
   # What happens to a pod that cannot be spread evenly: ScheduleAnyway or DoNotSchedule.
   spread:
     zones: ScheduleAnyway
-    # Two nodes on one machine would fail together, and with them the majority.
+    # Nodes share a machine only if there are fewer machines than nodes.
     machines: DoNotSchedule
+  # Leaves a node pending instead. Two nodes on one machine would fail together, and with them the majority.
+  onePerMachine: false
   resources:
     requests:
       cpu: 500m

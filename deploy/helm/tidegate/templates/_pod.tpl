@@ -41,11 +41,35 @@ imagePullSecrets:
   - name: {{ quote . }}
   {{- end }}
 {{- end }}
-{{- range $field := list "nodeSelector" "tolerations" "affinity" "priorityClassName" }}
+{{- range $field := list "nodeSelector" "tolerations" "priorityClassName" }}
 {{- with get $values $field }}
 {{ toYaml (dict $field .) }}
 {{- end }}
 {{- end }}
+{{- with include "tidegate.affinity" . | fromYaml }}
+{{ toYaml (dict "affinity" .) }}
+{{- end }}
+{{- end }}
+
+{{/*
+The value `affinity`, with a term that keeps nodes apart. Spread constraints only balance pods, and the scheduler
+ignores those with ScheduleAnyway on machines without a zone label.
+*/}}
+{{- define "tidegate.affinity" -}}
+{{- $values := get .root.Values .component }}
+{{- $affinity := deepCopy $values.affinity }}
+{{- if eq .component "control" }}
+  {{- $selector := dict "matchLabels" (include "tidegate.selector" . | fromYaml) }}
+  {{- $term := dict "topologyKey" "kubernetes.io/hostname" "labelSelector" $selector }}
+  {{- $kind := "requiredDuringSchedulingIgnoredDuringExecution" }}
+  {{- if not $values.onePerMachine }}
+    {{- $kind = "preferredDuringSchedulingIgnoredDuringExecution" }}
+    {{- $term = dict "weight" 100 "podAffinityTerm" $term }}
+  {{- end }}
+  {{- $anti := $affinity.podAntiAffinity | default dict }}
+  {{- $_ := set $affinity "podAntiAffinity" (set $anti $kind (append (get $anti $kind | default list) $term)) }}
+{{- end }}
+{{- toYaml $affinity }}
 {{- end }}
 
 {{- define "tidegate.image" -}}
