@@ -15,6 +15,11 @@ image:
 # The region of this release's nodes and edges. Edges prefer nodes of their region, and rollouts select edges by it.
 region: ""
 
+# The fields of these names in every Service; by default Kubernetes chooses. With IPv6 or a dual-stack policy, the
+# programs listen on [::] instead of 0.0.0.0. The first family cannot be changed after the installation.
+ipFamilies: []
+ipFamilyPolicy: ""
+
 # OpenTelemetry export of nodes and edges. `settings.opentelemetry` of each takes the other options of docs/tracing.md.
 otlp:
   # The collector, such as http://collector.monitoring:4317. Nothing is exported without it.

@@ -143,3 +143,19 @@ externalTrafficPolicy: {{ .externalTrafficPolicy }}
 loadBalancerSourceRanges: {{ toJson . }}
 {{- end }}
 {{- end }}
+
+{{/* The `ipFamilies` and `ipFamilyPolicy` of a Service, as lines to append to its `spec`. */}}
+{{- define "tidegate.service.families" -}}
+{{- with .Values.ipFamilies }}
+  ipFamilies: {{ toJson . }}
+{{- end }}
+{{- with .Values.ipFamilyPolicy }}
+  ipFamilyPolicy: {{ . }}
+{{- end }}
+{{- end }}
+
+{{/* The host on which the programs listen. [::] accepts IPv4 too. */}}
+{{- define "tidegate.listenHost" -}}
+{{- $isDualStack := hasSuffix "DualStack" (.Values.ipFamilyPolicy | default "") }}
+{{- or $isDualStack (has "IPv6" (.Values.ipFamilies | default list)) | ternary "[::]" "0.0.0.0" }}
+{{- end }}

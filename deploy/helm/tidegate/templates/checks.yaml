@@ -11,6 +11,9 @@
 {{- if not (or $control.enabled $edge.enabled) }}
   {{- fail "control.enabled and edge.enabled: both are false, so there is nothing to install" }}
 {{- end }}
+{{- if and (gt (len (.Values.ipFamilies | default list)) 1) (not (hasSuffix "DualStack" (.Values.ipFamilyPolicy | default ""))) }}
+  {{- fail "ipFamilyPolicy: two ipFamilies need PreferDualStack or RequireDualStack" }}
+{{- end }}
 {{- if and (not .Values.otlp.endpoint) (or .Values.otlp.metrics .Values.otlp.logs) }}
   {{- fail "otlp.endpoint: required for otlp.metrics and otlp.logs" }}
 {{- end }}

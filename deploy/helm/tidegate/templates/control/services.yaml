@@ -9,6 +9,7 @@ metadata:
   {{- include "tidegate.metadata" $part | nindent 2 }}
     prometheus-job: tidegate-control
 spec:
+  {{- include "tidegate.service.families" $ }}
   clusterIP: None
   publishNotReadyAddresses: true
   selector:
@@ -31,6 +32,7 @@ metadata:
     {{- toYaml . | nindent 4 }}
   {{- end }}
 spec:
+  {{- include "tidegate.service.families" $ }}
   {{- include "tidegate.service.spec" $control.service | nindent 2 }}
   selector:
     {{- include "tidegate.selector" $part | nindent 4 }}
@@ -53,6 +55,7 @@ metadata:
   annotations:
     {{- merge $dns $control.nodeServices.annotations | toYaml | nindent 4 }}
 spec:
+  {{- include "tidegate.service.families" $ }}
   {{- include "tidegate.service.spec" $control.nodeServices | nindent 2 }}
   publishNotReadyAddresses: true
   selector:

@@ -2,6 +2,7 @@
 {{- $control := .Values.control }}
 {{- $name := include "tidegate.name" . }}
 {{- $part := dict "root" . "component" "control" }}
+{{- $host := include "tidegate.listenHost" . }}
 {{- $service := printf "%s.%s" $name .Release.Namespace }}
 {{- $hosts := list $name $service (print $service ".svc") (print $service ".svc.cluster.local") }}
 apiVersion: apps/v1
@@ -61,11 +62,11 @@ spec:
                 fieldRef:
                   fieldPath: metadata.name
             - name: TIDEGATE_GRPC
-              value: 0.0.0.0:7400
+              value: "{{ $host }}:7400"
             - name: TIDEGATE_RAFT
-              value: 0.0.0.0:7401
+              value: "{{ $host }}:7401"
             - name: TIDEGATE_REST
-              value: 0.0.0.0:8083
+              value: "{{ $host }}:8083"
             - name: TIDEGATE_ADVERTISE
               value: $(POD_NAME).{{ include "tidegate.control.domain" . }}
             - name: TIDEGATE_HOSTS

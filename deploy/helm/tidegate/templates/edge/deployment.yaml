@@ -1,6 +1,7 @@
 {{- if .Values.edge.enabled }}
 {{- $edge := .Values.edge }}
 {{- $part := dict "root" . "component" "edge" }}
+{{- $host := include "tidegate.listenHost" . }}
 
 {{- /* Kafka clients are directed to the port on which the edge listens, so that is the port of the Service. */}}
 {{- $ports := dict "http" 8082 }}
@@ -59,10 +60,10 @@ spec:
             - name: TIDEGATE_JOIN
               value: /etc/tidegate/join/edge.join
             - name: TIDEGATE_TECHNICAL
-              value: 0.0.0.0:18082
+              value: "{{ $host }}:18082"
             {{- range $listener, $port := $ports }}
             - name: TIDEGATE_{{ upper $listener }}
-              value: 0.0.0.0:{{ $port }}
+              value: "{{ $host }}:{{ $port }}"
             {{- end }}
             {{- if $edge.tlsSecret }}
             - name: TIDEGATE_TLS_CERT

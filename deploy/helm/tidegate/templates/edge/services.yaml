@@ -10,6 +10,7 @@ metadata:
     {{- toYaml . | nindent 4 }}
   {{- end }}
 spec:
+  {{- include "tidegate.service.families" $ }}
   {{- include "tidegate.service.spec" $edge.service | nindent 2 }}
   selector:
     {{- include "tidegate.selector" $part | nindent 4 }}
@@ -30,6 +31,7 @@ metadata:
     {{- include "tidegate.labels" $part | nindent 4 }}
     prometheus-job: tidegate-edge
 spec:
+  {{- include "tidegate.service.families" $ }}
   clusterIP: None
   selector:
     {{- include "tidegate.selector" $part | nindent 4 }}
