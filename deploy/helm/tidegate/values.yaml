@@ -68,6 +68,14 @@ control:
     type: ClusterIP
     annotations: {}
     loadBalancerSourceRanges: []
+  # The developer portal without the console and the admin API, at the Service NAME-portal.
+  portal:
+    enabled: false
+    port: 443
+    service:
+      type: ClusterIP
+      annotations: {}
+      loadBalancerSourceRanges: []
   # Neither can be changed after the installation.
   persistence:
     size: 10Gi
@@ -139,6 +147,14 @@ edge:
     loadBalancerSourceRanges: []
     # Local preserves the addresses of clients.
     externalTrafficPolicy: Local
+  # Makes these edges relays, at the Service NAME-relay. Their bundle needs `token create --relays`.
+  relay:
+    enabled: false
+    port: 7400
+    service:
+      type: ClusterIP
+      annotations: {}
+      loadBalancerSourceRanges: []
   autoscaling:
     enabled: false
     minReplicas: 2

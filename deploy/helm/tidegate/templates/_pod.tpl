@@ -93,6 +93,24 @@ securityContext:
     drop: [ALL]
 {{- end }}
 
+{{/* The ports of a part's pods, by the name of their setting. */}}
+{{- define "tidegate.ports" -}}
+{{- $values := get .root.Values .component }}
+{{- $ports := dict "grpc" 7400 "raft" 7401 "rest" 8083 }}
+{{- $optional := dict "portal" 8085 }}
+{{- if eq .component "edge" }}
+  {{- $ports = dict "technical" 18082 "http" 8082 }}
+  {{- /* Kafka clients are directed to the port on which the edge listens, so that is the port of the Service. */}}
+  {{- $optional = dict "https" 8443 "tcp" 4082 "kafka" (int $values.kafka.port) "relay" 7400 }}
+{{- end }}
+{{- range $listener, $port := $optional }}
+  {{- if (get $values $listener | default dict).enabled }}
+    {{- $_ := set $ports $listener $port }}
+  {{- end }}
+{{- end }}
+{{- toYaml $ports }}
+{{- end }}
+
 {{/* The last variables of a container, so that `extraEnv` can refer to all others. */}}
 {{- define "tidegate.env" -}}
 - name: TIDEGATE_DATA_DIR

@@ -27,6 +27,12 @@
     "http" "edge.http" "https" "edge.https" "tcp" "edge.tcp" "kafka" "edge.kafka" "trusted-proxies" "edge.trustedProxies"
     "tls-cert" "edge.tlsSecret" "tls-key" "edge.tlsSecret" "secret-providers" "edge.secretProviders"
     "drain-delay" "edge.drainDelaySeconds" "drain-timeout" "edge.drainTimeoutSeconds") }}
+{{- /* These two are free as long as the chart does not need to know their ports. */}}
+{{- range $component, $listener := dict "control" "portal" "edge" "relay" }}
+  {{- if (get (get $.Values $component) $listener | default dict).enabled }}
+    {{- $_ := set (get $reserved $component) $listener (printf "%s.%s" $component $listener) }}
+  {{- end }}
+{{- end }}
 {{- range $component, $settings := $reserved }}
   {{- range $setting, $value := $settings }}
     {{- if hasKey (get $.Values $component).settings $setting }}
@@ -47,6 +53,9 @@
   {{- end }}
   {{- if not (or $edge.http.enabled $edge.https.enabled $edge.tcp.enabled $edge.kafka.enabled) }}
     {{- fail "edge.http, edge.https, edge.tcp and edge.kafka: enable at least one" }}
+  {{- end }}
+  {{- if and ($edge.relay).enabled $edge.settings.via }}
+    {{- fail "edge.settings.via: not with edge.relay, because a relay connects to nodes, not to other relays" }}
   {{- end }}
   {{- if gt (int $edge.autoscaling.minReplicas) (int $edge.autoscaling.maxReplicas) }}
     {{- fail "edge.autoscaling.minReplicas: greater than maxReplicas" }}

@@ -3,6 +3,7 @@
 {{- $name := include "tidegate.name" . }}
 {{- $part := dict "root" . "component" "control" }}
 {{- $host := include "tidegate.listenHost" . }}
+{{- $ports := include "tidegate.ports" $part | fromYaml }}
 {{- $service := printf "%s.%s" $name .Release.Namespace }}
 {{- $hosts := list $name $service (print $service ".svc") (print $service ".svc.cluster.local") }}
 apiVersion: apps/v1
@@ -61,12 +62,10 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: metadata.name
-            - name: TIDEGATE_GRPC
-              value: "{{ $host }}:7400"
-            - name: TIDEGATE_RAFT
-              value: "{{ $host }}:7401"
-            - name: TIDEGATE_REST
-              value: "{{ $host }}:8083"
+            {{- range $listener, $port := $ports }}
+            - name: TIDEGATE_{{ upper $listener }}
+              value: "{{ $host }}:{{ $port }}"
+            {{- end }}
             - name: TIDEGATE_ADVERTISE
               value: $(POD_NAME).{{ include "tidegate.control.domain" . }}
             - name: TIDEGATE_HOSTS
@@ -82,12 +81,10 @@ spec:
               value: /var/lib/tidegate/admin-token
             {{- include "tidegate.env" $part | nindent 12 }}
           ports:
-            - name: grpc
-              containerPort: 7400
-            - name: raft
-              containerPort: 7401
-            - name: rest
-              containerPort: 8083
+            {{- range $listener, $port := $ports }}
+            - name: {{ $listener }}
+              containerPort: {{ $port }}
+            {{- end }}
           volumeMounts:
             {{- include "tidegate.volumeMounts" $part | nindent 12 }}
       volumes:

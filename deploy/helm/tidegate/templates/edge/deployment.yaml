@@ -2,14 +2,8 @@
 {{- $edge := .Values.edge }}
 {{- $part := dict "root" . "component" "edge" }}
 {{- $host := include "tidegate.listenHost" . }}
-
-{{- /* Kafka clients are directed to the port on which the edge listens, so that is the port of the Service. */}}
-{{- $ports := dict "http" 8082 }}
-{{- range $listener, $port := dict "https" 8443 "tcp" 4082 "kafka" (int $edge.kafka.port) }}
-  {{- if (get $edge $listener).enabled }}
-    {{- $_ := set $ports $listener $port }}
-  {{- end }}
-{{- end }}
+{{- $ports := include "tidegate.ports" $part | fromYaml }}
+{{- $listeners := omit $ports "technical" }}
 
 {{- $needsToken := or $edge.rbac.secrets $edge.rbac.discovery $edge.serviceAccount.name }}
 {{- range $edge.secretProviders }}
@@ -60,8 +54,8 @@ spec:
             - name: TIDEGATE_JOIN
               value: /etc/tidegate/join/edge.join
             - name: TIDEGATE_TECHNICAL
-              value: "{{ $host }}:18082"
-            {{- range $listener, $port := $ports }}
+              value: "{{ $host }}:{{ $ports.technical }}"
+            {{- range $listener, $port := $listeners }}
             - name: TIDEGATE_{{ upper $listener }}
               value: "{{ $host }}:{{ $port }}"
             {{- end }}
@@ -85,8 +79,8 @@ spec:
             {{- include "tidegate.env" $part | nindent 12 }}
           ports:
             - name: technical
-              containerPort: 18082
-            {{- range $listener, $port := $ports }}
+              containerPort: {{ $ports.technical }}
+            {{- range $listener, $port := $listeners }}
             - name: {{ $listener }}
               containerPort: {{ $port }}
             {{- end }}
