@@ -80,6 +80,24 @@ control:
   persistence:
     size: 10Gi
     storageClass: ""
+  # A CronJob that writes full backups to a volume. It runs with the image, `nodeSelector` and `tolerations` of nodes.
+  backup:
+    enabled: false
+    schedule: "0 3 * * *"
+    # Required: a PersistentVolumeClaim that you create, so that it outlasts the release.
+    existingClaim: ""
+    # How many backups of this cluster remain after a successful one.
+    keep: 14
+    # A Secret with the keys `ca.pem` and `token` (of an administrator). By default NAME-backup.
+    secret: ""
+    # A job that takes longer fails, so that it does not block later ones.
+    activeDeadlineSeconds: 3600
+    resources:
+      requests:
+        cpu: 100m
+        memory: 128Mi
+      limits:
+        memory: 1Gi
   podDisruptionBudget:
     enabled: true
     maxUnavailable: 1

@@ -38,6 +38,10 @@ labels:
 {{ .Values.serviceMonitor.secret | default (printf "%s-metrics" (include "tidegate.name" .)) }}
 {{- end }}
 
+{{- define "tidegate.control.backupSecret" -}}
+{{ .Values.control.backup.secret | default (printf "%s-backup" (include "tidegate.name" .)) }}
+{{- end }}
+
 {{- define "tidegate.edge.joinSecret" -}}
 {{ .Values.edge.joinSecret | default (printf "%s-edge" (include "tidegate.name" .)) }}
 {{- end }}

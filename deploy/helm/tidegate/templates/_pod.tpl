@@ -12,7 +12,8 @@ annotations:
   {{- end }}
 {{- end }}
 
-{{- define "tidegate.pod.spec" -}}
+{{/* The fields of a pod's `spec` that a part shares with its jobs. */}}
+{{- define "tidegate.pod.base" -}}
 {{- $values := get .root.Values .component -}}
 # The variables of a Service named tidegate would be taken for settings.
 enableServiceLinks: false
@@ -22,6 +23,22 @@ securityContext:
   fsGroupChangePolicy: OnRootMismatch
   seccompProfile:
     type: RuntimeDefault
+{{- with .root.Values.image.pullSecrets }}
+imagePullSecrets:
+  {{- range . }}
+  - name: {{ quote . }}
+  {{- end }}
+{{- end }}
+{{- range $field := list "nodeSelector" "tolerations" "priorityClassName" }}
+{{- with get $values $field }}
+{{ toYaml (dict $field .) }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{- define "tidegate.pod.spec" -}}
+{{- $values := get .root.Values .component -}}
+{{ include "tidegate.pod.base" . }}
 topologySpreadConstraints:
   {{- range $key, $mode := dict "topology.kubernetes.io/zone" $values.spread.zones "kubernetes.io/hostname" $values.spread.machines }}
   - maxSkew: 1
@@ -35,17 +52,6 @@ topologySpreadConstraints:
     matchLabelKeys: [pod-template-hash]
     {{- end }}
   {{- end }}
-{{- with .root.Values.image.pullSecrets }}
-imagePullSecrets:
-  {{- range . }}
-  - name: {{ quote . }}
-  {{- end }}
-{{- end }}
-{{- range $field := list "nodeSelector" "tolerations" "priorityClassName" }}
-{{- with get $values $field }}
-{{ toYaml (dict $field .) }}
-{{- end }}
-{{- end }}
 {{- with include "tidegate.affinity" . | fromYaml }}
 {{ toYaml (dict "affinity" .) }}
 {{- end }}
@@ -80,12 +86,13 @@ ignores those with ScheduleAnyway on machines without a zone label.
 {{- with $own.digest | default (and (not $own.repository) (not $own.tag) $shared.digest) }}@{{ . }}{{ end }}
 {{- end }}
 
+{{/* The container of a part. A job passes its own `name` and `resources`. */}}
 {{- define "tidegate.container" -}}
-name: {{ .component }}
+name: {{ .name | default .component }}
 image: {{ include "tidegate.image" . | quote }}
 imagePullPolicy: {{ .root.Values.image.pullPolicy }}
 resources:
-  {{- toYaml (get .root.Values .component).resources | nindent 2 }}
+  {{- toYaml (hasKey . "resources" | ternary .resources (get .root.Values .component).resources) | nindent 2 }}
 securityContext:
   allowPrivilegeEscalation: false
   readOnlyRootFilesystem: true
