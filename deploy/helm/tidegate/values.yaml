@@ -41,6 +41,15 @@ serviceMonitor:
   # A Secret with the keys `ca.pem` and `token` (of a viewer), to scrape nodes. By default NAME-metrics.
   secret: ""
 
+# The alerts of docs/installation.md. Needs the Prometheus Operator. They cover all that a Prometheus scrapes, so enable
+# them in one release for each Prometheus.
+prometheusRule:
+  enabled: false
+  # The labels by which your Prometheus selects PrometheusRules.
+  labels: {}
+  # Names of alerts to leave out. A release without nodes always leaves out TidegateNoLeader.
+  exclude: []
+
 control:
   enabled: true
   # `repository`, `tag` and `digest` for nodes alone. With its own repository or tag, `image.digest` does not apply.

@@ -1,0 +1,81 @@
+# A copy of deploy/prometheus/tidegate.yaml, because a chart cannot read files outside it. A test keeps them equal.
+groups:
+  - name: tidegate
+    rules:
+      - alert: TidegateDown
+        expr: up{job=~"tidegate.*"} == 0
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} is down, or cannot be reached"
+      - alert: TidegateNoLeader
+        expr: (sum(tidegate_control_raft_leader) or vector(0)) != 1
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: The control plane has no leader, so writes fail. Edges keep serving
+      - alert: TidegateNodeBehind
+        expr: scalar(max(tidegate_control_raft_applied_index)) - tidegate_control_raft_applied_index > 1000
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} is lagging by {{ $value }} entries"
+      - alert: TidegateEdgeAlone
+        expr: tidegate_edge_sync_connected == 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} serves its last configuration and receives no updates"
+      - alert: TidegateCertificateEnds
+        expr: (tidegate_edge_certificate_expiry_seconds > 0) - time() < 6 * 3600
+        labels: { severity: critical }
+        annotations:
+          summary: "The certificate of {{ $labels.instance }} is not renewed and expires in {{ $value | humanizeDuration }}"
+      - alert: TidegateJoinTokenEnds
+        expr: min by (token) (tidegate_control_join_token_expiry_seconds) - time() < 14 * 86400
+        labels: { severity: warning }
+        annotations:
+          summary: "Join token {{ $labels.token }} expires in {{ $value | humanizeDuration }}: new edges need another bundle"
+      - alert: TidegateObjectsRefused
+        expr: tidegate_edge_sync_objects_refused > 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} rejects {{ $value }} deployed objects"
+      - alert: TidegateSecretUnreadable
+        # Without the state label, so that a change from STALE to FAILED does not resolve the alert.
+        expr: max without (state) (tidegate_edge_secret_state{state=~"STALE|FAILED"}) == 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} cannot read the secret {{ $labels.reference }}"
+      - alert: TidegateAlarm
+        expr: increase(tidegate_edge_alarms_total[10m]) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} raised {{ $labels.code }}"
+      - alert: TidegateEndpointDown
+        expr: tidegate_edge_endpoint_up == 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "Endpoint {{ $labels.endpoint }} of API {{ $labels.api }} fails its health check"
+      - alert: TidegateRequestsFail
+        expr: |
+          sum by (api) (rate(tidegate_edge_http_requests_total{status="5xx"}[5m]))
+            / sum by (api) (rate(tidegate_edge_http_requests_total[5m])) > 0.05
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $value | humanizePercentage }} of the requests to API {{ $labels.api }} fail"
+      - alert: TidegateLimitsUncounted
+        expr: sum by (instance) (rate(tidegate_edge_quota_requests_total{outcome=~"uncounted_.*"}[5m])) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} enforces shared limits locally, because no counter owner responds"
+      - alert: TidegateRecordsLost
+        expr: increase(tidegate_edge_access_log_dropped_total[10m]) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} writes its access log too slowly, and lost {{ $value }} records"
