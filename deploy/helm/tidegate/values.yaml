@@ -50,6 +50,14 @@ prometheusRule:
   # Names of alerts to leave out. A release without nodes always leaves out TidegateNoLeader.
   exclude: []
 
+# Limits incoming connections to the ports of the chart. Outgoing ones are not limited.
+networkPolicy:
+  enabled: false
+  # The peers of a port besides this release's pods, as in the `from` of a NetworkPolicy: `{technical: [PEER, …]}`.
+  # The ports are grpc, raft, rest and portal of nodes, and http, https, tcp, kafka, relay and technical of edges.
+  # One that is not listed is open to all, except raft: without `control.advertiseDomain`, only nodes reach it.
+  from: {}
+
 control:
   enabled: true
   # `repository`, `tag` and `digest` for nodes alone. With its own repository or tag, `image.digest` does not apply.

@@ -29,7 +29,7 @@
     "drain-delay" "edge.drainDelaySeconds" "drain-timeout" "edge.drainTimeoutSeconds") }}
 {{- /* These two are free as long as the chart does not need to know their ports. */}}
 {{- range $component, $listener := dict "control" "portal" "edge" "relay" }}
-  {{- if (get (get $.Values $component) $listener | default dict).enabled }}
+  {{- if or ($.Values.networkPolicy).enabled (get (get $.Values $component) $listener | default dict).enabled }}
     {{- $_ := set (get $reserved $component) $listener (printf "%s.%s" $component $listener) }}
   {{- end }}
 {{- end }}
