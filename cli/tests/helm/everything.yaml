@@ -1,4 +1,5 @@
 # Values that switch everything on. The tests replace the words in capitals.
+# IPv6 and the PrometheusRule are in objects.rs: the programs run on IPv4, and the API server lacks that CRD.
 image: { tag: "1.2", pullSecrets: [registry] }
 region: eu-west
 otlp: { endpoint: "COLLECTOR_URL", sampleRatio: 0.5, metrics: true, logs: true, headersSecret: collector }
@@ -6,12 +7,18 @@ serviceMonitor:
   enabled: true
   labels: { release: prometheus }
   relabelings: [{ sourceLabels: [__meta_kubernetes_pod_node_name], targetLabel: node }]
+networkPolicy:
+  enabled: true
+  from: { technical: [{ namespaceSelector: { matchLabels: { team: monitoring } } }] }
 control:
   replicas: 2
   advertiseDomain: control.example.com
   nodeServices: { enabled: true, annotations: { team: gateway }, loadBalancerSourceRanges: [192.0.2.0/24] }
   hosts: [control.example.com]
   service: { type: LoadBalancer, annotations: { team: gateway } }
+  portal: { enabled: true, service: { type: LoadBalancer, annotations: { team: gateway } } }
+  backup: { enabled: true, existingClaim: backups, keep: 1 }
+  onePerMachine: true
   persistence: { size: 20Gi, storageClass: fast }
   spread: { zones: DoNotSchedule }
   settings:
@@ -33,6 +40,7 @@ edge:
   tcp: { enabled: true }
   kafka: { enabled: true, port: 9093 }
   service: { annotations: { team: gateway }, loadBalancerSourceRanges: [192.0.2.0/24] }
+  relay: { enabled: true }
   autoscaling: { enabled: true, behavior: { scaleDown: { stabilizationWindowSeconds: 600 } } }
   podDisruptionBudget: { maxUnavailable: 25% }
   secretProviders:

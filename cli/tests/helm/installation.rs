@@ -39,6 +39,20 @@ const INVALID: &[(&str, &str)] = &[
         "control.nodeServices.enabled=true",
         "control.advertiseDomain: required",
     ),
+    ("edge.image.digest=latest", "/edge/image/digest"),
+    ("ipFamilies={IPv4,IPv6}", "ipFamilyPolicy: two ipFamilies"),
+    (
+        "control.backup.enabled=true",
+        "control.backup.existingClaim: required",
+    ),
+    (
+        "edge.relay.enabled=true,edge.settings.via=https://relay:7400",
+        "edge.settings.via: not with edge.relay",
+    ),
+    (
+        "networkPolicy.enabled=true,control.settings.portal=0.0.0.0:9000",
+        "control.settings.portal: set by the chart; use control.portal",
+    ),
 ];
 
 fn rejects<T>(result: anyhow::Result<T>, expected: &str) -> anyhow::Result<()> {

@@ -41,6 +41,8 @@ fn the_programs_run_from_the_pod_templates() -> anyhow::Result<()> {
         metrics.contains("tidegate_control_raft_leader"),
         "{metrics}"
     );
+    call_portal(&first)?;
+    back_up(&control, &first, &notes)?;
 
     let notes = edges.helm("install", &values, "control.enabled=false")?;
     let bundle = first.exec(&token_command(&notes, "--kind edge")?)?;
@@ -140,6 +142,43 @@ fn form_cluster(release: &Release, notes: &str) -> anyhow::Result<[Pod; 2]> {
     .with_context(|| second.log())?;
     second.await_probe("readinessProbe")?;
     Ok([first, second])
+}
+
+fn call_portal(node: &Pod) -> anyhow::Result<()> {
+    let address = node.port("portal")?;
+    let url = format!("https://{address}/portal/environments/DEFAULT/apis");
+    node.exec(&format!("curl -fsSk --max-time 20 {url}"))
+        .map(drop)
+}
+
+/// Runs the script of the backup job twice. It keeps one backup of this cluster, and those of others.
+fn back_up(release: &Release, node: &Pod, notes: &str) -> anyhow::Result<()> {
+    let token = node.exec(&token_command(notes, "--role admin")?)?;
+    let token: Value = serde_json::from_str(&token)?;
+    let ca = fs::read_to_string(node.path("/var/lib/tidegate/ca.pem"))?;
+    let credentials = json!({"token": token["secret"], "ca.pem": ca});
+    release.create_secret("tidegate-backup", &credentials)?;
+
+    let mut job = release.get("CronJob", "tidegate-backup")?["spec"]["jobTemplate"].take();
+    let container = &mut job["spec"]["template"]["spec"]["containers"][0];
+    let script = format!("set -e\n{}", text(&container["command"][2]));
+    container["command"] = json!(["true"]);
+    let server = &mut container["env"][0]["value"];
+    ensure!(*server == "tidegate", "{server} is not the Service");
+    *server = node.port("grpc")?.to_string().into();
+    let pod = Pod::start(release, &job, "tidegate-backup-x7k2p")?;
+
+    pod.exec(&script)?;
+    let older = "$(ls | sed 's/-e[0-9]*-r[0-9]*[.]/-e0-r0./')";
+    pod.exec(&format!(
+        "touch -d 2020-01-01 {older} other-e1-r1.backup tidegate-killed.backup.part"
+    ))?;
+    pod.exec(&script)?;
+    pod.exec("rm other-e1-r1.backup")?;
+    let files = pod.exec("ls")?;
+    ensure!(files.lines().count() == 1, "{files}");
+    pod.exec("tidegate cluster backup verify *.backup")
+        .map(drop)
 }
 
 /// Creates the Secrets that the values name. The kubeconfig has a token of the chart's service account.

@@ -36,6 +36,11 @@ fn read(file: &str) -> anyhow::Result<String> {
     Ok(fs::read_to_string(file)?)
 }
 
+/// Returns the shipped alerting rules.
+pub(super) fn alerts() -> anyhow::Result<Value> {
+    parse(&read("../../../deploy/prometheus/tidegate.yaml")?)
+}
+
 /// Returns the values that switch everything on. Edges may read from the namespace `application`.
 pub(super) fn everything(
     application: &str,
@@ -51,7 +56,7 @@ pub(super) fn everything(
 /// Returns the path of the objects of a kind.
 fn collection(version: &str, kind: &str, namespace: &str) -> String {
     let api = if version == "v1" { "api" } else { "apis" };
-    let plural = kind.to_lowercase() + "s";
+    let plural = (kind.to_lowercase() + "s").replace("policys", "policies");
     match namespace {
         "" => format!("/{api}/{version}/{plural}"),
         _ => format!("/{api}/{version}/namespaces/{namespace}/{plural}"),
@@ -105,17 +110,22 @@ impl Release {
         output(&mut helm)
     }
 
+    /// Returns the objects that the chart renders.
+    pub(super) fn render(&self, values: &str, set: &str) -> anyhow::Result<Vec<Value>> {
+        let manifest = self.helm("template", values, set)?;
+        manifest.split("\n---\n").map(parse).collect()
+    }
+
     /// Has the API server validate each object and each pod strictly. Returns the objects as `Kind/name`, sorted.
     pub(super) fn validate(&self, values: &str, set: &str) -> anyhow::Result<Vec<String>> {
-        let manifest = self.helm("template", values, set)?;
         let mut names = Vec::new();
-        for document in manifest.split("\n---\n") {
-            let object = parse(document)?;
+        for object in self.render(values, set)? {
             let (kind, metadata) = (text(&object["kind"]), &object["metadata"]);
             let namespace = text(&metadata["namespace"]);
             let path = collection(text(&object["apiVersion"]), kind, namespace);
             self.create_dry(&path, &object)?;
-            if let Some(template) = object["spec"].get("template") {
+            let workload = object["spec"].get("jobTemplate").unwrap_or(&object);
+            if let Some(template) = workload["spec"].get("template") {
                 let mut pod = template.clone();
                 pod["metadata"]["name"] = "pod".into();
                 let volumes = pod["spec"]["volumes"].as_array_mut().context("volumes")?;
@@ -140,6 +150,7 @@ impl Release {
     /// Returns the path of the objects of a kind in the release's namespace.
     pub(super) fn path(&self, kind: &str) -> String {
         let version = match kind {
+            "CronJob" => "batch/v1",
             "Deployment" | "StatefulSet" => "apps/v1",
             "HorizontalPodAutoscaler" => "autoscaling/v2",
             "PodDisruptionBudget" => "policy/v1",
