@@ -43,7 +43,7 @@ fn users_and_reviews_work_as_written() -> anyhow::Result<()> {
 
 #[test]
 fn access_in_git_works_as_written() -> anyhow::Result<()> {
-    run_page("docs/access-in-git.md", 6)
+    run_page("docs/access-in-git.md", 5)
 }
 
 #[test]

@@ -137,7 +137,9 @@ fn attached_files_stay(rest: &Rest<'_>, anonymous: &Rest<'_>) -> anyhow::Result<
             "{owner}/media/{}",
             attached["hash"].as_str().unwrap_or_default()
         );
-        assert_eq!(call(anonymous, "GET", &file)?.text, page);
+        // The page is not published.
+        assert_eq!(call(anonymous, "GET", &file)?.status, 404);
+        assert_eq!(call(rest, "GET", &file)?.text, page);
         assert_eq!(call(rest, "DELETE", &file)?.code(400)?, "MEDIA_IN_USE");
         admin.ok(&format!("delete page {page}"))?;
         assert_eq!(call(rest, "DELETE", &file)?.status, 204);

@@ -51,7 +51,7 @@ pub(crate) fn verify(
     {
         return Err(invalid("at_hash does not match the access token"));
     }
-    // OpenID Connect Core if claims.subject().is_empty() {3.1.3.7: with several audiences, `azp` names the client that the token was issued to.
+    // OpenID Connect Core 3.1.3.7: with several audiences, `azp` names the client that the token was issued to.
     let party = claims.authorized_party().map(|party| party.as_str());
     if claims.audiences().len() > 1 && party != Some(&settings.client_id) {
         return Err(invalid(
