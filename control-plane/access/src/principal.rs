@@ -121,6 +121,14 @@ impl<'a> Principal<'a> {
         Ok(principal)
     }
 
+    /// Returns whether the caller is in a group only by the claims of the OpenID provider.
+    ///
+    /// # Errors
+    /// Fails if the state cannot be read.
+    pub fn is_only_mapped_in(&self, group: &Member) -> Result<bool, ReadError> {
+        Ok(self.is(group) && !self.without_mapped()?.is(group))
+    }
+
     /// Returns whether the caller administers the organisation.
     pub fn is_admin(&self) -> bool {
         self.is_admin

@@ -80,6 +80,7 @@ fn a_help_desk_locks_out_an_owner_but_no_administrator() -> anyhow::Result<()> {
         .ok("application create shop")?;
     admin.user("boss", &["--in-environment --role ADMIN"])?;
     help.ok("user disable carl")?;
+    help.fails("user enable carl", "")?;
     help.fails("user disable boss", "only an administrator")?;
     help.fails("user link carl --subject help", "only an administrator")?;
 

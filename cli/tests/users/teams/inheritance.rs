@@ -3,7 +3,7 @@
 use serde_json::json;
 use tidegate_testkit::{TEST_TIMEOUT, eventually, http};
 
-use super::manifest;
+use super::{group, group_step, manifest};
 use crate::{
     rest::client::Rest,
     secrets::fixture::{self, SecretFiles, secret},
@@ -57,6 +57,67 @@ fn a_secret_follows_the_group_that_owns_an_api() -> anyhow::Result<()> {
         "member transfer group:pay --api pay",
         "only a member of group:pay",
     )
+}
+
+#[test]
+fn neither_promotion_nor_off_boarding_gives_a_stranger_the_secrets_of_a_group() -> anyhow::Result<()>
+{
+    let files = SecretFiles::new("allow = [{ paths = ['{group}'] }]")?;
+    files.set("pay", "key-of-pay")?;
+    let system = files.start_system()?;
+    let admin = Caller::admin(&system)?;
+    admin.ok("environment create dev")?;
+    admin.ok("group create pay")?;
+    let bob = admin.user(
+        "bob",
+        &[
+            "--in-environment --role API_PUBLISHER",
+            "--in-environment --role ADMIN --env dev",
+        ],
+    )?;
+    let ada = admin.user("ada", &["--group pay"])?;
+    let reading =
+        |name| fixture::api(name, "http://127.0.0.1:9", &secret("/files/pay"), &[]).to_string();
+    bob.apply(&reading("promoted"), "--env dev --deploy")?;
+    bob.ok("member transfer group:pay --api promoted --env dev")?;
+    let promoted = bob
+        .json("promote promoted --env dev --to DEFAULT")?
+        .to_string();
+    assert!(promoted.contains("unconfirmed-owner"), "{promoted}");
+    admin.user("eve", &[])?;
+    bob.apply(&reading("planted"), "")?;
+    bob.ok("member transfer eve --api planted")?;
+    admin.ok("user offboard eve --to group:pay")?;
+    for api in ["promoted", "planted"] {
+        bob.fails(&format!("deploy {api} --wait"), "no allow rule")?;
+    }
+    ada.ok("member transfer group:pay --api promoted")?;
+    ada.ok("deploy promoted --wait").map(drop)
+}
+
+#[test]
+fn a_promoted_api_runs_no_group_that_a_stranger_has_planted() -> anyhow::Result<()> {
+    let system = start()?;
+    let admin = Caller::admin(&system)?;
+    admin.ok("environment create prod")?;
+    let roles = [
+        "--in-environment --role API_PUBLISHER",
+        "--in-environment --role API_PUBLISHER --env prod",
+    ];
+    let (ada, bob) = (admin.user("ada", &roles)?, admin.user("bob", &roles)?);
+    ada.apply(&group("Guard", "guard", "a"), "--deploy")?;
+    ada.apply(
+        &fixture::api("pay", "http://127.0.0.1:9", "none", &[group_step("guard")]).to_string(),
+        "--deploy",
+    )?;
+    bob.apply(&group("Guard", "guard", "b"), "--env prod --deploy")?;
+    bob.ok("member add ada --policy-group guard --env prod")?;
+    ada.fails(
+        "promote pay --to prod",
+        "neither the original nor its groups",
+    )?;
+    ada.ok("member add bob --policy-group guard --role OWNER")?;
+    ada.ok("promote pay --to prod").map(drop)
 }
 
 #[test]

@@ -102,7 +102,7 @@ fn an_unreviewed_draft_gets_no_secret_and_debugging_is_recorded() -> anyhow::Res
 
     let admin = Caller::admin(&system)?;
     admin.ok(&format!(
-        "cluster backup {}",
+        "cluster backup --to {}",
         system.data_dir().join("backup").display()
     ))?;
     let recorded = admin.column(
@@ -111,6 +111,45 @@ fn an_unreviewed_draft_gets_no_secret_and_debugging_is_recorded() -> anyhow::Res
     )?;
     assert_eq!(recorded, ["admin", "user:ada", "user:ada"]);
     Ok(())
+}
+
+#[test]
+fn debugging_runs_neither_a_foreign_group_nor_an_unreviewed_one() -> anyhow::Result<()> {
+    let files = SecretFiles::new("")?;
+    files.set("key", "the-key")?;
+    let system = files.start_system()?;
+    let admin = Caller::admin(&system)?;
+    let (ada, bob) = (admin.publisher("ada")?, admin.publisher("bob")?);
+    let running = |name| {
+        fixture::api(
+            name,
+            "http://127.0.0.1:9",
+            &secret("/files/key"),
+            &[group_step("guard")],
+        )
+        .to_string()
+    };
+    let request = system.write("request.http", "GET /pay")?;
+    ada.apply(&group("Guard", "guard", "first"), "--deploy")?;
+    ada.apply(&running("pay"), "--deploy")?;
+    admin.apply(&running("other"), "")?;
+    admin.ok("member add bob --api other --role OWNER")?;
+    bob.fails(
+        &format!("debug other --request {request}"),
+        "not a member of it",
+    )?;
+
+    admin.ok("delete api other --close-plans")?;
+    admin.ok("environment update DEFAULT --review on")?;
+    let id = ada.json("get shared-policy-group guard")?["id"].clone();
+    let mut moved: serde_json::Value = serde_json::from_str(&group("Guard", "moved", "first"))?;
+    moved["metadata"]["id"] = id;
+    ada.apply(&moved.to_string(), "")?;
+    ada.apply(&group("Second", "guard", "second"), "--deploy")?;
+    ada.fails(
+        &format!("debug pay --request {request}"),
+        "no review has accepted it",
+    )
 }
 
 #[test]

@@ -106,7 +106,8 @@ fn resolve(
         // Earlier records are those of a deleted environment with the same name.
         filter.from_ms = filter.from_ms.max(created_ms);
     }
-    if !reads_all(&Target::Organization)? && !reads_all(&whole)? {
+    let reads_log = reads_all(&Target::Organization)? || reads_all(&whole)?;
+    if !reads_log {
         match &api {
             _ if filter.api.is_empty() => principal.require(&whole, "AUDIT", Action::Read)?,
             None => return Err(AdminError::not_found("API", &filter.api)),
@@ -132,6 +133,8 @@ fn resolve(
     };
     filter.application = match application {
         Some(application) => application.value.id,
+        // The search may read the whole log.
+        None if !reads_log => filter.application.clone(),
         None => deleted_id(
             state,
             environment,

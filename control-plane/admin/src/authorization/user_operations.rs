@@ -6,7 +6,7 @@ use tidegate_control_access::{
 use tidegate_control_notify::outbox::{NOTIFIERS, read_notifier};
 use tidegate_control_score::PAGES;
 use tidegate_model::{
-    access::{Action, Role},
+    access::{Action, OWNER, Role},
     alert::Alert,
     notifier::Notifier,
 };
@@ -259,6 +259,7 @@ impl Check<'_> {
             disabled: after.disabled,
             ..before
         }) == *after
+            && after.disabled
         {
             true => self.lock_out(&after.name, action),
             false => self.change_member(&Member::User(after.name.clone()), action),
@@ -278,6 +279,7 @@ impl Check<'_> {
             Op::PutDocument(op) if op.kind == MEMBERSHIPS.kind => decode(&op.record)?,
             _ => return Ok(()),
         };
+        self.keep_group_secrets_temporary(&after)?;
         let is_new = || {
             Ok::<_, AdminError>(
                 self.state
@@ -299,6 +301,24 @@ impl Check<'_> {
         Err(AccessError::Read(error)) => Err(error.into()),
         _ => Ok(()),
     }
+    }
+
+    /// Rejects giving an API to a group that the caller is only mapped into, while the caller gets a role of their own there.
+    fn keep_group_secrets_temporary(&self, owner: &Membership) -> Result<(), AdminError> {
+        if !owner.is_primary_owner() || !self.principal.is_only_mapped_in(&owner.member)? {
+            return Ok(());
+        }
+        let caller = Member::User(self.principal.name().unwrap_or_default().to_owned());
+        let own = Membership::new(owner.target.clone(), caller, [OWNER]).id();
+        let is_own = |op: &Op| matches!(op, Op::PutDocument(op) if op.kind == MEMBERSHIPS.kind && op.record.id == own);
+        let message = format!(
+            "your membership of {} comes from the OpenID provider, so you cannot keep a role of your own in {}",
+            owner.member, owner.target
+        );
+        match self.ops.iter().any(is_own) {
+            true => Err(AccessError::Denied(message).into()),
+            false => Ok(()),
+        }
     }
 
     fn change_member(&self, member: &Member, action: Action) -> Result<(), AdminError> {

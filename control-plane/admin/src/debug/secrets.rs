@@ -1,23 +1,37 @@
-//! Keeps secrets from drafts that no review has accepted. A draft can send them anywhere.
+//! Keeps secrets from drafts that no review has accepted, and the steps of other teams from all drafts. A draft can send
+//! what it gets anywhere.
 
 use memchr::memmem;
 use tidegate_control_access::{Principal, Target};
-use tidegate_state::{AssetKind, StateReader, query};
+use tidegate_state::{AssetKind, Collection as _, StateReader, query};
 
 use crate::{
     AdminError,
     apis::{DebugDraft, deployed_part, text},
-    lookup,
+    isolation, lookup,
     reviews::{self, Review, State},
 };
 
-/// Rejects a draft that would get a secret, if its environment requires a review that it has not passed.
+/// Rejects a draft that runs a group which the caller may not use, or that would get a secret without the review that its
+/// environment requires.
 pub(super) fn require_accepted(
     state: &dyn StateReader,
     principal: &Principal<'_>,
     environment: &str,
     draft: &DebugDraft,
 ) -> Result<(), AdminError> {
+    let api = lookup::api(state, environment, &draft.api_id)?;
+    let added = Vec::from_iter(
+        draft
+            .groups
+            .iter()
+            .filter(|id| !api.value.deployed_groups.contains(id)),
+    );
+    for id in &added {
+        if let Some(group) = AssetKind::SharedPolicyGroup.get(state, environment, id)? {
+            isolation::require_usable(principal, environment, &group.value)?;
+        }
+    }
     if !reviews::is_required(state, environment)?
         || principal
             .rights(&Target::in_environment(environment))?
@@ -25,10 +39,10 @@ pub(super) fn require_accepted(
     {
         return Ok(());
     }
-    let api = lookup::api(state, environment, &draft.api_id)?;
+
     let definition = deployed_part(&lookup::document(&api.value)?);
     let is_live = lookup::live_object(state, environment, &draft.api_id)?
-        .is_some_and(|live| live.definition == definition);
+        .is_some_and(|live| live.definition == definition && added.is_empty());
     if is_live || Review::of(state, environment, &api)?.0.state == State::ReviewOk {
         return Ok(());
     }

@@ -9,7 +9,7 @@ use tidegate_model::{
 };
 use tidegate_proto::admin::v1::SourceDocument;
 use tidegate_sealing::{PropertyRef, SealingKey, is_sealed};
-use tidegate_state::{StateReader, query};
+use tidegate_state::{AssetKind, AssetSharing, Collection as _, StateReader, query};
 
 use crate::{
     AdminError,
@@ -151,6 +151,58 @@ pub(crate) fn require_trusted_members(
                         "the API that this would replace in {environment} has the member {member}, who cannot {verb} the original; remove them there, or add them here"
                     ),
                 };
+                return Err(AdminError::precondition("FOREIGN_OWNER", message));
+            }
+        }
+    }
+    Ok(())
+}
+
+/// Rejects a promotion after which the copy would start to use one of `groups` whose editor has no say in the original.
+/// A stranger could have created it under the cross ID that the original refers to.
+pub(crate) fn require_trusted_groups<'a>(
+    state: &dyn StateReader,
+    caller: &Principal<'_>,
+    original: &Target,
+    environment: &str,
+    groups: impl Iterator<Item = &'a String>,
+) -> Result<(), AdminError> {
+    let Target::Api(source, id) = original else {
+        return Ok(());
+    };
+    if caller
+        .rights(&Target::in_environment(environment))?
+        .is_admin()
+    {
+        return Ok(());
+    }
+    let used = lookup::api(state, source, id)?.value.deployed_groups;
+    let mut trusted = Vec::from_iter(
+        used.into_iter()
+            .map(|id| Target::SharedPolicyGroup(source.clone(), id)),
+    );
+    trusted.push(original.clone());
+    for id in groups {
+        let group = AssetKind::SharedPolicyGroup.get(state, environment, id)?;
+        let Some(group) = group.filter(|group| group.value.sharing() == AssetSharing::Members)
+        else {
+            continue;
+        };
+        let target = Target::SharedPolicyGroup(environment.to_owned(), id.clone());
+        for Membership { member, .. } in Membership::all_in(state, &target)? {
+            let principal = Principal::of_member(state, &member)?;
+            let edits = |target| principal.may(target, "DEFINITION", Action::Update);
+            let is_trusted = trusted
+                .iter()
+                .map(edits)
+                .collect::<Result<Vec<_>, _>>()?
+                .contains(&true);
+            if !is_trusted && edits(&target)? {
+                let message = format!(
+                    "in {environment} the API would run the shared policy group {:?} of {}, who can edit neither the original nor its groups; apply the API there yourself if you trust them",
+                    group.value.name,
+                    member.name()
+                );
                 return Err(AdminError::precondition("FOREIGN_OWNER", message));
             }
         }

@@ -1,7 +1,9 @@
 //! References from APIs to shared policy groups and dictionaries: who may make one, and that none is captured or moved.
 
 use memchr::memmem;
-use tidegate_control_access::{AccessError, Membership, Target};
+use serde_json::Value;
+use std::collections::BTreeSet;
+use tidegate_control_access::{AccessError, Membership, Principal, Target};
 use tidegate_model::Notice;
 use tidegate_state::{AssetKind, AssetRecord, Collection as _, Op, query};
 
@@ -37,7 +39,16 @@ pub(super) fn check(write: Write<'_>, notices: &mut Notices) -> Result<(), Admin
                     check_use(write, &op.environment, &op.api_id, id, notices)
                 })?;
             }
-            Op::PutAsset(op) => keep_references(write, &op.environment, &op.record)?,
+            Op::PutAsset(op) => keep_references(
+                write,
+                &op.environment,
+                (op.record.kind(), &op.record.id),
+                Some(&op.record),
+            )?,
+            // The state machine keeps a group that is in use.
+            Op::DeleteAsset(op) if op.kind() == AssetKind::Dictionary => {
+                keep_references(write, &op.environment, (op.kind(), &op.id), None)?
+            }
             _ => {}
         }
     }
@@ -60,86 +71,122 @@ fn check_use(
         &group.value.name,
         Target::SharedPolicyGroup(environment.to_owned(), id.to_owned()),
     );
-    if !authorization::may_use_asset(write.principal, environment, &group.value)? {
-        let message =
-            "a step names a shared policy group of another team, and you are not a member of it";
-        return Err(AccessError::Denied(message.to_owned()).into());
-    }
+    require_usable(write.principal, environment, &group.value)?;
     if let Some((owner, _)) = Membership::primary_owner(write.state, &target)?
-        && !write.principal.is(&owner.member)
+        && (owner.is_received || !write.principal.is(&owner.member))
     {
-        let message = format!(
-            "the shared policy group {name:?} belongs to {}, whose changes to it reach this API and its secrets",
-            owner.member
-        );
+        let message = match owner.is_received {
+            true => format!(
+                "someone else has transferred the shared policy group {name:?} to {}; changes by its owners reach this API and its secrets",
+                owner.member
+            ),
+            false => format!(
+                "the shared policy group {name:?} belongs to {}, whose changes to it reach this API and its secrets",
+                owner.member
+            ),
+        };
         notices.add("Api", api, Notice::new("foreign-group", "flows", message));
     }
     Ok(())
 }
 
-/// Rejects taking or giving up an ID or an alias that the draft of another team's API refers to.
+/// Requires the right to let an API start to run a group.
+pub(crate) fn require_usable(
+    principal: &Principal<'_>,
+    environment: &str,
+    group: &AssetRecord,
+) -> Result<(), AdminError> {
+    let message =
+        "a step names a shared policy group of another team, and you are not a member of it";
+    match authorization::may_use_asset(principal, environment, group)? {
+        true => Ok(()),
+        false => Err(AccessError::Denied(message.to_owned()).into()),
+    }
+}
+
+/// Rejects taking or giving up an ID or an alias that the draft of another team's API or group refers to. `after` is `None`
+/// for a deletion.
 fn keep_references(
     write: Write<'_>,
     environment: &str,
-    record: &AssetRecord,
+    (kind, id): (AssetKind, &str),
+    after: Option<&AssetRecord>,
 ) -> Result<(), AdminError> {
-    let kind = record.kind();
-    let before = kind
-        .get(write.state, environment, &record.id)?
-        .map(|before| before.value)
-        .unwrap_or_default();
-    let (old, new) = ([&before.id, &before.alias], [&record.id, &record.alias]);
-    let changed = old
-        .iter()
-        .chain(&new)
-        .filter(|text| !text.is_empty() && old.contains(text) != new.contains(text));
-    let changed: Vec<_> = changed
-        .flat_map(|text| {
-            spellings(kind, text)
-                .into_iter()
-                .map(move |spelling| (*text, spelling))
-        })
-        .collect();
+    let before = kind.get(write.state, environment, id)?;
+    let identifiers = |record: Option<&AssetRecord>| {
+        let all = record
+            .into_iter()
+            .flat_map(|record| [record.id.clone(), record.alias.clone()]);
+        BTreeSet::from_iter(all.filter(|text| !text.is_empty()))
+    };
+    let changed = &identifiers(before.as_ref().map(|before| &before.value)) ^ &identifiers(after);
     if changed.is_empty() || write.administers(environment)? {
         return Ok(());
     }
-    let mut referring = Vec::new();
+    let referred = |document: &[u8]| changed.iter().find(|text| refers_to(document, kind, text));
+    let in_use = |referrer: &str, text: &str| {
+        let message = format!(
+            "another team's {referrer} refers to {text:?}, so only an administrator may change which {} that is",
+            kind.name()
+        );
+        Err(AdminError::precondition("ASSET_IN_USE", message))
+    };
+    let (mut apis, mut groups) = (Vec::new(), Vec::new());
     page::for_each(
         |after| query::apis(write.state, environment, after, PAGE),
-        |api| {
-            let found = changed.iter().find(|(_, spelling)| {
-                memmem::find(&api.value.document, spelling.as_bytes()).is_some()
-            });
-            referring.extend(found.map(|(text, _)| (api.value.id, *text)));
-        },
+        |api| apis.extend(referred(&api.value.document).map(|text| (api.value.id, text))),
     )?;
-    for (api, text) in referring {
+    for (api, text) in apis {
         if !write.may_edit(&Target::api(environment, &api))? {
-            let message = format!(
-                "another team's API refers to {text:?}, so only an administrator may change which {} that is",
-                kind.name()
-            );
-            return Err(AdminError::precondition("ASSET_IN_USE", message));
+            return in_use("API", text);
+        }
+    }
+    page::for_each(
+        |after| AssetKind::SharedPolicyGroup.list(write.state, environment, after, PAGE),
+        |group| groups.extend(referred(&group.value.document).map(|text| (group.value, text))),
+    )?;
+    for (group, text) in groups {
+        if !authorization::allows(
+            write.state,
+            write.principal,
+            AssetKind::SharedPolicyGroup.put_op(environment, group),
+        )? {
+            return in_use("shared policy group", text);
         }
     }
     Ok(())
 }
 
-/// Returns the ways in which a stored draft refers to an asset by `text`.
-fn spellings(kind: AssetKind, text: &str) -> Vec<String> {
-    let quoted = |text: String| serde_json::Value::from(text).to_string();
-    let inner = |text: String| quoted(text).trim_matches('"').to_owned();
+/// Returns whether a stored draft refers to an asset by `text`.
+fn refers_to(document: &[u8], kind: AssetKind, text: &str) -> bool {
+    let has = |text: &str| {
+        let quoted = Value::from(text).to_string();
+        memmem::find(document, quoted[1..quoted.len() - 1].as_bytes()).is_some()
+    };
     match kind {
-        AssetKind::SharedPolicyGroup => vec![format!(
-            "\"sharedPolicyGroupId\":{}",
-            quoted(text.to_owned())
-        )],
-        AssetKind::Dictionary => vec![
-            inner(format!("#dictionaries['{text}']")),
-            inner(format!("#dictionaries[\"{text}\"]")),
-            inner(format!("#dictionaries.{text}.")),
-            inner(format!("#dictionaries.{text}[")),
-        ],
-        AssetKind::Organization | AssetKind::Unspecified => Vec::new(),
+        AssetKind::SharedPolicyGroup => {
+            has(text)
+                && serde_json::from_slice(document).is_ok_and(|draft| names_group(&draft, text))
+        }
+        AssetKind::Dictionary => [
+            format!("['{text}']"),
+            format!("[\"{text}\"]"),
+            format!(".{text}."),
+            format!(".{text}["),
+        ]
+        .iter()
+        .any(|access| has(&format!("#dictionaries{access}"))),
+        AssetKind::Organization | AssetKind::Unspecified => false,
+    }
+}
+
+fn names_group(value: &Value, text: &str) -> bool {
+    match value {
+        Value::Array(items) => items.iter().any(|item| names_group(item, text)),
+        Value::Object(fields) => {
+            value["sharedPolicyGroupId"].as_str().map(str::trim) == Some(text)
+                || fields.values().any(|field| names_group(field, text))
+        }
+        _ => false,
     }
 }

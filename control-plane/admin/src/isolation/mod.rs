@@ -18,7 +18,8 @@ use tidegate_state::{Op, StateReader};
 
 pub(crate) use self::{
     findings::findings,
-    owners::{add_owners, owner_group, with_owner_group},
+    groups::require_usable,
+    owners::{add_owners, owner_group, unconfirmed_owner, with_owner_group},
     routes::RouteCache,
     used_ids::{record_used_ids, was_used},
 };
@@ -92,6 +93,7 @@ pub(crate) fn check(
     );
     names::check(write, &mut notices)?;
     groups::check(write, &mut notices)?;
+    owners::check(write, &mut notices)?;
     routes::check(write, cache, &mut notices)?;
     Ok(notices)
 }

@@ -5,11 +5,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use bytes::Bytes;
 use serde_json::Value;
 use tidegate_control_access::{MEMBERSHIPS, Member, Membership, Principal, Target, decode};
-use tidegate_model::{ApiObject, access::PRIMARY_OWNER};
+use tidegate_model::{ApiObject, Notice, access::PRIMARY_OWNER};
 use tidegate_state::{
     Applications, AssetSharing, Collection as _, Op, StateReader, level, op::PutAsset, query,
 };
 
+use super::{Notices, Write};
 use crate::{AdminError, apis};
 
 /// Makes a user the primary owner of what `ops` create, unless they name one.
@@ -41,7 +42,7 @@ pub(crate) fn add_owners(
                 named.extend(
                     membership
                         .is_primary_owner()
-                        .then_some((membership.target, membership.member)),
+                        .then(|| (membership.target.clone(), membership)),
                 );
             }
             _ => {}
@@ -113,13 +114,17 @@ pub(crate) fn owner_group(
     api: &str,
 ) -> Result<Option<String>, AdminError> {
     let owner = Membership::primary_owner(state, &Target::api(environment, api))?;
-    owner.map_or(Ok(None), |(owner, _)| group_of(state, owner.member))
+    owner.map_or(Ok(None), |(owner, _)| group_of(state, owner))
 }
 
-fn group_of(state: &dyn StateReader, owner: Member) -> Result<Option<String>, AdminError> {
-    Ok(match owner {
+fn group_of(state: &dyn StateReader, owner: Membership) -> Result<Option<String>, AdminError> {
+    Ok(match owner.member {
         // An older node would drop it when it starts or stops the API.
-        Member::Group(name) if query::feature_level(state)? >= level::OWNERSHIP => Some(name),
+        Member::Group(name)
+            if !owner.is_received && query::feature_level(state)? >= level::OWNERSHIP =>
+        {
+            Some(name)
+        }
         _ => None,
     })
 }
@@ -138,4 +143,27 @@ pub(crate) fn with_owner_group(
         owner_group,
         ..object
     })
+}
+
+/// Returns the notice for an API that has come to a group without the act of a member.
+pub(crate) fn unconfirmed_owner(group: &Member) -> Notice {
+    let message = format!(
+        "the API gets no secrets of {group} until one of its members confirms the ownership with `tidegate member transfer`"
+    );
+    Notice::new("unconfirmed-owner", "members", message)
+}
+
+/// Tells whoever deploys an API that its owning group does not count yet.
+pub(super) fn check(write: Write<'_>, notices: &mut Notices) -> Result<(), AdminError> {
+    for op in write.ops {
+        if let Op::Deploy(op) = op
+            && let Some((owner, _)) =
+                Membership::primary_owner(write.state, &Target::api(&op.environment, &op.api_id))?
+            && owner.is_received
+            && matches!(owner.member, Member::Group(_))
+        {
+            notices.add("Api", &op.api_id, unconfirmed_owner(&owner.member));
+        }
+    }
+    Ok(())
 }

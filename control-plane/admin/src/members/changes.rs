@@ -115,9 +115,16 @@ pub(super) fn transfer(
     if let Some((previous, _)) =
         Membership::primary_owner(state, &target)?.filter(|(owner, _)| owner.member != after.member)
     {
-        let mut demoted = granted(principal, &target, previous.member, [role])?;
-        demoted.confined_by.extend(previous.confined_by);
-        store(state, &mut write, &demoted)?;
+        let is_caller =
+            matches!(previous.member, Member::User(_)) && principal.is(&previous.member);
+        if is_caller && principal.is_only_mapped_in(&after.member)? {
+            // A role of their own would give them the group's secrets after they have left it.
+            delete(state, &mut write, &previous)?;
+        } else {
+            let mut demoted = granted(principal, &target, previous.member, [role])?;
+            demoted.confined_by.extend(previous.confined_by);
+            store(state, &mut write, &demoted)?;
+        }
     }
     respond_with(state, &after, write)
 }
@@ -151,15 +158,20 @@ pub(crate) fn hand_over(
     successor: &Member,
 ) -> Result<(), AdminError> {
     delete(state, write, owned)?;
+    let passed = ownership(
+        state,
+        &Principal::unrestricted(state),
+        &owned.target,
+        successor.clone(),
+    )?;
+    // A stranger could otherwise plant an API on a user who leaves, to get the secrets of the successor.
     store(
         state,
         write,
-        &ownership(
-            state,
-            &Principal::unrestricted(state),
-            &owned.target,
-            successor.clone(),
-        )?,
+        &Membership {
+            is_received: owned.is_received,
+            ..passed
+        },
     )
 }
 

@@ -14,10 +14,10 @@ use tidegate_model::{
         default_api_role,
     },
 };
-use tidegate_state::{Collection as _, StateReader};
+use tidegate_state::{Collection as _, StateReader, level, query};
 
 use super::{changes, names::grantable_role};
-use crate::{AdminError, PreparedWrite, apis::text, authorization};
+use crate::{AdminError, PreparedWrite, apis::text, authorization, isolation};
 
 /// The memberships that one definition asks for.
 #[derive(Debug, Default)]
@@ -66,8 +66,12 @@ impl Import {
         state: &dyn StateReader,
         principal: &Principal<'_>,
         original: &Target,
-        copy: Option<&Target>,
+        (environment, copy): (&str, Option<&Target>),
     ) -> Result<(), AdminError> {
+        let is_admin = principal
+            .rights(&Target::in_environment(environment))?
+            .is_admin();
+        let has_owners = query::feature_level(state)? >= level::OWNERSHIP;
         for mut membership in Membership::all_in(state, original)? {
             match &membership.member {
                 Member::User(name) => drop(self.users.remove(name)),
@@ -94,6 +98,17 @@ impl Import {
                         .push(Notice::new("member-not-copied", "members", message));
                     continue;
                 }
+            }
+            // Whoever administers the original's environment can give it to any group.
+            if membership.is_primary_owner()
+                && matches!(membership.member, Member::Group(_))
+                && has_owners
+                && !is_admin
+                && !principal.is(&membership.member)
+            {
+                membership.is_received = true;
+                self.notices
+                    .push(isolation::unconfirmed_owner(&membership.member));
             }
             self.copied.push(membership);
         }

@@ -126,20 +126,40 @@ fn admit_groups(
         } else {
             &review.accepted_groups
         };
-        if !running.contains(id) && (is_redeployed || accepted.get(id) != Some(&hash)) {
+        let is_accepted = match accepted.get(id) {
+            Some(accepted) => *accepted == hash,
+            None => {
+                let restored =
+                    query::deployment(state, environment, &deploy.api_id, deploy.rollback_of)?;
+                groups::is_unchanged_since(
+                    state,
+                    environment,
+                    id,
+                    restored.map_or(review.time_ms, |restored| restored.created_ms),
+                )?
+            }
+        };
+        if !running.contains(id) && (is_redeployed || !is_accepted) {
             let message = format!(
                 "the API would run a version of the shared policy group {id:?} that no review has covered: ask for another"
             );
             return Err(AdminError::precondition("REVIEW_REQUIRED", message));
         }
-        // Otherwise a deployment of the group could be committed in between.
+        // A deployment of the group must conflict with this write, whichever is committed first.
         let kind = AssetKind::SharedPolicyGroup;
-        let revision = kind
-            .get(state, environment, id)?
-            .map_or(0, |group| group.revision);
+        let group = kind.get(state, environment, id)?;
+        write.preconditions.push(kind.precondition(
+            environment,
+            id,
+            group.as_ref().map_or(0, |group| group.revision),
+        ));
+        let is_stored = ops.iter().any(
+            |op| matches!(op, Op::PutAsset(op) if op.record.kind() == kind && op.record.id == *id),
+        );
+        let rewritten = group.filter(|_| !running.contains(id) && !is_stored);
         write
-            .preconditions
-            .push(kind.precondition(environment, id, revision));
+            .ops
+            .extend(rewritten.map(|group| kind.put_op(environment, group.value)));
         review.accepted_groups.insert(id.clone(), hash);
     }
     Ok(())

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use memchr::memmem;
 use tidegate_model::Api;
-use tidegate_state::{ApiRecord, AssetKind, StateReader, query};
+use tidegate_state::{ApiRecord, AssetKind, Collection as _, StateReader, query};
 
 use crate::{AdminError, apis, assets::Groups, lookup};
 
@@ -43,4 +43,19 @@ pub(super) fn version(
 ) -> Result<Option<(String, String)>, AdminError> {
     let live = query::live(state, environment, AssetKind::SharedPolicyGroup.name(), id)?;
     Ok(live.map(|live| (format!("{:x}", live.value.object_hash), live.actor)))
+}
+
+/// Returns whether a group was last stored and deployed before `time_ms`. It stands in for the versions that a review of
+/// feature level 5 has not recorded.
+pub(super) fn is_unchanged_since(
+    state: &dyn StateReader,
+    environment: &str,
+    id: &str,
+    time_ms: u64,
+) -> Result<bool, AdminError> {
+    let kind = AssetKind::SharedPolicyGroup;
+    let stored =
+        kind.get(state, environment, id)?
+            .zip(query::live(state, environment, kind.name(), id)?);
+    Ok(stored.is_some_and(|(draft, live)| draft.updated_ms.max(live.updated_ms) < time_ms))
 }

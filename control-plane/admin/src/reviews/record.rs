@@ -94,7 +94,11 @@ impl Review {
         api: &Resource<ApiRecord>,
     ) -> Result<(), AdminError> {
         for (id, hash) in groups::of_draft(state, environment, &api.value)? {
-            if self.groups.get(&id) != Some(&hash) && !api.value.deployed_groups.contains(&id) {
+            let is_covered = match self.groups.is_empty() {
+                true => groups::is_unchanged_since(state, environment, &id, self.time_ms)?,
+                false => self.groups.get(&id) == Some(&hash),
+            };
+            if !is_covered && !api.value.deployed_groups.contains(&id) {
                 let author = groups::version(state, environment, &id)?
                     .map(|(_, author)| author)
                     .unwrap_or_default();

@@ -186,6 +186,7 @@ impl<'a> Batch<'a> {
             let environment = &self.parsed.environment;
             draft::put(&mut self.write, environment, checked, revision);
         }
+        self.require_trusted_groups(&checked.record, stored)?;
         let deploys = self.add_deployment(checked, stored, unchanged)?;
         let target = Target::api(&self.parsed.environment, id);
         let members = desired.members.apply(

@@ -151,6 +151,28 @@ impl Batch<'_> {
         Ok(())
     }
 
+    /// Checks the shared policy groups that a promotion adds to an API.
+    pub(super) fn require_trusted_groups(
+        &self,
+        record: &ApiRecord,
+        stored: Option<&Resource<ApiRecord>>,
+    ) -> Result<(), AdminError> {
+        let Some(original) = &self.parsed.promoted_from else {
+            return Ok(());
+        };
+        let added = record
+            .groups
+            .iter()
+            .filter(|id| stored.is_none_or(|stored| !stored.value.groups.contains(id)));
+        promotion::require_trusted_groups(
+            self.state,
+            self.principal,
+            original,
+            &self.parsed.environment,
+            added,
+        )
+    }
+
     /// Returns a document with its preserved fields, and without the entries that become memberships.
     pub(super) fn take_members(
         &self,
@@ -168,7 +190,12 @@ impl Batch<'_> {
             let copy = before
                 .and_then(|before| text(before, "id"))
                 .map(|id| Target::api(&self.parsed.environment, id));
-            members.copy_from(self.state, self.principal, original, copy.as_ref())?;
+            members.copy_from(
+                self.state,
+                self.principal,
+                original,
+                (&self.parsed.environment, copy.as_ref()),
+            )?;
         }
         Ok((
             replaced

@@ -275,6 +275,40 @@ fn a_reference_that_leads_nowhere_yet_is_not_captured() {
 }
 
 #[test]
+fn references_count_with_spaces_in_groups_and_against_deletion() {
+    let mut cluster = Cluster::new();
+    let reads = |name: &str| format!("{{#dictionaries['{name}']['key']}}");
+    let managed = |prune| ApplyRequest {
+        managed_by: "repo-b".into(),
+        prune,
+        ..ApplyRequest::default()
+    };
+    cluster
+        .apply("bob", &[dictionary("rates", "b")], managed(false))
+        .unwrap();
+    let pay = with(
+        running(api("pay", "/pay"), " guard"),
+        "spec.properties",
+        json!([{"key": "k", "value": reads("rates")}]),
+    );
+    cluster
+        .draft("ada", &[pay, group("g", "own", &reads("routes"))])
+        .unwrap();
+    assert_rejected(
+        cluster.deploy("bob", &[group("b", "guard", "b")]),
+        "API refers to",
+    );
+    assert_rejected(
+        cluster.deploy("bob", &[dictionary("routes", "b")]),
+        "shared policy group refers to",
+    );
+    assert_rejected(
+        cluster.apply("bob", &[api("b", "/b")], managed(true)),
+        "API refers to",
+    );
+}
+
+#[test]
 fn only_its_members_make_a_group_the_owner_of_a_deployment() {
     let mut cluster = Cluster::new();
     let owned = |name: &str| {
