@@ -161,7 +161,7 @@ fn keep_references(
 fn refers_to(document: &[u8], kind: AssetKind, text: &str) -> bool {
     let has = |text: &str| {
         let quoted = Value::from(text).to_string();
-        memmem::find(document, quoted[1..quoted.len() - 1].as_bytes()).is_some()
+        memmem::find(document, &quoted.as_bytes()[1..quoted.len() - 1]).is_some()
     };
     match kind {
         AssetKind::SharedPolicyGroup => {

@@ -53,20 +53,7 @@ pub(crate) fn declare(
         });
     }
     let target = find(state, environment, &spec.target)?;
-    // The caller owns what the request creates.
-    if !target.is_owned()
-        || stored
-            .get(Table::Resource, &target.resource_key())?
-            .is_some()
-    {
-        if target.is_owned() && !principal.may(&target, "DEFINITION", Action::Read)? {
-            return Err(AdminError::field(
-                "target",
-                "an object that you are a member of",
-            ));
-        }
-        require_listable(principal, &target)?;
-    }
+    require_visible(stored, principal, &target)?;
     let before: BTreeMap<_, _> = Membership::all_in(state, &target)?
         .into_iter()
         .map(|one| (one.member.clone(), one))
@@ -120,6 +107,29 @@ pub(crate) fn declare(
         target: Some(target),
         ..declared
     })
+}
+
+/// Requires the right to list the members of `target`. The caller owns what the request creates.
+fn require_visible(
+    stored: &dyn StateReader,
+    principal: &Principal<'_>,
+    target: &Target,
+) -> Result<(), AdminError> {
+    if target.is_owned() {
+        if stored
+            .get(Table::Resource, &target.resource_key())?
+            .is_none()
+        {
+            return Ok(());
+        }
+        if !principal.may(target, "DEFINITION", Action::Read)? {
+            return Err(AdminError::field(
+                "target",
+                "an object that you are a member of",
+            ));
+        }
+    }
+    require_listable(principal, target)
 }
 
 fn all_listed(
