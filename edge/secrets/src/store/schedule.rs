@@ -11,6 +11,9 @@ use crate::provider::{Lease, Read, ReadError};
 /// How long a value must stay missing before it is removed. Tools replace a secret by deleting and creating it, and a
 /// file by truncating and writing it.
 pub(super) const REMOVAL_DELAY: Duration = Duration::from_secs(2);
+/// For how long after an outage a denial removes no value. A Kubernetes API server that has just started denies all
+/// requests until it has read its roles.
+pub(super) const DENIAL_GRACE: Duration = Duration::from_secs(60);
 const RETRY_MIN: Duration = Duration::from_millis(250);
 /// Bounds the time that an API stays down after its provider has recovered.
 const RETRY_MAX: Duration = Duration::from_secs(10);
@@ -27,6 +30,8 @@ pub(super) struct Schedule {
     poll_interval: Duration,
     retry_delay: Duration,
     missing_since: Option<Instant>,
+    /// When the provider was last unavailable.
+    outage_at: Option<Instant>,
 }
 
 impl Schedule {
@@ -39,6 +44,7 @@ impl Schedule {
             poll_interval,
             retry_delay: RETRY_MIN,
             missing_since: None,
+            outage_at: None,
         }
     }
 
@@ -105,7 +111,10 @@ impl Schedule {
     }
 
     fn on_error(&mut self, error: ReadError) {
-        if !matches!(error, ReadError::Unavailable(_)) {
+        if matches!(error, ReadError::Unavailable(_)) {
+            self.outage_at = Some(Instant::now());
+        }
+        if !self.is_transient(&error) {
             (self.value, self.lease) = (None, None);
         }
         self.error = Some(error);
@@ -118,6 +127,13 @@ impl Schedule {
         self.retry_delay = RETRY_MAX.min(self.retry_delay * 2);
     }
 
+    /// Returns whether the last value stays in use despite `error`.
+    fn is_transient(&self, error: &ReadError) -> bool {
+        let follows_outage = self.outage_at.is_some_and(|at| at.elapsed() < DENIAL_GRACE);
+        matches!(error, ReadError::Unavailable(_))
+            || (follows_outage && *error == ReadError::Denied)
+    }
+
     /// Returns true, and schedules another read, if `result` removes a value that has not been missing for long.
     fn delays_removal(&mut self, result: &Result<Read, ReadError>) -> bool {
         let removes = self.value.as_ref().is_some_and(|value| match result {
@@ -125,7 +141,7 @@ impl Schedule {
                 let is_missing = |key| data.get(key).is_none_or(str::is_empty);
                 lease.is_none() && value.data.values().any(|(key, _)| is_missing(key))
             }
-            Err(error) => !matches!(error, ReadError::Unavailable(_)),
+            Err(error) => !self.is_transient(error),
         });
         let now = Instant::now();
         let since = self.missing_since.take().unwrap_or(now);

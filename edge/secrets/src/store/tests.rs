@@ -17,7 +17,7 @@ use tokio::{runtime::Handle, time::sleep};
 use super::{
     SecretState, SecretStore, Subscription, ValueError,
     registry::{SECRETS_MAX, UNUSED_TIMEOUT},
-    schedule::REMOVAL_DELAY,
+    schedule::{DENIAL_GRACE, REMOVAL_DELAY},
 };
 use crate::{
     AccessError, ProviderSettings, ReadError,
@@ -194,6 +194,21 @@ async fn a_deleted_value_is_removed_unless_it_returns_at_once() {
         sleep(POLL).await;
         assert_eq!(value(&secret).unwrap(), "three");
     }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_denial_after_an_outage_has_a_grace_period() {
+    let (store, provider) = store();
+    let secret = subscribe(&store).await;
+    provider.set(Err(down()));
+    secret.request_read();
+    sleep(SECOND).await;
+    provider.set(Err(ReadError::Denied));
+    sleep(DENIAL_GRACE - 5 * SECOND).await;
+    assert_eq!(value(&secret).unwrap(), "one");
+    assert_eq!(store.statuses()[0].state, SecretState::Stale);
+    sleep(20 * SECOND).await;
+    assert_eq!(value(&secret), Err(ValueError::Read(ReadError::Denied)));
 }
 
 #[tokio::test(start_paused = true)]

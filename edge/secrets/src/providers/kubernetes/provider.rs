@@ -92,8 +92,8 @@ impl Provider for KubernetesProvider {
         let (secret, warning) = (path.to_owned(), Arc::clone(&self.forbidden_warning));
         let events = watcher::watch_object(secrets, name).default_backoff();
         let changes = events.filter_map(move |event| {
-            // Reads report all other failures.
-            if event.as_ref().is_err_and(is_forbidden) {
+            let is_denied = event.as_ref().is_err_and(is_forbidden);
+if is_denied {
                 warning.call_once(|| {
                     tracing::warn!(
                         secret,
@@ -101,7 +101,8 @@ impl Provider for KubernetesProvider {
                     );
                 });
             }
-            ready(event.is_ok().then_some(()))
+            // Any other failure causes a read, so that the store learns of an outage between two polls.
+ready((!is_denied).then_some(()))
         });
         changes.boxed()
     }
