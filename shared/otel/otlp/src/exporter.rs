@@ -80,6 +80,9 @@ impl Exporter {
         service: Service<'_>,
         secrets: Option<&HeaderResolver>,
     ) -> Result<Self, StartError> {
+        for problem in &config.ignored {
+            tracing::warn!(%problem, "ignoring the value of a variable");
+        }
         let mut exporter = Self {
             tracer: None,
             logs: None,

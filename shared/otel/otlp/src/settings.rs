@@ -44,6 +44,9 @@ pub struct Settings {
     pub logs: SignalSettings,
     /// Metrics; off by default.
     pub metrics: SignalSettings,
+    /// The values of variables that were ignored.
+    #[serde(skip)]
+    pub ignored: Vec<crate::ConfigError>,
 }
 
 /// The settings of one signal. Those of the connection override the general ones.

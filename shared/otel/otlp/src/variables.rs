@@ -1,18 +1,24 @@
 //! The standard `OTEL_*` variables, which take precedence over the file. An empty one counts as unset.
+//!
+//! Platforms inject them for programs of all kinds, so the specification wants a warning for an unknown choice or an invalid
+//! number, and no error.
 
-use std::{collections::BTreeMap, str::FromStr};
+use std::{cell::RefCell, collections::BTreeMap, str::FromStr};
 
 use percent_encoding::percent_decode_str;
 
-use crate::{ConfigError, Settings, SignalSettings};
+use crate::{ConfigError, Settings, SignalSettings, config};
 
-struct Variables<'a>(&'a dyn Fn(&str) -> Option<String>);
+struct Variables<'a> {
+    read: &'a dyn Fn(&str) -> Option<String>,
+    ignored: RefCell<Vec<ConfigError>>,
+}
 
 impl Settings {
     /// Applies the variables of this process; `None` if neither they nor `file` name a collector, or the SDK is disabled.
     ///
     /// # Errors
-    /// A variable is malformed.
+    /// A list of headers or attributes is malformed.
     pub fn with_variables(file: Option<Self>) -> Result<Option<Self>, ConfigError> {
         file.unwrap_or_default()
             .with(&|name| std::env::var(name).ok())
@@ -22,7 +28,10 @@ impl Settings {
         mut self,
         variable: &dyn Fn(&str) -> Option<String>,
     ) -> Result<Option<Self>, ConfigError> {
-        let variables = Variables(variable);
+        let variables = Variables {
+            read: variable,
+            ignored: RefCell::default(),
+        };
         let mut endpoints = ["", "TRACES_", "LOGS_", "METRICS_"].into_iter();
         let has_variable = endpoints.any(|signal| {
             variables
@@ -55,23 +64,34 @@ impl Settings {
             &mut self.resource_attributes,
             variables.pairs("OTEL_RESOURCE_ATTRIBUTES")?,
         );
-        replace(&mut self.sampler, variables.text("OTEL_TRACES_SAMPLER"));
+        replace(
+            &mut self.sampler,
+            variables.choice("OTEL_TRACES_SAMPLER", config::is_sampler),
+        );
         replace(
             &mut self.sample_ratio,
-            variables.number("OTEL_TRACES_SAMPLER_ARG")?,
+            variables.number("OTEL_TRACES_SAMPLER_ARG", |ratio| {
+                (0.0..=1.0).contains(ratio)
+            }),
         );
-        let propagators = variables.text("OTEL_PROPAGATORS");
+        let propagators = variables.text("OTEL_PROPAGATORS").map(|list| {
+            let known = list.split(',').filter(|name| {
+                variables.accepts("OTEL_PROPAGATORS", name, config::is_propagator(name))
+            });
+            Vec::from_iter(known.map(str::to_owned))
+        });
         replace(
             &mut self.propagators,
-            propagators.map(|list| list.split(',').map(str::to_owned).collect()),
+            propagators.filter(|known| !known.is_empty()),
         );
         variables.signal(&mut self.traces, "TRACES", "BSP")?;
         variables.signal(&mut self.logs, "LOGS", "BLRP")?;
         variables.signal(&mut self.metrics, "METRICS", "METRIC")?;
         replace(
             &mut self.metrics.interval,
-            variables.millis("OTEL_METRIC_EXPORT_INTERVAL")?,
+            variables.millis("OTEL_METRIC_EXPORT_INTERVAL"),
         );
+        self.ignored = variables.ignored.take();
         Ok(Some(self))
     }
 }
@@ -91,15 +111,19 @@ impl Variables<'_> {
         merge(&mut settings.headers, own.headers);
         replace(
             &mut settings.interval,
-            self.millis(&format!("OTEL_{processor}_SCHEDULE_DELAY"))?,
+            self.millis(&format!("OTEL_{processor}_SCHEDULE_DELAY")),
         );
         replace(
             &mut settings.queue_size,
-            self.number(&format!("OTEL_{processor}_MAX_QUEUE_SIZE"))?,
+            self.number(&format!("OTEL_{processor}_MAX_QUEUE_SIZE"), |size| {
+                *size > 0
+            }),
         );
         replace(
             &mut settings.batch_size,
-            self.number(&format!("OTEL_{processor}_MAX_EXPORT_BATCH_SIZE"))?,
+            self.number(&format!("OTEL_{processor}_MAX_EXPORT_BATCH_SIZE"), |size| {
+                *size > 0
+            }),
         );
         // A list of exporters, of which only this one exists here.
         let exporters = self.text(&format!("OTEL_{signal}_EXPORTER"));
@@ -125,16 +149,16 @@ impl Variables<'_> {
         };
         Ok(SignalSettings {
             endpoint: self.text(&name("ENDPOINT")).map(with_scheme),
-            protocol: self.text(&name("PROTOCOL")),
+            protocol: self.choice(&name("PROTOCOL"), config::is_protocol),
             headers: self.pairs(&name("HEADERS"))?,
-            compression: self.text(&name("COMPRESSION")),
-            timeout: self.millis(&name("TIMEOUT"))?,
+            compression: self.choice(&name("COMPRESSION"), config::is_compression),
+            timeout: self.millis(&name("TIMEOUT")),
             ..SignalSettings::default()
         })
     }
 
     fn text(&self, name: &str) -> Option<String> {
-        Some((self.0)(name)?.trim().to_owned()).filter(|text| !text.is_empty())
+        Some((self.read)(name)?.trim().to_owned()).filter(|text| !text.is_empty())
     }
 
     fn is_true(&self, name: &str) -> bool {
@@ -142,18 +166,29 @@ impl Variables<'_> {
             .is_some_and(|text| text.eq_ignore_ascii_case("true"))
     }
 
-    fn number<T: FromStr>(&self, name: &str) -> Result<Option<T>, ConfigError> {
-        let parse = |text: String| {
-            text.parse()
-                .map_err(|_invalid| ConfigError::found(name, &text, "a number"))
-        };
-        self.text(name).map(parse).transpose()
+    /// Returns `is_valid`, and otherwise notes that `value` is ignored.
+    fn accepts(&self, name: &str, value: &str, is_valid: bool) -> bool {
+        let problem =
+            (!is_valid).then(|| ConfigError::new(name, format!("{value:?} is not supported")));
+        self.ignored.borrow_mut().extend(problem);
+        is_valid
     }
 
-    fn millis(&self, name: &str) -> Result<Option<String>, ConfigError> {
-        Ok(self
-            .number::<u32>(name)?
-            .map(|millis| format!("{millis}ms")))
+    fn choice(&self, name: &str, is_known: fn(&str) -> bool) -> Option<String> {
+        self.text(name)
+            .filter(|text| self.accepts(name, text, is_known(text)))
+    }
+
+    fn number<T: FromStr>(&self, name: &str, is_valid: fn(&T) -> bool) -> Option<T> {
+        let text = self.text(name)?;
+        let number = text.parse().ok().filter(is_valid);
+        self.accepts(name, &text, number.is_some());
+        number
+    }
+
+    fn millis(&self, name: &str) -> Option<String> {
+        self.number::<u32>(name, |millis| *millis > 0)
+            .map(|millis| format!("{millis}ms"))
     }
 
     /// Parses `key=value,key=value` with percent-encoded values. The error does not quote them.

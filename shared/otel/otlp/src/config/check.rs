@@ -18,6 +18,7 @@ pub struct Config {
     pub(crate) resource: BTreeMap<String, String>,
     pub(crate) sampling: Sampling,
     pub(crate) propagation: Propagation,
+    pub(crate) ignored: Vec<ConfigError>,
 }
 
 impl Config {
@@ -36,6 +37,7 @@ impl Config {
             tls: Tls::read(settings)?,
             resource,
             sampling: sampling(settings)?,
+            ignored: settings.ignored.clone(),
             propagation: settings
                 .propagators
                 .as_deref()
@@ -116,4 +118,16 @@ fn propagation(names: &[String]) -> Result<Propagation, ConfigError> {
         }
     }
     Ok(Propagation(formats))
+}
+
+pub(crate) fn is_sampler(name: &str) -> bool {
+    sampling(&Settings {
+        sampler: Some(name.to_owned()),
+        ..Settings::default()
+    })
+    .is_ok()
+}
+
+pub(crate) fn is_propagator(name: &str) -> bool {
+    propagation(&[name.to_owned()]).is_ok()
 }

@@ -172,6 +172,14 @@ fn is_gzip(setting: &(String, String)) -> Result<bool, ConfigError> {
     }
 }
 
+pub(crate) fn is_protocol(name: &str) -> bool {
+    protocol(&(String::new(), name.to_owned())).is_ok()
+}
+
+pub(crate) fn is_compression(name: &str) -> bool {
+    is_gzip(&(String::new(), name.to_owned())).is_ok()
+}
+
 fn duration(setting: &(String, String)) -> Result<Duration, ConfigError> {
     let (key, text) = setting;
     let parsed = humantime::parse_duration(text).ok();

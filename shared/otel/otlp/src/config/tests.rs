@@ -148,19 +148,14 @@ fn errors_name_the_setting_and_quote_no_credential() {
             "opentelemetry.sample-ratio: found \"2\"",
         ),
         (
+            "propagators = ['xray']",
             "",
-            "PROPAGATORS=xray",
             "opentelemetry.propagators: found \"xray\"",
         ),
         (
             "",
             "EXPORTER_OTLP_HEADERS=hunter2",
             "OTEL_EXPORTER_OTLP_HEADERS: expected key=value",
-        ),
-        (
-            "",
-            "EXPORTER_OTLP_TIMEOUT=5s",
-            "OTEL_EXPORTER_OTLP_TIMEOUT: found \"5s\"",
         ),
     ] {
         let error = config(&format!("endpoint = 'http://a'\n{file}"), variables).unwrap_err();
@@ -169,4 +164,27 @@ fn errors_name_the_setting_and_quote_no_credential() {
             "{error}"
         );
     }
+}
+
+#[test]
+fn unknown_values_of_variables_are_ignored_and_listed() {
+    let variables = "PROPAGATORS=b3,xray\nTRACES_SAMPLER=xray\nTRACES_SAMPLER_ARG=endpoint=http://a\nEXPORTER_OTLP_TIMEOUT=5s\nEXPORTER_OTLP_PROTOCOL=http/json\nEXPORTER_OTLP_COMPRESSION=zstd\nBSP_MAX_QUEUE_SIZE=0";
+    let found = config("endpoint = 'http://a'", variables).unwrap().unwrap();
+    let expected = config("endpoint = 'http://a'", "PROPAGATORS=b3")
+        .unwrap()
+        .unwrap();
+    assert_eq!(found.ignored.len(), 7);
+    assert!(
+        found
+            .ignored
+            .iter()
+            .any(|one| one.to_string() == "OTEL_PROPAGATORS: \"xray\" is not supported")
+    );
+    assert_eq!(
+        Config {
+            ignored: Vec::new(),
+            ..found
+        },
+        expected
+    );
 }
