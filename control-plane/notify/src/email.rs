@@ -3,7 +3,7 @@
 use std::time::{Duration, UNIX_EPOCH};
 
 use lettre::{
-    Address, AsyncTransport as _, Message,
+    Address, Message,
     message::{
         Mailbox,
         header::{ContentType, HeaderName, HeaderValue},
@@ -27,12 +27,7 @@ pub(crate) async fn send(
     event: &Event,
 ) -> Result<(), SendError> {
     let message = message(smtp, recipients, id, event).map_err(SendError::Message)?;
-    let transport = smtp.transport().map_err(SendError::Smtp)?;
-    transport
-        .send(message)
-        .await
-        .map(drop)
-        .map_err(SendError::Smtp)
+    smtp.send(&message).await
 }
 
 fn message(

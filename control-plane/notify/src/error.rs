@@ -14,6 +14,8 @@ pub(crate) enum SendError {
     Message(#[source] Box<dyn Error + Send + Sync>),
     #[error("cannot send the e-mail: {0}")]
     Smtp(lettre::transport::smtp::Error),
+    #[error("the mail server has rejected every recipient: {0}")]
+    Recipients(lettre::transport::smtp::Error),
     #[error("the secret cannot be decrypted")]
     Secret,
     #[error("calls to {0} are not allowed; see the setting webhook-allowed-networks")]
@@ -28,15 +30,13 @@ pub(crate) enum SendError {
     Timeout,
 }
 
-impl SendError {
-    /// Returns whether the mail server has rejected an address for good (RFC 5321 §4.2.3).
-    pub(crate) fn is_address_rejected(&self) -> bool {
-        let Self::Smtp(error) = self else {
-            return false;
-        };
-        matches!(error.status().map(u16::from), Some(501 | 550..=553))
+impl From<lettre::transport::smtp::Error> for SendError {
+    fn from(error: lettre::transport::smtp::Error) -> Self {
+        Self::Smtp(error)
     }
+}
 
+impl SendError {
     /// Returns the error with its first cause, on one line.
     pub(crate) fn summary(&self) -> String {
         let cause = successors(self.source(), |error| (*error).source()).last();

@@ -146,7 +146,7 @@ impl Sender {
                 .unwrap_or(Err(SendError::Timeout))
             {
                 // One unknown address must not hold up the others.
-                Err(error) if error.is_address_rejected() => tracing::warn!(
+                Err(error @ SendError::Recipients(_)) => tracing::warn!(
                     error = error.summary(),
                     "skipping a recipient of a broadcast"
                 ),

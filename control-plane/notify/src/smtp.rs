@@ -1,19 +1,23 @@
-//! The settings of the mail server.
+//! The mail server: its settings, and the delivery of one message.
 
 use std::fmt;
 
 use lettre::{
-    AsyncSmtpTransport, Tokio1Executor,
+    Message,
     message::Mailbox,
     transport::smtp::{
-        SMTP_PORT, SUBMISSION_PORT, SUBMISSIONS_PORT,
-        authentication::Credentials,
-        client::{Certificate, Tls, TlsParameters},
+        Error, SMTP_PORT, SUBMISSION_PORT, SUBMISSIONS_PORT,
+        authentication::{Credentials, DEFAULT_MECHANISMS},
+        client::{AsyncSmtpConnection, Certificate, TlsParameters},
+        commands::{Data, Mail, Rcpt},
+        extension::{ClientId, MailParameter},
     },
 };
 use percent_encoding::percent_decode_str;
 use tidegate_model::Secret;
 use url::Url;
+
+use crate::error::SendError;
 
 /// A mail server, and the sender of all e-mail.
 #[derive(Clone, PartialEq, Eq)]
@@ -94,10 +98,8 @@ impl Smtp {
         })
     }
 
-    /// Returns a transport that opens one connection per e-mail.
-    pub(crate) fn transport(
-        &self,
-    ) -> Result<AsyncSmtpTransport<Tokio1Executor>, lettre::transport::smtp::Error> {
+    /// Connects and logs in. The caller limits the time.
+    async fn connect(&self) -> Result<AsyncSmtpConnection, Error> {
         let parameters = || {
             let mut builder = TlsParameters::builder(self.host.clone());
             if let Some(pem) = &self.authorities {
@@ -105,19 +107,60 @@ impl Smtp {
             }
             builder.build_rustls()
         };
-        let tls = match self.encryption {
-            Encryption::Implicit => Tls::Wrapper(parameters()?),
-            Encryption::StartTls => Tls::Required(parameters()?),
-            Encryption::None => Tls::None,
-        };
-        let mut builder = AsyncSmtpTransport::<Tokio1Executor>::builder_dangerous(&self.host)
-            .port(self.port)
-            .tls(tls);
-        if let Some((user, password)) = &self.login {
-            builder =
-                builder.credentials(Credentials::new(user.clone(), password.expose().clone()));
+        let implicit = (self.encryption == Encryption::Implicit)
+            .then(parameters)
+            .transpose()?;
+        let (server, name) = ((self.host.as_str(), self.port), ClientId::default());
+        let mut connection =
+            AsyncSmtpConnection::connect_tokio1(server, None, &name, implicit, None).await?;
+        if self.encryption == Encryption::StartTls {
+            connection.starttls(parameters()?, &name).await?;
         }
-        Ok(builder.build())
+        if let Some((user, password)) = &self.login {
+            connection
+                .auth(
+                    DEFAULT_MECHANISMS,
+                    &Credentials::new(user.clone(), password.expose().clone()),
+                )
+                .await?;
+        }
+        Ok(connection)
+    }
+
+    /// Sends a message to those of its recipients that the server does not reject for good. The transport of `lettre` cannot
+    /// tell a rejected recipient from a rejected sender.
+    pub(crate) async fn send(&self, message: &Message) -> Result<(), SendError> {
+        let mut connection = self.connect().await?;
+        let sender = self.from.email.clone();
+        let options = (!sender.to_string().is_ascii()).then_some(MailParameter::SmtpUtfEight);
+        connection
+            .command(Mail::new(Some(sender), Vec::from_iter(options)))
+            .await?;
+        let (recipients, mut rejections) = (message.envelope().to(), Vec::new());
+        for recipient in recipients {
+            match connection
+                .command(Rcpt::new(recipient.clone(), Vec::new()))
+                .await
+            {
+                // RFC 5321 §4.2.3.
+                Err(error) if matches!(error.status().map(u16::from), Some(501 | 550..=553)) => {
+                    rejections.push(error)
+                }
+                result => drop(result?),
+            }
+        }
+        if rejections.len() == recipients.len()
+            && let Some(error) = rejections.pop()
+        {
+            return Err(SendError::Recipients(error));
+        }
+        connection.command(Data).await?;
+        connection.message(&message.formatted()).await?;
+        for error in rejections {
+            tracing::warn!(%error, "the mail server has rejected one recipient; the others got the e-mail");
+        }
+        connection.abort().await;
+        Ok(())
     }
 }
 
@@ -152,6 +195,61 @@ mod tests {
             );
             assert!(!format!("{smtp:?}").contains("p@ss"));
         }
+    }
+
+    /// Sends to a server that rejects every address with `bad`. Returns the result, and whether the server got the content.
+    async fn send(from: &str, to: &[&str]) -> (Result<(), SendError>, bool) {
+        use tokio::io::{AsyncBufReadExt as _, AsyncWriteExt as _, BufReader};
+        let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let smtp = Smtp::new(
+            &format!("smtp://{}?tls=none", listener.local_addr().unwrap()),
+            from,
+            None,
+        )
+        .unwrap();
+        let server = async {
+            let (read, mut write) = listener.accept().await.unwrap().0.into_split();
+            let (mut lines, mut has_content) = (BufReader::new(read).lines(), false);
+            write.write_all(b"220 ready\r\n").await.unwrap();
+            while let Ok(Some(line)) = lines.next_line().await {
+                has_content |= line == ".";
+                let response = match line.split(' ').next() {
+                    Some("MAIL" | "RCPT") if line.contains("bad") => "550 unknown\r\n",
+                    Some("EHLO" | "MAIL" | "RCPT" | "." | "QUIT") => "250 ok\r\n",
+                    Some("DATA") => "354 go on\r\n",
+                    _ => "",
+                };
+                write.write_all(response.as_bytes()).await.unwrap();
+            }
+            has_content
+        };
+        let builder = Message::builder().from(smtp.from.clone());
+        let message = to
+            .iter()
+            .fold(builder, |builder, to| builder.to(to.parse().unwrap()))
+            .body("text".to_owned())
+            .unwrap();
+        tokio::join!(smtp.send(&message), server)
+    }
+
+    #[tokio::test]
+    async fn a_rejected_recipient_is_skipped_and_a_rejected_sender_fails() {
+        assert!(matches!(
+            send(
+                "a@x.example",
+                &["b@x.example", "bad@x.example", "c@x.example"]
+            )
+            .await,
+            (Ok(()), true)
+        ));
+        assert!(matches!(
+            send("a@x.example", &["bad@x.example"]).await,
+            (Err(SendError::Recipients(_)), false)
+        ));
+        assert!(matches!(
+            send("bad@x.example", &["b@x.example"]).await,
+            (Err(SendError::Smtp(_)), false)
+        ));
     }
 
     #[test]
