@@ -152,7 +152,8 @@ pub fn routes(parts: AdminParts, calls: &Tasks, tasks: &Tasks) -> Routes {
     let webhooks = WebhookService(subscriptions.clone());
     let broadcasts = BroadcastService::new(store.clone(), parts.notifications);
     let rotation = Rotation::new(parts.keys, signing(), parts.tls.clone());
-    let cluster = ClusterService::new(store.clone(), edges(), parts.peers, signing(), rotation);
+    let (peers, stats) = (parts.peers, parts.analytics.clone());
+    let cluster = ClusterService::new(store.clone(), edges(), peers, signing(), rotation, stats);
     let tokens = TokenService::new(store.clone(), mint, parts.tls, parts.token_ttl_max);
     let debug = DebugService::new(store.clone(), edges(), signing());
     let edges = EdgeService::new(store.clone(), edges());

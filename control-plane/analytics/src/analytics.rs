@@ -123,6 +123,12 @@ impl Analytics {
         }
     }
 
+    /// Returns why this node cannot delete expired data, if it cannot.
+    #[must_use]
+    pub fn retention_error(&self) -> Option<String> {
+        self.store.retention_error()
+    }
+
     /// Stores a batch, or keeps it for the node that it was first sent to.
     pub(crate) async fn accept(&self, batch: EdgeBatch) -> Result<(), StoreError> {
         let first_node = batch.batch.as_ref().map_or(0, |batch| batch.first_node);

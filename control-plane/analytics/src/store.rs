@@ -29,6 +29,11 @@ pub trait Store: Debug + Send + Sync {
 
     /// Returns the size of what is stored, as of the last check of the retention.
     fn bytes(&self) -> u64;
+
+    /// Returns why the last check of the retention has failed, if it has.
+    fn retention_error(&self) -> Option<String> {
+        None
+    }
 }
 
 /// Adds up the cells of the same group and bucket, and orders them by group and then time.

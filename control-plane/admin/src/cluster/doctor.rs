@@ -54,6 +54,21 @@ impl ClusterService {
         });
         doctor_edges::add(&mut diagnosis, of_edges);
         doctor_edges::add(&mut diagnosis, of_secrets);
+        let retention = self
+            .analytics
+            .as_ref()
+            .and_then(|analytics| analytics.retention_error())
+            .map(|error| {
+                let remedy =
+                    "check the search engine, and that its user may monitor and delete the indices";
+                finding(
+                    Severity::Warning,
+                    "ANALYTICS_RETENTION_FAILED",
+                    format!("expired analytics are not deleted: {error}"),
+                    remedy,
+                )
+            });
+        doctor_edges::add(&mut diagnosis, retention.map(Some));
         let store = self.store.clone();
         let check =
             move |state: &dyn StateReader| isolation::findings(state, &store.rules().routes);

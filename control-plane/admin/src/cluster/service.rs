@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use prost::Message as _;
+use tidegate_control_analytics::Analytics;
 use tidegate_control_auth::keys::SigningKeys;
 use tidegate_control_distribution::edges::EdgeDirectory;
 use tidegate_control_peers::Peers;
@@ -30,6 +31,8 @@ pub(crate) struct ClusterService {
     pub(super) edges: Arc<EdgeDirectory>,
     pub(super) signing: Arc<SigningKeys>,
     rotation: Rotation,
+    /// `None` if the cluster stores no analytics.
+    pub(super) analytics: Option<Arc<Analytics>>,
     /// Limits this node to one backup at a time.
     pub(super) backup_permit: Arc<Semaphore>,
 }
@@ -50,6 +53,7 @@ impl ClusterService {
         peers: Arc<Peers>,
         signing: Arc<SigningKeys>,
         rotation: Rotation,
+        analytics: Option<Arc<Analytics>>,
     ) -> Self {
         Self {
             store,
@@ -57,6 +61,7 @@ impl ClusterService {
             edges,
             signing,
             rotation,
+            analytics,
             backup_permit: Arc::new(Semaphore::new(1)),
         }
     }

@@ -90,28 +90,27 @@ impl Kind {
     }
 }
 
-/// Returns the indices of `kind` in a response of `_cat/indices`.
+/// Returns the indices of `kind` in a response of `_stats/store`.
 pub(super) fn partitions(
     kind: Kind,
     prefix: &str,
     listed: &Value,
     now_ms: u64,
 ) -> Vec<Partition<String>> {
-    let partition = |index: &Value| {
-        let name = index["index"].as_str()?;
+    let partition = |(name, index): (&String, &Value)| {
         let date = name.strip_prefix(&kind.name(prefix))?.strip_prefix('-')?;
         let end_ms = range::parse_date(date)? + DAY_MS;
-        let bytes = index["pri.store.size"].as_str();
+        let bytes = index["primaries"]["store"]["size_in_bytes"].as_u64();
         Some(Partition {
-            id: name.to_owned(),
+            id: name.clone(),
             has_logs: kind == Kind::Logs,
             end_ms,
-            bytes: bytes.and_then(|bytes| bytes.parse().ok()).unwrap_or(0),
+            bytes: bytes.unwrap_or(0),
             is_current: end_ms > now_ms,
         })
     };
-    listed
-        .as_array()
+    listed["indices"]
+        .as_object()
         .into_iter()
         .flatten()
         .filter_map(partition)

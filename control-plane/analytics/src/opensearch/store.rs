@@ -13,7 +13,7 @@ use serde_json::Value;
 use tidegate_proto::analytics::v1::{Cell, EdgeBatch, LogPage, LogQuery, RollupQuery};
 use tidegate_telemetry::{clock::now_ms, tasks};
 use tokio::{
-    sync::{Mutex, Semaphore},
+    sync::{Mutex, Semaphore, watch},
     time::Instant,
 };
 
@@ -46,6 +46,7 @@ pub struct OpenSearch {
     has_templates: Mutex<bool>,
     writes: Semaphore,
     bytes: AtomicU64,
+    retention_error: watch::Sender<Option<String>>,
 }
 
 impl OpenSearch {
@@ -61,15 +62,19 @@ impl OpenSearch {
             has_templates: Mutex::new(false),
             writes: Semaphore::new(WRITES_MAX),
             bytes: AtomicU64::new(0),
+            retention_error: watch::Sender::default(),
         })
     }
 
     /// Applies the retention until it is cancelled. Every node does, with the same result.
     pub(crate) async fn maintain(self: Arc<Self>) {
         loop {
-            if let Err(error) = self.apply_retention().await {
+            let error = self.apply_retention().await.err();
+            if let Some(error) = &error {
                 tracing::warn!(%error, "cannot apply the retention of analytics");
             }
+            self.retention_error
+                .send_replace(error.map(|error| error.to_string()));
             tokio::time::sleep(RETENTION_INTERVAL).await;
         }
     }
@@ -82,7 +87,8 @@ impl OpenSearch {
         let (mut partitions, now_ms) = (Vec::new(), now_ms());
         for kind in Kind::ALL {
             let pattern = kind.pattern(&self.prefix);
-            let path = format!("_cat/indices/{pattern}?format=json&bytes=b&h=index,pri.store.size");
+            // `_cat/indices` would need a right on the whole cluster.
+            let path = format!("{pattern}/_stats/store?filter_path=indices.*.primaries");
             let listed = self.client.send(Method::GET, &path, String::new()).await?;
             partitions.extend(indices::partitions(kind, &self.prefix, &listed, now_ms));
         }
@@ -206,6 +212,10 @@ impl Store for OpenSearch {
                 .unwrap_or(u32::MAX)
                 .min(query.count_limit),
         })
+    }
+
+    fn retention_error(&self) -> Option<String> {
+        self.retention_error.borrow().clone()
     }
 
     fn bytes(&self) -> u64 {
