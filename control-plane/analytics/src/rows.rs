@@ -109,6 +109,10 @@ fn split(batch: &Batch, edge: &str, environment: &str) -> BTreeMap<RowKey, Measu
             return;
         };
         measures::add_sums(total, measures::sums(added).map(|sum| sum.min(NUMBER_MAX)));
+        // A stream that fails was counted as a request before it had an error key.
+        if table == Table::Error {
+            total.requests = total.requests.max(total.errors);
+        }
         for (bin, count) in measures::bins(added) {
             measures::add_to_bin(total, bin, count.min(NUMBER_MAX));
         }

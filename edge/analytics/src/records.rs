@@ -10,6 +10,7 @@ use tidegate_analytics::DIMENSION_BYTES_MAX;
 use tidegate_edge_core::{
     access_log::{AccessRecord, LoggedMessage},
     analytics::{Record, RecordKind},
+    outcome::Outcome,
 };
 use tidegate_proto::analytics::v1::{LogRecord, LogType, LoggedContent, LoggedHeader};
 use tidegate_secret::Masker;
@@ -186,6 +187,7 @@ fn attributes(record: &Record) -> Vec<(String, String)> {
     }
     add("api-name", access.api_name.as_deref());
     add("api-type", access.api_type);
+    add("outcome", access.outcome.map(Outcome::as_str));
     add("host", Some(&access.host));
     add("scheme", Some(access.scheme));
     add("http-version", Some(access.http_version));

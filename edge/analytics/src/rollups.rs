@@ -14,11 +14,16 @@ pub(crate) const ROLLUPS_MAX: usize = 8192;
 pub(crate) fn merge(counted: &[ThreadRollup], sanitiser: &Sanitiser) -> Vec<Rollup> {
     let mut merged = HashMap::<(u64, Dimensions<&str>), Measures>::default();
     for rollup in counted {
+        let added = measures_of(rollup);
+        // It has only outcomes that are not stored.
+        if added == Measures::default() {
+            continue;
+        }
         let mut key = (rollup.time_ms, rollup.dimensions());
         if merged.len() >= ROLLUPS_MAX && !merged.contains_key(&key) {
             key.1 = key.1.folded();
         }
-        measures::add(merged.entry(key).or_default(), &measures_of(rollup));
+        measures::add(merged.entry(key).or_default(), &added);
     }
     let id = |value: &str| truncated(value.to_owned(), DIMENSION_BYTES_MAX);
     let rollups = merged.into_iter().map(|((time_ms, of), measures)| Rollup {

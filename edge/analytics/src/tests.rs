@@ -5,7 +5,8 @@ use prost::Message as _;
 use tidegate_analytics::{BATCH_BYTES_MAX, RECORD_BYTES_MAX, histogram, measures};
 use tidegate_edge_core::{
     access_log::{AccessRecord, ExchangeLog, LoggedMessage},
-    analytics::{Counted, Dimensions, OTHER, Outcome, Record, Recorder},
+    analytics::{Counted, Dimensions, OTHER, Record, Recorder},
+    outcome::Outcome,
 };
 use tidegate_proto::analytics::v1::{Batch, LogRecord, Losses, Measures, Rollup};
 use tidegate_secret::Fingerprint;
@@ -33,11 +34,13 @@ fn count(recorder: &Recorder, (api, application): (&str, &str), status: u16) -> 
         status,
         ..Dimensions::default()
     };
-    let outcome = Outcome {
-        is_error: status >= 500,
-        latency: Some(Duration::from_micros(status.into())),
-    };
-    recorder.count(&dimensions, outcome, NOW_MS + 1)
+    let latency = Duration::from_micros(status.into());
+    recorder.count(
+        &dimensions,
+        Outcome::of_status(status, false),
+        Some(latency),
+        NOW_MS + 1,
+    )
 }
 
 fn record_with_body(bytes: usize) -> Record {

@@ -16,6 +16,7 @@ pub mod flow;
 pub mod health;
 pub mod metrics;
 pub mod outbound;
+pub mod outcome;
 pub mod plan;
 pub mod spans;
 pub mod tls;

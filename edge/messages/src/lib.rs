@@ -24,7 +24,7 @@ pub use self::{
     api::MessageApi,
     observe::MessageMetrics,
     pipeline::MessageFlows,
-    request::{CloseReason, MessageRequest, MessageResponse},
+    request::{CloseReason, MessageRequest, MessageResponse, StreamFailure},
     webhook::{
         Attempt, DeliveryState, PushRequest, PushTask, WEBHOOK_ENTRYPOINT, WebhookChange, Webhooks,
     },

@@ -1,11 +1,17 @@
 //! What the HTTP data plane passes to a message API, and gets back.
 
-use std::{cell::Cell, fmt, rc::Rc, sync::Arc};
+use std::{
+    cell::{Cell, OnceCell},
+    fmt,
+    rc::Rc,
+    sync::Arc,
+};
 
 use futures::future::LocalBoxFuture;
-use tidegate_edge_core::spans::SpanScope;
+use http::StatusCode;
+use tidegate_edge_core::{outcome::Outcome, spans::SpanScope};
 use tidegate_edge_transport::{body::Body, upstream::UpgradedIo};
-use tidegate_policy::ApiInfo;
+use tidegate_policy::{ApiInfo, Failure};
 use tidegate_tracer::Parent;
 
 use crate::{MessageApi, MessageFlows};
@@ -22,10 +28,43 @@ pub struct MessageRequest {
     pub closing: LocalBoxFuture<'static, CloseReason>,
     /// Where `closing` puts newer properties, dictionaries and secrets for the steps of later messages.
     pub newer_info: Rc<Cell<Option<Arc<ApiInfo>>>>,
+    /// Where a stream puts the failure that ends it.
+    pub failure: StreamFailure,
     /// Whether it meets the API's logging condition.
     pub is_logged: bool,
     /// Its server span, if the API is traced, with the scope of its spans if it is sampled.
     pub trace: Option<(Parent, Option<Rc<SpanScope>>)>,
+}
+
+/// The failure that has ended a stream after its response head, if any.
+#[derive(Clone, Debug, Default)]
+pub struct StreamFailure(Rc<OnceCell<(Outcome, Failure)>>);
+
+impl StreamFailure {
+    /// Returns the first failure, with the outcome that it gives the stream.
+    #[must_use]
+    pub fn get(&self) -> Option<&(Outcome, Failure)> {
+        self.0.get()
+    }
+
+    /// Notes that a message of the client was not published.
+    pub(crate) fn set_publishing(&self, failure: &Failure) {
+        self.0.get_or_init(|| {
+            (
+                Outcome::of_status(failure.status.as_u16(), true),
+                failure.clone(),
+            )
+        });
+    }
+
+    /// Notes that a subscription has ended. The client is not the cause, unless it has subscribed twice.
+    pub(crate) fn set_subscribing(&self, failure: &Failure) {
+        let outcome = match failure.status {
+            StatusCode::CONFLICT => Outcome::Rejected,
+            _ => Outcome::Failed,
+        };
+        self.0.get_or_init(|| (outcome, failure.clone()));
+    }
 }
 
 /// The rest of a response whose status and headers are in the exchange.

@@ -10,8 +10,9 @@ use arc_swap::ArcSwap;
 use rustls::ServerConfig;
 use tidegate_edge_core::{
     access_log::AccessLog,
-    analytics::{Counted, Dimensions, Outcome, Recorder},
+    analytics::{Counted, Dimensions, Recorder},
     clock::now_ms,
+    outcome::Outcome,
 };
 use tidegate_edge_transport::{
     proxy_protocol::{self, HeaderError, ProxiedAddresses},
@@ -101,7 +102,7 @@ impl Server {
             addresses,
             edge_id: &self.edge_id,
         };
-        self.log(summary, counted.as_ref());
+        self.log(summary, counted);
     }
 
     /// Counts a connection for analytics, once it has reached an endpoint or failed to.
@@ -113,14 +114,11 @@ impl Server {
             error_key: failure.and_then(CloseReason::error_key).unwrap_or_default(),
             ..Dimensions::default()
         };
-        let outcome = Outcome {
-            is_error: failure.is_some(),
-            latency: None,
-        };
-        Some(recorder.count(&dimensions, outcome, now_ms()))
+        let outcome = failure.map_or(Outcome::Success, CloseReason::outcome);
+        Some(recorder.count(&dimensions, outcome, None, now_ms()))
     }
 
-    fn log(&self, summary: ConnectionSummary<'_>, counted: Option<&Counted>) {
+    fn log(&self, summary: ConnectionSummary<'_>, counted: Option<Counted>) {
         if self.access_log.is_none() && counted.is_none() {
             return;
         }
@@ -147,16 +145,20 @@ impl Server {
             tokio::time::sleep(self.retire_grace).await;
         };
         tokio::select! {
-            ended = piping => match ended {
-                Ok(()) => CloseReason::Complete,
-                Err(PipeError::Idle) => CloseReason::Idle,
-                Err(PipeError::Io(error)) => {
-                    tracing::debug!(%error, tidegate.api.id = api.id.as_str(), "connection broken");
-                    CloseReason::Broken
-                }
-            },
-            () = grace => CloseReason::Undeployed,
+                    ended = piping => match ended {
+                        Ok(()) => CloseReason::Complete,
+                        Err(PipeError::Idle) => CloseReason::Idle,
+                        Err(PipeError::Endpoint(error)) => {
+         tracing::debug!(%error, tidegate.api.id = api.id.as_str(), "connection to the endpoint broken");
+         CloseReason::EndpointBroken
         }
+        Err(PipeError::Io(error)) => {
+                            tracing::debug!(%error, tidegate.api.id = api.id.as_str(), "connection broken");
+                            CloseReason::Broken
+                        }
+                    },
+                    () = grace => CloseReason::Undeployed,
+                }
     }
 
     /// Returns the addresses of a connection, from the PROXY header if there is a load balancer.

@@ -13,7 +13,10 @@ use prometheus_client::{
     encoding::{DescriptorEncoder, EncodeMetric as _, NoLabelSet},
     metrics::{MetricType, gauge::ConstGauge},
 };
-use tidegate_edge_core::metrics::{PerApi, PerApiCounters};
+use tidegate_edge_core::{
+    metrics::{PerApi, PerApiCounters},
+    outcome::Outcome,
+};
 use tidegate_telemetry::names;
 
 use crate::pipe::ByteCounts;
@@ -48,8 +51,10 @@ pub(crate) enum CloseReason {
     Complete,
     /// An idle timeout expired.
     Idle,
-    /// One side failed.
+    /// The client's connection failed.
     Broken,
+    /// The endpoint's connection failed. Its metric label and error key are those of `Broken`.
+    EndpointBroken,
     /// No endpoint could be reached.
     Endpoint,
     /// Its API was undeployed.
@@ -59,12 +64,32 @@ pub(crate) enum CloseReason {
 const CLOSE_REASONS: [&str; 5] = ["complete", "idle", "broken", "endpoint", "undeployed"];
 
 impl CloseReason {
+    /// Returns the class of a connection that closes for this reason.
+    pub(crate) fn outcome(self) -> Outcome {
+        match self {
+            Self::Complete | Self::Idle | Self::Undeployed => Outcome::Success,
+            Self::Broken => Outcome::Abandoned,
+            Self::Endpoint | Self::EndpointBroken => Outcome::Failed,
+        }
+    }
+
+    /// Returns the index of its label in [`CLOSE_REASONS`].
+    fn index(self) -> usize {
+        match self {
+            Self::Complete => 0,
+            Self::Idle => 1,
+            Self::Broken | Self::EndpointBroken => 2,
+            Self::Endpoint => 3,
+            Self::Undeployed => 4,
+        }
+    }
+
     /// Returns the error key for the access log; `None` for a clean close.
     pub(crate) fn error_key(self) -> Option<&'static str> {
         match self {
             CloseReason::Complete => None,
             CloseReason::Idle => Some("TCP_IDLE_TIMEOUT"),
-            CloseReason::Broken => Some("TCP_CONNECTION_BROKEN"),
+            CloseReason::Broken | CloseReason::EndpointBroken => Some("TCP_CONNECTION_BROKEN"),
             CloseReason::Endpoint => Some("GATEWAY_CLIENT_CONNECTION_ERROR"),
             CloseReason::Undeployed => Some("TCP_API_UNDEPLOYED"),
         }
@@ -107,7 +132,7 @@ impl TcpApiCounters {
     }
 
     pub(crate) fn record_close(&self, bytes: ByteCounts, close_reason: CloseReason) {
-        self.close_reasons[close_reason as usize].fetch_add(1, Ordering::Relaxed);
+        self.close_reasons[close_reason.index()].fetch_add(1, Ordering::Relaxed);
         self.to_endpoints
             .fetch_add(bytes.to_endpoint, Ordering::Relaxed);
         self.to_clients

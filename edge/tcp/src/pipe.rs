@@ -115,7 +115,10 @@ pub(crate) enum PipeError {
     /// An idle timeout expired.
     #[error("idle timeout")]
     Idle,
-    /// A side failed.
+    /// Reading from the endpoint failed.
+    #[error("the endpoint's connection failed")]
+    Endpoint(#[source] io::Error),
+    /// The client's connection failed, or the client sent to an endpoint that had closed.
     #[error("connection failed")]
     Io(#[from] io::Error),
 }
@@ -134,11 +137,19 @@ pub(crate) async fn pipe(
     tokio::select! {
         ended = async {
             tokio::try_join!(
-                copy(from_client, to_endpoint, |bytes| flows.sent(bytes)),
-                copy(from_endpoint, to_client, |bytes| flows.received(bytes)),
+                copy(from_client, to_endpoint, |bytes| flows.sent(bytes), PipeError::Io),
+                copy(from_endpoint, to_client, |bytes| flows.received(bytes), endpoint_error),
             )
-        } => Ok(ended.map(|_| ())?),
+        } => ended.map(|_| ()),
         () = idle(up, down, limits) => Err(PipeError::Idle),
+    }
+}
+
+/// Many TLS servers close without `close_notify`, which is no failure.
+fn endpoint_error(error: io::Error) -> PipeError {
+    match error.kind() {
+        io::ErrorKind::UnexpectedEof => PipeError::Io(error),
+        _ => PipeError::Endpoint(error),
     }
 }
 
@@ -146,12 +157,13 @@ async fn copy(
     mut from: impl AsyncRead + Unpin,
     mut to: impl AsyncWrite + Unpin,
     count: impl Fn(usize),
-) -> io::Result<()> {
+    read_error: fn(io::Error) -> PipeError,
+) -> Result<(), PipeError> {
     let mut buffer = vec![0; BUFFER_BYTES];
     loop {
-        let length = from.read(&mut buffer).await?;
+        let length = from.read(&mut buffer).await.map_err(read_error)?;
         let Some(data) = buffer.get(..length).filter(|data| !data.is_empty()) else {
-            return to.shutdown().await;
+            return Ok(to.shutdown().await?);
         };
         to.write_all(data).await?;
         // TLS buffers partial records until flushed.

@@ -47,6 +47,7 @@ pub(crate) fn record(summary: ConnectionSummary<'_>) -> Box<AccessRecord> {
         gateway_response_time_ms: summary.duration.as_secs_f64() * 1000.0,
         request_content_length: Some(summary.bytes.to_endpoint),
         response_content_length: Some(summary.bytes.to_client),
+        outcome: Some(summary.close_reason.outcome()),
         error_key: summary.close_reason.error_key().map(str::to_owned),
         gateway: Arc::clone(summary.edge_id),
         ..AccessRecord::default()

@@ -7,6 +7,7 @@ use serde::Serialize;
 use time::OffsetDateTime;
 
 use super::AccessRecord;
+use crate::outcome::Outcome;
 
 /// Most lines fit.
 const LINE_BYTES: usize = 1024;
@@ -47,6 +48,7 @@ pub(super) fn format(record: &AccessRecord) -> Option<Vec<u8>> {
     line.value("gateway-latency-ms", Some(record.gateway_latency_ms));
     line.value("request-content-length", record.request_content_length);
     line.value("response-content-length", record.response_content_length);
+    line.text("outcome", record.outcome.map(Outcome::as_str));
     line.text("error-key", record.error_key.as_deref());
     line.text("error-message", record.error_message.as_deref());
     let failed = Some(&record.failed_conditions).filter(|all| !all.is_empty());
@@ -156,6 +158,7 @@ mod tests {
         let owned = |number: u8| format!("{text}{number}");
         let shared = |number| Some(Arc::from(owned(number)));
         AccessRecord {
+            outcome: Some(Outcome::ClientError),
             timestamp,
             request_id: owned(1),
             transaction_id: owned(2),

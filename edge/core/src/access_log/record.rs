@@ -9,6 +9,7 @@ use tidegate_tracer::{SpanId, TraceId};
 use time::{OffsetDateTime, format_description::BorrowedFormatItem, macros::format_description};
 
 use super::{MessageLog, messages::ExchangeLog};
+use crate::outcome::Outcome;
 
 /// RFC 3339 in UTC with milliseconds.
 const TIMESTAMP: &[BorrowedFormatItem<'_>] =
@@ -101,6 +102,9 @@ pub struct AccessRecord {
     /// Response body bytes sent to the client.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub response_content_length: Option<u64>,
+    /// How the exchange has ended; `None` in the record of a message, or of a connection that stays open.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub outcome: Option<Outcome>,
     /// Error key of a failure. If the client disconnected during the body, this is
     /// `CLIENT_ABORTED_DURING_RESPONSE_ERROR` and the status is the one that was sent.
     #[serde(skip_serializing_if = "Option::is_none")]

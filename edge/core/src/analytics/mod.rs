@@ -14,6 +14,6 @@ pub use self::{
     collector::{Collector, CollectorSettings, Drained, Rollup},
     dimensions::{Dimensions, OTHER},
     record::{Record, RecordKind},
-    recorder::{Counted, Outcome, Recorder},
+    recorder::{Counted, Recorder},
     series::{Meter, Requests, Transferred},
 };

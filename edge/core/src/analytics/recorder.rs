@@ -8,7 +8,9 @@ use std::{
 use super::{
     Collector, Dimensions, Meter, Record, RecordKind, collector::Shard, series::SeriesKey,
 };
-use crate::{access_log::AccessRecord, clock::now_ms, plan::ANONYMOUS_APPLICATION};
+use crate::{
+    access_log::AccessRecord, clock::now_ms, outcome::Outcome, plan::ANONYMOUS_APPLICATION,
+};
 
 /// Maximum number of series per thread and drain. Further ones are [folded](Dimensions::folded).
 const SERIES_MAX: usize = 4096;
@@ -26,41 +28,34 @@ struct Parts {
     shard: Arc<Shard>,
 }
 
-/// How a request went.
-#[derive(Debug, Clone, Copy, Default)]
-pub struct Outcome {
-    /// Whether it counts as an error.
-    pub is_error: bool,
-    /// Time to the response head; `None` for a Kafka or TCP connection.
-    pub latency: Option<Duration>,
-}
-
 /// A request that was counted.
 #[derive(Debug)]
 pub struct Counted {
     /// Counts its bytes and messages.
     pub meter: Meter,
     outcome: Outcome,
+    /// Time to the response head; `None` for a Kafka or TCP connection.
+    latency: Option<Duration>,
     /// Whether it is the thread's first with these dimensions since the last drain.
     is_first: bool,
 }
 
 impl Counted {
-    /// Returns its HTTP status, or 0.
+    /// Returns what it was counted under.
     #[must_use]
-    pub fn status(&self) -> u16 {
-        self.meter.key().dimensions.status
+    pub fn dimensions(&self) -> Dimensions<&str> {
+        self.meter.key().dimensions
     }
 
     /// Starts its record.
     #[must_use]
     pub fn record(&self, access: Box<AccessRecord>) -> Record {
-        let latency = self.outcome.latency.unwrap_or_default();
+        let latency = self.latency.unwrap_or_default();
         Record {
             kind: RecordKind::Request,
             time_ms: now_ms(),
             entrypoint: self.meter.key().dimensions.entrypoint,
-            is_error: self.outcome.is_error,
+            is_error: self.outcome == Outcome::Failed,
             latency,
             duration: latency,
             request_bytes: access.request_content_length.unwrap_or(0),
@@ -76,15 +71,21 @@ impl Recorder {
         Self(Arc::new(Parts { collector, shard }))
     }
 
-    /// Counts one request, once its outcome is known.
+    /// Counts one request, with the time to its response head. If it is a success so far, [`Self::end`] may change that.
     #[must_use]
-    pub fn count(&self, dimensions: &Dimensions<&str>, outcome: Outcome, now_ms: u64) -> Counted {
+    pub fn count(
+        &self,
+        dimensions: &Dimensions<&str>,
+        outcome: Outcome,
+        latency: Option<Duration>,
+        now_ms: u64,
+    ) -> Counted {
         let meter = self.meter(dimensions, now_ms);
         let mut requests = meter.0.requests.lock();
         let is_first = requests.count == 0;
         requests.count += 1;
-        requests.errors += u64::from(outcome.is_error);
-        if let Some(latency) = outcome.latency {
+        requests.add_outcome(outcome);
+        if let Some(latency) = latency {
             let micros = u64::try_from(latency.as_micros()).unwrap_or(u64::MAX);
             requests.add_latency(micros, (self.0.collector.0.settings.latency_bin)(micros));
         }
@@ -92,8 +93,27 @@ impl Recorder {
         Counted {
             meter,
             outcome,
+            latency,
             is_first,
         }
+    }
+
+    /// Counts the outcome of a stream or connection that was a success when it was counted. Returns whether it has failed now.
+    pub fn end(&self, counted: &mut Counted, outcome: Outcome, error_key: &str) -> bool {
+        if counted.outcome != Outcome::Success || outcome == Outcome::Success {
+            return false;
+        }
+        counted.outcome = outcome;
+        let dimensions = Dimensions {
+            error_key,
+            ..counted.dimensions()
+        };
+        self.meter(&dimensions, now_ms())
+            .0
+            .requests
+            .lock()
+            .add_outcome(outcome);
+        outcome == Outcome::Failed
     }
 
     /// Returns a meter without counting a request.
@@ -136,12 +156,24 @@ impl Recorder {
     #[inline]
     pub fn samples(&self, counted: &Counted, has_content: bool, now_ms: u64) -> bool {
         let shared = &self.0.collector.0;
-        let budget = match (counted.outcome.is_error, has_content) {
+        let budget = match (counted.outcome == Outcome::Failed, has_content) {
             (true, _) => &shared.errors,
             (false, true) => &shared.with_content,
             (false, false) => &shared.ordinary,
         };
         self.count_unless(budget.take(now_ms, counted.is_first))
+    }
+
+    /// Decides again for a request that got no record at its response head, and has failed since.
+    #[must_use]
+    pub fn samples_late_failure(&self) -> bool {
+        let is_sampled = self.0.collector.0.errors.take(now_ms(), false);
+        let left_out = &self.0.shard.sampled_records;
+        // It is 0 if a drain has already reported the record as left out.
+        let _ = left_out.fetch_update(Relaxed, Relaxed, |count| {
+            count.checked_sub(is_sampled.into())
+        });
+        is_sampled
     }
 
     /// Decides whether a message that its API has sampled gets a record.
@@ -166,9 +198,11 @@ impl Recorder {
     }
 
     /// Counts the end of a Kafka or TCP connection, and logs it if it is sampled.
-    pub fn close(&self, counted: &Counted, duration: Duration, access: &AccessRecord) {
+    pub fn close(&self, mut counted: Counted, duration: Duration, access: &AccessRecord) {
+        let error_key = access.error_key.as_deref().unwrap_or_default();
+        self.end(&mut counted, access.outcome.unwrap_or_default(), error_key);
         counted.meter.close(duration);
-        if self.samples(counted, false, now_ms()) {
+        if self.samples(&counted, false, now_ms()) {
             let mut record = counted.record(Box::new(access.clone()));
             record.duration = duration;
             self.log(record);

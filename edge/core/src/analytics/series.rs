@@ -13,6 +13,7 @@ use indexmap::Equivalent;
 use parking_lot::Mutex;
 
 use super::Dimensions;
+use crate::outcome::Outcome;
 
 /// Identifies a series.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
@@ -27,8 +28,14 @@ pub(super) struct SeriesKey<'a> {
 pub struct Requests {
     /// Their number.
     pub count: u64,
-    /// Those that count as errors.
+    /// Those that have failed. A stream can end in a later interval than that of its request.
     pub errors: u64,
+    /// Those that the gateway has rejected.
+    pub rejected: u64,
+    /// Those that are client errors.
+    pub client_errors: u64,
+    /// Those whose client has left.
+    pub abandoned: u64,
     /// The sum of their latencies.
     pub latency_us: u64,
     /// The histogram of their latencies: bins in ascending order, each with its count.
@@ -65,6 +72,17 @@ pub(super) struct Series {
 pub struct Meter(pub(super) Arc<Series>);
 
 impl Requests {
+    #[inline]
+    pub(super) fn add_outcome(&mut self, outcome: Outcome) {
+        match outcome {
+            Outcome::Success => {}
+            Outcome::Rejected => self.rejected += 1,
+            Outcome::ClientError => self.client_errors += 1,
+            Outcome::Abandoned => self.abandoned += 1,
+            Outcome::Failed => self.errors += 1,
+        }
+    }
+
     #[inline]
     pub(super) fn add_latency(&mut self, micros: u64, bin: u32) {
         self.latency_us = self.latency_us.saturating_add(micros);

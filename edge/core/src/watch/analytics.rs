@@ -5,9 +5,10 @@ use std::{sync::Arc, time::Duration};
 use super::WatchSource;
 use crate::{
     access_log::AccessRecord,
-    analytics::{Dimensions, Outcome, RecordKind, Recorder},
+    analytics::{Dimensions, RecordKind, Recorder},
     clock::now_ms,
     health::{CheckedEndpoint, HealthStatus},
+    outcome::Outcome,
 };
 
 /// Records the checks of one data plane.
@@ -33,11 +34,10 @@ impl CheckRecorder {
             endpoint: checked.endpoint.as_str(),
             ..Dimensions::default()
         };
-        let outcome = Outcome {
-            is_error: failure.is_some(),
-            latency: Some(duration),
-        };
-        let counted = self.recorder.count(&dimensions, outcome, now_ms());
+        let outcome = failure.map_or(Outcome::Success, |_| Outcome::Failed);
+        let counted = self
+            .recorder
+            .count(&dimensions, outcome, Some(duration), now_ms());
         // Not sampled: a history of states must be complete, and the schedule limits its rate.
         if before == after || !self.recorder.logs() {
             return;

@@ -1,33 +1,26 @@
-//! Builds the access-log record of an exchange, and emits it once the last byte of the response has
-//! been sent.
+//! Builds the access-log record of an exchange, and sends it to its destinations.
 
-use std::{rc::Rc, sync::Arc, time::Duration};
+use std::{
+    sync::Arc,
+    time::{Duration, Instant},
+};
 
 use http::{
-    StatusCode, Version,
+    Method, StatusCode, Version,
     header::{CONTENT_LENGTH, HOST},
 };
-use http_body::Body as _;
+use tidegate_edge_core::{clock::now_ms, outcome::Outcome};
+
 use tidegate_edge_core::access_log::{AccessLog, AccessRecord};
-use tidegate_edge_transport::{
-    body::{BodyEnd, BodyError},
-    message::RequestParts,
-    server::{ConnectionInfo, Reply},
-};
+use tidegate_edge_transport::{message::RequestParts, server::ConnectionInfo};
 use tidegate_policy::{Exchange, NodeInfo, Reporting, Services};
 use tidegate_tracer::SpanContext;
 
 use super::{
-    call::EndpointCall, collection::OpenRecord, gateway::Arrival, pipeline::RequestPipeline,
-    spans::RequestSpans, transaction_ids::TransactionIds,
+    call::EndpointCall, gateway::Arrival, pipeline::RequestPipeline, spans::RequestSpans,
+    transaction_ids::TransactionIds,
 };
 use crate::{analytics::Capture, metrics::WorkerMetrics};
-
-/// Error key when the client disconnects before the response is complete.
-pub(super) const CLIENT_ABORTED: &str = "CLIENT_ABORTED_DURING_RESPONSE_ERROR";
-
-/// Error key when the endpoint aborts its response after the head.
-pub(super) const UPSTREAM_ABORTED: &str = "UPSTREAM_ABORTED_DURING_RESPONSE";
 
 /// Placeholder ID of an unknown API or application.
 const UNKNOWN: &str = "1";
@@ -184,8 +177,8 @@ pub(super) struct PendingRecord {
     capture: Option<Box<Capture>>,
     reporting: Option<Box<Reporting>>,
     log: Option<AccessLog>,
-    /// Present if the request is sampled for analytics.
-    analytics: Option<Rc<OpenRecord>>,
+    /// Whether the access log gets it even if it does not fail.
+    is_selected: bool,
     metrics: Arc<WorkerMetrics>,
     /// Present if policies have registered reporters.
     services: Option<Services>,
@@ -196,7 +189,6 @@ impl PendingRecord {
     pub(super) fn new(
         record: Box<AccessRecord>,
         log: Option<&AccessLog>,
-        analytics: Option<Rc<OpenRecord>>,
         metrics: &Arc<WorkerMetrics>,
     ) -> Self {
         Self {
@@ -204,7 +196,7 @@ impl PendingRecord {
             capture: None,
             reporting: None,
             log: log.cloned(),
-            analytics,
+            is_selected: true,
             metrics: Arc::clone(metrics),
             services: None,
         }
@@ -215,7 +207,7 @@ impl PendingRecord {
         record: Box<AccessRecord>,
         pipeline: &mut RequestPipeline<'_>,
         log: Option<&AccessLog>,
-        analytics: Option<Rc<OpenRecord>>,
+        is_selected: bool,
         metrics: &Arc<WorkerMetrics>,
         services: &Services,
     ) -> Self {
@@ -229,18 +221,15 @@ impl PendingRecord {
             services: is_reported.then(|| services.clone()),
             reporting,
             log: log.cloned(),
-            analytics,
+            is_selected,
             metrics: Arc::clone(metrics),
         }
     }
 
-    /// Completes the record and sends it to the reporters, analytics and the access log.
-    fn emit(self, bytes: u64, error: Option<&'static str>) {
+    /// Sends the record to the reporters and the access log, and returns it.
+    pub(super) fn emit(self) -> Box<AccessRecord> {
         let mut record = self.record;
-        record.response_content_length = Some(bytes);
-        if let Some(error) = error {
-            record.error_key = Some(error.to_owned());
-        }
+        record.response_content_length.get_or_insert(0);
         let masks = self
             .reporting
             .as_ref()
@@ -259,12 +248,44 @@ impl PendingRecord {
                 }
             }
         }
-        if self.log.is_some_and(|log| log.record(&record).is_err()) {
+        let log = self
+            .log
+            .filter(|_| self.is_selected || record.outcome == Some(Outcome::Failed));
+        if log.is_some_and(|log| log.record(&record).is_err()) {
             self.metrics.access_log_dropped();
         }
-        if let Some(analytics) = &self.analytics {
-            analytics.set(record);
-        }
+        record
+    }
+}
+
+/// What a streamed response without a record keeps, to get one if it fails.
+pub(super) struct ShortRecord {
+    pub(super) ids: TransactionIds,
+    pub(super) method: Method,
+    pub(super) path: String,
+    pub(super) api: String,
+    pub(super) status: StatusCode,
+    pub(super) started: Instant,
+    pub(super) log: Option<AccessLog>,
+    pub(super) metrics: Arc<WorkerMetrics>,
+    pub(super) node: Arc<NodeInfo>,
+}
+
+impl ShortRecord {
+    pub(super) fn into_pending(self) -> PendingRecord {
+        let elapsed_ms = u64::try_from(self.started.elapsed().as_millis()).unwrap_or(0);
+        let record = Box::new(AccessRecord {
+            timestamp: now_ms().saturating_sub(elapsed_ms),
+            request_id: lossy(self.ids.request.as_bytes()),
+            transaction_id: lossy(self.ids.transaction.as_bytes()),
+            api_id: Some(self.api.into()),
+            http_method: self.method.as_str().to_owned(),
+            uri: self.path,
+            status: self.status.as_u16(),
+            gateway: Arc::from(self.node.id.as_str()),
+            ..AccessRecord::default()
+        });
+        PendingRecord::new(record, self.log.as_ref(), &self.metrics)
     }
 }
 
@@ -280,39 +301,6 @@ fn attribute(exchange: &Exchange, name: &str) -> Option<Arc<str>> {
 /// Whether a response is sent without content, regardless of its body.
 pub(super) fn is_bodyless(is_head: bool, status: StatusCode) -> bool {
     is_head || matches!(status, StatusCode::NO_CONTENT | StatusCode::NOT_MODIFIED)
-}
-
-/// Emits the record once the response is complete or abandoned.
-pub(super) fn emit_when_sent(reply: Reply, pending: PendingRecord, is_head: bool) -> Reply {
-    match reply {
-        Reply::Response(mut response) => {
-            if is_bodyless(is_head, response.status) || response.body.is_end_stream() {
-                pending.emit(0, None);
-            } else {
-                let body = std::mem::take(&mut response.body);
-                response.body =
-                    body.observed(move |bytes, end| pending.emit(bytes, error_key(end)));
-            }
-            Reply::Response(response)
-        }
-        upgrade @ Reply::Upgrade { .. } => {
-            pending.emit(0, None);
-            upgrade
-        }
-    }
-}
-
-/// Emits the record of a request whose client disconnected before the response.
-pub(super) fn emit_abandoned(pending: PendingRecord) {
-    pending.emit(0, Some(CLIENT_ABORTED));
-}
-
-fn error_key(end: BodyEnd<'_>) -> Option<&'static str> {
-    match end {
-        BodyEnd::Complete => None,
-        BodyEnd::Abandoned | BodyEnd::Failed(BodyError::ClientAborted) => Some(CLIENT_ABORTED),
-        BodyEnd::Failed(_) => Some(UPSTREAM_ABORTED),
-    }
 }
 
 pub(super) fn millis(duration: Duration) -> f64 {

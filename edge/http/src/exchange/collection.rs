@@ -1,4 +1,4 @@
-//! Counts a request for analytics at its response head, and then follows its bytes to its end.
+//! Counts a request for analytics at its response head, and again when it ends.
 
 use std::{
     cell::{Cell, OnceCell},
@@ -6,15 +6,13 @@ use std::{
     time::{Duration, Instant},
 };
 
-use http::header::CONTENT_TYPE;
 use http_body::Body as _;
 use tidegate_edge_core::{
     access_log::AccessRecord,
-    analytics::{Counted, Dimensions, Meter, Outcome, Recorder},
+    analytics::{Counted, Dimensions, Meter, Recorder},
+    outcome::Outcome,
 };
-use tidegate_edge_transport::{body::Body, server::Reply, upstream::TunnelBytes};
-
-use super::access_record::is_bodyless;
+use tidegate_edge_transport::body::Body;
 
 /// Counts the body of a request. What is read before the response head waits for that, because the
 /// head decides the dimensions.
@@ -46,6 +44,7 @@ impl Upload {
 /// A request at its response head, or when its client has left.
 pub(super) struct Completion<'a> {
     pub(super) dimensions: Dimensions<&'a str>,
+    pub(super) outcome: Outcome,
     pub(super) started: Instant,
     pub(super) latency: Duration,
     pub(super) now_ms: u64,
@@ -56,160 +55,77 @@ pub(super) struct Completion<'a> {
 
 /// A counted request whose response is still to be sent.
 pub(super) struct CountedRequest {
-    meter: Meter,
-    started: Instant,
-    /// Present if the request is sampled.
-    pub(super) record: Option<Rc<OpenRecord>>,
-}
-
-/// The log record of a request. It is logged when its last owner drops it, which for a tunnel is
-/// later than in the access log.
-pub(super) struct OpenRecord {
-    recorder: Recorder,
     counted: Counted,
     started: Instant,
     upload: Option<Rc<Upload>>,
-    tunnel_request_bytes: Cell<u64>,
-    tunnel_response_bytes: Cell<u64>,
-    access: Cell<Option<Box<AccessRecord>>>,
+    /// Whether it gets a log record.
+    pub(super) is_sampled: bool,
 }
 
 impl Completion<'_> {
     #[inline]
     pub(super) fn count(self, recorder: &Recorder) -> CountedRequest {
-        let outcome = Outcome {
-            is_error: self.dimensions.status >= 500,
-            latency: Some(self.latency),
-        };
-        let counted = recorder.count(&self.dimensions, outcome, self.now_ms);
+        let counted = recorder.count(
+            &self.dimensions,
+            self.outcome,
+            Some(self.latency),
+            self.now_ms,
+        );
         if let Some(upload) = &self.upload {
             let meter = upload.meter.get_or_init(|| counted.meter.clone());
             meter.add_request_bytes(upload.bytes.get());
         }
-        let started = self.started;
-        if !recorder.samples(&counted, self.has_content, self.now_ms) {
-            return CountedRequest {
-                meter: counted.meter,
-                started,
-                record: None,
-            };
-        }
         CountedRequest {
-            meter: counted.meter.clone(),
-            started,
-            record: Some(Rc::new(OpenRecord {
-                recorder: recorder.clone(),
-                counted,
-                started,
-                upload: self.upload,
-                tunnel_request_bytes: Cell::new(0),
-                tunnel_response_bytes: Cell::new(0),
-                access: Cell::new(None),
-            })),
+            is_sampled: recorder.samples(&counted, self.has_content, self.now_ms),
+            counted,
+            started: self.started,
+            upload: self.upload,
         }
     }
 }
 
 impl CountedRequest {
-    /// Counts the bytes of the response: at once if it is in memory, and otherwise while they pass.
-    /// Returns the record, if the request is sampled.
     #[inline]
-    pub(super) fn follow(self, reply: &mut Reply, is_head: bool) -> Option<Rc<OpenRecord>> {
-        let record = self.record.clone();
-        match reply {
-            Reply::Response(response) if is_bodyless(is_head, response.status) => {}
-            Reply::Response(response) => match &response.body {
-                Body::Empty => {}
-                Body::Full(content) => self.meter.add_response_bytes(content.len() as u64),
-                _ => self.follow_stream(reply),
-            },
-            Reply::Upgrade { .. } => self.follow_stream(reply),
-        }
-        record
+    pub(super) fn meter(&self) -> &Meter {
+        &self.counted.meter
     }
 
-    fn follow_stream(self, reply: &mut Reply) {
-        let mut stream = OpenStream {
-            meter: self.meter,
-            connected: Some(self.started),
-        };
-        match reply {
-            Reply::Response(response) => {
-                let content_type = || response.headers.find(&CONTENT_TYPE).unwrap_or_default();
-                let is_event_stream = response.body.size_hint().exact().is_none()
-                    && content_type().starts_with(b"text/event-stream");
-                stream.connected.take_if(|_| !is_event_stream);
-                let body = std::mem::take(&mut response.body);
-                response.body =
-                    body.tapped(move |data| stream.add(TunnelBytes::ToClient(data.len() as u64)));
-            }
-            Reply::Upgrade { upstream, .. } => upstream.tap(move |bytes| {
-                stream.add(bytes);
-                if let Some(record) = &self.record {
-                    record.add(bytes);
-                }
-            }),
+    /// Counts the end of its response.
+    pub(super) fn end(
+        &mut self,
+        recorder: &Recorder,
+        outcome: Outcome,
+        error_key: &str,
+        is_connection: bool,
+    ) {
+        if recorder.end(&mut self.counted, outcome, error_key) {
+            self.is_sampled = self.is_sampled || recorder.samples_late_failure();
+        }
+        if is_connection {
+            self.meter().close(self.started.elapsed());
         }
     }
-}
 
-/// A response body or a tunnel that is still open.
-struct OpenStream {
-    meter: Meter,
-    /// The start of a tunnel or an event stream, whose end counts as that of a connection.
-    connected: Option<Instant>,
-}
-
-impl OpenStream {
-    fn add(&self, bytes: TunnelBytes) {
-        match bytes {
-            TunnelBytes::FromClient(bytes) => self.meter.add_request_bytes(bytes),
-            TunnelBytes::ToClient(bytes) => self.meter.add_response_bytes(bytes),
-        }
-    }
-}
-
-impl Drop for OpenStream {
-    fn drop(&mut self) {
-        if let Some(connected) = self.connected {
-            self.meter.close(connected.elapsed());
-        }
-    }
-}
-
-impl OpenRecord {
-    /// Returns the status that was counted.
-    pub(super) fn status(&self) -> u16 {
-        self.counted.status()
-    }
-
-    pub(super) fn set(&self, mut access: Box<AccessRecord>) {
-        // The access log has a placeholder for the API of a request that matches none.
-        if access.api_type.is_none() {
-            access.api_id = None;
-        }
-        self.access.set(Some(access));
-    }
-
-    fn add(&self, bytes: TunnelBytes) {
-        let (total, bytes) = match bytes {
-            TunnelBytes::FromClient(bytes) => (&self.tunnel_request_bytes, bytes),
-            TunnelBytes::ToClient(bytes) => (&self.tunnel_response_bytes, bytes),
-        };
-        total.set(total.get() + bytes);
-    }
-}
-
-impl Drop for OpenRecord {
-    fn drop(&mut self) {
-        let Some(access) = self.access.take() else {
+    /// Logs it, if it is sampled.
+    pub(super) fn log(
+        &self,
+        recorder: &Recorder,
+        mut access: Box<AccessRecord>,
+        tunnel_request_bytes: u64,
+    ) {
+        if !self.is_sampled {
             return;
-        };
+        }
+        // A short record has no plan and no application, and the access log has a placeholder for an unknown API.
+        let of = self.counted.dimensions();
+        let id = |id: &str| (!id.is_empty()).then(|| id.into());
+        access.api_id.take_if(|_| of.api.is_empty());
+        access.plan_id = access.plan_id.take().or_else(|| id(of.plan));
+        access.application_id = access.application_id.take().or_else(|| id(of.application));
         let mut record = self.counted.record(access);
         let uploaded = self.upload.as_ref().map_or(0, |upload| upload.bytes.get());
-        record.request_bytes = uploaded + self.tunnel_request_bytes.get();
-        record.response_bytes += self.tunnel_response_bytes.get();
+        record.request_bytes = uploaded + tunnel_request_bytes;
         record.duration = self.started.elapsed();
-        self.recorder.log(record);
+        recorder.log(record);
     }
 }

@@ -4,7 +4,7 @@ use http::StatusCode;
 use tidegate_edge_transport::{body::BodyError, upstream::UpstreamError};
 use tidegate_policy::{BodyLimit, Failure};
 
-use super::{access_record::CLIENT_ABORTED, gateway::client_closed_request};
+use super::{gateway::client_closed_request, outcome::CLIENT_ABORTED};
 
 /// The failure of a request whose target is not a valid URL.
 pub(super) fn invalid_uri() -> Box<Failure> {

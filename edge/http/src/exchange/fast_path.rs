@@ -11,6 +11,7 @@ use std::{
     panic::AssertUnwindSafe,
     pin::pin,
     rc::Rc,
+    sync::Arc,
     time::{Duration, Instant},
 };
 
@@ -37,12 +38,14 @@ use tidegate_policy::{Failure, Headers};
 
 use super::{
     Gateway,
-    access_record::{self, CLIENT_ABORTED, PendingRecord, lossy, millis},
+    access_record::{self, PendingRecord, ShortRecord, lossy, millis},
     call::apply_endpoint_headers,
     client::{CLIENT_IDENTIFIER, combined},
-    collection::{Completion, CountedRequest, Upload},
+    collection::{Completion, Upload},
+    ending::Observers,
     failures::{self, invalid_uri, no_endpoint, request_timeout},
     gateway::{Arrival, client_closed_request, status},
+    outcome::Class,
     pipeline::RequestPipeline,
     timeout::with_timeout,
     transaction_ids::TransactionIds,
@@ -60,7 +63,7 @@ pub(super) struct FastPath<'a> {
     gateway: &'a Gateway,
     route: &'a Route<'a>,
     plan: &'a CompiledPlan,
-    counters: &'a ApiCounters,
+    counters: &'a Arc<ApiCounters>,
     recorder: Option<&'a Recorder>,
     connection: &'a ConnectionInfo,
     started: Instant,
@@ -162,8 +165,13 @@ impl<'a> FastPath<'a> {
         };
         let failure = match result {
             Ok(Ok((response, elapsed))) => {
-                let counted = self.count(response.status, "", elapsed);
-                return self.follow(Reply::Response(response), counted, None);
+                let (status, mut reply) = (response.status, Reply::Response(response));
+                let observers =
+                    self.count(status, Class::of_head(&reply, None, false), None, elapsed);
+                observers.follow(&mut reply, self.method == Method::HEAD, || {
+                    self.short_record(status)
+                });
+                return reply;
             }
             Ok(Err(failure)) => Some(failure),
             Err(_panic) => None,
@@ -256,60 +264,80 @@ impl<'a> FastPath<'a> {
         let mut reply = pipeline.finish();
         let (status, elapsed) = (status(&reply), self.started.elapsed());
         let error = pipeline.error.as_deref();
-        let error_key = error.and_then(|error| error.key.as_deref());
-        let counted = self.count(status, error_key.unwrap_or_default(), elapsed);
+        let observers = self.count(status, Class::of_head(&reply, error, true), error, elapsed);
+        // A gRPC client gets 200 for a failure, whose record keeps the failure's status.
         pipeline.report_grpc_failure(&mut reply);
-        self.follow(reply, counted, error)
+        observers.follow(&mut reply, self.method == Method::HEAD, || None);
+        reply
     }
 
+    /// Counts the request, and returns what waits for its end.
     #[inline]
     fn count(
         &mut self,
         status: StatusCode,
-        error_key: &str,
+        class: Class,
+        error: Option<&Failure>,
         elapsed: Duration,
-    ) -> Option<CountedRequest> {
+    ) -> Observers<'a> {
         self.has_responded = true;
         let metrics = &self.gateway.metrics;
         metrics.record_response(self.counters, status, elapsed);
         self.plan
             .traffic
             .count(metrics.number(), Some(status), elapsed);
-        let recorder = self.recorder?;
-        let completion = Completion {
-            dimensions: Dimensions {
-                api: self.route.info.id.as_str(),
-                entrypoint: HTTP_PROXY,
-                plan: self.plan.info.id.as_str(),
-                status: status.as_u16(),
-                error_key,
-                ..Dimensions::default()
-            },
-            started: self.started,
-            latency: elapsed,
-            now_ms: now_ms(),
-            upload: self.upload.take(),
-            has_content: false,
-        };
-        Some(completion.count(recorder))
+        let error_key = class.error_key.or_else(|| error?.key.as_deref());
+        let counted = self.recorder.map(|recorder| {
+            let completion = Completion {
+                dimensions: Dimensions {
+                    api: self.route.info.id.as_str(),
+                    entrypoint: HTTP_PROXY,
+                    plan: self.plan.info.id.as_str(),
+                    status: status.as_u16(),
+                    error_key: error_key.unwrap_or_default(),
+                    ..Dimensions::default()
+                },
+                outcome: class.outcome,
+                started: self.started,
+                latency: elapsed,
+                now_ms: now_ms(),
+                upload: self.upload.take(),
+                has_content: false,
+            };
+            completion.count(recorder)
+        });
+        let pending = counted
+            .as_ref()
+            .filter(|counted| counted.is_sampled)
+            .map(|_| {
+                let mut record = self.record(status.as_u16(), error);
+                record.error_key = error_key.map(str::to_owned);
+                PendingRecord::new(record, None, metrics)
+            });
+        Observers {
+            outcome: class.outcome,
+            counters: self.counters,
+            recorder: self.recorder,
+            counted,
+            span: None,
+            pending,
+            failure: None,
+        }
     }
 
-    /// Makes the reply count its bytes, and emit the record of a sampled request.
-    #[inline]
-    fn follow(
-        &self,
-        mut reply: Reply,
-        counted: Option<CountedRequest>,
-        error: Option<&Failure>,
-    ) -> Reply {
-        let is_head = self.method == Method::HEAD;
-        let Some(sampled) = counted.and_then(|counted| counted.follow(&mut reply, is_head)) else {
-            return reply;
-        };
-        // A gRPC client gets 200 for a failure, whose record keeps the failure's status.
-        let record = self.record(sampled.status(), error);
-        let pending = PendingRecord::new(record, None, Some(sampled), &self.gateway.metrics);
-        access_record::emit_when_sent(reply, pending, is_head)
+    fn short_record(&self, status: StatusCode) -> Option<ShortRecord> {
+        self.recorder.filter(|recorder| recorder.logs())?;
+        Some(ShortRecord {
+            ids: self.correlation.ids.clone(),
+            method: self.method.clone(),
+            path: self.target.as_ref().map_or("", Uri::path).to_owned(),
+            api: self.route.info.id.as_str().to_owned(),
+            status,
+            started: self.started,
+            log: None,
+            metrics: Arc::clone(&self.gateway.metrics),
+            node: Arc::clone(&self.gateway.context.node),
+        })
     }
 
     /// Builds what analytics take of the record that the full path would build.
@@ -347,7 +375,7 @@ impl<'a> FastPath<'a> {
         });
         if let Some(error) = error {
             let message = || error.message.as_deref().map(str::to_owned);
-            record.error_key = error.key.as_deref().map(str::to_owned);
+
             record.error_message = error.cause.clone().or_else(message);
         }
         record
@@ -360,11 +388,7 @@ impl Drop for FastPath<'_> {
             return;
         }
         let (status, elapsed) = (client_closed_request(), self.started.elapsed());
-        let counted = self.count(status, CLIENT_ABORTED, elapsed);
-        if let Some(sampled) = counted.and_then(|counted| counted.record) {
-            let record = self.record(status.as_u16(), None);
-            let pending = PendingRecord::new(record, None, Some(sampled), &self.gateway.metrics);
-            access_record::emit_abandoned(pending);
-        }
+        self.count(status, Class::CLIENT_ABORTED, None, elapsed)
+            .abandon();
     }
 }

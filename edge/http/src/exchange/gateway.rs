@@ -18,6 +18,7 @@ use tidegate_edge_core::{
     analytics::{Collector, Dimensions, Recorder},
     clock::now_ms,
     outbound::WorkerLane,
+    outcome::Outcome,
     spans::ApiTracing,
 };
 use tidegate_edge_messages::{MessageWorker, WorkerParts};
@@ -33,10 +34,12 @@ use tidegate_tracer::{Span, Tracer};
 use tokio_util::sync::CancellationToken;
 
 use super::{
-    access_record::{self, CLIENT_ABORTED, PendingRecord, RequestSummary},
+    access_record::{PendingRecord, RequestSummary, ShortRecord},
     client::AnonymousClients,
     collection::{Completion, CountedRequest, Upload},
+    ending::Observers,
     fast_path::FastPath,
+    outcome::Class,
     pipeline::RequestPipeline,
     settings::{GatewayParts, GatewaySettings},
     spans::RequestSpans,
@@ -224,35 +227,51 @@ impl Gateway {
         self.metrics.record_response(&self.no_api, status, latency);
         let mut reply = Reply::Response(Box::new(response));
         let is_head = request.method == Method::HEAD;
-        let sampled = self.analytics.as_ref().and_then(|recorder| {
+        let outcome = Class::UNMATCHED.outcome;
+        let counted = self.analytics.as_ref().map(|recorder| {
             let completion = Completion {
                 dimensions: Dimensions {
                     status: status.as_u16(),
                     ..Dimensions::default()
                 },
+                outcome,
                 started: arrival.instant,
                 latency,
                 now_ms: arrival.timestamp_ms,
                 upload: None,
                 has_content: false,
             };
-            completion.count(recorder).follow(&mut reply, is_head)
+            completion.count(recorder)
         });
         let log = self.access_log.as_ref();
-        if log.is_none() && sampled.is_none() {
-            return reply;
-        }
-        let head = RequestSummary::of(request);
-        let record = head.unrouted(&ids, connection, &self.context.node, arrival);
-        let pending = PendingRecord::new(record, log, sampled, &self.metrics);
-        access_record::emit_when_sent(reply, pending, is_head)
+        let pending = (log.is_some() || counted.as_ref().is_some_and(|counted| counted.is_sampled))
+            .then(|| {
+                let record = RequestSummary::of(request).unrouted(
+                    &ids,
+                    connection,
+                    &self.context.node,
+                    arrival,
+                );
+                PendingRecord::new(record, log, &self.metrics)
+            });
+        let observers = Observers {
+            outcome,
+            counters: &self.no_api,
+            recorder: self.analytics.as_ref(),
+            counted,
+            span: None,
+            pending,
+            failure: None,
+        };
+        observers.follow(&mut reply, is_head, || None);
+        reply
     }
 }
 
 /// A request that has no response yet. Dropping it records a client disconnect.
 struct InFlight<'a> {
     gateway: &'a Gateway,
-    counters: &'a ApiCounters,
+    counters: &'a Arc<ApiCounters>,
     recorder: Option<&'a Recorder>,
     upload: Option<Rc<Upload>>,
     arrival: Arrival,
@@ -262,28 +281,46 @@ struct InFlight<'a> {
     has_responded: bool,
 }
 
-impl InFlight<'_> {
+impl<'a> InFlight<'a> {
     /// Finalises the response: adds the common headers, then records metrics and the access-log
     /// record.
     fn finish(&mut self, is_head: bool) -> Reply {
+        let failure = self
+            .pipeline
+            .transfer
+            .messages
+            .as_ref()
+            .map(|messages| messages.failure.clone());
         let mut reply = self.pipeline.finish();
-        let (pending, counted) = self.record_completion(Some(status(&reply)));
-        let span = self.complete_span(status(&reply));
+        let (status, is_own) = (status(&reply), self.pipeline.transfer.called.is_none());
+        let class = Class::of_head(&reply, self.pipeline.error.as_deref(), is_own);
+        let observers = Observers {
+            failure,
+            ..self.record_completion(status, class)
+        };
         self.pipeline.report_grpc_failure(&mut reply);
-        if let Some(counted) = counted {
-            counted.follow(&mut reply, is_head);
-        }
-        if let Some(span) = span {
-            RequestSpans::end_when_sent(span, &mut reply);
-        }
-        match pending {
-            Some(pending) => access_record::emit_when_sent(reply, pending, is_head),
-            None => reply,
-        }
+        observers.follow(&mut reply, is_head, || self.short_record(status));
+        reply
+    }
+
+    fn short_record(&self, status: StatusCode) -> Option<ShortRecord> {
+        let (gateway, exchange) = (self.gateway, &self.pipeline.exchange);
+        let is_recorded = gateway.has_records && self.pipeline.served.api.analytics.is_enabled;
+        is_recorded.then(|| ShortRecord {
+            ids: self.pipeline.ids.clone(),
+            method: exchange.request.method.clone(),
+            path: exchange.request.path.raw().to_owned(),
+            api: exchange.api.id.as_str().to_owned(),
+            status,
+            started: self.arrival.instant,
+            log: gateway.access_log.clone(),
+            metrics: Arc::clone(&gateway.metrics),
+            node: Arc::clone(&gateway.context.node),
+        })
     }
 
     /// Returns the server span with its last attributes, if the request is sampled.
-    fn complete_span(&mut self, status: StatusCode) -> Option<Span> {
+    fn complete_span(&mut self, status: StatusCode, class: Class) -> Option<Span> {
         let RequestPipeline {
             exchange,
             transfer,
@@ -293,14 +330,13 @@ impl InFlight<'_> {
         transfer
             .spans
             .take()?
-            .complete(exchange, status, error.as_deref())
+            .complete(exchange, status, error.as_deref(), class)
     }
 
     /// Whether to log the request: errors (including those that policies allowed), requests with
     /// message logging, and a sample of the rest.
-    fn is_logged(&self, log: &AccessLog, status: StatusCode) -> bool {
-        let is_notable = status.is_client_error()
-            || status.is_server_error()
+    fn is_logged(&self, log: &AccessLog, outcome: Outcome) -> bool {
+        let is_notable = outcome != Outcome::Success
             || self.pipeline.error.is_some()
             || !self.pipeline.tolerated_errors().is_empty()
             || self.pipeline.transfer.capture.is_some();
@@ -310,8 +346,13 @@ impl InFlight<'_> {
                 .random(|random| log.sample_rate().samples(random))
     }
 
-    /// Counts the request for analytics. `status` is `None` if its client has left.
-    fn collect(&mut self, status: Option<StatusCode>, latency: Duration) -> Option<CountedRequest> {
+    /// Counts the request for analytics.
+    fn collect(
+        &mut self,
+        status: StatusCode,
+        class: Class,
+        latency: Duration,
+    ) -> Option<CountedRequest> {
         let (recorder, pipeline) = (self.recorder?, &self.pipeline);
         let (api, exchange) = (&pipeline.served.api, &pipeline.exchange);
         let mapped_path = (!api.path_mappings.is_empty())
@@ -322,9 +363,9 @@ impl InFlight<'_> {
             .as_ref()
             .and_then(|error| error.key.as_deref());
         let mut dimensions = Dimensions {
-            status: status.unwrap_or_else(client_closed_request).as_u16(),
+            status: status.as_u16(),
             mapped_path: mapped_path.as_deref().unwrap_or_default(),
-            error_key: status.map_or(CLIENT_ABORTED, |_| error_key.unwrap_or_default()),
+            error_key: class.error_key.or(error_key).unwrap_or_default(),
             ..Dimensions::of(exchange)
         };
         if api.messages.is_none() {
@@ -332,6 +373,7 @@ impl InFlight<'_> {
         }
         let completion = Completion {
             dimensions,
+            outcome: class.outcome,
             started: self.arrival.instant,
             latency,
             now_ms: now_ms(),
@@ -341,17 +383,12 @@ impl InFlight<'_> {
         Some(completion.count(recorder))
     }
 
-    /// Counts the request, once, and builds its record if one is needed. `status` is `None` if its
-    /// client has left.
-    fn record_completion(
-        &mut self,
-        status: Option<StatusCode>,
-    ) -> (Option<PendingRecord>, Option<CountedRequest>) {
+    /// Counts the request, once, and returns what waits for its end.
+    fn record_completion(&mut self, status: StatusCode, class: Class) -> Observers<'a> {
         self.has_responded = true;
         let duration = self.arrival.instant.elapsed();
-        let counted = self.collect(status, duration);
-        let sampled = counted.as_ref().and_then(|counted| counted.record.clone());
-        let status = status.unwrap_or_else(client_closed_request);
+        let counted = self.collect(status, class, duration);
+        let is_sampled = counted.as_ref().is_some_and(|counted| counted.is_sampled);
         let gateway = self.gateway;
         gateway
             .metrics
@@ -364,23 +401,40 @@ impl InFlight<'_> {
             let worker = gateway.metrics.number();
             plan.traffic.count(worker, Some(status), duration);
         }
-        let log = gateway.access_log.as_ref();
-        let log = log.filter(|log| self.head.is_some() && self.is_logged(log, status));
+        let log = gateway.access_log.as_ref().filter(|_| self.head.is_some());
+        let is_selected = log.is_some_and(|log| self.is_logged(log, class.outcome));
         // Reporting policies receive the record even without an access log.
-        if log.is_none() && sampled.is_none() && !self.pipeline.is_reported() {
-            return (None, counted);
+        let pending = (is_selected || is_sampled || self.pipeline.is_reported()).then(|| {
+            let head = self.head.take();
+            let head =
+                head.unwrap_or_else(|| RequestSummary::from_exchange(&self.pipeline.exchange));
+            let mut record = head.record(&self.pipeline, status, self.arrival);
+            record.error_key = class
+                .error_key
+                .map(str::to_owned)
+                .or(record.error_key.take());
+            if let Some(failed) = failed_conditions {
+                record.set_failed_conditions(&failed);
+            }
+            let (metrics, services) = (&gateway.metrics, &gateway.context.services);
+            PendingRecord::from_exchange(
+                record,
+                &mut self.pipeline,
+                log,
+                is_selected,
+                metrics,
+                services,
+            )
+        });
+        Observers {
+            outcome: class.outcome,
+            counters: self.counters,
+            recorder: self.recorder,
+            counted,
+            span: self.complete_span(status, class),
+            pending,
+            failure: None,
         }
-        let head = self.head.take();
-        let head = head.unwrap_or_else(|| RequestSummary::from_exchange(&self.pipeline.exchange));
-        let mut record = head.record(&self.pipeline, status, self.arrival);
-        if let Some(failed) = failed_conditions {
-            record.set_failed_conditions(&failed);
-        }
-        let (metrics, services) = (&gateway.metrics, &gateway.context.services);
-        let pipeline = &mut self.pipeline;
-        let pending =
-            PendingRecord::from_exchange(record, pipeline, log, sampled, metrics, services);
-        (Some(pending), counted)
     }
 }
 
@@ -389,10 +443,8 @@ impl Drop for InFlight<'_> {
         if self.has_responded {
             return;
         }
-        if let (Some(pending), _) = self.record_completion(None) {
-            access_record::emit_abandoned(pending);
-        }
-        self.complete_span(client_closed_request());
+        self.record_completion(client_closed_request(), Class::CLIENT_ABORTED)
+            .abandon();
     }
 }
 

@@ -7,12 +7,13 @@ use prometheus_client::{
     encoding::{DescriptorEncoder, NoLabelSet},
     metrics::MetricType,
 };
+use tidegate_edge_core::outcome::Outcome;
 use tidegate_edge_transport::tally::LocalCounter;
 use tidegate_telemetry::names;
 use tokio::runtime::RuntimeMetrics;
 
 use super::{
-    Metrics, WorkerMetrics,
+    ApiCounters, Metrics, WorkerMetrics,
     counters::{DURATION_BOUNDS_US, STATUS_CLASSES, UPSTREAM_ERRORS},
 };
 
@@ -21,7 +22,28 @@ const MICROS_PER_SECOND: f64 = 1_000_000.0;
 impl Collector for Metrics {
     fn encode(&self, mut encoder: DescriptorEncoder<'_>) -> Result<(), Error> {
         let workers = self.workers.lock().clone();
-        encode_requests(&mut encoder, &workers)?;
+        let requests = (
+            names::EDGE_HTTP_REQUESTS,
+            "Completed requests, by API and status class",
+        );
+        encode_by_api(
+            &mut encoder,
+            &workers,
+            requests,
+            ("status", STATUS_CLASSES),
+            |api| &api.requests,
+        )?;
+        let outcomes = (
+            names::EDGE_HTTP_OUTCOMES,
+            "Requests that have ended, by API and outcome",
+        );
+        encode_by_api(
+            &mut encoder,
+            &workers,
+            outcomes,
+            ("outcome", Outcome::ALL.map(Outcome::as_str)),
+            |api| &api.outcomes,
+        )?;
         encode_failed_conditions(&mut encoder, &workers)?;
         encode_durations(&mut encoder, &workers)?;
         encode_connections(&mut encoder, &workers)?;
@@ -40,33 +62,27 @@ fn total(workers: &[Arc<WorkerMetrics>], part: impl Fn(&WorkerMetrics) -> &Local
     workers.iter().map(|worker| part(worker).get()).sum()
 }
 
-fn encode_requests(
+fn encode_by_api<const N: usize>(
     encoder: &mut DescriptorEncoder<'_>,
     workers: &[Arc<WorkerMetrics>],
+    (name, help): (&str, &str),
+    (label, classes): (&str, [&str; N]),
+    part: fn(&ApiCounters) -> &[LocalCounter; N],
 ) -> Result<(), Error> {
-    let mut sums: BTreeMap<Box<str>, [u64; STATUS_CLASSES.len()]> = BTreeMap::new();
+    let mut sums: BTreeMap<Box<str>, [u64; N]> = BTreeMap::new();
     for worker in workers {
         for (api, counters) in worker.apis.lock().iter() {
-            let sum = sums.entry(api.clone()).or_default();
-            for (sum, counter) in sum.iter_mut().zip(&counters.requests) {
+            let sum = sums.entry(api.clone()).or_insert([0; N]);
+            for (sum, counter) in sum.iter_mut().zip(part(counters)) {
                 *sum += counter.get();
             }
         }
     }
-    let mut family = encoder.encode_descriptor(
-        names::EDGE_HTTP_REQUESTS,
-        "Completed requests, by API and status class",
-        None,
-        MetricType::Counter,
-    )?;
+    let mut family = encoder.encode_descriptor(name, help, None, MetricType::Counter)?;
     for (api, counts) in &sums {
-        for (class, count) in STATUS_CLASSES
-            .iter()
-            .zip(counts)
-            .filter(|(_, count)| **count > 0)
-        {
+        for (class, count) in classes.iter().zip(counts).filter(|(_, count)| **count > 0) {
             family
-                .encode_family(&[("api", &**api), ("status", *class)])?
+                .encode_family(&[("api", &**api), (label, *class)])?
                 .encode_counter::<NoLabelSet, _, u64>(count, None)?;
         }
     }

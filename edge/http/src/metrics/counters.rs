@@ -8,7 +8,10 @@ use std::{
 
 use http::StatusCode;
 use parking_lot::Mutex;
-use tidegate_edge_core::metrics::{APIS_COUNTED_MAX, OTHER_APIS};
+use tidegate_edge_core::{
+    metrics::{APIS_COUNTED_MAX, OTHER_APIS},
+    outcome::Outcome,
+};
 use tidegate_edge_messages::MessageMetrics;
 use tidegate_edge_transport::{
     server::Rejection,
@@ -93,6 +96,8 @@ pub struct WorkerMetrics {
 pub struct ApiCounters {
     /// Requests by status class.
     pub(super) requests: [LocalCounter; STATUS_CLASSES.len()],
+    /// Requests that have ended, by [`Outcome`].
+    pub(super) outcomes: [LocalCounter; Outcome::ALL.len()],
     pub(super) failed_conditions: LocalCounter,
 }
 
@@ -106,6 +111,11 @@ impl ApiCounters {
     fn count(&self, status: StatusCode) {
         let class = usize::from(status.as_u16() / 100).wrapping_sub(1);
         self.requests[class.min(STATUS_CLASSES.len() - 1)].add(1);
+    }
+
+    #[inline]
+    pub(crate) fn count_outcome(&self, outcome: Outcome) {
+        self.outcomes[outcome as usize].add(1);
     }
 
     /// Counts conditions that failed to evaluate.

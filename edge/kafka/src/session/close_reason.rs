@@ -1,5 +1,6 @@
 //! Reasons for which connections close.
 
+use tidegate_edge_core::outcome::Outcome;
 use tidegate_kafka_rewrite::FatalRequestError;
 
 use crate::{authentication::AuthError, frames::FrameError};
@@ -81,6 +82,35 @@ close_reasons! {
 }
 
 impl CloseReason {
+    /// Returns the class of a connection that closes for this reason.
+    pub(crate) fn outcome(self) -> Outcome {
+        match self {
+            Self::Complete | Self::Idle | Self::Replaced | Self::Undeployed | Self::Stopped => {
+                Outcome::Success
+            }
+            Self::Credentials
+            | Self::Mechanism
+            | Self::Policy
+            | Self::ConnectionLimit
+            | Self::Quota
+            | Self::Denied
+            | Self::Expired
+            | Self::Revoked => Outcome::Rejected,
+            Self::NotKafka
+            | Self::FrameLength
+            | Self::SlowFrame
+            | Self::Unreadable
+            | Self::AuthTimeout
+            | Self::SaslOrder => Outcome::ClientError,
+            Self::Broken => Outcome::Abandoned,
+            Self::AuthUnavailable
+            | Self::ClusterUnreachable
+            | Self::Login
+            | Self::ClusterBroken
+            | Self::ClusterTimeout => Outcome::Failed,
+        }
+    }
+
     /// Returns the access-log error key; `None` for a normal close.
     pub(crate) fn error_key(self) -> Option<String> {
         let is_normal = matches!(

@@ -164,12 +164,13 @@ pub(crate) async fn serve(server: Rc<Server>, accepted: AcceptedConnection) {
         edge_id: &server.edge_id,
     };
     let duration = started.elapsed();
-    let record = connection.close_record(name, close_reason, duration);
+    let mut record = connection.close_record(name, close_reason, duration);
+    record.outcome = Some(close_reason.outcome());
     if !progress.has_reached_broker {
-        progress.counted = server.count(&api, session, record.error_key.as_deref());
+        progress.counted = server.count(&api, session, Some(close_reason));
     }
     if let Some((recorder, counted)) = server.analytics.as_ref().zip(progress.counted) {
-        recorder.close(&counted, duration, &record);
+        recorder.close(counted, duration, &record);
     }
     server.log(&api, &record);
 }

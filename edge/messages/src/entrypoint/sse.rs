@@ -25,7 +25,7 @@ use tidegate_policy::{Exchange, Failure};
 
 use super::sse_event::{GO_AWAY, HEARTBEAT, write_failure, write_id, write_message};
 use crate::{
-    CloseReason, MessageRequest, MessageResponse, MessageWorker,
+    CloseReason, MessageRequest, MessageResponse, MessageWorker, StreamFailure,
     endpoint::{Event, Receipt},
     failures::unauthorized,
     pipeline::{Events, SubscribeOptions, subscribe},
@@ -80,6 +80,7 @@ pub(super) async fn serve(
         options,
         events: Some(events),
         closing: request.closing,
+        failure: request.failure,
         heartbeat: Deadline::new(),
         unwritten: Rc::clone(&unwritten),
         position: None,
@@ -97,6 +98,7 @@ struct EventStream {
     /// `None` after the last event.
     events: Option<Events>,
     closing: LocalBoxFuture<'static, CloseReason>,
+    failure: StreamFailure,
     heartbeat: Deadline,
     /// The receipts of the messages that were yielded but not written yet.
     unwritten: Rc<RefCell<Vec<Receipt>>>,
@@ -141,6 +143,7 @@ impl EventStream {
                         "an event stream failed"
                     );
                     write_failure(&mut self.out, &failure);
+                    self.failure.set_subscribing(&failure);
                     return true;
                 }
             }

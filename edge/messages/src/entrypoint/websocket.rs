@@ -31,7 +31,7 @@ use tokio_tungstenite::{
 };
 
 use crate::{
-    CloseReason, MessageRequest, MessageResponse, MessageWorker,
+    CloseReason, MessageRequest, MessageResponse, MessageWorker, StreamFailure,
     endpoint::{Event, Operation},
     failures::{failure, unauthorized},
     pipeline::{Events, Publisher, SubscribeOptions, subscribe},
@@ -57,6 +57,7 @@ struct Connection {
     publisher: Option<(Publisher, Exchange)>,
     events: Events,
     closing: LocalBoxFuture<'static, CloseReason>,
+    failure: StreamFailure,
 }
 
 /// `enabled` tells, by operation, what the entrypoint allows.
@@ -101,6 +102,7 @@ pub(super) async fn serve(
         publisher,
         events,
         closing: request.closing,
+        failure: request.failure,
     };
 
     exchange.response.status = StatusCode::SWITCHING_PROTOCOLS;
@@ -158,13 +160,14 @@ impl Connection {
                     &mut frames,
                     &mut self.publisher,
                     &self.worker,
-                    &missed_pings
+                    &missed_pings,
+                    &self.failure
                 )
                 .fuse()
             );
             let frame = tokio::select! {
                 frame = &mut receiving => frame,
-                frame = send(&mut sink, self.events, &missed_pings) => frame,
+                frame = send(&mut sink, self.events, &missed_pings, &self.failure) => frame,
                 reason = self.closing => Some(match reason {
                     CloseReason::Reconnect => close(CloseCode::Again, "reconnect"),
                     CloseReason::Unauthorized => close_for(&unauthorized()),
@@ -205,6 +208,7 @@ async fn receive(
     publisher: &mut Option<(Publisher, Exchange)>,
     worker: &MessageWorker,
     missed_pings: &Cell<u8>,
+    ended_by: &StreamFailure,
 ) -> Option<CloseFrame> {
     loop {
         let frame = frames.next().await?;
@@ -226,6 +230,7 @@ async fn receive(
         if let Some((publisher, exchange)) = publisher {
             let message = Message::new(Some(content), &*worker.parts.services.ambient);
             if let Err(failure) = Box::pin(publisher.publish(message, exchange)).await {
+                ended_by.set_publishing(&failure);
                 return Some(close_for(&failure));
             }
         }
@@ -237,6 +242,7 @@ async fn send(
     sink: &mut SplitSink<Socket, WireMessage>,
     mut events: Events,
     missed_pings: &Cell<u8>,
+    ended_by: &StreamFailure,
 ) -> Option<CloseFrame> {
     let mut pings = interval_at(Instant::now() + PING_INTERVAL, PING_INTERVAL);
     loop {
@@ -247,7 +253,7 @@ async fn send(
             },
             event = events.next() => match event {
                 None => return Some(close(CloseCode::Normal, "")),
-                Some(Err(failure)) => return Some(close_for(&failure)),
+                Some(Err(failure)) => { ended_by.set_subscribing(&failure); return Some(close_for(&failure)); }
                 Some(Ok(Event::Position(_))) => continue,
                 Some(Ok(Event::Message(mut delivery))) => (WireMessage::Binary(delivery.message.content.take().unwrap_or_default()), Some(delivery.receipt)),
             },

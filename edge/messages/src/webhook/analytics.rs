@@ -4,8 +4,9 @@ use std::time::Duration;
 
 use tidegate_edge_core::{
     access_log::AccessRecord,
-    analytics::{Dimensions, Outcome, RecordKind},
+    analytics::{Dimensions, RecordKind},
     clock::now_ms,
+    outcome::Outcome,
 };
 use tidegate_model::api::WEBHOOK;
 
@@ -34,11 +35,16 @@ impl Deliverer<'_> {
             ..Dimensions::default()
         };
         let has_response = status != 0;
-        let outcome = Outcome {
-            is_error: !has_response || status >= 500,
-            latency: has_response.then_some(latency),
+        let outcome = match has_response {
+            true => Outcome::of_status(status, false),
+            false => Outcome::Failed,
         };
-        let counted = recorder.count(&dimensions, outcome, now_ms);
+        let counted = recorder.count(
+            &dimensions,
+            outcome,
+            has_response.then_some(latency),
+            now_ms,
+        );
         let bytes = if has_response { bytes } else { 0 };
         counted.meter.add_response_bytes(bytes);
         counted.meter.add_delivered(error.is_none().into());
@@ -57,6 +63,7 @@ impl Deliverer<'_> {
             // Without the path, which may be a credential.
             endpoint: Some(self.callback.destination.target.origin()),
             response_content_length: Some(bytes),
+            outcome: Some(outcome),
             error_key: error.map(|error| error_key(error).to_owned()),
             error_message: error.map(ToString::to_string),
             ..AccessRecord::default()

@@ -70,3 +70,25 @@ async fn a_connection_counts_once_and_its_bytes_while_it_is_open() {
     }
     assert_eq!(rig.analytics.total().requests, 2);
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_connection_that_its_endpoint_resets_has_failed() {
+    let endpoint = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let mut rig = Rig::start(vec![api(
+        "up",
+        &[BRIGHT],
+        &target(endpoint.local_addr().unwrap()),
+        &json!({}),
+    )]);
+    let _client = rig.connect(BRIGHT).await.unwrap();
+    let (accepted, _) = endpoint.accept().await.unwrap();
+    until(&mut rig, |it| it.total().requests == 1).await;
+    accepted.set_zero_linger().unwrap();
+    drop(accepted);
+    until(&mut rig, |it| {
+        it.records.len() == 1 && it.total().errors == 1
+    })
+    .await;
+    assert!(rig.analytics.records[0].failed);
+    assert_eq!(rig.analytics.total().requests, 1);
+}

@@ -10,6 +10,6 @@ pub(crate) use self::http2::Sender;
 pub use self::{
     error::BodyError,
     http2::Http2Body,
-    observed::{BodyEnd, ObservedBody},
+    observed::{BodyEnd, BodyObserver, ObservedBody},
     stream::Body,
 };

@@ -1,9 +1,12 @@
 //! A body wrapper with data and completion callbacks.
 
-use std::pin::Pin;
-use std::task::{Context, Poll};
+use std::{
+    pin::Pin,
+    task::{Context, Poll},
+};
 
 use bytes::Bytes;
+use http::HeaderMap;
 use http_body::{Body as _, Frame, SizeHint};
 
 use super::{Body, BodyError};
@@ -13,21 +16,43 @@ use super::{Body, BodyError};
 pub enum BodyEnd<'a> {
     /// Everything was read.
     Complete,
+    /// Everything was read, and these trailers came last.
+    Trailers(&'a HeaderMap),
     /// It failed.
     Failed(&'a BodyError),
     /// It was dropped before it was read to the end.
     Abandoned,
 }
 
-type OnEnd = Box<dyn FnOnce(u64, BodyEnd<'_>)>;
+/// Follows a body to its end.
+pub trait BodyObserver {
+    /// Called with every chunk that is read.
+    fn data(&mut self, data: &Bytes);
+    /// Called once, when the body ends, fails, or is dropped before that.
+    fn end(self: Box<Self>, end: BodyEnd<'_>);
+}
+
+/// Counts the bytes for a function that takes the end.
+struct OnEnd<F>(u64, F);
+
+impl<F: FnOnce(u64, BodyEnd<'_>)> BodyObserver for OnEnd<F> {
+    fn data(&mut self, data: &Bytes) {
+        self.0 += data.len() as u64;
+    }
+
+    fn end(self: Box<Self>, end: BodyEnd<'_>) {
+        (self.1)(self.0, end);
+    }
+}
+
 type OnData = Box<dyn FnMut(&Bytes)>;
 
 /// A body that reports, once, how it finished and how many bytes were read.
 pub struct ObservedBody {
     body: Body,
     bytes: u64,
-    /// `None` after it has been called.
-    on_end: Option<OnEnd>,
+    /// `None` after the end.
+    observer: Option<Box<dyn BodyObserver>>,
     on_data: Option<OnData>,
     on_written: Option<Box<dyn FnMut()>>,
 }
@@ -40,10 +65,14 @@ impl std::fmt::Debug for ObservedBody {
 
 impl ObservedBody {
     pub(super) fn new(body: Body, on_end: impl FnOnce(u64, BodyEnd<'_>) + 'static) -> ObservedBody {
+        Self::followed(body, Box::new(OnEnd(0, on_end)))
+    }
+
+    pub(super) fn followed(body: Body, observer: Box<dyn BodyObserver>) -> ObservedBody {
         ObservedBody {
             body,
             bytes: 0,
-            on_end: Some(Box::new(on_end)),
+            observer: Some(observer),
             on_data: None,
             on_written: None,
         }
@@ -53,7 +82,7 @@ impl ObservedBody {
         ObservedBody {
             body,
             bytes: 0,
-            on_end: None,
+            observer: None,
             on_data: Some(Box::new(on_data)),
             on_written: None,
         }
@@ -63,7 +92,7 @@ impl ObservedBody {
         ObservedBody {
             body,
             bytes: 0,
-            on_end: None,
+            observer: None,
             on_data: None,
             on_written: Some(Box::new(on_written)),
         }
@@ -91,8 +120,13 @@ impl ObservedBody {
                 if let (Some(on_data), Some(data)) = (&mut self.on_data, frame.data_ref()) {
                     on_data(data);
                 }
+                if let (Some(observer), Some(data)) = (&mut self.observer, frame.data_ref()) {
+                    observer.data(data);
+                }
                 // A consumer that sees the end of the stream does not poll again.
-                if self.body.is_end_stream() {
+                if let Some(trailers) = frame.trailers_ref() {
+                    self.notify(BodyEnd::Trailers(trailers));
+                } else if self.body.is_end_stream() {
                     self.notify(BodyEnd::Complete);
                 }
             }
@@ -115,8 +149,8 @@ impl ObservedBody {
     }
 
     fn notify(&mut self, end: BodyEnd<'_>) {
-        if let Some(on_end) = self.on_end.take() {
-            on_end(self.bytes, end);
+        if let Some(observer) = self.observer.take() {
+            observer.end(end);
         }
     }
 }
@@ -134,8 +168,7 @@ impl Drop for ObservedBody {
 
 #[cfg(test)]
 mod tests {
-    use std::cell::RefCell;
-    use std::rc::Rc;
+    use std::{cell::RefCell, rc::Rc};
 
     use super::*;
 

@@ -1,18 +1,21 @@
 //! The body type, with a variant for each source.
 
-use std::pin::Pin;
-use std::task::{Context, Poll};
+use std::{
+    pin::Pin,
+    task::{Context, Poll},
+};
 
 use bytes::{Bytes, BytesMut};
 use http::HeaderMap;
 use http_body::{Body as _, Frame, SizeHint};
 
-use super::error::BodyError;
-use super::http2::Http2Body;
-use super::observed::{BodyEnd, ObservedBody};
-use super::with_trailers::BodyWithTrailers;
-use crate::server::ClientBody;
-use crate::upstream::UpstreamBody;
+use super::{
+    error::BodyError,
+    http2::Http2Body,
+    observed::{BodyEnd, BodyObserver, ObservedBody},
+    with_trailers::BodyWithTrailers,
+};
+use crate::{server::ClientBody, upstream::UpstreamBody};
 
 /// Maximum preallocation based on a length that a peer announced.
 const COLLECT_RESERVE_MAX: u64 = 64 * 1024;
@@ -65,6 +68,12 @@ impl Body {
     #[must_use]
     pub fn observed(self, on_end: impl FnOnce(u64, BodyEnd<'_>) + 'static) -> Body {
         Body::Observed(Box::new(ObservedBody::new(self, on_end)))
+    }
+
+    /// Tells `observer` of every chunk that is read, and of the end.
+    #[must_use]
+    pub fn followed(self, observer: Box<dyn BodyObserver>) -> Body {
+        Body::Observed(Box::new(ObservedBody::followed(self, observer)))
     }
 
     /// Calls `on_data` with every chunk that is read. An in-memory body is passed to it immediately

@@ -4,6 +4,7 @@
 //! Nothing here depends on APIs, routes or policies.
 
 mod accept;
+mod close_frame;
 mod coalesced_stream;
 mod connection;
 mod half_close;

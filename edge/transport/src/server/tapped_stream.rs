@@ -8,7 +8,7 @@ use std::{
 
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 
-use crate::upstream::{TunnelBytes, TunnelTap};
+use crate::upstream::{TunnelEvent, TunnelTap};
 
 pub(super) struct TappedStream<S> {
     pub(super) stream: S,
@@ -16,9 +16,9 @@ pub(super) struct TappedStream<S> {
 }
 
 impl<S> TappedStream<S> {
-    pub(super) fn report(&mut self, bytes: TunnelBytes) {
+    pub(super) fn report(&mut self, event: TunnelEvent) {
         if let Some(tap) = &mut self.tap {
-            tap(bytes);
+            tap(event);
         }
     }
 }
@@ -32,7 +32,7 @@ impl<S: AsyncRead + Unpin> AsyncRead for TappedStream<S> {
         let before = buffer.filled().len();
         ready!(Pin::new(&mut self.stream).poll_read(cx, buffer))?;
         let read = buffer.filled().len() - before;
-        self.report(TunnelBytes::FromClient(read as u64));
+        self.report(TunnelEvent::FromClient(read as u64));
         Poll::Ready(Ok(()))
     }
 }
@@ -44,7 +44,7 @@ impl<S: AsyncWrite + Unpin> AsyncWrite for TappedStream<S> {
         bytes: &[u8],
     ) -> Poll<io::Result<usize>> {
         let written = ready!(Pin::new(&mut self.stream).poll_write(cx, bytes))?;
-        self.report(TunnelBytes::ToClient(written as u64));
+        self.report(TunnelEvent::ToClient(written as u64));
         Poll::Ready(Ok(written))
     }
 
@@ -54,7 +54,7 @@ impl<S: AsyncWrite + Unpin> AsyncWrite for TappedStream<S> {
         slices: &[IoSlice<'_>],
     ) -> Poll<io::Result<usize>> {
         let written = ready!(Pin::new(&mut self.stream).poll_write_vectored(cx, slices))?;
-        self.report(TunnelBytes::ToClient(written as u64));
+        self.report(TunnelEvent::ToClient(written as u64));
         Poll::Ready(Ok(written))
     }
 

@@ -1,16 +1,20 @@
 //! Copies bytes both ways between a client and an upstream that agreed to switch protocols.
 
-use std::future::poll_fn;
-use std::pin::Pin;
-use std::task::{Context, Poll};
-use std::time::Duration;
+use std::{
+    future::poll_fn,
+    pin::Pin,
+    task::{Context, Poll},
+    time::Duration,
+};
 
 use bytes::{Buf, Bytes, BytesMut};
 use tokio::io::{AsyncRead, AsyncWrite};
 
-use super::tapped_stream::TappedStream;
-use crate::timers::Deadline;
-use crate::upstream::{ClientStream, TunnelBytes, UpgradedIo, UpgradedPeer};
+use super::{close_frame::CloseFrameScanner, tapped_stream::TappedStream};
+use crate::{
+    timers::Deadline,
+    upstream::{ClientStream, TunnelEvent, UpgradedIo, UpgradedPeer},
+};
 
 /// Read size of one direction; also the maximum held for a slow receiver.
 const COPY_BYTES: usize = 16 * 1024;
@@ -26,19 +30,33 @@ pub(super) async fn tunnel(
 ) {
     let UpgradedIo { peer, tap } = upstream;
     let mut client = TappedStream { stream, tap };
-    client.report(TunnelBytes::FromClient(read.len() as u64));
+    client.report(TunnelEvent::FromClient(read.len() as u64));
     let (mut backend, backend_read, _guards) = match peer {
         UpgradedPeer::Upstream { io, read, guards } => (io, read, guards),
         UpgradedPeer::Local(serve) => return serve(Box::new(client), read).await,
     };
     let mut up = Direction::starting_with(read.freeze());
+    let (mut scanner, mut has_failed) = (CloseFrameScanner::default(), false);
+    scanner.scan(&backend_read);
     let mut down = Direction::starting_with(backend_read);
     let deadline = Deadline::new();
     deadline.arm(idle);
     poll_fn(|cx| {
         let before = up.moved + down.moved;
-        let up_ended = up.poll_copy(&mut client, &mut backend, cx);
-        let down_ended = down.poll_copy(&mut backend, &mut client, cx);
+        let up_ended = up.poll_copy(&mut client, &mut backend, |_| (), cx);
+        let down_ended = down.poll_copy(&mut backend, &mut client, |read| scanner.scan(read), cx);
+        let failure = match scanner.code {
+            // "Internal error" and "bad gateway".
+            Some(1011 | 1014) => Some(TunnelEvent::UpstreamFailed),
+            None if down.has_source_ended && !up.has_source_ended => {
+                Some(TunnelEvent::UpstreamAborted)
+            }
+            _ => None,
+        };
+        if let Some(failure) = failure.filter(|_| !has_failed) {
+            has_failed = true;
+            client.report(failure);
+        }
         let failed = |ended: &Poll<bool>| matches!(ended, Poll::Ready(false));
         if failed(&up_ended) || failed(&down_ended) || up.is_closed() && down.is_closed() {
             return Poll::Ready(());
@@ -57,6 +75,7 @@ struct Direction {
     buffer: BytesMut,
     stage: Stage,
     moved: u64,
+    has_source_ended: bool,
 }
 
 #[derive(PartialEq, Eq)]
@@ -73,6 +92,7 @@ impl Direction {
             buffer: BytesMut::new(),
             stage: Stage::Copying,
             moved: 0,
+            has_source_ended: false,
         }
     }
 
@@ -85,6 +105,7 @@ impl Direction {
         &mut self,
         from: &mut (impl AsyncRead + Unpin),
         to: &mut (impl AsyncWrite + Unpin),
+        mut on_read: impl FnMut(&[u8]),
         cx: &mut Context<'_>,
     ) -> Poll<bool> {
         loop {
@@ -114,11 +135,14 @@ impl Direction {
                 self.buffer.reserve(COPY_BYTES);
             }
             let read = tokio_util::io::poll_read_buf(Pin::new(&mut *from), cx, &mut self.buffer);
-            match std::task::ready!(read) {
+            let read = std::task::ready!(read);
+            self.has_source_ended = !matches!(read, Ok(1..));
+            match read {
                 Err(_) => return Poll::Ready(false),
                 Ok(0) => self.stage = Stage::Closing,
                 Ok(_) => {
                     self.pending = self.buffer.split().freeze();
+                    on_read(&self.pending);
                 }
             }
         }

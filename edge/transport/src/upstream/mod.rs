@@ -30,7 +30,7 @@ pub use self::{
     metrics::PoolMetrics,
     proxy::{ProxyError, ProxyOptions, ProxyProtocol, ProxyUser, tunnel},
     renewal::{ClientTls, StoreFiles},
-    reply::{ClientStream, TunnelBytes, UpgradedIo, UpstreamReply},
+    reply::{ClientStream, TunnelEvent, UpgradedIo, UpstreamReply},
     resolve::Resolver,
     stores::{TlsStoreError, tls_options},
     target::{Http2Options, TargetError, TargetOptions, UpstreamTarget, UpstreamVersion, retarget},

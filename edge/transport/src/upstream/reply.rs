@@ -23,16 +23,20 @@ pub struct UpgradedIo {
     pub(crate) tap: Option<TunnelTap>,
 }
 
-/// A number of bytes that have passed through a tunnel.
+/// What happens in a tunnel. The failures mean something only if it carries a WebSocket.
 #[derive(Debug, Clone, Copy)]
-pub enum TunnelBytes {
-    /// Read from the client.
+pub enum TunnelEvent {
+    /// Bytes were read from the client.
     FromClient(u64),
-    /// Written to the client.
+    /// Bytes were written to the client.
     ToClient(u64),
+    /// The upstream has disconnected first, without a close frame.
+    UpstreamAborted,
+    /// The upstream has sent a close frame with the code of a server error.
+    UpstreamFailed,
 }
 
-pub(crate) type TunnelTap = Box<dyn FnMut(TunnelBytes)>;
+pub(crate) type TunnelTap = Box<dyn FnMut(TunnelEvent)>;
 
 pub(crate) enum UpgradedPeer {
     Upstream {
@@ -58,8 +62,8 @@ impl UpgradedIo {
         Self { peer, tap: None }
     }
 
-    /// Calls `tap` for all bytes from and to the client, and drops it when the tunnel ends.
-    pub fn tap(&mut self, tap: impl FnMut(TunnelBytes) + 'static) {
+    /// Calls `tap` for every event, and drops it when the tunnel ends.
+    pub fn tap(&mut self, tap: impl FnMut(TunnelEvent) + 'static) {
         self.tap = Some(Box::new(tap));
     }
 

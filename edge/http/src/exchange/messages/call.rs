@@ -3,7 +3,9 @@
 use std::{rc::Rc, sync::Arc};
 
 use http::StatusCode;
-use tidegate_edge_messages::{MessageFlows, MessageRequest, MessageResponse, is_endpoint_failure};
+use tidegate_edge_messages::{
+    MessageFlows, MessageRequest, MessageResponse, StreamFailure, is_endpoint_failure,
+};
 use tidegate_edge_transport::body::Body;
 use tidegate_model::api::HTTP_POST;
 use tidegate_policy::{Exchange, Failure};
@@ -32,6 +34,7 @@ pub(in crate::exchange) struct MessageTransfer<'s> {
     client_identifier: String,
     /// Whether the response body may never end, so that it cannot be buffered.
     pub(in crate::exchange) is_stream: bool,
+    pub(in crate::exchange) failure: StreamFailure,
     /// Acknowledges the messages of a complete response.
     acknowledge: Option<Box<dyn FnOnce()>>,
 }
@@ -63,6 +66,7 @@ impl RequestPipeline<'_> {
             flows,
             client_identifier: identifier.to_owned(),
             is_stream: false,
+            failure: StreamFailure::default(),
             acknowledge: None,
         }));
         if self
@@ -132,6 +136,7 @@ pub(in crate::exchange) async fn call(
             }
         },
         newer_info,
+        failure: messages.failure.clone(),
         is_logged: transfer.capture.is_some(),
         trace: transfer.spans.as_deref().map(RequestSpans::for_messages),
     };

@@ -3,22 +3,20 @@
 use std::{rc::Rc, sync::Arc};
 
 use http::{HeaderName, StatusCode, header::USER_AGENT};
-use http_body::Body as _;
+use tidegate_edge_core::outcome::Outcome;
+
 use tidegate_edge_core::spans::{
     ApiTracing, ClientRequest, Redactor, SpanScope, client_span, method_name, protocol_version,
 };
 use tidegate_edge_transport::{
-    body::{BodyEnd, BodyError},
-    message::RequestParts,
-    server::{ConnectionInfo, Reply},
-    upstream::UpstreamTarget,
+    message::RequestParts, server::ConnectionInfo, upstream::UpstreamTarget,
 };
 use tidegate_policy::{Exchange, Failure, Headers};
 use tidegate_tracer::{BAGGAGE, KeyValue, Parent, Span, SpanContext, SpanKind, Tracer, text};
 
 use crate::exchange::{
-    access_record::UPSTREAM_ABORTED,
     gateway::{Context, client_closed_request},
+    outcome::Class,
 };
 
 /// The trace of a request to an API that opts in.
@@ -127,6 +125,7 @@ impl RequestSpans {
         exchange: &Exchange,
         status: StatusCode,
         failure: Option<&Failure>,
+        class: Class,
     ) -> Option<Span> {
         let mut span = Some(self.server).filter(Span::is_recording)?;
         let mapped = exchange
@@ -165,21 +164,10 @@ impl RequestSpans {
         }
         if status.is_server_error() {
             span.fail(status.as_str());
+        } else if class.outcome == Outcome::Failed {
+            span.fail(key.or(class.error_key).unwrap_or(class.outcome.as_str()));
         }
         Some(span)
-    }
-
-    /// Keeps the server span open until the body of the response is sent.
-    pub(in crate::exchange) fn end_when_sent(mut span: Span, reply: &mut Reply) {
-        if let Reply::Response(response) = reply
-            && !response.body.is_end_stream()
-        {
-            response.body = std::mem::take(&mut response.body).observed(move |_bytes, end| {
-                if matches!(end, BodyEnd::Failed(error) if !matches!(error, BodyError::ClientAborted)) {
-                    span.fail(UPSTREAM_ABORTED);
-                }
-            });
-        }
     }
 
     fn describe_request(&mut self, exchange: &Exchange, connection: &ConnectionInfo) {

@@ -9,7 +9,9 @@ use std::{
 
 use http::StatusCode;
 use tidegate_edge_core::{clock::now_ms, plan::subscription_info, spans::Redactor};
-use tidegate_edge_messages::{MessageRequest, PushRequest, PushTask, WEBHOOK_ENTRYPOINT};
+use tidegate_edge_messages::{
+    MessageRequest, PushRequest, PushTask, StreamFailure, WEBHOOK_ENTRYPOINT,
+};
 use tidegate_edge_transport::{
     body::Body,
     message::{Request, RequestParts},
@@ -89,6 +91,7 @@ pub(super) async fn admit(
         client_identifier: subscription.id.as_str().to_owned(),
         closing: Box::pin(std::future::pending()),
         newer_info: newer_info.clone(),
+        failure: StreamFailure::default(),
         is_logged,
         trace: None,
     };

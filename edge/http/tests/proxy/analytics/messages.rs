@@ -12,7 +12,7 @@ use tidegate_model::{
     Secret,
     webhook::{Lease, WebhookObject},
 };
-use tidegate_proto::analytics::v1::LogType;
+use tidegate_proto::analytics::v1::{LogRecord, LogType};
 use tidegate_sealing::SealingKey;
 use tidegate_webhook::Credential;
 
@@ -91,6 +91,30 @@ fn messages_are_counted_while_their_stream_is_open_and_samples_are_logged() {
             ("message", payload)
         );
     }
+}
+
+#[test]
+fn an_event_stream_that_a_step_ends_has_failed() {
+    let mut definition = mock_api();
+    let step =
+        json!({"policy": "json-validation", "configuration": {"schema": r#"{"type": "object"}"#}});
+    definition["flows"] = json!([{"name": "all", "subscribe": [step]}]);
+    let (edge, mut received) = serving(definition);
+    assert_eq!(
+        send(
+            edge.address,
+            "GET",
+            "/",
+            &[("Accept", "text/event-stream")],
+            ""
+        )
+        .status,
+        200
+    );
+    let is_failed = |record: &LogRecord| record.r#type() == LogType::Request && record.failed;
+    until(&mut received, |it| {
+        it.total().errors == 1 && it.records.iter().any(is_failed)
+    });
 }
 
 #[test]
