@@ -197,6 +197,15 @@ fn a_silent_edge_is_offline_and_makes_its_traffic_unknown() -> anyhow::Result<()
         history(&system)?,
         ["edges FIRED", "slow FIRED", "statuses FIRED"]
     );
+    // The silent edge hides no failure that the other has counted.
+    apply(
+        &system,
+        &[alert(
+            "known",
+            "condition: {type: ERROR_RATE, above: 50, statuses: [200]}",
+        )],
+    )?;
+    until(&system, "state", &["known FIRING"])?;
     check_only_own_alert_is_mailed(&system, &mail)
 }
 

@@ -47,6 +47,9 @@ pub(super) struct Status {
     pub subjects: Vec<String>,
     /// The running dampening: towards resolving while it fires, and otherwise towards firing.
     pub timer: Option<Timer>,
+    /// Whether it has been unknown for so long that this was notified.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_unknown_notified: bool,
     /// The round that wrote it.
     pub round_ms: u64,
     /// The [`scope`] and the condition that were evaluated.

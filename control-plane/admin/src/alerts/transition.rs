@@ -2,7 +2,10 @@
 
 use std::time::Duration;
 
-use tidegate_model::{alert::Alert, notifier::EventType};
+use tidegate_model::{
+    alert::{Alert, Condition},
+    notifier::EventType,
+};
 
 use super::{
     conditions::Verdict,
@@ -13,12 +16,16 @@ use super::{
 const CLOCK_SKEW_MS_MAX: u64 = 60_000;
 /// How often at most a new cause of missing data is written.
 const CAUSE_REFRESH_MS: u64 = 60_000;
+/// For how long an alert is unknown before that is notified.
+const UNKNOWN_MS_MAX: u64 = 5 * 60_000;
 
 /// A status to write, and the event that goes with it.
 #[derive(Clone, Debug)]
 pub(super) struct Change {
     pub status: Status,
     pub event: Option<EventType>,
+    /// The time of the event.
+    pub time_ms: u64,
 }
 
 /// Returns the change that a round makes, if any. `verdict` is `None` for a disabled alert.
@@ -54,24 +61,40 @@ pub(super) fn decide(
         && round_ms.abs_diff(before.round_ms) >= CAUSE_REFRESH_MS;
     let is_entered = outcome.state != before.state || is_rescoped;
     if is_entered {
-        status.since_ms = now_ms;
+        (status.since_ms, status.is_unknown_notified) = (now_ms, false);
     }
-    if is_entered || is_cause_new {
+    let has_other_edges = alert.condition == Condition::EdgeOffline
+        && was_firing
+        && !outcome.subjects.is_empty()
+        && outcome.subjects != before.subjects;
+    let has_lost_edge = has_other_edges
+        && outcome
+            .subjects
+            .iter()
+            .any(|edge| !before.subjects.contains(edge));
+    let is_long_unknown = outcome.state == State::Unknown
+        && !status.is_unknown_notified
+        && now_ms >= status.since_ms + UNKNOWN_MS_MAX;
+    status.is_unknown_notified |= is_long_unknown;
+    if is_entered || is_cause_new || has_other_edges {
         (status.detail, status.subjects) = (outcome.detail, outcome.subjects);
     }
     (status.state, status.timer) = (outcome.state, outcome.timer);
     let event = match (was_firing, status.state == State::Firing) {
         (false, true) => Some(EventType::AlertFired),
         (true, false) => Some(EventType::AlertResolved),
+        _ if has_lost_edge => Some(EventType::AlertFired),
+        _ if is_long_unknown => Some(EventType::AlertUnknown),
         _ => None,
     };
     (status != *before).then_some(Change {
         status: Status { round_ms, ..status },
         event,
+        time_ms: now_ms,
     })
 }
 
-/// The state after a round. The detail and the subjects count only if the state is a new one.
+/// The state after a round. The detail and the subjects count only if the state is a new one, or other edges are offline.
 struct Outcome {
     state: State,
     timer: Option<Timer>,
@@ -171,6 +194,7 @@ mod tests {
             *status = serde_json::from_value(json!(change.status)).unwrap();
             match change.event {
                 Some(EventType::AlertFired) => '!',
+                Some(EventType::AlertUnknown) => '?',
                 Some(_) => '=',
                 None => format!("{:?}", status.state).remove(0),
             }
@@ -211,10 +235,45 @@ mod tests {
     fn edit_restarts_the_dampening_and_another_api_resolves() {
         let (mut alert, mut status) = (alert("20s", "0s"), Status::default());
         assert_eq!(run(&alert, &mut status, "h"), "P");
-        alert.condition = tidegate_model::alert::Condition::QuotaUsage { above: 1.0 };
+        alert.condition = Condition::QuotaUsage { above: 1.0 };
         assert_eq!(run(&alert, &mut status, "hhh"), "P.!");
         alert.api = Some("orders".to_owned());
         assert_eq!(run(&alert, &mut status, "hhhh"), "=P.!");
+    }
+
+    #[test]
+    fn five_minutes_without_data_are_notified_once() {
+        let (alert, mut status) = (alert("0s", "0s"), Status::default());
+        for _ in 0..2 {
+            let found = run(&alert, &mut status, &format!("c{}", "?".repeat(70)));
+            assert_eq!(found, format!("OU{}?{}", ".".repeat(29), ".".repeat(39)));
+        }
+    }
+
+    #[test]
+    fn each_lost_edge_is_notified() {
+        let alert = Alert::read(&json!({"condition": {"type": "EDGE_OFFLINE"}})).unwrap();
+        let mut status = Status::default();
+        for (round, (offline, is_notified)) in (1..).zip([
+            ("a", true),
+            ("a", false),
+            ("ab", true),
+            ("b", false),
+            ("ab", true),
+        ]) {
+            let holds = Verdict::Holds {
+                detail: offline.to_owned(),
+                subjects: offline.chars().map(String::from).collect(),
+            };
+            let change = decide(&alert, &status, Some(holds), round * 10_000, round * 10_000);
+            assert_eq!(
+                change.as_ref().and_then(|change| change.event),
+                is_notified.then_some(EventType::AlertFired),
+                "{round}"
+            );
+            status = change.map_or(status, |change| change.status);
+            assert_eq!(status.detail, offline);
+        }
     }
 
     #[test]

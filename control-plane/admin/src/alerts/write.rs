@@ -2,7 +2,7 @@
 
 use tidegate_control_notify::outbox::Batch;
 use tidegate_model::notifier::{AlertInfo, Event, EventType, Named};
-use tidegate_state::{Collection as _, StateReader};
+use tidegate_state::{Collection as _, StateReader, level, query};
 
 use super::{
     stored::{self, ALERTS, HISTORIES, HistoryEntry, STATUSES, StoredAlert},
@@ -21,9 +21,29 @@ pub(super) fn prepare(
     state: &dyn StateReader,
     environment: &str,
     stored: &StoredAlert,
-    Change { status, event }: &Change,
+    Change {
+        status,
+        event,
+        time_ms,
+    }: &Change,
 ) -> Result<PreparedWrite, AdminError> {
     let (mut write, id) = (PreparedWrite::default(), &stored.id);
+    // An older node cannot read the event. A round after the upgrade sends it.
+    let is_unknown = *event == Some(EventType::AlertUnknown);
+    let is_early = is_unknown && query::feature_level(state)? < level::OWNERSHIP;
+    let status = &stored::Status {
+        is_unknown_notified: status.is_unknown_notified && !is_early,
+        ..status.clone()
+    };
+    if is_early
+        && *status
+            == (stored::Status {
+                round_ms: status.round_ms,
+                ..stored.status.clone()
+            })
+    {
+        return Ok(write);
+    }
     for (collection, revision) in [
         (ALERTS, stored.revision),
         (STATUSES, stored.status_revision),
@@ -37,23 +57,25 @@ pub(super) fn prepare(
     }
     let ops = &mut write.ops;
     ops.push(stored::put_op(STATUSES, environment, id, status));
-    let Some(event_type) = *event else {
+    let Some(event_type) = event.filter(|_| !is_early) else {
         return Ok(write);
     };
 
-    // The history changes only with the status, whose precondition covers it.
-    let mut history = stored::read_history(state, environment, id)?;
-    history.drain(..history.len().saturating_sub(HISTORY_MAX - 1));
-    history.push(HistoryEntry {
-        time_ms: status.since_ms,
-        has_fired: event_type == EventType::AlertFired,
-        severity: stored.alert.severity.name().to_owned(),
-        detail: status.detail.clone(),
-        scope: status.scope.clone(),
-    });
-    ops.push(stored::put_op(HISTORIES, environment, id, &history));
+    if !is_unknown {
+        // The history changes only with the status, whose precondition covers it.
+        let mut history = stored::read_history(state, environment, id)?;
+        history.drain(..history.len().saturating_sub(HISTORY_MAX - 1));
+        history.push(HistoryEntry {
+            time_ms: *time_ms,
+            has_fired: event_type == EventType::AlertFired,
+            severity: stored.alert.severity.name().to_owned(),
+            detail: status.detail.clone(),
+            scope: status.scope.clone(),
+        });
+        ops.push(stored::put_op(HISTORIES, environment, id, &history));
+    }
 
-    let event = event_of(state, environment, stored, event_type, status)?;
+    let event = event_of(state, environment, stored, event_type, status, *time_ms)?;
     for (id, notifier) in notifiers::read_all(state, environment)? {
         // A named notifier may have moved to another API since.
         let is_named =
@@ -73,6 +95,7 @@ fn event_of(
     }: &StoredAlert,
     event: EventType,
     status: &stored::Status,
+    time_ms: u64,
 ) -> Result<Event, AdminError> {
     let api = alert.api.as_deref();
     let api = api.map(|id| lookup::api(state, environment, id));
@@ -89,6 +112,6 @@ fn event_of(
             condition: status.condition.clone(),
             detail: status.detail.clone(),
         }),
-        ..Event::new(event, environment, status.since_ms, ACTOR)
+        ..Event::new(event, environment, time_ms, ACTOR)
     })
 }

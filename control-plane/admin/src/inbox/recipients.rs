@@ -57,6 +57,7 @@ impl Audience {
             | E::RolloutCompleted
             | E::AlertFired
             | E::AlertResolved
+            | E::AlertUnknown
             | E::Message => &[],
         }
     }

@@ -139,6 +139,7 @@ impl PlainHooks for Notifiers {
         let newer = [
             EventType::SubscriptionCredentialsChanged,
             EventType::NotifierSuspended,
+            EventType::AlertUnknown,
         ];
         if notifier.is_suspended || notifier.events.iter().any(|event| newer.contains(event)) {
             resource::check_level(state, "this notifier", level::OWNERSHIP)?;

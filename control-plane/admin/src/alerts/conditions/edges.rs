@@ -35,11 +35,13 @@ pub(super) struct Edge {
     offline_ms: Option<u64>,
 }
 
-/// The edges of one environment that are not revoked, by name.
+/// The edges of one environment that are neither revoked nor stopped, by name.
 #[derive(Debug, Default)]
 pub(in crate::alerts) struct KnownEdges {
     edges: BTreeMap<String, Edge>,
     revoked: BTreeSet<String>,
+    /// Those that have announced their stop and disconnected, each with the time of that.
+    stopped: BTreeMap<String, u64>,
     observed_ms: u64,
 }
 
@@ -54,7 +56,9 @@ impl Serving<'_> {
     /// Whether an edge counts. One that is not known may serve anything.
     pub(super) fn includes(&self, name: &str) -> bool {
         self.edges.contains_key(name)
-            || !(self.known.edges.contains_key(name) || self.known.revoked.contains(name))
+            || !(self.known.edges.contains_key(name)
+                || self.known.revoked.contains(name)
+                || self.known.stopped.contains_key(name))
     }
 }
 
@@ -97,18 +101,30 @@ impl KnownEdges {
             edge.last_seen_ms = edge.last_seen_ms.max(listed.last_seen_ms);
             let recently_ms = now_ms.saturating_sub(CLOSED_RECENTLY_MS);
             if listed.connected {
+                self.stopped.remove(&listed.edge_id);
                 (edge.node, edge.offline_ms) = (Some(*node), None);
                 (edge.connected_ms, edge.last_seen_ms) = (Some(now_ms), now_ms);
             } else if listed.last_seen_ms >= edge.connected_ms.unwrap_or(recently_ms) {
                 edge.offline_ms
                     .get_or_insert(listed.last_seen_ms + RECONNECT_MS);
             }
+            if listed.stopping
+                && !listed.connected
+                && listed.last_seen_ms >= edge.connected_ms.unwrap_or(0)
+            {
+                self.stopped
+                    .insert(listed.edge_id.clone(), listed.last_seen_ms);
+            }
         }
+        self.stopped
+            .retain(|_, stopped_ms| *stopped_ms + RETENTION_MS > now_ms);
         self.edges.retain(|name, edge| {
             if edge.node.is_none() {
                 edge.offline_ms.get_or_insert(now_ms + FAILOVER_MS);
             }
-            !self.revoked.contains(name) && edge.last_seen_ms + RETENTION_MS > now_ms
+            !self.revoked.contains(name)
+                && !self.stopped.contains_key(name)
+                && edge.last_seen_ms + RETENTION_MS > now_ms
         });
     }
 
@@ -195,6 +211,19 @@ pub(super) mod tests {
         assert_eq!(rounds(known, &[identity("a", Some(1))], &closed), "cccccc");
         known.observed_ms += RETENTION_MS;
         assert_eq!(rounds(known, &[identity("a", None)], &closed), "cccccc");
+    }
+
+    #[test]
+    fn an_edge_that_has_announced_its_stop_is_not_offline_until_it_has_run_again() {
+        let (known, joined) = (&mut KnownEdges::default(), [identity("a", None)]);
+        let mut stopped = [listed("a", Some(START_MS + 1))];
+        stopped[0].1.stopping = true;
+        assert_eq!(rounds(known, &joined, &stopped), "cccccc");
+        assert!(!known.serving(None).includes("a"));
+        // Its node has restarted.
+        assert_eq!(rounds(known, &joined, &[]), "cccccc");
+        assert_eq!(rounds(known, &joined, &[listed("a", None)]), "cccccc");
+        assert_eq!(rounds(known, &joined, &stopped), "~~~~~h");
     }
 
     #[test]

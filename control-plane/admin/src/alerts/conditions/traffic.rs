@@ -11,8 +11,8 @@ use super::{
     verdict::{Verdict, listing},
 };
 
-/// For how long after its last report an edge makes the counts incomplete. An edge that was stopped on purpose looks
-/// like one that is cut off, and must not blind the alerts for good.
+/// For how long after its last report an edge makes the counts incomplete. One that has crashed looks
+/// like one that is cut off, and must not keep alerts from resolving for good.
 pub(super) const SILENT_MS: u64 = 15 * 60_000;
 /// For how long a disconnected edge may have the traffic that the others lack.
 const RETIRED_MS: u64 = 60 * 60_000;
@@ -117,13 +117,18 @@ pub(super) fn verdict(condition: &Condition, counts: &Counts, coverage: Coverage
                 coverage => count_verdict(total.requests, None, Some(1), coverage),
             }
         }
-        // More requests can move a share or a percentile either way.
-        (_, Coverage::Incomplete(reason)) => Verdict::Unknown(reason),
+        // Missing data must not hide a known failure, but it may hold an unknown one.
+        (_, Coverage::Incomplete(reason)) => match verdict(condition, counts, Coverage::Complete) {
+            Verdict::Holds { detail, .. } => Verdict::holds(format!("{detail}; {reason}")),
+            _ => Verdict::Unknown(reason),
+        },
         (Condition::ErrorRate { min_requests, .. }, _) if total.requests < *min_requests => {
             too_few(total.requests, min_requests)
         }
         (Condition::ErrorRate { above, .. }, _) => {
             let (errors, requests) = (with_status.unwrap_or(total.errors), total.requests);
+            // A stream can fail in a later window than that of its request.
+            let requests = requests.max(errors);
             let rate = errors as f64 * 100.0 / requests as f64;
             let detail = format!("{rate:.1} % errors: {errors} of {requests} requests");
             Verdict::of(rate > *above, detail)
@@ -181,7 +186,7 @@ mod tests {
     };
 
     #[test]
-    fn missing_data_decides_only_what_it_cannot_change() {
+    fn missing_data_hides_no_known_failure_and_clears_nothing() {
         // The verdicts with complete, partial and incomplete counts.
         for (kind, mut condition, requests, expected) in [
             ("NO_TRAFFIC", json!({}), 0, "h??"),
@@ -191,7 +196,7 @@ mod tests {
             ("REQUEST_COUNT", json!({"below": 10}), 9, "h??"),
             ("REQUEST_COUNT", json!({"below": 10}), 10, "ccc"),
             ("REQUEST_COUNT", json!({"below": 5, "above": 9}), 7, "cc?"),
-            ("ERROR_RATE", json!({"above": 10}), 9, "hh?"),
+            ("ERROR_RATE", json!({"above": 10}), 9, "hhh"),
             ("ERROR_RATE", json!({"above": 10}), 10, "cc?"),
             ("ERROR_RATE", json!({"above": 0}), 0, "cc?"),
             (
@@ -200,7 +205,7 @@ mod tests {
                 2,
                 "cc?",
             ),
-            ("LATENCY", json!({"above": 90}), 100, "hh?"),
+            ("LATENCY", json!({"above": 90}), 100, "hhh"),
             (
                 "LATENCY",
                 json!({"above": 90, "percentile": 50}),

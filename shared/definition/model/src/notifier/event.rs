@@ -66,6 +66,8 @@ pub enum EventType {
     SubscriptionCredentialsChanged,
     /// A notifier was suspended.
     NotifierSuspended,
+    /// An alert has lacked its data for some minutes.
+    AlertUnknown,
 }
 
 impl Label for EventType {
@@ -105,6 +107,7 @@ impl Label for EventType {
             Self::SubscriptionCredentialsChanged,
         ),
         ("NOTIFIER_SUSPENDED", Self::NotifierSuspended),
+        ("ALERT_UNKNOWN", Self::AlertUnknown),
     ];
 }
 
