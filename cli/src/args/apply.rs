@@ -55,6 +55,7 @@ pub(crate) struct DiffArgs {
     mut_arg("wait", |arg| arg.requires("deploy").conflicts_with("dry_run")),
     mut_arg("min_edges", |arg| arg.requires("deploy").conflicts_with("dry_run"))
 )]
+#[expect(clippy::struct_excessive_bools, reason = "each is a flag of its own")]
 pub(crate) struct ApplyArgs {
     #[command(flatten)]
     pub files: FilesArgs,
@@ -66,6 +67,12 @@ pub(crate) struct ApplyArgs {
     /// Deploy everything after storing it
     #[arg(long)]
     pub deploy: bool,
+    /// Deploy to all edges at once, even if the environment has a default strategy
+    #[arg(long, requires = "deploy")]
+    pub no_waves: bool,
+    /// Deploy even content that a gate has rolled back
+    #[arg(long, requires = "deploy")]
+    pub force: bool,
     /// Label of the deployments, at most 32 characters
     #[arg(long, value_name = "TEXT", requires = "deploy")]
     pub label: Option<String>,

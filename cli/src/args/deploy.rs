@@ -25,6 +25,10 @@ pub(crate) struct DeployArgs {
     /// Deploy to all edges at once, even if the environment has a default strategy
     #[arg(long, conflicts_with = "strategy")]
     pub no_waves: bool,
+    /// Deploy even content that a gate has rolled back
+    #[arg(long)]
+    pub force: bool,
+
     #[command(flatten)]
     pub strategy: StrategyArgs,
 }

@@ -22,6 +22,17 @@ pub(crate) enum RolloutCommand {
     Resume {
         /// ID or name of the API
         api: String,
+        /// Fail unless the rollout is in this wave, so that a second approval does not accept the next one
+        #[arg(long, value_name = "N")]
+        wave: Option<u32>,
+    },
+    /// Finish now: give all edges the new version, without the remaining waves and gates
+    Promote {
+        /// ID or name of the API
+        api: String,
+        /// Wait until the new version is active on every matching edge
+        #[arg(long)]
+        wait: bool,
     },
     /// Return all edges to the previous deployment, and keep the draft
     Abort {
@@ -37,6 +48,7 @@ pub(crate) enum RolloutCommand {
 #[derive(Debug, Default, PartialEq, Eq, Args)]
 #[group(id = "strategy")]
 #[command(next_help_heading = "Rollout options (they override the environment's default strategy)")]
+#[expect(clippy::struct_excessive_bools, reason = "each is a flag of its own")]
 pub(crate) struct StrategyArgs {
     /// Comma-separated waves, such as 10%, region=eu-west, region=eu-west:10% or tag=canary; the
     /// last one is always 100%
@@ -51,13 +63,19 @@ pub(crate) struct StrategyArgs {
     /// Do not pause between waves
     #[arg(long, conflicts_with = "approval")]
     pub no_approval: bool,
-    /// Roll back if the share of 5xx responses on the new version is higher, such as 5%
+    /// Roll back if the share of failed requests on the new version is higher, such as 5%
     #[arg(long, value_name = "PERCENT")]
     pub max_error_rate: Option<String>,
     /// Roll back if p99 latency exceeds this multiple of the old version's, such as 1.5
     #[arg(long, value_name = "RATIO")]
     pub max_p99_ratio: Option<String>,
-    /// Requests that a wave needs for these two gates, or it pauses; 20 by default
+    /// Requests that a wave needs for a gate; without them these two gates pause it; 20 by default
     #[arg(long, value_name = "N")]
     pub min_requests: Option<u32>,
+    /// Do not roll back for clearly more failures than on the old version
+    #[arg(long)]
+    pub allow_failures: bool,
+    /// With --max-error-rate, do not roll back for more 4xx responses or clients that give up, or for traffic that vanishes
+    #[arg(long)]
+    pub allow_client_errors: bool,
 }

@@ -25,6 +25,8 @@ pub(super) async fn apply(global: &Global, args: ApplyArgs) -> Result<(), Failur
         documents: sources::read_all(&args.files)?,
         dry_run: args.dry_run,
         deploy: args.deploy,
+        skip_rollout: args.no_waves,
+        force: args.force,
         label: args.label.unwrap_or_default(),
         message: args.message.unwrap_or_default(),
         if_match: args.if_match.unwrap_or_default(),

@@ -47,6 +47,7 @@ pub(super) async fn deploy(global: &Global, args: DeployArgs) -> Result<(), Fail
         if_match: args.if_match.unwrap_or_default(),
         idempotency_key: idempotency_key(),
         skip_rollout: args.no_waves,
+        force: args.force,
     };
     let deployment = match strategy {
         Some(strategy) => rollouts::start(global, request, strategy).await?,

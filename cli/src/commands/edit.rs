@@ -27,6 +27,8 @@ pub(super) async fn run(global: &Global, args: EditArgs) -> Result<(), Failure> 
         return Ok(());
     }
     let args = ApplyArgs {
+        no_waves: false,
+        force: false,
         files: FilesArgs {
             files: vec![file.path().to_owned()],
             ..FilesArgs::default()

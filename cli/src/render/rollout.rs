@@ -38,6 +38,8 @@ pub(crate) fn rollout(rollout: &pb::Rollout) -> Value {
         "maxErrorRate": strategy.max_error_rate,
         "maxP99Ratio": strategy.max_p99_ratio,
         "minRequests": strategy.min_requests,
+        "allowFailures": strategy.allow_failures(),
+        "allowClientErrors": strategy.allow_client_errors(),
         "updatedAt": timestamp::to_text(rollout.updated_ms),
     })
 }

@@ -104,7 +104,7 @@ fn rejection_and_crash_roll_back() -> anyhow::Result<()> {
     );
 
     // One that stays away is noticed by the leader.
-    fleet.deploy(&shop("", 200, "new"), "--waves 100% --soak 1h")?;
+    fleet.deploy(&shop("", 200, "new"), "--waves 100% --soak 1h --force")?;
     let other = fleet.until_changed(1)?.remove(0);
     fleet.forget(&other);
     fleet.system.kill(&other)?;

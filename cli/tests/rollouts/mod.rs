@@ -1,5 +1,6 @@
 //! Deployments in waves, with the real programs.
 
+mod bad_versions;
 pub(crate) mod fixture;
 mod gates;
 mod limits;

@@ -4,6 +4,7 @@
 
 pub mod histogram;
 pub mod measures;
+pub mod outcomes;
 
 /// Length of the interval of a rollup.
 pub const INTERVAL_MS: u64 = 10_000;

@@ -58,6 +58,8 @@ impl Release {
             max_error_rate: Some(5.0),
             max_p99_ratio: None,
             min_requests: 20,
+            allow_failures: false,
+            allow_client_errors: false,
         }
     }
 }

@@ -3,7 +3,7 @@
 use std::{collections::BTreeSet, sync::Arc};
 
 use bytes::Bytes;
-use tidegate_proto::analytics::v1::Measures;
+use tidegate_proto::{analytics::v1::Measures, report::v1::RolloutCounts};
 use tidegate_sync::{
     edge::ObjectRejection,
     selection::{Selection, WaveSelector},
@@ -113,14 +113,18 @@ impl Serving {
     }
 
     /// Returns the requests since the edge activated `waves`; `None` if it runs others.
-    pub(crate) fn traffic(&self, waves: &[u8], now_ms: u64) -> Option<Measures> {
+    pub(crate) fn traffic(&self, waves: &[u8], now_ms: u64) -> Option<RolloutCounts> {
         let (_, since_ms) = self.counting.filter(|(active, _)| active == waves)?;
         let requests = (now_ms - since_ms) / REQUEST_INTERVAL_MS;
         let is_failing = Behaviour::Failing.is_that_of(self.version.as_ref()?);
-        Some(Measures {
+        let measures = Some(Measures {
             requests,
             errors: if is_failing { requests } else { 0 },
             ..Measures::default()
+        });
+        Some(RolloutCounts {
+            measures,
+            ..RolloutCounts::default()
         })
     }
 

@@ -1,4 +1,4 @@
-//! `rollout status|pause|resume|abort`, and the call that starts a rollout.
+//! `rollout status|pause|resume|promote|abort`, and the call that starts a rollout.
 
 use tidegate_proto::admin::v1::{
     DeployApiRequest, Deployment, ListRolloutsRequest, Rollout, RolloutRequest, RolloutStrategy,
@@ -28,6 +28,7 @@ pub(in crate::commands) async fn run(
         environment: global.environment.clone(),
         api,
         idempotency_key: idempotency_key(),
+        wave: None,
     };
     match command {
         RolloutCommand::Status { api: None, .. } => list(global, &mut client).await,
@@ -49,9 +50,25 @@ pub(in crate::commands) async fn run(
             let rollout = message(client.pause_rollout(write(api)).await)?;
             print_outcome(global, &rollout, "paused")
         }
-        RolloutCommand::Resume { api } => {
-            let rollout = message(client.resume_rollout(write(api)).await)?;
+        RolloutCommand::Resume { api, wave } => {
+            let rollout = message(
+                client
+                    .resume_rollout(RolloutRequest { wave, ..write(api) })
+                    .await,
+            )?;
             print_outcome(global, &rollout, "resumed")
+        }
+        RolloutCommand::Promote { api, wait } => {
+            let rollout = message(client.promote_rollout(write(api)).await)?;
+            print_outcome(global, &rollout, "promoted")?;
+            if wait {
+                output::note(
+                    &wait_for_edges(global, target(&rollout), None)
+                        .await?
+                        .summary,
+                );
+            }
+            Ok(())
         }
         RolloutCommand::Abort { api, wait } => {
             let rollout = message(client.abort_rollout(write(api)).await)?;
@@ -79,6 +96,7 @@ pub(in crate::commands) async fn start(
         if_match: request.if_match,
         idempotency_key: request.idempotency_key,
         strategy: Some(strategy),
+        force: request.force,
     };
     message(client(global).await?.start_rollout(request).await)
 }

@@ -113,6 +113,7 @@ impl Follower<'_> {
             }
         };
         let request = RolloutRequest {
+            wave: None,
             environment: self.global.environment.clone(),
             api: self.target.id.to_owned(),
             idempotency_key: String::new(),

@@ -33,6 +33,8 @@ pub(in crate::commands) fn strategy(
         max_error_rate: parsed.max_error_rate,
         max_p99_ratio: parsed.max_p99_ratio,
         min_requests: args.min_requests,
+        allow_failures: args.allow_failures.then_some(true),
+        allow_client_errors: args.allow_client_errors.then_some(true),
     }))
 }
 

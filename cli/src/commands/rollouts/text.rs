@@ -114,7 +114,7 @@ pub(super) fn resume_hint(global: &Global, rollout: &Rollout) -> Option<String> 
     let api = format!("{:?}{}", rollout.api_name, global.environment_flag());
     (rollout.state() == RolloutState::Paused).then(|| {
         format!(
-            "to continue: tidegate rollout resume {api}\nto roll back: tidegate rollout abort {api}"
+            "to continue: tidegate rollout resume {api} --wave {}\nto roll back: tidegate rollout abort {api}", rollout.wave
         )
     })
 }

@@ -11,6 +11,7 @@ use tidegate_model::{
     deployed_part::map_to_draft,
     validate::operator_templates,
 };
+use tidegate_proto::admin::v1::DeployApiRequest;
 use tidegate_state::{
     ApiRecord, ResourceKind, StateReader,
     op::{Deploy, SetApiState},
@@ -53,11 +54,11 @@ impl DeploymentAnnotation {
 pub(super) fn deploy_draft(
     state: &dyn StateReader,
     environment: &str,
-    api: &str,
-    if_match: &str,
+    request: &DeployApiRequest,
     annotation: &DeploymentAnnotation,
     strategy: &StrategyChoice,
 ) -> Result<PreparedWrite, AdminError> {
+    let (api, if_match) = (&request.api, &request.if_match);
     let stored = lookup::api(state, environment, api)?;
     let subject = format!("API {:?}", stored.value.name);
     etag::check(
@@ -80,6 +81,9 @@ pub(super) fn deploy_draft(
     let groups = groups(state, environment);
     let deploy =
         deployment(groups, &stored.value, &document, number, annotation)?.map_err(undeployable)?;
+    if !request.force {
+        rollouts::require_not_withdrawn(state, &deploy)?;
+    }
     write.ops = rollouts::stage(state, deploy, strategy)?;
     Ok(write)
 }

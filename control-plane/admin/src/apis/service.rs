@@ -160,14 +160,7 @@ impl ApiService {
         let annotation = DeploymentAnnotation::parse(&body.label, &body.message)?;
         let target = environment.clone();
         let prepare = move |state: &dyn StateReader| {
-            deploy::deploy_draft(
-                state,
-                &target,
-                &body.api,
-                &body.if_match,
-                &annotation,
-                &strategy,
-            )
+            deploy::deploy_draft(state, &target, &body, &annotation, &strategy)
         };
         let committed = self.store.write(call, idempotency, prepare).await?;
         self.deployment_response(call, &committed, environment)
@@ -386,10 +379,7 @@ impl api_service_server::ApiService for ApiService {
             &body.idempotency_key,
             &body.encode_to_vec(),
         )?;
-        let strategy = match body.skip_rollout {
-            true => StrategyChoice::AllAtOnce,
-            false => StrategyChoice::Default,
-        };
+        let strategy = StrategyChoice::default_unless(body.skip_rollout);
         self.deploy(&call, &idempotency, body, strategy).await
     }
 

@@ -57,6 +57,17 @@ impl PlainHooks for Environments {
         if !reviewers(&decode(record)?).is_empty() {
             check_level(state, "a list of reviewers", level::OWNERSHIP)?;
         }
+        let settings: Value = decode(record)?;
+        if ["allowFailures", "allowClientErrors"]
+            .iter()
+            .any(|field| settings["rollout"].get(field).is_some())
+        {
+            check_level(
+                state,
+                "allowing failures or client errors",
+                level::OWNERSHIP,
+            )?;
+        }
         if query::environment(state, &record.id)?.is_none() {
             let created = create::prepare(state, &record.id, random_hex::<32>()?.into())?;
             write.preconditions.extend(created.preconditions);

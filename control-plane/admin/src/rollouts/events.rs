@@ -39,7 +39,10 @@ impl RolloutEvent {
             (_, Status::Completed) => (
                 "API_ROLLOUT_COMPLETED",
                 Some(EventType::RolloutCompleted),
-                "has passed all waves".to_owned(),
+                match after.waves.len() < after.strategy.waves.len() {
+                    true => format!("was promoted in {}", after.describe_wave()),
+                    false => "has passed all waves".to_owned(),
+                },
             ),
             (_, Status::RolledBack { reason }) => (
                 "API_ROLLOUT_ROLLED_BACK",

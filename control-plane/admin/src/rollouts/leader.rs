@@ -7,7 +7,7 @@ use tidegate_control_distribution::{
     edges::EdgeDirectory,
     rollouts::{Change, Controller, Rollout, Status, UNLISTED_WAIT},
 };
-use tidegate_proto::analytics::v1::Measures;
+use tidegate_proto::report::v1::RolloutCounts;
 use tidegate_state::{StateReader, query};
 use tidegate_telemetry::clock::now_ms;
 use tokio::time::{Instant, sleep};
@@ -16,7 +16,7 @@ use super::observe::{EdgeList, Observed};
 use crate::{AdminError, Call, IdempotentRequest, PreparedWrite, Store, page};
 
 /// The author of the writes and their events.
-const ACTOR: &str = "rollouts";
+pub(super) const ACTOR: &str = "rollouts";
 /// Pause between two rounds.
 const ROUND_INTERVAL: Duration = Duration::from_secs(1);
 /// Time for edges to reconnect after all nodes have restarted.
@@ -42,7 +42,7 @@ struct Tracked {
     /// The number of waves that `traffic` is about.
     waves: usize,
     /// The last counts of each edge, so that a query that fails does not look like a lack of requests.
-    traffic: HashMap<String, Measures>,
+    traffic: HashMap<String, RolloutCounts>,
 }
 
 impl Leader {
@@ -108,7 +108,7 @@ impl Leader {
         let (edges, mut rollouts) = self.store.read_unbounded(assign).await?;
         let gated = Vec::from_iter(rollouts.iter_mut().filter(|rollout| {
             let strategy = &rollout.stored.value.strategy;
-            strategy.max_error_rate.or(strategy.max_p99_ratio).is_some()
+            !strategy.allow_failures || strategy.max_error_rate.or(strategy.max_p99_ratio).is_some()
         }));
         edges.count_traffic(&self.directory, gated).await;
         Ok(rollouts)

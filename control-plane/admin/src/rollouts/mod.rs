@@ -8,6 +8,7 @@ mod observe;
 mod render;
 mod service;
 mod start;
+mod withdrawn;
 
 pub(crate) use self::{
     enforce::enforce,
@@ -15,4 +16,5 @@ pub(crate) use self::{
     leader::Leader,
     service::RolloutService,
     start::{StrategyChoice, stage},
+    withdrawn::require_not_withdrawn,
 };

@@ -12,7 +12,6 @@ use tidegate_control_distribution::{
 };
 use tidegate_model::tags::TagSelector;
 use tidegate_proto::{
-    analytics::v1::Measures,
     raft::v1::PeerEdge,
     report::v1::RolloutCounts,
     sync::v1::{RolloutsAsk, answer, ask},
@@ -162,7 +161,7 @@ impl EdgeList {
                     waves.waves.len(),
                     edge.wave(&waves).is_some(),
                 );
-                edge.traffic = counts.and_then(|counts| measures_if(counts, expected));
+                edge.traffic = counts.and_then(|counts| counts_if(counts, expected));
             }
         }
     }
@@ -198,7 +197,7 @@ impl EdgeList {
 }
 
 /// Returns the traffic if it is that of the expected deployment, number of waves and version.
-fn measures_if(counts: RolloutCounts, expected: (u64, usize, bool)) -> Option<Measures> {
+fn counts_if(counts: RolloutCounts, expected: (u64, usize, bool)) -> Option<RolloutCounts> {
     let found = (counts.deployment, counts.waves as usize, counts.is_in_wave);
-    counts.measures.filter(|_| found == expected)
+    (found == expected).then_some(counts)
 }

@@ -53,7 +53,7 @@ pub(super) fn details(
         let state = state_of(&stored.value, edge, wave);
         let region = regions.entry(&edge.labels.region).or_default();
         for totals in [&mut all, region] {
-            totals.add(state, wave.is_some(), edge.traffic.as_ref());
+            totals.add(state, wave.is_some(), edge.measures());
         }
         let detail = match state {
             State::Rejecting => edge.rejection.clone().unwrap_or_default(),
@@ -148,5 +148,7 @@ fn strategy(strategy: &Strategy) -> RolloutStrategy {
         max_error_rate: strategy.max_error_rate,
         max_p99_ratio: strategy.max_p99_ratio,
         min_requests: Some(strategy.min_requests),
+        allow_failures: Some(strategy.allow_failures),
+        allow_client_errors: Some(strategy.allow_client_errors),
     }
 }

@@ -58,6 +58,17 @@ impl RolloutService {
                 );
                 return Err(AdminError::precondition("ROLLOUT_FINISHED", message));
             }
+            if let Some(wave) = body
+                .wave
+                .filter(|wave| *wave as usize != stored.value.waves.len())
+            {
+                let message = format!(
+                    "the rollout of API {:?} is in {}, not in wave {wave}",
+                    api.name,
+                    stored.value.describe_wave()
+                );
+                return Err(AdminError::precondition("ROLLOUT_IN_OTHER_WAVE", message));
+            }
             let next = next(&stored.value, &actor);
             if next == stored.value {
                 return Ok(PreparedWrite::default());
@@ -117,6 +128,7 @@ impl rollout_service_server::RolloutService for RolloutService {
             label: body.label,
             message: body.message,
             if_match: body.if_match,
+            force: body.force,
             ..DeployApiRequest::default()
         };
         let choice = StrategyChoice::Requested(body.strategy.unwrap_or_default());
@@ -200,6 +212,14 @@ impl rollout_service_server::RolloutService for RolloutService {
             rollout.with_status(RolloutStatus::rolled_back(&reason))
         };
         self.change(request, "AbortRollout", abort).await
+    }
+
+    async fn promote_rollout(
+        &self,
+        request: Request<RolloutRequest>,
+    ) -> Result<Response<proto::Rollout>, Status> {
+        let promote = |rollout: &Rollout, _: &str| rollout.with_status(RolloutStatus::Completed);
+        self.change(request, "PromoteRollout", promote).await
     }
 }
 

@@ -7,7 +7,7 @@ use tidegate_model::{ApiObject, rollout::Strategy};
 use tidegate_proto::admin::v1::RolloutStrategy;
 use tidegate_state::{Collection as _, Op, StateReader, level, op::Deploy, query};
 
-use crate::{AdminError, lookup};
+use crate::{AdminError, lookup, resource::check_level};
 
 /// The strategy that a request asks for.
 #[derive(Debug)]
@@ -17,6 +17,17 @@ pub(crate) enum StrategyChoice {
     Default,
     /// These fields, and the others from that of the environment.
     Requested(RolloutStrategy),
+}
+
+impl StrategyChoice {
+    /// Returns that of a request which can only skip the default strategy.
+    pub(crate) fn default_unless(skip_rollout: bool) -> Self {
+        if skip_rollout {
+            Self::AllAtOnce
+        } else {
+            Self::Default
+        }
+    }
 }
 
 /// Returns the operations that make `deploy` with the chosen strategy. Only an API that is served before and after it
@@ -51,6 +62,13 @@ pub(crate) fn stage(
     if level < needed {
         let message = format!("rollouts need feature level {needed}, the cluster has {level}");
         return Err(AdminError::precondition("FEATURE_LEVEL", message));
+    }
+    if strategy.allow_failures || strategy.allow_client_errors {
+        check_level(
+            state,
+            "allowing failures or client errors",
+            level::OWNERSHIP,
+        )?;
     }
     let source = "/services/dynamicProperty";
     if old.definition.pointer(source) != new.definition.pointer(source) {
@@ -116,6 +134,8 @@ fn requested_fields(requested: &RolloutStrategy) -> impl Iterator<Item = (String
             json!(requested.max_p99_ratio.map(|ratio| ratio.to_string())),
         ),
         ("minRequests", json!(requested.min_requests)),
+        ("allowFailures", json!(requested.allow_failures)),
+        ("allowClientErrors", json!(requested.allow_client_errors)),
     ];
     let set = fields.into_iter().filter(|(_, value)| !value.is_null());
     set.map(|(name, value)| (name.to_owned(), value))

@@ -223,6 +223,7 @@ pub(super) const RULES: &[(&str, &[Method])] = &[
             ("PauseRollout", Write, Api("DEFINITION", U)),
             ("ResumeRollout", Write, Api("DEFINITION", U)),
             ("AbortRollout", Write, Api("DEFINITION", U)),
+            ("PromoteRollout", Write, Api("DEFINITION", U)),
         ],
     ),
     (

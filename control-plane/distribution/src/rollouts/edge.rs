@@ -2,7 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use tidegate_proto::{analytics::v1::Measures, raft::v1::PeerEdge, sync::v1::Waves};
+use tidegate_proto::{
+    analytics::v1::Measures, raft::v1::PeerEdge, report::v1::RolloutCounts, sync::v1::Waves,
+};
 use tidegate_sync::waves::EdgeLabels;
 
 use crate::edges::{ObjectStatus, object_status};
@@ -23,7 +25,7 @@ pub struct RolloutEdge {
     /// Why it does not run the new version.
     pub rejection: Option<String>,
     /// Its traffic of the API since it received the current wave; `None` if it was not asked, or has not said.
-    pub traffic: Option<Measures>,
+    pub traffic: Option<RolloutCounts>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -84,6 +86,11 @@ impl RolloutEdge {
     /// Returns the index of the first wave that it is in.
     pub fn wave(&self, waves: &Waves) -> Option<usize> {
         self.labels.first_wave(waves).filter(|_| self.follows_waves)
+    }
+
+    /// Returns the sums and the histogram of its traffic.
+    pub fn measures(&self) -> Option<&Measures> {
+        self.traffic.as_ref()?.measures.as_ref()
     }
 
     /// Returns whether a wave can take it now.

@@ -1,12 +1,12 @@
-//! The gates on traffic: the share of errors, and p99 latency beside the old version.
+//! The gates on traffic: the share of errors, and the outcomes and p99 latency beside the old version.
 
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 
 use tidegate_analytics::measures;
 use tidegate_model::rollout::Strategy;
 use tidegate_proto::analytics::v1::Measures;
 
-use super::RolloutEdge;
+use super::{RolloutEdge, comparison::Comparison};
 
 /// With fewer requests, p99 is just the slowest one.
 const P99_REQUESTS_MIN: u64 = 100;
@@ -39,10 +39,7 @@ pub(super) struct Groups<'a> {
 
 /// Evaluates the traffic gates. The newest edges are evaluated separately, since a large earlier wave would hide their errors.
 pub(super) fn evaluate(strategy: &Strategy, groups: &Groups<'_>, has_soaked: bool) -> Verdict {
-    let of = |edges: &[&RolloutEdge]| {
-        let errors = error_rate(strategy, &total(edges), has_soaked);
-        errors.max(latency(strategy, edges, &groups.old, has_soaked))
-    };
+    let of = |edges| of_group(strategy, edges, &groups.old, has_soaked);
     let earlier = of(&groups.earlier);
     // A wave may add no edge.
     if groups.newest.is_empty() || matches!(earlier, Verdict::Failed(_)) {
@@ -51,19 +48,75 @@ pub(super) fn evaluate(strategy: &Strategy, groups: &Groups<'_>, has_soaked: boo
     of(&groups.newest)
 }
 
+/// Judges edges together, and then by region, since a large region would hide the errors of a small one.
+fn of_group(
+    strategy: &Strategy,
+    edges: &[&RolloutEdge],
+    old: &[&RolloutEdge],
+    has_soaked: bool,
+) -> Verdict {
+    let mut regions = BTreeMap::<&str, Vec<&RolloutEdge>>::new();
+    for edge in edges {
+        regions.entry(&edge.labels.region).or_default().push(edge);
+    }
+    // Regions differ in their clients and their distance to the upstream, so the same ones compare best.
+    let old_in = |includes: &dyn Fn(&str) -> bool| {
+        Vec::from_iter(
+            old.iter()
+                .copied()
+                .filter(|edge| includes(&edge.labels.region)),
+        )
+    };
+    let judge = |edges, nearby: &[_], has_soaked| {
+        let comparison = Comparison::new(strategy, edges, nearby, old);
+        match error_rate(strategy, &total(edges), &comparison, has_soaked) {
+            failed @ Verdict::Failed(_) => failed,
+            other => comparison
+                .regression(strategy)
+                .map_or(other, Verdict::Failed),
+        }
+    };
+    let nearby = old_in(&|region| regions.contains_key(region));
+    let whole =
+        judge(edges, &nearby, has_soaked).max(latency(strategy, edges, &nearby, old, has_soaked));
+    if matches!(whole, Verdict::Failed(_)) || regions.len() < 2 {
+        return whole;
+    }
+    let failed = regions.iter().find_map(|(name, edges)| {
+        let nearby = old_in(&|region| region == *name);
+        // With many regions one would fail by chance, so each needs the evidence of an early failure.
+        match judge(edges, &nearby, false).max(latency(strategy, edges, &nearby, &[], false)) {
+            Verdict::Failed(evidence) => Some(Verdict::Failed(format!(
+                "in the region {name:?}, {evidence}"
+            ))),
+            _ => None,
+        }
+    });
+    failed.unwrap_or(whole)
+}
+
 fn total(edges: &[&RolloutEdge]) -> Measures {
     let mut total = Measures::default();
-    for traffic in edges.iter().filter_map(|edge| edge.traffic.as_ref()) {
+    for traffic in edges.iter().filter_map(|edge| edge.measures()) {
         measures::add(&mut total, traffic);
     }
     total
 }
 
-fn error_rate(strategy: &Strategy, new: &Measures, has_soaked: bool) -> Verdict {
+fn error_rate(
+    strategy: &Strategy,
+    new: &Measures,
+    comparison: &Comparison<'_>,
+    has_soaked: bool,
+) -> Verdict {
     let Some(limit) = strategy.max_error_rate else {
         return Verdict::Passed;
     };
-    let (errors, requests, needed) = (new.errors, new.requests, strategy.min_requests);
+    let (errors, requests, needed) = (
+        new.errors,
+        new.requests.max(new.errors),
+        strategy.min_requests,
+    );
     if requests < u64::from(needed) {
         return Verdict::Undecided(format!(
             "too few requests to evaluate the error rate: {requests} on the new version, {needed} needed"
@@ -74,18 +127,20 @@ fn error_rate(strategy: &Strategy, new: &Measures, has_soaked: bool) -> Verdict 
         true => 0.0,
         false => EARLY_DEVIATIONS * (allowed * (1.0 - limit / 100.0)).sqrt(),
     };
-    if errors as f64 <= allowed + margin {
+    if errors as f64 <= allowed + margin || comparison.is_noise(limit / 100.0) {
         return Verdict::Passed;
     }
     let rate = errors as f64 * 100.0 / requests as f64;
     Verdict::Failed(format!(
-        "error rate {rate:.1}% is above {limit}%: {errors} of {requests} requests on the new version have failed"
+        "error rate {rate:.1}% is above {limit}%: {errors} of {requests} requests on the new version have failed{}",
+        comparison.failure_cause()
     ))
 }
 
 fn latency(
     strategy: &Strategy,
     edges: &[&RolloutEdge],
+    nearby: &[&RolloutEdge],
     old_edges: &[&RolloutEdge],
     has_soaked: bool,
 ) -> Verdict {
@@ -93,11 +148,7 @@ fn latency(
         return Verdict::Passed;
     };
     let needed = u64::from(strategy.min_requests).max(P99_REQUESTS_MIN);
-    // Regions differ in their distance to the upstream, so the same ones compare best.
-    let regions = BTreeSet::from_iter(edges.iter().map(|edge| &edge.labels.region));
-    let nearby = old_edges.iter().copied();
-    let nearby = Vec::from_iter(nearby.filter(|edge| regions.contains(&edge.labels.region)));
-    let old = Some(total(&nearby)).filter(|old| old.latency_count >= needed);
+    let old = Some(total(nearby)).filter(|old| old.latency_count >= needed);
     let (new, old) = (total(edges), old.unwrap_or_else(|| total(old_edges)));
     let (new_count, old_count) = (new.latency_count, old.latency_count);
     let p99_ms = |traffic| measures::percentile(traffic, 99).unwrap_or_default() / 1000.0;

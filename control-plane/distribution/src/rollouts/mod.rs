@@ -4,10 +4,12 @@
 //! proposes the [`Change`] that leads there. All that a new leader needs is in that record, or on the edges.
 
 mod change;
+mod comparison;
 mod controller;
 mod edge;
 mod gates;
 mod record;
+mod significance;
 #[cfg(test)]
 mod tests;
 

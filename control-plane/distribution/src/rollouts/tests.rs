@@ -2,10 +2,14 @@
 
 use std::{collections::BTreeSet, time::Duration};
 
+use rand::{Rng as _, SeedableRng as _, rngs::StdRng};
 use serde_json::{Value, json};
 use tidegate_analytics::measures;
 use tidegate_model::rollout::Strategy;
-use tidegate_proto::analytics::v1::Measures;
+use tidegate_proto::{
+    analytics::v1::Measures,
+    report::v1::{OutcomeCounts, RolloutCounts},
+};
 use tidegate_sync::waves::EdgeLabels;
 use tokio::time::Instant;
 
@@ -81,7 +85,24 @@ impl Fleet {
         for _ in 0..requests {
             measures::add_latency(&mut traffic, latency_ms * 1000);
         }
-        self.edges[edge].traffic = Some(traffic);
+        self.edges[edge].traffic = Some(RolloutCounts {
+            measures: Some(traffic),
+            ..RolloutCounts::default()
+        });
+    }
+
+    fn report(&mut self, edge: usize, outcomes: OutcomeCounts, before: Option<OutcomeCounts>) {
+        let measures = Measures {
+            requests: outcomes.requests,
+            errors: outcomes.failed,
+            ..Measures::default()
+        };
+        self.edges[edge].traffic = Some(RolloutCounts {
+            measures: Some(measures),
+            outcomes: Some(outcomes),
+            before,
+            ..RolloutCounts::default()
+        });
     }
 }
 
@@ -258,4 +279,155 @@ fn a_wave_whose_edges_have_left_does_not_pass() {
     fleet.run(30);
     fleet.edges[0].presence = Presence::Left;
     assert!(fleet.run(60).reason().contains("no connected edge"));
+}
+
+/// Returns 100 requests of 10 seconds, after `change`.
+fn counts(change: fn(&mut OutcomeCounts)) -> OutcomeCounts {
+    let mut counts = OutcomeCounts {
+        duration_ms: 10_000,
+        requests: 100,
+        client_errors: 10,
+        ..OutcomeCounts::default()
+    };
+    change(&mut counts);
+    counts
+}
+
+#[test]
+fn a_version_that_is_clearly_worse_is_rolled_back() {
+    let plain = json!({"waves": ["50%"], "approval": true});
+    let with = |fields: &[(&str, Value)]| {
+        let mut strategy = plain.clone();
+        for (name, value) in fields {
+            strategy[name] = value.clone();
+        }
+        strategy
+    };
+    let limit = ("maxErrorRate", json!("50%"));
+    let strategies = [
+        plain.clone(),
+        with(&[("allowFailures", json!(true))]),
+        with(std::slice::from_ref(&limit)),
+        with(&[limit, ("allowClientErrors", json!(true))]),
+    ];
+    // `x` for each of the strategies that rolls back.
+    for (new, expected, evidence) in [
+        (
+            counts(|it| it.failed = 30),
+            "x.xx",
+            "30 of 100 requests on the new version have failed",
+        ),
+        (
+            counts(|it| it.rejected = 90),
+            "..x.",
+            "rejected by the gateway, against 0 of 100",
+        ),
+        (
+            counts(|it| it.client_errors = 100),
+            "..x.",
+            "client errors, against 10 of 100",
+        ),
+        (counts(|it| it.abandoned = 90), "..x.", "given up"),
+        (
+            counts(|it| (it.requests, it.client_errors, it.unmatched) = (0, 0, 100)),
+            "..x.",
+            "vanished",
+        ),
+        (counts(|it| it.unmatched = 1000), "....", ""),
+        (
+            counts(|it| (it.requests, it.client_errors) = (0, 0)),
+            "....",
+            "",
+        ),
+        (counts(|it| it.failed = 3), "....", ""),
+    ] {
+        // The old version is known from another edge, or from the same edge before its wave.
+        for edges in [&["", ""][..], &[""]] {
+            let found = strategies.iter().map(|strategy| {
+                let mut fleet = Fleet::new(strategy, edges);
+                fleet.report(edges.len() - 1, counts(|_| ()), None);
+                fleet.report(0, new, (edges.len() == 1).then(|| counts(|_| ())));
+                match fleet.run(5) {
+                    Status::RolledBack { reason } => {
+                        assert!(reason.contains(evidence), "{reason}");
+                        'x'
+                    }
+                    _ => '.',
+                }
+            });
+            assert_eq!(String::from_iter(found), expected, "{new:?} on {edges:?}");
+        }
+    }
+}
+
+#[test]
+fn an_upstream_that_fails_both_versions_rolls_back_only_above_the_limit() {
+    let failing = counts(|it| it.failed = 90);
+    for (limit, regions, old, before, fails) in [
+        (None, ["eu", "eu"], failing, None, false),
+        (None, ["eu", "us"], counts(|_| ()), Some(failing), false),
+        (None, ["eu", "us"], failing, Some(counts(|_| ())), false),
+        (Some("5%"), ["eu", "eu"], failing, None, true),
+        // Nothing is known of the old version.
+        (None, ["eu", "eu"], OutcomeCounts::default(), None, true),
+    ] {
+        let mut fleet = Fleet::new(&json!({"waves": ["50%"], "maxErrorRate": limit}), &regions);
+        fleet.report(0, failing, before);
+        fleet.report(1, old, None);
+        assert_eq!(
+            fleet.run(5).is_finished(),
+            fails,
+            "{limit:?} {regions:?} {before:?}"
+        );
+    }
+}
+
+#[test]
+fn a_large_region_does_not_hide_a_small_one() {
+    for limit in [None, Some("5%")] {
+        let mut fleet = Fleet::new(
+            &json!({"waves": ["100%"], "maxErrorRate": limit}),
+            &["us", "ap"],
+        );
+        fleet.serve(0, 10_000, 0, 1);
+        fleet.serve(1, 30, 30, 1);
+        let reason = fleet.run(1).reason();
+        assert!(reason.contains(r#"in the region "ap""#), "{reason}");
+    }
+}
+
+#[test]
+fn steady_errors_in_small_samples_roll_back_at_most_one_of_200() {
+    for limit in [None, Some("5%")] {
+        let strategy = json!({"waves": ["10%", "50%"], "soak": "30s", "maxErrorRate": limit});
+        let is_rolled_back = |seed: &u64| {
+            let mut random = StdRng::seed_from_u64(*seed);
+            let mut serve = |counts: &mut OutcomeCounts| {
+                let draw = random.random_range(0..100);
+                (counts.duration_ms, counts.requests) =
+                    (counts.duration_ms + 1000, counts.requests + 1);
+                counts.failed += u64::from(draw < 2);
+                counts.client_errors += u64::from(draw >= 90);
+            };
+            let mut fleet = Fleet::new(&strategy, &["eu", "us", "ap", "eu", "us", "ap"]);
+            let (mut before, mut waves) = ([OutcomeCounts::default(); 6], 0);
+            let mut current = before;
+            for counts in &mut before {
+                (0..60).for_each(|_| serve(counts));
+            }
+            while fleet.rollout.status == Status::Running {
+                if std::mem::replace(&mut waves, fleet.rollout.waves.len()) != waves {
+                    current = Default::default();
+                }
+                for edge in 0..6 {
+                    serve(&mut current[edge]);
+                    fleet.report(edge, current[edge], Some(before[edge]));
+                }
+                fleet.run(1);
+            }
+            fleet.rollout.status != Status::Completed
+        };
+        let seeds = Vec::from_iter((0..200).filter(is_rolled_back));
+        assert!(seeds.len() <= 1, "{limit:?}: {seeds:?}");
+    }
 }

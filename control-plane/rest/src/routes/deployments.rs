@@ -67,6 +67,9 @@ struct NewDeployment {
     #[serde(default)]
     #[schemars(length(max = 32))]
     deployment_label: Option<String>,
+    /// Deploys even content that a gate of a rollout has rolled back.
+    #[serde(default)]
+    force: bool,
 }
 
 impl RequestPart for NewDeployment {
@@ -160,6 +163,7 @@ async fn deploy(
         if_match: caller.if_match.clone(),
         idempotency_key: caller.idempotency_key.clone(),
         skip_rollout: false,
+        force: input.body.force,
     };
     let deployed = caller.apis().deploy_api(request).await?.into_inner();
     Ok(Accepted(Event::of(deployed)))

@@ -1,5 +1,6 @@
 //! Sends the analytics of this edge to a control-plane node.
 
+mod recent;
 mod rollouts;
 mod sender;
 mod thread;

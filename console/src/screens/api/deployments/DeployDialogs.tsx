@@ -1,10 +1,11 @@
 import { ApiService, ApiState, type Deployment } from "@admin/api_pb";
 import { RolloutService } from "@admin/rollout_pb";
-import { Alert, Group, Radio, Text, TextInput } from "@mantine/core";
+import { Alert, Checkbox, Group, Radio, Text, TextInput } from "@mantine/core";
 import { notifications } from "@mantine/notifications";
 import { type ReactNode, useState } from "react";
 import { useNavigate } from "react-router";
 import { useWrite } from "@/client/calls";
+import { errorKey } from "@/client/errors";
 import { FormDialog } from "@/ui/dialogs";
 import { useUrlState } from "@/ui/paths";
 import { type ApiContext, useApiPath } from "../context";
@@ -50,7 +51,7 @@ export function DeployDialog(context: ApiContext): ReactNode {
   const mode = (isServed && (choice ?? (defaults && "waves"))) || "all";
   const write = mode === "waves" ? { ...start, error: isShownAtInputs(start.error) ? null : start.error } : deploy;
   const submit = (values: FormData) => {
-    const request = { api: seen.id, ifMatch: seen.etag, ...annotation(values) };
+    const request = { api: seen.id, ifMatch: seen.etag, force: values.has("force"), ...annotation(values) };
     if (mode === "waves") start.mutate({ ...request, strategy: enteredStrategy(values) });
     // Only a choice skips the default strategy, which may not have been read yet.
     else deploy.mutate({ ...request, skipRollout: choice === "all" });
@@ -81,6 +82,7 @@ export function DeployDialog(context: ApiContext): ReactNode {
           </Group>
         </Radio.Group>
       )}
+      {errorKey(write.error) === "CONTENT_WITHDRAWN" && <Checkbox name="force" label="Deploy this content again" />}
       {mode === "waves" && <StrategyInputs defaults={defaults} error={start.error} />}
       {context.rights.may("GATEWAY_DEFINITION", "R") && <VersionDiff api={seen} to={DRAFT} />}
     </FormDialog>

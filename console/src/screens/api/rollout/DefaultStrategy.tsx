@@ -36,7 +36,7 @@ export function DefaultStrategy(): ReactNode {
               path={["rollout", "maxErrorRate"]}
               label="Highest error rate"
               placeholder="No gate"
-              description="The share of 5xx responses, such as 5%."
+              description="The share of failed requests, such as 5%."
             />
             <NumberField path={["rollout", "maxP99Ratio"]} label="Highest p99, times the old" placeholder="No gate" />
             <NumberField path={["rollout", "minRequests"]} label="Requests that gates need" placeholder="20" />

@@ -101,7 +101,7 @@ function Controls({ rollout }: { rollout: Rollout }): ReactNode {
         variant={isPaused ? "filled" : "default"}
         denied={denied}
         loading={pause.isPending || resume.isPending}
-        onClick={() => (isPaused ? resume : pause).mutate(request)}
+        onClick={() => (isPaused ? resume.mutate({ ...request, wave: rollout.wave }) : pause.mutate(request))}
       >
         {isPaused ? resumeLabel : "Pause"}
       </ActionButton>

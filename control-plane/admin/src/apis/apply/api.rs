@@ -18,8 +18,7 @@ use crate::{
     },
     etag, isolation, lookup,
     members::Import,
-    mint,
-    rollouts::{self, StrategyChoice},
+    mint, rollouts,
 };
 
 /// The desired state of an API, with its stored version.
@@ -279,11 +278,14 @@ impl<'a> Batch<'a> {
             )? {
                 Err(violations) => self.violations.extend(violations),
                 Ok(deployed) => {
+                    if !self.parsed.is_forced {
+                        rollouts::require_not_withdrawn(self.state, &deployed)?;
+                    }
                     self.bytes += deployed.object.len();
                     ops.extend(rollouts::stage(
                         self.state,
                         deployed,
-                        &StrategyChoice::Default,
+                        &self.parsed.strategy,
                     )?);
                 }
             }

@@ -12,6 +12,7 @@ use super::{import, prune, resources::has_own_step};
 use crate::{
     AdminError,
     apis::{deploy::DeploymentAnnotation, domains::RestrictedDomains},
+    rollouts::StrategyChoice,
 };
 
 /// Maximum number of files per request.
@@ -28,6 +29,9 @@ pub(crate) struct ParsedApply {
     /// Source name and document.
     pub(super) documents: Vec<(String, SourceDocument)>,
     pub(super) deploy: bool,
+    pub(super) strategy: StrategyChoice,
+    /// Whether content that a gate has rolled back is deployed too.
+    pub(super) is_forced: bool,
     pub(super) if_match: String,
     pub(super) annotation: DeploymentAnnotation,
     pub(super) dry_run: bool,
@@ -100,6 +104,8 @@ pub(crate) fn parse(
         environment,
         documents,
         deploy: request.deploy,
+        strategy: StrategyChoice::default_unless(request.skip_rollout),
+        is_forced: request.force,
         if_match: request.if_match.clone(),
         annotation,
         dry_run: request.dry_run,

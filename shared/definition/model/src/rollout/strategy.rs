@@ -16,6 +16,8 @@ const FIELDS: &[&str] = &[
     "maxErrorRate",
     "maxP99Ratio",
     "minRequests",
+    "allowFailures",
+    "allowClientErrors",
 ];
 const WAVES_MAX: usize = 20;
 const TEXT_CHARS_MAX: usize = 160;
@@ -37,8 +39,14 @@ pub struct Strategy {
     pub max_error_rate: Option<f64>,
     /// Highest p99 latency on the new version, as a multiple of that on the old one.
     pub max_p99_ratio: Option<f64>,
-    /// Requests that a wave needs for these two gates.
+    /// Requests that a wave needs for a gate on its traffic.
     pub min_requests: u32,
+    /// Whether clearly more failures than on the old version pass.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub allow_failures: bool,
+    /// Whether clearly more rejections, client errors and clients that give up pass, and traffic that vanishes.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub allow_client_errors: bool,
 }
 
 impl Strategy {
@@ -77,6 +85,8 @@ impl Strategy {
             max_error_rate,
             max_p99_ratio,
             min_requests: at.unsigned("minRequests", 1..=1_000_000_000, MIN_REQUESTS_DEFAULT),
+            allow_failures: at.flag("allowFailures", false),
+            allow_client_errors: at.flag("allowClientErrors", false),
         }
     }
 }

@@ -1,0 +1,209 @@
+//! Compares the outcomes on the new version with those on the old one.
+
+use std::collections::{BTreeMap, HashMap};
+
+use tidegate_analytics::outcomes;
+use tidegate_model::rollout::Strategy;
+use tidegate_proto::report::v1::{OutcomeCounts, RolloutCounts};
+
+use super::{RolloutEdge, significance::Share};
+
+/// The evidence for a rollback: about 4.5 standard deviations. Every class of every region is tested each second, so
+/// chance gets many attempts.
+const CLEAR: f64 = 20.0;
+/// The evidence that an error rate above its limit is no accident of a small sample.
+const LIKELY: f64 = 12.0;
+/// Edges have different clients, so with many requests any difference is significant. A share must also double, or rise by this.
+const LARGE_INCREASE: f64 = 0.25;
+/// The smallest increase that counts: of failures, and of the classes that one client can cause.
+const FAILURE_INCREASE_MIN: f64 = 0.01;
+const CLIENT_INCREASE_MIN: f64 = 0.1;
+/// The share of failures that is too high when nothing is known of the old version.
+const FAILURES_MAX_ALONE: f64 = 0.5;
+
+/// The traffic of some edges on the new version, and what it is compared with.
+pub(super) struct Comparison<'a> {
+    edges: &'a [&'a RolloutEdge],
+    new: OutcomeCounts,
+    /// Samples of the old version that have enough requests. The new version must be worse than each of them.
+    baselines: Vec<OutcomeCounts>,
+}
+
+impl<'a> Comparison<'a> {
+    /// `nearby` are those of the `old` edges that are in the same regions as `edges`.
+    pub(super) fn new(
+        strategy: &Strategy,
+        edges: &'a [&'a RolloutEdge],
+        nearby: &[&RolloutEdge],
+        old: &[&RolloutEdge],
+    ) -> Self {
+        let is_enough = |sample: &OutcomeCounts| sample.requests >= strategy.min_requests.into();
+        let mut baselines = vec![sum(nearby, current)];
+        if !baselines.iter().all(is_enough) {
+            // Other regions share the moment, and the edges' own past shares the place.
+            baselines = vec![sum(old, current), sum(edges, |counts| counts.before)];
+            baselines.retain(is_enough);
+        }
+        Self {
+            edges,
+            new: sum(edges, current),
+            baselines,
+        }
+    }
+
+    /// Returns whether the sample is too small to tell its failures from `limit`, and from an old version that may keep it.
+    pub(super) fn is_noise(&self, limit: f64) -> bool {
+        let new = Share::new(self.new.failed, self.new.requests);
+        let mut old = self
+            .baselines
+            .iter()
+            .map(|old| Share::new(old.failed, old.requests));
+        new.evidence_above(limit) < LIKELY
+            && old
+                .any(|old| old.evidence_above(limit) < LIKELY && new.evidence_against(old) < LIKELY)
+    }
+
+    /// Returns the evidence if the new version is clearly worse.
+    pub(super) fn regression(&self, strategy: &Strategy) -> Option<String> {
+        let has_enough = self.new.requests.max(self.new.failed) >= strategy.min_requests.into();
+        let failures = (has_enough && !strategy.allow_failures)
+            .then(|| self.failures())
+            .flatten();
+        if failures.is_some() || strategy.max_error_rate.is_none() || strategy.allow_client_errors {
+            return failures;
+        }
+        let of_clients = has_enough.then(|| self.client_classes()).flatten();
+        of_clients.or_else(|| self.vanished(strategy.min_requests.into()))
+    }
+
+    /// Names the most frequent cause of failures, as in `, most with status 500`; empty if none is known.
+    pub(super) fn failure_cause(&self) -> String {
+        self.cause(|counts| &counts.failure_causes)
+    }
+
+    fn failures(&self) -> Option<String> {
+        let OutcomeCounts {
+            failed, requests, ..
+        } = self.new;
+        if self.baselines.is_empty()
+            && Share::new(failed, requests).evidence_above(FAILURES_MAX_ALONE) >= CLEAR
+        {
+            return Some(format!(
+                "{failed} of {requests} requests on the new version have failed{}",
+                self.failure_cause()
+            ));
+        }
+        let found = self.increase(
+            &self.baselines,
+            "have failed",
+            FAILURE_INCREASE_MIN,
+            |counts| counts.failed,
+        )?;
+        Some(found + &self.failure_cause())
+    }
+
+    fn client_classes(&self) -> Option<String> {
+        let baselines = self.complete_baselines();
+        let increase = |what, class| self.increase(&baselines, what, CLIENT_INCREASE_MIN, class);
+        let found = increase("were rejected by the gateway", |counts| counts.rejected)
+            .or_else(|| increase("were client errors", |counts| counts.client_errors))
+            .or_else(|| increase("were given up by their clients", |counts| counts.abandoned))?;
+        Some(found + &self.cause(|counts| &counts.other_causes))
+    }
+
+    fn increase(
+        &self,
+        baselines: &[OutcomeCounts],
+        what: &str,
+        increase_min: f64,
+        class: fn(&OutcomeCounts) -> u64,
+    ) -> Option<String> {
+        let new = Share::new(class(&self.new), self.new.requests);
+        let is_better = |old: &OutcomeCounts| {
+            let old = Share::new(class(old), old.requests);
+            let increase = new.ratio() - old.ratio();
+            increase >= old.ratio().clamp(increase_min, LARGE_INCREASE)
+                && new.evidence_against(old) >= CLEAR
+        };
+        let old = baselines
+            .first()
+            .filter(|_| baselines.iter().all(is_better))?;
+        Some(format!(
+            "{} of {} requests on the new version {what}, against {} of {} on the old one",
+            class(&self.new),
+            self.new.requests,
+            class(old),
+            old.requests
+        ))
+    }
+
+    /// Clients may just have stopped, so it takes both: fewer requests for the API, and more that match no API.
+    fn vanished(&self, needed: u64) -> Option<String> {
+        let (new, baselines) = (&self.new, self.complete_baselines());
+        let is_better = |old: &OutcomeCounts| {
+            let time = Share::new(
+                new.duration_ms,
+                new.duration_ms.saturating_add(old.duration_ms),
+            )
+            .ratio();
+            let expected = old.requests as f64 * time / (1.0 - time);
+            let unmatched = Share::new(new.unmatched, new.unmatched.saturating_add(old.unmatched));
+            (new.requests as f64) < expected / 2.0 && unmatched.evidence_above(time) >= CLEAR
+        };
+        (new.unmatched >= needed && !baselines.is_empty() && baselines.iter().all(is_better)).then(|| {
+            format!("the traffic has vanished: {} requests have reached the new version, and {} have matched no API; check its paths and hosts", new.requests, new.unmatched)
+        })
+    }
+
+    /// Returns the baselines that have all classes.
+    fn complete_baselines(&self) -> Vec<OutcomeCounts> {
+        Vec::from_iter(
+            self.baselines
+                .iter()
+                .copied()
+                .filter(|old| old.duration_ms > 0),
+        )
+    }
+
+    fn cause(&self, of: fn(&RolloutCounts) -> &HashMap<String, u64>) -> String {
+        let mut causes = BTreeMap::<&str, u64>::new();
+        for (cause, count) in self
+            .edges
+            .iter()
+            .filter_map(|edge| edge.traffic.as_ref())
+            .flat_map(of)
+        {
+            let total = causes.entry(cause).or_default();
+            *total = total.saturating_add(*count);
+        }
+        let first = causes.into_iter().max_by_key(|(_, count)| *count);
+        first
+            .map(|(cause, _)| format!(", most with {cause}"))
+            .unwrap_or_default()
+    }
+}
+
+/// An edge before 0.2.0 counts only requests and failures.
+fn current(counts: &RolloutCounts) -> Option<OutcomeCounts> {
+    counts.outcomes.or_else(|| {
+        let measures = counts.measures.as_ref()?;
+        Some(OutcomeCounts {
+            requests: measures.requests,
+            failed: measures.errors,
+            ..OutcomeCounts::default()
+        })
+    })
+}
+
+/// The duration of the sum is 0 if an edge has not counted all classes.
+fn sum(edges: &[&RolloutEdge], part: fn(&RolloutCounts) -> Option<OutcomeCounts>) -> OutcomeCounts {
+    let (mut total, mut is_complete) = (OutcomeCounts::default(), true);
+    for counts in edges.iter().filter_map(|edge| part(edge.traffic.as_ref()?)) {
+        outcomes::add(&mut total, &counts);
+        is_complete &= counts.duration_ms > 0 || counts.requests == 0;
+    }
+    OutcomeCounts {
+        duration_ms: if is_complete { total.duration_ms } else { 0 },
+        ..total
+    }
+}

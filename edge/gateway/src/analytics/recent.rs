@@ -1,0 +1,62 @@
+//! The outcomes of each API in the last one to two minutes. Gates compare a new version with them, which needs no other
+//! edge on the old version.
+
+use std::collections::HashMap;
+
+use tidegate_analytics::outcomes;
+use tidegate_edge_core::analytics::Requests;
+use tidegate_proto::report::v1::OutcomeCounts;
+
+const PERIOD_MS: u64 = 60_000;
+
+/// The previous period, and the current one.
+#[derive(Debug, Default)]
+pub(super) struct RecentOutcomes([Period; 2]);
+
+#[derive(Debug, Default)]
+struct Period {
+    duration_ms: u64,
+    unmatched: u64,
+    by_api: HashMap<String, OutcomeCounts>,
+}
+
+impl RecentOutcomes {
+    /// Begins a flush, with its length and its requests that matched no API.
+    pub(super) fn advance(&mut self, elapsed_ms: u64, unmatched: u64) {
+        let [previous, current] = &mut self.0;
+        if current.duration_ms >= PERIOD_MS {
+            *previous = std::mem::take(current);
+        }
+        current.duration_ms += elapsed_ms;
+        current.unmatched += unmatched;
+    }
+
+    pub(super) fn add(&mut self, api: &str, requests: &Requests) {
+        let total = self.0[1].by_api.entry(api.to_owned()).or_default();
+        add_outcomes(total, requests);
+    }
+
+    pub(super) fn of(&self, api: &str) -> OutcomeCounts {
+        let mut total = OutcomeCounts::default();
+        for period in &self.0 {
+            let own = period.by_api.get(api).copied().unwrap_or_default();
+            outcomes::add(
+                &mut total,
+                &OutcomeCounts {
+                    duration_ms: period.duration_ms,
+                    unmatched: period.unmatched,
+                    ..own
+                },
+            );
+        }
+        total
+    }
+}
+
+pub(super) fn add_outcomes(total: &mut OutcomeCounts, requests: &Requests) {
+    total.requests += requests.count;
+    total.failed += requests.errors;
+    total.rejected += requests.rejected;
+    total.client_errors += requests.client_errors;
+    total.abandoned += requests.abandoned;
+}

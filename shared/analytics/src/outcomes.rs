@@ -1,0 +1,18 @@
+//! Arithmetic on [`OutcomeCounts`].
+
+use tidegate_proto::report::v1::OutcomeCounts;
+
+/// Adds `other` to `total`. Sums saturate, because their terms come from other processes.
+pub fn add(total: &mut OutcomeCounts, other: &OutcomeCounts) {
+    for (sum, term) in [
+        (&mut total.duration_ms, other.duration_ms),
+        (&mut total.requests, other.requests),
+        (&mut total.failed, other.failed),
+        (&mut total.rejected, other.rejected),
+        (&mut total.client_errors, other.client_errors),
+        (&mut total.abandoned, other.abandoned),
+        (&mut total.unmatched, other.unmatched),
+    ] {
+        *sum = sum.saturating_add(term);
+    }
+}
