@@ -152,7 +152,7 @@ impl Lists<'_> {
                 entry["roles"] = row["roles"].clone();
             }
             if row["confinedBy"][0].is_string() {
-                self.left_out.push(format!("{member} in {label} is confined to sharding tags by whoever granted it, which a manifest does not say"));
+                self.left_out.push(format!("{member} in {label} is confined to sharding tags by the user who granted it, which a manifest does not say"));
             }
             entries.push(entry);
         }

@@ -34,10 +34,10 @@ fn proxying(response: Option<&'static str>) -> anyhow::Result<String> {
     Ok(keyless_with("Shop", "/shop", address, ""))
 }
 
-/// Sends a request to `/shop`, and waits at most `patience` for each part of the response.
-fn request(edge: SocketAddr, patience: Duration) -> anyhow::Result<()> {
+/// Sends a request to `/shop`, and waits at most `timeout` for each part of the response.
+fn request(edge: SocketAddr, timeout: Duration) -> anyhow::Result<()> {
     let mut stream = TcpStream::connect(edge)?;
-    stream.set_read_timeout(Some(patience))?;
+    stream.set_read_timeout(Some(timeout))?;
     stream
         .write_all(b"GET /shop HTTP/1.1\r\nHost: a\r\nTE: trailers\r\nConnection: close\r\n\r\n")?;
     // Bad versions fail in many ways.
@@ -52,14 +52,14 @@ fn roll_out(versions: &[(String, &str, &str)]) -> anyhow::Result<Fleet> {
     fleet.join("two", &[])?;
     for (version, gate, evidence) in versions {
         fleet.deploy(version, &format!("--waves 50% --soak 1h {gate}"))?;
-        let patience = if evidence.contains("given up") {
+        let timeout = if evidence.contains("given up") {
             Duration::from_millis(100)
         } else {
             TEST_TIMEOUT
         };
         wait_for(evidence, TEST_TIMEOUT, || {
             for edge in fleet.addresses()?.repeat(10) {
-                request(edge, patience)?;
+                request(edge, timeout)?;
             }
             Ok((fleet.status()?["state"] != "running").then_some(()))
         })?;

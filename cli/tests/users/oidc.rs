@@ -79,6 +79,9 @@ fn check(mut provider: IdentityProvider, can_change_groups: bool) -> anyhow::Res
     let ben = log_in(&system, &provider, "ben")?;
     assert_eq!(ben.column("get apis", "name")?, ["Pay"]);
     ben.apply(&api("Mine", ""), "")?;
+    // A role of his own would outlast the mapping, and with it his access to the group's secrets.
+    ben.ok("member transfer group:payments --api Mine")?;
+    assert_eq!(admin.members("Mine")?, ["group:payments:PRIMARY_OWNER"]);
     if can_change_groups {
         provider.set_groups("ben", &["sales"])?;
         let error = log_in(&system, &provider, "ben")

@@ -119,7 +119,7 @@ impl Groups<'_> {
         let kind = StoredKind::SharedPolicyGroup;
         let by_alias = kind.by_key(self.state, self.environment, reference)?;
         if let Some(stored) = kind.get(self.state, self.environment, reference)? {
-            // Two groups may answer to one reference. An API keeps the one that it runs.
+            // Two groups may have the same reference. An API keeps the one that it runs.
             if let Some(other) = by_alias
                 .as_ref()
                 .filter(|other| other.value.id != stored.value.id)

@@ -248,7 +248,7 @@ impl Check<'_> {
     fn put_user(&self, before: Option<User>, after: &User) -> Result<(), AdminError> {
         let action = before.as_ref().map_or(Action::Create, |_| Action::Update);
         let before = before.unwrap_or_default();
-        // Whoever logs in to the account brings the rights of their claims to it.
+        // The person who logs in to the account brings the rights of their claims to it.
         if (&before.link, &before.external_id) != (&after.link, &after.external_id) {
             return Ok(self
                 .principal

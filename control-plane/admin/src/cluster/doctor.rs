@@ -10,7 +10,7 @@ use tidegate_proto::{
 use tidegate_state::{StateReader, TokenRecord};
 use tidegate_telemetry::clock::now_ms;
 
-use super::{doctor_edges, doctor_secrets, service::ClusterService};
+use super::{doctor_analytics, doctor_edges, doctor_secrets, service::ClusterService};
 use crate::{AdminError, Call, has_joined_with, isolation, long_lived_join_tokens};
 
 /// Maximum replication lag, in entries, that is not reported.
@@ -54,21 +54,10 @@ impl ClusterService {
         });
         doctor_edges::add(&mut diagnosis, of_edges);
         doctor_edges::add(&mut diagnosis, of_secrets);
-        let retention = self
-            .analytics
-            .as_ref()
-            .and_then(|analytics| analytics.retention_error())
-            .map(|error| {
-                let remedy =
-                    "check the search engine, and that its user may monitor and delete the indices";
-                finding(
-                    Severity::Warning,
-                    "ANALYTICS_RETENTION_FAILED",
-                    format!("expired analytics are not deleted: {error}"),
-                    remedy,
-                )
-            });
-        doctor_edges::add(&mut diagnosis, retention.map(Some));
+        doctor_edges::add(
+            &mut diagnosis,
+            self.analytics.as_deref().map(doctor_analytics::check),
+        );
         let store = self.store.clone();
         let check =
             move |state: &dyn StateReader| isolation::findings(state, &store.rules().routes);

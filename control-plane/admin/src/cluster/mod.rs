@@ -2,6 +2,7 @@
 
 mod backup;
 mod doctor;
+mod doctor_analytics;
 mod doctor_edges;
 mod doctor_secrets;
 mod level;

@@ -153,7 +153,7 @@ pub(crate) fn unconfirmed_owner(group: &Member) -> Notice {
     Notice::new("unconfirmed-owner", "members", message)
 }
 
-/// Tells whoever deploys an API that its owning group does not count yet.
+/// Tells a caller who deploys an API that its owning group does not count yet.
 pub(super) fn check(write: Write<'_>, notices: &mut Notices) -> Result<(), AdminError> {
     for op in write.ops {
         if let Op::Deploy(op) = op

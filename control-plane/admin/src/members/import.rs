@@ -99,7 +99,7 @@ impl Import {
                     continue;
                 }
             }
-            // Whoever administers the original's environment can give it to any group.
+            // An administrator of the original's environment can give it to any group.
             if membership.is_primary_owner()
                 && matches!(membership.member, Member::Group(_))
                 && has_owners

@@ -90,7 +90,7 @@ async fn a_connection_counts_once_and_its_traffic_while_it_is_open() {
 }
 
 #[tokio::test]
-async fn a_rejected_connection_is_counted_as_no_error_unless_its_api_has_no_analytics() {
+async fn a_rejected_connection_is_no_error_and_counts_only_with_analytics() {
     let (broker, mut received) = (Broker::start().await, Received::default());
     let apis = [("silent", false), ("orders", true)].map(|(id, enabled)| {
         let mut api = open_api(id, broker.address);
