@@ -90,7 +90,7 @@ fn a_failing_version_is_rolled_back_without_a_gate_option_and_not_deployed_again
         || {
             Ok(fleet
                 .system
-                .ok(&["logs", "Shop", "--failed", "-o", "json"])?
+                .ok(&["logs", "Shop", "--failed", "--status", "200", "-o", "json"])?
                 .contains("GRPC_INTERNAL"))
         },
     )?;
