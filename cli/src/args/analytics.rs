@@ -85,7 +85,7 @@ pub(crate) struct RecordFilter {
     /// Transaction ID
     #[arg(long, value_name = "ID")]
     pub transaction_id: Vec<String>,
-    /// Only statuses of 500 or more, and failures without a status
+    /// Only failed exchanges: also those with a truncated body, a gRPC server error or a broken stream
     #[arg(long)]
     pub failed: bool,
     /// Only requests that took at least this long, such as 250ms
