@@ -1,15 +1,28 @@
 import { Center, Group, Modal, Paper, Stack, Text, Title } from "@mantine/core";
 import { useQuery } from "@tanstack/react-query";
-import { Fragment, type ReactNode } from "react";
+import { Fragment, lazy, type ReactNode, Suspense, useEffect } from "react";
 import { callerName, resumeSession, session } from "@/client/session";
 import logo from "@/shell/logo.svg";
 import { ErrorAlert } from "@/ui/QueryState";
-import { LoginForm } from "./LoginForm";
+
+const PRELOAD_DELAY_MS = 30_000;
+const loadLoginForm = () => import("./LoginForm");
+const LoginForm = lazy(async () => ({ default: (await loadLoginForm()).LoginForm }));
 
 /** Shows its children once there is a session. When that expires, they stay mounted behind a login dialog. */
 export function SessionGate({ children }: { children: ReactNode }): ReactNode {
   const { current, isExpired } = session.use();
   const resumed = useQuery({ queryKey: ["session"], queryFn: resumeSession, staleTime: "static" });
+  // The form is no part of the first load. It is fetched before the session expires, since an upgrade replaces its file.
+  useEffect(() => {
+    const timer = setTimeout(() => loadLoginForm().catch(() => {}), PRELOAD_DELAY_MS);
+    return () => clearTimeout(timer);
+  }, []);
+  const form = (
+    <Suspense>
+      <LoginForm />
+    </Suspense>
+  );
   if (current) {
     return (
       <>
@@ -26,7 +39,7 @@ export function SessionGate({ children }: { children: ReactNode }): ReactNode {
           <Text size="sm" mb="md">
             Log in again to continue. Your unsaved changes are kept.
           </Text>
-          <LoginForm />
+          {form}
         </Modal>
       </>
     );
@@ -41,7 +54,7 @@ export function SessionGate({ children }: { children: ReactNode }): ReactNode {
             <Title order={1}>Log in to Tidegate</Title>
           </Group>
           <ErrorAlert error={resumed.error} />
-          <LoginForm />
+          {form}
         </Stack>
       </Paper>
     </Center>
