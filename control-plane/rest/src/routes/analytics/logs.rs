@@ -154,7 +154,7 @@ struct Search {
     /// Only paths that start with this text.
     #[serde(default)]
     uri: String,
-    /// Only statuses of 500 or more, and failures without a status.
+    /// Only the exchanges that have failed, whatever their status.
     #[serde(default)]
     failed: bool,
 }

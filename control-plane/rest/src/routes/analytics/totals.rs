@@ -270,7 +270,7 @@ struct FailedApi {
     id: String,
     /// The ID, if it is deleted.
     name: String,
-    /// Statuses of 500 or more, and failures without a status.
+    /// The exchanges that have failed, whatever their status.
     failed_calls: u64,
     /// From 0 to 1.
     failed_calls_ratio: f64,

@@ -27,7 +27,7 @@ pub enum Condition {
         above: f64,
         /// With fewer requests the condition does not hold.
         min_requests: u64,
-        /// What counts as an error; empty for statuses of 500 or more, and failures without a status.
+        /// What counts as an error; empty for the exchanges that have failed.
         statuses: Vec<StatusRange>,
     },
     /// A percentile of the latencies is too high.
