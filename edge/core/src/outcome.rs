@@ -1,4 +1,4 @@
-//! How an exchange has ended. Each data plane decides that once, and records, analytics, metrics, spans, alerts and
+//! The outcome of an exchange. Each data plane decides it once, and records, analytics, metrics, spans, alerts and
 //! rollout gates read the result.
 
 use serde::Serialize;
@@ -7,7 +7,7 @@ use serde::Serialize;
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Outcome {
-    /// It has ended normally.
+    /// The exchange completed without an error.
     #[default]
     Success,
     /// The gateway has rejected it, as for a missing key or a spent quota.

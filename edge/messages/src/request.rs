@@ -36,7 +36,7 @@ pub struct MessageRequest {
     pub trace: Option<(Parent, Option<Rc<SpanScope>>)>,
 }
 
-/// The failure that has ended a stream after its response head, if any.
+/// The error that closed a stream after its response head, if any.
 #[derive(Clone, Debug, Default)]
 pub struct StreamFailure(Rc<OnceCell<(Outcome, Failure)>>);
 
@@ -57,7 +57,8 @@ impl StreamFailure {
         });
     }
 
-    /// Notes that a subscription has ended. The client is not the cause, unless it has subscribed twice.
+    /// Records an error in reading or processing messages for the client. The stream has failed, unless another
+    /// request of the same client took over its session.
     pub(crate) fn set_subscribing(&self, failure: &Failure) {
         let outcome = match failure.status {
             StatusCode::CONFLICT => Outcome::Rejected,

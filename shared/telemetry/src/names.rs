@@ -10,7 +10,7 @@ pub const EDGE_HTTP_REQUEST_DURATION: &str = "tidegate_edge_http_request_duratio
 pub const EDGE_HTTP_CONNECTIONS: &str = "tidegate_edge_http_connections";
 /// Requests rejected before routing, by reason.
 pub const EDGE_HTTP_REJECTED: &str = "tidegate_edge_http_rejected";
-/// Requests that have ended, by API and outcome: `success`, `rejected`, `client_error`, `abandoned` or `failed`.
+/// Finished requests, by API and outcome: `success`, `rejected`, `client_error`, `abandoned` or `failed`.
 pub const EDGE_HTTP_OUTCOMES: &str = "tidegate_edge_http_outcomes";
 /// Conditions of steps, flows and plans that failed to evaluate and counted as false, by API.
 pub const EDGE_HTTP_FAILED_CONDITIONS: &str = "tidegate_edge_http_failed_conditions";

@@ -174,7 +174,7 @@ fn rights_are_checked_before_anything_is_read() -> anyhow::Result<()> {
         "not a member",
     )?;
     for (caller, status) in [
-        (admin.user("nobody", &[])?, 403),
+        (admin.user("dora", &[])?, 403),
         (admin.publisher("bob")?, 200),
     ] {
         let rest = Rest::with_token(&system, caller.token.as_deref().unwrap_or_default());

@@ -102,7 +102,7 @@ pub struct AccessRecord {
     /// Response body bytes sent to the client.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub response_content_length: Option<u64>,
-    /// How the exchange has ended; `None` in the record of a message, or of a connection that stays open.
+    /// The outcome of the exchange; `None` in the record of a message, or of a connection that stays open.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub outcome: Option<Outcome>,
     /// Error key of a failure. If the client disconnected during the body, this is

@@ -35,7 +35,7 @@ impl Collector for Metrics {
         )?;
         let outcomes = (
             names::EDGE_HTTP_OUTCOMES,
-            "Requests that have ended, by API and outcome",
+            "Finished requests, by API and outcome",
         );
         encode_by_api(
             &mut encoder,

@@ -96,7 +96,7 @@ pub struct WorkerMetrics {
 pub struct ApiCounters {
     /// Requests by status class.
     pub(super) requests: [LocalCounter; STATUS_CLASSES.len()],
-    /// Requests that have ended, by [`Outcome`].
+    /// Finished requests, by [`Outcome`].
     pub(super) outcomes: [LocalCounter; Outcome::ALL.len()],
     pub(super) failed_conditions: LocalCounter,
 }
