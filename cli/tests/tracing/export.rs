@@ -111,6 +111,8 @@ fn a_failing_collector_costs_only_spans_which_are_counted() -> anyhow::Result<()
                 Ok(traced.metric(series)? > before)
             })
         };
+        traced.receiver.behave(Behaviour::RejectOne);
+        request_until(&dropped("rejected"))?;
         traced.receiver.behave(Behaviour::Reject);
         request_until(&dropped("export_failed"))?;
         traced.receiver.behave(Behaviour::Hang);

@@ -2,19 +2,17 @@
 
 use std::{sync::Arc, time::Duration};
 
-use opentelemetry_sdk::error::OTelSdkResult;
 use tidegate_tracer::Queue;
-use tokio::time::{sleep, timeout};
+use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;
 
-use crate::{ExportCounts, config::SignalConfig};
+use crate::{ExportCounts, client::ExportResult, config::SignalConfig};
 
 /// The queue of one signal.
 pub(crate) struct Batches<T> {
     pub(crate) queue: Arc<Queue<T>>,
     pub(crate) counts: Arc<ExportCounts>,
     interval: Duration,
-    timeout: Duration,
 }
 
 impl<T: Send + 'static> Batches<T> {
@@ -25,7 +23,6 @@ impl<T: Send + 'static> Batches<T> {
             queue,
             counts: ExportCounts::new(config.name, move || counted.dropped()),
             interval: config.interval,
-            timeout: config.timeout,
         }
     }
 
@@ -34,9 +31,9 @@ impl<T: Send + 'static> Batches<T> {
     pub(crate) async fn deliver(
         &self,
         items: usize,
-        export: impl Future<Output = OTelSdkResult>,
+        export: impl Future<Output = ExportResult>,
     ) -> bool {
-        let result = bounded(self.timeout, export).await;
+        let result = export.await;
         let is_delivered = result.is_ok();
         self.counts
             .record(if is_delivered { items } else { 0 }, result);
@@ -44,7 +41,7 @@ impl<T: Send + 'static> Batches<T> {
     }
 
     /// Exports each full batch, and what there is after each interval. After `stop` it empties the queue and returns.
-    pub(crate) async fn run<F: Future<Output = OTelSdkResult>>(
+    pub(crate) async fn run<F: Future<Output = ExportResult>>(
         &self,
         stop: &CancellationToken,
         export: impl Fn(Vec<T>) -> F,
@@ -61,24 +58,10 @@ impl<T: Send + 'static> Batches<T> {
                 0 if is_stopping => return,
                 0 => {}
                 items => {
-                    let result = bounded(self.timeout, export(batch)).await;
+                    let result = export(batch).await;
                     self.counts.record(items, result);
                 }
             }
         }
-    }
-}
-
-/// Bounds an export together with its retries.
-pub(crate) async fn bounded<E: ToString>(
-    limit: Duration,
-    export: impl Future<Output = Result<(), E>>,
-) -> Result<(), String> {
-    match timeout(limit, export).await {
-        Ok(result) => result.map_err(|error| error.to_string()),
-        Err(_elapsed) => Err(format!(
-            "no response within {}",
-            humantime::format_duration(limit)
-        )),
     }
 }

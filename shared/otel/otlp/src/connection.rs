@@ -2,9 +2,8 @@
 
 use std::{fmt, sync::Arc};
 
-use bytes::Bytes;
-use http::{HeaderMap, HeaderName, HeaderValue, Request, Response};
-use opentelemetry_http::{HttpClient, HttpError};
+use http::{HeaderMap, HeaderName, HeaderValue};
+
 use tidegate_secret::SecretRef;
 use tonic::{
     metadata::MetadataMap,
@@ -24,11 +23,8 @@ pub type HeaderResolver = Arc<dyn Fn(&str) -> Option<String> + Send + Sync>;
 #[derive(Debug)]
 pub(crate) enum Connection {
     Grpc(Channel, Headers),
-    Http(Client),
+    Http(reqwest::Client, Headers),
 }
-
-#[derive(Debug)]
-pub(crate) struct Client(reqwest::Client, Headers);
 
 /// The configured headers. They are resolved for each export, so that a secret may change.
 #[derive(Clone)]
@@ -60,10 +56,10 @@ impl Connection {
                 channel(config, tls).map_err(StartError::client)?,
                 headers,
             )),
-            Protocol::Http => Ok(Self::Http(Client(
+            Protocol::Http => Ok(Self::Http(
                 client(config, tls).map_err(StartError::client)?,
                 headers,
-            ))),
+            )),
         }
     }
 }
@@ -107,7 +103,7 @@ fn client(config: &SignalConfig, tls: &Tls) -> reqwest::Result<reqwest::Client> 
 }
 
 impl Headers {
-    fn add_to(&self, headers: &mut HeaderMap) -> Result<(), String> {
+    pub(crate) fn add_to(&self, headers: &mut HeaderMap) -> Result<(), String> {
         for (name, configured) in &self.configured {
             let value = match (SecretRef::from_setting(configured), &self.resolver) {
                 (Some(_), Some(resolver)) => resolver(configured),
@@ -136,63 +132,8 @@ impl Interceptor for Headers {
     }
 }
 
-#[async_trait::async_trait]
-impl HttpClient for Client {
-    async fn send_bytes(&self, mut request: Request<Bytes>) -> Result<Response<Bytes>, HttpError> {
-        let sent = match self.1.add_to(request.headers_mut()) {
-            Ok(()) => self.0.send_bytes(request).await,
-            Err(error) => Err(error.into()),
-        };
-        // The exporter reports only "network error".
-        sent.inspect_err(|error| {
-            tracing::debug!(
-                error = &**error as &dyn std::error::Error,
-                "OTLP request failed"
-            )
-        })
-    }
-}
-
 impl fmt::Debug for Headers {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         formatter.debug_struct("Headers").finish_non_exhaustive()
     }
 }
-
-/// Builds the `opentelemetry_otlp` exporter of a signal on a connection. Its builders share no trait.
-macro_rules! otlp_exporter {
-    ($exporter:ty, $config:expr, $connection:expr) => {{
-        use opentelemetry_otlp::{
-            Compression, Protocol, WithExportConfig as _, WithHttpConfig as _, WithTonicConfig as _,
-        };
-        let (builder, config) = (<$exporter>::builder(), $config);
-        match $connection {
-            $crate::connection::Connection::Grpc(channel, headers) => {
-                let builder = builder
-                    .with_tonic()
-                    .with_channel(channel)
-                    .with_interceptor(headers);
-                let builder = builder.with_timeout(config.timeout);
-                match config.is_compressed {
-                    true => builder.with_compression(Compression::Gzip).build(),
-                    false => builder.build(),
-                }
-            }
-            $crate::connection::Connection::Http(client) => {
-                let builder = builder
-                    .with_http()
-                    .with_http_client(client)
-                    .with_protocol(Protocol::HttpBinary);
-                let builder = builder
-                    .with_endpoint(config.url.to_string())
-                    .with_timeout(config.timeout);
-                match config.is_compressed {
-                    true => builder.with_compression(Compression::Gzip).build(),
-                    false => builder.build(),
-                }
-            }
-        }
-        .map_err($crate::StartError::client)
-    }};
-}
-pub(crate) use otlp_exporter;

@@ -1,5 +1,6 @@
 //! Counts what is exported and what is lost, and serves the counts as metrics.
 
+use crate::client::ExportResult;
 use std::{
     fmt,
     sync::{
@@ -19,6 +20,7 @@ pub(crate) struct ExportCounts {
     signal: &'static str,
     exported: AtomicU64,
     failed: AtomicU64,
+    rejected: AtomicU64,
     queue_dropped: Box<dyn Fn() -> u64 + Send + Sync>,
     is_failing: AtomicBool,
 }
@@ -32,19 +34,32 @@ impl ExportCounts {
             signal,
             exported: AtomicU64::new(0),
             failed: AtomicU64::new(0),
+            rejected: AtomicU64::new(0),
             queue_dropped: Box::new(queue_dropped),
             is_failing: AtomicBool::new(false),
         })
     }
 
     /// Counts an export of `items`. Logs only the first failure of an outage, and its end.
-    pub(crate) fn record(&self, items: usize, result: Result<(), String>) {
-        let counter = if result.is_ok() {
-            &self.exported
-        } else {
-            &self.failed
+    pub(crate) fn record(&self, items: usize, result: ExportResult) {
+        let items = items as u64;
+        let result = match result {
+            Ok(rejected) => {
+                let rejected = rejected.min(items);
+                self.exported.fetch_add(items - rejected, Ordering::Relaxed);
+                self.rejected.fetch_add(rejected, Ordering::Relaxed);
+                match rejected {
+                    0 => Ok(()),
+                    _ => Err(format!(
+                        "the collector has rejected {rejected} of {items} items"
+                    )),
+                }
+            }
+            Err(error) => {
+                self.failed.fetch_add(items, Ordering::Relaxed);
+                Err(error)
+            }
         };
-        counter.fetch_add(items as u64, Ordering::Relaxed);
         let was_failing = self.is_failing.swap(result.is_err(), Ordering::Relaxed);
         match result {
             Ok(()) if was_failing => {
@@ -94,6 +109,7 @@ impl Collector for ExportMetrics {
             for (reason, count) in [
                 ("queue_full", (counts.queue_dropped)()),
                 ("export_failed", failed),
+                ("rejected", counts.rejected.load(Ordering::Relaxed)),
             ] {
                 let labels = [("signal", counts.signal), ("reason", reason)];
                 dropped

@@ -10,10 +10,8 @@ use std::{
 
 use http::HeaderName;
 use opentelemetry::KeyValue;
-use opentelemetry_otlp::{LogExporter, SpanExporter};
-use opentelemetry_sdk::{
-    Resource, logs::LogExporter as _, resource::TelemetryResourceDetector, trace::SpanExporter as _,
-};
+
+use opentelemetry_sdk::{Resource, resource::TelemetryResourceDetector};
 use prometheus_client::registry::Registry;
 use tidegate_tracer::Tracer;
 use tokio::{runtime::Builder, task::JoinSet, time::timeout};
@@ -22,7 +20,9 @@ use tokio_util::sync::CancellationToken;
 use crate::{
     Config, ExportCounts, ExportMetrics, HeaderResolver, LogSink,
     batches::Batches,
-    connection::{Connection, otlp_exporter},
+    client::Client,
+    config::SignalConfig,
+    connection::Connection,
     logs,
     metrics::{MetricsExport, MetricsSource},
     spans,
@@ -164,13 +164,15 @@ impl Exporter {
         secrets: Option<&HeaderResolver>,
     ) -> Result<JoinSet<()>, StartError> {
         let mut tasks = JoinSet::new();
-        let connect = |signal| Connection::new(signal, &config.tls, secrets.cloned());
+        let connect = |signal: &SignalConfig, method| {
+            Connection::new(signal, &config.tls, secrets.cloned()).map(|connection| Client {
+                config: signal.clone(),
+                connection,
+                method,
+            })
+        };
         if let Some(signal) = &config.traces {
-            let (mut exporter, batches) = (
-                otlp_exporter!(SpanExporter, signal, connect(signal)?)?,
-                Batches::new(signal),
-            );
-            exporter.set_resource(resource);
+            let (client, batches) = (connect(signal, spans::METHOD)?, Batches::new(signal));
             let queue = Arc::clone(&batches.queue);
             self.tracer = Some(Tracer::new(
                 config.sampling,
@@ -178,26 +180,32 @@ impl Exporter {
                 queue,
             ));
             self.counts.push(Arc::clone(&batches.counts));
-            tasks.spawn(spans::export(batches, exporter, self.stop.clone()));
+            tasks.spawn(spans::export(
+                batches,
+                client,
+                resource.into(),
+                self.stop.clone(),
+            ));
         }
         if let Some(signal) = &config.logs {
-            let (mut exporter, batches) = (
-                otlp_exporter!(LogExporter, signal, connect(signal)?)?,
-                Batches::new(signal),
-            );
-            exporter.set_resource(resource);
+            let (client, batches) = (connect(signal, logs::METHOD)?, Batches::new(signal));
             let (deliveries, received) = tokio::sync::mpsc::channel(1);
             self.logs = Some(LogSink {
                 queue: Arc::clone(&batches.queue),
                 deliveries,
             });
             self.counts.push(Arc::clone(&batches.counts));
-            tasks.spawn(logs::export(batches, received, exporter, self.stop.clone()));
+            tasks.spawn(logs::export(
+                batches,
+                received,
+                client,
+                resource.into(),
+                self.stop.clone(),
+            ));
         }
         if let Some(signal) = &config.metrics {
             let export = MetricsExport {
-                config: signal.clone(),
-                connection: connect(signal)?,
+                client: connect(signal, MetricsExport::METHOD)?,
                 resource: resource.clone(),
                 source: Arc::clone(&self.source),
                 counts: ExportCounts::new(signal.name, || 0),

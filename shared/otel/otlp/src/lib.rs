@@ -6,6 +6,7 @@
 #![warn(missing_docs)]
 
 mod batches;
+mod client;
 mod config;
 mod connection;
 mod counts;

@@ -6,13 +6,20 @@ use opentelemetry::{
     InstrumentationScope,
     logs::{LogRecord as _, Logger as _, LoggerProvider as _, Severity},
 };
-use opentelemetry_otlp::LogExporter;
-use opentelemetry_sdk::logs::{LogBatch, LogExporter as _, SdkLoggerProvider};
+use opentelemetry_proto::{
+    tonic::collector::logs::v1::ExportLogsServiceRequest,
+    transform::{
+        common::tonic::ResourceAttributesWithSchema, logs::tonic::group_logs_by_resource_and_scope,
+    },
+};
+use opentelemetry_sdk::logs::{LogBatch, SdkLoggerProvider};
 use tidegate_tracer::{Queue, SpanId, TraceId};
 use tokio::sync::{mpsc, oneshot};
 use tokio_util::sync::CancellationToken;
 
-use crate::batches::Batches;
+use crate::{batches::Batches, client::Client};
+
+pub(crate) const METHOD: &str = "/opentelemetry.proto.collector.logs.v1.LogsService/Export";
 
 /// One record of the access log or the audit log.
 #[derive(Debug)]
@@ -55,7 +62,8 @@ impl LogSink {
 pub(crate) async fn export(
     batches: Batches<LogEntry>,
     mut deliveries: mpsc::Receiver<Delivery>,
-    exporter: LogExporter,
+    client: Client,
+    resource: ResourceAttributesWithSchema,
     stop: CancellationToken,
 ) {
     // Only a logger can create the SDK's records. Without a processor it sends nothing itself.
@@ -76,7 +84,10 @@ pub(crate) async fn export(
     let export = |entries: Vec<LogEntry>| async {
         let records: Vec<_> = entries.into_iter().map(&record).collect();
         let batch: Vec<_> = records.iter().map(|record| (record, &scope)).collect();
-        exporter.export(LogBatch::new(&batch)).await
+        let resource_logs = group_logs_by_resource_and_scope(&LogBatch::new(&batch), &resource);
+        client
+            .export(ExportLogsServiceRequest { resource_logs })
+            .await
     };
     let deliver = async {
         while let Some((entries, reply)) = deliveries.recv().await {

@@ -3,18 +3,26 @@
 use std::borrow::Cow;
 
 use opentelemetry::{Array, Value};
-use opentelemetry_otlp::SpanExporter;
-use opentelemetry_sdk::trace::SpanExporter as _;
+use opentelemetry_proto::{
+    tonic::collector::trace::v1::ExportTraceServiceRequest,
+    transform::{
+        common::tonic::ResourceAttributesWithSchema,
+        trace::tonic::group_spans_by_resource_and_scope,
+    },
+};
 use tidegate_secret::Masker;
 use tidegate_telemetry::masking::masker;
 use tidegate_tracer::SpanData;
 use tokio_util::sync::CancellationToken;
 
-use crate::batches::Batches;
+use crate::{batches::Batches, client::Client};
+
+pub(crate) const METHOD: &str = "/opentelemetry.proto.collector.trace.v1.TraceService/Export";
 
 pub(crate) async fn export(
     batches: Batches<SpanData>,
-    exporter: SpanExporter,
+    client: Client,
+    resource: ResourceAttributesWithSchema,
     stop: CancellationToken,
 ) {
     let export = |mut spans: Vec<SpanData>| {
@@ -22,7 +30,9 @@ pub(crate) async fn export(
         if let Some(masker) = masker() {
             spans.iter_mut().for_each(|span| mask(span, &masker));
         }
-        exporter.export(spans)
+        client.export(ExportTraceServiceRequest {
+            resource_spans: group_spans_by_resource_and_scope(spans, &resource),
+        })
     };
     batches.run(&stop, export).await;
 }

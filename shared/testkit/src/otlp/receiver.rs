@@ -35,6 +35,8 @@ pub enum Behaviour {
     Accept,
     /// Responds with an error that is not retried.
     Reject,
+    /// Responds with a partial success that rejects one item.
+    RejectOne,
     /// Never responds.
     Hang,
 }
@@ -209,21 +211,25 @@ async fn respond(
         }
         *behaviour
     };
-    let (status, grpc_status) = match behaviour {
-        Behaviour::Accept => (200, "0"),
-        Behaviour::Reject => (400, "3"),
+    let (status, grpc_status, message): (_, _, &[u8]) = match behaviour {
+        Behaviour::Accept => (200, "0", &[]),
+        // `partial_success { rejected: 1 }`, which is the same for all signals.
+        Behaviour::RejectOne => (200, "0", &[0x0a, 2, 0x08, 1]),
+        Behaviour::Reject => (400, "3", &[]),
         Behaviour::Hang => pending().await,
     };
     if !is_grpc {
         return Ok(Response::builder()
             .status(status)
-            .body(Full::default().boxed())?);
+            .body(Full::from(message).boxed())?);
     }
     let trailers = HeaderMap::from_iter([(
         "grpc-status".parse()?,
         HeaderValue::from_static(grpc_status),
     )]);
-    let body = Full::new(Bytes::from_static(&[0; 5])).with_trailers(ready(Some(Ok(trailers))));
+    let length = u32::try_from(message.len())?.to_be_bytes();
+    let body =
+        Full::from([&[0], &length[..], message].concat()).with_trailers(ready(Some(Ok(trailers))));
     Ok(Response::builder()
         .header(CONTENT_TYPE, "application/grpc")
         .body(body.boxed())?)

@@ -124,6 +124,8 @@ pub(super) const RULES: &[Rule] = &[
         workspace: &[
             "tidegate-consensus",
             "tidegate-control-auth",
+            "tidegate-expression",
+            "tidegate-freemarker",
             "tidegate-model",
             "tidegate-state",
             "tidegate-telemetry",

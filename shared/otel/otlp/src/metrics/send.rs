@@ -1,31 +1,23 @@
-//! Sends the current metrics at an interval. They are cumulative, so a failed export is not retried.
+//! Sends the current metrics at an interval. They are cumulative, so the next export makes up for a failed one.
 
 use std::{
     fmt,
-    io::Write as _,
     sync::{Arc, OnceLock},
     time::SystemTime,
 };
 
-use flate2::{Compression, write::GzEncoder};
-use http::header::{CONTENT_ENCODING, CONTENT_TYPE};
-use opentelemetry_http::{HttpClient as _, HttpError};
 use opentelemetry_proto::tonic::{
-    collector::metrics::v1::{
-        ExportMetricsServiceRequest, metrics_service_client::MetricsServiceClient,
-    },
+    collector::metrics::v1::ExportMetricsServiceRequest,
     common::v1::InstrumentationScope,
     metrics::v1::{Gauge, Histogram, Metric, ResourceMetrics, ScopeMetrics, Sum, metric::Data},
     resource::v1::Resource,
 };
 use prometheus_client::{encoding::text::encode, registry::Registry};
-use prost::Message as _;
 use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;
-use tonic::codec::CompressionEncoding;
 
 use super::convert::{Period, attribute, convert, points};
-use crate::{ExportCounts, batches::bounded, config::SignalConfig, connection::Connection};
+use crate::{ExportCounts, client::Client};
 
 /// Keeps a request below the 4 MiB that a Collector accepts by default.
 const POINTS_MAX: usize = 4096;
@@ -42,8 +34,7 @@ impl fmt::Debug for MetricsSource {
 }
 
 pub(crate) struct MetricsExport {
-    pub(crate) config: SignalConfig,
-    pub(crate) connection: Connection,
+    pub(crate) client: Client,
     pub(crate) resource: opentelemetry_sdk::Resource,
     /// Set once the program has registered its metrics.
     pub(crate) source: Arc<OnceLock<MetricsSource>>,
@@ -51,12 +42,15 @@ pub(crate) struct MetricsExport {
 }
 
 impl MetricsExport {
+    pub(crate) const METHOD: &str =
+        "/opentelemetry.proto.collector.metrics.v1.MetricsService/Export";
+
     /// Exports after each interval, and a last time after `stop`.
     pub(crate) async fn run(self, stop: CancellationToken) {
         let start = now();
         loop {
             let is_last = stop
-                .run_until_cancelled(sleep(self.config.interval))
+                .run_until_cancelled(sleep(self.client.config.interval))
                 .await
                 .is_none();
             let mut text = String::new();
@@ -66,48 +60,13 @@ impl MetricsExport {
             }
             for metrics in requests(convert(&text, Period { start, now: now() })) {
                 let items = metrics.iter().map(points).sum();
-                self.counts.record(
-                    items,
-                    bounded(self.config.timeout, self.send(metrics)).await,
-                );
+                self.counts
+                    .record(items, self.client.export(self.request(metrics)).await);
             }
             if is_last {
                 return;
             }
         }
-    }
-
-    async fn send(&self, metrics: Vec<Metric>) -> Result<(), HttpError> {
-        let request = self.request(metrics);
-        match &self.connection {
-            Connection::Grpc(channel, headers) => {
-                let mut client =
-                    MetricsServiceClient::with_interceptor(channel.clone(), headers.clone());
-                if self.config.is_compressed {
-                    client = client.send_compressed(CompressionEncoding::Gzip);
-                }
-                // The collector's message may quote the request.
-                client
-                    .export(request)
-                    .await
-                    .map_err(|status| status.code().to_string())?;
-            }
-            Connection::Http(client) => {
-                let mut body = request.encode_to_vec();
-                let mut head = http::Request::post(&self.config.url)
-                    .header(CONTENT_TYPE, "application/x-protobuf");
-                if self.config.is_compressed {
-                    let mut encoder = GzEncoder::new(Vec::new(), Compression::default());
-                    encoder.write_all(&body)?;
-                    (body, head) = (encoder.finish()?, head.header(CONTENT_ENCODING, "gzip"));
-                }
-                let status = client.send_bytes(head.body(body.into())?).await?.status();
-                if !status.is_success() {
-                    return Err(format!("the collector responded {status}").into());
-                }
-            }
-        }
-        Ok(())
     }
 
     fn request(&self, metrics: Vec<Metric>) -> ExportMetricsServiceRequest {
