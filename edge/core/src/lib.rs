@@ -18,6 +18,7 @@ pub mod metrics;
 pub mod outbound;
 pub mod outcome;
 pub mod plan;
+pub mod redactor;
 pub mod spans;
 pub mod tls;
 pub mod trace;

@@ -5,8 +5,10 @@ use std::{
     time::Duration,
 };
 
-use http::HeaderName;
-use tidegate_edge_core::compile::{ApiRejection, NodeInfo};
+use tidegate_edge_core::{
+    compile::{ApiRejection, NodeInfo},
+    redactor::ApiCredentials,
+};
 use tidegate_expression::Scope;
 use tidegate_model::api::{Api, Failover};
 use tidegate_policy::{EntrypointInfo, ExchangeRequest};
@@ -26,8 +28,8 @@ pub struct MessageApi {
     pub(crate) endpoints: Endpoints,
     pub(crate) failover: Option<Failover>,
     pub(crate) reporting: Reporting,
-    /// The headers that carry the API keys of its plans.
-    pub(crate) key_headers: Vec<HeaderName>,
+
+    pub(crate) credentials: Arc<ApiCredentials>,
     pub(crate) counters: OnceLock<Arc<ApiCounters>>,
 }
 
@@ -38,7 +40,7 @@ impl MessageApi {
     /// An entrypoint, an endpoint or the analytics settings are invalid.
     pub fn compile(
         api: &Api,
-        key_headers: Vec<HeaderName>,
+        credentials: Arc<ApiCredentials>,
         node: &NodeInfo,
         scope: &dyn Scope,
     ) -> Result<Self, ApiRejection> {
@@ -48,7 +50,7 @@ impl MessageApi {
             endpoints: Endpoints::compile(&api.endpoint_groups, node, scope)?,
             failover: api.failover.clone().filter(|failover| failover.enabled),
             reporting: Reporting::compile(&api.analytics)?,
-            key_headers,
+            credentials,
             counters: OnceLock::new(),
         })
     }

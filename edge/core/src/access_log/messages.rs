@@ -1,6 +1,7 @@
 //! The requests and responses that an access-log record includes if its API logs them.
 
-use std::{collections::BTreeMap, sync::Arc};
+use crate::redactor::Redactor;
+use std::{borrow::Cow, collections::BTreeMap, sync::Arc};
 
 use http::{HeaderName, header};
 use serde::Serialize;
@@ -13,9 +14,6 @@ pub static CREDENTIAL_HEADERS: [HeaderName; 4] = [
     header::COOKIE,
     header::SET_COOKIE,
 ];
-
-/// Replacement for the value of a credential header.
-const REDACTED: &str = "*****";
 
 /// Messages of one exchange, as a record carries them.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
@@ -107,28 +105,27 @@ impl LoggedMessage {
     /// Maximum number of payload bytes in a log.
     pub const PAYLOAD_BYTES_MAX: usize = 64 * 1024;
 
-    /// Sets its headers, without the values of the standard credential headers and of those in `redacted`.
+    /// Sets its headers, and has `redactor` learn the credentials in them. [`Self::mask`] removes those.
     pub fn set_headers<'h>(
         &mut self,
         headers: impl Iterator<Item = (&'h str, &'h [u8])>,
-        redacted: &[HeaderName],
+        redactor: &Redactor,
     ) {
         let by_name = self.headers.insert(BTreeMap::new());
         for (name, value) in headers {
-            let mut credentials = CREDENTIAL_HEADERS.iter().chain(redacted);
-            let text = match credentials.any(|credential| credential == name) {
-                true => REDACTED.to_owned(),
-                false => String::from_utf8_lossy(value).into_owned(),
-            };
-            by_name
-                .entry(name.to_ascii_lowercase())
-                .or_default()
-                .push(text);
+            let (name, value) = (name.to_ascii_lowercase(), String::from_utf8_lossy(value));
+            redactor.learn(&name, &value);
+            by_name.entry(name).or_default().push(value.into_owned());
         }
     }
 
-    /// Applies the masks that policies have set.
-    pub fn mask(&mut self, masks: &[Arc<dyn LogMask>], content_type: Option<&str>) {
+    /// Applies the masks that policies have set, and then redacts credentials.
+    pub fn mask(
+        &mut self,
+        redactor: &Redactor,
+        masks: &[Arc<dyn LogMask>],
+        content_type: Option<&str>,
+    ) {
         for mask in masks {
             for (name, values) in self.headers.iter_mut().flatten() {
                 for value in values {
@@ -137,6 +134,16 @@ impl LoggedMessage {
             }
             if let Some(body) = &mut self.body {
                 *body = mask.body(content_type, body).into_owned();
+            }
+        }
+        for (name, values) in self.headers.iter_mut().flatten() {
+            for value in values {
+                *value = redactor.value(name, value).into_owned();
+            }
+        }
+        for text in [&mut self.uri, &mut self.body].into_iter().flatten() {
+            if let Cow::Owned(redacted) = redactor.text(text) {
+                *text = redacted;
             }
         }
     }

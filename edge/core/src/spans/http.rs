@@ -3,7 +3,7 @@
 use http::{Method, StatusCode, Uri, Version};
 use tidegate_tracer::{KeyValue, Parent, Span, SpanKind, text};
 
-use super::redactor::Redactor;
+use crate::redactor::Redactor;
 
 /// An outgoing request.
 #[derive(Clone, Copy, Debug)]

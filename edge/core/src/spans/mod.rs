@@ -2,7 +2,7 @@
 
 mod callout;
 mod http;
-mod redactor;
+
 mod scope;
 mod settings;
 mod snapshot;
@@ -10,7 +10,6 @@ mod steps;
 
 pub use self::{
     http::{ClientRequest, client_span, finish_client_span, method_name, protocol_version},
-    redactor::Redactor,
     scope::{SpanScope, record_failure},
     settings::ApiTracing,
     snapshot::message_snapshot,

@@ -5,7 +5,8 @@ use std::rc::Rc;
 use tidegate_policy::{Failure, HttpClient, Services};
 use tidegate_tracer::{KeyValue, Parent, Span, text};
 
-use super::{callout::TracedClient, redactor::Redactor, steps::StepSpans};
+use super::{callout::TracedClient, steps::StepSpans};
+use crate::redactor::Redactor;
 
 /// The state of one sampled request.
 #[derive(Debug)]

@@ -5,21 +5,14 @@ use std::sync::Arc;
 use serde_json::Value;
 use tidegate_model::api::Api;
 
-use crate::plan::{ApiKeyLocation, CompiledPlan, Security};
+use crate::{plan::CompiledPlan, redactor::ApiCredentials};
 
 /// How the requests of an API are traced.
 #[derive(Clone)]
 pub struct ApiTracing {
     /// Whether spans show flows, the security chain, conditions, headers and attributes.
     pub is_verbose: bool,
-    pub(super) credentials: Arc<ApiCredentials>,
-}
-
-/// What an API knows about the credentials in its requests.
-pub(super) struct ApiCredentials {
-    pub(super) key_locations: Vec<ApiKeyLocation>,
-    /// The values of its encrypted properties.
-    pub(super) properties: Vec<String>,
+    pub(crate) credentials: Arc<ApiCredentials>,
 }
 
 impl ApiTracing {
@@ -33,17 +26,9 @@ impl ApiTracing {
         if !(api.analytics.enabled && is_set("enabled")) {
             return None;
         }
-        let key_locations = plans.iter().filter_map(|plan| match &plan.security {
-            Security::ApiKey(location) => Some(location.clone()),
-            _ => None,
-        });
-        let encrypted = api.properties.iter().filter(|property| property.encrypted);
         Some(Self {
             is_verbose: is_set("verbose"),
-            credentials: Arc::new(ApiCredentials {
-                key_locations: key_locations.collect(),
-                properties: encrypted.map(|property| property.value.clone()).collect(),
-            }),
+            credentials: ApiCredentials::of(api, plans),
         })
     }
 }

@@ -6,7 +6,7 @@ use tidegate_expression::{Text, Value};
 use tidegate_policy::{Exchange, Message, Phase};
 use tidegate_tracer::{KeyValue, text, texts};
 
-use super::redactor::Redactor;
+use crate::redactor::Redactor;
 
 /// Returns the attributes and the headers of the message of `phase`, redacted.
 pub(super) fn snapshot(exchange: &Exchange, phase: Phase, redactor: &Redactor) -> Vec<KeyValue> {

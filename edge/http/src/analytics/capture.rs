@@ -3,8 +3,11 @@
 use std::{cell::RefCell, rc::Rc, sync::Arc};
 
 use bytes::Bytes;
-use http::{HeaderMap, HeaderName, Method, StatusCode, Uri, header::CONTENT_TYPE};
-use tidegate_edge_core::access_log::{ExchangeLog, LoggedMessage};
+use http::{HeaderMap, Method, StatusCode, Uri, header::CONTENT_TYPE};
+use tidegate_edge_core::{
+    access_log::{ExchangeLog, LoggedMessage},
+    redactor::Redactor,
+};
 use tidegate_edge_transport::body::Body;
 use tidegate_policy::LogMask;
 
@@ -24,7 +27,7 @@ const OPAQUE_TYPES: [&str; 6] = [
 #[derive(Debug)]
 pub(crate) struct Capture {
     parts: LoggedParts,
-    redacted: Arc<[HeaderName]>,
+    redactor: Redactor,
     includes_query: bool,
     entrypoint_request: Option<CapturedMessage>,
     endpoint_request: Option<CapturedMessage>,
@@ -40,10 +43,10 @@ struct CapturedMessage {
 }
 
 impl Capture {
-    pub(super) fn new(parts: LoggedParts, redacted: Arc<[HeaderName]>) -> Self {
+    pub(super) fn new(parts: LoggedParts, redactor: Redactor) -> Self {
         Self {
             parts,
-            redacted,
+            redactor,
             includes_query: false,
             entrypoint_request: None,
             endpoint_request: None,
@@ -53,10 +56,10 @@ impl Capture {
     }
 
     /// Captures all parts of all messages, for a consumer that masks queries itself.
-    pub(crate) fn full(redacted: Arc<[HeaderName]>) -> Self {
+    pub(crate) fn full(redactor: Redactor) -> Self {
         Self {
             includes_query: true,
-            ..Self::new(LoggedParts::ALL, redacted)
+            ..Self::new(LoggedParts::ALL, redactor)
         }
     }
 
@@ -143,7 +146,7 @@ impl Capture {
             let headers = headers
                 .iter()
                 .map(|(name, value)| (name.as_str(), value.as_bytes()));
-            message.set_headers(headers, &self.redacted);
+            message.set_headers(headers, &self.redactor);
         }
         let content_type = headers
             .get(CONTENT_TYPE)
@@ -171,8 +174,9 @@ impl Capture {
 
     /// Builds the log from the captured messages.
     pub(crate) fn finish(self, masks: &[Arc<dyn LogMask>]) -> ExchangeLog {
-        let masked =
-            |captured: Option<CapturedMessage>| captured.map(|captured| captured.masked(masks));
+        let masked = |captured: Option<CapturedMessage>| {
+            captured.map(|captured| captured.masked(&self.redactor, masks))
+        };
         ExchangeLog {
             entrypoint_request: masked(self.entrypoint_request),
             endpoint_request: masked(self.endpoint_request),
@@ -204,13 +208,13 @@ fn append_capped(payload: &mut Vec<u8>, data: &Bytes) {
 }
 
 impl CapturedMessage {
-    fn masked(self, masks: &[Arc<dyn LogMask>]) -> LoggedMessage {
+    fn masked(self, redactor: &Redactor, masks: &[Arc<dyn LogMask>]) -> LoggedMessage {
         let mut message = self.message;
         let payload = self.payload.take();
         if !payload.is_empty() {
             message.body = Some(String::from_utf8_lossy(&payload).into_owned());
         }
-        message.mask(masks, self.content_type.as_deref());
+        message.mask(redactor, masks, self.content_type.as_deref());
         message
     }
 }

@@ -2,10 +2,11 @@
 
 use std::sync::Arc;
 
-use http::HeaderName;
 use serde_json::Value;
+use tidegate_edge_core::redactor::{ApiCredentials, Redactor};
 use tidegate_expression::{CompileError, Condition};
 use tidegate_model::api::Analytics as AnalyticsRules;
+use tidegate_policy::ExchangeRequest;
 
 use super::capture::Capture;
 
@@ -16,6 +17,8 @@ pub struct Analytics {
     pub is_enabled: bool,
     /// Message logging; `None` if disabled, which costs nothing.
     pub logging: Option<Logging>,
+    /// What logged and debugged messages must not show.
+    pub credentials: Arc<ApiCredentials>,
 }
 
 /// Which messages are logged, and which parts of them.
@@ -24,8 +27,7 @@ pub struct Logging {
     /// Must hold for a request to be logged.
     condition: Option<Condition>,
     parts: LoggedParts,
-    /// Headers that carry the API's credentials.
-    redacted: Arc<[HeaderName]>,
+    credentials: Arc<ApiCredentials>,
 }
 
 /// Flags that select what is logged.
@@ -58,14 +60,13 @@ impl LoggedParts {
 }
 
 impl Analytics {
-    /// Compiles the analytics of a definition whose plans read credentials from the `redacted`
-    /// headers.
+    /// Compiles the analytics of a definition.
     ///
     /// # Errors
     /// The logging condition is not a valid expression.
     pub fn compile(
         rules: &AnalyticsRules,
-        redacted: Vec<HeaderName>,
+        credentials: Arc<ApiCredentials>,
     ) -> Result<Self, CompileError> {
         let is_on = |group: &str, name: &str| {
             let flag = rules.logging.get(group).and_then(|group| group.get(name));
@@ -90,8 +91,9 @@ impl Analytics {
             logging: is_logging.then(|| Logging {
                 condition,
                 parts,
-                redacted: redacted.into(),
+                credentials: Arc::clone(&credentials),
             }),
+            credentials,
         })
     }
 }
@@ -103,7 +105,10 @@ impl Logging {
     }
 
     /// Starts capturing the messages of a new request.
-    pub(crate) fn start_capture(&self) -> Box<Capture> {
-        Box::new(Capture::new(self.parts, Arc::clone(&self.redacted)))
+    pub(crate) fn start_capture(&self, request: &ExchangeRequest) -> Box<Capture> {
+        Box::new(Capture::new(
+            self.parts,
+            Redactor::for_logs(&self.credentials).with_request(request),
+        ))
     }
 }

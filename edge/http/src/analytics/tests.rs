@@ -1,9 +1,10 @@
 use std::{borrow::Cow, pin::Pin, sync::Arc, task::Context};
 
 use bytes::Bytes;
-use http::{HeaderMap, HeaderName, HeaderValue, Method, StatusCode};
+use http::{HeaderMap, HeaderValue, Method, StatusCode};
 use http_body::Body as _;
 use serde_json::json;
+use tidegate_edge_core::redactor::Redactor;
 use tidegate_edge_transport::body::Body;
 use tidegate_model::api::Analytics as AnalyticsRules;
 use tidegate_policy::LogMask;
@@ -48,7 +49,7 @@ fn nothing_is_logged_without_a_mode_and_a_phase() {
                 logging: logging.clone(),
                 ..AnalyticsRules::default()
             };
-            let compiled = Analytics::compile(&rules, Vec::new()).unwrap();
+            let compiled = Analytics::compile(&rules, Arc::default()).unwrap();
             assert_eq!(compiled.is_enabled, enabled);
             assert_eq!(
                 compiled.logging.is_some(),
@@ -61,7 +62,7 @@ fn nothing_is_logged_without_a_mode_and_a_phase() {
         logging: json!({"condition": "{#"}),
         ..AnalyticsRules::default()
     };
-    assert!(Analytics::compile(&rules, Vec::new()).is_err());
+    assert!(Analytics::compile(&rules, Arc::default()).is_err());
 }
 
 #[test]
@@ -72,18 +73,19 @@ fn logs_hide_credentials_and_pass_through_every_mask() {
         ("x-my-key", "secret"),
         ("cookie", "secret"),
         ("x-card", "4711"),
+        ("x-endpoint-token", "of-the-endpoint"),
+        ("x-copy", "was of-the-endpoint"),
+        ("referer", "/page?code=secret"),
         ("content-type", "text/plain"),
     ] {
         headers.insert(name, HeaderValue::from_static(value));
     }
-    let mut capture = Capture::new(
-        LoggedParts::ALL,
-        [HeaderName::from_static("x-my-key")].into(),
-    );
+    let mut capture = Capture::new(LoggedParts::ALL, Redactor::for_logs(&Arc::default()));
     let body = capture.entrypoint_request(&Method::POST, "/p", &headers, Body::full("card 4711"));
     assert!(body.is_replayable(), "content in memory stays so");
     let log = capture.finish(&[Arc::new(Digits)]);
     let text = serde_json::to_string(&log).unwrap();
+    assert!(!text.contains("of-the-endpoint"), "{text}");
     assert!(!text.contains("secret") && !text.contains("4711"), "{text}");
     let request = log.entrypoint_request.unwrap();
     assert_eq!(request.body.as_deref(), Some("card ####"));
@@ -111,10 +113,7 @@ fn logged_body_is_bounded_and_text_only() {
     for (content_type, expected) in [("text/plain", Some(64 * 1024)), ("image/png", None)] {
         let mut headers = HeaderMap::new();
         headers.insert("content-type", HeaderValue::from_static(content_type));
-        let mut capture = Capture::new(
-            LoggedParts::ALL,
-            [HeaderName::from_static("x-my-key")].into(),
-        );
+        let mut capture = Capture::new(LoggedParts::ALL, Redactor::for_logs(&Arc::default()));
         let pieces = vec![Bytes::from(vec![b'x'; 40 * 1024]); 3];
         let mut body =
             capture.endpoint_response(StatusCode::OK, &headers, Body::stream(Pieces(pieces)));

@@ -2,11 +2,11 @@
 
 use std::sync::Arc;
 
-use http::HeaderName;
 use tidegate_edge_core::{
     compile::{ApiContext, ApiRejection, NodeInfo, Shared, flow_mode, rejection},
     flow::Flows,
-    plan::{CompiledPlan, PushPlan, Security, SecurityChain},
+    plan::{CompiledPlan, PushPlan, SecurityChain},
+    redactor::ApiCredentials,
     spans::ApiTracing,
     trace::Recorder,
 };
@@ -159,10 +159,11 @@ fn compile_decrypted(
         return Ok(None);
     }
     let plans = ctx.plans(mode)?;
-    let analytics = Analytics::compile(&api.analytics, key_headers(&plans))
+    let credentials = ApiCredentials::of(api, &plans);
+    let analytics = Analytics::compile(&api.analytics, Arc::clone(&credentials))
         .map_err(|error| rejection("analytics.logging.condition", &error))?;
     let (endpoints, messages) = if api.kind == ApiKind::Message {
-        let messages = MessageApi::compile(api, key_headers(&plans), node, ctx.scope())?;
+        let messages = MessageApi::compile(api, credentials, node, ctx.scope())?;
         (Endpoints::default(), Some(Arc::new(messages)))
     } else {
         let existing = previous.map(|previous| &previous.endpoints);
@@ -244,15 +245,6 @@ pub(super) fn compile_unavailable(
         is_unavailable: true,
         is_passthrough: false,
     })
-}
-
-/// Returns the headers that carry API keys, which logs redact.
-fn key_headers(plans: &[CompiledPlan]) -> Vec<HeaderName> {
-    let headers = plans.iter().filter_map(|plan| match &plan.security {
-        Security::ApiKey(location) => location.header().cloned(),
-        _ => None,
-    });
-    headers.collect()
 }
 
 /// Returns the HTTP listeners of an API with their indexes.

@@ -4,8 +4,7 @@
 use std::{panic::AssertUnwindSafe, pin::pin, sync::Arc, time::Duration};
 
 use futures::FutureExt as _;
-use http::HeaderName;
-use tidegate_edge_core::{access_log::ExchangeLog, clock::now_ms};
+use tidegate_edge_core::{access_log::ExchangeLog, clock::now_ms, redactor::Redactor};
 use tidegate_edge_transport::{
     message::Request,
     server::{ConnectionInfo, Reply},
@@ -41,13 +40,11 @@ pub(crate) struct TraceOutcome {
 impl Gateway {
     /// Handles one request and reads its response, until `deadline`. Returns `None` if no API
     /// matches its host and path.
-    ///
-    /// The `redacted` headers carry the API's credentials.
     pub(crate) async fn trace(
         &self,
         request: Request,
         connection: &ConnectionInfo,
-        redacted: Arc<[HeaderName]>,
+
         deadline: Deadline,
     ) -> Option<TraceOutcome> {
         let snapshot = self.current();
@@ -57,7 +54,8 @@ impl Gateway {
             timestamp_ms: now_ms(),
         };
         let mut pipeline = RequestPipeline::begin(self, &route, request, connection, arrival);
-        pipeline.transfer.capture = Some(Box::new(Capture::full(redacted)));
+        let redactor = Redactor::for_logs(&route.served.api.analytics.credentials);
+        pipeline.transfer.capture = Some(Box::new(Capture::full(redactor)));
         let result = {
             let running = pin!(pipeline.run(self));
             timeout_at(deadline, AssertUnwindSafe(running).catch_unwind()).await

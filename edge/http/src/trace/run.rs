@@ -8,7 +8,7 @@ use std::{
 };
 
 use bytes::Bytes;
-use http::{HeaderName, HeaderValue, Request, Uri, header::CONTENT_LENGTH};
+use http::{HeaderValue, Request, Uri, header::CONTENT_LENGTH};
 use tidegate_edge_core::{
     access_log::LoggedMessage,
     compile::{ApiRejection, NodeInfo, SERVER_IDS},
@@ -169,10 +169,7 @@ async fn trace(
     deadline: Instant,
 ) -> Result<(TraceOutcome, Secrets), TraceError> {
     let locations = key_locations(snapshot);
-    let redacted: Arc<[HeaderName]> = locations
-        .iter()
-        .filter_map(|location| location.header().cloned())
-        .collect();
+
     let (mut parts, body) = request.into_parts();
     let target = parts.uri.path_and_query().cloned();
     let target = target.map(h1::normalize_target).and_then(Result::ok);
@@ -196,7 +193,7 @@ async fn trace(
             tls: None,
             server_id,
         };
-        let traced = gateway.trace(message(), &connection, Arc::clone(&redacted), deadline);
+        let traced = gateway.trace(message(), &connection, deadline);
         if let Some(outcome) = traced.await {
             return Ok((outcome, secrets));
         }

@@ -38,9 +38,11 @@ pub(super) async fn serve(
     let mut message = Message::new(Some(content), &*worker.parts.services.ambient);
     if copies_headers {
         let is_omitted = |name| {
-            [&OMITTED[..], &CREDENTIAL_HEADERS, &request.api.key_headers]
+            OMITTED
                 .iter()
-                .any(|names| names.contains(name))
+                .chain(&CREDENTIAL_HEADERS)
+                .chain(request.api.credentials.key_headers())
+                .any(|omitted| omitted == name)
         };
         let headers = exchange
             .request

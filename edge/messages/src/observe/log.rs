@@ -6,6 +6,7 @@ use tidegate_edge_core::{
     access_log::{AccessLog, AccessRecord, LoggedMessage, MessageLog},
     analytics::{Record, RecordKind, Recorder},
     clock::now_ms,
+    redactor::Redactor,
 };
 use tidegate_expression::Value;
 use tidegate_policy::{Exchange, Failure, LogMask, Message, Services};
@@ -164,13 +165,16 @@ impl MessageLogger {
     }
 
     fn add_content(&self, logged: &mut MessageLog, message: &Message) {
-        let content = &self.api.reporting.content;
+        let (content, redactor) = (
+            &self.api.reporting.content,
+            Redactor::for_logs(&self.api.credentials),
+        );
         if content.headers {
             let headers = message
                 .headers
                 .iter()
                 .map(|(name, value)| (name.as_str(), &value[..]));
-            logged.content.set_headers(headers, &self.api.key_headers);
+            logged.content.set_headers(headers, &redactor);
         }
         let start =
             &message.payload()[..logged.content_length.min(LoggedMessage::PAYLOAD_BYTES_MAX)];
@@ -179,8 +183,12 @@ impl MessageLogger {
             .then(|| String::from_utf8_lossy(start).into_owned());
         logged
             .content
-            .mask(&self.masks, message.headers.text("content-type"));
-        let text = |value: &Value| value.to_text().unwrap_or_default().to_string();
+            .mask(&redactor, &self.masks, message.headers.text("content-type"));
+        let text = |value: &Value| {
+            redactor
+                .text(&value.to_text().unwrap_or_default())
+                .into_owned()
+        };
         logged.metadata = content.metadata.then(|| {
             message
                 .metadata

@@ -7,7 +7,7 @@ use std::{
 };
 
 use futures::{StreamExt as _, stream::FuturesOrdered};
-use tidegate_edge_core::spans::Redactor;
+use tidegate_edge_core::redactor::Redactor;
 use tidegate_edge_transport::upstream::UpstreamPools;
 use tidegate_model::{AllowedNetworks, SubscriptionObject, webhook::WebhookObject};
 use tidegate_policy::{Exchange, Failure};

@@ -3,7 +3,7 @@
 use std::{rc::Rc, sync::Arc};
 
 use http::StatusCode;
-use tidegate_edge_core::{clock::now_ms, spans::Redactor};
+use tidegate_edge_core::{clock::now_ms, redactor::Redactor};
 use tidegate_model::api::WebhookOptions;
 use tidegate_policy::{Exchange, Message};
 use tidegate_tracer::Tracer;

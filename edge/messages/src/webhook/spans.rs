@@ -1,7 +1,10 @@
 //! The trace of one delivery: a span for the message, with a child for each attempt.
 
 use http::{HeaderMap, Method, StatusCode};
-use tidegate_edge_core::spans::{ClientRequest, Redactor, client_span, finish_client_span};
+use tidegate_edge_core::{
+    redactor::Redactor,
+    spans::{ClientRequest, client_span, finish_client_span},
+};
 use tidegate_model::SubscriptionObject;
 use tidegate_policy::Message;
 use tidegate_tracer::{KeyValue, Span, SpanKind, Tracer, text};

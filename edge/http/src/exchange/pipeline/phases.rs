@@ -178,8 +178,8 @@ impl<'s> RequestPipeline<'s> {
                 return;
             }
         }
-        let mut capture = logging.start_capture();
         let request = &self.exchange.request;
+        let mut capture = logging.start_capture(request);
         let (method, path) = (&request.method, request.path.raw());
         let body = std::mem::take(&mut self.transfer.request_body);
         self.transfer.request_body =

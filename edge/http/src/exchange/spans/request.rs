@@ -5,8 +5,9 @@ use std::{rc::Rc, sync::Arc};
 use http::{HeaderName, StatusCode, header::USER_AGENT};
 use tidegate_edge_core::outcome::Outcome;
 
-use tidegate_edge_core::spans::{
-    ApiTracing, ClientRequest, Redactor, SpanScope, client_span, method_name, protocol_version,
+use tidegate_edge_core::{
+    redactor::Redactor,
+    spans::{ApiTracing, ClientRequest, SpanScope, client_span, method_name, protocol_version},
 };
 use tidegate_edge_transport::{
     message::RequestParts, server::ConnectionInfo, upstream::UpstreamTarget,

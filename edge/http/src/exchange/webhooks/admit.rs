@@ -8,7 +8,7 @@ use std::{
 };
 
 use http::StatusCode;
-use tidegate_edge_core::{clock::now_ms, plan::subscription_info, spans::Redactor};
+use tidegate_edge_core::{clock::now_ms, plan::subscription_info, redactor::Redactor};
 use tidegate_edge_messages::{
     MessageRequest, PushRequest, PushTask, StreamFailure, WEBHOOK_ENTRYPOINT,
 };
