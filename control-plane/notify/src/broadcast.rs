@@ -107,7 +107,7 @@ impl WebhookTarget {
     }
 }
 
-fn header(name: &str, value: &str) -> Result<(HeaderName, HeaderValue), Violation> {
+pub(crate) fn header(name: &str, value: &str) -> Result<(HeaderName, HeaderValue), Violation> {
     let invalid = |expected: &str| {
         let shown: String = name.chars().take(64).collect();
         Violation::new("headers", format!("{shown:?}"), expected)

@@ -20,12 +20,13 @@ pub fn is_address(text: &str) -> bool {
     text.is_ascii() && text.parse::<Address>().is_ok() && text.parse::<Mailbox>().is_ok()
 }
 
+/// Returns the recipients that the server has deferred while it took the e-mail for others.
 pub(crate) async fn send(
     smtp: &Smtp,
     recipients: &[String],
     id: &str,
     event: &Event,
-) -> Result<(), SendError> {
+) -> Result<Vec<String>, SendError> {
     let message = message(smtp, recipients, id, event).map_err(SendError::Message)?;
     smtp.send(&message).await
 }
@@ -66,6 +67,14 @@ fn subject_header(subject: String) -> HeaderValue {
 }
 
 fn subject(event: &Event) -> String {
+    match event.title {
+        Some(_) => summary(event),
+        None => format!("[Tidegate] {}", summary(event)),
+    }
+}
+
+/// Describes an event in one line.
+pub(crate) fn summary(event: &Event) -> String {
     let origin = event.origin();
     let about = match (&event.title, &event.alert) {
         // The prefix keeps an API's owner from writing in the name of another.
@@ -73,7 +82,7 @@ fn subject(event: &Event) -> String {
         (None, Some(alert)) => format!("{} ({})", alert.name, alert.severity),
         (None, None) => origin.to_owned(),
     };
-    format!("[Tidegate] {}: {about}", <&str>::from(event.event))
+    format!("{}: {about}", <&str>::from(event.event))
 }
 
 fn body(event: &Event) -> String {

@@ -16,6 +16,11 @@ pub(crate) enum SendError {
     Smtp(lettre::transport::smtp::Error),
     #[error("the mail server has rejected every recipient: {0}")]
     Recipients(lettre::transport::smtp::Error),
+    #[error("the mail server has deferred every recipient: {0}")]
+    Deferred(lettre::transport::smtp::Error),
+    /// Only the field is named, because the cause may quote a secret.
+    #[error("cannot render the template {0}")]
+    Template(String),
     #[error("the secret cannot be decrypted")]
     Secret,
     #[error("calls to {0} are not allowed; see the setting webhook-allowed-networks")]
@@ -26,6 +31,8 @@ pub(crate) enum SendError {
     Http(#[source] reqwest::Error),
     #[error("the webhook responded with status {0}")]
     Status(u16),
+    #[error("the mail server defers many recipients")]
+    Interrupted,
     #[error("no response in time")]
     Timeout,
 }

@@ -11,6 +11,7 @@ pub mod outbox;
 mod queue;
 mod scheduler;
 mod smtp;
+mod template;
 mod webhook;
 
 pub use self::{
@@ -18,4 +19,5 @@ pub use self::{
     email::is_address,
     scheduler::{Settings, start},
     smtp::{InvalidSmtp, Smtp},
+    template::check_templates,
 };

@@ -2,7 +2,7 @@
 //! the broadcasts by e-mail of each API or environment.
 
 use serde::{Deserialize, Serialize};
-use tidegate_model::notifier::{Event, NOTIFIER, Notifier};
+use tidegate_model::notifier::{Channel, Event, NOTIFIER, Notifier};
 use tidegate_state::{
     Collection as _, DocumentRecord, Documents, Op, ReadError, StateReader, Table, level,
 };
@@ -25,6 +25,9 @@ pub const BATCHES: Documents<'static> = Documents {
 const RECIPIENTS_MAX: usize = 50;
 /// The batches in the queue of one sender of broadcasts.
 const BROADCAST_BATCHES_MAX: usize = 500;
+
+/// Starts the sender of deferred e-mails. No notifier's ID has a space.
+const DEFERRED: &str = "deferred by ";
 
 /// The events of one write for one notifier, or one broadcast for some of its recipients.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -59,6 +62,42 @@ impl Batch {
             sent: 0,
             error: String::new(),
         }
+    }
+
+    /// Returns a batch with one event for one address that the mail server has deferred. It has another queue, so that it
+    /// delays no other recipient: its own for a notifier, and one for all recipients of a sender's broadcasts.
+    pub(crate) fn deferred(&self, event: &Event, address: &str) -> Self {
+        let own = if self.recipients.is_empty() {
+            address
+        } else {
+            ""
+        };
+        Self {
+            recipients: vec![address.to_owned()],
+            ..Self::new(
+                &self.environment,
+                &deferred_sender(&self.notifier, own),
+                vec![event.clone()],
+            )
+        }
+    }
+
+    /// Returns the ID of the notifier whose e-mail it holds, if it is deferred and no broadcast.
+    pub(crate) fn deferring_notifier(&self) -> Option<&str> {
+        let (notifier, address) = self.notifier.strip_prefix(DEFERRED)?.split_once(' ')?;
+        (self.recipients == [address]).then_some(notifier)
+    }
+
+    /// Returns the same batch at the end of its queue.
+    pub(crate) fn requeued(&self) -> Self {
+        Self {
+            id: Self::new(&self.environment, &self.notifier, Vec::new()).id,
+            ..self.clone()
+        }
+    }
+
+    pub(crate) fn is_deferred(&self) -> bool {
+        self.notifier.starts_with(DEFERRED)
     }
 
     /// Returns the operation that stores it.
@@ -117,6 +156,29 @@ pub fn broadcast_ops(
 #[must_use]
 pub fn queue_of(environment: &str, notifier: &str) -> String {
     blake3::hash(format!("{environment}/{notifier}").as_bytes()).to_hex()[..32].to_owned()
+}
+
+fn deferred_sender(notifier: &str, address: &str) -> String {
+    format!("{DEFERRED}{notifier} {address}")
+}
+
+/// Returns the oldest deferred e-mail of a notifier for each address that has one.
+///
+/// # Errors
+/// Fails if the state cannot be read.
+pub fn deferred(
+    state: &dyn StateReader,
+    environment: &str,
+    (id, notifier): (&str, &Notifier),
+) -> Result<Vec<Batch>, ReadError> {
+    let mut batches = Vec::new();
+    if let Channel::Email(addresses) = &notifier.channel {
+        for address in addresses {
+            let queue = queue_of(environment, &deferred_sender(id, address));
+            batches.extend(oldest(state, &queue)?.map(|(batch, _)| batch));
+        }
+    }
+    Ok(batches)
 }
 
 /// Returns the oldest batch of a queue, with its revision.

@@ -1,10 +1,10 @@
 //! Sends the notifications of one notifier, in order and with retries.
 
-use std::{slice, sync::Arc, time::Duration};
+use std::{collections::BTreeMap, slice, sync::Arc, time::Duration};
 
 use tidegate_consensus::Consensus;
 use tidegate_control_auth::keys::PropertyKeys;
-use tidegate_model::notifier::{Channel, Event, Notifier};
+use tidegate_model::notifier::{Channel, Event, Notifier, Webhook};
 use tidegate_state::{Collection as _, Op, Precondition, Txn};
 use tidegate_telemetry::clock::now_ms;
 use tidegate_webhook::{Credential, SigningSecret};
@@ -14,6 +14,7 @@ use crate::{
     Settings, email,
     error::SendError,
     outbox::{self, BATCHES, Batch, NOTIFIERS},
+    template,
     webhook::{self, Notification},
 };
 
@@ -27,6 +28,8 @@ const AGE_MS_MAX: u64 = 24 * 60 * 60 * 1000;
 const BATCHES_MAX: usize = 10_000;
 /// The batches that one log entry discards.
 const DISCARDED_MAX: usize = 4000;
+/// The deferred e-mails after which a batch pauses, so that they fit into one log entry.
+const DEFERRED_MAX: usize = 1000;
 
 pub(crate) struct Sender {
     pub(crate) consensus: Consensus,
@@ -76,9 +79,10 @@ impl Sender {
                 stored.clone(),
                 vec![BATCHES.precondition("", &stored.id, revision)],
             );
-            let Some(error) = self.send_batch(&mut batch).await? else {
-                self.write(unchanged, vec![BATCHES.delete_op("", &batch.id)])
-                    .await;
+            let mut ops = Vec::new();
+            let Some(error) = self.send_batch(&mut batch, &mut ops).await? else {
+                ops.push(BATCHES.delete_op("", &batch.id));
+                self.write(unchanged, ops).await;
                 backoff = BACKOFF_MIN;
                 continue;
             };
@@ -88,8 +92,16 @@ impl Sender {
                 error = batch.error,
                 "cannot send a notification; trying again"
             );
-            if (batch.sent, &batch.error) != (stored.sent, &stored.error) {
-                self.write(unchanged, vec![batch.put_op()]).await;
+            if batch.is_deferred() && batch.deferring_notifier().is_none() {
+                // One full mailbox must not hold up the other deferred recipients of broadcasts.
+                self.write(
+                    unchanged,
+                    vec![BATCHES.delete_op("", &batch.id), batch.requeued().put_op()],
+                )
+                .await;
+            } else if (batch.sent, &batch.error) != (stored.sent, &stored.error) {
+                ops.push(batch.put_op());
+                self.write(unchanged, ops).await;
             }
             self.discard_excess(queue, &batch.notifier).await?;
             sleep(backoff).await;
@@ -97,41 +109,77 @@ impl Sender {
         }
     }
 
-    /// Sends the rest of a batch, and returns the error that stops it, if any.
-    async fn send_batch(&self, batch: &mut Batch) -> Result<Option<SendError>, OutboxError> {
-        if !batch.recipients.is_empty() {
-            return Ok(self.send_broadcast(batch).await.err());
+    /// Sends the rest of a batch, and returns the error that stops it, if any. `deferred` gets the operations that
+    /// queue what the mail server has deferred.
+    async fn send_batch(
+        &self,
+        batch: &mut Batch,
+        deferred: &mut Vec<Op>,
+    ) -> Result<Option<SendError>, OutboxError> {
+        if let Some(id) = batch.deferring_notifier() {
+            let channel = self
+                .active_notifier(&batch.environment, id)?
+                .map(|notifier| notifier.channel);
+            if !matches!(channel, Some(Channel::Email(to)) if batch.recipients.iter().all(|it| to.contains(it)))
+            {
+                return Ok(None);
+            }
         }
-        let stored = NOTIFIERS.get(
-            &self.consensus.state().snapshot(),
-            &batch.environment,
-            &batch.notifier,
-        )?;
-        let Some(notifier) = stored
-            .map(|stored| outbox::read_notifier(&stored.value))
-            .transpose()?
-            .filter(|notifier| !notifier.is_suspended)
-        else {
+        if !batch.recipients.is_empty() {
+            return Ok(self.send_broadcast(batch, deferred).await.err());
+        }
+        let Some(notifier) = self.active_notifier(&batch.environment, &batch.notifier)? else {
             return Ok(None);
         };
+        // An address gets its e-mails in order, so they follow one that is deferred.
+        let waiting = outbox::deferred(
+            &self.consensus.state().snapshot(),
+            &batch.environment,
+            (&batch.notifier, &notifier),
+        )?;
+        let mut waiting = Vec::from_iter(waiting.into_iter().flat_map(|batch| batch.recipients));
         while let Some(event) = batch.events.get(batch.sent) {
             if is_outdated(batch, event) {
                 break;
             }
             // The notifier may have moved to one API since, whose members may not see the events of others.
             if notifier.covers(event.api.as_ref().map(|api| api.id.as_str())) {
-                let sending = timeout(SEND_TIMEOUT, self.send(&notifier, batch, event));
-                if let Err(error) = sending.await.unwrap_or(Err(SendError::Timeout)) {
-                    return Ok(Some(error));
+                let sending = timeout(SEND_TIMEOUT, self.send(&notifier, batch, event, &waiting));
+                match sending.await.unwrap_or(Err(SendError::Timeout)) {
+                    Ok(addresses) => {
+                        waiting.extend(addresses);
+                        deferred
+                            .extend(waiting.iter().map(|to| batch.deferred(event, to).put_op()));
+                    }
+                    Err(error) => return Ok(Some(error)),
                 }
             }
             batch.sent += 1;
+            if deferred.len() >= DEFERRED_MAX && batch.sent < batch.events.len() {
+                return Ok(Some(SendError::Interrupted));
+            }
         }
         Ok(None)
     }
 
+    fn active_notifier(
+        &self,
+        environment: &str,
+        id: &str,
+    ) -> Result<Option<Notifier>, OutboxError> {
+        let stored = NOTIFIERS.get(&self.consensus.state().snapshot(), environment, id)?;
+        let notifier = stored
+            .map(|stored| outbox::read_notifier(&stored.value))
+            .transpose()?;
+        Ok(notifier.filter(|notifier| !notifier.is_suspended))
+    }
+
     /// Sends one e-mail to each remaining recipient, so that none sees the address of another.
-    async fn send_broadcast(&self, batch: &mut Batch) -> Result<(), SendError> {
+    async fn send_broadcast(
+        &self,
+        batch: &mut Batch,
+        deferred: &mut Vec<Op>,
+    ) -> Result<(), SendError> {
         while let Some((event, address)) =
             batch.events.first().zip(batch.recipients.get(batch.sent))
         {
@@ -150,55 +198,92 @@ impl Sender {
                     error = error.summary(),
                     "skipping a recipient of a broadcast"
                 ),
-                result => result?,
+                Err(SendError::Deferred(_)) if !batch.is_deferred() => {
+                    deferred.push(batch.deferred(event, address).put_op())
+                }
+                result => drop(result?),
             }
             batch.sent += 1;
         }
         Ok(())
     }
 
+    /// Leaves out the `waiting` addresses, and returns those that the mail server has deferred.
     async fn send(
         &self,
         notifier: &Notifier,
         batch: &Batch,
         event: &Event,
-    ) -> Result<(), SendError> {
+        waiting: &[String],
+    ) -> Result<Vec<String>, SendError> {
         let id = &batch.message_id(batch.sent);
         match &notifier.channel {
             Channel::Email(recipients) => {
+                let recipients = Vec::from_iter(
+                    recipients
+                        .iter()
+                        .filter(|to| !waiting.contains(to))
+                        .cloned(),
+                );
+                if recipients.is_empty() {
+                    return Ok(Vec::new());
+                }
                 email::send(
                     self.settings.smtp.as_ref().ok_or(SendError::NoSmtp)?,
-                    recipients,
+                    &recipients,
                     id,
                     event,
                 )
                 .await
             }
-            Channel::Webhook { url, secret } => {
-                let secret = self.open(batch, secret.expose()).ok_or(SendError::Secret)?;
+            Channel::Webhook(webhook) => {
+                let (secret, values) = self.open(batch, webhook).ok_or(SendError::Secret)?;
                 let scope = if event.api.is_none() || notifier.applications.is_empty() {
                     webhook::scope_of(event)
                 } else {
                     "APPLICATION"
                 };
+                let request = template::render(webhook, &values, event, scope)
+                    .map_err(|violation| SendError::Template(violation.path))?;
                 webhook::send(
-                    url,
-                    &secret,
+                    request,
+                    secret.as_ref(),
                     &self.settings.networks,
                     Notification { id, event, scope },
                 )
-                .await
+                .await?;
+                Ok(Vec::new())
             }
         }
     }
 
-    fn open(&self, batch: &Batch, sealed: &str) -> Option<SigningSecret> {
-        let key = self.keys.key(&batch.environment).ok()?;
-        Credential::NotifierSecret(&batch.notifier)
-            .open(&key, sealed)
-            .ok()?
-            .parse()
-            .ok()
+    /// Returns the signing secret of a webhook, and its `secrets`.
+    fn open(
+        &self,
+        batch: &Batch,
+        webhook: &Webhook,
+    ) -> Option<(Option<SigningSecret>, BTreeMap<String, String>)> {
+        let (key, id) = (self.keys.key(&batch.environment).ok()?, &*batch.notifier);
+        let secret = match &webhook.secret {
+            Some(sealed) => Some(
+                Credential::NotifierSecret(id)
+                    .open(&key, sealed.expose())
+                    .ok()?
+                    .parse()
+                    .ok()?,
+            ),
+            None => None,
+        };
+        let url = webhook.written_url();
+        let values = webhook.secrets.iter().map(|(name, sealed)| {
+            Some((
+                name.clone(),
+                Credential::NotifierValue { id, url, name }
+                    .open(&key, sealed.expose())
+                    .ok()?,
+            ))
+        });
+        Some((secret, values.collect::<Option<_>>()?))
     }
 
     async fn discard_excess(&self, queue: &str, notifier: &str) -> Result<(), OutboxError> {

@@ -127,9 +127,9 @@ impl Smtp {
         Ok(connection)
     }
 
-    /// Sends a message to those of its recipients that the server does not reject for good. The transport of `lettre` cannot
-    /// tell a rejected recipient from a rejected sender.
-    pub(crate) async fn send(&self, message: &Message) -> Result<(), SendError> {
+    /// Sends a message to those of its recipients that the server accepts, and returns those that it defers. The transport of
+    /// `lettre` cannot tell a rejected recipient from a rejected sender.
+    pub(crate) async fn send(&self, message: &Message) -> Result<Vec<String>, SendError> {
         let mut connection = self.connect().await?;
         let sender = self.from.email.clone();
         let options = (!sender.to_string().is_ascii()).then_some(MailParameter::SmtpUtfEight);
@@ -137,6 +137,7 @@ impl Smtp {
             .command(Mail::new(Some(sender), Vec::from_iter(options)))
             .await?;
         let (recipients, mut rejections) = (message.envelope().to(), Vec::new());
+        let mut deferred = Vec::new();
         for recipient in recipients {
             match connection
                 .command(Rcpt::new(recipient.clone(), Vec::new()))
@@ -146,8 +147,16 @@ impl Smtp {
                 Err(error) if matches!(error.status().map(u16::from), Some(501 | 550..=553)) => {
                     rejections.push(error)
                 }
+                Err(error) if matches!(error.status().map(u16::from), Some(450..=452)) => {
+                    deferred.push((recipient.to_string(), error))
+                }
                 result => drop(result?),
             }
+        }
+        if rejections.len() + deferred.len() == recipients.len()
+            && let Some((_, error)) = deferred.pop()
+        {
+            return Err(SendError::Deferred(error));
         }
         if rejections.len() == recipients.len()
             && let Some(error) = rejections.pop()
@@ -160,7 +169,7 @@ impl Smtp {
             tracing::warn!(%error, "the mail server has rejected one recipient; the others got the e-mail");
         }
         connection.abort().await;
-        Ok(())
+        Ok(deferred.into_iter().map(|(address, _)| address).collect())
     }
 }
 
@@ -197,8 +206,9 @@ mod tests {
         }
     }
 
-    /// Sends to a server that rejects every address with `bad`. Returns the result, and whether the server got the content.
-    async fn send(from: &str, to: &[&str]) -> (Result<(), SendError>, bool) {
+    /// Sends to a server that rejects every address with `bad`, and defers those with `full`. Returns the result, and whether
+    /// the server got the content.
+    async fn send(from: &str, to: &[&str]) -> (Result<Vec<String>, SendError>, bool) {
         use tokio::io::{AsyncBufReadExt as _, AsyncWriteExt as _, BufReader};
         let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
         let smtp = Smtp::new(
@@ -215,6 +225,7 @@ mod tests {
                 has_content |= line == ".";
                 let response = match line.split(' ').next() {
                     Some("MAIL" | "RCPT") if line.contains("bad") => "550 unknown\r\n",
+                    Some("RCPT") if line.contains("full") => "452 mailbox full\r\n",
                     Some("EHLO" | "MAIL" | "RCPT" | "." | "QUIT") => "250 ok\r\n",
                     Some("DATA") => "354 go on\r\n",
                     _ => "",
@@ -240,7 +251,13 @@ mod tests {
                 &["b@x.example", "bad@x.example", "c@x.example"]
             )
             .await,
-            (Ok(()), true)
+            (Ok(deferred), true) if deferred.is_empty() ));
+        assert!(
+            matches!(send("a@x.example", &["full@x.example", "b@x.example"]).await, (Ok(deferred), true) if deferred == ["full@x.example"])
+        );
+        assert!(matches!(
+            send("a@x.example", &["full@x.example", "bad@x.example"]).await,
+            (Err(SendError::Deferred(_)), false)
         ));
         assert!(matches!(
             send("a@x.example", &["bad@x.example"]).await,

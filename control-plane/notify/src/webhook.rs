@@ -1,4 +1,4 @@
-//! Sends an event as a signed POST, to allowed addresses only.
+//! Sends an event as a POST, to allowed addresses only.
 
 use std::net::{IpAddr, SocketAddr};
 
@@ -8,7 +8,7 @@ use tidegate_telemetry::clock::now_ms;
 use tidegate_webhook::{ID, SIGNATURE, SigningSecret, TIMESTAMP, sign};
 use url::{Host, Url};
 
-use crate::error::SendError;
+use crate::{error::SendError, template::Rendered};
 
 /// One notification for a webhook.
 pub(crate) struct Notification<'a> {
@@ -19,21 +19,27 @@ pub(crate) struct Notification<'a> {
 }
 
 pub(crate) async fn send(
-    url: &Url,
-    secret: &SigningSecret,
+    rendered: Rendered,
+    secret: Option<&SigningSecret>,
     networks: &AllowedNetworks,
     notification: Notification<'_>,
 ) -> Result<(), SendError> {
     let Notification { id, event, scope } = notification;
-    let (body, timestamp) = (body(event, scope)?, (now_ms() / 1000).to_string());
-    let request = request(url, networks, event, scope)
+    let body = rendered
+        .body
+        .map_or_else(|| body(event, scope), |body| Ok(body.to_string()))?;
+    let timestamp = (now_ms() / 1000).to_string();
+    let mut request = request(&rendered.url, networks, event, scope)
         .await?
-        .header(CONTENT_TYPE, "application/json")
-        .header(SIGNATURE, sign([secret], id, &timestamp, body.as_bytes()))
+        .header(CONTENT_TYPE, "application/json");
+    if let Some(secret) = secret {
+        request = request.header(SIGNATURE, sign([secret], id, &timestamp, body.as_bytes()));
+    }
+    let request = request
         .header(ID, id)
         .header(TIMESTAMP, timestamp)
-        .body(body);
-    execute(request).await
+        .headers(rendered.headers);
+    execute(request.body(body)).await
 }
 
 /// Returns the scope of an event for a receiver that has selected no application.

@@ -75,6 +75,11 @@ pub const OWNERSHIP: u32 = 6;
 
 /// Level from which environments can be deleted.
 pub const ENVIRONMENT_DELETION: u32 = 6;
+/// Level that introduces rollouts of assets.
+pub const ASSET_ROLLOUTS: u32 = 6;
+/// Level that introduces regions, trace IDs and outcomes in analytics; the figures of ended rollouts; alerts with a region,
+/// a repetition or a mute; and notifiers with templates.
+pub const MONITORING: u32 = 6;
 
 /// Returns the level that introduced an operation or the fields that it uses.
 pub fn required(op: &Op) -> u32 {
@@ -97,6 +102,9 @@ pub fn required(op: &Op) -> u32 {
         Op::AppendAudit(_) => AUDIT,
         Op::PutFallback(_) => FALLBACKS,
         Op::Deploy(op) if op.is_candidate => ROLLOUTS,
+        Op::DeployAsset(op) if op.is_candidate => ASSET_ROLLOUTS,
+        Op::PutWaves(op) if op.asset_kind != 0 => ASSET_ROLLOUTS,
+        Op::EndRollout(op) if op.asset_kind != 0 => ASSET_ROLLOUTS,
         Op::PutWaves(_) | Op::EndRollout(_) => ROLLOUTS,
         Op::PutApi(_)
         | Op::DeleteApi(_)

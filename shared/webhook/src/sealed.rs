@@ -11,6 +11,16 @@ pub enum Credential<'a> {
     SubscriptionSecret(&'a str),
     /// The signing secret of a notifier.
     NotifierSecret(&'a str),
+    /// One of the `secrets` of a notifier. It opens only for the URL that it was given for, so that a change of the URL
+    /// cannot send it elsewhere.
+    NotifierValue {
+        /// The ID of the notifier.
+        id: &'a str,
+        /// The URL as it was written.
+        url: &'a str,
+        /// Its name.
+        name: &'a str,
+    },
 }
 
 impl Credential<'_> {
@@ -35,6 +45,9 @@ impl Credential<'_> {
             Self::Configuration(id) => format!("subscription-configuration/{id}"),
             Self::SubscriptionSecret(id) => format!("subscription-secret/{id}"),
             Self::NotifierSecret(id) => format!("notifier-secret/{id}"),
+            Self::NotifierValue { id, url, name } => {
+                format!("notifier-value/{id}\n{url}\n{name}")
+            }
         };
         // No API has the empty ID, so no definition can decrypt it as a property.
         work(PropertyRef {

@@ -3,11 +3,14 @@
 use bytes::Bytes;
 use serde_json::Value;
 use tidegate_control_access::decode;
-use tidegate_control_notify::outbox::{NOTIFIERS, read_notifier};
+use tidegate_control_notify::{
+    check_templates,
+    outbox::{NOTIFIERS, read_notifier},
+};
 use tidegate_model::{
     Violation,
     document::PlainKind,
-    notifier::{EventType, NOTIFIER, Notifier},
+    notifier::{Channel, EventType, NOTIFIER, Notifier},
 };
 use tidegate_sealing::{SealingKey, is_sealed};
 use tidegate_state::{
@@ -41,6 +44,7 @@ impl PlainHooks for Notifiers {
     }
 
     fn seal(&self, key: &SealingKey, id: &str, canonical: &mut Value) -> Result<(), AdminError> {
+        seal_values(key, id, canonical)?;
         let Some(field) = canonical.pointer_mut("/webhook/secret") else {
             return Ok(());
         };
@@ -83,7 +87,11 @@ impl PlainHooks for Notifiers {
             let expected = "a name and an ID that no notifier of another team has";
             return Err(Violation::new("name", &document["name"], expected).into());
         }
-        if let Some(name) = &read(document)?.api {
+        let notifier = read(document)?;
+        if let Channel::Webhook(webhook) = &notifier.channel {
+            check_templates(webhook)?;
+        }
+        if let Some(name) = &notifier.api {
             let found = lookup::api(state, environment, name);
             let found = found.map_err(|error| unknown(error, "api".to_owned(), name))?;
             document["api"] = found.value.id.into();
@@ -141,6 +149,15 @@ impl PlainHooks for Notifiers {
             EventType::NotifierSuspended,
             EventType::AlertUnknown,
         ];
+        if let Channel::Webhook(webhook) = &notifier.channel
+            && !webhook.is_plain()
+        {
+            resource::check_level(
+                state,
+                "a notifier with headers, secrets or a body",
+                level::MONITORING,
+            )?;
+        }
         if notifier.is_suspended || notifier.events.iter().any(|event| newer.contains(event)) {
             resource::check_level(state, "this notifier", level::OWNERSHIP)?;
         }
@@ -165,6 +182,31 @@ impl PlainHooks for Notifiers {
     ) -> Result<(), AdminError> {
         alerts::reject_named_notifier(state, environment, record)
     }
+}
+
+/// Seals the `secrets` of a webhook, and checks those that are sealed already.
+fn seal_values(key: &SealingKey, id: &str, canonical: &mut Value) -> Result<(), AdminError> {
+    let Channel::Webhook(webhook) = Notifier::read(canonical)
+        .map_err(AdminError::Invalid)?
+        .channel
+    else {
+        return Ok(());
+    };
+    let url = webhook.written_url();
+    for (name, value) in &webhook.secrets {
+        let (credential, value) = (Credential::NotifierValue { id, url, name }, value.expose());
+        if !is_sealed(value) {
+            canonical["webhook"]["secrets"][name] = credential.seal(key, value)?.into();
+        } else if credential.open(key, value).is_err() {
+            let expected =
+                "the secret itself: this value was encrypted for another URL, notifier or cluster";
+            return Err(AdminError::field(
+                &format!("webhook.secrets.{name}"),
+                expected,
+            ));
+        }
+    }
+    Ok(())
 }
 
 /// Returns the active notifiers of an environment, each with its ID.

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet, btree_map::Entry};
 
 use tidegate_control_access::decode;
-use tidegate_control_distribution::rollouts::ROLLOUTS;
+use tidegate_control_distribution::rollouts::{ASSET_ROLLOUTS, ROLLOUTS, Rollout};
 use tidegate_control_notify::outbox::{NOTIFIERS, read_notifier};
 use tidegate_model::notifier::{Event, EventType, Named};
 use tidegate_state::{
@@ -18,6 +18,7 @@ use crate::{
     apis::find_plan,
     lookup, page,
     reviews::{REVIEWS, Review, State},
+    rollouts,
     rollouts::RolloutEvent,
     subscriptions::plan_names,
 };
@@ -36,7 +37,13 @@ pub(super) fn environment_of(op: &Op) -> Option<&str> {
         Op::SetApiState(op) => Some(&op.environment),
         Op::PutSubscription(op) => Some(&op.environment),
         Op::PutDocument(op)
-            if [REVIEWS.kind, ROLLOUTS.kind, NOTIFIERS.kind].contains(&op.kind.as_str()) =>
+            if [
+                REVIEWS.kind,
+                ROLLOUTS.kind,
+                ASSET_ROLLOUTS.kind,
+                NOTIFIERS.kind,
+            ]
+            .contains(&op.kind.as_str()) =>
         {
             Some(&op.environment)
         }
@@ -127,8 +134,10 @@ impl<'a> EventReader<'a> {
             }
             Op::PutSubscription(op) => return self.read_subscription(&op.record),
             Op::PutDocument(op) if op.kind == REVIEWS.kind => return self.read_review(&op.record),
-            Op::PutDocument(op) if op.kind == ROLLOUTS.kind => {
-                return self.read_rollout(&op.record);
+            Op::PutDocument(op)
+                if [ROLLOUTS.kind, ASSET_ROLLOUTS.kind].contains(&op.kind.as_str()) =>
+            {
+                return self.read_rollout(&op.kind, &op.record);
             }
             Op::PutApplication(op) => {
                 self.applications
@@ -163,15 +172,25 @@ impl<'a> EventReader<'a> {
         Ok(())
     }
 
-    fn read_rollout(&mut self, record: &DocumentRecord) -> Result<(), AdminError> {
-        if let Some(change) = RolloutEvent::of(self.state, self.environment, record)?
+    fn read_rollout(&mut self, kind: &str, record: &DocumentRecord) -> Result<(), AdminError> {
+        if let Some(subject) = Rollout::subject(kind, &record.id)
+            && let Some(change) = RolloutEvent::of(self.state, self.environment, &subject, record)?
             && let Some(event) = change.notification
         {
-            let event = Event {
-                message: Some(change.message),
-                ..self.api_event(event, &record.id)?
+            let (event, message) = match subject.asset {
+                None => (self.api_event(event, &subject.id)?, change.message),
+                Some(_) => {
+                    let named = rollouts::Named::read(self.state, self.environment, subject)?;
+                    (
+                        Event::new(event, self.environment, self.time_ms, self.actor),
+                        format!("{named}: {}", change.message),
+                    )
+                }
             };
-            self.events.push(event);
+            self.events.push(Event {
+                message: Some(message),
+                ..event
+            });
         }
         Ok(())
     }

@@ -121,16 +121,20 @@ fn render(
     let Some(document) = KIND.0.view(viewer, record)? else {
         return Ok(None);
     };
-    let oldest = outbox::oldest(state, &outbox::queue_of(environment, &record.id))?;
+    let notifier = read_notifier(record)?;
+    let oldest = match outbox::oldest(state, &outbox::queue_of(environment, &record.id))? {
+        Some((batch, _)) => Some(batch),
+        None => outbox::deferred(state, environment, (&record.id, &notifier))?.pop(),
+    };
     Ok(Some(Notifier {
         id: record.id.clone(),
         name: record.name.clone(),
         document: document.into(),
         etag: KIND.etag(record),
         has_pending: oldest.is_some(),
-        last_error: match read_notifier(record)?.is_suspended {
+        last_error: match notifier.is_suspended {
             true => "suspended".to_owned(),
-            false => oldest.map(|(batch, _)| batch.error).unwrap_or_default(),
+            false => oldest.map(|batch| batch.error).unwrap_or_default(),
         },
     }))
 }

@@ -1,20 +1,21 @@
 //! Expression evaluation: exchange fields, template variables and operators.
 
-use std::cmp::Ordering;
-use std::collections::HashMap;
-use std::sync::Arc;
+use std::{cmp::Ordering, collections::HashMap, sync::Arc};
 
-use tidegate_expression::limits::{ITEMS_MAX, TEXT_BYTES_MAX};
-use tidegate_expression::{Key, Lookup, Scope, Segment, Text, Value, ValueMap};
+use tidegate_expression::{
+    Key, Lookup, Scope, Segment, Text, Value, ValueMap,
+    limits::{ITEMS_MAX, TEXT_BYTES_MAX},
+};
 
-use crate::RenderError;
-use crate::date::{Date, DateKind};
-use crate::formats::Formats;
-use crate::limits::STEPS_MAX;
-use crate::number::{arithmetic, decimal, integer};
-use crate::objects::{Special, downcast, items, object, scalar};
-use crate::sequences::{extent, slice};
-use crate::tree::{Expression, Operator, RangeEnd};
+use crate::{
+    RenderError,
+    date::{Date, DateKind},
+    formats::Formats,
+    number::{arithmetic, decimal, integer},
+    objects::{Special, downcast, items, object, scalar},
+    sequences::{extent, slice},
+    tree::{Expression, Operator, RangeEnd},
+};
 
 /// Maximum nesting depth of a value that a template builds; dropping it recurses as deep.
 const NESTING_MAX: usize = 256;
@@ -42,10 +43,10 @@ pub(crate) struct Loop {
 }
 
 impl<'s> Evaluator<'s> {
-    pub(crate) fn new(scope: &'s dyn Scope) -> Self {
+    pub(crate) fn new(scope: &'s dyn Scope, steps: u32) -> Self {
         Self {
             scope,
-            steps: STEPS_MAX,
+            steps,
             variables: Vec::new(),
             loops: Vec::new(),
             listed: Vec::new(),

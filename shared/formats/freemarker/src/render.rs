@@ -1,12 +1,13 @@
 //! Renders nodes to text.
 
-use tidegate_expression::limits::TEXT_BYTES_MAX;
-use tidegate_expression::{Scope, Text, Value};
+use tidegate_expression::{Scope, Text, Value, limits::TEXT_BYTES_MAX};
 
-use crate::RenderError;
-use crate::evaluate::{Evaluator, Loop, equal, type_error};
-use crate::objects;
-use crate::tree::{Branch, List, Node};
+use crate::{
+    RenderError,
+    evaluate::{Evaluator, Loop, equal, type_error},
+    objects,
+    tree::{Branch, List, Node},
+};
 
 /// Control flow after rendering a node.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -16,9 +17,9 @@ enum Flow {
     Continue,
 }
 
-pub(crate) fn render(nodes: &[Node], scope: &dyn Scope) -> Result<String, RenderError> {
+pub(crate) fn render(nodes: &[Node], scope: &dyn Scope, steps: u32) -> Result<String, RenderError> {
     let mut out = String::new();
-    block(nodes, &mut Evaluator::new(scope), &mut out)?;
+    block(nodes, &mut Evaluator::new(scope, steps), &mut out)?;
     Ok(out)
 }
 

@@ -2,10 +2,13 @@
 
 use tidegate_expression::{Needs, Scope};
 
-use crate::error::{RenderError, SyntaxError};
-use crate::needs::needs_of;
-use crate::tree::{self, Expression, Node};
-use crate::{parser, render};
+use crate::{
+    error::{RenderError, SyntaxError},
+    limits::STEPS_MAX,
+    needs::needs_of,
+    parser, render,
+    tree::{self, Expression, Node},
+};
 
 /// A compiled template.
 #[derive(Debug)]
@@ -51,6 +54,14 @@ impl Template {
     /// # Errors
     /// A value is missing or has the wrong type, a limit is exceeded, or the template stops.
     pub fn render(&self, scope: &dyn Scope) -> Result<String, RenderError> {
-        render::render(&self.nodes, scope)
+        self.render_within(scope, STEPS_MAX)
+    }
+
+    /// Renders the template in at most `steps`, each of which handles one node or about 256 bytes of text.
+    ///
+    /// # Errors
+    /// As [`Template::render`].
+    pub fn render_within(&self, scope: &dyn Scope, steps: u32) -> Result<String, RenderError> {
+        render::render(&self.nodes, scope, steps)
     }
 }

@@ -1,15 +1,13 @@
 //! The `Notifier` resource.
 
 use serde_json::Value;
-use url::Url;
 
-use super::{Event, EventType, Named};
+use super::{Event, EventType, Named, Webhook};
 use crate::{
-    Secret, Violation,
+    Violation,
     document::PlainKind,
     limits,
     read::{JsonCursor, Label as _, ViolationCollector},
-    webhook::read_url,
 };
 
 const FILTER_ITEMS_MAX: usize = 500;
@@ -63,13 +61,8 @@ pub struct Notifier {
 pub enum Channel {
     /// To these e-mail addresses.
     Email(Vec<String>),
-    /// To a URL, signed.
-    Webhook {
-        /// The URL.
-        url: Url,
-        /// The signing secret; sealed once it is stored.
-        secret: Secret<String>,
-    },
+    /// To a URL.
+    Webhook(Box<Webhook>),
 }
 
 impl Notifier {
@@ -157,15 +150,7 @@ fn read_channel(at: &JsonCursor<'_>) -> Option<Channel> {
                 recipients.iter().filter_map(read_address).collect(),
             ))
         }
-        (None, Some(webhook)) => {
-            webhook.fields()?;
-            webhook.reject_unknown_fields(&["url", "secret"]);
-            let secret = Secret::new(webhook.required_text("secret", limits::NAME));
-            Some(Channel::Webhook {
-                url: read_url(&webhook, "url")?,
-                secret,
-            })
-        }
+        (None, Some(webhook)) => Some(Channel::Webhook(Box::new(Webhook::read(&webhook)?))),
         (Some(_), Some(webhook)) => {
             webhook.fail("email or webhook, not both");
             None

@@ -2,8 +2,10 @@
 
 mod definition;
 mod event;
+mod webhook;
 
 pub use self::{
     definition::{Channel, NOTIFIER, Notifier},
     event::{AlertInfo, Event, EventType, Named},
+    webhook::Webhook,
 };
