@@ -1,43 +1,48 @@
 //! Arguments of `rollout`, and the options of `deploy` that make a rollout.
 
+use super::ResourceRef;
+use crate::commands::kinds::{self, Kind};
 use clap::{Args, Subcommand};
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum RolloutCommand {
-    /// Show the newest rollout of an API, or list those in progress
+    /// Show the newest rollout of an API or a shared resource, or list those in progress
     #[command(alias = "list")]
     Status {
-        /// ID or name of the API
+        /// ID or name
         api: Option<String>,
+        /// Resource kind
+        #[arg(long, short, value_name = "KIND", default_value = "api", value_parser = kinds::parser(|kind| kind.is_deployable), requires = "api")]
+        kind: &'static Kind,
         /// Wait until the rollout ends, or for an explicit --timeout; fail if it is rolled back
         #[arg(long, requires = "api")]
         wait: bool,
     },
     /// Start no further wave; the gates still apply
     Pause {
-        /// ID or name of the API
-        api: String,
+        #[command(flatten)]
+        what: ResourceRef,
     },
     /// Continue a paused rollout, or approve its next wave
     Resume {
-        /// ID or name of the API
-        api: String,
+        #[command(flatten)]
+        what: ResourceRef,
         /// Fail unless the rollout is in this wave, so that a second approval does not accept the next one
         #[arg(long, value_name = "N")]
         wave: Option<u32>,
     },
     /// Finish now: give all edges the new version, without the remaining waves and gates
     Promote {
-        /// ID or name of the API
-        api: String,
+        #[command(flatten)]
+        what: ResourceRef,
         /// Wait until the new version is active on every matching edge
         #[arg(long)]
         wait: bool,
     },
     /// Return all edges to the previous deployment, and keep the draft
     Abort {
-        /// ID or name of the API
-        api: String,
+        #[command(flatten)]
+        what: ResourceRef,
         /// Wait until the previous deployment is active on every matching edge
         #[arg(long)]
         wait: bool,

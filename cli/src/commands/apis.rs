@@ -3,9 +3,9 @@
 use serde_json::{Value, json};
 use tidegate_model::{ExportInfo, document};
 use tidegate_proto::admin::v1::{
-    Api, ApiState, DeleteApiRequest, ExportApiRequest, GetApiRequest, ListApisRequest,
-    ListDeploymentsRequest, Spelling as WireFormat, StartApiRequest, StopApiRequest,
-    api_service_client::ApiServiceClient,
+    Api, ApiState, DeleteApiRequest, DeployApiRequest, ExportApiRequest, GetApiRequest,
+    ListApisRequest, ListDeploymentsRequest, Spelling as WireFormat, StartApiRequest,
+    StopApiRequest, api_service_client::ApiServiceClient,
 };
 
 use super::{
@@ -153,9 +153,19 @@ pub(super) fn wire_format(format: FormatArgument) -> WireFormat {
 
 pub(super) async fn start(global: &Global, target: ResourceRef) -> Result<(), Failure> {
     if let Some(kind) = target.kind.asset {
-        let options = assets::DeployOptions::default();
-        let deployment = assets::deploy(global, kind, target.name.clone(), options).await?;
-        return deployments::print_deployment(global, &target.name, &deployment);
+        let request = DeployApiRequest {
+            environment: global.environment.clone(),
+            api: target.name.clone(),
+            idempotency_key: idempotency_key(),
+            ..DeployApiRequest::default()
+        };
+        let deployment = assets::deploy(global, kind, request).await?;
+        return deployments::print_deployment(
+            global,
+            deployments::TargetKind::Asset(kind),
+            &target.name,
+            &deployment,
+        );
     }
     let request = StartApiRequest {
         environment: global.environment.clone(),

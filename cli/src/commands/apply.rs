@@ -57,7 +57,11 @@ pub(super) async fn apply(global: &Global, args: ApplyArgs) -> Result<(), Failur
             .as_ref()
             .is_some_and(|one| one.rolling_out)
         {
-            output::note(&rollouts::follow_hint(global, &result.name));
+            output::note(&rollouts::follow_hint(
+                global,
+                TargetKind::Api,
+                &result.name,
+            ));
         }
     }
     Ok(())
@@ -77,7 +81,7 @@ async fn wait_for_all(
             continue;
         };
         let kind =
-            render::kind_of_manifest(&result.kind).map_or(TargetKind::Api, TargetKind::of_asset);
+            render::kind_of_manifest(&result.kind).map_or(TargetKind::Api, TargetKind::Asset);
         let target = Target::new(kind, &result.name, deployment);
         let waited = async {
             let ending = wait_for_rollout(global, target, deployment).await?;

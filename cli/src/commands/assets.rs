@@ -3,9 +3,9 @@
 use serde_json::Value;
 use tidegate_model::{AssetKind as ModelKind, DocumentFormat, ExportInfo, export_asset};
 use tidegate_proto::admin::v1::{
-    Asset, AssetKind, DeleteAssetRequest, DeployAssetRequest, Deployment, ExportAssetRequest,
-    GetAssetRequest, ListAssetDeploymentsRequest, ListAssetsRequest, UndeployAssetRequest,
-    asset_service_client::AssetServiceClient,
+    Asset, AssetKind, DeleteAssetRequest, DeployApiRequest, DeployAssetRequest, Deployment,
+    ExportAssetRequest, GetAssetRequest, ListAssetDeploymentsRequest, ListAssetsRequest,
+    UndeployAssetRequest, asset_service_client::AssetServiceClient,
 };
 
 use super::{
@@ -153,28 +153,31 @@ async fn all(global: &Global, kind: AssetKind) -> Result<Vec<Asset>, Failure> {
     .await
 }
 
-/// Optional fields of a deploy request.
-#[derive(Debug, Default)]
-pub(super) struct DeployOptions {
-    pub(super) label: Option<String>,
-    pub(super) message: Option<String>,
-    pub(super) if_match: Option<String>,
-}
-
+/// Deploys the asset that the field `api` of `request` names.
 pub(super) async fn deploy(
     global: &Global,
     kind: AssetKind,
-    name: String,
-    options: DeployOptions,
+    request: DeployApiRequest,
 ) -> Result<Deployment, Failure> {
+    let DeployApiRequest {
+        environment,
+        api: asset,
+        label,
+        message,
+        if_match,
+        idempotency_key,
+        force,
+        ..
+    } = request;
     let request = DeployAssetRequest {
-        environment: global.environment.clone(),
+        environment,
         kind: kind.into(),
-        asset: name,
-        label: options.label.unwrap_or_default(),
-        message: options.message.unwrap_or_default(),
-        if_match: options.if_match.unwrap_or_default(),
-        idempotency_key: idempotency_key(),
+        asset,
+        label,
+        message,
+        if_match,
+        idempotency_key,
+        force,
     };
     let deployed = client(global).await?.deploy_asset(request).await?;
     Ok(deployed.into_inner())

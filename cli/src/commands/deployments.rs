@@ -3,7 +3,7 @@
 use serde_json::json;
 use tidegate_proto::admin::v1::{
     AssetKind, CompareApiRequest, DeployApiRequest, Deployment, ListDeploymentsRequest,
-    RollbackApiRequest,
+    RollbackApiRequest, Rollout,
 };
 
 use super::{
@@ -22,23 +22,7 @@ use crate::{
 
 pub(super) async fn deploy(global: &Global, args: DeployArgs) -> Result<(), Failure> {
     let strategy = rollouts::strategy(&args.strategy)?;
-    if let Some(kind) = args.what.kind.asset {
-        if strategy.is_some() || args.no_waves {
-            return Err(Failure::usage(format!(
-                "--waves and the other rollout options are only for APIs, not for the kind {}",
-                args.what.kind.name
-            )));
-        }
-        let options = assets::DeployOptions {
-            label: args.label,
-            message: args.message,
-            if_match: args.if_match,
-        };
-        let name = args.what.name.clone();
-        let deployment = assets::deploy(global, kind, name, options).await?;
-        let target_kind = TargetKind::of_asset(kind);
-        return report_and_wait(global, target_kind, &args.what.name, &deployment, args.wait).await;
-    }
+    let asset = args.what.kind.asset;
     let request = DeployApiRequest {
         environment: global.environment.clone(),
         api: args.what.name.clone(),
@@ -49,16 +33,17 @@ pub(super) async fn deploy(global: &Global, args: DeployArgs) -> Result<(), Fail
         skip_rollout: args.no_waves,
         force: args.force,
     };
-    let deployment = match strategy {
-        Some(strategy) => rollouts::start(global, request, strategy).await?,
-        None => {
+    let deployment = match (strategy, asset) {
+        (Some(strategy), _) => rollouts::start(global, asset, request, strategy).await?,
+        (None, Some(kind)) => assets::deploy(global, kind, request).await?,
+        (None, None) => {
             let mut client = apis::client(global).await?;
             client.deploy_api(request).await?.into_inner()
         }
     };
     report_and_wait(
         global,
-        TargetKind::Api,
+        asset.map_or(TargetKind::Api, TargetKind::Asset),
         &args.what.name,
         &deployment,
         args.wait,
@@ -87,13 +72,29 @@ pub(super) async fn rollback(global: &Global, args: RollbackArgs) -> Result<(), 
 #[derive(Debug, Clone, Copy)]
 pub(super) enum TargetKind {
     Api,
-    /// An asset, by the name of its kind.
-    Asset(&'static str),
+    Asset(AssetKind),
 }
 
 impl TargetKind {
-    pub(super) fn of_asset(kind: AssetKind) -> Self {
-        Self::Asset(render::asset_kind(kind))
+    pub(super) fn of_rollout(rollout: &Rollout) -> Self {
+        match rollout.asset_kind() {
+            AssetKind::Unspecified => Self::Api,
+            kind => Self::Asset(kind),
+        }
+    }
+
+    pub(super) fn asset(self) -> Option<AssetKind> {
+        match self {
+            Self::Api => None,
+            Self::Asset(kind) => Some(kind),
+        }
+    }
+
+    /// Returns the flag that selects it, with a leading space; nothing for an API.
+    pub(super) fn flag(self) -> String {
+        self.asset()
+            .map(|kind| format!(" --kind {}", render::asset_kind(kind)))
+            .unwrap_or_default()
     }
 }
 
@@ -105,7 +106,7 @@ async fn report_and_wait(
     waits: WaitArgs,
 ) -> Result<(), Failure> {
     if !waits.is_enabled() {
-        return print_deployment(global, name, deployment);
+        return print_deployment(global, target_kind, name, deployment);
     }
     // Before waiting, which may fail.
     warn(deployment);
@@ -133,6 +134,7 @@ async fn report_and_wait(
 /// Prints what was deployed.
 pub(super) fn print_deployment(
     global: &Global,
+    kind: TargetKind,
     name: &str,
     deployment: &Deployment,
 ) -> Result<(), Failure> {
@@ -143,7 +145,7 @@ pub(super) fn print_deployment(
         &render::deployment(deployment),
     )?;
     if deployment.rolling_out {
-        output::note(&rollouts::follow_hint(global, name));
+        output::note(&rollouts::follow_hint(global, kind, name));
     }
     Ok(())
 }

@@ -9,7 +9,7 @@ use super::{
     roles, rollouts, score, subscriptions, tokens, user_groups, users, watch,
 };
 use crate::{
-    args::{Cli, Command},
+    args::{Cli, Command, Global},
     dev,
     failure::Failure,
     output,
@@ -17,8 +17,18 @@ use crate::{
 
 /// Runs one command.
 pub(crate) async fn run(cli: Cli) -> Result<(), Failure> {
-    let global = &cli.global;
-    match cli.command {
+    let failure = match dispatch(&cli.global, cli.command).await {
+        Err(failure) if failure.is_unsupported() => failure,
+        result => return result,
+    };
+    Err(match cluster::older_nodes(&cli.global).await {
+        Some(older) => failure.map_message(|message| format!("{message}\n{older}")),
+        None => failure,
+    })
+}
+
+async fn dispatch(global: &Global, command: Command) -> Result<(), Failure> {
+    match command {
         Command::Dev(args) => dev::run(args).await,
         Command::SampleUpstream { listen } => dev::sample_upstream::run(listen).await,
         Command::Login(args) => login::login(global, args).await,

@@ -13,7 +13,7 @@ use super::{
     deployments::TargetKind,
     rollouts::{self, Ending},
 };
-use crate::{args::Global, connection, failure::Failure, output};
+use crate::{args::Global, connection, failure::Failure, output, render};
 
 /// Pause before a broken progress stream is opened again.
 const RETRY_PAUSE: Duration = Duration::from_millis(200);
@@ -198,7 +198,7 @@ async fn follow_once(
         number,
         asset_kind: match target_kind {
             TargetKind::Api => String::new(),
-            TargetKind::Asset(kind) => kind.to_owned(),
+            TargetKind::Asset(kind) => render::asset_kind(kind).to_owned(),
         },
     };
     let mut progress = client.watch_deployment(request).await?.into_inner();

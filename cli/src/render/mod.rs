@@ -19,7 +19,8 @@ pub(crate) use self::{
         kind_of_manifest, plan, quota, tag, text, token, watch_event,
     },
     rollout::{
-        ROLLOUT_COLUMNS, described_rollout, rollout, rollout_edge, rollout_region, rollout_state,
+        ROLLOUT_COLUMNS, described_rollout, rollout, rollout_edge, rollout_kind, rollout_region,
+        rollout_state,
     },
     subscription::{
         CREATED_SUBSCRIPTION_COLUMNS, SUBSCRIPTION_COLUMNS, created_subscription, subscription,

@@ -27,6 +27,7 @@ pub(crate) fn rollout(rollout: &pb::Rollout) -> Value {
     json!({
         "api": rollout.api_name,
         "apiId": rollout.api_id,
+        "kind": rollout_kind(rollout),
         "deployment": rollout.deployment,
         "state": rollout_state(rollout),
         "reason": text(&rollout.reason),
@@ -52,6 +53,13 @@ pub(crate) fn described_rollout(found: &pb::Rollout) -> Value {
     value["regions"] = found.regions.iter().map(rollout_region).collect();
     value["edges"] = found.edges.iter().map(rollout_edge).collect();
     value
+}
+
+pub(crate) fn rollout_kind(rollout: &pb::Rollout) -> &'static str {
+    match rollout.asset_kind() {
+        pb::AssetKind::Unspecified => "api",
+        kind => super::asset_kind(kind),
+    }
 }
 
 pub(crate) fn rollout_state(rollout: &pb::Rollout) -> String {

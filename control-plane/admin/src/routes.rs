@@ -160,7 +160,11 @@ pub fn routes(parts: AdminParts, calls: &Tasks, tasks: &Tasks) -> Routes {
     let quotas = QuotaService::new(store.clone(), parts.quotas);
     let watch = WatchService::new(store.clone(), calls.clone());
     let scores = ScoreService::new(store.clone(), tasks.clone());
-    let analytics = AnalyticsService::new(store.clone(), parts.analytics.clone());
+    let analytics = AnalyticsService::new(
+        store.clone(),
+        parts.analytics.clone(),
+        Arc::clone(&parts.edges),
+    );
 
     let routes = access_routes(store.clone(), parts.login);
     let routes = add_apis(routes, &store, &parts.edges, apis);
@@ -198,6 +202,7 @@ fn add_apis(
     apis: Arc<ApiService>,
 ) -> Routes {
     let rollouts = RolloutService {
+        assets: AssetService::new(store.clone(), Arc::clone(edges)),
         store: store.clone(),
         edges: Arc::clone(edges),
         apis: Arc::clone(&apis),

@@ -12,7 +12,8 @@ use tidegate_proto::{
         audit_service_client::AuditServiceClient, broadcast_service_client::BroadcastServiceClient,
         media_service_client::MediaServiceClient, member_service_client::MemberServiceClient,
         page_service_client::PageServiceClient, resource_service_client::ResourceServiceClient,
-        review_service_client::ReviewServiceClient, score_service_client::ScoreServiceClient,
+        review_service_client::ReviewServiceClient, rollout_service_client::RolloutServiceClient,
+        score_service_client::ScoreServiceClient,
         subscription_service_client::SubscriptionServiceClient,
         token_service_client::TokenServiceClient, webhook_service_client::WebhookServiceClient,
     },
@@ -146,6 +147,10 @@ impl Caller {
 
     pub(crate) fn pages(&self) -> PageServiceClient<Client> {
         PageServiceClient::new(self.client.clone()).max_decoding_message_size(MESSAGE_BYTES_MAX)
+    }
+
+    pub(crate) fn rollouts(&self) -> RolloutServiceClient<Client> {
+        RolloutServiceClient::new(self.client.clone())
     }
 
     pub(crate) fn reviews(&self) -> ReviewServiceClient<Client> {

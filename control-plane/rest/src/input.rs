@@ -83,7 +83,9 @@ impl PartValidator {
     ) -> Result<T, Problem> {
         let mut fields = Map::new();
         for (name, text) in pairs {
-            let kind = self.schema["properties"][&name]["type"].as_str();
+            // An optional field has a list of types, whose last is `null`.
+            let kind = &self.schema["properties"][&name]["type"];
+            let kind = kind.get(0).unwrap_or(kind).as_str();
             if kind != Some("array") {
                 if fields.insert(name.clone(), typed(kind, text)).is_some() {
                     return Err(invalid(vec![detail(&name, "given more than once")]));

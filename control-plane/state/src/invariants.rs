@@ -10,6 +10,7 @@ use crate::{
     TokenRecord,
     key::{self, Index},
     query::{self, Record, Resource},
+    record::RolloutSubject,
 };
 
 /// Asserts all invariants of a state.
@@ -212,7 +213,12 @@ fn check_api(state: &MemoryState, api: &ApiRecord, rebuild: &mut Rebuild<'_>) {
         "live exactly when deployed"
     );
     let page = query::deployments(state, rebuild.environment, &api.id, None, 1000).unwrap();
-    check_rollout(state, rebuild.environment, api, &page.items);
+    check_rollout(
+        state,
+        rebuild.environment,
+        &RolloutSubject::api(&api.id),
+        &page.items,
+    );
     let numbers: Vec<_> = page.items.iter().map(|found| found.number).collect();
     let kept = u64::try_from(numbers.len()).unwrap();
     let expected: Vec<_> = (0..kept).map(|back| api.deployed_number - back).collect();
@@ -254,6 +260,12 @@ fn check_asset(state: &MemoryState, asset: &AssetRecord, rebuild: &mut Rebuild<'
         page.items.first().map(|newest| newest.number).unwrap_or(0),
         asset.deployed_number
     );
+    check_rollout(
+        state,
+        environment,
+        &RolloutSubject::new(kind, id),
+        &page.items,
+    );
 }
 
 /// A key belongs to one application, and leads to one open subscription of an API.
@@ -290,17 +302,17 @@ fn check_subscription(record: &SubscriptionRecord, rebuild: &mut Rebuild<'_>) {
 fn check_rollout(
     state: &MemoryState,
     environment: &str,
-    api: &ApiRecord,
+    subject: &RolloutSubject,
     history: &[DeploymentRecord],
 ) {
-    let live = |kind| query::live(state, environment, kind, &api.id).unwrap();
+    let live = |kind: String| query::live(state, environment, &kind, &subject.id).unwrap();
     assert!(history.iter().skip(1).all(|older| !older.is_candidate));
     let candidate = history.first().filter(|newest| newest.is_candidate);
     assert_eq!(
-        live(query::CANDIDATE_KIND).map(|live| live.value.object_hash),
+        live(subject.candidate_kind()).map(|live| live.value.object_hash),
         candidate.map(|candidate| candidate.object_hash.clone())
     );
-    assert!(candidate.is_some() || live("api-waves").is_none());
+    assert!(candidate.is_some() || live(subject.waves_kind()).is_none());
 }
 
 /// A subscription's object is live exactly when it exists and its API is live, and it has the API's

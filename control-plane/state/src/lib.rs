@@ -55,8 +55,8 @@ pub use record::{
     ApiRecord, ApplicationRecord, AssetKind, AssetRecord, AssetSharing, AuthorityRecord,
     ClusterRecord, DeploymentRecord, DynamicValuesRecord, EdgeRejection, EnvironmentRecord,
     IdentityRecord, KeyRecord, KeysetRecord, LiveRecord, ManifestRecord, NodeRecord, Role,
-    SigningKeyRecord, SigningSecretRecord, Stored, SubscriptionRecord, SubscriptionStatus, TagSet,
-    TermsRecord, TokenRecord, ViewRecord, WebhookRecord,
+    RolloutSubject, SigningKeyRecord, SigningSecretRecord, Stored, SubscriptionRecord,
+    SubscriptionStatus, TagSet, TermsRecord, TokenRecord, ViewRecord, WebhookRecord,
 };
 pub use rejection::code;
 pub use reply::Reply;

@@ -92,13 +92,15 @@ fn deploy() -> impl Strategy<Value = Op> {
 }
 
 fn rollout_op() -> impl Strategy<Value = Op> {
-    (environment(), name("api"), 2..4_u64, 0..3_u8).prop_map(
-        |(environment, api_id, number, step)| match step {
+    let subject = prop_oneof![(Just(0), name("api")), (1..4_i32, name("group"))];
+    (environment(), subject, 2..4_u64, 0..3_u8).prop_map(
+        |(environment, (asset_kind, api_id), number, step)| match step {
             0 => op::PutWaves {
                 environment,
                 api_id,
                 number,
                 object: Bytes::from_static(b"waves"),
+                asset_kind,
             }
             .into(),
             _ => {
@@ -109,6 +111,7 @@ fn rollout_op() -> impl Strategy<Value = Op> {
                     number,
                     withdrawn_reason,
                     groups: Vec::new(),
+                    asset_kind,
                 }
                 .into()
             }
@@ -127,11 +130,11 @@ fn asset_op() -> impl Strategy<Value = Op> {
                 op::PutAsset { environment, record }.into()
             }
         ),
-        3 => (environment(), kind(), 1..4_u64, any::<bool>()).prop_map(
-            |(environment, (kind, id), number, has_dynamic_values)| {
+        3 => (environment(), kind(), 1..4_u64, any::<(bool, bool)>()).prop_map(
+            |(environment, (kind, id), number, (has_dynamic_values, is_candidate))| {
                 let object = Bytes::from(format!("{kind} {number}"));
                 let has_dynamic_values = has_dynamic_values && kind == 2;
-                op::DeployAsset { environment, kind, id, number, object, has_dynamic_values, ..Default::default() }
+                op::DeployAsset { environment, kind, id, number, object, has_dynamic_values, is_candidate, ..Default::default() }
                     .into()
             }
         ),

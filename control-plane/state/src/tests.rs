@@ -918,6 +918,7 @@ fn rolling_out() -> Node {
     node.done([op::SetFeatureLevel { level }.into()]);
     node.rejected([candidate(1)], code::INVALID);
     let waves = op::PutWaves {
+        asset_kind: 0,
         environment: ENV.into(),
         api_id: "echo".into(),
         number: 2,
@@ -939,6 +940,7 @@ fn candidate(number: u64) -> Op {
 
 fn end_rollout(number: u64, withdrawn_reason: &str) -> Op {
     Op::EndRollout(op::EndRollout {
+        asset_kind: 0,
         environment: ENV.into(),
         api_id: "echo".into(),
         number,
@@ -965,8 +967,8 @@ fn a_candidate_is_beside_the_live_version_until_its_rollout_completes() {
     let mut node = rolling_out();
     let both = ["api: echo 1", "api-candidate: echo 2", "api-waves: waves"];
     assert_eq!(live_contents(&node), both);
-    let listed = query::candidates(&node.state, ENV, None, 10).unwrap();
-    assert_eq!(listed.items, ["echo"]);
+    let listed = query::candidates(&node.state, ENV).unwrap();
+    assert_eq!(listed, [crate::RolloutSubject::api("echo")]);
     node.rejected([candidate(3)], code::INVALID);
     node.rejected([end_rollout(1, "")], code::NOT_FOUND);
     node.done([end_rollout(2, "")]);

@@ -4,7 +4,7 @@ use std::{collections::BTreeSet, time::Duration};
 
 use tidegate_consensus::{Consensus, StateView};
 use tidegate_control_distribution::rollouts::{Change, Controller, Rollout, RolloutEdge, sample};
-use tidegate_state::{Txn, query};
+use tidegate_state::{RolloutSubject, Txn, query};
 use tidegate_sync::waves::{CANDIDATE_KIND, EdgeLabels, WAVES_KIND};
 use tokio::time::{Instant, sleep};
 
@@ -23,11 +23,12 @@ const TIMEOUT: Duration = Duration::from_secs(4);
 /// Runs as a task of node `id`.
 pub(crate) async fn run(world: World, id: Address, consensus: Consensus) {
     let (mut controller, mut deployment) = (Controller::default(), 0);
-    let started = Instant::now();
+    let (started, subject) = (Instant::now(), RolloutSubject::api(API));
     loop {
         sleep(INTERVAL).await;
         let state = consensus.state().snapshot();
-        let stored = Rollout::read(&state, ENVIRONMENT, API).expect("in-memory reads cannot fail");
+        let stored =
+            Rollout::read(&state, ENVIRONMENT, &subject).expect("in-memory reads cannot fail");
         let stored = stored.filter(|stored| !stored.value.status.is_finished());
         let Some(stored) = stored.filter(|_| consensus.status().is_leader) else {
             deployment = 0;
@@ -46,7 +47,7 @@ pub(crate) async fn run(world: World, id: Address, consensus: Consensus) {
         let Some(next) = controller.decide(&stored.value, &edges, is_settled, now, now_ms) else {
             continue;
         };
-        let change = Change::new(&state, ENVIRONMENT, API, &stored, &next);
+        let change = Change::new(&state, ENVIRONMENT, &subject, &stored, &next);
         let change = change.expect("in-memory reads cannot fail");
         world.waves.decided(&next, &change.ops, &edges);
         let key = format!("rollout-{}", world.serial());

@@ -6,8 +6,8 @@ use bytes::Bytes;
 use tidegate_consensus::StateView;
 use tidegate_control_distribution::rollouts::{Change, ROLLOUTS, Rollout, Status};
 use tidegate_state::{
-    ApiRecord, ApplicationRecord, Collection as _, Op, Reply, Resource, SubscriptionRecord,
-    SubscriptionStatus, TagSet, Txn, level,
+    ApiRecord, ApplicationRecord, Collection as _, Op, Reply, Resource, RolloutSubject,
+    SubscriptionRecord, SubscriptionStatus, TagSet, Txn, level,
     op::{Deploy, PutApi, PutApplication, PutSubscription, SetFeatureLevel},
     query,
 };
@@ -74,7 +74,10 @@ pub(crate) async fn start(world: &World, release: Release) {
         ..deployment(number, release.object())
     };
     let rollout = Rollout::new(number, release.strategy());
-    let ops = vec![deploy.into(), rollout.put_op(ENVIRONMENT, API)];
+    let ops = vec![
+        deploy.into(),
+        rollout.put_op(ENVIRONMENT, &RolloutSubject::api(API)),
+    ];
     let what = format!("roll out {release:?} as deployment {number}");
     commit(world, &what, |_| Some(txn(ops.clone()))).await;
 }
@@ -112,7 +115,10 @@ pub(crate) async fn roll_back(world: &World, old: &Bytes) {
         let ended = stored.value.with_status(Status::rolled_back(BY_OPERATOR));
         Some(Txn {
             preconditions: vec![ROLLOUTS.precondition(ENVIRONMENT, API, stored.revision)],
-            ..txn(vec![deploy.into(), ended.put_op(ENVIRONMENT, API)])
+            ..txn(vec![
+                deploy.into(),
+                ended.put_op(ENVIRONMENT, &RolloutSubject::api(API)),
+            ])
         })
     })
     .await;
@@ -135,7 +141,13 @@ pub(crate) async fn status(world: &World) -> Rollout {
 async fn change(world: &World, what: &str, next: impl Fn(&Rollout) -> Rollout) {
     commit(world, what, |state| {
         let stored = unfinished(state)?;
-        let change = Change::new(state, ENVIRONMENT, API, &stored, &next(&stored.value));
+        let change = Change::new(
+            state,
+            ENVIRONMENT,
+            &RolloutSubject::api(API),
+            &stored,
+            &next(&stored.value),
+        );
         let change = change.expect("in-memory reads cannot fail");
         Some(Txn {
             preconditions: vec![change.precondition],
@@ -197,7 +209,8 @@ async fn newest(world: &World) -> (Node, StateView) {
 }
 
 fn read(state: &StateView) -> Option<Resource<Rollout>> {
-    Rollout::read(state, ENVIRONMENT, API).expect("in-memory reads cannot fail")
+    Rollout::read(state, ENVIRONMENT, &RolloutSubject::api(API))
+        .expect("in-memory reads cannot fail")
 }
 
 fn unfinished(state: &StateView) -> Option<Resource<Rollout>> {

@@ -1,14 +1,17 @@
 //! `rollout status|pause|resume|promote|abort`, and the call that starts a rollout.
 
 use tidegate_proto::admin::v1::{
-    DeployApiRequest, Deployment, ListRolloutsRequest, Rollout, RolloutRequest, RolloutStrategy,
-    StartRolloutRequest, rollout_service_client::RolloutServiceClient,
+    AssetKind, DeployApiRequest, Deployment, ListRolloutsRequest, Rollout, RolloutRequest,
+    RolloutStrategy, StartRolloutRequest, rollout_service_client::RolloutServiceClient,
 };
-use tonic::{Code, Response, Status};
+use tonic::{Response, Status};
 
-use super::{follow::follow, text};
+use super::{
+    follow::{follow, request},
+    text,
+};
 use crate::{
-    args::{Format, Global, RolloutCommand},
+    args::{Format, Global, ResourceRef, RolloutCommand},
     commands::{
         deployments::TargetKind,
         idempotency::idempotency_key,
@@ -16,7 +19,9 @@ use crate::{
     },
     connection::{self, Cluster},
     failure::Failure,
-    output, render,
+    output,
+    output::column,
+    render,
 };
 
 pub(in crate::commands) async fn run(
@@ -24,42 +29,41 @@ pub(in crate::commands) async fn run(
     command: RolloutCommand,
 ) -> Result<(), Failure> {
     let mut client = client(global).await?;
-    let write = |api| RolloutRequest {
-        environment: global.environment.clone(),
-        api,
+    let write = |what: ResourceRef| RolloutRequest {
         idempotency_key: idempotency_key(),
-        wave: None,
+        ..request(global, what.kind.asset, what.name)
     };
     match command {
         RolloutCommand::Status { api: None, .. } => list(global, &mut client).await,
         RolloutCommand::Status {
-            api: Some(api),
+            api: Some(name),
+            kind,
             wait,
         } => {
-            let request = RolloutRequest {
-                idempotency_key: String::new(),
-                ..write(api)
-            };
+            let request = request(global, kind.asset, name);
             let rollout = message(client.get_rollout(request.clone()).await)?;
             match wait {
                 true => print_at_end(global, rollout, request).await,
                 false => print_status(global, &rollout),
             }
         }
-        RolloutCommand::Pause { api } => {
-            let rollout = message(client.pause_rollout(write(api)).await)?;
+        RolloutCommand::Pause { what } => {
+            let rollout = message(client.pause_rollout(write(what)).await)?;
             print_outcome(global, &rollout, "paused")
         }
-        RolloutCommand::Resume { api, wave } => {
+        RolloutCommand::Resume { what, wave } => {
             let rollout = message(
                 client
-                    .resume_rollout(RolloutRequest { wave, ..write(api) })
+                    .resume_rollout(RolloutRequest {
+                        wave,
+                        ..write(what)
+                    })
                     .await,
             )?;
             print_outcome(global, &rollout, "resumed")
         }
-        RolloutCommand::Promote { api, wait } => {
-            let rollout = message(client.promote_rollout(write(api)).await)?;
+        RolloutCommand::Promote { what, wait } => {
+            let rollout = message(client.promote_rollout(write(what)).await)?;
             print_outcome(global, &rollout, "promoted")?;
             if wait {
                 output::note(
@@ -70,8 +74,8 @@ pub(in crate::commands) async fn run(
             }
             Ok(())
         }
-        RolloutCommand::Abort { api, wait } => {
-            let rollout = message(client.abort_rollout(write(api)).await)?;
+        RolloutCommand::Abort { what, wait } => {
+            let rollout = message(client.abort_rollout(write(what)).await)?;
             print_outcome(global, &rollout, "aborted")?;
             if wait {
                 let rollback = target(&rollout).next();
@@ -82,15 +86,24 @@ pub(in crate::commands) async fn run(
     }
 }
 
-/// Makes the deployment that `request` describes, in waves.
+/// Makes the deployment that `request` describes, in waves. With `asset`, its field `api` names one of that kind.
 pub(in crate::commands) async fn start(
     global: &Global,
+    asset: Option<AssetKind>,
     request: DeployApiRequest,
     strategy: RolloutStrategy,
 ) -> Result<Deployment, Failure> {
+    let RolloutRequest {
+        api,
+        asset,
+        asset_kind,
+        ..
+    } = super::follow::request(global, asset, request.api);
     let request = StartRolloutRequest {
         environment: request.environment,
-        api: request.api,
+        api,
+        asset,
+        asset_kind,
         label: request.label,
         message: request.message,
         if_match: request.if_match,
@@ -108,22 +121,22 @@ async fn client(global: &Global) -> Result<RolloutServiceClient<Cluster>, Failur
 }
 
 fn message<T>(response: Result<Response<T>, Status>) -> Result<T, Failure> {
-    match response {
-        Ok(response) => Ok(response.into_inner()),
-        Err(status) if status.code() == Code::Unimplemented => Err(Failure::failed(
-            "this control-plane node is too old for rollouts: upgrade all nodes, then run `tidegate cluster raise-level`",
-        )),
-        Err(status) => Err(status.into()),
-    }
+    Ok(response?.into_inner())
 }
 
 async fn list(global: &Global, client: &mut RolloutServiceClient<Cluster>) -> Result<(), Failure> {
     let request = ListRolloutsRequest {
         environment: global.environment.clone(),
+        with_assets: true,
     };
     let rollouts = message(client.list_rollouts(request).await)?.rollouts;
     let rows = rollouts.iter().map(render::rollout).collect();
-    output::list(global.output, render::ROLLOUT_COLUMNS, rows)
+    let mut columns = render::ROLLOUT_COLUMNS.to_vec();
+    // Only where it says something: the table without it is a released format.
+    if rollouts.iter().any(|rollout| rollout.asset_kind != 0) {
+        columns.insert(1, column("KIND", "kind"));
+    }
+    output::list(global.output, &columns, rows)
 }
 
 /// Waits for the end of `rollout` and for the edges, and prints the status that `request` then returns.
@@ -143,7 +156,7 @@ async fn print_at_end(
 
 fn target(rollout: &Rollout) -> Target<'_> {
     Target {
-        kind: TargetKind::Api,
+        kind: TargetKind::of_rollout(rollout),
         id: &rollout.api_id,
         name: &rollout.api_name,
         number: rollout.deployment,

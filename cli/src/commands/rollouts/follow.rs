@@ -4,13 +4,13 @@ use std::{cmp::Ordering, time::Duration};
 
 use tidegate_progress::Progress;
 use tidegate_proto::admin::v1::{
-    Rollout, RolloutRequest, RolloutState, rollout_service_client::RolloutServiceClient,
+    AssetKind, Rollout, RolloutRequest, RolloutState, rollout_service_client::RolloutServiceClient,
 };
 
 use super::text;
 use crate::{
     args::Global,
-    commands::{deployments, wait::Target},
+    commands::{assets, deployments, wait::Target},
     connection::{self, Cluster, Login},
     failure::{Failure, is_retryable},
     output,
@@ -49,9 +49,28 @@ pub(in crate::commands) async fn follow(
             "the rollout of deployment {} has not ended after {}, and continues\n{}",
             target.number,
             humantime::format_duration(global.timeout),
-            text::follow_hint(global, target.name),
+            text::follow_hint(global, target.kind, target.name),
         )))
     })
+}
+
+/// Returns the request for the rollout of an asset of a kind, or else of an API.
+pub(super) fn request(global: &Global, kind: Option<AssetKind>, name: String) -> RolloutRequest {
+    let request = RolloutRequest {
+        environment: global.environment.clone(),
+        ..RolloutRequest::default()
+    };
+    match kind {
+        None => RolloutRequest {
+            api: name,
+            ..request
+        },
+        Some(kind) => RolloutRequest {
+            asset_kind: kind.into(),
+            asset: name,
+            ..request
+        },
+    }
 }
 
 struct Follower<'a> {
@@ -112,12 +131,11 @@ impl Follower<'_> {
                 RolloutServiceClient::new(cluster.await?)
             }
         };
-        let request = RolloutRequest {
-            wave: None,
-            environment: self.global.environment.clone(),
-            api: self.target.id.to_owned(),
-            idempotency_key: String::new(),
-        };
+        let request = request(
+            self.global,
+            self.target.kind.asset(),
+            self.target.id.to_owned(),
+        );
         match client.get_rollout(request).await {
             Ok(response) => {
                 self.client = Some(client);
@@ -133,7 +151,10 @@ impl Follower<'_> {
     /// Reads the ending of a rollout that a newer one has replaced between two polls.
     async fn ending_in_history(&self) -> Result<Ending, Failure> {
         let number = self.target.number;
-        let history = deployments::all(self.global, self.target.id).await?;
+        let history = match self.target.kind.asset() {
+            None => deployments::all(self.global, self.target.id).await?,
+            Some(kind) => assets::history(self.global, kind, self.target.id).await?,
+        };
         let found = history.into_iter().find(|entry| entry.number == number);
         let missing = || Failure::failed(format!("deployment {number} has left the history"));
         let reason = found.ok_or_else(missing)?.withdrawn_reason;

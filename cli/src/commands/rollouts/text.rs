@@ -9,6 +9,7 @@ use tidegate_proto::admin::v1::{
 
 use crate::{
     args::Global,
+    commands::deployments::TargetKind,
     output::{self, Column, column},
     render, timestamp,
 };
@@ -36,7 +37,7 @@ const EDGE_COLUMNS: &[Column] = &[
 pub(super) fn status(rollout: &Rollout, all_edges: bool) -> String {
     let strategy = rollout.strategy.clone().unwrap_or_default();
     let mut fields = json!({
-        "api": rollout.api_name,
+        render::rollout_kind(rollout): rollout.api_name,
         "deployment": rollout.deployment,
         "state": render::rollout_state(rollout),
         "reason": render::text(&rollout.reason),
@@ -103,15 +104,20 @@ pub(super) fn progress(rollout: &Rollout) -> String {
     parts.into_iter().flatten().collect::<Vec<_>>().join(", ")
 }
 
-/// Says how to follow the rollout of the API `name`.
-pub(in crate::commands) fn follow_hint(global: &Global, name: &str) -> String {
-    let flag = global.environment_flag();
+/// Says how to follow the rollout of the resource `name`.
+pub(in crate::commands) fn follow_hint(global: &Global, kind: TargetKind, name: &str) -> String {
+    let flag = kind.flag() + &global.environment_flag();
     format!("to follow it: tidegate rollout status {name:?} --wait{flag}")
 }
 
 /// Says how to go on, if the rollout is paused.
 pub(super) fn resume_hint(global: &Global, rollout: &Rollout) -> Option<String> {
-    let api = format!("{:?}{}", rollout.api_name, global.environment_flag());
+    let api = format!(
+        "{:?}{}{}",
+        rollout.api_name,
+        TargetKind::of_rollout(rollout).flag(),
+        global.environment_flag()
+    );
     (rollout.state() == RolloutState::Paused).then(|| {
         format!(
             "to continue: tidegate rollout resume {api} --wave {}\nto roll back: tidegate rollout abort {api}", rollout.wave

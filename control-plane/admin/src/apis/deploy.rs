@@ -13,7 +13,7 @@ use tidegate_model::{
 };
 use tidegate_proto::admin::v1::DeployApiRequest;
 use tidegate_state::{
-    ApiRecord, ResourceKind, StateReader,
+    ApiRecord, ResourceKind, RolloutSubject, StateReader,
     op::{Deploy, SetApiState},
 };
 use tidegate_telemetry::clock::now_ms;
@@ -82,7 +82,13 @@ pub(super) fn deploy_draft(
     let deploy =
         deployment(groups, &stored.value, &document, number, annotation)?.map_err(undeployable)?;
     if !request.force {
-        rollouts::require_not_withdrawn(state, &deploy)?;
+        rollouts::require_not_withdrawn(
+            state,
+            &deploy.environment,
+            RolloutSubject::api(&deploy.api_id),
+            deploy.number,
+            &deploy.object,
+        )?;
     }
     write.ops = rollouts::stage(state, deploy, strategy)?;
     Ok(write)

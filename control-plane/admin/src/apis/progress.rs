@@ -14,8 +14,8 @@ use tidegate_proto::{
     raft::v1::PeerEdge,
     sync::v1::Waves,
 };
-use tidegate_state::{DeploymentRecord, StateReader, query};
-use tidegate_sync::waves::{EdgeLabels, WAVES_KIND};
+use tidegate_state::{DeploymentRecord, RolloutSubject, StateReader, query};
+use tidegate_sync::waves::EdgeLabels;
 use tidegate_telemetry::clock::now_ms;
 use tokio::{sync::mpsc, time::timeout_at};
 use tonic::Status;
@@ -23,7 +23,7 @@ use tonic::Status;
 use super::render;
 use crate::{
     AdminError, Call, Store, assets::stored_kind, edges::is_revoked, entitlement::Entitlement,
-    lookup, resource,
+    lookup, resource, rollouts,
 };
 
 /// An edge that is disconnected for longer is not waited for. An edge that switches nodes backs off
@@ -39,6 +39,7 @@ const UNKNOWN_REASON: &str =
 #[derive(Debug, Clone)]
 pub(super) struct Target {
     environment: String,
+    subject: RolloutSubject,
     record: DeploymentRecord,
     entitlement: Entitlement,
     is_stopped: bool,
@@ -55,11 +56,16 @@ impl Target {
             return Ok(self);
         };
         let changed = if record.is_candidate {
-            let rollout = Rollout::read(state, environment, id)?;
+            let rollout = Rollout::read(state, environment, &self.subject)?;
             self.waves = rollout.map(|rollout| rollout.value.started_waves());
-            query::live(state, environment, WAVES_KIND, id)?
+            query::live(
+                state,
+                environment,
+                &self.subject.waves_kind(),
+                &self.subject.id,
+            )?
         } else {
-            let live = query::live(state, environment, "api", id)?;
+            let live = query::live(state, environment, self.subject.kind(), &self.subject.id)?;
             live.filter(|live| live.value.object_hash == record.object_hash)
         };
         record.revision = record.revision.max(changed.map_or(0, |live| live.revision));
@@ -74,7 +80,7 @@ impl Target {
                 &edge.region,
                 edge.tags.iter().cloned().collect(),
             );
-            edge.follows_waves && labels.first_wave(waves).is_some()
+            rollouts::follows_waves(edge, &self.subject) && labels.first_wave(waves).is_some()
         })
     }
 }
@@ -86,12 +92,12 @@ pub(super) fn target(
     request: &WatchDeploymentRequest,
 ) -> Result<Target, AdminError> {
     let mut is_stopped = false;
-    let (kind, id, record) = match request.asset_kind.as_str() {
+    let (subject, record) = match request.asset_kind.as_str() {
         "" => {
             let stored = lookup::api(state, environment, &request.api)?;
             let record = lookup::deployment(state, environment, &stored.value, request.number)?;
             is_stopped = !stored.value.started;
-            ("api", stored.value.id, record)
+            (RolloutSubject::api(&stored.value.id), record)
         }
         kind => {
             let kind: AssetKind = kind
@@ -102,13 +108,17 @@ pub(super) fn target(
             let record = query::deployment(state, environment, &owner, request.number)?;
             let missing = || format!("{}/{}", stored.value.name, request.number);
             let record = record.ok_or_else(|| AdminError::not_found("deployment", &missing()))?;
-            (kind.as_str(), stored.value.id, record)
+            (
+                RolloutSubject::new(stored_kind(kind), &stored.value.id),
+                record,
+            )
         }
     };
-    let live = query::live(state, environment, kind, &id)?;
+    let live = query::live(state, environment, subject.kind(), &subject.id)?;
     let live = live.map(|live| live.value).unwrap_or_default();
     Ok(Target {
         environment: environment.to_owned(),
+        subject,
         record,
         entitlement: Entitlement::new(environment, live),
         is_stopped,
@@ -372,6 +382,7 @@ mod tests {
             ),
             is_stopped: false,
             waves: None,
+            subject: RolloutSubject::api("echo"),
         }
     }
 

@@ -5,8 +5,8 @@ use tidegate_control_access::Principal;
 use tidegate_control_distribution::rollouts::{Change, Rollout, Status};
 use tidegate_model::Notice;
 use tidegate_state::{
-    ApiRecord, Applications, DeploymentRecord, StateReader, SubscriptionRecord, level, op::Deploy,
-    query,
+    ApiRecord, Applications, DeploymentRecord, RolloutSubject, StateReader, SubscriptionRecord,
+    level, op::Deploy, query,
 };
 
 use super::{
@@ -45,7 +45,7 @@ pub(super) fn roll_back(
     annotation: &DeploymentAnnotation,
 ) -> Result<PreparedWrite, AdminError> {
     let redeployed = redeploy(state, principal, environment, api, number, annotation);
-    let id = lookup::api(state, environment, api)?.value.id;
+    let id = RolloutSubject::api(&lookup::api(state, environment, api)?.value.id);
     let stored = Rollout::read(state, environment, &id)?;
     let Some(stored) = stored.filter(|stored| !stored.value.status.is_finished()) else {
         return redeployed;
@@ -62,7 +62,7 @@ pub(super) fn roll_back(
             let reason = format!("rolled back without restoring the draft, because {message}");
             let next = stored.value.with_status(Status::rolled_back(&reason));
             Ok(PreparedWrite {
-                response: id.clone().into(),
+                response: id.id.clone().into(),
                 ..Change::new(state, environment, &id, &stored, &next)?.into()
             })
         }

@@ -102,7 +102,10 @@ impl Declarative for AssetKind {
             ..prepared.record.clone()
         };
         let op = deploy::deployment(state, environment, &record, asset, canonical, annotation)?;
-        Ok((DeployOutcome::Deployed(op.number), Some(op.into())))
+        Ok((
+            DeployOutcome::Deployed(op.number),
+            deploy::stage(state, op, request.is_forced, None)?.pop(),
+        ))
     }
 }
 

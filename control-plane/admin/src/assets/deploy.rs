@@ -9,13 +9,17 @@ use tidegate_model::{
     Asset, AssetKind, DictionaryObject, OrganizationObject, SharedPolicyGroupObject, Violation,
     asset::{Dictionary, DictionarySource, DynamicValueSource},
 };
-use tidegate_state::{AssetRecord, Resource, StateReader, op::DeployAsset, query};
+use tidegate_proto::admin::v1::{DeployAssetRequest, RolloutStrategy};
+use tidegate_state::{
+    AssetRecord, Op, Resource, RolloutSubject, StateReader, op::DeployAsset, query,
+};
 
 use super::{document_of, live_object, object, parse_definition, stored_kind};
 use crate::{
     AdminError, PreparedWrite,
     apis::{DeploymentAnnotation, to_bytes},
     resource::{Kind as _, require_revision},
+    rollouts,
 };
 
 /// Management fields, which edges do not need.
@@ -27,11 +31,12 @@ pub(super) fn deploy_draft(
     environment: &str,
     kind: AssetKind,
     stored: &Resource<AssetRecord>,
-    if_match: &str,
-    annotation: &DeploymentAnnotation,
+    request: &DeployAssetRequest,
+    strategy: Option<&RolloutStrategy>,
 ) -> Result<PreparedWrite, AdminError> {
     let record = &stored.value;
-    kind.check_etag(record, if_match)?;
+    let annotation = &DeploymentAnnotation::parse(&request.label, &request.message)?;
+    kind.check_etag(record, &request.if_match)?;
     let mut write = PreparedWrite::default();
     require_revision(&mut write, environment, kind, stored);
     let document = document_of(record)?;
@@ -41,8 +46,27 @@ pub(super) fn deploy_draft(
         return Err(undeployable(kind, violations));
     }
     let op = deployment(state, environment, record, &asset, &document, annotation)?;
-    write.ops.push(op.into());
+    write.ops.extend(stage(state, op, request.force, strategy)?);
     Ok(write)
+}
+
+/// Returns the operations of a deployment, unless it would bypass or undo what the gates of a rollout decide.
+pub(super) fn stage(
+    state: &dyn StateReader,
+    op: DeployAsset,
+    is_forced: bool,
+    strategy: Option<&RolloutStrategy>,
+) -> Result<Vec<Op>, AdminError> {
+    if !is_forced {
+        rollouts::require_not_withdrawn(
+            state,
+            &op.environment,
+            RolloutSubject::new(op.kind(), &op.id),
+            op.number,
+            &op.object,
+        )?;
+    }
+    rollouts::stage_asset(state, op, strategy)
 }
 
 fn undeployable(kind: AssetKind, violations: Vec<Violation>) -> AdminError {
@@ -86,6 +110,7 @@ pub(super) fn deployment(
         message: annotation.message.clone(),
         object,
         has_dynamic_values: dynamic_source_of(asset).is_some(),
+        is_candidate: false,
     })
 }
 
@@ -101,7 +126,13 @@ pub(super) fn is_live(
         return Ok(false);
     }
     let kind = asset.kind();
-    let Some(live) = live_object(state, environment, kind, &record.id)? else {
+    // During a rollout, the new version counts.
+    let candidate = RolloutSubject::new(stored_kind(kind), &record.id).candidate_kind();
+    let live = match query::live(state, environment, &candidate, &record.id)? {
+        Some(candidate) => Some(object(state, &candidate.value.object_hash)?),
+        None => live_object(state, environment, kind, &record.id)?,
+    };
+    let Some(live) = live else {
         return Ok(false);
     };
     if let Asset::Dictionary(dictionary) = asset {

@@ -14,6 +14,6 @@ pub(crate) use self::{
     deploy::check_transformation,
     groups::{Groups, NewGroup, References},
     kind::{model_kind, stored_kind},
-    render::fetched,
+    render::{fetched, proto_kind},
     service::{AssetService, kind_of},
 };

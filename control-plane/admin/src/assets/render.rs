@@ -9,7 +9,10 @@ use tidegate_proto::admin::v1::{self as proto, Asset, Deployment, Feed};
 use tidegate_state::{AssetRecord, Resource, StateReader, key::Index, query};
 
 use super::{deploy, document_of, object, parse_definition, stored_kind};
-use crate::{AdminError, apis, document_text, resource::Kind as _, resource::ResourceRef};
+use crate::{
+    AdminError, apis, document_text,
+    resource::{Kind as _, ResourceRef},
+};
 
 /// Maximum number of dependent APIs listed.
 const USERS_MAX: usize = 100;
@@ -139,7 +142,7 @@ fn users(
     Ok(users.into_iter().take(USERS_MAX).collect())
 }
 
-fn proto_kind(kind: AssetKind) -> proto::AssetKind {
+pub(crate) fn proto_kind(kind: AssetKind) -> proto::AssetKind {
     match kind {
         AssetKind::SharedPolicyGroup => proto::AssetKind::SharedPolicyGroup,
         AssetKind::Dictionary => proto::AssetKind::Dictionary,

@@ -8,8 +8,8 @@ use tidegate_model::AssetKind;
 use tidegate_proto::admin::v1::{
     self as proto, Asset, DeleteAssetRequest, DeleteAssetResponse, DeployAssetRequest, Deployment,
     ExportApiResponse, ExportAssetRequest, GetAssetRequest, ListAssetDeploymentsRequest,
-    ListAssetsRequest, ListAssetsResponse, ListDeploymentsResponse, UndeployAssetRequest,
-    asset_service_server,
+    ListAssetsRequest, ListAssetsResponse, ListDeploymentsResponse, RolloutStrategy,
+    UndeployAssetRequest, asset_service_server,
 };
 use tidegate_state::{StateReader, op::WithdrawAsset, query};
 use tonic::{Request, Response, Status};
@@ -17,7 +17,7 @@ use tonic::{Request, Response, Status};
 use super::{deploy, render, stored_kind};
 use crate::{
     AdminError, Call, Committed, IdempotentRequest, Page, PreparedWrite, Store,
-    apis::{self, DeploymentAnnotation},
+    apis::{self},
     authorization, await_propagation, client_address, environment,
     resource::{self, ResourceRef, calls},
 };
@@ -32,6 +32,50 @@ pub(crate) struct AssetService {
 impl AssetService {
     pub(crate) fn new(store: Store, edges: Arc<EdgeDirectory>) -> Self {
         Self { store, edges }
+    }
+
+    /// Deploys the draft, in waves if there is a strategy.
+    pub(crate) async fn deploy(
+        &self,
+        call: &Call,
+        idempotency: &IdempotentRequest,
+        body: DeployAssetRequest,
+        strategy: Option<RolloutStrategy>,
+    ) -> Result<Deployment, AdminError> {
+        let asset_ref = ResourceRef::parse(&body.environment, kind_of(body.kind())?, &body.asset)?;
+
+        let target = asset_ref.clone();
+        let prepare = move |state: &dyn StateReader| {
+            let stored = asset_ref.find(state)?;
+            deploy::deploy_draft(
+                state,
+                &asset_ref.environment,
+                asset_ref.kind,
+                &stored,
+                &body,
+                strategy.as_ref(),
+            )
+        };
+        let committed = self.store.write(call, idempotency, prepare).await?;
+        self.wait_for_edges(&target, &committed).await;
+        let number = committed.numbers.first().copied().unwrap_or_default();
+        let work = move |state: &dyn StateReader| {
+            let stored = target.find(state)?;
+            let (environment, kind, record) = (&target.environment, target.kind, &stored.value);
+            let deployment = render::deployment(state, environment, kind, record, number)?;
+            let used = client_address::ClientAddressUse::find(
+                state,
+                environment,
+                kind.as_str(),
+                &record.id,
+            )?;
+            Ok((deployment, used))
+        };
+        let (mut deployment, used) = self.store.read_after(call, &committed, work).await?;
+        deployment
+            .notices
+            .extend(client_address::warning(&self.edges, used).await);
+        Ok(deployment)
     }
 
     /// Waits briefly for the change to reach the edges, so that a request right after the
@@ -126,42 +170,9 @@ impl asset_service_server::AssetService for AssetService {
         let content = body.encode_to_vec();
         let idempotency =
             IdempotentRequest::new(&call, "DeployAsset", &body.idempotency_key, &content)?;
-        let asset_ref = ResourceRef::parse(&body.environment, kind_of(body.kind())?, &body.asset)?;
-        let annotation = DeploymentAnnotation::parse(&body.label, &body.message)?;
-        let target = asset_ref.clone();
-        let prepare = move |state: &dyn StateReader| {
-            let (environment, if_match) = (asset_ref.environment.as_str(), body.if_match.as_str());
-            let stored = asset_ref.find(state)?;
-            let write = deploy::deploy_draft(
-                state,
-                environment,
-                asset_ref.kind,
-                &stored,
-                if_match,
-                &annotation,
-            )?;
-            Ok(write)
-        };
-        let committed = self.store.write(&call, &idempotency, prepare).await?;
-        self.wait_for_edges(&target, &committed).await;
-        let number = committed.numbers.first().copied().unwrap_or_default();
-        let work = move |state: &dyn StateReader| {
-            let stored = target.find(state)?;
-            let (environment, kind, record) = (&target.environment, target.kind, &stored.value);
-            let deployment = render::deployment(state, environment, kind, record, number)?;
-            let used = client_address::ClientAddressUse::find(
-                state,
-                environment,
-                kind.as_str(),
-                &record.id,
-            )?;
-            Ok((deployment, used))
-        };
-        let (mut deployment, used) = self.store.read_after(&call, &committed, work).await?;
-        deployment
-            .notices
-            .extend(client_address::warning(&self.edges, used).await);
-        Ok(Response::new(deployment))
+        Ok(Response::new(
+            self.deploy(&call, &idempotency, body, None).await?,
+        ))
     }
 
     async fn undeploy_asset(

@@ -4,16 +4,18 @@ use std::collections::BTreeSet;
 
 use serde_json::{Value, json};
 use tidegate_control_access::{Membership, Target, decode};
+use tidegate_control_distribution::rollouts::Rollout;
 use tidegate_control_notify::outbox::read_notifier;
 use tidegate_state::{
     Applications, AssetKind, AssetRecord, Collection as _, DocumentRecord, Documents, Op,
-    StateReader, SubscriptionRecord, TokenRecord, audit::AuditEntry, level, op::PutApi, query,
+    RolloutSubject, StateReader, SubscriptionRecord, TokenRecord, audit::AuditEntry, level,
+    op::PutApi, query,
 };
 
 use super::{patch::Patches, values};
 use crate::{
     AdminError,
-    alerts::read_alert,
+    alerts::{ALERTS, read_alert},
     apis::{plan_id, take_plans, text},
     inbox::INBOXES,
     lookup,
@@ -21,7 +23,7 @@ use crate::{
     notifiers::{is_queue, subscription_events},
     pages,
     reviews::{Review, State},
-    rollouts::RolloutEvent,
+    rollouts::{Named, RolloutEvent},
 };
 
 /// Beyond this many entries, plans stay in the patch of their API, so that the write fits into its log entry.
@@ -374,13 +376,16 @@ impl<'a> Entries<'a> {
         let Some(record) = after.or(before.as_ref()) else {
             return Ok(());
         };
+        if let Some(subject) = Rollout::subject(kind, id) {
+            return self.rollout(environment, subject, record);
+        }
         let entry = match kind {
             "password" => {
                 self.event(entry("", kind, id, id), "CHANGED", json!({}));
                 return Ok(());
             }
             "review" => return self.review(environment, id, &decode(record)?),
-            "rollout" => return self.rollout(environment, record),
+
             "page" => AuditEntry {
                 api_id: pages::api_of(record)?,
                 ..entry(environment, kind, id, &record.name)
@@ -389,6 +394,7 @@ impl<'a> Entries<'a> {
                 api_id: read_alert(record)?.api.unwrap_or_default(),
                 ..entry(environment, kind, id, &record.name)
             },
+            "alert-mute" => return self.mute(environment, id, record),
             "media" => {
                 let Media { name, api, .. } = decode(record)?;
                 AuditEntry {
@@ -420,12 +426,49 @@ impl<'a> Entries<'a> {
         Ok(())
     }
 
-    fn rollout(&mut self, environment: &str, record: &DocumentRecord) -> Result<(), AdminError> {
-        let Some(event) = RolloutEvent::of(self.state, environment, record)? else {
+    fn mute(
+        &mut self,
+        environment: &str,
+        id: &str,
+        record: &DocumentRecord,
+    ) -> Result<(), AdminError> {
+        let alert = ALERTS
+            .get(self.state, environment, id)?
+            .map(|alert| alert.value)
+            .unwrap_or_default();
+        let entry = AuditEntry {
+            api_id: read_alert(&alert)?.api.unwrap_or_default(),
+            ..entry(environment, "alert", id, &alert.name)
+        };
+        self.event(entry, "MUTE_CHANGED", decode(record)?);
+        Ok(())
+    }
+
+    fn rollout(
+        &mut self,
+        environment: &str,
+        subject: RolloutSubject,
+        record: &DocumentRecord,
+    ) -> Result<(), AdminError> {
+        let Some(event) = RolloutEvent::of(self.state, environment, &subject, record)? else {
             return Ok(());
         };
         let details = json!({"deployment": event.deployment, "message": event.message});
-        self.api_event(environment, &record.id, event.audit_event, details)
+        if subject.asset.is_none() {
+            return self.api_event(
+                environment,
+                &subject.id,
+                &event_name("api", event.verb),
+                details,
+            );
+        }
+        let Named { subject, name, .. } = Named::read(self.state, environment, subject)?;
+        self.event(
+            entry(environment, subject.kind(), &subject.id, &name),
+            event.verb,
+            details,
+        );
+        Ok(())
     }
 
     fn review(

@@ -60,6 +60,9 @@ impl Check<'_> {
             Op::SetApiState(op) => {
                 self.change_api(&op.environment, &op.api_id, Action::Update, None)
             }
+            Op::EndRollout(op) if op.asset_kind != 0 => {
+                self.deploy_asset(&op.environment, op.asset_kind(), &op.api_id)
+            }
             Op::EndRollout(op) => {
                 self.change_api(&op.environment, &op.api_id, Action::Update, None)
             }

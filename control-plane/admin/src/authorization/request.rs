@@ -53,9 +53,10 @@ impl UserCall {
             {
                 Ok(())
             }
-            (Requirement::Kind(action), Object::Asset(kind, name)) => {
-                check_asset(state, principal, environment, (*kind, name), action)
-            }
+            (
+                Requirement::Kind(action) | Requirement::Api(_, action),
+                Object::Asset(kind, name),
+            ) => check_asset(state, principal, environment, (*kind, name), action),
             // The deployments of assets are watched like those of APIs.
             (
                 Requirement::Kind(action) | Requirement::Api(_, action @ Action::Read),

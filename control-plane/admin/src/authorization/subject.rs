@@ -79,7 +79,7 @@ subjects! {
     ApplyRequest CreateApplicationRequest DeleteNotifierRequest GetNotifierRequest GetQuotaRequest ListApisRequest
     ListApplicationsRequest ListNotifiersRequest ListQuotasRequest ListRecentDeploymentsRequest ListScoresRequest
     ListRolloutsRequest ListSubscriptionsRequest ListTagsRequest ResetQuotaRequest SearchApisRequest SearchApplicationsRequest TryRulesetRequest
-    ListAlertEventsRequest ListAlertsRequest QueryAnalyticsRequest SearchLogsRequest WatchRequest
+    ListAlertEventsRequest ListAlertsRequest MuteAlertRequest QueryAnalyticsRequest SearchLogsRequest WatchRequest
         => |_| Object::None;
     DeleteMediaRequest DownloadMediaRequest ListMediaRequest UploadMediaRequest => |_| Object::None;
     BroadcastRequest => |it| Object::Apis(vec![it.api.clone()]);
@@ -88,8 +88,11 @@ subjects! {
     CompareApiRequest DebugApiRequest DeleteApiRequest DeployApiRequest ExportApiRequest GetApiRequest
     GetReviewRequest GetScoreRequest ListDeploymentsRequest ListKafkaSessionsRequest PlanRequest PromoteApiRequest PutPlanRequest
     RestoreApiRequest ReviewRequest RollbackApiRequest SearchSubscriptionsRequest StartApiRequest StopApiRequest
-    RolloutRequest StartRolloutRequest
         => |it| Object::Apis(vec![it.api.clone()]);
+    RolloutRequest StartRolloutRequest => |it| match kind_of(it.asset_kind()) {
+        Ok(kind) => Object::Asset(kind, it.asset.clone()),
+        Err(_no_asset) => Object::Apis(vec![it.api.clone()]),
+    };
     WatchDeploymentRequest => |it| match it.asset_kind.as_str() {
         "" => Object::Apis(vec![it.api.clone()]),
         kind => Object::Kind(kind.to_owned()),

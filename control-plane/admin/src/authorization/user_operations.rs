@@ -3,6 +3,7 @@
 use tidegate_control_access::{
     AccessError, MEMBERSHIPS, Member, Membership, ROLES, Target, USERS, User, decode,
 };
+use tidegate_control_distribution::rollouts::Rollout;
 use tidegate_control_notify::outbox::{NOTIFIERS, read_notifier};
 use tidegate_control_score::PAGES;
 use tidegate_model::{
@@ -11,7 +12,7 @@ use tidegate_model::{
     notifier::Notifier,
 };
 use tidegate_state::{
-    Collection as _, DocumentRecord, Documents, Op, Table, TokenRecord, level,
+    Collection as _, DocumentRecord, Documents, Op, RolloutSubject, Table, TokenRecord, level,
     op::{DeleteDocument, PutDocument},
     query,
 };
@@ -105,7 +106,14 @@ impl Check<'_> {
                 }
                 _ => self.require(&Target::api(environment, id), "REVIEWS", Action::Update),
             },
-            "rollout" => self.change_api(environment, id, Action::Update, None),
+            "rollout" | "asset-rollout" => match Rollout::subject(&op.kind, id) {
+                Some(RolloutSubject {
+                    asset: Some(kind),
+                    id,
+                }) => self.deploy_asset(environment, kind, &id),
+                _ => self.change_api(environment, id, Action::Update, None),
+            },
+            "alert-mute" => self.mute_alert(environment, id),
             "page" => self.change_page(environment, &op.record, action),
             kind if pages::is_derived(kind) => Ok(()),
             "alert" => {
@@ -115,6 +123,14 @@ impl Check<'_> {
             }
             kind => Ok(kinds::require(self.principal, environment, kind, action)?),
         }
+    }
+
+    fn mute_alert(&self, environment: &str, id: &str) -> Result<(), AdminError> {
+        let stored = ALERTS
+            .get(self.state, environment, id)?
+            .ok_or_else(|| AdminError::not_found("alert", id))?;
+        let alert = read_alert(&stored.value)?;
+        self.put_alert(environment, Some(&alert), &alert)
     }
 
     pub(super) fn delete_document(&self, op: &DeleteDocument) -> Result<(), AdminError> {

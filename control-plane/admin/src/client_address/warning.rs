@@ -7,7 +7,7 @@ use tidegate_proto::{
     admin::v1::{ApplyResult, Notice},
     raft::v1::PeerEdge,
 };
-use tidegate_state::{StateReader, query};
+use tidegate_state::{RolloutSubject, StateReader, query};
 
 use super::scan;
 use crate::{AdminError, entitlement::Entitlement};
@@ -33,9 +33,9 @@ impl ClientAddressUse {
         kind: &str,
         id: &str,
     ) -> Result<Option<Self>, AdminError> {
-        let candidate = match kind {
-            "api" => query::live(state, environment, query::CANDIDATE_KIND, id)?,
-            _ => None,
+        let candidate = match RolloutSubject::of_object(kind, id) {
+            Some(subject) => query::live(state, environment, &subject.candidate_kind(), id)?,
+            None => None,
         };
         let Some(live) = candidate.or(query::live(state, environment, kind, id)?) else {
             return Ok(None);

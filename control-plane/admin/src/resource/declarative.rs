@@ -22,6 +22,8 @@ pub(crate) struct Request<'a> {
     pub annotation: &'a DeploymentAnnotation,
     pub deploys: bool,
     pub is_dry_run: bool,
+    /// Whether it deploys content that a gate has rolled back.
+    pub is_forced: bool,
     /// Manager of the described resources; may be empty.
     pub managed_by: &'a str,
     /// Seals the secrets of the environment.

@@ -4,7 +4,8 @@
 use std::collections::BTreeMap;
 
 use tidegate_state::{
-    AssetKind, Collection as _, DEPLOYMENTS_PER_API_MAX, Op, StateReader, Txn, op::Deploy, query,
+    AssetKind, Collection as _, DEPLOYMENTS_PER_API_MAX, Op, RolloutSubject, StateReader, Txn,
+    op::Deploy, query,
 };
 
 use super::{REVIEWS, Review, State, groups, is_required};
@@ -23,7 +24,7 @@ pub(crate) fn enforce(
         let api = match op {
             Op::PutApi(put) => (&put.environment, &put.record.id),
             Op::Deploy(deploy) => (&deploy.environment, &deploy.api_id),
-            Op::EndRollout(end) if !end.withdrawn_reason.is_empty() => {
+            Op::EndRollout(end) if !end.withdrawn_reason.is_empty() && end.asset_kind == 0 => {
                 (&end.environment, &end.api_id)
             }
             _ => continue,
@@ -121,6 +122,10 @@ fn admit_groups(
             .map(|(hash, _)| hash)
             .unwrap_or_default();
         let is_redeployed = ops.iter().any(|op| matches!(op, Op::DeployAsset(op) if op.kind() == AssetKind::SharedPolicyGroup && op.id == *id));
+        // A review covers the live version, and not one that is being rolled out.
+        let candidate = RolloutSubject::new(AssetKind::SharedPolicyGroup, id).candidate_kind();
+        let is_redeployed =
+            is_redeployed || query::live(state, environment, &candidate, id)?.is_some();
         let accepted = if deploy.rollback_of == 0 {
             &review.groups
         } else {

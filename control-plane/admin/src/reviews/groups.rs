@@ -41,8 +41,22 @@ pub(super) fn version(
     environment: &str,
     id: &str,
 ) -> Result<Option<(String, String)>, AdminError> {
-    let live = query::live(state, environment, AssetKind::SharedPolicyGroup.name(), id)?;
-    Ok(live.map(|live| (format!("{:x}", live.value.object_hash), live.actor)))
+    let kind = AssetKind::SharedPolicyGroup;
+    let Some((live, draft)) =
+        query::live(state, environment, kind.name(), id)?.zip(kind.get(state, environment, id)?)
+    else {
+        return Ok(None);
+    };
+    // What a rollout publishes has the leader as its actor.
+    let (owner, mut number, mut author) = (kind.owner(id), draft.value.deployed_number, live.actor);
+    while let Some(deployment) = query::deployment(state, environment, &owner, number)? {
+        if deployment.object_hash == live.value.object_hash && deployment.rollback_of == 0 {
+            author = deployment.author;
+            break;
+        }
+        number = number.saturating_sub(1);
+    }
+    Ok(Some((format!("{:x}", live.value.object_hash), author)))
 }
 
 /// Returns whether a group was last stored and deployed before `time_ms`. It stands in for the versions that a review of

@@ -2,42 +2,47 @@
 
 use tidegate_control_distribution::rollouts::{Rollout, Status};
 use tidegate_model::notifier::EventType;
-use tidegate_state::{DocumentRecord, StateReader};
+use tidegate_state::{DocumentRecord, RolloutSubject, StateReader};
 
 use crate::AdminError;
 
 /// What has happened to a rollout.
 #[derive(Debug)]
 pub(crate) struct RolloutEvent {
-    pub audit_event: &'static str,
+    /// The audit event, after the kind of the subject.
+    pub verb: &'static str,
     pub notification: Option<EventType>,
     pub deployment: u64,
     pub message: String,
 }
 
 impl RolloutEvent {
-    /// Returns the event of storing `record`; `None` for the start of a soak time.
+    /// Returns the event of storing `record`; `None` if neither its status nor its waves change.
     pub(crate) fn of(
         state: &dyn StateReader,
         environment: &str,
+        subject: &RolloutSubject,
         record: &DocumentRecord,
     ) -> Result<Option<Self>, AdminError> {
         let after = Rollout::decode(record)?;
-        let before = Rollout::read(state, environment, &record.id)?.map(|before| before.value);
+        let before = Rollout::read(state, environment, subject)?.map(|before| before.value);
         let before = before.filter(|before| before.deployment == after.deployment);
-        let (audit_event, notification, what) = match (before, &after.status) {
+        let (verb, notification, what) = match (before, &after.status) {
             (None, _) => {
                 let waves = Vec::from_iter(after.strategy.waves.iter().map(ToString::to_string));
                 let what = format!("has the waves {}", waves.join(","));
-                ("API_ROLLOUT_STARTED", None, what)
+                ("ROLLOUT_STARTED", None, what)
+            }
+            (Some(before), status) if before.status == *status && before.waves == after.waves => {
+                return Ok(None);
             }
             (_, Status::Paused { reason, .. }) => (
-                "API_ROLLOUT_PAUSED",
+                "ROLLOUT_PAUSED",
                 Some(EventType::RolloutPaused),
                 format!("is paused: {reason}"),
             ),
             (_, Status::Completed) => (
-                "API_ROLLOUT_COMPLETED",
+                "ROLLOUT_COMPLETED",
                 Some(EventType::RolloutCompleted),
                 match after.waves.len() < after.strategy.waves.len() {
                     true => format!("was promoted in {}", after.describe_wave()),
@@ -45,21 +50,20 @@ impl RolloutEvent {
                 },
             ),
             (_, Status::RolledBack { reason }) => (
-                "API_ROLLOUT_ROLLED_BACK",
+                "ROLLOUT_ROLLED_BACK",
                 Some(EventType::RolloutRolledBack),
                 format!("was rolled back: {reason}"),
             ),
             (Some(before), Status::Running) if before.status != Status::Running => {
-                ("API_ROLLOUT_RESUMED", None, "continues".to_owned())
+                ("ROLLOUT_RESUMED", None, "continues".to_owned())
             }
-            (Some(before), Status::Running) if before.waves != after.waves => {
+            (Some(_), Status::Running) => {
                 let what = format!("is in {}", after.describe_wave());
-                ("API_ROLLOUT_ADVANCED", None, what)
+                ("ROLLOUT_ADVANCED", None, what)
             }
-            (Some(_), Status::Running) => return Ok(None),
         };
         Ok(Some(Self {
-            audit_event,
+            verb,
             notification,
             deployment: after.deployment,
             message: format!("Deployment {} {what}", after.deployment),

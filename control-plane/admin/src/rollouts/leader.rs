@@ -5,10 +5,10 @@ use std::{collections::HashMap, sync::Arc, time::Duration};
 use futures::{StreamExt as _, stream};
 use tidegate_control_distribution::{
     edges::EdgeDirectory,
-    rollouts::{Change, Controller, Rollout, Status, UNLISTED_WAIT},
+    rollouts::{Change, Controller, Figures, Rollout, Status, UNLISTED_WAIT},
 };
 use tidegate_proto::report::v1::RolloutCounts;
-use tidegate_state::{StateReader, query};
+use tidegate_state::{RolloutSubject, StateReader, level, query};
 use tidegate_telemetry::clock::now_ms;
 use tokio::time::{Instant, sleep};
 
@@ -24,12 +24,14 @@ const RECONNECT_WAIT: Duration = Duration::from_secs(10);
 const WRITE_TIMEOUT: Duration = Duration::from_secs(10);
 const WRITES_MAX: usize = 16;
 
+/// The environment, the subject and the deployment of a rollout.
+type Key = (String, RolloutSubject, u64);
+
 /// Runs the rollouts of all environments while this node leads.
 pub(crate) struct Leader {
     store: Store,
     directory: Arc<EdgeDirectory>,
-    /// By environment, API and deployment.
-    tracked: HashMap<(String, String, u64), Tracked>,
+    tracked: HashMap<Key, Tracked>,
     started: Instant,
     /// Since when a node has not responded to the listing of edges.
     incomplete_since: Option<Instant>,
@@ -43,6 +45,8 @@ struct Tracked {
     waves: usize,
     /// The last counts of each edge, so that a query that fails does not look like a lack of requests.
     traffic: HashMap<String, RolloutCounts>,
+    /// The sums of the last round that had any counts.
+    figures: Figures,
 }
 
 impl Leader {
@@ -78,7 +82,7 @@ impl Leader {
         let mut writes = Vec::new();
         for mut rollout in rollouts {
             let number = rollout.stored.value.deployment;
-            let key = (rollout.environment.clone(), rollout.api_id.clone(), number);
+            let key = (rollout.environment.clone(), rollout.subject.clone(), number);
             let mut tracked = before.remove(&key).unwrap_or_default();
             if let Some(next) = tracked.decide(&mut rollout, is_list_settled) {
                 writes.push(write(&self.store, rollout, next));
@@ -86,6 +90,14 @@ impl Leader {
             self.tracked.insert(key, tracked);
         }
         stream::iter(writes)
+            .buffer_unordered(WRITES_MAX)
+            .count()
+            .await;
+        // What is left has ended since the last round, by a decision or by a user.
+        let ended = before
+            .into_iter()
+            .map(|(key, tracked)| write_figures(&self.store, key, tracked.figures));
+        stream::iter(Vec::from_iter(ended))
             .buffer_unordered(WRITES_MAX)
             .count()
             .await;
@@ -106,11 +118,9 @@ impl Leader {
             Ok((edges, rollouts))
         };
         let (edges, mut rollouts) = self.store.read_unbounded(assign).await?;
-        let gated = Vec::from_iter(rollouts.iter_mut().filter(|rollout| {
-            let strategy = &rollout.stored.value.strategy;
-            !strategy.allow_failures || strategy.max_error_rate.or(strategy.max_p99_ratio).is_some()
-        }));
-        edges.count_traffic(&self.directory, gated).await;
+        edges
+            .count_traffic(&self.directory, rollouts.iter_mut().collect())
+            .await;
         Ok(rollouts)
     }
 }
@@ -126,7 +136,15 @@ impl Tracked {
             };
             return Some(Rollout {
                 soak_started_ms: None,
+                watched: Default::default(),
                 ..rollout.with_status(paused)
+            });
+        }
+        // The edges of a recovered cluster may have been replaced, which is no crash.
+        if observed.is_from_earlier_epoch && !rollout.watched.is_empty() {
+            return Some(Rollout {
+                watched: Default::default(),
+                ..rollout.clone()
             });
         }
         if self.waves != rollout.waves.len() {
@@ -139,6 +157,10 @@ impl Tracked {
             let known = edge.traffic.clone();
             self.traffic
                 .extend(known.map(|traffic| (edge.id.clone(), traffic)));
+        }
+        let figures = Figures::of(rollout, &observed.edges);
+        if !figures.regions.is_empty() {
+            self.figures = figures;
         }
         self.controller.decide(
             rollout,
@@ -164,27 +186,50 @@ fn read_all(state: &dyn StateReader) -> Result<Vec<Observed>, AdminError> {
 
 /// Stores a decision, unless the rollout has changed since it was observed. The next round repeats one that is lost.
 async fn write(store: &Store, observed: Observed, next: Rollout) {
-    let (environment, api_id) = (observed.environment, observed.api_id);
-    let (revision, logged_id) = (observed.stored.revision, api_id.clone());
+    let (environment, subject) = (observed.environment, observed.subject);
+    let (revision, id) = (observed.stored.revision, subject.id.clone());
     let prepare = move |state: &dyn StateReader| {
-        let stored = Rollout::read(state, &environment, &api_id)?;
+        let stored = Rollout::read(state, &environment, &subject)?;
         let Some(stored) = stored.filter(|stored| stored.revision == revision) else {
             return Ok(PreparedWrite::default());
         };
-        Ok(Change::new(state, &environment, &api_id, &stored, &next)?.into())
+        Ok(Change::new(state, &environment, &subject, &stored, &next)?.into())
     };
-    let call = Call::internal_audited(ACTOR, WRITE_TIMEOUT);
-    let written = async {
-        let idempotency = IdempotentRequest::new(&call, "", "", &[])?;
-        store.write(&call, &idempotency, prepare).await
-    };
-    if let Err(error) = written.await {
-        tracing::warn!(
-            api_id = logged_id,
-            ?error,
-            "cannot update a rollout; trying again"
-        );
+    if let Err(error) = commit(
+        store,
+        &Call::internal_audited(ACTOR, WRITE_TIMEOUT),
+        prepare,
+    )
+    .await
+    {
+        tracing::warn!(id, ?error, "cannot update a rollout; trying again");
     }
+}
+
+/// Stores the last figures of a rollout that has ended, unless its subject is deleted.
+async fn write_figures(store: &Store, (environment, subject, number): Key, figures: Figures) {
+    let prepare = move |state: &dyn StateReader| {
+        let mut write = PreparedWrite::default();
+        let stored = Rollout::read(state, &environment, &subject)?;
+        if stored.is_some_and(|stored| stored.value.deployment == number)
+            && query::feature_level(state)? >= level::MONITORING
+        {
+            write.ops.push(figures.put_op(&environment, &subject));
+        }
+        Ok(write)
+    };
+    if let Err(error) = commit(store, &Call::internal(ACTOR, WRITE_TIMEOUT), prepare).await {
+        tracing::warn!(?error, "cannot store the figures of a rollout");
+    }
+}
+
+async fn commit(
+    store: &Store,
+    call: &Call,
+    prepare: impl Fn(&dyn StateReader) -> Result<PreparedWrite, AdminError> + Send + Sync + 'static,
+) -> Result<(), AdminError> {
+    let idempotency = IdempotentRequest::new(call, "", "", &[])?;
+    store.write(call, &idempotency, prepare).await.map(drop)
 }
 
 impl From<Change> for PreparedWrite {

@@ -8,13 +8,16 @@ mod observe;
 mod render;
 mod service;
 mod start;
+mod subject;
 mod withdrawn;
 
 pub(crate) use self::{
     enforce::enforce,
     events::RolloutEvent,
     leader::Leader,
+    observe::follows_waves,
     service::RolloutService,
-    start::{StrategyChoice, stage},
+    start::{StrategyChoice, stage, stage_asset},
+    subject::Named,
     withdrawn::require_not_withdrawn,
 };

@@ -14,13 +14,13 @@ use tidegate_model::tags::TagSelector;
 use tidegate_proto::{
     raft::v1::PeerEdge,
     report::v1::RolloutCounts,
-    sync::v1::{RolloutsAsk, answer, ask},
+    sync::v1::{ObjectKey, RolloutsAsk, answer, ask},
 };
-use tidegate_state::{Resource, StateReader, query};
-use tidegate_sync::waves::{CANDIDATE_KIND, EdgeLabels, WAVES_KIND};
+use tidegate_state::{Resource, RolloutSubject, StateReader, query};
+use tidegate_sync::waves::EdgeLabels;
 use tokio::time::Instant;
 
-use crate::{AdminError, edges::is_revoked, entitlement::Entitlement, page};
+use crate::{AdminError, edges::is_revoked, entitlement::Entitlement};
 
 /// Time for all queries of one round.
 const QUERY_TIMEOUT: Duration = Duration::from_secs(2);
@@ -28,11 +28,11 @@ const QUERIES_MAX: usize = 64;
 /// See [`RolloutsAsk`].
 const APIS_PER_QUERY_MAX: usize = 100;
 
-/// The newest rollout of an API, with what selects and evaluates its edges.
+/// The newest rollout of an API or asset, with what selects and evaluates its edges.
 #[derive(Debug)]
 pub(super) struct Observed {
     pub environment: String,
-    pub api_id: String,
+    pub subject: RolloutSubject,
     pub stored: Resource<Rollout>,
     /// Those of the old and the new version.
     entitlements: Vec<Entitlement>,
@@ -50,18 +50,22 @@ impl Observed {
     pub(super) fn read(
         state: &dyn StateReader,
         environment: &str,
-        api_id: &str,
+        subject: &RolloutSubject,
     ) -> Result<Option<Self>, AdminError> {
-        let Some(stored) = Rollout::read(state, environment, api_id)? else {
+        let Some(stored) = Rollout::read(state, environment, subject)? else {
             return Ok(None);
         };
-        let live = |kind| query::live(state, environment, kind, api_id);
-        let (old, candidate, waves) = (live("api")?, live(CANDIDATE_KIND)?, live(WAVES_KIND)?);
+        let live = |kind: &str| query::live(state, environment, kind, &subject.id);
+        let (old, candidate, waves) = (
+            live(subject.kind())?,
+            live(&subject.candidate_kind())?,
+            live(&subject.waves_kind())?,
+        );
         let newest = waves.as_ref().or(candidate.as_ref());
         let versions = old.into_iter().chain(candidate.clone());
         Ok(Some(Self {
             environment: environment.to_owned(),
-            api_id: api_id.to_owned(),
+            subject: subject.clone(),
             revision: newest.map_or(stored.revision, |live| live.revision),
             is_from_earlier_epoch: query::cluster(state)?
                 .is_some_and(|cluster| cluster.revision > stored.revision),
@@ -81,12 +85,10 @@ impl Observed {
         state: &dyn StateReader,
         environment: &str,
     ) -> Result<Vec<Self>, AdminError> {
-        let mut ids = Vec::new();
-        page::for_each(
-            |after| query::candidates(state, environment, after, query::PAGE_MAX),
-            |id| ids.push(id),
-        )?;
-        let found = ids.iter().map(|id| Self::read(state, environment, id));
+        let subjects = query::candidates(state, environment)?;
+        let found = subjects
+            .iter()
+            .map(|subject| Self::read(state, environment, subject));
         found.filter_map(Result::transpose).collect()
     }
 }
@@ -127,6 +129,7 @@ impl EdgeList {
             for rollout in entitled {
                 let (hash, revision) = (&rollout.candidate_hash, rollout.revision);
                 let mut found = RolloutEdge::new(edge, labels.clone(), hash, revision);
+                found.follows_waves = follows_waves(edge, &rollout.subject);
                 if is_revoked {
                     found.presence = Presence::Left;
                 }
@@ -142,11 +145,11 @@ impl EdgeList {
         directory: &EdgeDirectory,
         mut rollouts: Vec<&mut Observed>,
     ) {
-        let mut wanted: BTreeMap<&str, Vec<String>> = BTreeMap::new();
+        let mut wanted: BTreeMap<&str, Vec<RolloutSubject>> = BTreeMap::new();
         for rollout in &rollouts {
             for edge in sample(&rollout.edges, &rollout.stored.value.started_waves()) {
                 let apis = wanted.entry(&edge.id).or_default();
-                apis.push(rollout.api_id.clone());
+                apis.push(rollout.subject.clone());
             }
         }
         let mut reports = self.query(directory, &wanted).await;
@@ -154,7 +157,7 @@ impl EdgeList {
             let waves = rollout.stored.value.started_waves();
             for edge in &mut rollout.edges {
                 let counts = reports.get_mut(&edge.id);
-                let counts = counts.and_then(|report| report.remove(&rollout.api_id));
+                let counts = counts.and_then(|report| report.remove(&rollout.subject));
                 // The edge may be a wave behind or ahead.
                 let expected = (
                     waves.deployment,
@@ -166,12 +169,12 @@ impl EdgeList {
         }
     }
 
-    /// Returns the counts by edge and API.
+    /// Returns the counts by edge and subject.
     async fn query(
         &self,
         directory: &EdgeDirectory,
-        wanted: &BTreeMap<&str, Vec<String>>,
-    ) -> HashMap<String, HashMap<String, RolloutCounts>> {
+        wanted: &BTreeMap<&str, Vec<RolloutSubject>>,
+    ) -> HashMap<String, HashMap<RolloutSubject, RolloutCounts>> {
         let deadline = Instant::now() + QUERY_TIMEOUT;
         let mut queries = Vec::new();
         for (node, edge) in &self.edges {
@@ -180,12 +183,12 @@ impl EdgeList {
             };
             queries.push(async move {
                 let mut counts = HashMap::new();
-                for api_ids in apis.chunks(APIS_PER_QUERY_MAX).map(<[String]>::to_vec) {
-                    let ask = ask::Kind::Rollouts(RolloutsAsk { api_ids });
+                for subjects in apis.chunks(APIS_PER_QUERY_MAX) {
+                    let ask = ask::Kind::Rollouts(ask_for(subjects));
                     let response = directory.query(*node, &edge.edge_id, ask, deadline).await;
                     if let Ok(answer::Kind::Rollouts(report)) = response {
                         let all = report.rollouts.into_iter();
-                        counts.extend(all.map(|one| (one.api_id.clone(), one)));
+                        counts.extend(all.map(|one| (subject_of(&one), one)));
                     }
                 }
                 (edge.edge_id.clone(), counts)
@@ -200,4 +203,30 @@ impl EdgeList {
 fn counts_if(counts: RolloutCounts, expected: (u64, usize, bool)) -> Option<RolloutCounts> {
     let found = (counts.deployment, counts.waves as usize, counts.is_in_wave);
     (found == expected).then_some(counts)
+}
+
+/// Returns whether the release of an edge knows the waves of `subject`.
+pub(crate) fn follows_waves(edge: &PeerEdge, subject: &RolloutSubject) -> bool {
+    subject
+        .asset
+        .map_or(edge.follows_waves, |_| edge.follows_asset_waves)
+}
+
+fn ask_for(subjects: &[RolloutSubject]) -> RolloutsAsk {
+    let mut ask = RolloutsAsk::default();
+    for RolloutSubject { asset, id } in subjects.iter().cloned() {
+        match asset {
+            None => ask.api_ids.push(id),
+            Some(kind) => ask.assets.push(ObjectKey {
+                kind: kind.name().to_owned(),
+                id,
+            }),
+        }
+    }
+    ask
+}
+
+fn subject_of(counts: &RolloutCounts) -> RolloutSubject {
+    RolloutSubject::of_object(&counts.asset_kind, &counts.api_id)
+        .unwrap_or_else(|| RolloutSubject::api(&counts.api_id))
 }

@@ -1,23 +1,23 @@
 //! Rollouts as clients see them.
 
+use super::Named;
+use crate::assets::{model_kind, proto_kind};
 use std::collections::BTreeMap;
 
-use tidegate_analytics::measures;
-use tidegate_control_distribution::rollouts::{Presence, Rollout, RolloutEdge, Status};
-use tidegate_model::rollout::Strategy;
-use tidegate_proto::{
-    admin::v1::{
-        self as proto, RolloutRegion, RolloutState, RolloutStrategy, RolloutTraffic,
-        rollout_edge::State,
-    },
-    analytics::v1::Measures,
+use tidegate_control_distribution::rollouts::{
+    Figures, Presence, Rollout, RolloutEdge, Status, Traffic,
 };
-use tidegate_state::{ApiRecord, Resource};
+use tidegate_model::rollout::Strategy;
+use tidegate_proto::admin::v1::{
+    self as proto, RolloutRegion, RolloutState, RolloutStrategy, RolloutTraffic,
+    rollout_edge::State,
+};
+use tidegate_state::Resource;
 
 const EDGES_MAX: usize = 1000;
 
 /// Returns a rollout without its edges.
-pub(super) fn summary(api: &ApiRecord, stored: &Resource<Rollout>) -> proto::Rollout {
+pub(super) fn summary(named: &Named, stored: &Resource<Rollout>) -> proto::Rollout {
     let rollout = &stored.value;
     let state = match rollout.status {
         Status::Running => RolloutState::Running,
@@ -26,8 +26,13 @@ pub(super) fn summary(api: &ApiRecord, stored: &Resource<Rollout>) -> proto::Rol
         Status::RolledBack { .. } => RolloutState::RolledBack,
     };
     proto::Rollout {
-        api_id: api.id.clone(),
-        api_name: api.name.clone(),
+        api_id: named.subject.id.clone(),
+        api_name: named.name.clone(),
+        asset_kind: named
+            .subject
+            .asset
+            .and_then(model_kind)
+            .map_or(0, |kind| proto_kind(kind).into()),
         deployment: rollout.deployment,
         state: state.into(),
         reason: rollout.status.reason().to_owned(),
@@ -41,24 +46,34 @@ pub(super) fn summary(api: &ApiRecord, stored: &Resource<Rollout>) -> proto::Rol
 
 /// Returns a rollout with its edges, regions and traffic.
 pub(super) fn details(
-    api: &ApiRecord,
+    named: &Named,
     stored: &Resource<Rollout>,
     edges: &[RolloutEdge],
+    figures: &Figures,
 ) -> proto::Rollout {
     let waves = stored.value.started_waves();
-    let (mut all, mut regions) = (Totals::default(), BTreeMap::<&str, Totals>::new());
+    let mut regions = BTreeMap::from_iter(
+        figures
+            .regions
+            .keys()
+            .map(|name| (&**name, RolloutRegion::default())),
+    );
     let mut listed = Vec::new();
     for edge in edges {
         let wave = edge.wave(&waves);
         let state = state_of(&stored.value, edge, wave);
         let region = regions.entry(&edge.labels.region).or_default();
-        for totals in [&mut all, region] {
-            totals.add(state, wave.is_some(), edge.measures());
-        }
+        *match state {
+            State::Unspecified | State::Old => &mut region.old_edges,
+            State::Pending => &mut region.pending_edges,
+            State::New => &mut region.new_edges,
+            State::Rejecting => &mut region.rejecting_edges,
+            State::Disconnected => &mut region.disconnected_edges,
+        } += 1;
         let detail = match state {
             State::Rejecting => edge.rejection.clone().unwrap_or_default(),
             State::Old if !edge.follows_waves && !stored.value.status.is_finished() => {
-                "its release has no waves: it gets the new version when the rollout completes"
+                "its release does not follow these waves: it gets the new version when the rollout completes"
                     .into()
             }
             _ => String::new(),
@@ -74,18 +89,21 @@ pub(super) fn details(
     listed.sort_by_key(|edge| (edge.state() != State::Rejecting, edge.wave == 0));
     listed.truncate(EDGES_MAX);
     listed.sort_by(|a, b| (&a.region, &a.edge_id).cmp(&(&b.region, &b.edge_id)));
-    let regions = regions.into_iter().map(|(name, totals)| RolloutRegion {
-        name: name.to_owned(),
-        new_traffic: Some(traffic(&totals.new)),
-        old_traffic: Some(traffic(&totals.old)),
-        ..totals.edges
+    let regions = regions.into_iter().map(|(name, edges)| {
+        let counted = figures.regions.get(name).copied().unwrap_or_default();
+        RolloutRegion {
+            name: name.to_owned(),
+            new_traffic: Some(traffic(counted.new)),
+            old_traffic: Some(traffic(counted.old)),
+            ..edges
+        }
     });
     proto::Rollout {
         regions: regions.collect(),
         edges: listed,
-        new_traffic: Some(traffic(&all.new)),
-        old_traffic: Some(traffic(&all.old)),
-        ..summary(api, stored)
+        new_traffic: Some(traffic(figures.total.new)),
+        old_traffic: Some(traffic(figures.total.old)),
+        ..summary(named, stored)
     }
 }
 
@@ -104,39 +122,17 @@ fn state_of(rollout: &Rollout, edge: &RolloutEdge, wave: Option<usize>) -> State
     }
 }
 
-#[derive(Default)]
-struct Totals {
-    /// Only its numbers of edges.
-    edges: RolloutRegion,
-    new: Measures,
-    old: Measures,
-}
-
-impl Totals {
-    fn add(&mut self, state: State, is_in_wave: bool, traffic: Option<&Measures>) {
-        *match state {
-            State::Unspecified | State::Old => &mut self.edges.old_edges,
-            State::Pending => &mut self.edges.pending_edges,
-            State::New => &mut self.edges.new_edges,
-            State::Rejecting => &mut self.edges.rejecting_edges,
-            State::Disconnected => &mut self.edges.disconnected_edges,
-        } += 1;
-        let total = if is_in_wave {
-            &mut self.new
-        } else {
-            &mut self.old
-        };
-        if let Some(traffic) = traffic {
-            measures::add(total, traffic);
-        }
-    }
-}
-
-fn traffic(total: &Measures) -> RolloutTraffic {
+fn traffic(
+    Traffic {
+        requests,
+        errors,
+        p99_ms,
+    }: Traffic,
+) -> RolloutTraffic {
     RolloutTraffic {
-        requests: total.requests,
-        errors: total.errors,
-        p99_ms: measures::percentile(total, 99).map(|micros| micros / 1000.0),
+        requests,
+        errors,
+        p99_ms,
     }
 }
 

@@ -5,26 +5,27 @@ use std::sync::Arc;
 use prost::Message as _;
 use tidegate_control_distribution::{
     edges::EdgeDirectory,
-    rollouts::{Change, Rollout, Status as RolloutStatus},
+    rollouts::{Change, Figures, Rollout, Status as RolloutStatus},
 };
 use tidegate_model::Notice;
 use tidegate_proto::admin::v1::{
-    self as proto, DeployApiRequest, Deployment, ListRolloutsRequest, ListRolloutsResponse,
-    RolloutRequest, StartRolloutRequest, rollout_service_server,
+    self as proto, DeployApiRequest, DeployAssetRequest, Deployment, ListRolloutsRequest,
+    ListRolloutsResponse, RolloutRequest, StartRolloutRequest, rollout_service_server,
 };
-use tidegate_state::{ApiRecord, StateReader};
+use tidegate_state::{Collection as _, RolloutSubject, StateReader};
 use tokio::time::timeout_at;
 use tonic::{Request, Response, Status};
 
 use super::{
-    StrategyChoice,
+    Named, StrategyChoice,
     observe::{EdgeList, Observed},
     render,
 };
 use crate::{
     AdminError, Call, IdempotentRequest, PreparedWrite, Store,
     apis::{ApiService, render_notice},
-    environment, lookup,
+    assets::{AssetService, kind_of, stored_kind},
+    authorization, environment, lookup,
 };
 
 /// Serves `tidegate.admin.v1.RolloutService`.
@@ -33,6 +34,7 @@ pub(crate) struct RolloutService {
     pub store: Store,
     pub edges: Arc<EdgeDirectory>,
     pub apis: Arc<ApiService>,
+    pub assets: AssetService,
 }
 
 impl RolloutService {
@@ -47,15 +49,14 @@ impl RolloutService {
         let idempotency =
             IdempotentRequest::new(&call, method, &body.idempotency_key, &body.encode_to_vec())?;
         let environment = environment(&body.environment)?;
-        let (target, api) = (environment.clone(), body.api.clone());
+        let (target, asked) = (environment.clone(), body.clone());
         let actor = call.actor();
         let prepare = move |state: &dyn StateReader| {
-            let (api, Observed { stored, .. }) = find(state, &target, &api)?;
+            let (named, Observed { stored, .. }) = find(state, &target, &asked)?;
             if stored.value.status.is_finished() {
-                let (number, name) = (stored.value.deployment, &api.name);
-                let message = format!(
-                    "the rollout of deployment {number} of API {name:?} is not in progress"
-                );
+                let number = stored.value.deployment;
+                let message =
+                    format!("the rollout of deployment {number} of {named} is not in progress");
                 return Err(AdminError::precondition("ROLLOUT_FINISHED", message));
             }
             if let Some(wave) = body
@@ -63,8 +64,7 @@ impl RolloutService {
                 .filter(|wave| *wave as usize != stored.value.waves.len())
             {
                 let message = format!(
-                    "the rollout of API {:?} is in {}, not in wave {wave}",
-                    api.name,
+                    "the rollout of {named} is in {}, not in wave {wave}",
                     stored.value.describe_wave()
                 );
                 return Err(AdminError::precondition("ROLLOUT_IN_OTHER_WAVE", message));
@@ -73,12 +73,12 @@ impl RolloutService {
             if next == stored.value {
                 return Ok(PreparedWrite::default());
             }
-            Ok(Change::new(state, &target, &api.id, &stored, &next)?.into())
+            Ok(Change::new(state, &target, &named.subject, &stored, &next)?.into())
         };
         let committed = self.store.write(&call, &idempotency, prepare).await?;
         let work = move |state: &dyn StateReader| {
-            let (api, observed) = find(state, &environment, &body.api)?;
-            Ok(render::summary(&api, &observed.stored))
+            let (named, observed) = find(state, &environment, &body)?;
+            Ok(render::summary(&named, &observed.stored))
         };
         let rollout = self.store.read_after(&call, &committed, work).await?;
         Ok(Response::new(rollout))
@@ -87,16 +87,21 @@ impl RolloutService {
     async fn details(
         &self,
         call: &Call,
-        environment: String,
-        api: String,
+        request: RolloutRequest,
     ) -> Result<proto::Rollout, AdminError> {
-        let work = move |state: &dyn StateReader| find(state, &environment, &api);
-        let (api, observed) = self.store.read(call, work).await?;
+        let environment = environment(&request.environment)?;
+        let work = move |state: &dyn StateReader| {
+            let (named, observed) = find(state, &environment, &request)?;
+            let figures =
+                Figures::read(state, &environment, &named.subject, &observed.stored.value)?;
+            Ok((named, observed, figures))
+        };
+        let (named, observed, mut figures) = self.store.read(call, work).await?;
         let rollout = &observed.stored.value;
         let is_rolled_back = matches!(rollout.status, RolloutStatus::RolledBack { .. });
-        if api.deployed_number > rollout.deployment + u64::from(is_rolled_back) {
+        if named.deployed_number > rollout.deployment + u64::from(is_rolled_back) {
             // Edges run neither of its versions any more.
-            return Ok(render::summary(&api, &observed.stored));
+            return Ok(render::details(&named, &observed.stored, &[], &figures));
         }
         let edges = EdgeList::fetch(&self.edges).await;
         let assign = move |state: &dyn StateReader| {
@@ -107,8 +112,14 @@ impl RolloutService {
         let (edges, [mut observed]) = self.store.read_local(call, assign).await?;
         if !observed.stored.value.status.is_finished() {
             edges.count_traffic(&self.edges, vec![&mut observed]).await;
+            figures = Figures::of(&observed.stored.value, &observed.edges);
         }
-        Ok(render::details(&api, &observed.stored, &observed.edges))
+        Ok(render::details(
+            &named,
+            &observed.stored,
+            &observed.edges,
+            &figures,
+        ))
     }
 }
 
@@ -122,25 +133,64 @@ impl rollout_service_server::RolloutService for RolloutService {
         let (key, content) = (&body.idempotency_key, body.encode_to_vec());
         let idempotency = IdempotentRequest::new(&call, "StartRollout", key, &content)?;
         let environment = environment(&body.environment)?;
-        let deploy = DeployApiRequest {
-            environment: environment.clone(),
-            api: body.api,
-            label: body.label,
-            message: body.message,
-            if_match: body.if_match,
-            force: body.force,
-            ..DeployApiRequest::default()
+        let asset = kind_of(body.asset_kind()).ok();
+        let StartRolloutRequest {
+            label,
+            message,
+            if_match,
+            force,
+            strategy,
+            ..
+        } = body;
+        let strategy = strategy.unwrap_or_default();
+        let mut deployment = if asset.is_some() {
+            let deploy = DeployAssetRequest {
+                environment: environment.clone(),
+                kind: body.asset_kind,
+                asset: body.asset,
+                label,
+                message,
+                if_match,
+                force,
+                ..DeployAssetRequest::default()
+            };
+            self.assets
+                .deploy(&call, &idempotency, deploy, Some(strategy))
+                .await?
+        } else {
+            let deploy = DeployApiRequest {
+                environment: environment.clone(),
+                api: body.api,
+                label,
+                message,
+                if_match,
+                force,
+                ..DeployApiRequest::default()
+            };
+            self.apis
+                .deploy(
+                    &call,
+                    &idempotency,
+                    deploy,
+                    StrategyChoice::Requested(strategy),
+                )
+                .await?
+                .into_inner()
         };
-        let choice = StrategyChoice::Requested(body.strategy.unwrap_or_default());
-        let deployed = self.apis.deploy(&call, &idempotency, deploy, choice);
-        let mut deployment = deployed.await?.into_inner();
-        let (id, number) = (deployment.api_id.clone(), deployment.number);
+        let subject = RolloutSubject {
+            asset: asset.map(stored_kind),
+            id: deployment.api_id.clone(),
+        };
+        let number = deployment.number;
         let is_skipped = move |state: &dyn StateReader| {
-            let newest = Rollout::read(state, &environment, &id)?;
+            let newest = Rollout::read(state, &environment, &subject)?;
             Ok(newest.is_none_or(|newest| newest.value.deployment < number))
         };
         if self.store.read_local(&call, is_skipped).await? {
-            let message = "the API was not being served, so it was deployed to all edges at once";
+            let message = match asset {
+                None => "the API was not being served, so it was deployed to all edges at once",
+                Some(_) => "it had no deployed version, so it was deployed to all edges at once",
+            };
             let notice = Notice::new("rollout-skipped", "", message);
             deployment.notices.push(render_notice(&notice));
         }
@@ -152,7 +202,7 @@ impl rollout_service_server::RolloutService for RolloutService {
         request: Request<RolloutRequest>,
     ) -> Result<Response<proto::Rollout>, Status> {
         let (call, body) = (Call::of(&request)?, request.into_inner());
-        let details = self.details(&call, environment(&body.environment)?, body.api);
+        let details = self.details(&call, body);
         let details = timeout_at(call.deadline.at(), details).await;
         Ok(Response::new(details.unwrap_or(Err(AdminError::Deadline))?))
     }
@@ -169,10 +219,30 @@ impl rollout_service_server::RolloutService for RolloutService {
                 lookup::environment(state, &environment)?;
                 let visible = principal.visible_apis(&environment, "DEFINITION")?;
                 let mut rollouts = Vec::new();
-                for observed in Observed::read_active(state, &environment)? {
-                    if visible.contains(&observed.api_id) {
-                        let api = lookup::api(state, &environment, &observed.api_id)?;
-                        rollouts.push(render::summary(&api.value, &observed.stored));
+                for Observed {
+                    subject, stored, ..
+                } in Observed::read_active(state, &environment)?
+                {
+                    let is_visible = match subject.asset {
+                        None => visible.contains(&subject.id),
+                        Some(kind) => match kind
+                            .get(state, &environment, &subject.id)?
+                            .filter(|_| body.with_assets)
+                        {
+                            Some(asset) => authorization::may_read_asset(
+                                state,
+                                principal,
+                                &environment,
+                                &asset.value,
+                            )?,
+                            None => false,
+                        },
+                    };
+                    if is_visible {
+                        rollouts.push(render::summary(
+                            &Named::read(state, &environment, subject)?,
+                            &stored,
+                        ));
                     }
                 }
                 rollouts.sort_by(|a, b| a.api_name.cmp(&b.api_name));
@@ -226,10 +296,14 @@ impl rollout_service_server::RolloutService for RolloutService {
 fn find(
     state: &dyn StateReader,
     environment: &str,
-    api: &str,
-) -> Result<(ApiRecord, Observed), AdminError> {
-    let api = lookup::api(state, environment, api)?.value;
-    let observed = Observed::read(state, environment, &api.id)?;
-    let observed = observed.ok_or_else(|| AdminError::not_found("rollout of API", &api.name))?;
-    Ok((api, observed))
+    request: &RolloutRequest,
+) -> Result<(Named, Observed), AdminError> {
+    let (kind, name, missing) = match kind_of(request.asset_kind()) {
+        Ok(kind) => (Some(kind), &request.asset, "rollout of"),
+        Err(_no_asset) => (None, &request.api, "rollout of API"),
+    };
+    let named = Named::find(state, environment, kind, name)?;
+    let observed = Observed::read(state, environment, &named.subject)?;
+    let observed = observed.ok_or_else(|| AdminError::not_found(missing, &named.name))?;
+    Ok((named, observed))
 }

@@ -5,8 +5,13 @@ use tidegate_control_access::{ENVIRONMENTS, decode};
 use tidegate_control_distribution::rollouts::Rollout;
 use tidegate_model::{ApiObject, rollout::Strategy};
 use tidegate_proto::admin::v1::RolloutStrategy;
-use tidegate_state::{Collection as _, Op, StateReader, level, op::Deploy, query};
+use tidegate_state::{
+    Collection as _, Op, RolloutSubject, StateReader, level,
+    op::{Deploy, DeployAsset},
+    query,
+};
 
+use super::Named;
 use crate::{AdminError, lookup, resource::check_level};
 
 /// The strategy that a request asks for.
@@ -40,14 +45,8 @@ pub(crate) fn stage(
     choice: &StrategyChoice,
 ) -> Result<Vec<Op>, AdminError> {
     let (environment, id) = (&deploy.environment, &deploy.api_id);
-    if query::live(state, environment, query::CANDIDATE_KIND, id)?.is_some() {
-        let api = lookup::api(state, environment, id)?.value;
-        let message = format!(
-            "deployment {} of API {:?} is being rolled out: wait for it, or end it with `tidegate rollout abort`",
-            api.deployed_number, api.name
-        );
-        return Err(AdminError::precondition("ROLLOUT_IN_PROGRESS", message));
-    }
+    let subject = RolloutSubject::api(id);
+    require_no_rollout(state, environment, &subject)?;
     let Some(strategy) = strategy(state, environment, choice)? else {
         return Ok(vec![deploy.into()]);
     };
@@ -76,12 +75,64 @@ pub(crate) fn stage(
                        properties: deploy this change with `tidegate deploy --no-waves`";
         return Err(AdminError::precondition("ROLLOUT_NOT_POSSIBLE", message));
     }
-    let rollout = Rollout::new(deploy.number, strategy).put_op(environment, id);
+    let rollout = Rollout::new(deploy.number, strategy).put_op(environment, &subject);
     let deploy = Deploy {
         is_candidate: true,
         ..deploy
     };
     Ok(vec![deploy.into(), rollout])
+}
+
+/// Like [`stage`], for an asset. `requested` is its whole strategy: the default one is for APIs.
+pub(crate) fn stage_asset(
+    state: &dyn StateReader,
+    deploy: DeployAsset,
+    requested: Option<&RolloutStrategy>,
+) -> Result<Vec<Op>, AdminError> {
+    let (environment, subject) = (
+        &deploy.environment,
+        RolloutSubject::new(deploy.kind(), &deploy.id),
+    );
+    require_no_rollout(state, environment, &subject)?;
+    let Some(requested) = requested else {
+        return Ok(vec![deploy.into()]);
+    };
+    let strategy =
+        Strategy::parse(&requested_fields(requested).collect()).map_err(AdminError::Invalid)?;
+    let old = deploy.kind().get(state, environment, &deploy.id)?;
+    let Some(old) = old.filter(|old| old.value.is_deployed) else {
+        return Ok(vec![deploy.into()]);
+    };
+    check_level(state, "a rollout of an asset", level::ASSET_ROLLOUTS)?;
+    if old.value.has_dynamic_values || deploy.has_dynamic_values {
+        let message = "the dictionary is dynamic, and fetched values reach all edges at once: deploy it without --waves";
+        return Err(AdminError::precondition("ROLLOUT_NOT_POSSIBLE", message));
+    }
+    let rollout = Rollout::new(deploy.number, strategy).put_op(environment, &subject);
+    Ok(vec![
+        DeployAsset {
+            is_candidate: true,
+            ..deploy
+        }
+        .into(),
+        rollout,
+    ])
+}
+
+fn require_no_rollout(
+    state: &dyn StateReader,
+    environment: &str,
+    subject: &RolloutSubject,
+) -> Result<(), AdminError> {
+    if query::live(state, environment, &subject.candidate_kind(), &subject.id)?.is_none() {
+        return Ok(());
+    }
+    let named = Named::read(state, environment, subject.clone())?;
+    let message = format!(
+        "deployment {} of {named} is being rolled out: wait for it, or end it with `tidegate rollout abort`",
+        named.deployed_number
+    );
+    Err(AdminError::precondition("ROLLOUT_IN_PROGRESS", message))
 }
 
 fn strategy(

@@ -2,24 +2,28 @@
 //! file.
 
 use serde_json::Value;
-use tidegate_model::ApiObject;
-use tidegate_state::{StateReader, op::Deploy, query};
+use tidegate_state::{RolloutSubject, StateReader, query};
 
-use super::leader::ACTOR;
-use crate::{AdminError, lookup};
+use super::{Named, leader::ACTOR};
+use crate::AdminError;
 
 /// How many deployments back a rollback counts.
 const EXAMINED_MAX: u64 = 20;
 
-/// Rejects a deployment whose content a gate has rolled back when it was last deployed.
+/// Rejects the deployment `number` of `object` if a gate has rolled its content back when it was last deployed.
 pub(crate) fn require_not_withdrawn(
     state: &dyn StateReader,
-    deploy: &Deploy,
+    environment: &str,
+    subject: RolloutSubject,
+    number: u64,
+    object: &[u8],
 ) -> Result<(), AdminError> {
-    let numbers = (deploy.number.saturating_sub(EXAMINED_MAX).max(1)..deploy.number).rev();
-    let history = numbers.filter_map(|number| {
-        query::deployment(state, &deploy.environment, &deploy.api_id, number).transpose()
-    });
+    let (numbers, id) = (
+        (number.saturating_sub(EXAMINED_MAX).max(1)..number).rev(),
+        subject.history_id(),
+    );
+    let history =
+        numbers.filter_map(|number| query::deployment(state, environment, &id, number).transpose());
     let history = history.collect::<Result<Vec<_>, _>>()?;
     if history
         .iter()
@@ -27,20 +31,19 @@ pub(crate) fn require_not_withdrawn(
     {
         return Ok(());
     }
-    let new: ApiObject<Value> = serde_json::from_slice(&deploy.object)
-        .map_err(|error| AdminError::Internal(format!("a new object: {error}")))?;
+    let new = content(object)?;
     // The deployment that follows a withdrawn one records its rollback.
     let mut next_author = "";
     for record in &history {
-        if lookup::object(state, &record.object_hash)?.definition != new.definition {
+        let earlier = query::object(state, &query::hash_of(&record.object_hash)?)?;
+        if content(&earlier.unwrap_or_default())? != new {
             next_author = &record.author;
         } else if next_author == ACTOR && !record.withdrawn_reason.is_empty() {
-            let name = lookup::api(state, &deploy.environment, &deploy.api_id)?
-                .value
-                .name;
             let message = format!(
-                "a gate has rolled back this content of API {name:?} as deployment {}: {}. Change it, or force the deployment with --force",
-                record.number, record.withdrawn_reason
+                "a gate has rolled back this content of {} as deployment {}: {}. Change it, or force the deployment with --force",
+                Named::read(state, environment, subject)?,
+                record.number,
+                record.withdrawn_reason
             );
             return Err(AdminError::precondition("CONTENT_WITHDRAWN", message));
         } else {
@@ -48,4 +51,14 @@ pub(crate) fn require_not_withdrawn(
         }
     }
     Ok(())
+}
+
+/// Returns an object without what each deployment adds. A dictionary has nothing of that.
+fn content(object: &[u8]) -> Result<Value, AdminError> {
+    let mut object: Value = serde_json::from_slice(object)
+        .map_err(|error| AdminError::Internal(format!("a deployed object: {error}")))?;
+    Ok(object
+        .get_mut("definition")
+        .map(Value::take)
+        .unwrap_or(object))
 }

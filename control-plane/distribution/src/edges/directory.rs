@@ -1,6 +1,14 @@
 //! The edges of the whole cluster: the local registry combined with those of the peers.
 
-use std::{collections::BTreeSet, sync::Arc, time::Duration};
+use std::{
+    collections::BTreeSet,
+    path::{Path, PathBuf},
+    sync::{
+        Arc,
+        atomic::{AtomicBool, Ordering},
+    },
+    time::Duration,
+};
 
 use parking_lot::Mutex;
 use tidegate_control_peers::Peers;
@@ -12,7 +20,7 @@ use tidegate_sync::{
     edge::Position,
     node::{Report, ValidHello},
 };
-use tidegate_telemetry::{clock::now_ms, tasks::Tasks};
+use tidegate_telemetry::{clock::now_ms, tasks, tasks::Tasks};
 use tokio::{
     sync::{mpsc, watch},
     time::Instant,
@@ -24,11 +32,14 @@ use super::{
     peers::{self, RemoteEdges},
     query_channel::{EdgeQuery, QueryChannel, QueryError},
     registry::{self, Registry},
-    rejected_objects,
+    registry_file, rejected_objects,
 };
 
 /// Minimum time for which the peers' edge lists are cached.
 const PEER_CACHE_TTL_MIN: Duration = Duration::from_millis(50);
+
+/// How soon the file of edges has a connection or a disconnection.
+const SAVE_DELAY: Duration = Duration::from_secs(1);
 
 /// Cached edge lists of the peers.
 #[derive(Debug)]
@@ -46,19 +57,26 @@ pub struct EdgeDirectory {
     /// Concurrent callers wait for the same request to the peers.
     remote_cache: tokio::sync::Mutex<Option<CachedRemoteEdges>>,
     node_id: u64,
+    /// Whether an edge has connected or disconnected since the file was written.
+    is_unsaved: AtomicBool,
 }
 
 impl EdgeDirectory {
-    /// Creates an empty directory and spawns a task that prunes long-disconnected edges.
-    pub fn start(node_id: u64, peers: Arc<Peers>, tasks: &Tasks) -> Arc<Self> {
+    /// Reads the edges of the previous process, and spawns the tasks that save them and prune long-disconnected ones.
+    pub fn start(node_id: u64, data_dir: &Path, peers: Arc<Peers>, tasks: &Tasks) -> Arc<Self> {
         let directory = Arc::new(Self {
-            registry: Mutex::default(),
+            registry: Mutex::new(Registry::restore(registry_file::read(data_dir))),
+            is_unsaved: AtomicBool::new(false),
             changed: watch::Sender::new(0),
             peers,
             remote_cache: tokio::sync::Mutex::default(),
             node_id,
         });
         tasks.spawn("edges forget", prune(Arc::clone(&directory)));
+        tasks.spawn(
+            "edges save",
+            save(Arc::clone(&directory), data_dir.to_owned()),
+        );
         directory
     }
 
@@ -184,6 +202,7 @@ impl EdgeDirectory {
             .registry
             .lock()
             .connect(hello, view_id, channel, now_ms());
+        self.is_unsaved.store(true, Ordering::Relaxed);
         self.notify();
         let connected =
             ConnectionGuard::new(Arc::clone(self), hello.edge_id.clone(), session, replaced);
@@ -210,6 +229,7 @@ impl EdgeDirectory {
 
     pub(super) fn disconnect(&self, edge_id: &str, session: u64) {
         self.registry.lock().disconnect(edge_id, session, now_ms());
+        self.is_unsaved.store(true, Ordering::Relaxed);
         self.notify();
     }
 
@@ -227,6 +247,25 @@ async fn prune(directory: Arc<EdgeDirectory>) {
         ticker.tick().await;
         if directory.registry.lock().prune(now_ms()) {
             directory.notify();
+        }
+    }
+}
+
+/// Writes the file after each change, and once a minute for the times at which connected edges were last seen.
+async fn save(directory: Arc<EdgeDirectory>, data_dir: PathBuf) {
+    let mut saved = Instant::now();
+    loop {
+        tokio::time::sleep(SAVE_DELAY).await;
+        if directory.is_unsaved.swap(false, Ordering::Relaxed)
+            || saved.elapsed() >= registry::PRUNE_INTERVAL
+        {
+            let (edges, data_dir) = (
+                directory.registry.lock().to_restore(now_ms()),
+                data_dir.clone(),
+            );
+            // The write logs its own failure.
+            let _ = tasks::blocking(move || registry_file::write(&data_dir, edges)).await;
+            saved = Instant::now();
         }
     }
 }

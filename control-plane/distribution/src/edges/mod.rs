@@ -1,5 +1,5 @@
 //! Directory of the edges connected to this node and to its peers. It is not replicated: a
-//! restarted node relearns its edges from their streams.
+//! restarted node lists its earlier edges as disconnected until they open their streams.
 
 mod change_notifier;
 mod connected;
@@ -11,6 +11,7 @@ mod object_status;
 mod peers;
 mod query_channel;
 mod registry;
+mod registry_file;
 mod rejected_objects;
 
 pub use self::{

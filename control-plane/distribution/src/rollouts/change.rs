@@ -6,13 +6,13 @@ use prost::Message as _;
 use serde::Deserialize;
 use tidegate_model::ObjectKind;
 use tidegate_state::{
-    Collection as _, Op, Precondition, ReadError, Resource, StateReader, Table,
+    Collection as _, Op, Precondition, ReadError, Resource, RolloutSubject, StateReader, Table,
     op::{EndRollout, PutWaves},
     query,
 };
 use tidegate_sync::waves::CANDIDATE_KIND;
 
-use super::{ROLLOUTS, Rollout, Status};
+use super::{Rollout, Status};
 
 /// Stores a rollout and changes the views to match, unless it has changed since it was read.
 #[derive(Debug)]
@@ -29,11 +29,12 @@ impl Change {
     pub fn new(
         state: &dyn StateReader,
         environment: &str,
-        api_id: &str,
+        subject: &RolloutSubject,
         stored: &Resource<Rollout>,
         next: &Rollout,
     ) -> Result<Self, ReadError> {
-        let mut ops = vec![next.put_op(environment, api_id)];
+        let mut ops = vec![next.put_op(environment, subject)];
+        let (api_id, asset_kind) = (&subject.id, subject.asset.map_or(0, i32::from));
         if next.status.is_finished() {
             let remaining = match next.status {
                 Status::Completed => CANDIDATE_KIND,
@@ -41,21 +42,26 @@ impl Change {
             };
             ops.push(Op::from(EndRollout {
                 environment: environment.to_owned(),
-                api_id: api_id.to_owned(),
+                api_id: api_id.clone(),
                 number: next.deployment,
                 withdrawn_reason: next.status.reason().to_owned(),
-                groups: groups_of(state, environment, remaining, api_id)?,
+                groups: match subject.asset {
+                    None => groups_of(state, environment, remaining, api_id)?,
+                    Some(_) => Vec::new(),
+                },
+                asset_kind,
             }));
         } else if next.waves != stored.value.waves {
             ops.push(Op::from(PutWaves {
                 environment: environment.to_owned(),
-                api_id: api_id.to_owned(),
+                api_id: api_id.clone(),
                 number: next.deployment,
                 object: next.started_waves().encode_to_vec().into(),
+                asset_kind,
             }));
         }
         Ok(Self {
-            precondition: ROLLOUTS.precondition(environment, api_id, stored.revision),
+            precondition: Rollout::precondition(environment, subject, stored.revision),
             ops,
         })
     }

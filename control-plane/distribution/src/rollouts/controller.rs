@@ -1,6 +1,6 @@
 //! Decides the next state of a rollout from what its edges report.
 
-use std::time::Duration;
+use std::{collections::BTreeSet, time::Duration};
 
 use tidegate_model::rollout::WaveSpec;
 use tokio::time::Instant;
@@ -16,6 +16,8 @@ use crate::elapsed_timer::ElapsedTimer;
 const CRASHED_AFTER: Duration = Duration::from_secs(15);
 /// How long to wait for edges that no node lists, as after the loss of their node. An edge leaves a silent node after 25 s.
 pub const UNLISTED_WAIT: Duration = Duration::from_secs(35);
+/// The most edges that a rollout [watches](Rollout::watched). They are those of the lowest rank.
+const WATCHED_MAX: usize = 200;
 /// A wave gets at least this long to find edges and requests before it pauses for lack of them.
 const PAUSE_AFTER_MS: u64 = 10_000;
 /// Time for the edges of a wave to activate the new version.
@@ -25,6 +27,7 @@ const ACTIVATION_TIMEOUT_MS: u64 = 5 * 60_000;
 #[derive(Debug, Default)]
 pub struct Controller {
     missing: ElapsedTimer,
+    lost: ElapsedTimer,
     unlisted_since: Option<Instant>,
 }
 
@@ -43,8 +46,17 @@ impl Controller {
     ) -> Option<Rollout> {
         let round = Round::new(rollout, edges, now_ms);
         let missing = Vec::from_iter(round.missing().map(|edge| edge.id.clone()));
-        let is_any_missing = !missing.is_empty();
-        let crashed = self.missing.observe(missing, CRASHED_AFTER, now);
+        let listed = BTreeSet::from_iter(edges.iter().map(|edge| &edge.id));
+        let lost = Vec::from_iter(
+            rollout
+                .watched
+                .iter()
+                .filter(|id| !listed.contains(id))
+                .cloned(),
+        );
+        let is_any_missing = !missing.is_empty() || !lost.is_empty();
+        let mut crashed = self.missing.observe(missing, CRASHED_AFTER, now);
+        crashed.extend(self.lost.observe(lost, UNLISTED_WAIT, now));
         if let Some(evidence) = round.failure(crashed.first().filter(|_| is_list_settled)) {
             let reason = format!("{} failed: {evidence}", rollout.describe_wave());
             return Some(rollout.with_status(Status::rolled_back(&reason)));
@@ -56,10 +68,11 @@ impl Controller {
             .is_some_and(|since| now < since + UNLISTED_WAIT);
         // Before the first wave there is no earlier list to compare with.
         let is_incomplete = is_incomplete || (rollout.waves.is_empty() && !is_list_settled);
-        if rollout.status != Status::Running || is_any_missing || is_incomplete {
-            return None;
-        }
-        round.progress()
+        let may_progress = rollout.status == Status::Running && !is_any_missing && !is_incomplete;
+        may_progress
+            .then(|| round.progress())
+            .flatten()
+            .or_else(|| round.without_stopped())
     }
 }
 
@@ -103,9 +116,24 @@ impl<'a> Round<'a> {
     fn missing(&self) -> impl Iterator<Item = &RolloutEdge> {
         self.members.iter().filter_map(|(wave, edge)| {
             let started_ms = self.rollout.waves.get(*wave)?.started_ms;
-            matches!(edge.presence, Presence::Missing { last_seen_ms } if last_seen_ms >= started_ms)
-                .then_some(*edge)
+            let Presence::Missing { last_seen_ms } = edge.presence else {
+                return None;
+            };
+            (last_seen_ms >= started_ms || self.rollout.watched.contains(&edge.id)).then_some(*edge)
         })
+    }
+
+    /// Returns the rollout without the watched edges that have announced their stop, if there are any.
+    fn without_stopped(&self) -> Option<Rollout> {
+        let mut next = self.rollout.clone();
+        for edge in self
+            .edges
+            .iter()
+            .filter(|edge| edge.presence == Presence::Left)
+        {
+            next.watched.remove(&edge.id);
+        }
+        (next != *self.rollout).then_some(next)
     }
 
     /// Returns the evidence if a gate has failed.
@@ -201,6 +229,18 @@ impl<'a> Round<'a> {
             rank_max: rank_max(spec, self.edges),
             started_ms: self.now_ms,
         });
+        let waves = next.started_waves();
+        let mut taken = Vec::from_iter(
+            self.edges
+                .iter()
+                .filter(|edge| edge.is_available() && edge.wave(&waves).is_some()),
+        );
+        taken.sort_by_key(|edge| edge.labels.rank);
+        next.watched = taken
+            .iter()
+            .take(WATCHED_MAX)
+            .map(|edge| edge.id.clone())
+            .collect();
         next
     }
 }

@@ -7,6 +7,7 @@ mod change;
 mod comparison;
 mod controller;
 mod edge;
+mod figures;
 mod gates;
 mod record;
 mod significance;
@@ -17,5 +18,6 @@ pub use self::{
     change::Change,
     controller::{Controller, UNLISTED_WAIT},
     edge::{Presence, RolloutEdge, sample},
-    record::{ROLLOUTS, Rollout, StartedWave, Status},
+    figures::{Figures, Traffic, Versions},
+    record::{ASSET_ROLLOUTS, ROLLOUTS, Rollout, StartedWave, Status},
 };

@@ -1,17 +1,25 @@
 //! The stored state of a rollout.
 
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
 use tidegate_model::rollout::{Strategy, WaveSpec};
 use tidegate_proto::sync::v1::{Wave, Waves};
 use tidegate_state::{
-    Collection as _, DocumentRecord, Documents, Op, ReadError, ResourceKind, StateReader, Table,
-    key, level,
+    Collection as _, DocumentRecord, Documents, Op, Precondition, ReadError, ResourceKind,
+    RolloutSubject, StateReader, Table, key, level,
 };
 
 /// The newest rollout of each API, by the ID of the API, which owns it.
 pub const ROLLOUTS: Documents<'static> = Documents {
     kind: "rollout",
     level: level::ROLLOUTS,
+    is_global: false,
+};
+
+/// The newest rollout of each asset, by `KIND/ID` of the asset, which owns it.
+pub const ASSET_ROLLOUTS: Documents<'static> = Documents {
+    kind: "asset-rollout",
+    level: level::ASSET_ROLLOUTS,
     is_global: false,
 };
 
@@ -34,6 +42,10 @@ pub struct Rollout {
     pub soak_started_ms: Option<u64>,
     /// Whether a user has let the current wave pass.
     pub is_wave_accepted: bool,
+    /// Some of the edges that the waves have taken, without those that have since announced their stop. If no node lists one of
+    /// them any more, it was lost together with its node.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub watched: BTreeSet<String>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -94,19 +106,21 @@ impl Rollout {
             listed_edges: 0,
             soak_started_ms: None,
             is_wave_accepted: false,
+            watched: BTreeSet::new(),
         }
     }
 
-    /// Reads the newest rollout of an API, with the revision and the time of its last change.
+    /// Reads the newest rollout of an API or asset, with the revision and the time of its last change.
     ///
     /// # Errors
     /// Fails if the state cannot be read.
     pub fn read(
         state: &dyn StateReader,
         environment: &str,
-        api_id: &str,
+        subject: &RolloutSubject,
     ) -> Result<Option<tidegate_state::Resource<Self>>, ReadError> {
-        let Some(stored) = ROLLOUTS.get(state, environment, api_id)? else {
+        let (collection, id) = location(subject);
+        let Some(stored) = collection.get(state, environment, &id)? else {
             return Ok(None);
         };
         Ok(Some(tidegate_state::Resource {
@@ -118,7 +132,26 @@ impl Rollout {
         }))
     }
 
-    /// Parses a document of [`ROLLOUTS`].
+    /// Returns what the document `id` of a kind is the rollout of; `None` for the kinds of other documents.
+    pub fn subject(kind: &str, id: &str) -> Option<RolloutSubject> {
+        if kind == ROLLOUTS.kind {
+            return Some(RolloutSubject::api(id));
+        }
+        let (object_kind, id) = id.split_once('/').filter(|_| kind == ASSET_ROLLOUTS.kind)?;
+        RolloutSubject::of_object(object_kind, id)
+    }
+
+    /// Returns the precondition that the rollout of `subject` is still at `revision`.
+    pub fn precondition(
+        environment: &str,
+        subject: &RolloutSubject,
+        revision: u64,
+    ) -> Precondition {
+        let (collection, id) = location(subject);
+        collection.precondition(environment, &id, revision)
+    }
+
+    /// Parses a document of [`ROLLOUTS`] or [`ASSET_ROLLOUTS`].
     ///
     /// # Errors
     /// Fails if it is malformed.
@@ -128,16 +161,9 @@ impl Rollout {
     }
 
     /// Returns the operation that stores it, and changes nothing on edges.
-    pub fn put_op(&self, environment: &str, api_id: &str) -> Op {
-        let record = DocumentRecord {
-            id: api_id.to_owned(),
-            name: api_id.to_owned(),
-            keys: Vec::new(),
-            // It has no map, so this cannot fail.
-            document: serde_json::to_vec(self).unwrap_or_default().into(),
-            owners: vec![key::resource(ResourceKind::Api, environment, api_id)],
-        };
-        ROLLOUTS.put_op(environment, record)
+    pub fn put_op(&self, environment: &str, subject: &RolloutSubject) -> Op {
+        let (collection, id) = location(subject);
+        collection.put_op(environment, owned_document(environment, subject, id, self))
     }
 
     /// Returns the rollout with another status.
@@ -191,5 +217,34 @@ pub(super) fn wave_of(spec: &WaveSpec, rank_max: u64) -> Wave {
         region: spec.region.clone(),
         tag: spec.tag.clone(),
         rank_max,
+    }
+}
+
+/// Returns the collection and the ID of the rollout of `subject`.
+fn location(subject: &RolloutSubject) -> (Documents<'static>, String) {
+    match subject.asset {
+        None => (ROLLOUTS, subject.id.clone()),
+        Some(kind) => (ASSET_ROLLOUTS, kind.qualify(&subject.id)),
+    }
+}
+
+/// Returns a document that is deleted with `subject`.
+pub(super) fn owned_document(
+    environment: &str,
+    subject: &RolloutSubject,
+    id: String,
+    content: &impl Serialize,
+) -> DocumentRecord {
+    let owner = match subject.asset {
+        None => key::resource(ResourceKind::Api, environment, &subject.id),
+        Some(kind) => kind.resource_key(environment, &subject.id),
+    };
+    DocumentRecord {
+        name: id.clone(),
+        id,
+        keys: Vec::new(),
+        // Its maps have texts as keys, so this cannot fail.
+        document: serde_json::to_vec(content).unwrap_or_default().into(),
+        owners: vec![owner],
     }
 }

@@ -236,6 +236,8 @@ fn only_an_edge_that_disappears_during_its_wave_has_crashed() {
     ] {
         let strategy = json!({"waves": ["50%"], "soak": "1s", "approval": true});
         let mut fleet = Fleet::new(&strategy, &[""; 4]);
+        // As for an edge that has joined the wave after its start.
+        fleet.rollout.watched.clear();
         fleet.edges[edge].presence = presence;
         assert_eq!(*fleet.run(15) == Status::Running, has_crashed);
         assert_eq!(
@@ -248,10 +250,18 @@ fn only_an_edge_that_disappears_during_its_wave_has_crashed() {
 #[test]
 fn waits_for_the_edges_of_a_lost_node() {
     let mut fleet = Fleet::new(&json!({"waves": ["50%"], "soak": "1s"}), &[""; 4]);
-    fleet.edges.remove(0);
+    fleet.edges.remove(3);
     fleet.run(35);
     assert_eq!(fleet.rollout.waves.len(), 1);
     assert_eq!(*fleet.run(5), Status::Completed);
+}
+
+#[test]
+fn an_edge_of_a_wave_that_no_node_lists_again_has_crashed() {
+    let mut fleet = Fleet::new(&json!({"waves": ["50%"], "soak": "1s"}), &[""; 4]);
+    fleet.edges.remove(0);
+    assert_eq!(*fleet.run(34), Status::Running);
+    assert!(fleet.run(2).reason().contains("e0 has crashed"));
 }
 
 #[test]

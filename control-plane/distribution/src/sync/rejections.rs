@@ -16,7 +16,7 @@ use tidegate_state::{
 };
 use tidegate_sync::{
     node::{RejectedObject, Report},
-    waves::CANDIDATE_KIND,
+    waves::replaced_kind,
 };
 use tidegate_telemetry::{clock::now_ms, tasks::Tasks};
 use tidegate_view::Hash;
@@ -103,10 +103,7 @@ impl EdgeRejections {
             .filter(|object| object.code != SECRET_PENDING)
         {
             // Another edge's rejection may already have ended the rollout, and removed the candidate.
-            let kind = match &*object.kind {
-                CANDIDATE_KIND => ObjectKind::Api.as_str(),
-                kind => kind,
-            };
+            let kind = replaced_kind(&object.kind).map_or(&*object.kind, |kind| kind.as_str());
             let live = view.and_then(|view| view.tree.get(kind, &object.id));
             let (Some(live), Some(owner)) = (live, owner_of(object)) else {
                 continue;
@@ -127,10 +124,7 @@ impl EdgeRejections {
 
 /// Returns the key of the deployment history that an object belongs to.
 fn owner_of(object: &RejectedObject) -> Option<String> {
-    if object.kind == CANDIDATE_KIND {
-        return Some(object.id.clone());
-    }
-    match object.kind.parse().ok()? {
+    match replaced_kind(&object.kind).or_else(|| object.kind.parse().ok())? {
         ObjectKind::Api => Some(object.id.clone()),
         ObjectKind::SharedPolicyGroup => Some(AssetKind::SharedPolicyGroup.owner(&object.id)),
         ObjectKind::Organization => Some(AssetKind::Organization.owner(&object.id)),
@@ -171,7 +165,7 @@ async fn record_all(consensus: Consensus, mut rejections: mpsc::Receiver<Rejecti
         // would serve that old version.
         if rejection.object.kept_deployment.is_some()
             && !rejection.lacks_secret()
-            && rejection.object.kind != CANDIDATE_KIND
+            && replaced_kind(&rejection.object.kind).is_none()
             && !with_fallback.contains(&rejection.edge_id, hash)
         {
             let (environment, owner) = (&rejection.environment, &rejection.owner);

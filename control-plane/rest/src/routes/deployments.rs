@@ -79,7 +79,7 @@ impl RequestPart for NewDeployment {
 /// A deployment, as an event of the API.
 #[derive(Debug, Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
-struct Event {
+pub(super) struct Event {
     /// Event ID, as accepted by `_rollback`.
     id: String,
     #[serde(rename = "type")]
@@ -110,7 +110,7 @@ struct Initiator {
 impl Entity for Event {}
 
 impl Event {
-    fn of(deployment: proto::Deployment) -> Self {
+    pub(super) fn of(deployment: proto::Deployment) -> Self {
         let mut properties = BTreeMap::from([
             ("API_ID", deployment.api_id.clone()),
             ("DEPLOYMENT_NUMBER", deployment.number.to_string()),

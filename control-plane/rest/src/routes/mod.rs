@@ -17,6 +17,7 @@ mod page_forms;
 mod pages;
 mod plans;
 mod reviews;
+mod rollouts;
 mod rulesets;
 mod scores;
 mod subscriptions;

@@ -2,8 +2,8 @@
 
 use super::{
     analytics, apis, applications, audits, categories, deployments, imports, keys, media, members,
-    metadata, notifications, pages, plans, reviews, rulesets, scores, subscriptions, verify,
-    webhooks,
+    metadata, notifications, pages, plans, reviews, rollouts, rulesets, scores, subscriptions,
+    verify, webhooks,
 };
 use crate::operation::Operation;
 
@@ -15,6 +15,7 @@ pub(crate) fn all()
         ("Imports and copies", imports::operations()?),
         ("Checks", verify::operations()?),
         ("Deployments", deployments::operations()?),
+        ("Rollouts", rollouts::operations()?),
         ("Plans", plans::operations()?),
         ("Subscriptions", subscriptions::operations()?),
         ("Webhooks", webhooks::operations()?),

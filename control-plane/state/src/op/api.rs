@@ -93,7 +93,7 @@ pub(super) fn delete(overlay: &mut TxnOverlay<'_>, op: &DeleteApi) -> Result<(),
     let DeleteApi { environment, id } = op;
     let record = require(overlay, environment, id, "id")?;
     subscription::remove_all(overlay, Index::SubscriptionByApi, environment, id)?;
-    rollout::finish(overlay, environment, &record, "")?;
+    rollout::finish(overlay, &rollout::History::of_api(environment, &record), "")?;
     live::clear(overlay, environment, live::API, id)?;
     fallback::clear(overlay, environment, live::API, id)?;
     live::clear(overlay, environment, feed::PROPERTIES, id)?;

@@ -3,7 +3,10 @@
 
 use bytes::Bytes;
 
-use super::ownership;
+use super::{
+    ownership,
+    rollout::{self, History},
+};
 use crate::{
     AssetKind, AssetRecord, Collection as _, DeploymentRecord, LiveRecord, ReadError, ResourceKind,
     Table, code,
@@ -11,6 +14,7 @@ use crate::{
     key::{self, Index},
     op::{deployment, fallback, feed, live},
     query,
+    record::RolloutSubject,
     rejection::{OpError, reject},
     txn_overlay::TxnOverlay,
 };
@@ -70,6 +74,9 @@ pub struct DeployAsset {
     /// Whether its entries are fetched from elsewhere.
     #[prost(bool, tag = "8")]
     pub has_dynamic_values: bool,
+    /// Whether it starts a rollout: the live object stays. Needs [`level::ASSET_ROLLOUTS`](crate::level::ASSET_ROLLOUTS).
+    #[prost(bool, tag = "9")]
+    pub is_candidate: bool,
 }
 
 /// Removes an asset from all views. Rejected while a deployed API uses it.
@@ -117,6 +124,11 @@ impl Rules for AssetKind {
     ) -> Result<(), OpError> {
         reject_if_used(overlay, environment, self, record, Index::AssetUse)?;
         reject_if_used(overlay, environment, self, record, Index::AssetLiveUse)?;
+        rollout::finish(
+            overlay,
+            &History::of_asset(environment, record),
+            "it was deleted",
+        )?;
         live::clear(overlay, environment, self.name(), &record.id)?;
         fallback::clear(overlay, environment, self.name(), &record.id)?;
         feed::remove(overlay, environment, self.name(), &record.id)?;
@@ -149,6 +161,13 @@ pub(super) fn deploy(overlay: &mut TxnOverlay<'_>, op: &DeployAsset) -> Result<(
         &op.label,
         &op.message,
     )?;
+    if !op.is_candidate {
+        rollout::finish(
+            overlay,
+            &History::of_asset(environment, &record),
+            "a later deployment has replaced it",
+        )?;
+    }
     let owner = kind.owner(&op.id);
     let object_hash = overlay.retain_bytes(&op.object)?;
     let document_hash = overlay.retain_bytes(&record.document)?;
@@ -162,6 +181,7 @@ pub(super) fn deploy(overlay: &mut TxnOverlay<'_>, op: &DeployAsset) -> Result<(
         revision: overlay.index,
         object_hash: Bytes::copy_from_slice(&object_hash),
         document_hash: Bytes::copy_from_slice(&document_hash),
+        is_candidate: op.is_candidate,
         ..DeploymentRecord::default()
     };
     overlay.put_record(environment, &format!("{owner}/{}", op.number), &deployment)?;
@@ -171,8 +191,17 @@ pub(super) fn deploy(overlay: &mut TxnOverlay<'_>, op: &DeployAsset) -> Result<(
         is_everywhere: true,
         ..LiveRecord::default()
     };
-    live::set(overlay, environment, kind.name(), &op.id, &live)?;
-    fallback::clear(overlay, environment, kind.name(), &op.id)?;
+    if op.is_candidate {
+        rollout::start(
+            overlay,
+            environment,
+            &RolloutSubject::new(kind, &op.id),
+            &live,
+        )?;
+    } else {
+        live::set(overlay, environment, kind.name(), &op.id, &live)?;
+        fallback::clear(overlay, environment, kind.name(), &op.id)?;
+    }
     if op.has_dynamic_values {
         feed::set_listed(overlay, environment, kind.name(), &op.id, true)?;
     } else {
@@ -194,6 +223,11 @@ pub(super) fn withdraw(overlay: &mut TxnOverlay<'_>, op: &WithdrawAsset) -> Resu
     let (environment, kind) = (&op.environment, kind_of(op.kind)?);
     let record = write::require(overlay, kind, environment, &op.id)?;
     reject_if_used(overlay, environment, kind, &record, Index::AssetLiveUse)?;
+    rollout::finish(
+        overlay,
+        &History::of_asset(environment, &record),
+        "it was undeployed",
+    )?;
     live::clear(overlay, environment, kind.name(), &op.id)?;
     fallback::clear(overlay, environment, kind.name(), &op.id)?;
     // The fetched values are retained for the next deployment.

@@ -82,6 +82,7 @@ pub(super) fn deploy(overlay: &mut TxnOverlay<'_>, op: &Deploy) -> Result<(), Op
     let record = api::require(overlay, &op.environment, &op.api_id, "api_id")?;
     check(overlay, op, &record)?;
     asset::require_groups(overlay, &op.environment, &op.groups)?;
+    let history = rollout::History::of_api(&op.environment, &record);
     let mut deployed = ApiRecord {
         deployed_number: op.number,
         deployed_groups: op.groups.clone(),
@@ -95,7 +96,7 @@ pub(super) fn deploy(overlay: &mut TxnOverlay<'_>, op: &Deploy) -> Result<(), Op
         deployed.has_dynamic_values = record.has_dynamic_values;
     } else {
         let reason = format!("replaced by deployment {}", op.number);
-        rollout::finish(overlay, &op.environment, &record, &reason)?;
+        rollout::finish(overlay, &history, &reason)?;
     }
     asset::reindex_uses(
         overlay,
@@ -138,7 +139,7 @@ pub(super) fn deploy(overlay: &mut TxnOverlay<'_>, op: &Deploy) -> Result<(), Op
         is_everywhere: false,
     };
     if op.is_candidate {
-        rollout::start(overlay, &op.environment, &live)?;
+        rollout::start(overlay, &op.environment, &history.subject, &live)?;
     } else {
         live::set_api(overlay, &op.environment, &live)?;
         fallback::clear(overlay, &op.environment, live::API, &op.api_id)?;

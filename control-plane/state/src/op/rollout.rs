@@ -1,23 +1,20 @@
 //! Rollouts: a deployment that is a candidate beside the live version, until it replaces that or is withdrawn.
 //!
-//! The proposer decides which edges run the candidate, and for how long. These rules only ensure that an API has at most
+//! The proposer decides which edges run the candidate, and for how long. These rules only ensure that an API or asset has at most
 //! one, that it is the newest deployment, and that any later deployment withdraws it.
 
 use bytes::Bytes;
 
 use crate::{
     ApiRecord, DeploymentRecord, LiveRecord, ReadError, ResourceKind, Table, code,
+    collection::write,
     key::Index,
     op::{api, asset, deployment, fallback, live},
     query,
+    record::{AssetKind, AssetRecord, RolloutSubject},
     rejection::{OpError, check_text, reject},
     txn_overlay::{TxnOverlay, stored_hash},
 };
-
-/// Object kind of the new version of an API.
-const CANDIDATE: &str = query::CANDIDATE_KIND;
-/// Object kind that tells edges whether to run it.
-const WAVES: &str = "api-waves";
 
 /// Publishes the waves of an API's candidate.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
@@ -34,6 +31,9 @@ pub struct PutWaves {
     /// The waves as edges receive them.
     #[prost(bytes = "bytes", tag = "4")]
     pub object: Bytes,
+    /// The kind of an asset, whose ID is then in `api_id`. Needs [`level::ASSET_ROLLOUTS`](crate::level::ASSET_ROLLOUTS).
+    #[prost(enumeration = "AssetKind", tag = "5")]
+    pub asset_kind: i32,
 }
 
 /// Makes an API's candidate the live version, or withdraws it.
@@ -57,49 +57,153 @@ pub struct EndRollout {
     /// IDs of the shared policy groups that the remaining version runs, each once.
     #[prost(string, repeated, tag = "5")]
     pub groups: Vec<String>,
+    /// The kind of an asset, whose ID is then in `api_id`. Needs [`level::ASSET_ROLLOUTS`](crate::level::ASSET_ROLLOUTS).
+    #[prost(enumeration = "AssetKind", tag = "6")]
+    pub asset_kind: i32,
+}
+
+/// The history of a subject.
+pub(super) struct History<'a> {
+    pub environment: &'a str,
+    pub subject: RolloutSubject,
+    /// The name of the subject.
+    pub name: &'a str,
+    /// The number of its newest deployment.
+    pub newest: u64,
+}
+
+impl<'a> History<'a> {
+    pub(super) fn of_api(environment: &'a str, api: &'a ApiRecord) -> Self {
+        Self {
+            environment,
+            subject: RolloutSubject::api(&api.id),
+            name: &api.name,
+            newest: api.deployed_number,
+        }
+    }
+
+    pub(super) fn of_asset(environment: &'a str, asset: &'a AssetRecord) -> Self {
+        Self {
+            environment,
+            subject: RolloutSubject::new(asset.kind(), &asset.id),
+            name: &asset.name,
+            newest: asset.deployed_number,
+        }
+    }
+
+    fn get(
+        &self,
+        overlay: &TxnOverlay<'_>,
+        number: u64,
+    ) -> Result<Option<DeploymentRecord>, ReadError> {
+        query::deployment(
+            overlay.state(),
+            self.environment,
+            &self.subject.history_id(),
+            number,
+        )
+    }
+
+    /// Watchers follow an asset by its own record, and not by its deployments.
+    fn put(
+        &self,
+        overlay: &mut TxnOverlay<'_>,
+        record: &DeploymentRecord,
+    ) -> Result<(), ReadError> {
+        match self.subject.asset {
+            None => deployment::put(overlay, self.environment, self.name, record),
+            Some(_) => overlay.put_record(
+                self.environment,
+                &format!("{}/{}", record.api_id, record.number),
+                record,
+            ),
+        }
+    }
+
+    /// Reads the candidate, which must be deployment `number`.
+    fn candidate(&self, overlay: &TxnOverlay<'_>, number: u64) -> Result<LiveRecord, OpError> {
+        let kind = self.subject.candidate_kind();
+        match query::live(overlay.state(), self.environment, &kind, &self.subject.id)? {
+            Some(candidate) if self.newest == number => Ok(candidate.value),
+            _ => {
+                let message = format!("deployment {number} is not being rolled out");
+                Err(reject(code::NOT_FOUND, "number", message))
+            }
+        }
+    }
 }
 
 /// Adds the object of a new deployment to the views, beside the live one.
 pub(super) fn start(
     overlay: &mut TxnOverlay<'_>,
     environment: &str,
+    subject: &RolloutSubject,
     candidate: &LiveRecord,
 ) -> Result<(), OpError> {
-    let id = &candidate.api_id;
+    let (kind, id) = (subject.candidate_kind(), &subject.id);
     let is_live = |kind| query::live(overlay.state(), environment, kind, id).map(|it| it.is_some());
-    if !is_live(live::API)? || is_live(CANDIDATE)? {
-        let message = "expected an API that is deployed and has no rollout";
+    if !is_live(subject.kind())? || is_live(&kind)? {
+        let message = match subject.asset {
+            None => "expected an API that is deployed and has no rollout",
+            Some(_) => "expected an asset that is deployed and has no rollout",
+        };
         return Err(reject(code::INVALID, "is_candidate", message));
     }
-    Ok(live::set(overlay, environment, CANDIDATE, id, candidate)?)
+    Ok(live::set(overlay, environment, &kind, id, candidate)?)
 }
 
 pub(super) fn put_waves(overlay: &mut TxnOverlay<'_>, op: &PutWaves) -> Result<(), OpError> {
-    let (_, candidate) = require(overlay, &op.environment, &op.api_id, op.number)?;
+    let (environment, subject) = (
+        &op.environment,
+        RolloutSubject::new(op.asset_kind(), &op.api_id),
+    );
+    let candidate = match subject.asset {
+        None => History::of_api(
+            environment,
+            &api::require(overlay, environment, &subject.id, "api_id")?,
+        )
+        .candidate(overlay, op.number),
+        Some(kind) => History::of_asset(
+            environment,
+            &write::require(overlay, kind, environment, &subject.id)?,
+        )
+        .candidate(overlay, op.number),
+    }?;
     let hash = overlay.retain_bytes(&op.object)?;
     let record = LiveRecord {
         object_hash: Bytes::copy_from_slice(&hash),
         object_len: live::length(&op.object),
         ..candidate
     };
-    live::set(overlay, &op.environment, WAVES, &op.api_id, &record)?;
+    live::set(
+        overlay,
+        environment,
+        &subject.waves_kind(),
+        &subject.id,
+        &record,
+    )?;
     // The live record holds its own reference.
     Ok(overlay.release(&hash)?)
 }
 
 pub(super) fn end(overlay: &mut TxnOverlay<'_>, op: &EndRollout) -> Result<(), OpError> {
+    if op.asset_kind() != AssetKind::Unspecified {
+        return end_of_asset(overlay, op);
+    }
     let (environment, id) = (&op.environment, &op.api_id);
-    let (mut api, candidate) = require(overlay, environment, id, op.number)?;
+    let mut api = api::require(overlay, environment, id, "api_id")?;
+    let history = History::of_api(environment, &api);
+    let candidate = history.candidate(overlay, op.number)?;
     if !op.groups.iter().all(|id| api.deployed_groups.contains(id)) {
         let message = "expected groups that one of the two versions runs";
         return Err(reject(code::INVALID, "groups", message));
     }
-    finish(overlay, environment, &api, &op.withdrawn_reason)?;
+    finish(overlay, &history, &op.withdrawn_reason)?;
     if op.withdrawn_reason.is_empty() {
         live::set_api(overlay, environment, &candidate)?;
         fallback::clear(overlay, environment, live::API, id)?;
     } else {
-        api.deployed_number = record_rollback(overlay, &api, op)?;
+        api.deployed_number = record_rollback(overlay, &history, op)?;
     }
     let (index, before) = (Index::AssetLiveUse, &api.deployed_groups);
     asset::reindex_uses(overlay, index, environment, id, before, &op.groups);
@@ -109,14 +213,28 @@ pub(super) fn end(overlay: &mut TxnOverlay<'_>, op: &EndRollout) -> Result<(), O
     Ok(())
 }
 
-/// Ends the rollout of an API, if it has one: removes its objects from the views, and records the outcome on its deployment.
+fn end_of_asset(overlay: &mut TxnOverlay<'_>, op: &EndRollout) -> Result<(), OpError> {
+    let (environment, kind, id) = (&op.environment, op.asset_kind(), &op.api_id);
+    let mut asset = write::require(overlay, kind, environment, id)?;
+    let history = History::of_asset(environment, &asset);
+    let candidate = history.candidate(overlay, op.number)?;
+    finish(overlay, &history, &op.withdrawn_reason)?;
+    if op.withdrawn_reason.is_empty() {
+        live::set(overlay, environment, kind.name(), id, &candidate)?;
+        fallback::clear(overlay, environment, kind.name(), id)?;
+    } else {
+        asset.deployed_number = record_rollback(overlay, &history, op)?;
+    }
+    Ok(write::store(overlay, kind, environment, &asset)?)
+}
+
+/// Ends a rollout, if there is one: removes its objects from the views, and records the outcome on its deployment.
 pub(super) fn finish(
     overlay: &mut TxnOverlay<'_>,
-    environment: &str,
-    api: &ApiRecord,
+    history: &History<'_>,
     withdrawn_reason: &str,
 ) -> Result<(), ReadError> {
-    let newest = query::deployment(overlay.state(), environment, &api.id, api.deployed_number)?;
+    let newest = history.get(overlay, history.newest)?;
     let Some(candidate) = newest.filter(|newest| newest.is_candidate) else {
         return Ok(());
     };
@@ -125,22 +243,26 @@ pub(super) fn finish(
         withdrawn_reason: withdrawn_reason.to_owned(),
         ..candidate
     };
-    deployment::put(overlay, environment, &api.name, &record)?;
-    live::clear(overlay, environment, WAVES, &api.id)?;
-    live::clear(overlay, environment, CANDIDATE, &api.id)
+    history.put(overlay, &record)?;
+    let History {
+        environment,
+        subject,
+        ..
+    } = history;
+    live::clear(overlay, environment, &subject.waves_kind(), &subject.id)?;
+    live::clear(overlay, environment, &subject.candidate_kind(), &subject.id)
 }
 
 /// Adds a copy of the deployment before the candidate to the history, and returns its number.
 fn record_rollback(
     overlay: &mut TxnOverlay<'_>,
-    api: &ApiRecord,
+    history: &History<'_>,
     op: &EndRollout,
 ) -> Result<u64, OpError> {
     let reason = &op.withdrawn_reason;
     check_text("withdrawn_reason", reason, deployment::MESSAGE_BYTES_MAX)?;
     let rollback_of = op.number.saturating_sub(1);
-    let previous = query::deployment(overlay.state(), &op.environment, &api.id, rollback_of)?;
-    let Some(previous) = previous else {
+    let Some(previous) = history.get(overlay, rollback_of)? else {
         let message = format!("deployment {rollback_of} is not in the history");
         return Err(reject(code::NOT_FOUND, "number", message));
     };
@@ -157,25 +279,8 @@ fn record_rollback(
         rollback_of,
         ..previous
     };
-    deployment::put(overlay, &op.environment, &api.name, &record)?;
-    deployment::prune_oldest(overlay, &op.environment, &api.id, record.number)?;
+    history.put(overlay, &record)?;
+    deployment::prune_oldest(overlay, &op.environment, &record.api_id, record.number)?;
     overlay.numbers.push(record.number);
     Ok(record.number)
-}
-
-/// Reads an API and its candidate, which must be deployment `number`.
-fn require(
-    overlay: &TxnOverlay<'_>,
-    environment: &str,
-    api_id: &str,
-    number: u64,
-) -> Result<(ApiRecord, LiveRecord), OpError> {
-    let api = api::require(overlay, environment, api_id, "api_id")?;
-    match query::live(overlay.state(), environment, CANDIDATE, api_id)? {
-        Some(candidate) if api.deployed_number == number => Ok((api, candidate.value)),
-        _ => {
-            let message = format!("deployment {number} is not being rolled out");
-            Err(reject(code::NOT_FOUND, "number", message))
-        }
-    }
 }

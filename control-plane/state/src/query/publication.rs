@@ -5,7 +5,8 @@ use bytes::Bytes;
 use super::{PAGE_MAX, Page, Resource, page::page_of, read::decode_resource, resource, resources};
 use crate::{
     ClusterRecord, DeploymentRecord, Hash, KeysetRecord, LiveRecord, ManifestRecord, NodeRecord,
-    ReadError, StateReader, Table, ViewRecord, key, txn_overlay::stored_hash,
+    ReadError, StateReader, Table, ViewRecord, key, record::RolloutSubject,
+    txn_overlay::stored_hash,
 };
 
 /// One object that views are made of.
@@ -153,18 +154,33 @@ pub fn live_of_kind(
 /// Object kind of the new version of an API that is being rolled out.
 pub const CANDIDATE_KIND: &str = "api-candidate";
 
-/// Lists the IDs of the APIs that are being rolled out. Pass [`Page::next`] back as `after`.
+/// Lists the APIs and assets that are being rolled out.
 ///
 /// # Errors
 /// When the state cannot be read.
 pub fn candidates(
     reader: &dyn StateReader,
     environment: &str,
-    after: Option<&str>,
-    limit: usize,
-) -> Result<Page<String>, ReadError> {
-    let prefix = key::live(environment, CANDIDATE_KIND, "");
-    page_of(reader, Table::Live, &prefix, after, limit)?.map(|id, _| Ok(id.to_owned()))
+) -> Result<Vec<RolloutSubject>, ReadError> {
+    let mut subjects = Vec::new();
+    for kind in RolloutSubject::KINDS {
+        let prefix = key::live(
+            environment,
+            &RolloutSubject::new(kind, "").candidate_kind(),
+            "",
+        );
+        let mut after = None;
+        loop {
+            let page = page_of(reader, Table::Live, &prefix, after.as_deref(), PAGE_MAX)?;
+            let page = page.map(|id, _| Ok(RolloutSubject::new(kind, id)))?;
+            subjects.extend(page.items);
+            after = page.next;
+            if after.is_none() {
+                break;
+            }
+        }
+    }
+    Ok(subjects)
 }
 
 /// Reads the hash of a live object or of a deployment.

@@ -5,6 +5,7 @@ mod api;
 mod asset;
 mod cluster;
 mod identity;
+mod rollout_subject;
 mod stored;
 mod subscription;
 mod view;
@@ -16,6 +17,7 @@ pub use cluster::{ClusterRecord, EnvironmentRecord, NodeRecord};
 pub use identity::{
     AuthorityRecord, IdentityRecord, KeysetRecord, Role, SigningKeyRecord, TokenRecord,
 };
+pub use rollout_subject::RolloutSubject;
 pub use stored::Stored;
 pub use subscription::{
     ApplicationRecord, KeyRecord, SubscriptionRecord, SubscriptionStatus, TermsRecord,

@@ -1,12 +1,16 @@
-//! The new versions of APIs that are being rolled out: which of them this edge runs, and which it rejects.
+//! The new versions of APIs and assets that are being rolled out: which of them this edge runs, and which it rejects.
 
-use std::{collections::BTreeMap, sync::Arc};
+use crate::objects::Objects;
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
 
 use tidegate_model::{ObjectKind, SECRET_PENDING};
 use tidegate_sync::{
     edge::ObjectRejection,
-    selection::{Selection, WaveSelector},
-    waves::{CANDIDATE_KIND, EdgeLabels},
+    selection::{Rollout, Selection, WaveSelector},
+    waves::EdgeLabels,
 };
 use tidegate_view::{Hash, VerifiedView};
 
@@ -20,6 +24,10 @@ pub(super) struct Candidates {
     selector: WaveSelector,
     /// By the hash of the candidate.
     rejected: BTreeMap<Hash, ObjectRejection>,
+    /// The APIs that the last compilation has rejected; `None` before the first.
+    rejected_apis: Option<BTreeSet<String>>,
+    /// The candidates of assets that the last compilation has rejected, each with the rejection of an API that uses it.
+    blamed: Vec<(Hash, ObjectRejection)>,
 }
 
 impl Candidates {
@@ -37,8 +45,8 @@ impl Candidates {
         };
         let rejected = hashes.iter().map(|hash| (*hash, rejection.clone()));
         Self {
-            selector: WaveSelector::default(),
             rejected: rejected.collect(),
+            ..Self::default()
         }
     }
 
@@ -56,16 +64,82 @@ impl Candidates {
         suspects.map(|rollout| rollout.candidate_hash).collect()
     }
 
-    /// Records the selected candidates that a compilation has rejected. Returns whether there are any.
-    pub(super) fn reject(&mut self, selection: &Selection, rejections: &[ObjectRejection]) -> bool {
+    /// Records the selected candidates that a compilation of `objects` has rejected. Returns whether the selection changes.
+    pub(super) fn reject(
+        &mut self,
+        selection: &Selection,
+        objects: &Objects,
+        rejections: &[ObjectRejection],
+    ) -> bool {
+        if self.restore_blameless(rejections) {
+            return true;
+        }
         let before = self.rejected.len();
         for rejection in rejections.iter().filter(|it| it.code != SECRET_PENDING) {
-            if let Some(hash) = candidate_of(selection, rejection) {
-                let entry = self.rejected.entry(hash);
-                entry.or_insert_with(|| rejection.clone());
+            if let Some(rollout) = candidate_of(selection, rejection) {
+                self.rejected
+                    .entry(rollout.candidate_hash)
+                    .or_insert_with(|| rejection.clone());
             }
         }
+        if self.rejected.len() == before {
+            self.reject_for_users(selection, objects, rejections);
+        }
         self.rejected.len() > before
+    }
+
+    /// Selects a candidate again if the API that it was rejected for does not compile without it either.
+    fn restore_blameless(&mut self, rejections: &[ObjectRejection]) -> bool {
+        let before = self.rejected.len();
+        for (hash, rejection) in std::mem::take(&mut self.blamed) {
+            if of_apis(rejections).any(|it| it.id == rejection.id) {
+                self.rejected.remove(&hash);
+            } else {
+                tracing::warn!(
+                    api = rejection.id,
+                    path = rejection.path,
+                    cause = rejection.message,
+                    "an API does not compile with the new version of a shared resource"
+                );
+            }
+        }
+        let is_changed = self.rejected.len() < before;
+        if is_changed {
+            self.rejected_apis
+                .get_or_insert_default()
+                .extend(of_apis(rejections).map(|it| it.id.clone()));
+        }
+        is_changed
+    }
+
+    /// Rejects the candidates of assets with which an API no longer compiles.
+    fn reject_for_users(
+        &mut self,
+        selection: &Selection,
+        objects: &Objects,
+        rejections: &[ObjectRejection],
+    ) {
+        let Some(known) = &self.rejected_apis else {
+            return;
+        };
+        let new = Vec::from_iter(of_apis(rejections).filter(|it| !known.contains(&it.id)));
+        for (subject, rollout) in &selection.rollouts {
+            if subject.0 == ObjectKind::Api || !rollout.is_selected || new.is_empty() {
+                continue;
+            }
+            let users = objects.users(subject);
+            if let Some(rejection) = new.iter().find(|it| users.contains(&it.id)) {
+                // The readers of an asset may not see the APIs of other teams.
+                let reported = ObjectRejection {
+    path: String::new(),
+    message: "an API that uses it does not compile with it; the log of the edge names that API".to_owned(),
+    ..(*rejection).clone()
+};
+                self.rejected.insert(rollout.candidate_hash, reported);
+                self.blamed
+                    .push((rollout.candidate_hash, (*rejection).clone()));
+            }
+        }
     }
 
     /// Adds the rejected candidates to the `rejections` of the last compilation of `selection`, and forgets those of
@@ -75,30 +149,43 @@ impl Candidates {
         selection: &mut Selection,
         rejections: &mut Vec<ObjectRejection>,
     ) {
-        let of_candidate = |id: &str, rejection: &ObjectRejection| ObjectRejection {
-            kind: CANDIDATE_KIND.to_owned(),
-            id: id.to_owned(),
-            kept_deployment: None,
-            ..rejection.clone()
-        };
-        let pending = rejections.extract_if(.., |it| candidate_of(selection, it).is_some());
-        let mut own = Vec::from_iter(pending.map(|it| of_candidate(&it.id, &it)));
-        let mut before = std::mem::take(&mut self.rejected);
-        for (id, rollout) in &mut selection.rollouts {
-            rollout.is_selected &= !own.iter().any(|pending| pending.id == *id);
+        let (mut own, mut before) = (Vec::new(), std::mem::take(&mut self.rejected));
+        for ((kind, id), rollout) in &mut selection.rollouts {
+            let of_candidate = |rejection: ObjectRejection| ObjectRejection {
+                kind: rollout.candidate_kind.to_owned(),
+                id: id.clone(),
+                kept_deployment: None,
+                ..rejection
+            };
+            let count = own.len();
+            let pending = rejections.extract_if(.., |it| {
+                rollout.is_selected && it.kind == kind.as_str() && it.id == *id
+            });
+            own.extend(pending.map(of_candidate));
             if let Some(rejection) = before.remove(&rollout.candidate_hash) {
-                own.push(of_candidate(id, &rejection));
+                own.push(of_candidate(rejection.clone()));
                 self.rejected.insert(rollout.candidate_hash, rejection);
             }
+            rollout.is_selected &= own.len() == count;
         }
+        self.rejected_apis = Some(of_apis(rejections).map(|it| it.id.clone()).collect());
         // Only the first rejections of an edge reach the leader with their reasons.
         rejections.splice(..0, own);
     }
 }
 
-/// Returns the hash of the selected candidate that `rejection` is about, if any.
-fn candidate_of(selection: &Selection, rejection: &ObjectRejection) -> Option<Hash> {
-    let rollout = selection.rollouts.get(&rejection.id)?;
-    let is_candidate = rollout.is_selected && rejection.kind == ObjectKind::Api.as_str();
-    is_candidate.then_some(rollout.candidate_hash)
+/// Returns the rejections of APIs that do not just wait for a secret.
+fn of_apis(rejections: &[ObjectRejection]) -> impl Iterator<Item = &ObjectRejection> {
+    rejections
+        .iter()
+        .filter(|it| it.kind == ObjectKind::Api.as_str() && it.code != SECRET_PENDING)
+}
+
+/// Returns the rollout whose selected candidate `rejection` is about, if any.
+fn candidate_of<'a>(selection: &'a Selection, rejection: &ObjectRejection) -> Option<&'a Rollout> {
+    let subject = (rejection.kind.parse().ok()?, rejection.id.clone());
+    selection
+        .rollouts
+        .get(&subject)
+        .filter(|rollout| rollout.is_selected)
 }

@@ -12,6 +12,7 @@ use super::{
     steps::{Activation, CompileState, Prepared, Trigger},
 };
 use crate::{
+    analytics::CountedRollout,
     cache::Quarantine,
     node_state::ActiveViewInfo,
     objects::{Fallbacks, Objects},
@@ -42,7 +43,10 @@ impl Activation {
             let selection = work.candidates.select(view, &labels);
             let (compiled, rejections) =
                 self.compile_selected(work, &selection.view, quarantine, trigger);
-            if !work.candidates.reject(&selection, &rejections) {
+            if !work
+                .candidates
+                .reject(&selection, &work.objects, &rejections)
+            {
                 break (selection, compiled, rejections);
             }
         };
@@ -64,7 +68,13 @@ impl Activation {
             tags: work.tags.clone(),
             compiled,
             info,
-            rollouts: selection.rollouts,
+            rollouts: Vec::from_iter(selection.rollouts.into_iter().map(|(subject, rollout)| {
+                CountedRollout {
+                    apis: work.objects.users(&subject),
+                    subject,
+                    rollout,
+                }
+            })),
         });
         rejections
     }

@@ -1,7 +1,7 @@
 //! Prepares and activates views, and compiles the newest one again when a secret changes.
 
 use std::{
-    collections::{BTreeMap, HashSet},
+    collections::HashSet,
     fmt,
     sync::{Arc, Mutex, MutexGuard, PoisonError},
     time::{Duration, SystemTime},
@@ -13,16 +13,14 @@ use tidegate_edge_core::{
 };
 use tidegate_model::{ApiId, ApiObject, SECRET_PENDING, Secret, SubscriptionObject, TagSelector};
 use tidegate_secret::ApiSecrets;
-use tidegate_sync::{
-    edge::{ObjectRejection, Position},
-    selection::Rollout,
-};
+use tidegate_sync::edge::{ObjectRejection, Position};
 use tidegate_tracer::{Span, Tracer};
 use tidegate_view::{Hash, VerifiedView};
 use tokio::sync::watch;
 
 use super::{candidates::Candidates, compiled::Compiled, deployment_spans};
 use crate::{
+    analytics::CountedRollout,
     cache::{Quarantine, Quarantined},
     data_planes::DataPlanes,
     node_state::{ActiveViewInfo, NodeState},
@@ -81,7 +79,7 @@ pub(super) struct Prepared {
     pub(super) tags: TagSelector,
     pub(super) compiled: Compiled,
     pub(super) info: ActiveViewInfo,
-    pub(super) rollouts: BTreeMap<String, Rollout>,
+    pub(super) rollouts: Vec<CountedRollout>,
 }
 
 impl fmt::Debug for CompileState {

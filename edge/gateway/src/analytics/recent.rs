@@ -1,7 +1,7 @@
 //! The outcomes of each API in the last one to two minutes. Gates compare a new version with them, which needs no other
 //! edge on the old version.
 
-use std::collections::HashMap;
+use std::collections::{BTreeSet, HashMap};
 
 use tidegate_analytics::outcomes;
 use tidegate_edge_core::analytics::Requests;
@@ -36,18 +36,15 @@ impl RecentOutcomes {
         add_outcomes(total, requests);
     }
 
-    pub(super) fn of(&self, api: &str) -> OutcomeCounts {
+    /// Returns the sum over `apis`.
+    pub(super) fn of(&self, apis: &BTreeSet<String>) -> OutcomeCounts {
         let mut total = OutcomeCounts::default();
         for period in &self.0 {
-            let own = period.by_api.get(api).copied().unwrap_or_default();
-            outcomes::add(
-                &mut total,
-                &OutcomeCounts {
-                    duration_ms: period.duration_ms,
-                    unmatched: period.unmatched,
-                    ..own
-                },
-            );
+            total.duration_ms += period.duration_ms;
+            total.unmatched += period.unmatched;
+            for own in apis.iter().filter_map(|api| period.by_api.get(api)) {
+                outcomes::add(&mut total, own);
+            }
         }
         total
     }

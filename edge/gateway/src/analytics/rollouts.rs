@@ -1,7 +1,7 @@
-//! Counts the traffic of APIs that are being rolled out, for the gates.
+//! Counts the traffic of APIs that are being rolled out, or that use an asset that is, for the gates.
 
 use std::{
-    collections::{BTreeMap, HashMap},
+    collections::{BTreeMap, BTreeSet, HashMap},
     sync::{Mutex, MutexGuard, PoisonError},
     time::Instant,
 };
@@ -9,28 +9,40 @@ use std::{
 use tidegate_analytics::measures;
 use tidegate_edge_analytics::measures_of;
 use tidegate_edge_core::analytics::{Requests, Rollup};
+use tidegate_model::ObjectKind;
 use tidegate_proto::{
     analytics::v1::Measures,
     report::v1::{RolloutCounts, RolloutReport},
+    sync::v1::RolloutsAsk,
 };
-use tidegate_sync::selection::Rollout;
+use tidegate_sync::{selection::Rollout, waves::Subject};
 use tidegate_telemetry::masking::masker;
 
 use super::recent::{RecentOutcomes, add_outcomes};
 
-/// Maximum number of APIs per report.
+/// Maximum number of APIs, and of assets, per report.
 const REPORTED_MAX: usize = 100;
 /// Maximum number of causes of each kind per rollout.
 const CAUSES_MAX: usize = 16;
 
-/// The counts of each rollout in the active view, by API ID.
+/// The counts of each rollout in the active view.
 #[derive(Debug, Default)]
 pub(crate) struct RolloutCounters(Mutex<State>);
 
 #[derive(Debug, Default)]
 struct State {
-    counters: BTreeMap<String, Counter>,
+    counters: BTreeMap<Subject, Counter>,
+    /// The counters of each API.
+    subjects: HashMap<String, Vec<Subject>>,
     recent: RecentOutcomes,
+}
+
+/// A rollout, with the APIs whose traffic its gates judge.
+#[derive(Debug)]
+pub(crate) struct CountedRollout {
+    pub subject: Subject,
+    pub rollout: Rollout,
+    pub apis: BTreeSet<String>,
 }
 
 #[derive(Debug)]
@@ -46,17 +58,27 @@ struct Counter {
 
 impl RolloutCounters {
     /// Sets the rollouts of a view that has just become active. Those that have changed start again.
-    pub(crate) fn follow(&self, rollouts: BTreeMap<String, Rollout>) {
-        let State { counters, recent } = &mut *self.state();
+    pub(crate) fn follow(&self, rollouts: Vec<CountedRollout>) {
+        let State {
+            counters,
+            subjects,
+            recent,
+        } = &mut *self.state();
         let mut earlier = std::mem::take(counters);
-        for (id, rollout) in rollouts {
-            let counter = match earlier.remove(&id) {
+        subjects.clear();
+        for CountedRollout {
+            subject,
+            rollout,
+            apis,
+        } in rollouts
+        {
+            let counter = match earlier.remove(&subject) {
                 Some(same) if same.rollout == rollout => same,
                 earlier => {
                     let same_version =
                         earlier.filter(|earlier| earlier.rollout.deployment == rollout.deployment);
                     let before = same_version.and_then(|earlier| earlier.counts.before);
-                    let before = before.or_else(|| rollout.is_in_wave.then(|| recent.of(&id)));
+                    let before = before.or_else(|| rollout.is_in_wave.then(|| recent.of(&apis)));
                     Counter {
                         rollout,
                         since: Instant::now(),
@@ -68,13 +90,20 @@ impl RolloutCounters {
                     }
                 }
             };
-            counters.insert(id, counter);
+            for api in apis {
+                subjects.entry(api).or_default().push(subject.clone());
+            }
+            counters.insert(subject, counter);
         }
     }
 
     /// Adds the rollups of one flush, none of which was counted before `start`.
     pub(super) fn add(&self, rollups: &[Rollup], start: Instant) {
-        let State { counters, recent } = &mut *self.state();
+        let State {
+            counters,
+            subjects,
+            recent,
+        } = &mut *self.state();
         let elapsed_ms = u64::try_from(start.elapsed().as_millis()).unwrap_or(0);
         let unmatched = rollups
             .iter()
@@ -92,47 +121,39 @@ impl RolloutCounters {
             .iter()
             .filter(|rollup| rollup.dimensions().endpoint.is_empty())
         {
-            let api = rollup.dimensions().api;
-            let counter = counters.get_mut(api);
-            // A version that may be rolled back is no measure for the next one.
-            if counter
-                .as_ref()
-                .is_none_or(|counter| !counter.rollout.is_in_wave)
-            {
-                recent.add(api, &rollup.requests);
+            let (api, mut is_in_wave) = (rollup.dimensions().api, false);
+            for subject in subjects.get(api).into_iter().flatten() {
+                let Some(counter) = counters.get_mut(subject) else {
+                    continue;
+                };
+                is_in_wave |= counter.rollout.is_in_wave;
+                counter.add(rollup);
             }
-            if let Some(Counter {
-                measures: Some(total),
-                counts,
-                ..
-            }) = counter
-            {
-                measures::add(total, &measures_of(rollup));
-                add_outcomes(counts.outcomes.get_or_insert_default(), &rollup.requests);
-                let Requests {
-                    errors,
-                    rejected,
-                    client_errors,
-                    abandoned,
-                    ..
-                } = rollup.requests;
-                add_cause(&mut counts.failure_causes, rollup, errors);
-                add_cause(
-                    &mut counts.other_causes,
-                    rollup,
-                    rejected + client_errors + abandoned,
-                );
+            // A version that may be rolled back is no measure for the next one.
+            if !is_in_wave {
+                recent.add(api, &rollup.requests);
             }
         }
     }
 
-    /// Returns the counts of those APIs that have some.
-    pub(crate) fn report(&self, api_ids: &[String]) -> RolloutReport {
+    /// Returns the counts of those APIs and assets that have some.
+    pub(crate) fn report(&self, ask: &RolloutsAsk) -> RolloutReport {
         let state = self.state();
-        let rollouts = api_ids.iter().take(REPORTED_MAX).filter_map(|api_id| {
-            let counter = state.counters.get(api_id)?;
+        let apis = ask
+            .api_ids
+            .iter()
+            .take(REPORTED_MAX)
+            .map(|id| (ObjectKind::Api, "", id));
+        let assets = ask
+            .assets
+            .iter()
+            .take(REPORTED_MAX)
+            .filter_map(|key| Some((key.kind.parse().ok()?, &*key.kind, &key.id)));
+        let rollouts = apis.chain(assets).filter_map(|(kind, asset_kind, id)| {
+            let counter = state.counters.get(&(kind, id.clone()))?;
             Some(RolloutCounts {
-                api_id: api_id.clone(),
+                api_id: id.clone(),
+                asset_kind: asset_kind.to_owned(),
                 deployment: counter.rollout.deployment,
                 waves: u32::try_from(counter.rollout.waves).unwrap_or(u32::MAX),
                 is_in_wave: counter.rollout.is_in_wave,
@@ -147,6 +168,34 @@ impl RolloutCounters {
 
     fn state(&self) -> MutexGuard<'_, State> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+impl Counter {
+    fn add(&mut self, rollup: &Rollup) {
+        let Self {
+            measures: Some(total),
+            counts,
+            ..
+        } = self
+        else {
+            return;
+        };
+        measures::add(total, &measures_of(rollup));
+        add_outcomes(counts.outcomes.get_or_insert_default(), &rollup.requests);
+        let Requests {
+            errors,
+            rejected,
+            client_errors,
+            abandoned,
+            ..
+        } = rollup.requests;
+        add_cause(&mut counts.failure_causes, rollup, errors);
+        add_cause(
+            &mut counts.other_causes,
+            rollup,
+            rejected + client_errors + abandoned,
+        );
     }
 }
 

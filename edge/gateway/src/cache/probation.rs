@@ -11,7 +11,7 @@ use prost::Message;
 use tidegate_model::ObjectKind;
 use tidegate_sync::{
     edge::{Alarm, AlarmCode, Position},
-    waves::{CANDIDATE_KIND, WAVES_KIND},
+    waves::ROLLOUT_KINDS,
 };
 use tidegate_view::{Hash, Leaf, TreeChange, VerifiedView, diff};
 
@@ -266,12 +266,10 @@ impl Probation {
 /// Subscriptions are only looked up, never executed: they change constantly, and a closed one must
 /// stay closed. A candidate is rejected after one crash, so it cannot cause a loop.
 fn is_executable(leaf: &Leaf) -> bool {
-    ![
-        ObjectKind::Subscription.as_str(),
-        CANDIDATE_KIND,
-        WAVES_KIND,
-    ]
-    .contains(&&*leaf.kind)
+    let is_of_rollout = ROLLOUT_KINDS
+        .iter()
+        .any(|(_, candidate, waves)| [candidate, waves].contains(&&&*leaf.kind));
+    &*leaf.kind != ObjectKind::Subscription.as_str() && !is_of_rollout
 }
 
 fn digest_config(view: &VerifiedView) -> Vec<u8> {

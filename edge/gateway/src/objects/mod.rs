@@ -6,5 +6,6 @@
 mod decoded;
 mod fallback;
 mod store;
+mod users;
 
 pub(crate) use self::{fallback::Fallbacks, store::Objects};

@@ -81,9 +81,9 @@ impl QueryHandlers {
             Some(ask::Kind::Deliveries(request)) => Some(answer::Kind::Deliveries(
                 webhooks::deliveries(&self.sources.webhooks, &request.subscription_id),
             )),
-            Some(ask::Kind::Rollouts(request)) => Some(answer::Kind::Rollouts(
-                self.state.rollouts.report(&request.api_ids),
-            )),
+            Some(ask::Kind::Rollouts(request)) => {
+                Some(answer::Kind::Rollouts(self.state.rollouts.report(&request)))
+            }
             // The session handles these itself, or turns them into verified debug requests.
             Some(ask::Kind::Challenge(_) | ask::Kind::Debug(_)) | None => None,
         };

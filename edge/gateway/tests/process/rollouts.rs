@@ -94,7 +94,10 @@ async fn version(edge: &Edge) -> Outcome<&'static str> {
 async fn counts(node: &Node) -> Option<RolloutCounts> {
     let api_ids = vec!["unknown".to_owned(), "echo".to_owned()];
     match node
-        .query(ask::Kind::Rollouts(RolloutsAsk { api_ids }))
+        .query(ask::Kind::Rollouts(RolloutsAsk {
+            api_ids,
+            assets: Vec::new(),
+        }))
         .await
         .ok()?
     {

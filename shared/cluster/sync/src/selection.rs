@@ -6,11 +6,10 @@ use std::{
 };
 
 use prost::Message as _;
-use tidegate_model::ObjectKind;
 use tidegate_proto::sync::v1::Waves;
 use tidegate_view::{Hash, TreeChange, VerifiedView, ViewTree, diff};
 
-use crate::waves::{CANDIDATE_KIND, EdgeLabels, WAVES_KIND};
+use crate::waves::{EdgeLabels, ROLLOUT_KINDS, Subject};
 
 /// Selects the version of each API that an edge runs. After the first view, the cost follows the
 /// number of changes and rollouts.
@@ -18,8 +17,8 @@ use crate::waves::{CANDIDATE_KIND, EdgeLabels, WAVES_KIND};
 pub struct WaveSelector {
     /// The tree of the previous view.
     tree: Option<ViewTree>,
-    /// Its waves, by API ID.
-    waves: BTreeMap<String, Waves>,
+    /// Its waves, by the index in [`ROLLOUT_KINDS`] and the ID.
+    waves: BTreeMap<(usize, String), Waves>,
     /// Hashes of the candidates that are never selected.
     excluded: BTreeSet<Hash>,
 }
@@ -30,8 +29,8 @@ pub struct Selection {
     /// The view to compile, with the selected candidates in place of their APIs. It is not for the
     /// cache, or for other edges.
     pub view: Arc<VerifiedView>,
-    /// The rollouts of the view, by API ID, whether or not the edge is in a wave.
-    pub rollouts: BTreeMap<String, Rollout>,
+    /// The rollouts of the view, whether or not the edge is in a wave.
+    pub rollouts: BTreeMap<Subject, Rollout>,
 }
 
 /// One rollout, as one edge sees it.
@@ -49,6 +48,8 @@ pub struct Rollout {
     pub is_in_wave: bool,
     /// Whether the candidate replaces the API: the edge is in a wave, and has not excluded it.
     pub is_selected: bool,
+    /// The object kind of the candidate.
+    pub candidate_kind: &'static str,
 }
 
 impl WaveSelector {
@@ -64,18 +65,18 @@ impl WaveSelector {
             view: Arc::clone(view),
             rollouts: BTreeMap::new(),
         };
-        let api = ObjectKind::Api.as_str();
-        for (id, waves) in &self.waves {
+        for ((index, id), waves) in &self.waves {
+            let (kind, candidate_kind, waves_kind) = ROLLOUT_KINDS[*index];
             let hash = |kind| Some(view.tree().get(kind, id)?.object_hash);
             let (Some(_), Some(candidate_hash), Some(waves_hash)) =
-                (hash(api), hash(CANDIDATE_KIND), hash(WAVES_KIND))
+                (hash(kind.as_str()), hash(candidate_kind), hash(waves_kind))
             else {
                 continue;
             };
             let is_in_wave = labels.first_wave(waves).is_some();
             let is_selected = is_in_wave && !self.excluded.contains(&candidate_hash);
             if is_selected {
-                Arc::make_mut(&mut selection.view).substitute(api, id, CANDIDATE_KIND);
+                Arc::make_mut(&mut selection.view).substitute(kind.as_str(), id, candidate_kind);
             }
             let rollout = Rollout {
                 deployment: waves.deployment,
@@ -84,8 +85,9 @@ impl WaveSelector {
                 candidate_hash,
                 is_in_wave,
                 is_selected,
+                candidate_kind,
             };
-            selection.rollouts.insert(id.clone(), rollout);
+            selection.rollouts.insert((kind, id.clone()), rollout);
         }
         selection
     }
@@ -93,26 +95,31 @@ impl WaveSelector {
     /// Updates the waves to those of `view`.
     fn follow(&mut self, view: &VerifiedView) {
         let Some(before) = self.tree.replace(view.tree().clone()) else {
-            let waves = view.iter().filter(|(kind, ..)| *kind == WAVES_KIND);
-            return waves.for_each(|(_, id, _)| self.read(view, id));
+            return view
+                .iter()
+                .for_each(|(kind, id, _)| self.read(view, kind, id));
         };
         for change in diff(&before, view.tree()) {
             let (kind, id) = match change {
                 TreeChange::Put(leaf) => (leaf.kind, leaf.id),
                 TreeChange::Remove { kind, id } => (kind, id),
             };
-            if &*kind == WAVES_KIND {
-                self.read(view, &id);
-            }
+            self.read(view, &kind, &id);
         }
     }
 
-    /// Waves that cannot be decoded count as none, which leaves the old version running.
-    fn read(&mut self, view: &VerifiedView, id: &str) {
-        let waves = view.get(WAVES_KIND, id);
-        match waves.and_then(|waves| Waves::decode(waves.as_ref()).ok()) {
-            Some(waves) => self.waves.insert(id.to_owned(), waves),
-            None => self.waves.remove(id),
+    /// Reads an object if it holds waves. Those that cannot be decoded count as none, which leaves the old version running.
+    fn read(&mut self, view: &VerifiedView, kind: &str, id: &str) {
+        let Some(index) = ROLLOUT_KINDS.iter().position(|kinds| kinds.2 == kind) else {
+            return;
+        };
+        let key = (index, id.to_owned());
+        match view
+            .get(kind, id)
+            .and_then(|waves| Waves::decode(waves.as_ref()).ok())
+        {
+            Some(waves) => self.waves.insert(key, waves),
+            None => self.waves.remove(&key),
         };
     }
 }

@@ -1,4 +1,4 @@
-//! Which edges run the new version of an API during its rollout.
+//! Which edges run the new version of an API or an asset during its rollout.
 //!
 //! A view holds both versions and the waves that have started, so one signed view serves all its
 //! edges, also through a relay or from a cache. Each edge finds out whether it is in a wave, and the
@@ -7,12 +7,45 @@
 
 use std::collections::BTreeSet;
 
+use tidegate_model::ObjectKind;
 use tidegate_proto::sync::v1::{Wave, Waves};
 
 /// Kind of the object that holds the new version of an API, under the API's ID.
 pub const CANDIDATE_KIND: &str = "api-candidate";
 /// Kind of the object that holds the encoded [`Waves`] of an API, under the API's ID.
 pub const WAVES_KIND: &str = "api-waves";
+
+/// The kinds of objects that have rollouts, each with the kinds of its new version and of its waves.
+pub const ROLLOUT_KINDS: [(ObjectKind, &str, &str); 4] = [
+    (ObjectKind::Api, CANDIDATE_KIND, WAVES_KIND),
+    (
+        ObjectKind::SharedPolicyGroup,
+        "shared-policy-group-candidate",
+        "shared-policy-group-waves",
+    ),
+    (
+        ObjectKind::Dictionary,
+        "dictionary-candidate",
+        "dictionary-waves",
+    ),
+    (
+        ObjectKind::Organization,
+        "organization-candidate",
+        "organization-waves",
+    ),
+];
+
+/// The kind and the ID of the object that a rollout replaces.
+pub type Subject = (ObjectKind, String);
+
+/// Returns the kind of the object that a candidate of the kind `candidate` replaces.
+#[must_use]
+pub fn replaced_kind(candidate: &str) -> Option<ObjectKind> {
+    ROLLOUT_KINDS
+        .iter()
+        .find(|kinds| kinds.1 == candidate)
+        .map(|kinds| kinds.0)
+}
 
 /// What waves select an edge by.
 #[derive(Debug, Clone, PartialEq, Eq)]

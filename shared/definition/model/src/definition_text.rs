@@ -33,6 +33,12 @@ impl DefinitionText {
         self.mentions_secrets
     }
 
+    /// Returns `true` if the document contains `word` anywhere.
+    #[must_use]
+    pub fn mentions(&self, word: &str) -> bool {
+        self.json.get().contains(word)
+    }
+
     /// Returns `true` if the API has a listener of a type such as `kafka`, ignoring case.
     #[must_use]
     pub fn has_listener(&self, kind: &str) -> bool {

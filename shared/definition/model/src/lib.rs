@@ -27,6 +27,7 @@ mod openapi;
 pub mod page;
 pub mod portal;
 mod read;
+pub mod release;
 pub mod rollout;
 pub mod ruleset;
 mod schedule;

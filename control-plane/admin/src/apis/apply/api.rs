@@ -4,7 +4,7 @@ use serde_json::Value;
 use tidegate_control_access::Target;
 use tidegate_model::{Notice, Violation, document::ApiDocument};
 use tidegate_proto::admin::v1::{ApplyMode, ApplyResult, apply_result::Outcome};
-use tidegate_state::{ApiRecord, Op, Resource, ResourceKind};
+use tidegate_state::{ApiRecord, Op, Resource, ResourceKind, RolloutSubject};
 
 use super::batch::{Batch, DeployOutcome};
 use crate::{
@@ -279,7 +279,13 @@ impl<'a> Batch<'a> {
                 Err(violations) => self.violations.extend(violations),
                 Ok(deployed) => {
                     if !self.parsed.is_forced {
-                        rollouts::require_not_withdrawn(self.state, &deployed)?;
+                        rollouts::require_not_withdrawn(
+                            self.state,
+                            &deployed.environment,
+                            RolloutSubject::api(&deployed.api_id),
+                            deployed.number,
+                            &deployed.object,
+                        )?;
                     }
                     self.bytes += deployed.object.len();
                     ops.extend(rollouts::stage(

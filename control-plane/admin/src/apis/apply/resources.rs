@@ -59,6 +59,7 @@ impl ParsedApply {
             annotation: &self.annotation,
             deploys: self.deploy,
             is_dry_run: self.dry_run,
+            is_forced: self.is_forced,
             managed_by: &self.managed_by,
             key: &self.key,
         };

@@ -5,7 +5,7 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 use tidegate_model::ErrorKind;
 use tidegate_proto::{
-    admin::v1::SearchLogsRequest,
+    admin::v1::{SearchLogsRequest, SearchLogsResponse},
     analytics::v1::{Filter, LogFilter, LogType, StatusRange},
 };
 use tidegate_wire::problem::Problem;
@@ -260,14 +260,21 @@ async fn detail(
     };
     let mut found = search(&caller, request).await?;
     let record = found.records.pop();
-    let record = record.ok_or_else(|| not_found(&request_id, &found.missing_nodes))?;
+    let record = record.ok_or_else(|| not_found(&request_id, &found))?;
     let detail = ApiLogDetail::new(record, &found.names, found.missing_nodes);
     Ok(Found(detail))
 }
 
 /// While a node is missing, it is not known whether the record exists.
-fn not_found(request_id: &str, missing_nodes: &[u64]) -> Problem {
-    let message = format!("no record of the request {request_id:?} was found");
+fn not_found(request_id: &str, found: &SearchLogsResponse) -> Problem {
+    let (removed, missing_nodes): (Vec<u64>, Vec<u64>) = found
+        .missing_nodes
+        .iter()
+        .partition(|node| found.removed_nodes.contains(node));
+    let mut message = format!("no record of the request {request_id:?} was found");
+    if !removed.is_empty() {
+        message += &format!(" (the records of the removed nodes {removed:?} are gone)");
+    }
     if missing_nodes.is_empty() {
         return Problem::new(ErrorKind::NotFound, "NOT_FOUND", message);
     }
@@ -334,7 +341,17 @@ mod tests {
 
     #[test]
     fn a_record_is_not_reported_absent_while_a_node_is_missing() {
-        assert_eq!(not_found("r", &[]).http_status, 404);
-        assert_eq!(not_found("r", &[2]).http_status, 503);
+        for (missing_nodes, removed_nodes, status) in [
+            (vec![], vec![], 404),
+            (vec![2], vec![], 503),
+            (vec![2], vec![2], 404),
+        ] {
+            let found = SearchLogsResponse {
+                missing_nodes,
+                removed_nodes,
+                ..SearchLogsResponse::default()
+            };
+            assert_eq!(not_found("r", &found).http_status, status);
+        }
     }
 }

@@ -32,8 +32,10 @@ impl ScriptedIngest {
         let (sender, accepted) = oneshot::channel();
         *self.0.lock().unwrap_or_else(PoisonError::into_inner) = Some(sender);
         let stream = timeout(TEST_TIMEOUT, accepted).await??;
-        let disabled = false;
-        stream.send(Kind::Welcome(Welcome { node_id, disabled }))?;
+        stream.send(Kind::Welcome(Welcome {
+            node_id,
+            ..Welcome::default()
+        }))?;
         Ok(stream)
     }
 }

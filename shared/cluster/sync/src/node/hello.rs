@@ -15,6 +15,10 @@ const DEFAULT_ENVIRONMENT: &str = "DEFAULT";
 
 /// A checked `Hello`.
 #[derive(Debug, Clone, PartialEq, Eq)]
+#[expect(
+    clippy::struct_excessive_bools,
+    reason = "independent capabilities of the edge"
+)]
 pub struct ValidHello {
     /// Stable name of the edge.
     pub edge_id: String,
@@ -42,6 +46,8 @@ pub struct ValidHello {
     pub trusts_all_clients: bool,
     /// Whether the edge follows the waves of rollouts.
     pub follows_waves: bool,
+    /// Whether it follows those of assets too.
+    pub follows_asset_waves: bool,
 }
 
 impl ValidHello {
@@ -173,6 +179,7 @@ pub fn check_hello(hello: Hello) -> Result<ValidHello, HelloError> {
         supports_queries: hello.answers,
         trusts_all_clients: hello.trusts_all_clients,
         follows_waves: hello.follows_waves,
+        follows_asset_waves: hello.follows_asset_waves,
     })
 }
 

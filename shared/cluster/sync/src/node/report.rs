@@ -1,5 +1,6 @@
 //! The status that an edge reports to a node on its stream.
 
+use tidegate_proto::sync::v1::ExpiringCertificate;
 use tidegate_view::Hash;
 
 use crate::edge::Position;
@@ -17,6 +18,8 @@ pub enum Report {
         is_cache_stale: bool,
         /// Whether it was asked to stop.
         is_stopping: bool,
+        /// The certificate of its listeners that has expired, or will soon.
+        expiring_certificate: Option<ExpiringCertificate>,
     },
     /// A position is active.
     Active(Position),

@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use tidegate_proto::sync::v1::{
-    Accept, Answer, Ask, EdgeMessage, NodeBeat, NodeMessage, Offer, SignedKeyset, Source, Update,
-    Want, edge_message, node_message,
+    Accept, Answer, Ask, EdgeMessage, ExpiringCertificate, NodeBeat, NodeMessage, Offer,
+    SignedKeyset, Source, Update, Want, edge_message, node_message,
 };
 use tidegate_view::{EMPTY_ROOT, Hash};
 
@@ -345,6 +345,10 @@ impl NodeSession {
                     alarms,
                     is_cache_stale: beat.cache_stale,
                     is_stopping: beat.stopping,
+                    expiring_certificate: beat.expiring_certificate.map(|it| ExpiringCertificate {
+                        source: shorten(&it.source),
+                        ..it
+                    }),
                 }));
                 Ok(())
             }

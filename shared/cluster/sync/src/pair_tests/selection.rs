@@ -71,7 +71,10 @@ fn candidate_replaces_its_api_only_while_a_wave_includes_the_edge() {
             let selection = select(selector, &held);
             let api = selection.view.get("api", "shop").map(AsRef::as_ref);
             assert_eq!(api, expected.map(str::as_bytes), "{objects:?}");
-            assert_eq!(selection.rollouts.get("shop").map(|it| it.waves), started);
+            assert_eq!(
+                selection.rollouts.values().next().map(|it| it.waves),
+                started
+            );
             assert_eq!(Arc::ptr_eq(&selection.view, &held), expected != Some("new"));
         }
         assert_eq!(
@@ -95,7 +98,7 @@ fn selected_candidate_has_the_hash_of_the_completed_api_unless_it_is_excluded() 
 
     selector.exclude(BTreeSet::from([object_hash(b"new")]));
     let selection = select(&mut selector, &held);
-    let rollout = selection.rollouts["shop"];
+    let rollout = selection.rollouts[&(tidegate_model::ObjectKind::Api, "shop".to_owned())];
     assert!(rollout.is_in_wave && !rollout.is_selected);
     assert!(Arc::ptr_eq(&selection.view, &held));
 }

@@ -1,0 +1,118 @@
+//! The traffic of a rollout on both versions. Edges count it while the rollout runs, and the leader stores it at the end.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+use tidegate_analytics::measures;
+use tidegate_proto::analytics::v1::Measures;
+use tidegate_state::{
+    Collection as _, Documents, Op, ReadError, RolloutSubject, StateReader, Table, level,
+};
+
+use super::{Rollout, RolloutEdge, record::owned_document};
+
+/// By `KIND/ID` of the subject, which owns them. They are apart from the rollout, whose revision is that of its end.
+const FIGURES: Documents<'static> = Documents {
+    kind: "rollout-figures",
+    level: level::MONITORING,
+    is_global: false,
+};
+
+/// The traffic since the start of the current wave.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct Figures {
+    /// Number of the deployment with the new version.
+    deployment: u64,
+    pub total: Versions<Traffic>,
+    pub regions: BTreeMap<String, Versions<Traffic>>,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct Versions<T> {
+    pub new: T,
+    pub old: T,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct Traffic {
+    pub requests: u64,
+    pub errors: u64,
+    pub p99_ms: Option<f64>,
+}
+
+impl Figures {
+    /// Adds up what the edges have reported.
+    pub fn of(rollout: &Rollout, edges: &[RolloutEdge]) -> Self {
+        let waves = rollout.started_waves();
+        let (mut total, mut regions) = (Versions::<Measures>::default(), BTreeMap::new());
+        for edge in edges {
+            let Some(counted) = edge.measures() else {
+                continue;
+            };
+            let region = regions.entry(edge.labels.region.clone()).or_default();
+            for Versions { new, old } in [&mut total, region] {
+                measures::add(
+                    if edge.wave(&waves).is_some() {
+                        new
+                    } else {
+                        old
+                    },
+                    counted,
+                );
+            }
+        }
+        let traffic = |sum: &Measures| Traffic {
+            requests: sum.requests,
+            errors: sum.errors,
+            p99_ms: measures::percentile(sum, 99).map(|micros| micros / 1000.0),
+        };
+        let both = |sums: &Versions<Measures>| Versions {
+            new: traffic(&sums.new),
+            old: traffic(&sums.old),
+        };
+        Self {
+            deployment: rollout.deployment,
+            total: both(&total),
+            regions: regions
+                .into_iter()
+                .map(|(name, sums)| (name, both(&sums)))
+                .collect(),
+        }
+    }
+
+    /// Reads the last figures of a rollout that has ended. They are empty if none were stored.
+    ///
+    /// # Errors
+    /// When the state cannot be read.
+    pub fn read(
+        state: &dyn StateReader,
+        environment: &str,
+        subject: &RolloutSubject,
+        rollout: &Rollout,
+    ) -> Result<Self, ReadError> {
+        let stored = FIGURES.get(state, environment, &id(subject))?;
+        let stored = stored.map(|stored| serde_json::from_slice::<Self>(&stored.value.document));
+        let stored = stored.transpose().map_err(|error| {
+            ReadError::corrupt(
+                Table::Resource,
+                format!("the figures of a rollout: {error}"),
+            )
+        })?;
+        Ok(stored
+            .filter(|stored| stored.deployment == rollout.deployment)
+            .unwrap_or_default())
+    }
+
+    /// Returns the operation that stores them.
+    pub fn put_op(&self, environment: &str, subject: &RolloutSubject) -> Op {
+        FIGURES.put_op(
+            environment,
+            owned_document(environment, subject, id(subject), self),
+        )
+    }
+}
+
+fn id(subject: &RolloutSubject) -> String {
+    format!("{}/{}", subject.kind(), subject.id)
+}
