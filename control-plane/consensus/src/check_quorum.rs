@@ -6,6 +6,7 @@
 //! periodically; this module does it for log replication too, until a heartbeat is acknowledged.
 
 use std::{
+    collections::BTreeMap,
     fmt,
     sync::{Arc, OnceLock},
     time::Duration,
@@ -51,6 +52,26 @@ impl QuorumTracker {
     pub(crate) fn attach(&self, metrics: Metrics) {
         // Called only once.
         let _ = self.metrics.set(metrics);
+    }
+
+    /// Returns the last index that each node has acknowledged to this leader, and this node's applied index.
+    pub(crate) fn matched(&self) -> (BTreeMap<u64, u64>, u64) {
+        let Some(metrics) = self.metrics.get() else {
+            return Default::default();
+        };
+        let metrics = metrics.borrow_watched();
+        let matched = metrics
+            .replication
+            .iter()
+            .flatten()
+            .filter_map(|(node, log_id)| Some((*node, log_id.as_ref()?.index)));
+        (
+            matched.collect(),
+            metrics
+                .last_applied
+                .as_ref()
+                .map_or(0, |log_id| log_id.index),
+        )
     }
 
     /// Returns true if no quorum has acknowledged within the timeout. `since` is when this leader

@@ -37,6 +37,7 @@ mod propose;
 mod read_index;
 mod recovery;
 mod replica_check;
+mod reverted_logs;
 mod runtime;
 mod service;
 mod state_machine;

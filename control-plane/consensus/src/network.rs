@@ -12,7 +12,8 @@ use openraft::{
     errors::{NetworkError, RPCError, ReplicationClosed, StreamingError, Unreachable},
     network::{Backoff, RPCOption, stream_append_sequential, v2::RaftNetworkV2},
     raft::{
-        AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, VoteRequest, VoteResponse,
+        AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, StreamAppendError,
+        StreamAppendResult, VoteRequest, VoteResponse,
     },
     type_config::alias::SnapshotOf,
 };
@@ -127,6 +128,34 @@ impl Connection {
         Ok(())
     }
 
+    /// Returns the last index that the target is known to have stored.
+    fn acknowledged(&self) -> Option<u64> {
+        self.quorum
+            .matched()
+            .0
+            .get(&self.target)
+            .copied()
+            .max(self.peers.reverted_logs().acknowledged(self.target))
+    }
+
+    /// Fails if a conflict shows that the target has lost entries. openraft must not see that conflict, which it takes for a bug.
+    fn check_conflict(
+        &self,
+        conflict: u64,
+        acknowledged: Option<u64>,
+    ) -> Result<(), Unreachable<TypeConfig>> {
+        match self
+            .peers
+            .reverted_logs()
+            .check(self.target, conflict, acknowledged)
+        {
+            true => Err(Unreachable::from_string(
+                "the node has lost entries of its log",
+            )),
+            false => Ok(()),
+        }
+    }
+
     fn client(&self) -> Result<RaftServiceClient<Transport>, Unreachable<TypeConfig>> {
         self.peers
             .client(self.lane, self.target, &self.address)
@@ -162,7 +191,16 @@ impl Connection {
         message: &Q,
         timeout: Duration,
     ) -> Result<A, RPCError<TypeConfig>> {
-        let envelope = self.encode_request(message)?;
+        let mut envelope = self.encode_request(message)?;
+        if let (Call::Append, Some(stamp)) = (call, &mut envelope.stamp) {
+            let (matched, applied) = self.quorum.matched();
+            stamp.acknowledged.extend(
+                matched
+                    .into_iter()
+                    .map(|(node, index)| (node, index.min(applied))),
+            );
+            self.peers.reverted_logs().learn(stamp.acknowledged.clone());
+        }
         let timeout = timeout + transfer_time(envelope.payload.len() as u64);
         let mut request = Request::new(envelope);
         request.set_timeout(timeout);
@@ -202,11 +240,18 @@ impl Connection {
         });
         let (outbox, request) = mpsc::channel(WINDOW);
         let opening = async move {
+            let acknowledged = self.acknowledged();
             let opened = self.client()?.replicate(ReceiverStream::new(request)).await;
             let responses = opened
                 .map_err(|status| self.to_rpc_error(&status))?
                 .into_inner();
-            Ok(responses.map(|response| self.decode_response(response)))
+            Ok(responses.map(move |response| {
+                let response: StreamAppendResult<TypeConfig> = self.decode_response(response)?;
+                if let Err(StreamAppendError::Conflict(at)) = &response {
+                    self.check_conflict(at.index, acknowledged)?;
+                }
+                Ok(response)
+            }))
         };
         let responses = opening.try_flatten_stream().boxed();
         let confirmations = self.peers.pending_reads().clone();
@@ -311,8 +356,14 @@ impl RaftNetworkV2<TypeConfig> for Connection {
         message: AppendEntriesRequest<TypeConfig>,
         option: RPCOption,
     ) -> Result<AppendEntriesResponse<TypeConfig>, RPCError<TypeConfig>> {
-        self.exchange(Call::Append, &message, option.hard_ttl())
-            .await
+        let acknowledged = self.acknowledged();
+        let response = self
+            .exchange(Call::Append, &message, option.hard_ttl())
+            .await?;
+        if let (AppendEntriesResponse::Conflict, Some(at)) = (&response, &message.prev_log_id) {
+            self.check_conflict(at.index, acknowledged)?;
+        }
+        Ok(response)
     }
 
     fn stream_append<'s, S>(

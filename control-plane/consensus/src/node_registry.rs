@@ -24,7 +24,7 @@ pub enum EvictionReason {
     Removed,
     /// The cluster was recovered without it.
     LeftBehind,
-    /// The cluster has this ID registered with a different data directory.
+    /// The cluster knows this ID with a different data directory, or with a newer state of this one.
     Wiped,
     /// Its state differs from that of the other nodes.
     Diverged,
@@ -207,6 +207,7 @@ mod tests {
         };
         let check = |cluster: &str, from_node, epoch, to: &[u8], is_member, expected| {
             let stamp = ClusterStamp {
+                acknowledged: [].into(),
                 cluster_id: cluster.to_owned(),
                 from_node,
                 epoch,
@@ -237,6 +238,7 @@ mod tests {
         );
         // This node took over another node's address.
         let misdirected = ClusterStamp {
+            acknowledged: [].into(),
             cluster_id: "c".to_owned(),
             from_node: 2,
             epoch: 2,

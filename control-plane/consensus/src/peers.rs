@@ -28,6 +28,7 @@ use crate::{
     node_registry::{self, EvictionReason, Incarnation, NodeRegistry, StampRejection},
     options::{Options, PeerTls},
     read_index::PendingReads,
+    reverted_logs::RevertedLogs,
     state_machine::AppliedBatch,
 };
 
@@ -78,6 +79,7 @@ struct Shared {
     registry: RwLock<Arc<NodeRegistry>>,
     eviction: watch::Sender<Option<EvictionReason>>,
     pending_reads: PendingReads,
+    reverted_logs: RevertedLogs,
 }
 
 impl fmt::Debug for Shared {
@@ -107,6 +109,7 @@ impl Peers {
                 registry: RwLock::default(),
                 eviction: watch::Sender::new(None),
                 pending_reads: PendingReads::default(),
+                reverted_logs: RevertedLogs::default(),
             }),
         }
     }
@@ -123,17 +126,27 @@ impl Peers {
             cluster_id: self.shared.cluster_id.clone(),
             from_node: self.shared.node_id,
             epoch: self.shared.registry.read().epoch(),
-            to_incarnation: Bytes::new(),
-            to_node: 0,
+
+            ..ClusterStamp::default()
         })
     }
 
     /// Returns the stamp for a request to `node`, which accepts it only if its incarnation matches.
     pub(crate) fn stamp_for(&self, node: u64) -> Option<ClusterStamp> {
-        let to_incarnation = self.shared.registry.read().incarnation(node);
+        let to_incarnation = match self.shared.reverted_logs.is_reverted(node) {
+            // No node has this incarnation, so one of any release stops as if it had lost its disk.
+            true => Bytes::from_static(b"reverted"),
+            false => self.shared.registry.read().incarnation(node),
+        };
         self.stamp().map(|stamp| ClusterStamp {
             to_incarnation,
             to_node: node,
+            acknowledged: FromIterator::from_iter(
+                self.shared
+                    .reverted_logs
+                    .acknowledged(node)
+                    .map(|index| (node, index)),
+            ),
             ..stamp
         })
     }
@@ -157,6 +170,9 @@ impl Peers {
             &self.shared.incarnation,
             || is_member(stamp.from_node),
         );
+        if checked.is_ok() && stamp.epoch == registry.epoch() {
+            self.shared.reverted_logs.learn(stamp.acknowledged.clone());
+        }
         checked.map_err(|rejection| {
             let from = stamp.from_node;
             match rejection {
@@ -175,6 +191,21 @@ impl Peers {
             }
             rejection.status()
         })
+    }
+
+    /// Evicts this node if a leader, whose message was admitted, knows of entries that it no longer has.
+    pub(crate) fn check_own_log(&self, stamp: Option<&ClusterStamp>) -> Result<(), Status> {
+        let stamp = stamp.filter(|stamp| stamp.epoch == self.shared.registry.read().epoch());
+        let acknowledged = stamp.and_then(|stamp| stamp.acknowledged.get(&self.shared.node_id));
+        if self
+            .shared
+            .reverted_logs
+            .is_own_log_short(acknowledged.copied())
+        {
+            self.evict(EvictionReason::Wiped);
+            return Err(StampRejection::WrongIncarnation.status());
+        }
+        Ok(())
     }
 
     /// Marks this node as evicted. The first reason wins.
@@ -196,6 +227,10 @@ impl Peers {
     /// Watches for this node's eviction.
     pub(crate) fn eviction(&self) -> watch::Receiver<Option<EvictionReason>> {
         self.shared.eviction.subscribe()
+    }
+
+    pub(crate) fn reverted_logs(&self) -> &RevertedLogs {
+        &self.shared.reverted_logs
     }
 
     /// Returns the counter of reads that await leadership confirmation.

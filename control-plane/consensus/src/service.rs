@@ -105,6 +105,7 @@ impl RaftEndpoint {
         envelope: &pb::Envelope,
     ) -> Result<AppendEntriesRequest<TypeConfig>, Status> {
         let message: AppendEntriesRequest<TypeConfig> = self.decode_request(envelope)?;
+        self.peers.check_own_log(envelope.stamp.as_ref())?;
         // Heartbeats still pass, so this node keeps serving reads while the leader retries.
         if !message.entries.is_empty() {
             self.reserve.check_follower(0).map_err(no_space)?;
@@ -210,6 +211,7 @@ impl RaftService for RaftEndpoint {
         let first = next_chunk(&mut chunks).await?;
         let first = first.ok_or_else(|| Status::invalid_argument("empty snapshot stream"))?;
         self.check(first.stamp.as_ref())?;
+        self.peers.check_own_log(first.stamp.as_ref())?;
         // One transfer at a time bounds disk use, and two would only slow each other down. The
         // sender treats this status as unreachable and retries after a backoff.
         let _only = self

@@ -105,6 +105,7 @@ impl Consensus {
         );
         machine.snapshot_if_ahead_of_log(log_end).await?;
         let peers = Peers::new(&options, io.connect);
+        peers.reverted_logs().open(log_end.max(index));
         peers.set_registry(NodeRegistry::read(&state).map_err(Error::State)?);
         let quorum = QuorumTracker::new(options.timing.election_max);
         let network = Network::new(peers.clone(), quorum.clone(), machine.clone());

@@ -205,6 +205,73 @@ async fn a_voter_that_lost_its_disk_does_not_vote_again() {
     cluster.finish().await;
 }
 
+/// Stops a node, and returns its directory once its files are closed.
+async fn stopped_disk(cluster: &mut Cluster, node: u64) -> std::path::PathBuf {
+    cluster.stop(node).await;
+    let disk = cluster.data_dir(node);
+    drop(once_released(|| StateDb::open(&disk.join("state"))).await);
+    disk
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_voter_whose_disk_is_restored_from_an_older_copy_is_evicted() {
+    for was_leader in [false, true] {
+        let mut cluster = cluster_with_node_records(3).await;
+        for number in 0..20 {
+            write(cluster.node(1), &format!("before-{number}")).await;
+        }
+        let (restored, copy) = (cluster.follower().await, tempfile::tempdir().unwrap());
+        cluster
+            .node(restored)
+            .consensus
+            .read_index(TIMEOUT)
+            .await
+            .unwrap();
+        let (disk, copy) = (
+            stopped_disk(&mut cluster, restored).await,
+            copy.path().join("disk"),
+        );
+        let copied = std::process::Command::new("cp")
+            .arg("-a")
+            .args([&disk, &copy])
+            .status();
+        assert!(copied.unwrap().success());
+        cluster.restart(restored).await;
+
+        let consensus = &cluster.node(restored).consensus;
+        consensus.read_index(TIMEOUT).await.unwrap();
+        if was_leader {
+            consensus.transfer_leader(Some(restored)).await.unwrap();
+        }
+        let index = write(cluster.node(restored), "acknowledged").await;
+        until("the others to know of the acknowledgement", || {
+            let mut others = cluster
+                .running()
+                .filter(|node| node.consensus.status().node_id != restored);
+            others
+                .all(|node| {
+                    node.consensus
+                        .shared
+                        .peers
+                        .reverted_logs()
+                        .acknowledged(restored)
+                        >= Some(index)
+                })
+                .then_some(())
+        })
+        .await;
+
+        std::fs::remove_dir_all(stopped_disk(&mut cluster, restored).await).unwrap();
+        std::fs::rename(&copy, &disk).unwrap();
+        write(cluster.node(cluster.member_leader().await), "meanwhile").await;
+        cluster.restart(restored).await;
+        let evicted =
+            tokio::time::timeout(TIMEOUT, cluster.node(restored).consensus.evicted()).await;
+        assert_eq!(evicted, Ok(EvictionReason::Wiped), "{was_leader}");
+        cluster.finish().await;
+    }
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn evicts_node_with_diverged_state() {
     let mut cluster = cluster_with_node_records(3).await;
