@@ -33,6 +33,9 @@ pub(crate) struct TrafficFilter {
     /// Name of an edge
     #[arg(long, value_name = "NAME", value_delimiter = ',')]
     pub edge: Vec<String>,
+    /// Region of the edges
+    #[arg(long, value_name = "NAME", value_delimiter = ',')]
+    pub region: Vec<String>,
     /// Path mapping of the API, such as /orders/:id
     #[arg(long, value_name = "PATTERN")]
     pub mapped_path: Vec<String>,
@@ -85,6 +88,9 @@ pub(crate) struct RecordFilter {
     /// Transaction ID
     #[arg(long, value_name = "ID")]
     pub transaction_id: Vec<String>,
+    /// Trace ID, as 32 hexadecimal digits
+    #[arg(long, value_name = "ID")]
+    pub trace_id: Vec<String>,
     /// Only failed exchanges: also those with a truncated body, a gRPC server error or a broken stream
     #[arg(long)]
     pub failed: bool,
@@ -145,6 +151,7 @@ pub(crate) enum GroupBy {
     Entrypoint,
     Endpoint,
     Environment,
+    Region,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
@@ -163,6 +170,19 @@ pub(crate) enum AlertCommand {
         /// Only the alerts of this API, by ID or name
         #[arg(long)]
         api: Option<String>,
+    },
+    /// Withhold the notifications of an alert for a time; it is still evaluated
+    Mute {
+        /// ID or name
+        alert: String,
+        /// For how long, such as 2h; at most 30d
+        #[arg(long = "for", value_name = "TIME", value_parser = duration)]
+        duration: Duration,
+    },
+    /// End the mute of an alert
+    Unmute {
+        /// ID or name
+        alert: String,
     },
     /// List when alerts fired and resolved, newest first
     History {

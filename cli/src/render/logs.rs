@@ -79,6 +79,8 @@ pub(crate) fn log_record(record: &LogRecord, names: &HashMap<String, String>) ->
         "remoteAddress": text(&record.remote_address),
         "endpoint": text(&record.endpoint),
         "edge": text(&record.edge),
+        "region": text(&record.region),
+        "traceId": text(&record.trace_id),
         "id": record.id,
     })
 }

@@ -1,6 +1,10 @@
 //! The hooks of the kind `Dashboard`. A dashboard holds only queries, which run with the rights of its viewer.
 
-use tidegate_model::{dashboard::DASHBOARD, document::PlainKind};
+use tidegate_control_access::decode;
+use tidegate_model::{
+    dashboard::{DASHBOARD, Dashboard},
+    document::PlainKind,
+};
 use tidegate_state::{DocumentRecord, StateReader, level};
 
 use crate::{
@@ -31,8 +35,12 @@ impl PlainHooks for Dashboards {
         _decision: &mut PreparedWrite,
         environment: &str,
         before: Option<&DocumentRecord>,
-        _record: &DocumentRecord,
+        record: &DocumentRecord,
     ) -> Result<(), AdminError> {
+        if Dashboard::read(&decode(record)?).is_ok_and(|dashboard| dashboard.uses_regions()) {
+            resource::check_level(state, "a dashboard with regions", level::MONITORING)?;
+        }
+
         if before.is_some() {
             return Ok(());
         }

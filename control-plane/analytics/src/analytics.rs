@@ -14,7 +14,7 @@ use tidegate_telemetry::tasks::Tasks;
 
 use crate::{
     Backend, OpenSearch, Partial, ReportQuery, Settings, SettingsError, Sqlite, Store, StoreError,
-    handoff::Handoff, peer::PeerStore, reader::Reader,
+    coverage::Data, handoff::Handoff, peer::PeerStore, reader::Reader, retention::Retention,
 };
 
 /// Free space that the embedded store leaves above the node's reserve, for Raft snapshots and
@@ -27,6 +27,7 @@ pub struct Analytics {
     pub(crate) node: Arc<NodeContext>,
     pub(crate) store: Arc<dyn Store>,
     peers: Arc<Peers>,
+    pub(crate) retention: Retention,
     /// `None` if all nodes share one store.
     handoff: Option<Arc<Handoff>>,
     batches: AtomicU64,
@@ -64,7 +65,11 @@ impl Analytics {
             Backend::Embedded => {
                 let folder = node.data_dir.join("analytics");
                 let free_min = node.disk_reserve_bytes.saturating_add(DISK_MARGIN_BYTES);
-                let store = Arc::new(Sqlite::open(&folder, settings.retention, free_min));
+                let (store, context) = (
+                    Sqlite::open(&folder, settings.retention, free_min),
+                    Arc::clone(&node),
+                );
+                let store = Arc::new(store.upgrading_when(move || context.has_monitoring_level()));
                 // So that files expire on a node that gets no batches. Calls report a failure.
                 tasks.spawn("analytics store", Arc::clone(&store).start_early());
                 let handoff = Arc::new(Handoff::new(folder.join("handoff"), free_min));
@@ -78,6 +83,7 @@ impl Analytics {
             node,
             store,
             peers,
+            retention: settings.retention,
             handoff,
             batches: AtomicU64::new(0),
             failures: AtomicU64::new(0),
@@ -90,7 +96,19 @@ impl Analytics {
     /// # Errors
     /// Fails if no store responds, or the query is too expensive.
     pub async fn report(&self, query: &ReportQuery) -> Result<QueryAnalyticsResponse, StoreError> {
-        Reader::new(&self.stores()).report(query).await
+        let (stores, (from_ms, to_ms)) = (self.stores(), query.range_ms());
+        let (report, deleted) = tokio::join!(
+            Reader::new(&stores).report(query),
+            self.deleted_before(Data::Rollups)
+        );
+        let report = report?;
+        let missing_nodes =
+            self.with_removed(report.missing_nodes.clone(), Data::Rollups, from_ms..to_ms)?;
+        Ok(QueryAnalyticsResponse {
+            missing_nodes,
+            complete_from_ms: deleted.complete_from_ms(from_ms),
+            ..report
+        })
     }
 
     /// Sums rollups. Cells are ordered by group and then time.
@@ -100,8 +118,14 @@ impl Analytics {
     pub async fn aggregate(&self, query: RollupQuery) -> Result<Partial<Vec<Cell>>, StoreError> {
         let stores = self.stores();
         let reader = Reader::new(&stores);
-        let cells = reader.aggregate(query).await?;
-        Ok(reader.finish(cells))
+        let range = query.from_ms..query.to_ms;
+        let value = reader.aggregate(query).await?;
+        let missing_nodes = self.with_removed(reader.into_missing(), Data::Rollups, range)?;
+        Ok(Partial {
+            value,
+            missing_nodes,
+            complete_from_ms: 0,
+        })
     }
 
     /// Returns the newest matching log records.
@@ -111,8 +135,27 @@ impl Analytics {
     pub async fn search(&self, query: LogQuery) -> Result<Partial<LogPage>, StoreError> {
         let stores = self.stores();
         let reader = Reader::new(&stores);
-        let page = reader.search(query).await?;
-        Ok(reader.finish(page))
+        let (value, deleted) = tokio::join!(
+            reader.search(query.clone()),
+            self.deleted_before(Data::Logs)
+        );
+        let value = value?;
+        // A full page does not reach back to the start of the range, unless all matches are counted.
+        let is_full = value.records.len() >= query.limit as usize && query.count_limit == 0;
+        let oldest_ms = value
+            .records
+            .last()
+            .filter(|_| is_full)
+            .map_or(0, |oldest| oldest.time_ms);
+        let stored_from_ms = query.log_filter.map_or(0, |filter| filter.stored_from_ms);
+        let from_ms = query.from_ms.max(oldest_ms).max(stored_from_ms);
+        let missing_nodes =
+            self.with_removed(reader.into_missing(), Data::Logs, from_ms..query.to_ms)?;
+        Ok(Partial {
+            value,
+            missing_nodes,
+            complete_from_ms: deleted.complete_from_ms(from_ms),
+        })
     }
 
     pub fn activity(&self) -> Activity {
@@ -123,10 +166,9 @@ impl Analytics {
         }
     }
 
-    /// Returns why this node cannot delete expired data, if it cannot.
-    #[must_use]
-    pub fn retention_error(&self) -> Option<String> {
-        self.store.retention_error()
+    /// Whether each node stores a part of the data.
+    pub fn is_embedded(&self) -> bool {
+        self.handoff.is_some()
     }
 
     /// Stores a batch, or keeps it for the node that it was first sent to.
@@ -158,7 +200,7 @@ impl Analytics {
         result
     }
 
-    fn stores(&self) -> Vec<(u64, Arc<dyn Store>)> {
+    pub(crate) fn stores(&self) -> Vec<(u64, Arc<dyn Store>)> {
         let others = self.handoff.as_ref().map(|_| self.peers.other_members());
         let others = others.into_iter().flatten().map(|node| {
             let store: Arc<dyn Store> = Arc::new(PeerStore::new(Arc::clone(&self.peers), node));

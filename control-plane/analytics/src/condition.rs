@@ -55,6 +55,7 @@ pub(crate) fn of_logs(query: &LogQuery) -> Vec<Condition> {
         one_of("method", filter.methods),
         one_of("request_id", filter.request_ids),
         one_of("transaction_id", filter.transaction_ids),
+        one_of("trace_id", filter.trace_ids),
         non_empty(filter.path_prefix).map(|prefix| Condition::StartsWith("path", prefix)),
         filter.only_failed.then_some(Condition::IsSet("failed")),
         at_least("latency_us", filter.min_latency_us),

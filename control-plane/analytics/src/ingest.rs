@@ -4,7 +4,7 @@ use std::{sync::Arc, time::Duration};
 
 use futures::{StreamExt as _, stream::FuturesOrdered};
 use prost::Message as _;
-use tidegate_analytics::BATCH_BYTES_MAX;
+use tidegate_analytics::{BATCH_BYTES_MAX, RELAYED_HEADER};
 use tidegate_control_auth::{EdgeAccess, EdgeIdentity};
 use tidegate_proto::analytics::v1::{
     Ack, Batch, EdgeBatch, IngestResponse, Welcome,
@@ -71,6 +71,7 @@ impl IngestService for IngestEndpoint {
         // It is missing only if the service is mounted without the authentication layer.
         let identity = request.extensions().get::<EdgeIdentity>().cloned();
         let identity = identity.ok_or_else(|| Status::unauthenticated("no identity"))?;
+        let relayed = self.relayed(&identity, &request)?;
         let permit = Arc::clone(&self.streams).try_acquire_owned();
         let permit = permit.map_err(|_full| {
             Status::resource_exhausted("this node has reached its limit of edges")
@@ -78,9 +79,11 @@ impl IngestService for IngestEndpoint {
         let (outbox, responses) = mpsc::channel(PENDING_BATCHES_MAX);
         let (endpoint, batches) = (self.clone(), request.into_inner());
         self.tasks.spawn("analytics stream", async move {
+            let edge = relayed.as_ref().unwrap_or(&identity);
             let ended = tokio::select! {
-                ended = endpoint.serve(&identity, batches, &outbox) => ended,
+                ended = endpoint.serve(edge, relayed.is_some(), batches, &outbox) => ended,
                 why = endpoint.access.invalidated(&identity) => Err(why),
+                why = endpoint.access.invalidated(edge), if relayed.is_some() => Err(why),
             };
             if let Err(status) = ended {
                 let why = status.message();
@@ -94,16 +97,40 @@ impl IngestService for IngestEndpoint {
 }
 
 impl IngestEndpoint {
+    /// Returns the edge whose batches `caller` forwards, if it does.
+    fn relayed<T>(
+        &self,
+        caller: &EdgeIdentity,
+        request: &Request<T>,
+    ) -> Result<Option<EdgeIdentity>, Status> {
+        let Some(certificate) = request.metadata().get_bin(RELAYED_HEADER) else {
+            return Ok(None);
+        };
+        let certificate = certificate.to_bytes().unwrap_or_default();
+        let edge = self
+            .access
+            .authenticate_relayed(&certificate)
+            .map_err(|error| error.status())?;
+        if !caller.relays || caller.environment != edge.environment {
+            return Err(Status::permission_denied(
+                "the caller is no relay of this edge's environment",
+            ));
+        }
+        Ok(Some(edge))
+    }
+
     /// Serves one stream until the edge closes it.
     async fn serve(
         &self,
         identity: &EdgeIdentity,
+        is_relayed: bool,
         mut batches: Streaming<Batch>,
         outbox: &Outbox,
     ) -> Result<(), Status> {
         let welcome = Welcome {
             node_id: self.analytics.as_ref().map_or(0, |it| it.node.node_id),
             disabled: self.analytics.is_none(),
+            is_relayed,
         };
         send(outbox, Kind::Welcome(welcome)).await?;
         let Some(analytics) = &self.analytics else {
@@ -136,10 +163,13 @@ impl IngestEndpoint {
         &self,
         analytics: &Analytics,
         identity: &EdgeIdentity,
-        batch: Batch,
+        mut batch: Batch,
         size: usize,
     ) -> Result<(Ack, usize), StoreError> {
         let sequence = batch.sequence;
+        if !identity.region.is_empty() {
+            batch.region.clone_from(&identity.region);
+        }
         let batch = EdgeBatch {
             environment: identity.environment.clone(),
             edge: identity.name.clone(),

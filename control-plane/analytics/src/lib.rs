@@ -10,6 +10,7 @@
 
 mod analytics;
 mod condition;
+mod coverage;
 mod csv;
 mod error;
 mod handoff;

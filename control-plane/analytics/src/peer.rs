@@ -6,7 +6,7 @@ use tidegate_control_peers::Peers;
 use tidegate_proto::{
     analytics::v1::{
         Cell, Cells, EdgeBatch, LogPage, LogQuery, PeerAggregateRequest, PeerSearchRequest,
-        PeerStoreRequest, PeerStoreResponse, RollupQuery,
+        PeerStatusRequest, PeerStoreRequest, PeerStoreResponse, RollupQuery, StoreStatus,
         peer_store_service_client::PeerStoreServiceClient,
         peer_store_service_server::{PeerStoreService, PeerStoreServiceServer},
     },
@@ -97,6 +97,13 @@ impl Store for PeerStore {
         Ok(page.await?.unwrap_or_default())
     }
 
+    async fn status(&self) -> Result<StoreStatus, StoreError> {
+        let status = self.call(|mut client, stamp| async move {
+            client.get_status(PeerStatusRequest { stamp }).await
+        });
+        Ok(status.await?.unwrap_or_default())
+    }
+
     fn bytes(&self) -> u64 {
         0
     }
@@ -159,5 +166,14 @@ impl PeerStoreService for PeerEndpoint {
         let PeerStoreRequest { stamp, batch } = request.into_inner();
         self.admit(stamp)?.write(batch.unwrap_or_default()).await?;
         Ok(Response::new(PeerStoreResponse {}))
+    }
+
+    async fn get_status(
+        &self,
+        request: Request<PeerStatusRequest>,
+    ) -> Result<Response<StoreStatus>, Status> {
+        Ok(Response::new(
+            self.admit(request.into_inner().stamp)?.status().await?,
+        ))
     }
 }

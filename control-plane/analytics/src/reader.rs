@@ -14,12 +14,14 @@ use crate::{
     store::{keep_newest, merge_cells},
 };
 
-/// A result without the data of some nodes.
+/// A result, and what it lacks.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Partial<T> {
     pub value: T,
     /// In ascending order.
     pub missing_nodes: Vec<u64>,
+    /// Of a search: the time before which matches may be deleted; 0 if none are.
+    pub complete_from_ms: u64,
 }
 
 /// The queries of one call. A node that has failed one is left out of the following ones, so that
@@ -37,11 +39,9 @@ impl<'a> Reader<'a> {
         Self { stores, missing }
     }
 
-    pub(crate) fn finish<T>(self, value: T) -> Partial<T> {
-        Partial {
-            value,
-            missing_nodes: self.missing.into_inner().into_iter().collect(),
-        }
+    /// Returns the nodes that have not responded, in ascending order.
+    pub(crate) fn into_missing(self) -> Vec<u64> {
+        self.missing.into_inner().into_iter().collect()
     }
 
     pub(crate) async fn report(
@@ -49,10 +49,9 @@ impl<'a> Reader<'a> {
         query: &ReportQuery,
     ) -> Result<QueryAnalyticsResponse, StoreError> {
         let report = query.run(&self).await?;
-        let report = self.finish(report);
         Ok(QueryAnalyticsResponse {
-            missing_nodes: report.missing_nodes,
-            ..report.value
+            missing_nodes: self.into_missing(),
+            ..report
         })
     }
 

@@ -124,11 +124,12 @@ impl ReportQuery {
 
     /// Asks when edges have reported.
     fn reports(&self) -> RollupQuery {
-        let edges = self.rollups.filter.as_ref().map(|filter| &filter.edges);
+        let filter = self.rollups.filter.clone().unwrap_or_default();
         RollupQuery {
             table: Table::Report.into(),
             filter: Some(Filter {
-                edges: edges.cloned().unwrap_or_default(),
+                edges: filter.edges,
+                regions: filter.regions,
                 ..Filter::default()
             }),
             group_by: Dimension::Unspecified.into(),
@@ -235,6 +236,9 @@ fn statistics(total: &Measures) -> Statistics {
     Statistics {
         requests: total.requests,
         errors: total.errors,
+        rejected: total.rejected,
+        client_errors: total.client_errors,
+        abandoned: total.abandoned,
         request_bytes: total.request_bytes,
         response_bytes: total.response_bytes,
         messages_published: total.messages_published,

@@ -31,6 +31,13 @@ impl Retention {
         start_ms(now_ms, self.logs)
     }
 
+    pub(crate) fn has_expired<T>(&self, partition: &Partition<T>, now_ms: u64) -> bool {
+        match partition.has_logs {
+            true => partition.end_ms < self.logs_start_ms(now_ms),
+            false => partition.end_ms < self.rollups_start_ms(now_ms),
+        }
+    }
+
     /// Takes from `partitions` those that have expired, and then the oldest until the rest fit into
     /// `bytes_max`: of the logs or of the rollups, whichever are larger, so that neither displaces
     /// the other.
@@ -41,11 +48,9 @@ impl Retention {
         now_ms: u64,
     ) -> Vec<Partition<T>> {
         partitions.sort_by_key(|partition| partition.end_ms);
-        let is_expired = |partition: &mut Partition<T>| match partition.has_logs {
-            true => partition.end_ms < self.logs_start_ms(now_ms),
-            false => partition.end_ms < self.rollups_start_ms(now_ms),
-        };
-        let mut excess: Vec<_> = partitions.extract_if(.., is_expired).collect();
+        let mut excess: Vec<_> = partitions
+            .extract_if(.., |partition| self.has_expired(partition, now_ms))
+            .collect();
         loop {
             let bytes = |has_logs| -> u64 {
                 let of_kind = partitions.iter().filter(|one| one.has_logs == has_logs);

@@ -46,6 +46,8 @@ pub(crate) struct RowKey {
 #[derive(Debug)]
 pub(crate) struct Rows {
     pub id: BatchId,
+    /// The region of the edge.
+    pub region: String,
     pub rollups: BTreeMap<RowKey, Measures>,
     pub records: Vec<LogRecord>,
 }
@@ -84,6 +86,7 @@ impl Rows {
         records.retain(|record| record.time_ms >= retention.logs_start_ms(now_ms));
         Ok(Self {
             id,
+            region: shorten(&batch.region).to_owned(),
             rollups,
             records,
         })
@@ -191,6 +194,7 @@ fn records(batch: &Batch, id: &BatchId, environment: &str, now_ms: u64) -> Vec<L
             &mut record.mapped_path,
             &mut record.error_key,
             &mut record.remote_address,
+            &mut record.trace_id,
         ] {
             text.truncate(shorten(text).len());
         }
@@ -202,6 +206,7 @@ fn records(batch: &Batch, id: &BatchId, environment: &str, now_ms: u64) -> Vec<L
             id: format!("{:016x}-{:x}-{index:05x}", id.process_id, id.sequence),
             environment: environment.to_owned(),
             edge: id.edge.clone(),
+            region: shorten(&batch.region).to_owned(),
             stored_ms: now_ms,
             latency_us: record.latency_us.min(NUMBER_MAX),
             ..record

@@ -22,8 +22,9 @@ pub(crate) const TABLES: [Table; 8] = [
 ];
 
 /// The dimensions that a [`Filter`] has lists of texts for.
-pub(crate) const TEXT_DIMENSIONS: [Dimension; 8] = [
+pub(crate) const TEXT_DIMENSIONS: [Dimension; 9] = [
     Dimension::Api,
+    Dimension::Region,
     Dimension::Application,
     Dimension::Plan,
     Dimension::Entrypoint,
@@ -47,7 +48,7 @@ pub(crate) fn name(table: Table) -> &'static str {
     }
 }
 
-/// Returns the dimensions of a table besides the environment, the API and the status, which all have.
+/// Returns the dimensions of a table besides the environment, the region, the API and the status, which all have.
 pub(crate) fn dimensions(table: Table) -> &'static [Dimension] {
     match table {
         Table::Unspecified | Table::Api => &[Dimension::Entrypoint],
@@ -71,6 +72,7 @@ pub(crate) fn resolution_ms(table: Table) -> u64 {
 pub(crate) fn column(dimension: Dimension) -> &'static str {
     match dimension {
         Dimension::Api => "api_id",
+        Dimension::Region => "region",
         Dimension::Application => "application_id",
         Dimension::Plan => "plan_id",
         Dimension::Status | Dimension::StatusClass => "status",
@@ -96,6 +98,7 @@ pub(crate) fn status_key(dimension: Dimension, status: u64) -> String {
 pub(crate) fn values(filter: &mut Filter, dimension: Dimension) -> Option<&mut Vec<String>> {
     Some(match dimension {
         Dimension::Api => &mut filter.apis,
+        Dimension::Region => &mut filter.regions,
         Dimension::Application => &mut filter.applications,
         Dimension::Plan => &mut filter.plans,
         Dimension::Entrypoint => &mut filter.entrypoints,
@@ -116,7 +119,7 @@ pub(crate) fn table_for(
     let mut filter = filter.clone();
     let used: Vec<_> = TEXT_DIMENSIONS
         .into_iter()
-        .filter(|dimension| *dimension != Dimension::Api)
+        .filter(|dimension| ![Dimension::Api, Dimension::Region].contains(dimension))
         .filter(|dimension| {
             *dimension == group_by
                 || values(&mut filter, *dimension).is_some_and(|list| !list.is_empty())
@@ -125,11 +128,11 @@ pub(crate) fn table_for(
     let (tables, allowed) = match is_health {
         true => (
             &TABLES[5..6],
-            "only API, endpoint and edge for health checks",
+            "only API, region, endpoint and edge for health checks",
         ),
         false => (
             &TABLES[..5],
-            "besides API and status only one of: entrypoint; edge; application and plan; mapped path; error key",
+            "besides API, region and status only one of: entrypoint; edge; application and plan; mapped path; error key",
         ),
     };
     let has_all = |table: &&Table| used.iter().all(|one| dimensions(**table).contains(one));

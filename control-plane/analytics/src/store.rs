@@ -4,7 +4,7 @@ use std::{collections::BTreeMap, fmt::Debug, time::Duration};
 
 use tidegate_analytics::measures;
 use tidegate_proto::analytics::v1::{
-    Cell, EdgeBatch, LogPage, LogQuery, LogRecord, Measures, RollupQuery,
+    Cell, EdgeBatch, LogPage, LogQuery, LogRecord, Measures, RollupQuery, StoreStatus,
 };
 
 use crate::StoreError;
@@ -30,10 +30,8 @@ pub trait Store: Debug + Send + Sync {
     /// Returns the size of what is stored, as of the last check of the retention.
     fn bytes(&self) -> u64;
 
-    /// Returns why the last check of the retention has failed, if it has.
-    fn retention_error(&self) -> Option<String> {
-        None
-    }
+    /// Returns what keeps it from storing all data, as of the last check of the retention.
+    async fn status(&self) -> Result<StoreStatus, StoreError>;
 }
 
 /// Adds up the cells of the same group and bucket, and orders them by group and then time.

@@ -1,6 +1,7 @@
 //! Local information that a node reports to its peers.
 
 use std::{
+    ops::Range,
     path::PathBuf,
     sync::atomic::{AtomicU64, Ordering},
 };
@@ -9,7 +10,7 @@ use bytes::Bytes;
 use tidegate_consensus::{Consensus, Incarnation};
 use tidegate_control_auth::tls::Tls;
 use tidegate_proto::raft::v1::NodeDescription;
-use tidegate_state::level;
+use tidegate_state::{ReadError, level, query};
 use tidegate_telemetry::clock::now_ms;
 
 /// Identity, settings and handles of this node.
@@ -52,6 +53,30 @@ impl NodeContext {
             grpc_port: self.grpc_port.into(),
             quota_life: self.quota_boot_id.load(Ordering::Relaxed),
         }
+    }
+
+    /// Whether the cluster stores regions, trace IDs and outcomes in its analytics.
+    pub fn has_monitoring_level(&self) -> bool {
+        query::feature_level(&self.consensus.state())
+            .is_ok_and(|active| active >= level::MONITORING)
+    }
+
+    /// Returns the IDs of the removed nodes, each with the period of its membership in Unix milliseconds.
+    ///
+    /// # Errors
+    /// When the state cannot be read.
+    pub fn removed_nodes(&self) -> Result<Vec<(u64, Range<u64>)>, ReadError> {
+        let (state, mut removed) = (self.consensus.state(), Vec::new());
+        for node in query::nodes(&state)?
+            .into_iter()
+            .filter(|node| node.is_removed)
+        {
+            removed.extend(
+                query::node(&state, node.id)?
+                    .map(|stored| (node.id, stored.created_ms..stored.updated_ms)),
+            );
+        }
+        Ok(removed)
     }
 
     /// Whether this node can own counters of quotas.

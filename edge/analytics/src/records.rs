@@ -130,6 +130,7 @@ impl Sanitiser {
             request_bytes: record.request_bytes,
             response_bytes: record.response_bytes,
             remote_address: self.text(remote_address, DIMENSION_BYTES_MAX),
+            trace_id: access.trace_id.map(|id| id.to_string()).unwrap_or_default(),
             endpoint,
             ..LogRecord::default()
         }

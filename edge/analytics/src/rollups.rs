@@ -15,10 +15,7 @@ pub(crate) fn merge(counted: &[ThreadRollup], sanitiser: &Sanitiser) -> Vec<Roll
     let mut merged = HashMap::<(u64, Dimensions<&str>), Measures>::default();
     for rollup in counted {
         let added = measures_of(rollup);
-        // It has only outcomes that are not stored.
-        if added == Measures::default() {
-            continue;
-        }
+
         let mut key = (rollup.time_ms, rollup.dimensions());
         if merged.len() >= ROLLUPS_MAX && !merged.contains_key(&key) {
             key.1 = key.1.folded();
@@ -50,6 +47,9 @@ pub fn measures_of(rollup: &ThreadRollup) -> Measures {
     Measures {
         requests: requests.count,
         errors: requests.errors,
+        rejected: requests.rejected,
+        client_errors: requests.client_errors,
+        abandoned: requests.abandoned,
         request_bytes: transferred.request_bytes,
         response_bytes: transferred.response_bytes,
         messages_published: transferred.messages_published,

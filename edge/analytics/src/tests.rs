@@ -103,7 +103,21 @@ fn counts_are_exact_while_threads_race_with_flushes() {
     }
     outbox.flush(NOW_MS);
     let Received { total, rollups, .. } = receive(&mut outbox);
-    let sums = [30_000, 15_000, 0, 90_000, 0, 0, 30_000, 703 * 15_000, 0, 0];
+    let sums = [
+        30_000,
+        15_000,
+        0,
+        90_000,
+        0,
+        0,
+        30_000,
+        703 * 15_000,
+        0,
+        0,
+        0,
+        0,
+        0,
+    ];
     assert_eq!(measures::sums(&total), sums);
     assert_eq!(total.latency_bins, [200, 503].map(histogram::bin));
     assert!(rollups.iter().all(|it| it.application_id.is_empty()));

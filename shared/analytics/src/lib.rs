@@ -18,6 +18,9 @@ pub const RECORD_BYTES_MAX: usize = 512 * 1024;
 /// Maximum length of the value of a dimension. Longer ones are truncated.
 pub const DIMENSION_BYTES_MAX: usize = 256;
 
+/// The header in which a relay passes the certificate of the edge whose batches it forwards.
+pub const RELAYED_HEADER: &str = "tidegate-relayed-certificate-bin";
+
 /// Returns the start of the interval that contains `time_ms`.
 #[must_use]
 pub const fn interval_start(time_ms: u64) -> u64 {

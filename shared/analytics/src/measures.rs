@@ -5,7 +5,7 @@ use tidegate_proto::analytics::v1::Measures;
 use crate::histogram;
 
 /// The names of the plain sums, in the order of [`sums`].
-pub const SUM_NAMES: [&str; 10] = [
+pub const SUM_NAMES: [&str; 13] = [
     "requests",
     "errors",
     "request_bytes",
@@ -16,11 +16,14 @@ pub const SUM_NAMES: [&str; 10] = [
     "latency_us",
     "connection_count",
     "connection_ms",
+    "rejected",
+    "client_errors",
+    "abandoned",
 ];
 
 /// Returns every field but the histogram.
 #[must_use]
-pub fn sums(measures: &Measures) -> [u64; 10] {
+pub fn sums(measures: &Measures) -> [u64; SUM_NAMES.len()] {
     [
         measures.requests,
         measures.errors,
@@ -32,11 +35,14 @@ pub fn sums(measures: &Measures) -> [u64; 10] {
         measures.latency_us,
         measures.connection_count,
         measures.connection_ms,
+        measures.rejected,
+        measures.client_errors,
+        measures.abandoned,
     ]
 }
 
 /// Adds values in the order of [`sums`].
-pub fn add_sums(total: &mut Measures, values: [u64; 10]) {
+pub fn add_sums(total: &mut Measures, values: [u64; SUM_NAMES.len()]) {
     let fields = [
         &mut total.requests,
         &mut total.errors,
@@ -48,6 +54,9 @@ pub fn add_sums(total: &mut Measures, values: [u64; 10]) {
         &mut total.latency_us,
         &mut total.connection_count,
         &mut total.connection_ms,
+        &mut total.rejected,
+        &mut total.client_errors,
+        &mut total.abandoned,
     ];
     for (field, value) in fields.into_iter().zip(values) {
         *field = field.saturating_add(value);

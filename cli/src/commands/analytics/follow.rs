@@ -172,7 +172,7 @@ impl Position {
                 id: oldest.id.clone(),
             });
         }
-        let notices = self.track(&found.missing_nodes, covered_ms);
+        let notices = self.track(&(&found.missing_nodes - &found.removed_nodes), covered_ms);
         let awaited = self.missing.values().flatten().copied();
         let oldest_ms = awaited.fold(self.resume_ms, u64::min);
         let kept_from_ms = oldest_ms.saturating_sub(OVERLAP_MS);

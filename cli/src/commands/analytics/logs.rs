@@ -11,7 +11,7 @@ use tonic::Status;
 
 use super::{
     details, follow,
-    query::{self, Client},
+    query::{self, Client, Coverage},
 };
 use crate::{
     args::{Format, Global, LogsArgs, RecordFilter, RecordType},
@@ -60,7 +60,12 @@ pub(crate) async fn run(global: &Global, args: LogsArgs) -> Result<(), Failure> 
     if found.has_more && output::is_stderr_terminal() {
         output::note("there are older records: raise --limit");
     }
-    query::warn_of_missing(&found.missing_nodes);
+    Coverage {
+        missing_nodes: found.missing_nodes,
+        silent_edges: found.silent_edges,
+        complete_from_ms: found.complete_from_ms,
+    }
+    .warn();
     Ok(())
 }
 
@@ -78,6 +83,7 @@ fn log_filter(flags: RecordFilter) -> LogFilter {
         path_prefix: flags.path.unwrap_or_default(),
         request_ids: flags.request_id,
         transaction_ids: flags.transaction_id,
+        trace_ids: flags.trace_id,
         only_failed: flags.failed,
         min_latency_us: u64::try_from(min_latency.as_micros()).unwrap_or(u64::MAX),
         stored_from_ms: 0,
@@ -94,6 +100,11 @@ pub(super) struct Matches {
     pub names: HashMap<String, String>,
     /// Nodes that were missing from any page.
     pub missing_nodes: BTreeSet<u64>,
+    /// Those of them that were removed from the cluster.
+    pub removed_nodes: BTreeSet<u64>,
+    /// See [`Coverage`].
+    pub silent_edges: Vec<String>,
+    pub complete_from_ms: u64,
     /// Whether the limit ended the search.
     pub has_more: bool,
     /// When the search began, by the node's clock.
@@ -134,11 +145,14 @@ pub(super) async fn search(
         let page = client.search_logs(request.clone()).await?.into_inner();
         if request.page_token.is_empty() {
             found.time_ms = page.time_ms;
+            found.silent_edges = page.silent_edges;
         }
         let wanted = page.records.into_iter().filter(&is_wanted);
         found.records.extend(wanted);
         found.names.extend(page.names);
+        found.complete_from_ms = page.complete_from_ms;
         found.missing_nodes.extend(page.missing_nodes);
+        found.removed_nodes.extend(page.removed_nodes);
         request.page_token = page.next_page_token;
         if request.page_token.is_empty() || found.records.len() >= limit {
             found.has_more = !request.page_token.is_empty() || found.records.len() > limit;
@@ -203,6 +217,11 @@ async fn export(client: &mut Client, request: SearchLogsRequest) -> Result<(), F
     if export.truncated {
         output::note("warning: only the newest records are exported: narrow the range or filter");
     }
-    query::warn_of_missing(&export.missing_nodes.into_iter().collect());
+    Coverage {
+        missing_nodes: export.missing_nodes.into_iter().collect(),
+        silent_edges: export.silent_edges,
+        complete_from_ms: export.complete_from_ms,
+    }
+    .warn();
     Ok(())
 }

@@ -1,4 +1,4 @@
-//! What `logs` and `stats` share: the client, the filter, and the warning about missing nodes.
+//! What `logs` and `stats` share: the client, the filter, and the warnings about missing data.
 
 use std::collections::BTreeSet;
 
@@ -11,7 +11,7 @@ use crate::{
     args::{Global, TrafficFilter},
     commands::apis::{self, MESSAGE_BYTES_MAX},
     connection::Cluster,
-    output,
+    output, timestamp,
 };
 
 pub(super) type Client = AnalyticsServiceClient<Cluster>;
@@ -28,6 +28,7 @@ pub(super) fn filter(api: Option<&str>, flags: &TrafficFilter) -> Filter {
         statuses: flags.status.clone(),
         entrypoints: flags.entrypoint.clone(),
         edges: flags.edge.clone(),
+        regions: flags.region.clone(),
         mapped_paths: flags.mapped_path.clone(),
         error_keys: flags.error.clone(),
         endpoints: flags.endpoint.clone(),
@@ -73,11 +74,32 @@ pub(super) fn node_names(nodes: &BTreeSet<u64>) -> String {
     format!("{noun} {}", ids.join(", "))
 }
 
-pub(super) fn warn_of_missing(nodes: &BTreeSet<u64>) {
-    if !nodes.is_empty() {
-        output::note(&format!(
-            "warning: the result is incomplete: {} did not respond",
-            node_names(nodes)
-        ));
+/// What a result lacks.
+#[derive(Debug, Default)]
+pub(super) struct Coverage {
+    pub missing_nodes: BTreeSet<u64>,
+    pub silent_edges: Vec<String>,
+    /// 0 if nothing of the range is deleted.
+    pub complete_from_ms: u64,
+}
+
+impl Coverage {
+    pub(super) fn warn(&self) {
+        let (nodes, edges) = (&self.missing_nodes, &self.silent_edges);
+        let causes = [
+            (!nodes.is_empty())
+                .then(|| format!("{} did not respond, or left the cluster", node_names(nodes))),
+            (!edges.is_empty()).then(|| {
+                format!(
+                    "edges have not reported: {}",
+                    output::printable(&edges.join(", "))
+                )
+            }),
+            timestamp::to_text(self.complete_from_ms)
+                .map(|time| format!("data before {time} is deleted")),
+        ];
+        for cause in causes.into_iter().flatten() {
+            output::note(&format!("warning: the result is incomplete: {cause}"));
+        }
     }
 }

@@ -32,7 +32,11 @@ const TRAFFIC_COLUMNS: &[Column] = &[
     wide("PUBLISHED", "messagesPublished"),
     wide("DELIVERED", "messagesDelivered"),
     wide("KEY", "key"),
+    wide("REJECTED", "rejected"),
+    wide("CLIENT ERRORS", "clientErrors"),
+    wide("ABANDONED", "abandoned"),
 ];
+
 const HEALTH_COLUMNS: &[Column] = &[
     column("CHECKS", "checks"),
     column("FAILED", "failed"),
@@ -109,6 +113,8 @@ impl Report {
             "deployments": deployments.collect::<Vec<_>>(),
             "gaps": gaps.collect::<Vec<_>>(),
             "missingNodes": self.missing_nodes(),
+            "silentEdges": total.silent_edges,
+            "completeFrom": timestamp::to_text(total.complete_from_ms),
             "losses": {
                 "requests": losses.requests,
                 "sampledRecords": losses.sampled_records,
@@ -233,6 +239,15 @@ impl Report {
         } else {
             fields["requests"] = json!(of("requests"));
             fields["errors"] = json!(share("errors", "errorPercent"));
+            for (name, count) in [
+                ("rejected", known.rejected),
+                ("client errors", known.client_errors),
+                ("abandoned", known.abandoned),
+            ] {
+                if count > 0 {
+                    fields[name] = json!(count);
+                }
+            }
             let (received, sent) = (bytes(known.request_bytes), bytes(known.response_bytes));
             fields["bytes"] = json!(format!("{received} in, {sent} out"));
         }
@@ -293,6 +308,9 @@ impl Report {
                 "requests": known.requests,
                 "errors": known.errors,
                 "errorPercent": percent(known.errors),
+                "rejected": known.rejected,
+                "clientErrors": known.client_errors,
+                "abandoned": known.abandoned,
                 "requestBytes": known.request_bytes,
                 "responseBytes": known.response_bytes,
                 "messagesPublished": known.messages_published,
@@ -342,6 +360,7 @@ fn heading(by: GroupBy) -> &'static str {
         GroupBy::Path => "PATH",
         GroupBy::Error => "ERROR",
         GroupBy::Edge => "EDGE",
+        GroupBy::Region => "REGION",
         GroupBy::Entrypoint => "ENTRYPOINT",
         GroupBy::Endpoint => "ENDPOINT",
         GroupBy::Environment => "ENVIRONMENT",

@@ -7,6 +7,7 @@ use tidegate_proto::{
 
 use super::{
     query,
+    query::Coverage,
     report::{Report, TopList},
 };
 use crate::{
@@ -81,7 +82,12 @@ pub(crate) async fn run(global: &Global, args: StatsArgs) -> Result<(), Failure>
     for warning in report.warnings() {
         output::note(&format!("warning: {warning}"));
     }
-    query::warn_of_missing(&report.missing_nodes());
+    Coverage {
+        missing_nodes: report.missing_nodes(),
+        silent_edges: report.total.silent_edges,
+        complete_from_ms: report.total.complete_from_ms,
+    }
+    .warn();
     Ok(())
 }
 
@@ -145,6 +151,7 @@ fn dimension(by: GroupBy) -> Dimension {
         GroupBy::Path => Dimension::MappedPath,
         GroupBy::Error => Dimension::ErrorKey,
         GroupBy::Edge => Dimension::Edge,
+        GroupBy::Region => Dimension::Region,
         GroupBy::Entrypoint => Dimension::Entrypoint,
         GroupBy::Endpoint => Dimension::Endpoint,
         GroupBy::Environment => Dimension::Environment,

@@ -47,6 +47,21 @@ pub(super) fn query(
         "log_filter.path_prefix",
         std::slice::from_ref(&filter.path_prefix),
     )?;
+    check_values("log_filter.trace_ids", &filter.trace_ids)?;
+    if filter
+        .trace_ids
+        .iter()
+        .any(|id| id.len() != 32 || !id.bytes().all(|byte| byte.is_ascii_hexdigit()))
+    {
+        return Err(AdminError::field(
+            "log_filter.trace_ids",
+            "32 hexadecimal digits each",
+        ));
+    }
+    filter
+        .trace_ids
+        .iter_mut()
+        .for_each(|id| id.make_ascii_lowercase());
     let mut types = filter.types.iter();
     if types.len() > TYPES_MAX || types.any(|one| *one == 0 || LogType::try_from(*one).is_err()) {
         return Err(AdminError::field(

@@ -5,5 +5,6 @@ mod logs;
 mod names;
 mod scope;
 mod service;
+mod silent_edges;
 
 pub(crate) use self::{logs::keep_consumer_side, service::AnalyticsService};

@@ -3,7 +3,7 @@
 use tidegate_control_access::{Principal, Target, Visible};
 use tidegate_model::access::Action;
 use tidegate_proto::analytics::v1::Filter;
-use tidegate_state::{Applications, Collection as _, StateReader, query};
+use tidegate_state::{Applications, Collection as _, StateReader, level, query};
 
 use crate::{
     AdminError,
@@ -38,7 +38,7 @@ impl Scope {
         permission: &'static str,
         mut filter: Filter,
     ) -> Result<Self, AdminError> {
-        check(&filter)?;
+        check(state, &filter)?;
         lookup::environment(state, environment)?;
         let apis = principal.visible_apis(environment, permission)?;
         let owns_applications = resolve_applications(
@@ -98,7 +98,7 @@ impl Scope {
         permission: &'static str,
         mut filter: Filter,
     ) -> Result<Self, AdminError> {
-        check(&filter)?;
+        check(state, &filter)?;
         filter.api_created_ms.clear();
         filter.application_created_ms.clear();
         let (mut all, mut environments) = (Vec::new(), Vec::new());
@@ -205,13 +205,18 @@ fn is_id(text: &str) -> bool {
     uuid::Uuid::try_parse(text).is_ok()
 }
 
-fn check(filter: &Filter) -> Result<(), AdminError> {
+fn check(state: &dyn StateReader, filter: &Filter) -> Result<(), AdminError> {
+    // An older node would ignore the filter.
+    if !filter.regions.is_empty() {
+        resource::check_level(state, "filtering by region", level::MONITORING)?;
+    }
     for (field, values) in [
         ("filter.apis", &filter.apis),
         ("filter.applications", &filter.applications),
         ("filter.plans", &filter.plans),
         ("filter.entrypoints", &filter.entrypoints),
         ("filter.edges", &filter.edges),
+        ("filter.regions", &filter.regions),
         ("filter.mapped_paths", &filter.mapped_paths),
         ("filter.error_keys", &filter.error_keys),
         ("filter.endpoints", &filter.endpoints),

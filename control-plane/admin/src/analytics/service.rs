@@ -4,6 +4,7 @@ use std::{collections::HashMap, sync::Arc};
 
 use tidegate_control_access::Target;
 use tidegate_control_analytics::{Analytics, Partial, ReportQuery, StoreError, to_csv};
+use tidegate_control_distribution::edges::EdgeDirectory;
 use tidegate_proto::{
     admin::v1::{
         ExportLogsResponse, QueryAnalyticsRequest, QueryAnalyticsResponse, SearchLogsRequest,
@@ -11,6 +12,7 @@ use tidegate_proto::{
     },
     analytics::v1::{Dimension, LogPage, LogQuery, LogRecord},
 };
+use tidegate_state::level;
 use tidegate_telemetry::clock::now_ms;
 use tonic::{Request, Response, Status};
 
@@ -19,19 +21,49 @@ use super::{
     logs::{self, RECORDS_MAX},
     names,
     scope::Scope,
+    silent_edges,
 };
-use crate::{AdminError, Call, Store, environment, isolation::was_used, lookup};
+use crate::{
+    AdminError, Call, Store, environment, isolation::was_used, lookup, resource::check_level,
+};
 
 /// Serves `tidegate.admin.v1.AnalyticsService`.
 #[derive(Clone, Debug)]
 pub(crate) struct AnalyticsService {
     store: Store,
     analytics: Option<Arc<Analytics>>,
+    edges: Arc<EdgeDirectory>,
 }
 
 impl AnalyticsService {
-    pub(crate) fn new(store: Store, analytics: Option<Arc<Analytics>>) -> Self {
-        Self { store, analytics }
+    pub(crate) fn new(
+        store: Store,
+        analytics: Option<Arc<Analytics>>,
+        edges: Arc<EdgeDirectory>,
+    ) -> Self {
+        Self {
+            store,
+            analytics,
+            edges,
+        }
+    }
+
+    /// Returns the edges that have not reported at the end of `range`; none without a range.
+    async fn silent_edges(
+        &self,
+        scope: &Scope,
+        range: Option<(u64, u64)>,
+    ) -> Result<Vec<String>, AdminError> {
+        let Some(range) = range else {
+            return Ok(Vec::new());
+        };
+        silent_edges::find(
+            (self.analytics()?, &self.edges),
+            &self.store.consensus().state(),
+            scope,
+            range,
+        )
+        .await
     }
 
     fn analytics(&self) -> Result<&Analytics, AdminError> {
@@ -54,6 +86,9 @@ impl AnalyticsService {
             .store
             .read_as(call, move |state, principal, _revision| {
                 let filter = request.filter.take().unwrap_or_default();
+                if group_by == Dimension::Region {
+                    check_level(state, "grouping by region", level::MONITORING)?;
+                }
                 let permission = if request.health {
                     "HEALTH"
                 } else {
@@ -76,8 +111,13 @@ impl AnalyticsService {
                 Ok((scope, query, markers))
             });
         let (scope, query, deployments) = read.await?;
-        let mut report = self.analytics()?.report(&query).await?;
-        report.deployments = deployments;
+        let range = (group_by == Dimension::Unspecified).then(|| query.range_ms());
+        let (report, silent_edges) = tokio::join!(
+            self.analytics()?.report(&query),
+            self.silent_edges(&scope, range)
+        );
+        let mut report = report?;
+        (report.deployments, report.silent_edges) = (deployments, silent_edges?);
         let named = self.store.read_local(call, move |state| {
             for group in &mut report.groups {
                 if let Some(name) = names::find(state, &scope.environments, group_by, &group.key)? {
@@ -112,6 +152,13 @@ impl AnalyticsService {
                     request.from_ms = request
                         .from_ms
                         .max(lookup::environment(state, &environment)?.created_ms);
+                }
+                if request
+                    .log_filter
+                    .iter()
+                    .any(|filter| !filter.trace_ids.is_empty())
+                {
+                    check_level(state, "searching by trace ID", level::MONITORING)?;
                 }
                 let query = logs::query(&request, &scope, limit)?;
                 Ok((scope, query))
@@ -149,6 +196,12 @@ impl AnalyticsService {
             ));
         }
         let (with_details, with_total) = (request.with_details, request.with_total_size);
+        let is_following = request
+            .log_filter
+            .iter()
+            .any(|filter| filter.stored_from_ms > 0);
+        let range = (request.page_token.is_empty() && !is_following)
+            .then_some((request.from_ms, request.to_ms));
         let (scope, mut query) = self.prepare(call, request, skip).await?;
         query.count_limit = if with_total { RECORDS_MAX } else { 0 };
         let mut skipped = None;
@@ -161,10 +214,15 @@ impl AnalyticsService {
             (query.count_limit, skipped) = (0, Some(page));
         }
         (query.limit, query.with_details) = (size + 1, with_details);
+        let (page, silent_edges) = tokio::join!(
+            self.analytics()?.search(query),
+            self.silent_edges(&scope, range)
+        );
         let Partial {
             value: LogPage { mut records, count },
             mut missing_nodes,
-        } = self.analytics()?.search(query).await?;
+            complete_from_ms,
+        } = page?;
         let total_size = skipped.as_ref().map_or(count, |page| page.value.count);
         missing_nodes.extend(skipped.into_iter().flat_map(|page| page.missing_nodes));
         missing_nodes.sort_unstable();
@@ -178,8 +236,11 @@ impl AnalyticsService {
             names,
             next_page_token: next_page_token.unwrap_or_default(),
             total_size,
+            removed_nodes: self.analytics()?.removed_among(&missing_nodes)?,
             missing_nodes,
             time_ms,
+            complete_from_ms,
+            silent_edges: silent_edges?,
         })
     }
 
@@ -189,8 +250,13 @@ impl AnalyticsService {
         mut request: SearchLogsRequest,
     ) -> Result<ExportLogsResponse, AdminError> {
         request.page_token.clear();
+        let range = Some((request.from_ms, request.to_ms));
         let (scope, query) = self.prepare(call, request, RECORDS_MAX).await?;
-        let page = self.analytics()?.search(query).await?;
+        let (page, silent_edges) = tokio::join!(
+            self.analytics()?.search(query),
+            self.silent_edges(&scope, range)
+        );
+        let page = page?;
         let truncated = page.value.records.len() == RECORDS_MAX as usize;
         let (records, names) = self.present(call, scope, page.value.records).await?;
         let csv =
@@ -199,6 +265,8 @@ impl AnalyticsService {
             csv,
             truncated,
             missing_nodes: page.missing_nodes,
+            complete_from_ms: page.complete_from_ms,
+            silent_edges: silent_edges?,
         })
     }
 }

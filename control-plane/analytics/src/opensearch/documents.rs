@@ -46,7 +46,7 @@ pub(super) fn bulk_bodies(rows: &Rows, prefix: &str) -> Result<Vec<String>, Stor
         add(
             Kind::Rollups.index(prefix, key.time_ms),
             id,
-            rollup(key, total),
+            rollup(key, &rows.region, total),
         );
     }
     for record in &rows.records {
@@ -58,12 +58,13 @@ pub(super) fn bulk_bodies(rows: &Rows, prefix: &str) -> Result<Vec<String>, Stor
     Ok(bodies)
 }
 
-fn rollup(key: &RowKey, total: &Measures) -> Value {
+fn rollup(key: &RowKey, region: &str, total: &Measures) -> Value {
     let bins = measures::bins(total).map(|(bin, count)| json!({"bin": bin, "count": count}));
     let mut document = json!({
         "table": schema::name(key.table),
         "time_ms": key.time_ms,
         "environment": key.environment,
+        "region": region,
         "api_id": key.api_id,
         "status": key.status,
         "status_class": schema::status_key(Dimension::StatusClass, key.status.into()),

@@ -66,7 +66,14 @@ impl Kind {
             }
             Self::Logs => {
                 add(
-                    &["id", "method", "path", "request_id", "transaction_id"],
+                    &[
+                        "id",
+                        "method",
+                        "path",
+                        "request_id",
+                        "transaction_id",
+                        "trace_id",
+                    ],
                     text,
                 );
                 add(&["type", "latency_us", "stored_ms"], number);

@@ -80,7 +80,8 @@ pub(super) fn rollups(query: &RollupQuery, after: Option<Value>) -> Value {
         Dimension::StatusClass => "status_class",
         dimension => schema::column(dimension),
     };
-    let mut sources = vec![json!({"group": {"terms": {"field": group}}})];
+    // Documents of an earlier release have no region.
+    let mut sources = vec![json!({"group": {"terms": {"field": group, "missing_bucket": true}}})];
     if query.interval_ms > 0 {
         let interval = format!("{}ms", query.interval_ms);
         sources.push(
@@ -129,6 +130,7 @@ pub(super) fn cell(query: &RollupQuery, bucket: &Value) -> Cell {
         key: match &bucket["key"]["group"] {
             _ if query.group_by() == Dimension::Unspecified => String::new(),
             Value::String(text) => text.clone(),
+            Value::Null => String::new(),
             status => status.to_string(),
         },
         time_ms: bucket["key"]["time"].as_u64().unwrap_or(0),

@@ -10,7 +10,7 @@ use std::{
 
 use reqwest::Method;
 use serde_json::Value;
-use tidegate_proto::analytics::v1::{Cell, EdgeBatch, LogPage, LogQuery, RollupQuery};
+use tidegate_proto::analytics::v1::{Cell, EdgeBatch, LogPage, LogQuery, RollupQuery, StoreStatus};
 use tidegate_telemetry::{clock::now_ms, tasks};
 use tokio::{
     sync::{Mutex, Semaphore, watch},
@@ -27,6 +27,7 @@ use super::{
 use crate::{
     Retention, SettingsError, Store, StoreError,
     rows::Rows,
+    schema::DAY_MS,
     store::{CELLS_MAX, QUERY_TIMEOUT},
 };
 
@@ -46,7 +47,7 @@ pub struct OpenSearch {
     has_templates: Mutex<bool>,
     writes: Semaphore,
     bytes: AtomicU64,
-    retention_error: watch::Sender<Option<String>>,
+    status: watch::Sender<StoreStatus>,
 }
 
 impl OpenSearch {
@@ -62,7 +63,7 @@ impl OpenSearch {
             has_templates: Mutex::new(false),
             writes: Semaphore::new(WRITES_MAX),
             bytes: AtomicU64::new(0),
-            retention_error: watch::Sender::default(),
+            status: watch::Sender::default(),
         })
     }
 
@@ -73,8 +74,9 @@ impl OpenSearch {
             if let Some(error) = &error {
                 tracing::warn!(%error, "cannot apply the retention of analytics");
             }
-            self.retention_error
-                .send_replace(error.map(|error| error.to_string()));
+            let error = error.map(|error| error.to_string()).unwrap_or_default();
+            self.status
+                .send_modify(|status| status.retention_error = error);
             tokio::time::sleep(RETENTION_INTERVAL).await;
         }
     }
@@ -104,6 +106,21 @@ impl OpenSearch {
         }
         let bytes = partitions.iter().map(|index| index.bytes).sum();
         self.bytes.store(bytes, Ordering::Relaxed);
+        // Any node may have deleted an index. One has if another index of the largest size would not fit.
+        let largest = partitions
+            .iter()
+            .map(|index| index.bytes)
+            .max()
+            .unwrap_or(0);
+        let start_ms = |has_logs| {
+            let oldest = partitions.iter().find(|index| index.has_logs == has_logs);
+            oldest
+                .filter(|_| bytes.saturating_add(largest) > bytes_max)
+                .map_or(0, |index| index.end_ms - DAY_MS)
+        };
+        self.status.send_modify(|status| {
+            (status.rollups_evicted_ms, status.logs_evicted_ms) = (start_ms(false), start_ms(true))
+        });
         Ok(())
     }
 
@@ -112,8 +129,26 @@ impl OpenSearch {
         if !*has_templates {
             for kind in Kind::ALL {
                 let path = format!("_index_template/{}", kind.name(&self.prefix));
-                let template = kind.template(&self.prefix).to_string();
-                self.client.send(Method::PUT, &path, template).await?;
+                let template = kind.template(&self.prefix);
+                self.client
+                    .send(Method::PUT, &path, template.to_string())
+                    .await?;
+                // An earlier release may have created the current indices, without the newer fields.
+                let path = format!(
+                    "{}/_mapping?allow_no_indices=true&ignore_unavailable=true",
+                    kind.pattern(&self.prefix)
+                );
+                if let Err(error) = self
+                    .client
+                    .send(
+                        Method::PUT,
+                        &path,
+                        template["template"]["mappings"].to_string(),
+                    )
+                    .await
+                {
+                    tracing::warn!(%error, "cannot add fields to the existing indices; queries find them from the next day on");
+                }
             }
             *has_templates = true;
         }
@@ -214,8 +249,8 @@ impl Store for OpenSearch {
         })
     }
 
-    fn retention_error(&self) -> Option<String> {
-        self.retention_error.borrow().clone()
+    async fn status(&self) -> Result<StoreStatus, StoreError> {
+        Ok(self.status.borrow().clone())
     }
 
     fn bytes(&self) -> u64 {

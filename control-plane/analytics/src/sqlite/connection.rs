@@ -8,18 +8,16 @@ use std::{
 
 use rusqlite::{Connection, ErrorCode, OpenFlags};
 
-use super::batches;
+use super::{batches, format::Format};
 use crate::StoreError;
 
-/// The version of the files' format, in their `user_version`. A new file has 0.
-const FORMAT: i64 = 1;
 const BUSY_TIMEOUT: Duration = Duration::from_secs(2);
 /// Steps of a statement between checks of its deadline.
 const STEPS_PER_CHECK: i32 = 10_000;
 /// What SQLite appends to the name of a file for its log and shared memory.
 const SUFFIXES: [&str; 3] = ["", "-wal", "-shm"];
 
-/// Opens a file for the writer, and creates it with `schema` if it is new.
+/// Opens a file for the writer, and creates it with `schema`, of the first format, if it is new.
 pub(super) fn open_to_write(path: &Path, schema: &str) -> rusqlite::Result<Connection> {
     let connection = Connection::open(path)?;
     connection.busy_timeout(BUSY_TIMEOUT)?;
@@ -28,10 +26,10 @@ pub(super) fn open_to_write(path: &Path, schema: &str) -> rusqlite::Result<Conne
         "PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL; PRAGMA cache_size = -16384;
          PRAGMA journal_size_limit = 4194304; PRAGMA temp_store = MEMORY",
     )?;
-    if !has_tables(&connection)? {
+    if Format::of(&connection)?.is_none() {
         let batches = batches::SCHEMA;
         connection.execute_batch(&format!(
-            "BEGIN; {schema}; {batches}; PRAGMA user_version = {FORMAT}; COMMIT"
+            "BEGIN; {schema}; {batches}; PRAGMA user_version = 1; COMMIT"
         ))?;
     }
     Ok(connection)
@@ -54,8 +52,8 @@ pub(super) fn read<T>(
         connection.busy_timeout(BUSY_TIMEOUT)?;
         connection.progress_handler(STEPS_PER_CHECK, Some(move || Instant::now() > deadline))?;
         connection.execute_batch("PRAGMA temp_store = MEMORY; BEGIN")?;
-        has_tables(&connection)?
-            .then(|| work(&connection))
+        Format::of(&connection)?
+            .map(|_| work(&connection))
             .transpose()
     };
     run().or_else(|error| match error.sqlite_error_code() {
@@ -63,17 +61,6 @@ pub(super) fn read<T>(
         _ if path.try_exists().is_ok_and(|exists| !exists) => Ok(None),
         _ => Err(StoreError::in_file(path, &error)),
     })
-}
-
-fn has_tables(connection: &Connection) -> rusqlite::Result<bool> {
-    match connection.pragma_query_value(None, "user_version", |row| row.get(0))? {
-        0 => Ok(false),
-        FORMAT => Ok(true),
-        newer => Err(rusqlite::Error::SqliteFailure(
-            rusqlite::ffi::Error::new(rusqlite::ffi::SQLITE_ERROR),
-            Some(format!("its format {newer} is of a newer release")),
-        )),
-    }
 }
 
 /// Returns the size of a file and its log; 0 if it does not exist.

@@ -9,6 +9,8 @@
 
 mod batches;
 mod connection;
+mod evictions;
+mod format;
 mod histogram;
 mod records;
 mod rollup_files;

@@ -1,5 +1,5 @@
 //! The table of log records in a segment. What can be filtered by has a column, and the rest of a
-//! record is in the last one, encoded.
+//! record is in the column `rest`, encoded.
 
 use std::{mem::take, sync::LazyLock};
 
@@ -7,7 +7,10 @@ use prost::Message as _;
 use rusqlite::{Connection, Row, params_from_iter, types::Type};
 use tidegate_proto::analytics::v1::{LogQuery, LogRecord};
 
-use super::sql::{self, Clause};
+use super::{
+    format::Format,
+    sql::{self, Clause},
+};
 
 type TextField = fn(&mut LogRecord) -> &mut String;
 
@@ -62,15 +65,26 @@ pub(super) fn schema() -> String {
     format!("CREATE TABLE records ({columns}); CREATE INDEX by_time_ms ON records (time_ms)")
 }
 
+/// Adds the columns of the second format. Their values also stay in the encoded record, so all formats are read alike.
+pub(super) fn upgrade() -> String {
+    ["region", "trace_id"]
+        .map(|name| format!("ALTER TABLE records ADD COLUMN {name} DEFAULT ''"))
+        .join("; ")
+}
+
 /// Builds the indexes, and the statistics by which SQLite chooses among them.
 pub(super) fn index(connection: &Connection) -> rusqlite::Result<()> {
-    let indexes = INDEXES.map(|columns| {
+    let newer: &[&[&str]] = match Format::of(connection)? {
+        Some(Format::V2) => &[&["region", "status"], &["trace_id"]],
+        _ => &[],
+    };
+    let indexes = INDEXES.iter().chain(newer).map(|columns| {
         let (name, columns) = (columns[0], columns.join(", "));
         format!("CREATE INDEX by_{name} ON records ({columns});")
     });
     connection.execute_batch(&format!(
         "BEGIN; {} ANALYZE records; COMMIT",
-        indexes.concat()
+        indexes.collect::<String>()
     ))
 }
 
@@ -94,8 +108,13 @@ pub(super) fn extent(connection: &Connection) -> rusqlite::Result<(u64, u64, u64
     })
 }
 
-pub(super) fn insert(connection: &Connection, records: Vec<LogRecord>) -> rusqlite::Result<()> {
-    let values = sql::placeholders(NUMBERS.len() + TEXTS.len() + 1);
+pub(super) fn insert(
+    connection: &Connection,
+    format: Format,
+    records: Vec<LogRecord>,
+) -> rusqlite::Result<()> {
+    let values =
+        sql::placeholders(NUMBERS.len() + TEXTS.len() + if format == Format::V1 { 1 } else { 3 });
     let mut insert =
         connection.prepare_cached(&format!("INSERT INTO records VALUES ({values})"))?;
     for mut record in records {
@@ -108,9 +127,13 @@ pub(super) fn insert(connection: &Connection, records: Vec<LogRecord>) -> rusqli
             record.failed.into(),
         ];
         let texts = TEXTS.map(|(_, field)| take(field(&mut record)).into());
+        let newer = (format == Format::V2)
+            .then(|| [record.region.clone().into(), record.trace_id.clone().into()]);
         let values = numbers.map(sql::number).into_iter().chain(texts);
         insert.execute(params_from_iter(
-            values.chain([record.encode_to_vec().into()]),
+            values
+                .chain([record.encode_to_vec().into()])
+                .chain(newer.into_iter().flatten()),
         ))?;
     }
     Ok(())

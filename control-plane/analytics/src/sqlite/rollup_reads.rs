@@ -12,7 +12,9 @@ use tidegate_proto::analytics::v1::{Cell, Dimension, Measures, RollupQuery};
 use tidegate_telemetry::clock::now_ms;
 
 use super::{
-    connection, histogram,
+    connection,
+    format::Format,
+    histogram,
     rollup_files::{self, RollupFile},
     rollup_tables::RollupTable,
     sql::{self, Clause},
@@ -110,15 +112,27 @@ impl<'a> Sums<'a> {
         clause: &Clause,
         (period_ms, from_ms, to_ms): (u64, u64, u64),
     ) -> rusqlite::Result<()> {
+        let format = Format::of(connection)?.unwrap_or(Format::V1);
+        if format == Format::V1 && self.query.filter.iter().any(|it| !it.regions.is_empty()) {
+            return Ok(());
+        }
+        let sums = SUM_NAMES.map(|sum| {
+            if format.sums().contains(&sum) {
+                sum
+            } else {
+                "0"
+            }
+        });
         let group = match self.query.group_by() {
             Dimension::Unspecified => "NULL",
+            Dimension::Region if format == Format::V1 => "''",
             dimension => schema::column(dimension),
         };
         // With the times as a list SQLite seeks each API, and does not scan the rows of all.
         let mut select = connection.prepare_cached(&format!(
             "SELECT time_ms, {group}, {}, {} FROM {}
              WHERE period_ms = ? AND time_ms IN (SELECT value FROM json_each(?)) AND {}",
-            SUM_NAMES.join(", "),
+            sums.join(", "),
             if self.query.with_histograms {
                 "histogram"
             } else {

@@ -5,7 +5,7 @@
 
 use tidegate_proto::analytics::v1::{Dimension, RollupQuery, Table};
 
-use super::rollup_files::RollupFile;
+use super::{format::Format, rollup_files::RollupFile};
 use crate::schema::{self, TABLES};
 
 /// The tables that have a `NAME_total`. In the others a key has few statuses.
@@ -46,10 +46,13 @@ impl RollupTable {
     }
 
     /// Time is before the dimensions, so that the rows that are being written share their pages.
-    pub(super) fn key_columns(self) -> Vec<&'static str> {
+    pub(super) fn key_columns(self, format: Format) -> Vec<&'static str> {
         let dimensions = schema::dimensions(self.table).iter();
         let columns = ["period_ms", "time_ms", "environment", "api_id"].into_iter();
         let columns = columns.chain(dimensions.map(|one| schema::column(*one)));
-        columns.chain(self.has_status.then_some("status")).collect()
+        columns
+            .chain(self.has_status.then_some("status"))
+            .chain((format == Format::V2).then_some("region"))
+            .collect()
     }
 }

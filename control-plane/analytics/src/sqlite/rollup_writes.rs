@@ -7,7 +7,8 @@ use tidegate_analytics::measures::{self, SUM_NAMES};
 use tidegate_proto::analytics::v1::Measures;
 
 use super::{
-    batches, connection, histogram, rollup_files::RollupFile, rollup_tables::RollupTable, sql,
+    batches, connection, format::Format, histogram, rollup_files::RollupFile,
+    rollup_tables::RollupTable, sql,
 };
 use crate::{
     rows::Rows,
@@ -15,25 +16,49 @@ use crate::{
 };
 
 /// Returns the statement that adds a row to `table`.
-fn upsert(table: RollupTable) -> String {
+fn upsert(table: RollupTable, format: Format) -> String {
     // An overflow would turn a column into a float.
-    let sums = SUM_NAMES.map(|sum| format!("{sum} = min({sum} + excluded.{sum}, {})", 1_i64 << 61));
+    let sums = Vec::from_iter(
+        format
+            .sums()
+            .iter()
+            .map(|sum| format!("{sum} = min({sum} + excluded.{sum}, {})", 1_i64 << 61)),
+    );
     format!(
         "INSERT INTO {} VALUES ({}) ON CONFLICT DO UPDATE SET {},
          histogram = add_histograms(histogram, excluded.histogram)",
         table.name(),
-        sql::placeholders(table.key_columns().len() + SUM_NAMES.len() + 1),
+        sql::placeholders(table.key_columns(format).len() + sums.len() + 1),
         sums.join(", ")
     )
 }
 
+fn create(table: RollupTable, format: Format) -> String {
+    let (name, key, sums) = (
+        table.name(),
+        table.key_columns(format).join(", "),
+        format.sums().join(", "),
+    );
+    format!("CREATE TABLE {name} ({key}, {sums}, histogram, PRIMARY KEY ({key})) WITHOUT ROWID")
+}
+
+/// Copies a table of the first format, whose primary key cannot be altered. Its rows get no region.
+fn upgrade(table: RollupTable) -> String {
+    let (name, key, sums) = (
+        table.name(),
+        table.key_columns(Format::V1).join(", "),
+        Format::V1.sums(),
+    );
+    let (zeros, sums) = ("0, ".repeat(SUM_NAMES.len() - sums.len()), sums.join(", "));
+    format!(
+        "ALTER TABLE {name} RENAME TO old; {}; INSERT INTO {name} SELECT {key}, '', {sums}, {zeros}histogram FROM old; DROP TABLE old",
+        create(table, Format::V2)
+    )
+}
+
 pub(super) fn open(path: &Path, file: RollupFile) -> rusqlite::Result<Connection> {
-    let tables = RollupTable::all(file).map(|table| {
-        let (name, key) = (table.name(), table.key_columns().join(", "));
-        let sums = SUM_NAMES.join(", ");
-        format!("CREATE TABLE {name} ({key}, {sums}, histogram, PRIMARY KEY ({key})) WITHOUT ROWID")
-    });
-    let connection = connection::open_to_write(path, &tables.collect::<Vec<_>>().join("; "))?;
+    let tables = Vec::from_iter(RollupTable::all(file).map(|table| create(table, Format::V1)));
+    let connection = connection::open_to_write(path, &tables.join("; "))?;
     histogram::register(&connection)?;
     Ok(connection)
 }
@@ -42,8 +67,12 @@ pub(super) fn open(path: &Path, file: RollupFile) -> rusqlite::Result<Connection
 pub(super) fn write(
     connection: &mut Connection,
     file: RollupFile,
+    format: Format,
     batches: &[Rows],
 ) -> rusqlite::Result<()> {
+    let format = format.apply(connection, || {
+        Vec::from_iter(RollupTable::all(file).map(upgrade)).join("; ")
+    })?;
     let transaction = connection.transaction()?;
     let day = file.day_ms..file.day_ms + DAY_MS;
     let mut tables = BTreeMap::<_, BTreeMap<_, Measures>>::new();
@@ -51,6 +80,7 @@ pub(super) fn write(
         if !batches::insert(&transaction, &batch.id)? {
             continue;
         }
+        let region = (format == Format::V2).then_some(&batch.region);
         let rows = batch.rollups.iter();
         for (row, added) in rows.filter(|(row, _)| day.contains(&row.time_ms)) {
             let resolution_ms = schema::resolution_ms(row.table);
@@ -59,21 +89,34 @@ pub(super) fn write(
                 let status = table.has_status.then_some(row.status);
                 for period_ms in file.periods_ms().filter(|period| *period >= resolution_ms) {
                     let times = [period_ms, row.time_ms - row.time_ms % period_ms];
-                    let key = (times, &row.environment, &row.api_id, &row.values, status);
+                    let key = (
+                        times,
+                        &row.environment,
+                        &row.api_id,
+                        &row.values,
+                        status,
+                        region,
+                    );
                     measures::add(sums.entry(key).or_default(), added);
                 }
             }
         }
     }
     for (table, sums) in tables {
-        let mut upsert = transaction.prepare_cached(&upsert(table))?;
-        for ((times, environment, api_id, dimensions, status), total) in sums {
+        let mut upsert = transaction.prepare_cached(&upsert(table, format))?;
+        for ((times, environment, api_id, dimensions, status, region), total) in sums {
             let (times, blob) = (times.map(sql::number), histogram::encode(&total));
             let numbers = measures::sums(&total).map(sql::number);
             let mut values: Vec<&dyn ToSql> = vec![&times[0], &times[1], environment, api_id];
             values.extend(dimensions.iter().map(|value| value as &dyn ToSql));
             values.extend(status.iter().map(|value| value as &dyn ToSql));
-            values.extend(numbers.iter().map(|value| value as &dyn ToSql));
+            values.extend(region.iter().map(|value| value as &dyn ToSql));
+            values.extend(
+                numbers
+                    .iter()
+                    .take(format.sums().len())
+                    .map(|value| value as &dyn ToSql),
+            );
             values.push(&blob);
             upsert.execute(values.as_slice())?;
         }

@@ -12,7 +12,7 @@ use parking_lot::Mutex;
 use rusqlite::Connection;
 use tidegate_proto::analytics::v1::{LogPage, LogQuery};
 
-use super::{batches, connection, records, sql::Clause};
+use super::{batches, connection, format::Format, records, sql::Clause};
 use crate::{
     StoreError, condition,
     rows::Rows,
@@ -117,10 +117,14 @@ impl Segments {
     pub(super) fn append(
         &self,
         open: &mut OpenSegment,
+        format: Format,
         batches: &mut [Rows],
     ) -> Result<(), StoreError> {
         let path = self.path(open.number);
         let failed = |error: rusqlite::Error| StoreError::in_file(&path, &error);
+        let format = format
+            .apply(&open.connection, records::upgrade)
+            .map_err(failed)?;
         let transaction = open.connection.transaction().map_err(failed)?;
         for batch in batches {
             let times = || batch.records.iter().map(|record| record.time_ms);
@@ -139,7 +143,7 @@ impl Segments {
                         stored_ms,
                     },
                 );
-                records::insert(&transaction, std::mem::take(&mut batch.records))
+                records::insert(&transaction, format, std::mem::take(&mut batch.records))
                     .map_err(failed)?;
             }
         }
@@ -193,6 +197,8 @@ impl Segments {
         segments.sort_by_key(|(_, extent)| Reverse(extent.last_ms));
         let clause = Clause::of(&condition::of_logs(query));
         let mut page = LogPage::default();
+        let needs_v2 = query.filter.iter().any(|it| !it.regions.is_empty())
+            || query.log_filter.iter().any(|it| !it.trace_ids.is_empty());
         for (number, extent) in segments {
             let is_complete = page.records.len() >= query.limit as usize
                 && page
@@ -204,6 +210,9 @@ impl Segments {
                 break;
             }
             connection::read(&self.path(number), deadline, |connection| {
+                if needs_v2 && Format::of(connection)? == Some(Format::V1) {
+                    return Ok(());
+                }
                 let mut may_match = true;
                 if uncounted > 0 {
                     let count = records::count(connection, &clause, uncounted)?;

@@ -2,6 +2,7 @@
 
 use std::{
     collections::BTreeMap,
+    fmt,
     fs::DirBuilder,
     io,
     os::unix::fs::DirBuilderExt as _,
@@ -14,14 +15,14 @@ use std::{
     time::Instant,
 };
 
-use tidegate_proto::analytics::v1::{Cell, EdgeBatch, LogPage, LogQuery, RollupQuery};
+use tidegate_proto::analytics::v1::{Cell, EdgeBatch, LogPage, LogQuery, RollupQuery, StoreStatus};
 use tidegate_telemetry::{clock::now_ms, tasks};
-use tokio::sync::{OnceCell, Semaphore, oneshot};
+use tokio::sync::{OnceCell, Semaphore, oneshot, watch};
 
 use super::{
-    rollup_reads,
+    evictions, rollup_reads,
     segments::Segments,
-    writer::{Job, Writer},
+    writer::{Job, MayUpgrade, Writer},
 };
 use crate::{
     Retention, Store, StoreError,
@@ -35,14 +36,24 @@ const QUERIES_MAX: usize = 4;
 const JOBS_MAX: usize = 4096;
 
 /// The embedded store. Its writer ends when it is dropped.
-#[derive(Debug)]
 pub struct Sqlite {
+    may_upgrade: MayUpgrade,
+    status: watch::Sender<StoreStatus>,
     folder: PathBuf,
     retention: Retention,
     free_bytes_min: u64,
     started: OnceCell<(Arc<Segments>, SyncSender<Job>)>,
     queries: Arc<Semaphore>,
     bytes: Arc<AtomicU64>,
+}
+
+impl fmt::Debug for Sqlite {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter
+            .debug_struct("Sqlite")
+            .field("folder", &self.folder)
+            .finish_non_exhaustive()
+    }
 }
 
 impl Sqlite {
@@ -56,6 +67,17 @@ impl Sqlite {
             started: OnceCell::new(),
             queries: Arc::new(Semaphore::new(QUERIES_MAX)),
             bytes: Arc::default(),
+            may_upgrade: Arc::new(|| true),
+            status: watch::Sender::default(),
+        }
+    }
+
+    /// Keeps the files readable for the previous release, without regions, trace IDs and outcomes, until `may_upgrade` holds.
+    #[must_use]
+    pub fn upgrading_when(self, may_upgrade: impl Fn() -> bool + Send + Sync + 'static) -> Self {
+        Self {
+            may_upgrade: Arc::new(may_upgrade),
+            ..self
         }
     }
 
@@ -67,17 +89,20 @@ impl Sqlite {
     /// Lists the files and starts the writer, unless that is done.
     async fn start(&self) -> Result<&(Arc<Segments>, SyncSender<Job>), StoreError> {
         let start = || async {
-            let folder = self.folder.clone();
+            let (folder, status) = (self.folder.clone(), self.status.clone());
             let segments = tasks::blocking(move || {
                 // Logged payloads are for the node's user alone.
                 DirBuilder::new()
                     .recursive(true)
                     .mode(0o700)
                     .create(&folder)?;
+                status.send_replace(evictions::read(&folder));
                 Segments::load(&folder, now_ms())
             });
             let segments = Arc::new(segments.await??);
             let writer = Writer {
+                may_upgrade: Arc::clone(&self.may_upgrade),
+                status: self.status.clone(),
                 folder: self.folder.clone(),
                 retention: self.retention,
                 free_bytes_min: self.free_bytes_min,
@@ -143,6 +168,16 @@ impl Store for Sqlite {
     async fn search(&self, query: LogQuery) -> Result<LogPage, StoreError> {
         let page = self.query(move |segments, deadline| segments.search(&query, deadline));
         page.await
+    }
+
+    async fn status(&self) -> Result<StoreStatus, StoreError> {
+        Ok(match self.start().await {
+            Ok(_) => self.status.borrow().clone(),
+            Err(error) => StoreStatus {
+                write_error: error.to_string(),
+                ..StoreStatus::default()
+            },
+        })
     }
 
     fn bytes(&self) -> u64 {

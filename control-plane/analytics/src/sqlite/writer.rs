@@ -12,11 +12,13 @@ use std::{
 };
 
 use rusqlite::Connection;
+use tidegate_proto::analytics::v1::StoreStatus;
 use tidegate_telemetry::clock::now_ms;
-use tokio::sync::oneshot;
+use tokio::sync::{oneshot, watch};
 
 use super::{
-    connection,
+    connection, evictions,
+    format::Format,
     rollup_files::{self, RollupFile},
     rollup_writes,
     segments::{OpenSegment, Segments},
@@ -35,6 +37,8 @@ const SEGMENT_BYTES_MAX: u64 = 64 * 1024 * 1024;
 
 pub(super) type Job = (Rows, oneshot::Sender<Result<(), StoreError>>);
 
+pub(super) type MayUpgrade = Arc<dyn Fn() -> bool + Send + Sync>;
+
 /// What retention deletes as a whole.
 #[derive(Debug, Clone, Copy)]
 enum Unit {
@@ -42,8 +46,10 @@ enum Unit {
     Day(u64),
 }
 
-#[derive(Debug)]
 pub(super) struct Writer {
+    /// Whether files may get the newest format.
+    pub may_upgrade: MayUpgrade,
+    pub status: watch::Sender<StoreStatus>,
     pub folder: PathBuf,
     pub retention: Retention,
     pub free_bytes_min: u64,
@@ -58,13 +64,15 @@ impl Writer {
     /// Runs until `jobs` is closed.
     pub(super) fn run(mut self, jobs: &Receiver<Job>) {
         let mut next_commit = Instant::now();
-        let _ = self.make_room();
+        let _ = self
+            .make_room()
+            .inspect_err(|error| self.report(Some(error)));
         loop {
             let mut group = match jobs.recv_timeout(IDLE_INTERVAL) {
                 Ok(job) => vec![job],
                 Err(RecvTimeoutError::Timeout) => {
-                    // The next write reports a failure.
-                    let _ = self.make_room();
+                    let result = self.make_room();
+                    self.report(result.as_ref().err());
                     continue;
                 }
                 Err(RecvTimeoutError::Disconnected) => return,
@@ -81,18 +89,30 @@ impl Writer {
             next_commit = Instant::now() + COMMIT_INTERVAL;
             let (mut batches, replies): (Vec<_>, Vec<_>) = group.into_iter().unzip();
             let result = self.make_room().and_then(|()| self.write(&mut batches));
+            self.report(result.as_ref().err());
             for reply in replies {
                 let _ = reply.send(result.clone());
             }
         }
     }
 
+    fn report(&self, error: Option<&StoreError>) {
+        self.status.send_modify(|status| {
+            status.write_error = error.map(ToString::to_string).unwrap_or_default()
+        });
+    }
+
     /// A file whose write fails is closed, so that it is created again once it is deleted.
     fn write(&mut self, batches: &mut [Rows]) -> Result<(), StoreError> {
+        let format = if (self.may_upgrade)() {
+            Format::V2
+        } else {
+            Format::V1
+        };
         if batches.iter().any(|batch| !batch.records.is_empty()) {
             let open = self.open_segment.take();
             let mut open = open.map_or_else(|| self.segments.open_last(), Ok)?;
-            self.segments.append(&mut open, batches)?;
+            self.segments.append(&mut open, format, batches)?;
             let bytes_max = SEGMENT_BYTES_MAX.min(self.retention.bytes_max / 8);
             self.open_segment = self.segments.close_if_full(open, bytes_max)?;
         }
@@ -109,7 +129,7 @@ impl Writer {
                     rollup_writes::open(&path, file).map(|new| place.insert(new))
                 }
             }
-            .and_then(|connection| rollup_writes::write(connection, file, batches));
+            .and_then(|connection| rollup_writes::write(connection, file, format, batches));
             // Besides the current day's, only the last written files stay open.
             let today = RollupFile::of_day(now_ms());
             self.open_rollups.retain(|open, _| {
@@ -143,14 +163,33 @@ impl Writer {
                     files.try_for_each(|file| self.remove(file))?;
                 }
             }
+            if !self.retention.has_expired(&partition, now_ms) {
+                self.record_eviction(&partition)?;
+            }
         }
         self.bytes.store(total(&partitions), Ordering::Relaxed);
         let reason = match total(&partitions) {
             bytes if bytes < bytes_max => return Ok(()),
-            _ if bytes_max == available => "the disk is nearly full",
-            _ => "today's counts have reached analytics-max-mib",
+            _ if bytes_max == available => format!(
+                "the disk is nearly full: {} MiB are free, and analytics need more than {}",
+                free >> 20,
+                self.free_bytes_min >> 20
+            ),
+            _ => "today's counts have reached analytics-max-mib".to_owned(),
         };
-        Err(StoreError::Unavailable(reason.to_owned()))
+        Err(StoreError::Unavailable(reason))
+    }
+
+    fn record_eviction(&self, partition: &Partition<Unit>) -> Result<(), StoreError> {
+        self.status.send_modify(|status| {
+            let (until_ms, end_ms) = match partition.has_logs {
+                true => (&mut status.logs_evicted_ms, partition.end_ms + 1),
+                false => (&mut status.rollups_evicted_ms, partition.end_ms),
+            };
+            *until_ms = end_ms.max(*until_ms);
+        });
+        let status = self.status.borrow().clone();
+        evictions::write(&self.folder, &status)
     }
 
     /// Lists the files, after deleting the short periods of earlier days.

@@ -3,7 +3,10 @@
 use std::{fs, path::Path, sync::Arc, time::Duration};
 
 use tidegate_control_analytics::{Retention, Sqlite, Store, StoreError};
-use tidegate_proto::{admin::v1::QueryAnalyticsRequest, analytics::v1::EdgeBatch};
+use tidegate_proto::{
+    admin::v1::QueryAnalyticsRequest,
+    analytics::v1::{Dimension, EdgeBatch},
+};
 use tidegate_telemetry::clock::now_ms;
 
 use crate::{
@@ -108,6 +111,12 @@ async fn retention_deletes_by_age_and_then_by_size() {
         store.bytes() < bytes_max && kept.ends_with(&left),
         "{kept:?} {left:?}"
     );
+    drop(store);
+    let status = open(folder.path(), RETENTION).status().await.unwrap();
+    assert!(
+        status.rollups_evicted_ms > now_ms() - 6 * DAY_MS,
+        "{status:?}"
+    );
 }
 
 #[tokio::test]
@@ -115,8 +124,19 @@ async fn full_disk_rejects_batches_and_still_serves_queries() {
     let folder = tempfile::tempdir().unwrap();
     let store: Arc<dyn Store> = Arc::new(Sqlite::open(folder.path(), RETENTION, u64::MAX));
     let batches = traffic::batches(&traffic::requests(5, now_ms() - HOUR_MS, now_ms()), 5);
-    let full = StoreError::Unavailable("the disk is nearly full".to_owned());
-    assert_eq!(store.write(batches[0].clone()).await, Err(full));
+    let error = store.write(batches[0].clone()).await.unwrap_err();
+    assert!(
+        matches!(&error, StoreError::Unavailable(why) if why.starts_with("the disk is nearly full")),
+        "{error}"
+    );
+    assert!(
+        store
+            .status()
+            .await
+            .unwrap()
+            .write_error
+            .contains("the disk is nearly full")
+    );
     assert_eq!(counts(&store).await, (0, 0));
 }
 
@@ -133,4 +153,51 @@ async fn damaged_file_is_named_and_new_records_go_to_another() {
     fs::remove_file(damaged).unwrap();
     let expected = in_environment_one(&requests);
     assert_eq!(counts(&store).await, (expected, expected));
+}
+
+#[tokio::test]
+async fn files_keep_the_first_format_until_the_upgrade_and_lose_nothing_in_it() {
+    let folder = tempfile::tempdir().unwrap();
+    let formats = || {
+        let format = |name: String| -> u32 {
+            let connection = rusqlite::Connection::open(folder.path().join(name)).unwrap();
+            connection
+                .pragma_query_value(None, "user_version", |row| row.get(0))
+                .unwrap()
+        };
+        files(folder.path(), "").into_iter().map(format).max()
+    };
+    let requests = traffic::requests(200, now_ms() - HOUR_MS, now_ms());
+    let mut batches = traffic::batches(&requests, 10);
+    let later =
+        Vec::from_iter(batches.extract_if(.., |one| one.batch.as_ref().unwrap().sequence % 2 == 0));
+    write(
+        &Sqlite::open(folder.path(), RETENTION, 0).upgrading_when(|| false),
+        &batches,
+    )
+    .await;
+    assert_eq!(formats(), Some(1));
+
+    let store = open(folder.path(), RETENTION);
+    write(&*store, &[later.clone(), batches].concat()).await;
+    assert_eq!(formats(), Some(2));
+    let expected = in_environment_one(&requests);
+    assert_eq!(counts(&store).await, (expected, expected));
+    let request = QueryAnalyticsRequest {
+        from_ms: now_ms() - DAY_MS,
+        group_by: Dimension::Region.into(),
+        ..QueryAnalyticsRequest::default()
+    };
+    let regions = suite::report(&store, "one", &request).await.groups;
+    let with_region: u64 = regions
+        .iter()
+        .map(|group| group.total.unwrap().requests)
+        .sum();
+    let later = later.iter().filter(|one| one.environment == "one");
+    assert_eq!(
+        with_region,
+        later
+            .map(|one| one.batch.as_ref().unwrap().records.len() as u64)
+            .sum::<u64>()
+    );
 }

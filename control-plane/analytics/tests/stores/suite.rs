@@ -74,6 +74,8 @@ fn assert_statistics(found: Option<Statistics>, requests: &[&LogRecord]) {
         (found.requests, found.errors, found.response_bytes),
         expected
     );
+    let not_found = requests.iter().filter(|one| one.status == 404);
+    assert_eq!(found.client_errors, not_found.count() as u64);
     let mut latencies: Vec<_> = requests.iter().map(|one| one.latency_us).collect();
     latencies.sort_unstable();
     assert_eq!(found.latency.is_some(), !requests.is_empty());
@@ -90,7 +92,7 @@ fn assert_statistics(found: Option<Statistics>, requests: &[&LogRecord]) {
 
 async fn counts_are_exact(store: &Arc<dyn Store>, requests: &[LogRecord], from_ms: u64) {
     type Key = fn(&LogRecord) -> String;
-    let dimensions: [(Dimension, Key); 10] = [
+    let dimensions: [(Dimension, Key); 11] = [
         (Dimension::Api, |one| one.api_id.clone()),
         (Dimension::Application, |one| one.application_id.clone()),
         (Dimension::Plan, |one| one.plan_id.clone()),
@@ -100,6 +102,7 @@ async fn counts_are_exact(store: &Arc<dyn Store>, requests: &[LogRecord], from_m
         }),
         (Dimension::Entrypoint, |one| one.entrypoint.clone()),
         (Dimension::Edge, |one| one.edge.clone()),
+        (Dimension::Region, |one| one.region.clone()),
         (Dimension::MappedPath, |one| one.mapped_path.clone()),
         (Dimension::ErrorKey, |one| one.error_key.clone()),
         (Dimension::Environment, |one| one.environment.clone()),
@@ -209,7 +212,15 @@ async fn gaps_are_not_zeros(store: &Arc<dyn Store>, from_ms: u64) {
 }
 
 /// Filters, and the requests that each must match.
-const FILTERS: [(Edit, Predicate); 14] = [
+const FILTERS: [(Edit, Predicate); 16] = [
+    (
+        |it, _| it.regions.push("region-2".into()),
+        |one| one.edge == "edge-2",
+    ),
+    (
+        |_, log| log.trace_ids.extend((0..9).map(|id| format!("{id:032x}"))),
+        |one| one.trace_id.as_str() < format!("{:032x}", 9).as_str(),
+    ),
     (
         |it, _| {
             it.apis = vec!["orders".into(), ODD_TEXT.into()];

@@ -34,11 +34,14 @@ pub(crate) fn requests(count: usize, from_ms: u64, to_ms: u64) -> Vec<LogRecord>
         let status = pick(&["200", "200", "204", "404", "500", "503", "0"])
             .parse()
             .unwrap();
+        let edge = pick(&["edge-1", "edge-2"]);
         LogRecord {
             r#type: LogType::Request.into(),
             time_ms: times[number / 3],
             environment: pick(&["one", "one", "two"]),
-            edge: pick(&["edge-1", "edge-2"]),
+            region: edge.replace("edge", "region"),
+            edge,
+            trace_id: format!("{:032x}", number / 2),
             request_id: format!("request-{number}"),
             transaction_id: format!("transaction-{}", number / 2),
             api_id: pick(&["orders", "orders", "stock", "123", ODD_TEXT]),
@@ -83,6 +86,7 @@ pub(crate) fn batches(requests: &[LogRecord], size: usize) -> Vec<EdgeBatch> {
             process_id: u64::MAX,
             sequence,
             time_ms: requests[0].time_ms,
+            region: requests[0].region.clone(),
             rollups: requests.iter().map(rollup).collect(),
             records: requests
                 .iter()
@@ -98,6 +102,7 @@ fn rollup(request: &LogRecord) -> Rollup {
     let mut counted = Measures {
         requests: 1,
         errors: request.failed.into(),
+        client_errors: (request.status == 404).into(),
         response_bytes: request.response_bytes,
         ..Measures::default()
     };

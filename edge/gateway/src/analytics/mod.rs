@@ -6,6 +6,7 @@ mod sender;
 mod thread;
 
 pub(crate) use self::{
-    rollouts::RolloutCounters,
+    rollouts::{CountedRollout, RolloutCounters},
+    sender::{KEEPALIVE, Target},
     thread::{Analytics, AnalyticsThread},
 };

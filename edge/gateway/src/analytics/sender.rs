@@ -19,7 +19,7 @@ use tonic::{Code, Status, Streaming};
 use crate::membership::{Credentials, KeepaliveTimeouts};
 
 /// A ping may wait behind a batch, so its timeout is that of an acknowledgement.
-const KEEPALIVE: KeepaliveTimeouts = KeepaliveTimeouts {
+pub(crate) const KEEPALIVE: KeepaliveTimeouts = KeepaliveTimeouts {
     connect: Duration::from_secs(3),
     ping: Duration::from_secs(2 * ACK_TIMEOUT.as_secs()),
 };
@@ -35,6 +35,13 @@ const UNSUPPORTED_BACKOFF_MAX: Duration = Duration::from_secs(30);
 /// How long an outage lasts before it is logged as a warning.
 const WARN_AFTER: Duration = Duration::from_secs(30);
 
+/// A node, or a relay that forwards analytics to one.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(crate) struct Target {
+    pub url: String,
+    pub is_relay: bool,
+}
+
 /// The state that the flush and the stream share.
 #[derive(Debug)]
 pub(super) struct Sender {
@@ -44,7 +51,8 @@ pub(super) struct Sender {
     /// Cancelled after the last flush.
     pub(super) stopping: CancellationToken,
     pub(super) credentials: watch::Receiver<Option<Arc<Credentials>>>,
-    pub(super) nodes: watch::Receiver<Vec<String>>,
+    pub(super) nodes: watch::Receiver<Vec<Target>>,
+    pub(super) region: String,
 }
 
 /// The failed attempts since the last acknowledgement.
@@ -94,9 +102,9 @@ impl Sender {
                 // Without a node the flush must go on, because it bounds the collector.
                 return self.stopping.cancelled().await;
             };
-            url = next.to_owned();
+            url.clone_from(&next.url);
             last_attempts += usize::from(self.stopping.is_cancelled());
-            let Err(status) = self.stream(&url, &credentials, &mut outage).await else {
+            let Err(status) = self.stream(next, &credentials, &mut outage).await else {
                 return;
             };
             let is_done = self.stopping.is_cancelled() && self.outbox.borrow().is_empty();
@@ -119,11 +127,14 @@ impl Sender {
     /// Runs one stream. Returns `Ok` when the edge is stopping and everything is acknowledged.
     async fn stream(
         &self,
-        url: &str,
+        Target { url, is_relay }: &Target,
         credentials: &Credentials,
         outage: &mut Outage,
     ) -> Result<(), Status> {
-        let channel = credentials.connect(url, KEEPALIVE).await;
+        let channel = match is_relay {
+            true => credentials.connect_to_relay(url, KEEPALIVE).await,
+            false => credentials.connect(url, KEEPALIVE).await,
+        };
         let channel = channel.map_err(|error| Status::unavailable(error.to_string()))?;
         let mut client =
             IngestServiceClient::new(channel).max_encoding_message_size(BATCH_BYTES_MAX);
@@ -137,8 +148,12 @@ impl Sender {
             }
         };
         let opened = timeout(WELCOME_TIMEOUT, opening).await;
-        let (Welcome { node_id, disabled }, inbound) =
-            opened.map_err(|_elapsed| Status::deadline_exceeded("the welcome timed out"))??;
+        let (
+            Welcome {
+                node_id, disabled, ..
+            },
+            inbound,
+        ) = opened.map_err(|_elapsed| Status::deadline_exceeded("the welcome timed out"))??;
         self.outbox.borrow_mut().welcomed(disabled);
         if disabled {
             return Err(Status::unimplemented("the cluster stores no analytics"));
@@ -167,7 +182,10 @@ impl Sender {
             }
             while let Some(batch) = self.outbox.borrow_mut().next_batch(node) {
                 // The channel holds a whole window. If it is closed, the response says why.
-                let _ = batches.try_send(batch);
+                let _ = batches.try_send(Batch {
+                    region: self.region.clone(),
+                    ..batch
+                });
             }
             let is_waiting = self.outbox.borrow().has_in_flight();
             if !is_waiting && self.stopping.is_cancelled() {
@@ -196,9 +214,9 @@ impl Sender {
 }
 
 /// Returns the node after `previous`, or the first.
-fn next_node<'a>(nodes: &'a [String], previous: &str) -> Option<&'a str> {
-    let after = nodes.iter().skip_while(|url| *url != previous).nth(1);
-    after.or(nodes.first()).map(String::as_str)
+fn next_node<'a>(nodes: &'a [Target], previous: &str) -> Option<&'a Target> {
+    let after = nodes.iter().skip_while(|node| node.url != previous).nth(1);
+    after.or(nodes.first())
 }
 
 #[cfg(test)]
@@ -207,9 +225,12 @@ mod tests {
 
     #[test]
     fn nodes_are_tried_in_turn() {
-        let nodes = ["a", "b"].map(str::to_owned);
+        let nodes = ["a", "b"].map(|url| Target {
+            url: url.to_owned(),
+            is_relay: false,
+        });
         for (previous, next) in [("", "a"), ("a", "b"), ("b", "a"), ("removed", "a")] {
-            assert_eq!(next_node(&nodes, previous), Some(next));
+            assert_eq!(next_node(&nodes, previous).unwrap().url, next);
         }
         assert_eq!(next_node(&[], "a"), None);
     }

@@ -18,7 +18,7 @@ use tokio::{
 };
 use tokio_util::sync::CancellationToken;
 
-use super::{rollouts::RolloutCounters, sender::Sender};
+use super::{Target, rollouts::RolloutCounters, sender::Sender};
 use crate::{config::AnalyticsSettings, membership::Credentials};
 
 /// How long a stopping edge waits for its last acknowledgements.
@@ -60,7 +60,8 @@ impl Analytics {
     pub(crate) fn start(
         self,
         credentials: watch::Receiver<Option<Arc<Credentials>>>,
-        nodes: watch::Receiver<Vec<String>>,
+        nodes: watch::Receiver<Vec<Target>>,
+        region: String,
     ) -> io::Result<AnalyticsThread> {
         let mut builder = tokio::runtime::Builder::new_current_thread();
         let runtime = builder.enable_all().max_blocking_threads(1).build()?;
@@ -74,6 +75,7 @@ impl Analytics {
                 stopping: CancellationToken::new(),
                 credentials,
                 nodes,
+                region,
             };
             runtime.block_on(run(&sender, self.flush_interval, &self.rollouts, &stopped));
             // A name lookup may hang.

@@ -65,7 +65,7 @@ impl Credentials {
         connect(self.tls.clone(), url, timeouts).await
     }
 
-    /// Connects to a relay. The channel must be used only for the stream of signed views.
+    /// Connects to a relay. The channel must be used only for the stream of signed views, and for analytics.
     pub(crate) async fn connect_to_relay(
         &self,
         url: &str,

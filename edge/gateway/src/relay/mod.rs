@@ -4,6 +4,7 @@
 //! A relay has no signing key, and edges verify what it sends as they do with a node. The relay's
 //! upstream node authorises the relayed edges and receives their reports.
 
+mod analytics;
 mod incoming;
 mod server;
 mod stream;

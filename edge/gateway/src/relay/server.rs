@@ -19,10 +19,10 @@ use tokio_util::sync::CancellationToken;
 use tonic::{Request, Status, transport::Server};
 
 use super::{
-    incoming, stream,
+    analytics, incoming, stream,
     uplink::{Reports, Uplink},
 };
-use crate::membership::Credentials;
+use crate::{analytics::Target, membership::Credentials};
 
 /// Maximum number of edges per relay; nodes enforce the same limit.
 pub(super) const EDGES_MAX: usize = 5_000;
@@ -76,6 +76,7 @@ impl Relay {
         self: &Arc<Self>,
         listener: TcpListener,
         credentials: watch::Receiver<Option<Arc<Credentials>>>,
+        nodes: watch::Receiver<Vec<Target>>,
         tasks: &Tasks,
     ) {
         let (relay, owner) = (Arc::clone(self), tasks.clone());
@@ -87,6 +88,7 @@ impl Relay {
             .http2_keepalive_timeout(Some(PING_TIMEOUT))
             .max_concurrent_streams(Some(2))
             .add_service(service)
+            .add_service(analytics::service(credentials.clone(), nodes))
             .serve_with_incoming(incoming::incoming(listener, credentials));
         tasks.spawn("relay", async move {
             if let Err(error) = serving.await {

@@ -4,6 +4,7 @@ use std::{pin::pin, sync::Arc, time::Duration};
 
 use bytes::Bytes;
 use futures::{FutureExt as _, StreamExt as _, future::BoxFuture, stream::FuturesUnordered};
+use tidegate_edge_core::clock;
 use tidegate_proto::sync::v1::{
     Answer, EdgeBeat, EdgeMessage, NodeMessage, answer, edge_message, node_message,
 };
@@ -26,6 +27,7 @@ use super::{
 use crate::{
     activation::Rejections,
     cache::Part,
+    certificates::Expiry,
     membership::{CLOCK_CHECK_INTERVAL, Credentials},
     relay::{Relay, Reports},
 };
@@ -355,6 +357,10 @@ impl SyncClient {
             active,
             cache_stale: self.local.state.is_cache_stale(),
             stopping: self.local.state.stopping.is_cancelled(),
+            expiring_certificate: Expiry::most_urgent(
+                &self.local.state.listener_certificates.load(),
+                clock::now_ms(),
+            ),
             requests_total: self.local.activation.requests_total(),
             alarms: alarms
                 .into_iter()

@@ -1,6 +1,7 @@
 //! Selection of the next sync source: relays first, then nodes in this region, round-robin,
 //! skipping banned ones, with full jitter.
 
+use crate::analytics::Target;
 use std::time::Duration;
 
 use tidegate_proto::sync::v1::Source as AnnouncedSource;
@@ -34,7 +35,7 @@ pub(crate) struct Sources {
     /// Region of this edge; if empty, all nodes are equally near.
     region: String,
     /// The URLs of the nodes, for other connections of this edge.
-    published: watch::Sender<Vec<String>>,
+    published: watch::Sender<Vec<Target>>,
 }
 
 #[derive(Debug)]
@@ -92,8 +93,8 @@ impl Sources {
         sources
     }
 
-    /// Follows the URLs of the known nodes, without relays. Those in this edge's region come first.
-    pub(crate) fn node_urls(&self) -> watch::Receiver<Vec<String>> {
+    /// Follows the known nodes, those in this edge's region first, and after them the relays.
+    pub(crate) fn targets(&self) -> watch::Receiver<Vec<Target>> {
         self.published.subscribe()
     }
 
@@ -102,8 +103,12 @@ impl Sources {
         let first = self.start.checked_rem(nodes.len()).unwrap_or(0);
         nodes.rotate_left(first);
         nodes.sort_by_key(|node| !self.region.is_empty() && node.region != self.region);
-        let urls = nodes.iter().map(|node| node.url.clone());
-        self.published.send_replace(urls.collect());
+        nodes.extend(self.nodes.iter().filter(|it| it.is_relay));
+        let targets = nodes.iter().map(|it| Target {
+            url: it.url.clone(),
+            is_relay: it.is_relay,
+        });
+        self.published.send_replace(targets.collect());
     }
 
     /// Returns the next source to try, or the time when one becomes available.
@@ -263,16 +268,17 @@ mod tests {
     }
 
     #[test]
-    fn node_urls_follow_announcements_and_leave_out_relays() {
+    fn targets_follow_announcements_and_end_with_relays() {
         let url = |name: &str| format!("https://{name}:1");
         let mut sources = Sources::new(&[url("far")], &[url("relay")], "eu", 0);
-        let urls = sources.node_urls();
-        assert_eq!(*urls.borrow(), [url("far")]);
+        let targets = sources.targets();
+        let urls = || Vec::from_iter(targets.borrow().iter().map(|it| it.url.clone()));
+        assert_eq!(urls(), ["far", "relay"].map(url));
         sources.replace(vec![AnnouncedSource {
             url: url("near"),
             region: "eu".to_owned(),
         }]);
-        assert_eq!(*urls.borrow(), [url("near"), url("far")]);
+        assert_eq!(urls(), ["near", "far", "relay"].map(url));
     }
 
     #[test]

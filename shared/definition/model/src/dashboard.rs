@@ -68,6 +68,8 @@ pub struct Filter {
     pub entrypoints: Vec<String>,
     /// Names of edges.
     pub edges: Vec<String>,
+    /// Regions of edges.
+    pub regions: Vec<String>,
     /// Path mappings.
     pub mapped_paths: Vec<String>,
     /// Keys of gateway errors.
@@ -135,6 +137,7 @@ labelled! {
         StatusClass = "STATUS_CLASS",
         Entrypoint = "ENTRYPOINT",
         Edge = "EDGE",
+        Region = "REGION",
         MappedPath = "MAPPED_PATH",
         ErrorKey = "ERROR_KEY",
     }
@@ -149,6 +152,13 @@ impl Dashboard {
         let collector = ViolationCollector::default();
         let dashboard = Self::read_at(&JsonCursor::root(document, &collector));
         collector.finish(dashboard)
+    }
+
+    /// Returns whether a widget filters or groups by region.
+    #[must_use]
+    pub fn uses_regions(&self) -> bool {
+        let mut widgets = self.widgets.iter();
+        widgets.any(|it| !it.filter.regions.is_empty() || it.group_by == Some(GroupBy::Region))
     }
 
     fn read_at(at: &JsonCursor<'_>) -> Self {
@@ -236,6 +246,7 @@ impl Filter {
             "statuses",
             "entrypoints",
             "edges",
+            "regions",
             "mappedPaths",
             "errorKeys",
         ]);
@@ -253,6 +264,7 @@ impl Filter {
             },
             entrypoints: list("entrypoints", &inherited.entrypoints),
             edges: list("edges", &inherited.edges),
+            regions: list("regions", &inherited.regions),
             mapped_paths: list("mappedPaths", &inherited.mapped_paths),
             error_keys: list("errorKeys", &inherited.error_keys),
         }

@@ -1,0 +1,53 @@
+//! The versions of the files' format.
+
+use rusqlite::Connection;
+use tidegate_analytics::measures::SUM_NAMES;
+
+/// The `user_version` of a file. A file is created in the first, and upgraded when it is next written once the feature level
+/// of the cluster rules out a downgrade.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Format {
+    V1 = 1,
+    /// Adds regions, trace IDs, and the outcomes besides errors.
+    V2 = 2,
+}
+
+impl Format {
+    /// Returns the format of a file; `None` if it has no tables yet.
+    pub(super) fn of(connection: &Connection) -> rusqlite::Result<Option<Self>> {
+        match connection.pragma_query_value(None, "user_version", |row| row.get::<_, i64>(0))? {
+            0 => Ok(None),
+            1 => Ok(Some(Self::V1)),
+            2 => Ok(Some(Self::V2)),
+            newer => Err(rusqlite::Error::SqliteFailure(
+                rusqlite::ffi::Error::new(rusqlite::ffi::SQLITE_ERROR),
+                Some(format!("its format {newer} is of a newer release")),
+            )),
+        }
+    }
+
+    /// Runs `upgrade` on a file of the first format if `self` is the second, and returns the format that the file has then.
+    pub(super) fn apply(
+        self,
+        connection: &Connection,
+        upgrade: impl FnOnce() -> String,
+    ) -> rusqlite::Result<Self> {
+        let found = Self::of(connection)?.unwrap_or(Self::V1);
+        if found < self {
+            connection.execute_batch(&format!(
+                "BEGIN; {}; PRAGMA user_version = {}; COMMIT",
+                upgrade(),
+                self as i64
+            ))?;
+        }
+        Ok(found.max(self))
+    }
+
+    /// Returns the sums that rollups have.
+    pub(super) fn sums(self) -> &'static [&'static str] {
+        match self {
+            Self::V1 => &SUM_NAMES[..10],
+            Self::V2 => &SUM_NAMES,
+        }
+    }
+}
