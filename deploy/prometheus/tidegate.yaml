@@ -79,3 +79,36 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} writes its access log too slowly, and lost {{ $value }} records"
+      - alert: TidegateListenerCertificateExpires
+        expr: tidegate_edge_listener_certificate_expiry_seconds - time() < 7 * 86400
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.certificate }} on {{ $labels.instance }} expires within a week, or has expired"
+      - alert: TidegateRolloutRolledBack
+        expr: max by (environment, kind, name) (tidegate_control_rollout_state{state="rolled_back"})
+        labels: { severity: warning }
+        annotations:
+          summary: "The rollout of {{ $labels.kind }} {{ $labels.name }} in {{ $labels.environment }} was rolled back"
+      - alert: TidegateRolloutPaused
+        expr: max by (environment, kind, name) (tidegate_control_rollout_state{state="paused"})
+        for: 1h
+        labels: { severity: warning }
+        annotations:
+          summary: "The rollout of {{ $labels.kind }} {{ $labels.name }} in {{ $labels.environment }} waits for a decision"
+      - alert: TidegateAlertFires
+        expr: max by (environment, alert, level) (tidegate_control_alert_state{state="firing", muted="false"})
+        labels: { severity: "{{ $labels.level }}" }
+        annotations:
+          summary: "The alert {{ $labels.alert }} in {{ $labels.environment }} fires"
+      - alert: TidegateAlertUnknown
+        expr: max by (environment, alert) (tidegate_control_alert_state{state="unknown", muted="false"})
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The alert {{ $labels.alert }} in {{ $labels.environment }} lacks its data"
+      - alert: TidegateAnalyticsNotStored
+        expr: increase(tidegate_control_analytics_failures_total[5m]) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} cannot store analytics; see tidegate cluster doctor"

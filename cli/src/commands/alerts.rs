@@ -1,13 +1,15 @@
-//! The alert resource kind, and `alert list|history`.
+//! The alert resource kind, and `alert list|history|mute|unmute`.
 
 use serde_json::{Value, json};
+use std::time::Duration;
 use tidegate_model::alert::ALERT;
 use tidegate_proto::admin::v1::{
     AlertEvent, AlertState, AlertStatus, ListAlertEventsRequest, ListAlertsRequest,
-    alert_service_client::AlertServiceClient,
+    MuteAlertRequest, alert_service_client::AlertServiceClient,
 };
 
 use super::{
+    idempotency::idempotency_key,
     kinds::Kind,
     pages::{PAGE_SIZE, all_pages},
     plain_client::PlainClient,
@@ -71,6 +73,8 @@ const EVENT_COLUMNS: &[Column] = &[
 pub(super) async fn run(global: &Global, command: AlertCommand) -> Result<(), Failure> {
     match command {
         AlertCommand::List { api } => list(global, api.unwrap_or_default()).await,
+        AlertCommand::Mute { alert, duration } => mute(global, alert, duration).await,
+        AlertCommand::Unmute { alert } => mute(global, alert, Duration::ZERO).await,
         AlertCommand::History { alert, limit } => {
             history(global, alert.unwrap_or_default(), limit).await
         }
@@ -92,7 +96,30 @@ async fn list(global: &Global, api: String) -> Result<(), Failure> {
     .await?;
     alerts.sort_by(|a, b| a.name.cmp(&b.name));
     let rows = alerts.iter().map(status).collect();
-    output::list(global.output, STATUS_COLUMNS, rows)
+    let mut columns = STATUS_COLUMNS.to_vec();
+    // Only where it says something: the table without it is a released format.
+    if alerts.iter().any(|alert| alert.muted_until_ms > 0) {
+        columns.push(column("MUTED UNTIL", "mutedUntil"));
+    }
+    output::list(global.output, &columns, rows)
+}
+
+async fn mute(global: &Global, alert: String, duration: Duration) -> Result<(), Failure> {
+    let request = MuteAlertRequest {
+        environment: global.environment.clone(),
+        alert,
+        seconds: u32::try_from(duration.as_millis().div_ceil(1000)).unwrap_or(u32::MAX),
+        idempotency_key: idempotency_key(),
+    };
+    let alert = AlertServiceClient::new(connection::connect(global).await?)
+        .mute_alert(request)
+        .await?
+        .into_inner();
+    let sentence = match timestamp::to_text(alert.muted_until_ms) {
+        Some(end) => format!("alert {} muted until {end}", alert.name),
+        None => format!("alert {} is not muted", alert.name),
+    };
+    output::outcome(global.output, &sentence, &status(&alert))
 }
 
 async fn history(global: &Global, alert: String, limit: u32) -> Result<(), Failure> {
@@ -125,6 +152,7 @@ fn status(alert: &AlertStatus) -> Value {
         "api": render::text(&alert.api_name).or(render::text(&alert.api_id)),
         "apiId": render::text(&alert.api_id),
         "condition": alert.condition,
+        "mutedUntil": timestamp::to_text(alert.muted_until_ms),
         "detail": render::text(&alert.detail),
     })
 }

@@ -38,6 +38,7 @@ mod lookup;
 mod media;
 mod members;
 mod mint;
+mod monitoring;
 mod notifiers;
 mod page;
 mod pages;
@@ -62,6 +63,7 @@ pub use self::{
     audit::{AuditExport, AuditLine, AuditSettings},
     call::ENVIRONMENT_DEFAULT,
     login::{ClaimMapping, ClaimRule, LoginSettings, OidcLogin, OidcUsers},
+    monitoring::States,
     portal::PortalSettings,
     routes::{AdminParts, routes},
     tokens::long_lived_join_tokens,

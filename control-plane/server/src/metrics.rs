@@ -20,14 +20,14 @@ use prometheus_client::{
     registry::Registry,
 };
 use tidegate_consensus::Consensus;
-use tidegate_control_admin::long_lived_join_tokens;
+use tidegate_control_admin::{States, long_lived_join_tokens};
 use tidegate_control_analytics::Analytics;
 use tidegate_control_auth::Authenticator;
 use tidegate_control_distribution::edges::EdgeDirectory;
 use tidegate_control_quota::Quotas;
 use tidegate_otlp::ExportMetrics;
 use tidegate_state::ReadError;
-use tidegate_telemetry::names;
+use tidegate_telemetry::{clock::now_ms, names};
 
 /// Sources of the metrics.
 #[derive(Debug)]
@@ -52,6 +52,12 @@ impl Sources {
         if let Some(analytics) = &self.analytics {
             register_analytics(&mut registry, analytics);
         }
+        // On one node only, so that each rule fires once.
+        let states = match self.consensus.status().is_leader {
+            true => States::read(&self.consensus.state().snapshot(), now_ms())?,
+            false => States::default(),
+        };
+        register_states(&mut registry, states);
         Some(registry)
     }
 }
@@ -166,4 +172,25 @@ fn register_analytics(registry: &mut Registry, analytics: &Analytics) {
         "Size of the analytics store",
         ConstGauge::new(activity.bytes),
     );
+}
+
+fn register_states(registry: &mut Registry, states: States) {
+    for (name, help, series) in [
+        (
+            names::CONTROL_ROLLOUT_STATE,
+            "State of each recent rollout",
+            states.rollouts,
+        ),
+        (
+            names::CONTROL_ALERT_STATE,
+            "State of each alert",
+            states.alerts,
+        ),
+    ] {
+        let family = Family::<Vec<(&str, String)>, Gauge>::default();
+        for labels in series {
+            family.get_or_create(&labels).set(1);
+        }
+        registry.register(name, help, family);
+    }
 }

@@ -47,7 +47,8 @@ pub const EDGE_SECRET_LEASE: &str = "tidegate_edge_secret_lease_remaining_second
 pub const EDGE_SECRETS_UNLOCKED: &str = "tidegate_edge_secrets_unlocked";
 /// Spans, log records and data points that an OpenTelemetry collector accepted, by signal.
 pub const EDGE_OTLP_EXPORTED: &str = "tidegate_edge_otlp_exported";
-/// Spans, log records and data points that were lost, by signal and reason: `queue_full` or `export_failed`.
+/// Spans, log records and data points that were lost, by signal and reason: `queue_full`, `export_failed`, or
+/// `rejected` in a partial success.
 pub const EDGE_OTLP_DROPPED: &str = "tidegate_edge_otlp_dropped";
 /// Analytics that no node will store, by kind: `sampled_records`, or dropped `contents`, `records` and counts of `requests`.
 pub const EDGE_ANALYTICS_LOSSES: &str = "tidegate_edge_analytics_losses";
@@ -174,5 +175,15 @@ pub const CONTROL_ANALYTICS_FAILURES: &str = "tidegate_control_analytics_failure
 pub const CONTROL_ANALYTICS_BYTES: &str = "tidegate_control_analytics_store_bytes";
 /// Spans and data points that an OpenTelemetry collector accepted, by signal.
 pub const CONTROL_OTLP_EXPORTED: &str = "tidegate_control_otlp_exported";
-/// Spans and data points that were lost, by signal and reason: `queue_full` or `export_failed`.
+/// Spans and data points that were lost, by signal and reason: `queue_full`, `export_failed`, or
+/// `rejected` in a partial success.
 pub const CONTROL_OTLP_DROPPED: &str = "tidegate_control_otlp_dropped";
+/// When each certificate of an edge's listeners expires, in Unix seconds, by its file.
+pub const EDGE_LISTENER_CERTIFICATE_EXPIRY: &str =
+    "tidegate_edge_listener_certificate_expiry_seconds";
+/// 1 for the state of each rollout that runs, is paused, or has ended in the last hour: `running`, `paused`, `completed` or
+/// `rolled_back`. By environment, kind and name; only the leader has it.
+pub const CONTROL_ROLLOUT_STATE: &str = "tidegate_control_rollout_state";
+/// 1 for the state of each alert: `ok`, `pending`, `firing`, `unknown` or `disabled`. By environment, alert, its severity as
+/// `level`, and whether it is `muted`; only the leader has it.
+pub const CONTROL_ALERT_STATE: &str = "tidegate_control_alert_state";

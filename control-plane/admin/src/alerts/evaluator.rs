@@ -165,14 +165,20 @@ impl Evaluator {
         let mut verdict = None;
         if alert.enabled {
             let api = alert.api.as_ref().and_then(|id| environment.apis.get(id));
-            let observing = observer.verdict(&alert.condition, api, &status.subjects);
+            let observing = observer.verdict(alert, api, &status.subjects);
             let observed = timeout_at(deadline, observing).await;
             verdict = Some(observed.unwrap_or_else(|_elapsed| {
                 Verdict::Unknown("its data was not read in time".to_owned())
             }));
         }
-        let Some(change) = transition::decide(alert, status, verdict, observer.round_ms, now_ms())
-        else {
+        let Some(change) = transition::decide(
+            alert,
+            status,
+            verdict,
+            stored.muted_until_ms > now_ms(),
+            observer.round_ms,
+            now_ms(),
+        ) else {
             return;
         };
         let call = Call::internal(write::ACTOR, WRITE_TIMEOUT);

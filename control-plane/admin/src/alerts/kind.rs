@@ -9,7 +9,7 @@ use tidegate_model::{
     alert::{ALERT, Alert},
     document::PlainKind,
 };
-use tidegate_state::{Collection as _, DocumentRecord, ResourceKind, StateReader, key};
+use tidegate_state::{Collection as _, DocumentRecord, ResourceKind, StateReader, key, level};
 
 use super::{ALERTS, read_alert, rights::may_read, stored::read_all};
 use crate::{
@@ -125,6 +125,14 @@ impl PlainHooks for Alerts {
     ) -> Result<(), AdminError> {
         if before.is_none() {
             resource::check_count(state, environment, ALERTS, ALERTS_MAX)?;
+        }
+        let alert = read_alert(record)?;
+        if alert.region.is_some() || alert.repeat_every.is_some() {
+            resource::check_level(
+                state,
+                "an alert with a region or a repetition",
+                level::MONITORING,
+            )?;
         }
         let is_new_to_api = before.is_none_or(|before| before.owners != record.owners);
         if let Some(api) = record.owners.first().filter(|_| is_new_to_api) {

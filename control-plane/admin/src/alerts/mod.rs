@@ -16,6 +16,6 @@ mod write;
 pub(crate) use self::{
     evaluator::{Evaluator, Sources},
     kind::{Alerts, reject_named_notifier},
-    service::AlertService,
+    service::{AlertService, statuses},
     stored::{ALERTS, read_alert},
 };

@@ -1,19 +1,26 @@
 //! The `AlertService` handlers.
 
+use prost::Message as _;
 use tidegate_control_access::{Principal, Target};
 use tidegate_model::access::Action;
 use tidegate_proto::admin::v1::{
     AlertEvent, AlertState, AlertStatus, ListAlertEventsRequest, ListAlertEventsResponse,
-    ListAlertsRequest, ListAlertsResponse, alert_service_server,
+    ListAlertsRequest, ListAlertsResponse, MuteAlertRequest, alert_service_server,
 };
 use tidegate_state::StateReader;
+use tidegate_telemetry::clock::now_ms;
 use tonic::{Request, Response, Status};
 
 use super::{
     rights::{self, Need},
-    stored::{self, State, StoredAlert},
+    stored::{self, MUTES, Mute, State, StoredAlert},
 };
-use crate::{AdminError, Call, Page, Store, authorization::require_api, environment, lookup};
+use crate::{
+    AdminError, Call, Page, Store, authorization::require_api, call::IdempotentRequest,
+    environment, lookup, resource::check_level, store::PreparedWrite,
+};
+
+const MUTE_SECONDS_MAX: u32 = 30 * 24 * 3600;
 
 /// Serves `tidegate.admin.v1.AlertService`.
 #[derive(Debug)]
@@ -52,6 +59,53 @@ impl alert_service_server::AlertService for AlertService {
             })
         };
         Ok(Response::new(self.0.read_as(&call, work).await?))
+    }
+
+    async fn mute_alert(
+        &self,
+        request: Request<MuteAlertRequest>,
+    ) -> Result<Response<AlertStatus>, Status> {
+        let (call, body) = (Call::of(&request)?, request.into_inner());
+        let idempotency = IdempotentRequest::new(
+            &call,
+            "MuteAlert",
+            &body.idempotency_key,
+            &body.encode_to_vec(),
+        )?;
+        let environment = environment(&body.environment)?;
+        if body.seconds > MUTE_SECONDS_MAX {
+            return Err(AdminError::field("seconds", "at most 30 days").into());
+        }
+        let (target, name, until_ms) = (
+            environment.clone(),
+            body.alert.clone(),
+            now_ms() + u64::from(body.seconds) * 1000,
+        );
+        let prepare = move |state: &dyn StateReader, principal: &Principal<'_>| {
+            let stored = find(state, principal, &target, &name)?;
+            check_level(state, "muting an alert", MUTES.level)?;
+            Ok(PreparedWrite {
+                ops: vec![stored::put_op(
+                    MUTES,
+                    &target,
+                    &stored.id,
+                    &Mute { until_ms },
+                )],
+                ..PreparedWrite::default()
+            })
+        };
+        let committed = self.0.write_as(&call, &idempotency, prepare).await?;
+        let caller = call.identity.clone();
+        let work = move |state: &dyn StateReader| {
+            render(
+                state,
+                &environment,
+                find(state, &caller.principal(state)?, &environment, &body.alert)?,
+            )
+        };
+        Ok(Response::new(
+            self.0.read_after(&call, &committed, work).await?,
+        ))
     }
 
     async fn list_alert_events(
@@ -153,6 +207,17 @@ fn events_of(
     Ok(events.collect())
 }
 
+/// Returns all alerts of an environment, without checking any rights.
+pub(crate) fn statuses(
+    state: &dyn StateReader,
+    environment: &str,
+) -> Result<Vec<AlertStatus>, AdminError> {
+    stored::read_all(state, environment)?
+        .into_iter()
+        .map(|stored| render(state, environment, stored))
+        .collect()
+}
+
 fn render(
     state: &dyn StateReader,
     environment: &str,
@@ -182,7 +247,10 @@ fn render(
         id: stored.id,
         name: stored.name,
         severity: alert.severity.name().to_owned(),
-        condition: alert.condition.to_string(),
+        condition: alert.describe(),
+        muted_until_ms: Some(stored.muted_until_ms)
+            .filter(|until_ms| *until_ms > now_ms())
+            .unwrap_or(0),
         api_id: alert.api.unwrap_or_default(),
         api_name,
         state: current.into(),

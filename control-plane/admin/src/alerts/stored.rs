@@ -24,6 +24,17 @@ pub(crate) const ALERTS: Documents<'static> = documents(ALERT.name);
 pub(super) const STATUSES: Documents<'static> = documents("alert-status");
 /// Separate from the status, which changes more often.
 pub(super) const HISTORIES: Documents<'static> = documents("alert-history");
+/// Separate from the alert, so that applying its manifest does not end a mute.
+pub(super) const MUTES: Documents<'static> = Documents {
+    level: level::MONITORING,
+    ..documents("alert-mute")
+};
+
+#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub(super) struct Mute {
+    pub until_ms: u64,
+}
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
@@ -50,6 +61,15 @@ pub(super) struct Status {
     /// Whether it has been unknown for so long that this was notified.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_unknown_notified: bool,
+    /// Whether it has fired while it was muted, and was not notified yet.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_withheld: bool,
+    /// Whether a further edge was lost while it was muted, which was not notified yet.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_withheld_edge: bool,
+    /// When it was last notified, if that was after it began to fire.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub notified_ms: Option<u64>,
     /// The round that wrote it.
     pub round_ms: u64,
     /// The [`scope`] and the condition that were evaluated.
@@ -88,6 +108,8 @@ pub(super) struct StoredAlert {
     pub status: Status,
     /// 0 without a stored status.
     pub status_revision: u64,
+    /// 0 if it was never muted.
+    pub muted_until_ms: u64,
 }
 
 /// Returns what decides who may see an alert's results. Those of another scope are from before an edit, and not shown.
@@ -116,7 +138,10 @@ pub(super) fn read_all(
     let mut all = Vec::new();
     for record in records {
         let status = STATUSES.get(state, environment, &record.value.id)?;
+        let mute = MUTES.get(state, environment, &record.value.id)?;
+        let mute: Mute = mute.map_or_else(|| Ok(Mute::default()), |mute| decode(&mute.value))?;
         all.push(StoredAlert {
+            muted_until_ms: mute.until_ms,
             alert: read_alert(&record.value)?,
             revision: record.revision,
             id: record.value.id,
@@ -138,7 +163,7 @@ pub(super) fn read_history(
     stored.map_or(Ok(Vec::new()), |stored| decode(&stored.value))
 }
 
-/// Returns the operation that stores the status or the history of the alert `id`.
+/// Returns the operation that stores the status, the history or the mute of the alert `id`.
 pub(super) fn put_op(
     collection: Documents<'_>,
     environment: &str,

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use tidegate_analytics::INTERVAL_MS;
 use tidegate_model::{
     alert::{Alert, Condition},
     notifier::EventType,
@@ -23,9 +24,39 @@ const UNKNOWN_MS_MAX: u64 = 5 * 60_000;
 #[derive(Clone, Debug)]
 pub(super) struct Change {
     pub status: Status,
+    /// The entry of the history, or `AlertUnknown`.
     pub event: Option<EventType>,
+    /// What the notifiers get. A mute withholds an event, and a repetition has none.
+    pub notification: Option<EventType>,
     /// The time of the event.
     pub time_ms: u64,
+}
+
+/// Returns what the notifiers get of `event`, and records in `status` what is sent or withheld.
+fn notify(
+    status: &mut Status,
+    before: &Status,
+    event: Option<EventType>,
+    (is_muted, is_reminder): (bool, bool),
+    now_ms: u64,
+) -> Option<EventType> {
+    let notification = match event {
+        Some(EventType::AlertFired) if is_muted => {
+            status.is_withheld |= before.state != State::Firing;
+            status.has_withheld_edge = before.state == State::Firing;
+            None
+        }
+        // Whatever was told of the firing is told of its end, so that no incident stays open.
+        Some(EventType::AlertResolved) => event.filter(|_| !before.is_withheld),
+        _ => event.or(is_reminder.then_some(EventType::AlertFired)),
+    };
+    status.has_withheld_edge &= status.state == State::Firing && notification.is_none();
+    if status.state != State::Firing {
+        (status.is_withheld, status.notified_ms) = (false, None);
+    } else if notification.is_some() && (is_reminder || before.is_withheld) {
+        (status.is_withheld, status.notified_ms) = (false, Some(now_ms));
+    }
+    notification
 }
 
 /// Returns the change that a round makes, if any. `verdict` is `None` for a disabled alert.
@@ -33,6 +64,7 @@ pub(super) fn decide(
     alert: &Alert,
     before: &Status,
     verdict: Option<Verdict>,
+    is_muted: bool,
     round_ms: u64,
     now_ms: u64,
 ) -> Option<Change> {
@@ -42,7 +74,7 @@ pub(super) fn decide(
     }
     let mut status = Status {
         scope: scope(alert),
-        condition: alert.condition.to_string(),
+        condition: alert.describe(),
         ..before.clone()
     };
     let (was_firing, is_rescoped) = (before.state == State::Firing, status.scope != before.scope);
@@ -74,10 +106,14 @@ pub(super) fn decide(
             .any(|edge| !before.subjects.contains(edge));
     let is_long_unknown = outcome.state == State::Unknown
         && !status.is_unknown_notified
+        && !is_muted
         && now_ms >= status.since_ms + UNKNOWN_MS_MAX;
     status.is_unknown_notified |= is_long_unknown;
+    let is_reminder = !is_entered && !is_muted && is_reminder_due(alert, before, now_ms);
     if is_entered || is_cause_new || has_other_edges {
         (status.detail, status.subjects) = (outcome.detail, outcome.subjects);
+    } else if is_reminder {
+        status.detail = outcome.detail;
     }
     (status.state, status.timer) = (outcome.state, outcome.timer);
     let event = match (was_firing, status.state == State::Firing) {
@@ -87,11 +123,25 @@ pub(super) fn decide(
         _ if is_long_unknown => Some(EventType::AlertUnknown),
         _ => None,
     };
+    let notification = notify(&mut status, before, event, (is_muted, is_reminder), now_ms);
     (status != *before).then_some(Change {
         status: Status { round_ms, ..status },
         event,
+        notification,
         time_ms: now_ms,
     })
+}
+
+/// Returns whether a firing alert is notified without a change: its mute has ended, or it repeats.
+fn is_reminder_due(alert: &Alert, status: &Status, now_ms: u64) -> bool {
+    // Rounds do not take equally long, which must not delay a repetition by a whole one.
+    let elapsed = Duration::from_millis(
+        (now_ms + INTERVAL_MS / 2).saturating_sub(status.notified_ms.unwrap_or(status.since_ms)),
+    );
+    status.state == State::Firing
+        && (status.is_withheld
+            || status.has_withheld_edge
+            || alert.repeat_every.is_some_and(|every| elapsed >= every))
 }
 
 /// The state after a round. The detail and the subjects count only if the state is a new one, or other edges are offline.
@@ -173,26 +223,33 @@ mod tests {
         Alert::read(&json!({"condition": {"type": "NO_TRAFFIC"}, "dampening": dampening})).unwrap()
     }
 
-    /// Runs one round per letter: holds, clear, unknown, unsettled or disabled. Each reads the status from its stored
-    /// form, as a new leader would. Returns per round `!` for firing, `=` for resolving, the initial of the state for
+    /// Runs one round per letter: holds, clear, unknown, unsettled or disabled; in upper case while muted. Each reads the status
+    /// from its stored form, as a new leader would. Returns per round `!` for firing, `=` for resolving, the initial of the state for
     /// another write, and `.` without one.
     fn run(alert: &Alert, status: &mut Status, verdicts: &str) -> String {
         let start_ms = status.round_ms;
         let round = |(index, letter)| {
             let round_ms = start_ms + 10_000 * (index + 1);
             let detail = format!("measured at {round_ms}");
-            let verdict = match letter {
+            let verdict = match char::to_ascii_lowercase(&letter) {
                 'h' => Some(Verdict::holds(detail)),
                 'c' => Some(Verdict::Clear(detail)),
                 '?' => Some(Verdict::Unknown("an edge is silent".to_owned())),
                 '~' => Some(Verdict::Unsettled(detail)),
                 _ => None,
             };
-            let Some(change) = decide(alert, status, verdict, round_ms, round_ms) else {
+            let Some(change) = decide(
+                alert,
+                status,
+                verdict,
+                letter.is_ascii_uppercase(),
+                round_ms,
+                round_ms,
+            ) else {
                 return '.';
             };
             *status = serde_json::from_value(json!(change.status)).unwrap();
-            match change.event {
+            match change.notification {
                 Some(EventType::AlertFired) => '!',
                 Some(EventType::AlertUnknown) => '?',
                 Some(_) => '=',
@@ -251,6 +308,61 @@ mod tests {
     }
 
     #[test]
+    fn a_mute_withholds_notifications_but_leaves_no_incident_open() {
+        for (verdicts, expected) in [("cHHhhc", "OF.!.="), ("cHCc", "OFO."), ("hHC", "!.=")] {
+            assert_eq!(
+                run(&alert("0s", "0s"), &mut Status::default(), verdicts),
+                expected,
+                "{verdicts}"
+            );
+        }
+    }
+
+    #[test]
+    fn a_firing_alert_repeats_unless_it_is_muted() {
+        let alert = Alert {
+            repeat_every: Some(Duration::from_secs(30)),
+            ..alert("0s", "0s")
+        };
+        assert_eq!(
+            run(&alert, &mut Status::default(), "hhhhhhHHhcccc"),
+            "!..!....!=..."
+        );
+    }
+
+    #[test]
+    fn an_edge_that_is_lost_during_a_mute_is_notified_after_it() {
+        let alert = Alert::read(&json!({"condition": {"type": "EDGE_OFFLINE"}})).unwrap();
+        let mut status = Status::default();
+        let rounds = [
+            ("a", false, true),
+            ("ab", true, false),
+            ("ab", false, true),
+            ("ab", false, false),
+        ];
+        for (round, (offline, is_muted, is_notified)) in (1..).zip(rounds) {
+            let holds = Verdict::Holds {
+                detail: offline.to_owned(),
+                subjects: offline.chars().map(String::from).collect(),
+            };
+            let change = decide(
+                &alert,
+                &status,
+                Some(holds),
+                is_muted,
+                round * 10_000,
+                round * 10_000,
+            );
+            assert_eq!(
+                change.as_ref().is_some_and(|it| it.notification.is_some()),
+                is_notified,
+                "{round}"
+            );
+            status = change.map_or(status, |change| change.status);
+        }
+    }
+
+    #[test]
     fn each_lost_edge_is_notified() {
         let alert = Alert::read(&json!({"condition": {"type": "EDGE_OFFLINE"}})).unwrap();
         let mut status = Status::default();
@@ -265,7 +377,14 @@ mod tests {
                 detail: offline.to_owned(),
                 subjects: offline.chars().map(String::from).collect(),
             };
-            let change = decide(&alert, &status, Some(holds), round * 10_000, round * 10_000);
+            let change = decide(
+                &alert,
+                &status,
+                Some(holds),
+                false,
+                round * 10_000,
+                round * 10_000,
+            );
             assert_eq!(
                 change.as_ref().and_then(|change| change.event),
                 is_notified.then_some(EventType::AlertFired),
@@ -280,10 +399,10 @@ mod tests {
     fn leader_with_an_earlier_clock_does_not_undo_a_change() {
         let alert = alert("0s", "0s");
         let holds = Some(Verdict::holds(String::new()));
-        let fired = decide(&alert, &Status::default(), holds, 500_000, 0).unwrap();
+        let fired = decide(&alert, &Status::default(), holds, false, 500_000, 0).unwrap();
         let resolves = |round_ms| {
             let clear = Some(Verdict::Clear(String::new()));
-            decide(&alert, &fired.status, clear, round_ms, 0).is_some()
+            decide(&alert, &fired.status, clear, false, round_ms, 0).is_some()
         };
         let rounds = [10_000, 490_000, 500_000, 510_000];
         assert_eq!(rounds.map(resolves), [true, false, false, true]);

@@ -24,6 +24,7 @@ pub(super) fn prepare(
     Change {
         status,
         event,
+        notification,
         time_ms,
     }: &Change,
 ) -> Result<PreparedWrite, AdminError> {
@@ -57,11 +58,7 @@ pub(super) fn prepare(
     }
     let ops = &mut write.ops;
     ops.push(stored::put_op(STATUSES, environment, id, status));
-    let Some(event_type) = event.filter(|_| !is_early) else {
-        return Ok(write);
-    };
-
-    if !is_unknown {
+    if let Some(event_type) = event.filter(|_| !is_unknown) {
         // The history changes only with the status, whose precondition covers it.
         let mut history = stored::read_history(state, environment, id)?;
         history.drain(..history.len().saturating_sub(HISTORY_MAX - 1));
@@ -75,6 +72,9 @@ pub(super) fn prepare(
         ops.push(stored::put_op(HISTORIES, environment, id, &history));
     }
 
+    let Some(event_type) = notification.filter(|_| !is_early) else {
+        return Ok(write);
+    };
     let event = event_of(state, environment, stored, event_type, status, *time_ms)?;
     for (id, notifier) in notifiers::read_all(state, environment)? {
         // A named notifier may have moved to another API since.

@@ -20,6 +20,7 @@ pub(super) const RULES: &[(&str, &[Method])] = &[
         &[
             ("ListAlerts", Read, PerResource),
             ("ListAlertEvents", Read, PerResource),
+            ("MuteAlert", Write, PerResource),
         ],
     ),
     (

@@ -162,7 +162,12 @@ impl Node {
             analytics: analytics
                 .transpose()
                 .context("cannot open the analytics store")?,
-            edges: EdgeDirectory::start(node_id, Arc::clone(&peers), &self.tasks),
+            edges: EdgeDirectory::start(
+                node_id,
+                &node_context.data_dir,
+                Arc::clone(&peers),
+                &self.tasks,
+            ),
             quotas: Quotas::start(Arc::clone(&node_context), Arc::clone(&peers), &self.tasks),
             peers,
         };

@@ -29,6 +29,10 @@ pub(super) struct Edge {
     pub last_seen_ms: u64,
     /// `None` if no node has listed it.
     tags: Option<Vec<String>>,
+    /// As a node has listed it, or as its join token sets it; `None` if neither is known.
+    region: Option<String>,
+    /// Whether its release is too old to name its region in analytics.
+    pub lacks_region: bool,
     /// When the leader last saw it connected.
     connected_ms: Option<u64>,
     /// From when it is offline, unless it connects.
@@ -45,10 +49,12 @@ pub(in crate::alerts) struct KnownEdges {
     observed_ms: u64,
 }
 
-/// The edges that receive an API, or all.
+/// The edges that receive an API and are in a region, or all.
 #[derive(Debug)]
 pub(super) struct Serving<'a> {
     known: &'a KnownEdges,
+    /// The region that they are in, if they were selected by one.
+    pub region: Option<&'a str>,
     pub edges: BTreeMap<&'a str, &'a Edge>,
 }
 
@@ -90,6 +96,9 @@ impl KnownEdges {
                 Some(name) => {
                     let edge = self.edges.entry(name.to_owned()).or_default();
                     edge.last_seen_ms = edge.last_seen_ms.max(identity.seen_ms.unwrap_or(0));
+                    if !identity.region.is_empty() {
+                        edge.region = Some(identity.region.clone());
+                    }
                 }
                 None => {}
             }
@@ -98,13 +107,18 @@ impl KnownEdges {
         for (node, listed) in listed {
             let edge = self.edges.entry(listed.edge_id.clone()).or_default();
             edge.tags = Some(listed.tags.clone());
+            edge.region = Some(listed.region.clone());
+            // Both came with the same release.
+            edge.lacks_region = !listed.follows_asset_waves;
             edge.last_seen_ms = edge.last_seen_ms.max(listed.last_seen_ms);
             let recently_ms = now_ms.saturating_sub(CLOSED_RECENTLY_MS);
             if listed.connected {
                 self.stopped.remove(&listed.edge_id);
                 (edge.node, edge.offline_ms) = (Some(*node), None);
                 (edge.connected_ms, edge.last_seen_ms) = (Some(now_ms), now_ms);
-            } else if listed.last_seen_ms >= edge.connected_ms.unwrap_or(recently_ms) {
+            } else if !listed.restored
+                && listed.last_seen_ms >= edge.connected_ms.unwrap_or(recently_ms)
+            {
                 edge.offline_ms
                     .get_or_insert(listed.last_seen_ms + RECONNECT_MS);
             }
@@ -128,7 +142,11 @@ impl KnownEdges {
         });
     }
 
-    pub(super) fn serving(&self, api: Option<&Entitlement>) -> Serving<'_> {
+    pub(super) fn serving<'a>(
+        &'a self,
+        api: Option<&Entitlement>,
+        region: Option<&'a str>,
+    ) -> Serving<'a> {
         let (mut by_tags, mut edges) = (HashMap::new(), BTreeMap::new());
         for (name, edge) in &self.edges {
             let serves = api.zip(edge.tags.as_ref()).is_none_or(|(api, tags)| {
@@ -136,18 +154,33 @@ impl KnownEdges {
                     .entry(tags)
                     .or_insert_with(|| api.includes_tags(tags))
             });
-            edges.extend(serves.then_some((name.as_str(), edge)));
+            let is_in_region = region
+                .zip(edge.region.as_deref())
+                .is_none_or(|(wanted, own)| wanted == own);
+            edges.extend((serves && is_in_region).then_some((name.as_str(), edge)));
         }
-        Serving { known: self, edges }
+        Serving {
+            known: self,
+            region,
+            edges,
+        }
     }
 
     /// Judges `EDGE_OFFLINE`.
-    pub(super) fn verdict(&self) -> Verdict {
-        let absent = || self.edges.iter().filter(|(_, edge)| edge.node.is_none());
+    pub(super) fn verdict(&self, region: Option<&str>) -> Verdict {
+        let edges = self.serving(None, region).edges;
+        if let Some(region) = region.filter(|_| edges.is_empty()) {
+            return Verdict::Unknown(format!("no edge is in the region {region}"));
+        }
+        let absent = || edges.iter().filter(|(_, edge)| edge.node.is_none());
         let offline = absent().filter(|(_, edge)| edge.offline_ms <= Some(self.observed_ms));
         let offline = Vec::from_iter(offline.map(|(name, _)| name));
         if let Some(detail) = listing("offline", &offline) {
-            let subjects = offline.into_iter().take(SUBJECTS_MAX).cloned().collect();
+            let subjects = offline
+                .into_iter()
+                .take(SUBJECTS_MAX)
+                .map(|name| (*name).to_owned())
+                .collect();
             return Verdict::Holds { detail, subjects };
         }
         match listing("connecting", absent().map(|(name, _)| name)) {
@@ -193,7 +226,7 @@ pub(super) mod tests {
         let round = |_| {
             let now_ms = known.observed_ms.max(START_MS) + 10_000;
             known.observe(identities, listed.iter(), now_ms);
-            known.verdict().letter()
+            known.verdict(None).letter()
         };
         (0..6).map(round).collect()
     }
@@ -219,7 +252,7 @@ pub(super) mod tests {
         let mut stopped = [listed("a", Some(START_MS + 1))];
         stopped[0].1.stopping = true;
         assert_eq!(rounds(known, &joined, &stopped), "cccccc");
-        assert!(!known.serving(None).includes("a"));
+        assert!(!known.serving(None, None).includes("a"));
         // Its node has restarted.
         assert_eq!(rounds(known, &joined, &[]), "cccccc");
         assert_eq!(rounds(known, &joined, &[listed("a", None)]), "cccccc");

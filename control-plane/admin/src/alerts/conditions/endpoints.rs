@@ -103,7 +103,12 @@ mod tests {
             };
             let mut reports = BTreeMap::from([("a".to_owned(), report.into())]);
             reports.extend(has_other.then(|| ("b".to_owned(), Unhealthy::default())));
-            let found = verdict(&known.serving(None), &reports, Some("orders"), START_MS);
+            let found = verdict(
+                &known.serving(None, None),
+                &reports,
+                Some("orders"),
+                START_MS,
+            );
             assert_eq!(found.letter(), expected, "{api} {status}: {found:?}");
         }
     }

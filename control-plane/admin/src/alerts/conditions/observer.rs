@@ -10,7 +10,7 @@ use std::{
 use futures::{StreamExt as _, lock::Mutex, stream};
 use tidegate_analytics::{INTERVAL_MS, measures};
 use tidegate_control_quota::KeyParts;
-use tidegate_model::alert::Condition;
+use tidegate_model::alert::{Alert, Condition};
 use tidegate_proto::{
     admin::v1::{GetQuotaRequest, ListQuotasRequest, ListQuotasResponse, Quota},
     analytics::v1::{Cell, Dimension, Filter, Measures, RollupQuery, StatusRange, Table},
@@ -23,7 +23,7 @@ use tokio::{
 };
 
 use super::{
-    edges::KnownEdges,
+    edges::{KnownEdges, Serving},
     endpoints::{self, Unhealthy},
     quotas,
     traffic::{self, Counts, Coverage, Progress, Reports},
@@ -48,6 +48,8 @@ type Observed<T> = Result<T, String>;
 /// A result of the store, and the nodes that are missing from it.
 type WithMissing<T> = (T, BTreeSet<u64>);
 
+/// The start, the end and the regions of a window.
+type Window = (u64, u64, Vec<String>);
 /// The reports of a window, once an alert has read them.
 type WindowCell = Arc<OnceCell<Observed<WithMissing<Reports>>>>;
 
@@ -87,8 +89,7 @@ pub(in crate::alerts) struct Observer<'a> {
     /// The end of the newest complete interval.
     pub round_ms: u64,
     progress: OnceCell<Observed<WithMissing<Progress>>>,
-    /// By start and end.
-    windows: Mutex<BTreeMap<(u64, u64), WindowCell>>,
+    windows: Mutex<BTreeMap<Window, WindowCell>>,
     /// By edge.
     endpoints: OnceCell<BTreeMap<String, Unhealthy>>,
     counters: OnceCell<Observed<ListQuotasResponse>>,
@@ -118,46 +119,61 @@ impl<'a> Observer<'a> {
     /// `subjects` are those of the alert's status.
     pub(in crate::alerts) async fn verdict(
         &self,
-        condition: &Condition,
+        Alert {
+            condition, region, ..
+        }: &Alert,
         api: Option<&WatchedApi>,
         subjects: &[String],
     ) -> Verdict {
+        let edges = || {
+            self.edges.serving(
+                api.and_then(|api| api.entitlement.as_ref()),
+                region.as_deref(),
+            )
+        };
         let observed = match condition {
-            Condition::EdgeOffline => Ok(self.edges.verdict()),
+            Condition::EdgeOffline => Ok(self.edges.verdict(region.as_deref())),
             Condition::EndpointDown => {
                 let reports = self.endpoints.get_or_init(|| self.read_endpoints()).await;
-                let edges = self
-                    .edges
-                    .serving(api.and_then(|api| api.entitlement.as_ref()));
+
                 let id = api.map(|api| api.id.as_str());
-                Ok(endpoints::verdict(&edges, reports, id, self.round_ms))
+                Ok(endpoints::verdict(&edges(), reports, id, self.round_ms))
             }
             Condition::QuotaUsage { above } => self.quota_usage(*above, api, subjects).await,
-            _ => self.traffic(condition, api).await,
+            _ => self.traffic(condition, api, edges()).await,
         };
         observed.unwrap_or_else(Verdict::Unknown)
     }
 
-    async fn traffic(&self, condition: &Condition, api: Option<&WatchedApi>) -> Observed<Verdict> {
+    async fn traffic(
+        &self,
+        condition: &Condition,
+        api: Option<&WatchedApi>,
+        edges: Serving<'_>,
+    ) -> Observed<Verdict> {
         // Before the counts, so that these have everything that it calls complete.
         let progress = self.progress.get_or_init(|| self.read_progress()).await;
         let (progress, missing_progress) = progress.as_ref()?;
-        let edges = self
-            .edges
-            .serving(api.and_then(|api| api.entitlement.as_ref()));
+
         let to_ms = progress.window_end(&edges, self.round_ms);
         let from_ms = to_ms - condition.window().unwrap_or_default().as_secs() * 1000;
+        let regions = Vec::from_iter(edges.region.map(str::to_owned));
         let window = {
             let mut windows = self.windows.lock().await;
-            Arc::clone(windows.entry((from_ms, to_ms)).or_default())
+            Arc::clone(
+                windows
+                    .entry((from_ms, to_ms, regions.clone()))
+                    .or_default(),
+            )
         };
-        let reports = window.get_or_init(|| self.read_reports(from_ms, to_ms));
+        let reports = window.get_or_init(|| self.read_reports(from_ms, to_ms, regions.clone()));
         let (reports, missing_reports) = reports.await.as_ref()?;
         let mut missing = missing_progress | missing_reports;
 
         let counted = |statuses| RollupQuery {
             filter: Some(Filter {
                 apis: Vec::from_iter(api.map(|api| api.id.clone())),
+                regions: regions.clone(),
                 statuses,
                 ..Filter::default()
             }),
@@ -194,7 +210,13 @@ impl<'a> Observer<'a> {
                 group_by: Dimension::Edge.into(),
                 ..self.query(Table::Report, from_ms, to_ms)
             };
-            for cell in self.aggregate(query, &mut missing).await? {
+            // A node that was removed before the newest interval lacks only old reports, which would delay every resolution.
+            let missing = if interval_ms == 0 {
+                &mut BTreeSet::new()
+            } else {
+                &mut missing
+            };
+            for cell in self.aggregate(query, missing).await? {
                 let until_ms = progress.complete_until.entry(cell.key).or_default();
                 *until_ms = cell.time_ms.max(*until_ms);
             }
@@ -202,9 +224,19 @@ impl<'a> Observer<'a> {
         Ok((progress, missing))
     }
 
-    async fn read_reports(&self, from_ms: u64, to_ms: u64) -> Observed<WithMissing<Reports>> {
+    async fn read_reports(
+        &self,
+        from_ms: u64,
+        to_ms: u64,
+        regions: Vec<String>,
+    ) -> Observed<WithMissing<Reports>> {
         let mut missing = BTreeSet::new();
+        // What was stored without a region is missing from the counts of each.
         let by_edge = RollupQuery {
+            filter: Some(Filter {
+                regions,
+                ..Filter::default()
+            }),
             group_by: Dimension::Edge.into(),
             ..self.query(Table::Report, from_ms, to_ms)
         };
@@ -254,7 +286,7 @@ impl<'a> Observer<'a> {
 
     async fn read_endpoints(&self) -> BTreeMap<String, Unhealthy> {
         let (deadline, mut queries) = (Instant::now() + EDGE_QUERIES_TIMEOUT, Vec::new());
-        for (name, edge) in self.edges.serving(None).edges {
+        for (name, edge) in self.edges.serving(None, None).edges {
             if let Some(node) = edge.node {
                 queries.push(self.read_endpoints_of(node, name, deadline));
             }

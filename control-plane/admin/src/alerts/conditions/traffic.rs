@@ -72,7 +72,17 @@ impl Coverage {
         let silent = reporting().filter(|(_, until_ms)| **until_ms < reports.to_ms);
         let lost = reports.lost_requests > 0;
         let is_empty = reporting().all(|(name, _)| intervals(name) == 0);
+        let older = edges
+            .edges
+            .iter()
+            .filter(|(_, edge)| edges.region.is_some() && edge.node.is_some() && edge.lacks_region);
         let missing = listing("nodes that do not respond", missing_nodes)
+            .or_else(|| {
+                listing(
+                    "edges too old to report their region",
+                    older.map(|(name, _)| name),
+                )
+            })
             .or_else(|| listing("silent edges", silent.map(|(name, _)| name)))
             .or_else(|| lost.then(|| "edges have dropped counts".to_owned()))
             .or_else(|| is_empty.then(|| "no edge has reported".to_owned()));
@@ -250,7 +260,7 @@ mod tests {
             plan_tags: vec![Vec::new().into()],
             ..LiveRecord::default()
         };
-        let serving = known.serving(Some(&Entitlement::new("", live)));
+        let serving = known.serving(Some(&Entitlement::new("", live)), None);
         let (mut progress, mut reports) = (Progress::default(), Reports::default());
         for (name, report) in [("a", Some((0, 6))), (other, report)] {
             if let Some((lag_ms, intervals)) = report {
@@ -296,7 +306,7 @@ mod tests {
                 lost_requests,
                 ..Reports::default()
             };
-            let (edges, nodes) = (known.serving(None), BTreeSet::from_iter(nodes));
+            let (edges, nodes) = (known.serving(None, None), BTreeSet::from_iter(nodes));
             let found = Coverage::of(&edges, &Progress::default(), &reports, &nodes);
             assert_eq!(found, Coverage::Incomplete(reason.to_owned()));
         }

@@ -15,6 +15,9 @@ use crate::{
 const NOTIFIERS_MAX: usize = 16;
 const DAMPENING: RangeInclusive<Duration> = Duration::ZERO..=Duration::from_secs(24 * 3600);
 
+const REPETITION: RangeInclusive<Duration> =
+    Duration::from_secs(10)..=Duration::from_secs(7 * 24 * 3600);
+
 /// The names and the validation of the kind.
 pub const ALERT: PlainKind = PlainKind {
     name: "alert",
@@ -27,6 +30,8 @@ pub const ALERT: PlainKind = PlainKind {
             "enabled",
             "severity",
             "api",
+            "region",
+            "repeatEvery",
             "condition",
             "dampening",
             "notifiers",
@@ -47,6 +52,10 @@ pub struct Alert {
     pub severity: Severity,
     /// Its API; `None` for the whole environment. An ID once it is stored, and an ID or a name before.
     pub api: Option<String>,
+    /// The region whose edges it watches; `None` for all.
+    pub region: Option<String>,
+    /// How often it is notified again while it fires.
+    pub repeat_every: Option<Duration>,
     /// When it fires.
     pub condition: Condition,
     /// How long a change must last.
@@ -92,6 +101,15 @@ pub struct Dampening {
 }
 
 impl Alert {
+    /// Returns its condition in words, with its region.
+    #[must_use]
+    pub fn describe(&self) -> String {
+        match &self.region {
+            Some(region) => format!("{} in the region {region}", self.condition),
+            None => self.condition.to_string(),
+        }
+    }
+
     /// Reads a canonical document.
     ///
     /// # Errors
@@ -108,6 +126,10 @@ impl Alert {
         if let (Some(api), Some(Condition::EdgeOffline)) = (&api, &condition) {
             api.fail("no API: EDGE_OFFLINE watches the edges of the whole environment");
         }
+        let region = at.field("region");
+        if let (Some(region), Some(Condition::QuotaUsage { .. })) = (&region, &condition) {
+            region.fail("no region: the counters of QUOTA_USAGE are shared by all regions");
+        }
         let dampening = at.part("dampening");
         dampening.reject_unknown_fields(&["for", "resolveAfter"]);
         let delay = |name| read_duration(&dampening, name, &DAMPENING).unwrap_or_default();
@@ -118,6 +140,8 @@ impl Alert {
             enabled: at.flag("enabled", true),
             severity: at.label("severity", Severity::Warning),
             api: api.map(|_| at.required_text("api", limits::NAME)),
+            region: region.map(|_| at.required_text("region", limits::NAME)),
+            repeat_every: read_duration(at, "repeatEvery", &REPETITION),
             dampening: Dampening {
                 fire_after: delay("for"),
                 resolve_after: delay("resolveAfter"),
