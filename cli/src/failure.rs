@@ -19,6 +19,8 @@ enum Kind {
     Usage,
     Unreachable,
     Differs,
+    /// The node is too old for the call.
+    Unsupported,
 }
 
 impl Failure {
@@ -56,6 +58,10 @@ impl Failure {
         matches!(self.kind, Kind::Denied)
     }
 
+    pub(crate) fn is_unsupported(&self) -> bool {
+        matches!(self.kind, Kind::Unsupported)
+    }
+
     /// No control-plane node could be reached (exit code 3).
     pub(crate) fn unreachable(message: impl Into<String>) -> Self {
         Self {
@@ -74,7 +80,7 @@ impl Failure {
 
     pub(crate) fn exit_code(&self) -> ExitCode {
         ExitCode::from(match self.kind {
-            Kind::Failed | Kind::Denied => 1,
+            Kind::Failed | Kind::Denied | Kind::Unsupported => 1,
             Kind::Usage => 2,
             Kind::Unreachable => 3,
             Kind::Differs => 4,
@@ -122,6 +128,10 @@ impl From<Status> for Failure {
         let timed_out = status.message() == "Timeout expired";
         let kind = if timed_out || status.code() == Code::Unavailable {
             Kind::Unreachable
+        } else if status.code() == Code::Unimplemented
+            && ["", "no such method"].contains(&status.message())
+        {
+            Kind::Unsupported
         } else if status.code() == Code::PermissionDenied {
             Kind::Denied
         } else {
@@ -132,7 +142,7 @@ impl From<Status> for Failure {
             text if text.contains("invalid compression flag") => {
                 "the server at this address is not a control-plane node".to_owned()
             }
-            _ if timed_out => "timed out waiting for the control-plane node".to_owned(),
+            _ if matches!(kind, Kind::Unsupported) => "the control-plane node is too old for this command: upgrade all nodes, then run `tidegate cluster raise-level`".to_owned(), _ if timed_out => "timed out waiting for the control-plane node".to_owned(),
             text => text.to_owned(),
         };
         let violations = field_violations(&status);
@@ -184,9 +194,11 @@ fn flag_of(field: &str) -> Option<&'static str> {
         "from_ms" => "--since",
         "if_match" => "--if-match",
         "label" => "--label",
+        "log_filter.trace_ids" => "--trace-id",
         "managed_by" => "--managed-by",
         "message" => "--message",
         "previous_owner_role" => "--previous-role",
+        "seconds" => "--for",
         "spelling" => "--format",
         "starting_ms" => "--starting-at",
         "tags" => "--tags",

@@ -13,7 +13,7 @@ use arc_swap::{ArcSwap, ArcSwapOption};
 use tidegate_sync::edge::{Alarm, Position};
 use tokio_util::sync::CancellationToken;
 
-use crate::analytics::RolloutCounters;
+use crate::{analytics::RolloutCounters, certificates::Expiry};
 
 /// One API of the active configuration, for display.
 #[derive(Debug, Clone, serde::Serialize)]
@@ -51,6 +51,7 @@ pub(crate) struct NodeState {
     /// Cancelled when its data planes have drained, and it no longer needs the control plane.
     pub(crate) drained: CancellationToken,
     pub(crate) rollouts: Arc<RolloutCounters>,
+    pub(crate) listener_certificates: ArcSwap<Vec<Expiry>>,
     /// Whether the secrets of the first view have been read, or have failed.
     has_read_secrets: AtomicBool,
     is_identity_rejected: AtomicBool,

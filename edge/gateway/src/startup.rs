@@ -121,11 +121,11 @@ pub(crate) fn run(config: &Config, secrets: &Secrets) -> anyhow::Result<()> {
         state,
         counters: rate_limiting.shared(),
     });
-    let (sender, identity) = watch::channel(None);
-    let control = member.control();
+    let ((sender, identity), control) = (watch::channel(None), member.control());
     let (relay, relaying) = relay.map(RelayPort::split).unzip();
     let sources = sources(config, &member);
-    let analytics = analytics.map(|it| it.start(identity.clone(), sources.node_urls()));
+    let (nodes, region) = (sources.targets(), config.identity.region.clone());
+    let analytics = analytics.map(|it| it.start(identity.clone(), nodes.clone(), region));
     let analytics = analytics.transpose().context("cannot send analytics")?;
     let client = SyncClient::new(session, sources, identity.clone(), local.clone(), relay);
     let tasks = Tasks::new();
@@ -135,7 +135,7 @@ pub(crate) fn run(config: &Config, secrets: &Secrets) -> anyhow::Result<()> {
         tasks.spawn("membership", membership);
         tasks.spawn("sync client", client.run());
         if let Some((relay, listener)) = relaying {
-            Relay::serve(&relay, listener, identity.clone(), &tasks);
+            Relay::serve(&relay, listener, identity.clone(), nodes, &tasks);
         }
         rate_limiting.start(&tasks, identity, endpoints.id, control);
         spawn_background_tasks(config, &mut running, &local, secret_changes, &tasks);
@@ -191,7 +191,10 @@ fn spawn_background_tasks(
         recompile_on_change(Arc::clone(local), secret_changes),
     );
     if let Some(certificates) = running.certificates.take() {
-        tasks.spawn("certificates", certificates.watch_files());
+        tasks.spawn(
+            "certificates",
+            certificates.watch_files(Arc::clone(&local.state)),
+        );
     }
     if !config.probation.is_zero() {
         let mark_stable = mark_stable::run(Arc::clone(local), config.probation);

@@ -9,7 +9,7 @@ use tidegate_proto::admin::v1::{
     cluster_service_client::ClusterServiceClient, finding::Severity,
 };
 
-use super::{backup, formatting, rotate};
+use super::{backup, formatting, older_nodes, rotate};
 use crate::{
     args::{BackupCommand, ClusterCommand, Format, Global, RotateCommand},
     connection::{self, Cluster},
@@ -31,6 +31,9 @@ pub(in crate::commands) async fn run(
         } => return backup::verify(global, &files, trust.as_deref()),
         ClusterCommand::Restore { arguments } => return restore(&arguments),
         _ => {}
+    }
+    if let ClusterCommand::Replace { node, .. } | ClusterCommand::Remove { node } = command {
+        warn_of_lost_analytics(global, node).await?;
     }
     confirm(global, &command)?;
     let mut cluster = ClusterServiceClient::new(connection::connect(global).await?);
@@ -90,6 +93,17 @@ pub(in crate::commands) async fn run(
     }
 }
 
+async fn warn_of_lost_analytics(global: &Global, node: u64) -> Result<(), Failure> {
+    let mut cluster = ClusterServiceClient::new(connection::connect(global).await?);
+    let status = cluster.get_status(GetStatusRequest {}).await?.into_inner();
+    if status.has_embedded_analytics && status.members.iter().any(|member| member.id == node) {
+        output::note(&format!(
+            "warning: the statistics and logs that node {node} stores leave the cluster with it; results will name it as missing"
+        ));
+    }
+    Ok(())
+}
+
 /// Prompts before connecting, because the prompt blocks the runtime that keeps the connection
 /// alive.
 fn confirm(global: &Global, command: &ClusterCommand) -> Result<(), Failure> {
@@ -129,6 +143,9 @@ async fn raise_level(global: &Global, cluster: &mut Client) -> Result<(), Failur
             raised.before
         )
     };
+    if let Some(older) = older_nodes(global).await {
+        output::note(&format!("warning: {older}"));
+    }
     let value = json!({ "before": raised.before, "after": raised.after });
     output::outcome(global.output, &sentence, &value)
 }

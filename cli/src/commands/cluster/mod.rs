@@ -3,6 +3,8 @@
 mod backup;
 mod dispatch;
 mod formatting;
+mod outdated;
 mod rotate;
 
+pub(super) use self::outdated::older_nodes;
 pub(super) use dispatch::run;

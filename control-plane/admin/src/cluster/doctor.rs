@@ -10,7 +10,10 @@ use tidegate_proto::{
 use tidegate_state::{StateReader, TokenRecord};
 use tidegate_telemetry::clock::now_ms;
 
-use super::{doctor_analytics, doctor_edges, doctor_secrets, service::ClusterService};
+use super::{
+    doctor_analytics, doctor_edges, doctor_edges::listener_certificates, doctor_releases,
+    doctor_secrets, service::ClusterService,
+};
 use crate::{AdminError, Call, has_joined_with, isolation, long_lived_join_tokens};
 
 /// Maximum replication lag, in entries, that is not reported.
@@ -54,10 +57,12 @@ impl ClusterService {
         });
         doctor_edges::add(&mut diagnosis, of_edges);
         doctor_edges::add(&mut diagnosis, of_secrets);
-        doctor_edges::add(
-            &mut diagnosis,
-            self.analytics.as_deref().map(doctor_analytics::check),
-        );
+        if let Some(analytics) = &self.analytics {
+            doctor_edges::add(
+                &mut diagnosis,
+                [doctor_analytics::check(&analytics.statuses().await)],
+            );
+        }
         let store = self.store.clone();
         let check =
             move |state: &dyn StateReader| isolation::findings(state, &store.rules().routes);
@@ -77,18 +82,20 @@ const CHECKS: &[fn(&CheckContext<'_>, &mut Vec<Finding>)] = &[
     clocks,
     certificates,
     join_tokens,
-    releases,
+    doctor_releases::nodes,
+    doctor_releases::edges,
+    listener_certificates,
     edges_behind,
     edge_rejections,
     edge_caches,
 ];
 
-struct CheckContext<'a> {
-    status: &'a ClusterStatus,
-    edges: &'a [PeerEdge],
+pub(super) struct CheckContext<'a> {
+    pub status: &'a ClusterStatus,
+    pub edges: &'a [PeerEdge],
     /// Long-lived join tokens that have uses left.
     join_tokens: &'a [TokenRecord],
-    now_ms: u64,
+    pub now_ms: u64,
 }
 
 impl CheckContext<'_> {
@@ -133,7 +140,7 @@ pub(super) fn names<'a>(all: impl Iterator<Item = &'a str>) -> String {
     }
 }
 
-fn ids<'a>(members: impl Iterator<Item = &'a Member>) -> String {
+pub(super) fn ids<'a>(members: impl Iterator<Item = &'a Member>) -> String {
     let ids: Vec<String> = members
         .map(|member| format!("node {}", member.id))
         .collect();
@@ -339,35 +346,6 @@ fn join_tokens(context: &CheckContext<'_>, found: &mut Vec<Finding>) {
         found.push(finding(
             Severity::Warning,
             "JOIN_TOKEN_ENDS",
-            message,
-            remedy,
-        ));
-    }
-}
-
-fn releases(context: &CheckContext<'_>, found: &mut Vec<Finding>) {
-    let status = context.status;
-    let mut versions: Vec<&str> = status
-        .members
-        .iter()
-        .filter(|member| member.reachable)
-        .map(|member| member.version.as_str())
-        .collect();
-    versions.sort_unstable();
-    versions.dedup();
-    if versions.len() > 1 {
-        let message = format!("the nodes run different releases: {}", versions.join(", "));
-        let remedy = "finish the upgrade, one node at a time";
-        found.push(finding(Severity::Notice, "MIXED_RELEASES", message, remedy));
-    } else if status.feature_level_available > status.feature_level {
-        let message = format!(
-            "all nodes have feature level {}, the cluster uses {}",
-            status.feature_level_available, status.feature_level
-        );
-        let remedy = "once you no longer need to downgrade: tidegate cluster raise-level";
-        found.push(finding(
-            Severity::Notice,
-            "LEVEL_AVAILABLE",
             message,
             remedy,
         ));

@@ -1,20 +1,65 @@
-//! Diagnoses the store of analytics, as the responding node sees it.
+//! Diagnoses the stores of analytics.
 
-use tidegate_control_analytics::Analytics;
-use tidegate_proto::admin::v1::{Finding, finding::Severity};
+use std::time::{Duration, UNIX_EPOCH};
+
+use tidegate_proto::{
+    admin::v1::{Finding, finding::Severity},
+    analytics::v1::StoreStatus,
+};
 
 use super::doctor::finding;
 
-pub(super) fn check(analytics: &Analytics) -> Option<Finding> {
-    let message = format!(
-        "expired analytics are not deleted: {}",
-        analytics.retention_error()?
-    );
-    let remedy = "check the search engine, and that its user may monitor and delete the indices";
-    Some(finding(
-        Severity::Warning,
-        "ANALYTICS_RETENTION_FAILED",
-        message,
-        remedy,
-    ))
+/// Returns the findings about the store of each node.
+pub(super) fn check(statuses: &[(u64, StoreStatus)]) -> Vec<Finding> {
+    let mut found = Vec::new();
+    for (node, status) in statuses {
+        if !status.write_error.is_empty() {
+            let message = format!(
+                "node {node} stores no analytics, so statistics, logs and alerts lack them: {}",
+                status.write_error
+            );
+            let remedy =
+                "free space on the disk of its data directory, or correct the cause that is named";
+            found.push(finding(
+                Severity::Error,
+                "ANALYTICS_NOT_STORED",
+                message,
+                remedy,
+            ));
+        }
+        if !status.retention_error.is_empty() {
+            let message = format!(
+                "expired analytics are not deleted: {}",
+                status.retention_error
+            );
+            let remedy =
+                "check the search engine, and that its user may monitor and delete the indices";
+            found.push(finding(
+                Severity::Warning,
+                "ANALYTICS_RETENTION_FAILED",
+                message,
+                remedy,
+            ));
+        }
+        for (what, time_ms) in [
+            ("counts", status.rollups_evicted_ms),
+            ("logs", status.logs_evicted_ms),
+        ] {
+            if time_ms > 0 {
+                let time =
+                    humantime::format_rfc3339_seconds(UNIX_EPOCH + Duration::from_millis(time_ms));
+                let message = format!(
+                    "node {node} has deleted the {what} before {time} for lack of space, ahead of their retention"
+                );
+                let remedy = "free space on the disk of its data directory, raise analytics-max-mib, or log fewer payloads";
+                found.push(finding(
+                    Severity::Notice,
+                    "ANALYTICS_EVICTED",
+                    message,
+                    remedy,
+                ));
+            }
+        }
+    }
+    found
 }

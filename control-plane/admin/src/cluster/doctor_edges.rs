@@ -1,6 +1,9 @@
 //! Findings about the identities and settings of edges.
 
-use std::collections::BTreeMap;
+use std::{
+    collections::BTreeMap,
+    time::{Duration, UNIX_EPOCH},
+};
 
 use tidegate_model::AssetKind;
 use tidegate_proto::{
@@ -9,7 +12,7 @@ use tidegate_proto::{
 };
 use tidegate_state::{Collection as _, StateReader, query};
 
-use super::doctor::{finding, names};
+use super::doctor::{CheckContext, finding, names};
 use crate::{
     AdminError,
     assets::stored_kind,
@@ -23,6 +26,8 @@ pub(super) type CheckResults = [Option<Finding>; 3];
 
 /// Page size when reading APIs and assets.
 const PAGE: usize = 200;
+/// The end of the year 9999. An edge may report any time, and a later one cannot be formatted.
+const TIME_MS_MAX: u64 = 253_402_300_799_000;
 
 /// Runs the checks. Also returns the edges for the other checks, without revoked and rejected ones,
 /// which do not count as missing.
@@ -39,7 +44,10 @@ pub(super) fn check(
                 duplicates.push(edge.edge_id.clone());
                 edges.push(edge);
             }
-            EdgeState::Connected | EdgeState::Disconnected | EdgeState::Unspecified => {
+            EdgeState::Connected
+            | EdgeState::Draining
+            | EdgeState::Disconnected
+            | EdgeState::Unspecified => {
                 edges.push(edge);
             }
         }
@@ -78,6 +86,37 @@ pub(super) fn add(
     }
     let findings = &mut diagnosis.findings;
     findings.sort_by_key(|finding| std::cmp::Reverse(finding.severity));
+}
+
+pub(super) fn listener_certificates(context: &CheckContext<'_>, found: &mut Vec<Finding>) {
+    let connected = context.edges.iter().filter(|edge| edge.connected);
+    let due =
+        connected.filter_map(|edge| Some((&edge.edge_id, edge.expiring_certificate.as_ref()?)));
+    let (expired, expiring): (Vec<_>, Vec<_>) =
+        due.partition(|(_, it)| it.ends_ms <= context.now_ms);
+    for (severity, what, due) in [
+        (Severity::Error, "have expired", expired),
+        (Severity::Warning, "expire soon", expiring),
+    ] {
+        let each = Vec::from_iter(due.iter().map(|(edge, it)| {
+            let end = humantime::format_rfc3339_seconds(
+                UNIX_EPOCH + Duration::from_millis(it.ends_ms.min(TIME_MS_MAX)),
+            );
+            format!("{} on {edge} ({end})", it.source)
+        }));
+        if !each.is_empty() {
+            let message = format!(
+                "certificates that edges present to clients {what}: {}",
+                names(each.iter().map(String::as_str))
+            );
+            found.push(finding(
+                severity,
+                "LISTENER_CERTIFICATE_ENDS",
+                message,
+                "replace the files; edges read them again within a second",
+            ));
+        }
+    }
 }
 
 fn warning(code: &str, summary: &str, found: &[String], remedy: &str) -> Option<Finding> {

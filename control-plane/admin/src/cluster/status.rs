@@ -30,7 +30,10 @@ impl ClusterService {
         let mut status = consensus.status();
         status.leader_id = status.leader_id.filter(|_| has_leader);
         let version = self.peers.local().node.version;
-        Ok(summary(cluster, version, &status, &peer_status))
+        Ok(ClusterStatus {
+            has_embedded_analytics: self.analytics.as_ref().is_some_and(|it| it.is_embedded()),
+            ..summary(cluster, version, &status, &peer_status)
+        })
     }
 }
 
@@ -83,6 +86,7 @@ fn summary(
         feature_level: cluster.feature_level.max(1),
         feature_level_available: levels.min().unwrap_or_default(),
         changing: status.is_joint,
+        has_embedded_analytics: false,
     }
 }
 

@@ -7,6 +7,7 @@ use tidegate_proto::{
     raft::v1::{PeerEdge, PeerNack},
 };
 use tidegate_state::{ReadError, StateReader, query};
+use tidegate_sync::waves::replaced_kind;
 use tidegate_telemetry::clock::now_ms;
 
 use crate::{AdminError, lookup, resource};
@@ -25,6 +26,8 @@ pub(crate) fn state_of(state: &dyn StateReader, edge: &PeerEdge) -> Result<EdgeS
         EdgeState::Rejected
     } else if is_duplicate(edge, now_ms()) {
         EdgeState::Duplicate
+    } else if edge.connected && edge.stopping {
+        EdgeState::Draining
     } else if edge.connected {
         EdgeState::Connected
     } else {
@@ -85,8 +88,9 @@ fn rejection(
     environment: &str,
     nack: PeerNack,
 ) -> Result<ObjectRefusal, AdminError> {
-    let name = match (nack.kind.as_str(), nack.kind.parse::<AssetKind>()) {
-        ("api" | "properties" | query::CANDIDATE_KIND, _) => {
+    let kind = replaced_kind(&nack.kind).map_or(&*nack.kind, |kind| kind.as_str());
+    let name = match (kind, kind.parse::<AssetKind>()) {
+        ("api" | "properties", _) => {
             lookup::api(state, environment, &nack.id).map(|api| api.value.name)
         }
         (_, Ok(kind)) => {

@@ -6,7 +6,7 @@ use rustls::{crypto::aws_lc_rs::default_provider, sign::CertifiedKey};
 use rustls_pki_types::{CertificateDer, PrivateKeyDer, pem::PemObject as _};
 use zeroize::Zeroizing;
 
-use super::error::CertificateError;
+use super::{Expiry, error::CertificateError};
 use crate::secrets::SettingSecrets;
 
 /// Maximum number of certificates in a directory; all of them are read every second.
@@ -96,6 +96,13 @@ impl KeyPair {
             Self::read(chain.unwrap_or(&chains[0]), key)
         });
         pairs.collect()
+    }
+
+    pub(super) fn expiry(&self) -> Option<Expiry> {
+        Expiry::of(
+            self.chain.path.display().to_string(),
+            &self.chain.certificates().ok()?,
+        )
     }
 
     pub(super) fn parse(&self) -> Result<CertifiedKey, CertificateError> {

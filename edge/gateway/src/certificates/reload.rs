@@ -1,25 +1,31 @@
 //! Loads the certificates from files or secrets, and reloads them when they change.
 
-use std::{sync::Arc, time::Duration};
+use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
 use rustls::{
     RootCertStore,
     server::{WebPkiClientVerifier, danger::ClientCertVerifier},
 };
-use tidegate_edge_core::tls::{ListenerTls, TlsMaterial};
+use tidegate_edge_core::{
+    clock::now_ms,
+    tls::{ListenerTls, TlsMaterial},
+};
 use tidegate_edge_transport::tls::{CertificateResolver, PinnedCertificates};
 
 use super::{
+    Expiry,
     error::CertificateError,
     key_pair::{KeyPair, PemFile},
 };
 use crate::{
     config::{ClientAuth, Tls},
+    node_state::NodeState,
     secrets::SettingSecrets,
 };
 
 /// Interval at which the files are polled; they are small.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
+const DAY_MS: u64 = 24 * 3_600_000;
 
 /// The certificates of an edge, as its listeners use them.
 #[derive(Debug)]
@@ -63,11 +69,14 @@ impl Certificates {
     }
 
     /// Reloads the files on change, for new connections. Unusable files are ignored: a certificate
-    /// may have been written before its key.
-    pub(crate) async fn watch_files(mut self) {
+    /// may have been written before its key. `state` gets the times at which they expire.
+    pub(crate) async fn watch_files(mut self, state: Arc<NodeState>) {
+        state.listener_certificates.store(self.content.expiries());
+        let mut warned = BTreeMap::new();
         let mut rejected = None;
         let mut is_unreadable = false;
         loop {
+            warn_of_expiry(&state.listener_certificates.load(), &mut warned);
             tokio::time::sleep(POLL_INTERVAL).await;
             let (files, secrets) = (self.files.clone(), self.secrets.clone());
             let reading = tokio::task::spawn_blocking(move || Content::read(&files, &secrets));
@@ -89,6 +98,7 @@ impl Certificates {
             match content.compile(&self.files) {
                 Ok(material) => {
                     self.listeners.replace(material);
+                    state.listener_certificates.store(content.expiries());
                     self.content = content;
                     rejected = None;
                     tracing::info!("certificates replaced");
@@ -119,6 +129,16 @@ impl Content {
         })
     }
 
+    fn expiries(&self) -> Arc<Vec<Expiry>> {
+        Arc::new(
+            [&self.default]
+                .into_iter()
+                .chain(&self.others)
+                .filter_map(KeyPair::expiry)
+                .collect(),
+        )
+    }
+
     fn compile(&self, tls: &Tls) -> Result<TlsMaterial, CertificateError> {
         let others: Result<_, _> = self.others.iter().map(KeyPair::parse).collect();
         let resolver = Arc::new(CertificateResolver::new(self.default.parse()?, others?));
@@ -147,5 +167,26 @@ impl Content {
             ClientAuth::None | ClientAuth::Request(_) => builder.allow_unauthenticated(),
         };
         Ok(Some(builder.build()?))
+    }
+}
+
+/// Logs each certificate that is due, once a day and when it expires. `warned` has the days that each had left then.
+fn warn_of_expiry(expiries: &[Expiry], warned: &mut BTreeMap<String, u64>) {
+    let (now_ms, before) = (now_ms(), std::mem::take(warned));
+    for expiry in expiries.iter().filter(|expiry| expiry.is_due(now_ms)) {
+        let (certificate, days) = (
+            &expiry.source,
+            expiry.ends_ms.saturating_sub(now_ms).div_ceil(DAY_MS),
+        );
+        warned.insert(certificate.clone(), days);
+        match days {
+            _ if before.get(certificate) == Some(&days) => {}
+            0 => tracing::error!(certificate, "a certificate of the listeners has expired"),
+            _ => tracing::warn!(
+                certificate,
+                days,
+                "a certificate of the listeners expires soon"
+            ),
+        }
     }
 }

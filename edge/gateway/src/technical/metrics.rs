@@ -94,6 +94,17 @@ impl Collector for ControlSide {
             "Expiry of this edge's client certificate, in Unix seconds",
             u64::try_from(self.state.certificate_expiry()).unwrap_or_default(),
         )?;
+        let mut expiries = encoder.encode_descriptor(
+            names::EDGE_LISTENER_CERTIFICATE_EXPIRY,
+            "Expiry of each certificate of the listeners, in Unix seconds",
+            None,
+            MetricType::Gauge,
+        )?;
+        for expiry in self.state.listener_certificates.load().iter() {
+            expiries
+                .encode_family(&[("certificate", expiry.source.as_str())])?
+                .encode_gauge(&(expiry.ends_ms / 1000))?;
+        }
         let mut full = encoder.encode_descriptor(
             names::EDGE_SYNC_FULL,
             "Full transfers received, by reason",

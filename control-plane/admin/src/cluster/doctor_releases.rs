@@ -1,0 +1,69 @@
+//! Findings about what is left to upgrade.
+
+use std::collections::BTreeMap;
+
+use tidegate_model::release::numbers;
+use tidegate_proto::admin::v1::{Finding, Member, finding::Severity};
+
+use super::doctor::{CheckContext, finding, ids, names};
+
+pub(super) fn nodes(context: &CheckContext<'_>, found: &mut Vec<Finding>) {
+    let status = context.status;
+    // The first two releases have the same version.
+    let mut releases = BTreeMap::<_, Vec<&Member>>::new();
+    for member in status.members.iter().filter(|member| member.reachable) {
+        releases
+            .entry((member.feature_level, &member.version))
+            .or_default()
+            .push(member);
+    }
+    if releases.len() > 1 {
+        let each = releases.iter().map(|((level, version), members)| {
+            format!(
+                "{version} with feature level {level} on {}",
+                ids(members.iter().copied())
+            )
+        });
+        let message = format!(
+            "the nodes run different releases: {}",
+            Vec::from_iter(each).join("; ")
+        );
+        let remedy = "finish the upgrade, one node at a time";
+        found.push(finding(Severity::Notice, "MIXED_RELEASES", message, remedy));
+    } else if status.feature_level_available > status.feature_level {
+        let message = format!(
+            "all nodes have feature level {}, the cluster uses {}",
+            status.feature_level_available, status.feature_level
+        );
+        let remedy = "once you no longer need to downgrade: tidegate cluster raise-level";
+        found.push(finding(
+            Severity::Notice,
+            "LEVEL_AVAILABLE",
+            message,
+            remedy,
+        ));
+    }
+}
+
+pub(super) fn edges(context: &CheckContext<'_>, found: &mut Vec<Finding>) {
+    let newest = context
+        .status
+        .members
+        .iter()
+        .map(|member| numbers(&member.version))
+        .max()
+        .unwrap_or_default();
+    let older = context
+        .edges
+        .iter()
+        .filter(|edge| edge.connected && numbers(&edge.version) < newest);
+    let older = Vec::from_iter(older.map(|edge| format!("{} ({})", edge.edge_id, edge.version)));
+    if !older.is_empty() {
+        let message = format!(
+            "edges run an older release than the nodes: {}",
+            names(older.iter().map(String::as_str))
+        );
+        let remedy = "upgrade them, relays first; to list all versions: tidegate edges";
+        found.push(finding(Severity::Notice, "EDGES_OUTDATED", message, remedy));
+    }
+}
