@@ -7,7 +7,13 @@ use anyhow::{Context as _, ensure};
 use tidegate_testkit::{System, TEST_TIMEOUT, eventually, http};
 
 /// Metrics that exist only when their feature is in use: endpoints with health checks, and secrets.
-const RARE: &[&str] = &["tidegate_edge_endpoint_up", "tidegate_edge_secret_state"];
+const RARE: &[&str] = &[
+    "tidegate_edge_endpoint_up",
+    "tidegate_edge_secret_state",
+    "tidegate_edge_listener_certificate_expiry_seconds",
+    "tidegate_control_rollout_state",
+    "tidegate_control_alert_state",
+];
 
 /// Returns the body of a node's response to a GET, whatever its status.
 pub(crate) fn get_from_node(
@@ -25,6 +31,11 @@ pub(crate) fn get_from_node(
         .output()?;
     ensure!(output.status.success(), "{output:?}");
     Ok(String::from_utf8(output.stdout)?)
+}
+
+pub(crate) fn metrics_of_node(system: &System, node: usize) -> anyhow::Result<String> {
+    let token = std::fs::read_to_string(system.data_dir().join("admin-token"))?;
+    get_from_node(system, node, "/metrics", &["--oauth2-bearer", token.trim()])
 }
 
 /// Returns the sample names implied by the declared metric types.

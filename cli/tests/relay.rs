@@ -1,11 +1,12 @@
 //! Edges that sync from the control plane through a relay, using the real binaries.
 
-use std::time::Duration;
+use std::{fs, time::Duration};
 
 use crate::definitions::{TIDEGATE, keyed, keyless};
+
 use serde_json::Value;
 use tidegate_testkit::{
-    EdgeAddresses, System, TEST_TIMEOUT, Traffic, Upstream, eventually, http, within,
+    EdgeAddresses, System, TEST_TIMEOUT, Traffic, Upstream, eventually, http, wait_for, within,
 };
 
 /// Creates an edge token with extra settings, and returns the path of its bundle.
@@ -135,5 +136,42 @@ fn relaying_requires_relay_token() -> anyhow::Result<()> {
     eventually("the edge to follow a node", TEST_TIMEOUT, || {
         let leaf = listed(&system, "leaf")?;
         Ok(leaf["connected"] == true && leaf["relay"].is_null())
+    })
+}
+
+#[test]
+fn an_edge_that_reaches_only_its_relay_is_counted_and_named_when_that_is_gone() -> anyhow::Result<()>
+{
+    let (system, _relay, _leaf) = relayed()?;
+    let upstream = Upstream::start("shop")?;
+    system.deploy("shop.yaml", &keyless("Shop", "/shop", upstream.address()))?;
+
+    // The edge keeps its certificate, and knows only an address at which no node listens.
+    let stopped = system.kill("leaf")?;
+    let (directory, node) = (
+        system.data_dir().join("leaf"),
+        system.address("control", 0, "grpc")?.to_string(),
+    );
+    let membership = directory.join("membership.json");
+    fs::write(
+        &membership,
+        fs::read_to_string(&membership)?.replace(&node, "127.0.0.1:9"),
+    )?;
+    fs::remove_file(directory.join("endpoints.json"))?;
+    system.restart(&stopped)?;
+    let leaf = wait_for("the edge to listen", TEST_TIMEOUT, || {
+        EdgeAddresses::read(&directory.join("endpoints.json")).map(Some)
+    })?;
+
+    (0..7).try_for_each(|_| http::get(leaf.of("http")?, "/shop").map(drop))?;
+    eventually("the requests to be counted", TEST_TIMEOUT, || {
+        Ok(system.json(&["stats", "Shop", "--edge", "leaf"])?["total"]["requests"] == 7)
+    })?;
+    system.kill("relay")?;
+    eventually("the edge to be named", TEST_TIMEOUT, || {
+        Ok(system
+            .run(&["stats", "Shop"])?
+            .stderr
+            .contains("edges have not reported: leaf"))
     })
 }

@@ -8,7 +8,7 @@ use std::{
     thread,
 };
 
-use crate::definitions::TIDEGATE;
+use crate::{definitions::TIDEGATE, rollouts::fixture::roll_out};
 use anyhow::Context as _;
 use rustls::{
     ClientConfig, ClientConnection, RootCertStore, StreamOwned,
@@ -108,8 +108,7 @@ impl Client {
     }
 }
 
-#[test]
-fn a_tcp_api_is_deployed_changed_and_undeployed() -> anyhow::Result<()> {
+fn start() -> anyhow::Result<(System, Client)> {
     let environment = [("TIDEGATE_TCP", "mqtt=127.0.0.1:0")];
     let system = System::start_with(TIDEGATE, &["--no-sample"], &environment)?;
     let endpoints = fs::read_to_string(system.data_dir().join("edge-1/endpoints.json"))?;
@@ -128,6 +127,32 @@ fn a_tcp_api_is_deployed_changed_and_undeployed() -> anyhow::Result<()> {
         config: Arc::new(config),
         address: address.parse()?,
     };
+    Ok((system, client))
+}
+
+#[test]
+fn a_rollout_of_a_tcp_api_is_rolled_back_if_its_endpoint_is_down() -> anyhow::Result<()> {
+    let (system, client) = start()?;
+    system.deploy("echo.yaml", &definition(echo("one")?))?;
+    let connect = || {
+        let _ = client.round_trip("hello");
+        Ok(())
+    };
+    let down = definition((Ipv4Addr::LOCALHOST, 9).into());
+    let status = roll_out(&system, ("Echo", &down), "1h", connect)?;
+    assert!(
+        status["state"] == "rolled-back" && status["reason"].to_string().contains("most with"),
+        "{status:#}"
+    );
+    let status = roll_out(&system, ("Echo", &definition(echo("two")?)), "2s", connect)?;
+    assert_eq!(status["state"], "completed", "{status:#}");
+    assert_eq!(client.round_trip("hello")?, "two: hello");
+    Ok(())
+}
+
+#[test]
+fn a_tcp_api_is_deployed_changed_and_undeployed() -> anyhow::Result<()> {
+    let (system, client) = start()?;
 
     system.deploy("echo.yaml", &definition(echo("one")?))?;
     assert_eq!(client.round_trip("hello")?, "one: hello");

@@ -10,16 +10,11 @@ use tidegate_testkit::{
     eventually, http,
 };
 
-use super::manifests::{alert, manifest, notifier};
+use super::manifests::{alert, apply, manifest, notifier};
 use crate::{
     definitions::{TIDEGATE, keyless, keyless_with},
     notifications::mail::MailServer,
 };
-
-fn apply(system: &System, manifests: &[String]) -> anyhow::Result<()> {
-    let file = system.write("alerts.yaml", &manifests.concat())?;
-    system.ok(&["apply", "-f", &file]).map(drop)
-}
 
 /// Returns the items of `alert list` or `alert history`, oldest first, each as the text of two fields.
 fn lines(system: &System, command: &str, fields: [&str; 2]) -> anyhow::Result<Vec<String>> {

@@ -2,4 +2,5 @@
 
 mod evaluation;
 mod manifests;
+mod on_call;
 mod rights;

@@ -33,7 +33,7 @@ pub(super) fn deploy_rejected(system: &System, definition: &str) -> anyhow::Resu
 }
 
 /// Creates a join bundle with further options of `token create`, and returns its path.
-pub(super) fn bundle(system: &System, name: &str, options: &[&str]) -> anyhow::Result<String> {
+pub(crate) fn bundle(system: &System, name: &str, options: &[&str]) -> anyhow::Result<String> {
     let path = system.data_dir().join(format!("{name}.join"));
     let path = path.display().to_string();
     let create = ["token", "create", "--kind", "edge", "--write", &path];
@@ -42,7 +42,7 @@ pub(super) fn bundle(system: &System, name: &str, options: &[&str]) -> anyhow::R
 }
 
 /// Starts an edge, waits until it is listed as connected, and returns its HTTP address.
-pub(super) fn join(system: &System, name: &str, settings: &[&str]) -> anyhow::Result<SocketAddr> {
+pub(crate) fn join(system: &System, name: &str, settings: &[&str]) -> anyhow::Result<SocketAddr> {
     let edge = system.add_edge(name, &bundle(system, name, &[])?, settings)?;
     eventually("the edge to connect", TEST_TIMEOUT, || {
         Ok(listed(system, name)?["connected"] == true)
@@ -51,7 +51,7 @@ pub(super) fn join(system: &System, name: &str, settings: &[&str]) -> anyhow::Re
 }
 
 /// The entry of an edge in `tidegate edges`.
-pub(super) fn listed(system: &System, name: &str) -> anyhow::Result<Value> {
+pub(crate) fn listed(system: &System, name: &str) -> anyhow::Result<Value> {
     let edges = system.json(&["edges"])?;
     let mut all = edges.as_array().into_iter().flatten();
     let found = all.find(|edge| edge["id"] == name).cloned();
@@ -59,8 +59,9 @@ pub(super) fn listed(system: &System, name: &str) -> anyhow::Result<Value> {
 }
 
 /// The message of the finding of `doctor` with this code.
-pub(super) fn finding(system: &System, code: &str) -> anyhow::Result<Option<String>> {
-    let diagnosis = system.json(&["cluster", "doctor"])?;
+pub(crate) fn finding(system: &System, code: &str) -> anyhow::Result<Option<String>> {
+    // It exits with 1 if a finding is an error.
+    let diagnosis = system.run(&["cluster", "doctor", "-o", "json"])?.json()?;
     let mut findings = diagnosis["findings"].as_array().context("findings")?.iter();
     let found = findings.find(|finding| finding["code"] == code);
     Ok(found.and_then(|finding| finding["message"].as_str().map(str::to_owned)))

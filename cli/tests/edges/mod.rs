@@ -3,6 +3,6 @@
 mod client_address;
 mod endpoints;
 mod fallback;
-mod fixtures;
+pub(crate) mod fixtures;
 mod states;
 mod waiting;

@@ -6,13 +6,11 @@ use std::{
 };
 
 use anyhow::{Context as _, ensure};
-use tidegate_testkit::{System, TEST_TIMEOUT, eventually};
+use nix::sys::signal::Signal;
+use tidegate_testkit::{System, TEST_TIMEOUT, eventually, http, wait_for};
 use tidegate_version::VERSION;
 
-use super::{
-    fixtures::REJECTED_STEP, fixtures::bundle, fixtures::deploy_rejected, fixtures::finding,
-    fixtures::join, fixtures::listed, fixtures::mock, fixtures::shop,
-};
+use super::fixtures::{REJECTED_STEP, bundle, deploy_rejected, finding, join, listed, mock, shop};
 use crate::definitions::TIDEGATE;
 
 #[test]
@@ -122,5 +120,51 @@ fn two_processes_with_one_identity_are_listed_as_a_duplicate() -> anyhow::Result
     })?;
     let found = finding(&system, "EDGES_DUPLICATE")?.context("a finding")?;
     assert!(found.ends_with(": fra"), "{found}");
+    Ok(())
+}
+
+#[test]
+fn an_edge_that_drains_is_listed_as_draining() -> anyhow::Result<()> {
+    let system = System::start(TIDEGATE, &["--no-sample", "--edges", "0"])?;
+    join(&system, "fra", &["--drain-delay", "5m"])?;
+    system.signal("fra", Signal::SIGINT)?;
+    eventually("the edge to drain", TEST_TIMEOUT, || {
+        Ok(listed(&system, "fra")?["state"] == "DRAINING")
+    })?;
+    system.kill("fra").map(drop)
+}
+
+#[test]
+fn an_expired_listener_certificate_is_a_finding_a_metric_and_a_log_line() -> anyhow::Result<()> {
+    let system = System::start(TIDEGATE, &["--no-sample", "--edges", "0"])?;
+    let (key, mut params) = (
+        rcgen::KeyPair::generate()?,
+        rcgen::CertificateParams::new(["localhost".to_owned()])?,
+    );
+    params.not_after = rcgen::date_time_ymd(2020, 1, 1);
+    let certificate = system.write("expired.pem", &params.self_signed(&key)?.pem())?;
+    let key = system.write("expired.key", &key.serialize_pem())?;
+    let settings = [
+        "--https",
+        "127.0.0.1:0",
+        "--tls-cert",
+        &certificate,
+        "--tls-key",
+        &key,
+    ];
+    let edge = system.add_edge("fra", &bundle(&system, "fra", &[])?, &settings)?;
+
+    let found = wait_for("the finding", TEST_TIMEOUT, || {
+        finding(&system, "LISTENER_CERTIFICATE_ENDS")
+    })?;
+    assert!(
+        found.contains("expired.pem on fra (2020-01-01T00:00:00Z)"),
+        "{found}"
+    );
+    let metrics = http::get(edge.of("technical")?, "/metrics")?.text();
+    assert!(metrics.contains("expired.pem\"} 1577836800"), "{metrics}");
+    assert!(
+        std::fs::read_to_string(system.data_dir().join("logs/fra.log"))?.contains("has expired")
+    );
     Ok(())
 }

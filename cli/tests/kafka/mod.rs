@@ -12,5 +12,6 @@ mod login_client;
 mod peers;
 mod policies;
 mod portal;
+mod rollouts;
 mod secrets;
 mod tracing;

@@ -9,5 +9,6 @@ mod kafka_delivery;
 mod lifecycle;
 mod mqtt;
 mod options;
+mod rollouts;
 mod telemetry;
 pub(crate) mod webhooks;

@@ -7,9 +7,9 @@ use std::{
     time::Duration,
 };
 
-use tidegate_testkit::{TEST_TIMEOUT, eventually, wait_for};
+use tidegate_testkit::{TEST_TIMEOUT, eventually, http, wait_for};
 
-use super::fixture::{Fleet, shop};
+use super::fixture::{Fleet, shop, shop_with};
 use crate::definitions::keyless_with;
 
 const LIMIT: &str = "--max-error-rate 5%";
@@ -47,9 +47,7 @@ fn request(edge: SocketAddr, timeout: Duration) -> anyhow::Result<()> {
 
 /// Rolls each version out to one of two edges, and expects a rollback with this text.
 fn roll_out(versions: &[(String, &str, &str)]) -> anyhow::Result<Fleet> {
-    let mut fleet = Fleet::start("1")?;
-    fleet.join("one", &[])?;
-    fleet.join("two", &[])?;
+    let mut fleet = Fleet::of_two()?;
     for (version, gate, evidence) in versions {
         fleet.deploy(version, &format!("--waves 50% --soak 1h {gate}"))?;
         let timeout = if evidence.contains("given up") {
@@ -124,7 +122,7 @@ fn the_error_gate_sees_rejections_clients_that_give_up_and_a_wrong_path() -> any
 
 #[test]
 fn an_approval_names_its_wave_and_promotion_ends_the_rollout() -> anyhow::Result<()> {
-    let mut fleet = roll_out(&[])?;
+    let mut fleet = Fleet::of_two()?;
     fleet.deploy(
         &shop("", 200, "new"),
         "--waves 10%,50% --soak 0s --approval",
@@ -141,5 +139,36 @@ fn an_approval_names_its_wave_and_promotion_ends_the_rollout() -> anyhow::Result
     fleet.system.ok(&["rollout", "promote", "Shop", "--wait"])?;
     assert_eq!(fleet.changed()?.len(), 2);
     assert_eq!(fleet.status()?["state"], "completed");
+    Ok(())
+}
+
+#[test]
+fn a_version_that_fails_in_one_small_region_is_rolled_back() -> anyhow::Result<()> {
+    let mut fleet = Fleet::of_two()?;
+    let fails_in_us = "{policy: mock, configuration: {status: '200', content: new}}, \
+        {policy: mock, condition: \"{#request.headers['X-Us'] != null}\", configuration: {status: '500'}}";
+    let options = "--waves 100% --soak 1h --max-error-rate 50% --allow-failures";
+    fleet.deploy(&shop_with(fails_in_us), options)?;
+    fleet.until_changed(2)?;
+    let edges = fleet.addresses()?;
+    wait_for("the rollout to end", TEST_TIMEOUT, || {
+        for _ in 0..10 {
+            (0..5).try_for_each(|_| http::get(edges[0], "/shop").map(drop))?;
+            http::get_with(edges[1], "/shop", &[("X-Us", "yes")])?;
+        }
+        Ok((fleet.status()?["state"] != "running").then_some(()))
+    })?;
+    let reason = fleet.until_rolled_back()?;
+    assert!(
+        reason.contains("region us") && reason.contains("most with status 500"),
+        "{reason}"
+    );
+
+    // The figures outlast the edges that have counted them.
+    let errors =
+        || anyhow::Ok(fleet.status()?["regions"][1]["newTraffic"]["errors"].as_u64() > Some(10));
+    eventually("the figures", TEST_TIMEOUT, errors)?;
+    fleet.system.kill("two")?;
+    assert!(errors()?);
     Ok(())
 }

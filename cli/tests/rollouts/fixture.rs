@@ -26,6 +26,16 @@ pub(crate) fn shop(steps: &str, status: u16, version: &str) -> String {
     )
 }
 
+/// `Shop` with only these steps, and an endpoint that refuses connections.
+pub(super) fn shop_with(steps: &str) -> String {
+    keyless_with(
+        "Shop",
+        "/shop",
+        SocketAddr::from(([127, 0, 0, 1], 9)),
+        &format!("  flows: [{{request: [{steps}]}}]\n"),
+    )
+}
+
 /// A system that serves the version `old`.
 pub(super) struct Fleet {
     pub system: System,
@@ -43,6 +53,14 @@ impl Fleet {
             edges: BTreeMap::new(),
             seen: BTreeMap::new(),
         })
+    }
+
+    /// Starts one node, and the edges `one` in the region `eu` and `two` in `us`.
+    pub(super) fn of_two() -> anyhow::Result<Self> {
+        let mut fleet = Self::start("1")?;
+        fleet.join("one", &["--region", "eu"])?;
+        fleet.join("two", &["--region", "us"])?;
+        Ok(fleet)
     }
 
     /// Creates a join bundle with further options of `token create`, and returns its path.
@@ -138,4 +156,29 @@ impl Fleet {
             .context("a reason")?
             .to_owned())
     }
+}
+
+/// Rolls a definition out to the only edge of a system, and runs `request` until the rollout ends. Returns its status.
+pub(crate) fn roll_out(
+    system: &System,
+    (name, definition): (&str, &str),
+    soak: &str,
+    mut request: impl FnMut() -> anyhow::Result<()>,
+) -> anyhow::Result<Value> {
+    system.ok(&["apply", "-f", &system.write("rollout.yaml", definition)?])?;
+    system.ok(&[
+        "deploy",
+        name,
+        "--waves",
+        "100%",
+        "--soak",
+        soak,
+        "--min-requests",
+        "3",
+    ])?;
+    wait_for("the rollout to end", TEST_TIMEOUT, || {
+        request()?;
+        Ok(Some(system.json(&["rollout", "status", name])?)
+            .filter(|status| status["state"] != "running"))
+    })
 }

@@ -7,17 +7,11 @@ use serde_json::{Value, json};
 use tidegate_testkit::{
     TEST_TIMEOUT,
     callback::{Callback, Reply},
-    wait_for,
+    eventually, wait_for,
 };
 
 use super::fixture::{Fleet, shop};
-
-fn fleet() -> anyhow::Result<Fleet> {
-    let mut fleet = Fleet::start("1")?;
-    fleet.join("one", &[])?;
-    fleet.join("two", &[])?;
-    Ok(fleet)
-}
+use crate::edges::fixtures::listed;
 
 fn notify(fleet: &Fleet) -> anyhow::Result<Callback> {
     let callback = Callback::start(|_| Reply::Status(200))?;
@@ -31,7 +25,7 @@ fn notify(fleet: &Fleet) -> anyhow::Result<Callback> {
 
 #[test]
 fn a_version_that_fails_reaches_only_the_first_wave() -> anyhow::Result<()> {
-    let mut fleet = fleet()?;
+    let mut fleet = Fleet::of_two()?;
     let callback = notify(&fleet)?;
     let file = fleet.system.write("shop.yaml", &shop("", 500, "broken"))?;
     fleet.system.ok(&["apply", "-f", &file])?;
@@ -78,7 +72,7 @@ fn a_version_that_fails_reaches_only_the_first_wave() -> anyhow::Result<()> {
 
 #[test]
 fn rejection_and_crash_roll_back() -> anyhow::Result<()> {
-    let mut fleet = fleet()?;
+    let mut fleet = Fleet::of_two()?;
     let step = "{policy: policy-generate-jwt, configuration: {keyResolver: PEM, content: /missing/key.pem}}, ";
     fleet.deploy(&shop(step, 200, "unusable"), "--waves 50%")?;
     let reason = fleet.until("rolled-back")?;
@@ -118,7 +112,7 @@ fn rejection_and_crash_roll_back() -> anyhow::Result<()> {
 
 #[test]
 fn too_few_requests_pause_and_high_latency_still_rolls_back() -> anyhow::Result<()> {
-    let mut fleet = fleet()?;
+    let mut fleet = Fleet::of_two()?;
     let slow = "{policy: latency, configuration: {time: 1500, timeUnit: MILLISECONDS}}, ";
     fleet.deploy(
         &shop(slow, 200, "slow"),
@@ -148,5 +142,25 @@ fn too_few_requests_pause_and_high_latency_still_rolls_back() -> anyhow::Result<
         reason.contains("p99 latency is more than 1.5 times"),
         "{reason}"
     );
+    Ok(())
+}
+
+#[test]
+fn a_crash_is_noticed_although_the_node_of_the_edge_restarts() -> anyhow::Result<()> {
+    let mut fleet = Fleet::of_two()?;
+    fleet.deploy(&shop("", 200, "new"), "--waves region=eu --soak 1h")?;
+    fleet.until_changed(1)?;
+    let table = fleet.system.data_dir().join("control-1/edges");
+    eventually("the node to save its edges", TEST_TIMEOUT, || {
+        let is_saved = String::from_utf8_lossy(&std::fs::read(&table)?).contains("two");
+        Ok(is_saved && fleet.status()?["edges"][0]["state"] == "new")
+    })?;
+    let node = fleet.system.kill("control-1")?;
+    fleet.forget("one");
+    fleet.system.kill("one")?;
+    fleet.system.restart(&node)?;
+    let reason = fleet.until_rolled_back()?;
+    assert!(reason.contains("edge one has crashed"), "{reason}");
+    assert_eq!(listed(&fleet.system, "one")?["state"], "DISCONNECTED");
     Ok(())
 }

@@ -1,9 +1,12 @@
 //! Deployments in waves, with the real programs.
 
+mod assets;
 mod bad_versions;
 pub(crate) mod fixture;
 mod gates;
+
 mod limits;
 mod released;
+mod rest;
 mod strategy;
 mod waves;

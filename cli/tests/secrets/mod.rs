@@ -3,5 +3,6 @@
 mod failures;
 mod fields;
 pub(crate) mod fixture;
+mod rollouts;
 mod rotation;
 mod vault;

@@ -36,6 +36,10 @@ impl Fixture {
                 "Notifier",
                 "{events: [REVIEW_OK], email: {to: [team@example.com]}}",
             ),
+            manifest(
+                "Alert",
+                &format!("{{api: {name}-api, condition: {{type: NO_TRAFFIC}}}}"),
+            ),
             manifest("Group", "{}"),
             manifest("Page", &page),
             named("Page", &of_portal, "{type: markdown, published: true}"),
@@ -106,6 +110,7 @@ pub(super) fn is_hidden(message: &str) -> bool {
         "subscription ",
         "page ",
         "notifier ",
+        "alert ",
         "there is no such API key",
     ]
     .iter()

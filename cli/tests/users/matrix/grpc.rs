@@ -118,7 +118,7 @@ fn value(operation: &str, field: &str, fixture: &Fixture) -> Option<Value> {
             "other"
         }),
         ("Audit", "application") => return None,
-        ("Alert", "api") => return None,
+        ("Alert", "api") | ("Rollout", "asset") => return None,
         ("Analytics", "filter") => json!({"apis": [fixture.api()]}),
         (_, "api") => json!(fixture.api()),
         (_, "application") => json!(fixture.application()),
@@ -135,6 +135,7 @@ fn value(operation: &str, field: &str, fixture: &Fixture) -> Option<Value> {
         ("Token", "id") => json!(fixture.token),
         ("Asset", "kind") => json!("ASSET_KIND_DICTIONARY"),
         ("Resource", "kind") => json!("user-group"),
+        ("Alert", "alert") if method == "MuteAlert" => json!(fixture.name),
         (_, "asset" | "notifier" | "resource" | "user") => json!(fixture.name),
         (_, "name" | "id" | "key") if service != "Subscription" => {
             json!(format!("new-{}", fixture.name))
