@@ -8,10 +8,10 @@ function checkMantineStyles(): Plugin {
     name: "check-mantine-styles",
     generateBundle(_options, bundle) {
       const modules = Object.values(bundle).flatMap((file) => (file.type === "chunk" ? file.moduleIds : []));
-      const listed = readFileSync("src/shell/mantine.css", "utf8");
+      const listed = [readFileSync("src/shell/mantine.css", "utf8"), ...this.getModuleIds()].join();
       for (const id of modules) {
         const name = id.match(/@mantine\/core\/.*\/(\w+)\.module\.css\.mjs$/)?.[1];
-        if (name && !listed.includes(`/${name}.css`)) this.error(`add ${name}.css to src/shell/mantine.css`);
+        if (name && !listed.includes(`/styles/${name}.css`)) this.error(`add ${name}.css to src/shell/mantine.css`);
       }
     },
   };
@@ -35,7 +35,12 @@ export default defineConfig({
   plugins: [react(), checkMantineStyles(), withoutNodeModules()],
   resolve: { tsconfigPaths: true },
   // The content security policy allows no fonts or scripts in `data:` URLs.
-  build: { assetsInlineLimit: 0, reportCompressedSize: false, chunkSizeWarningLimit: 1000 },
+  build: {
+    assetsInlineLimit: 0,
+    reportCompressedSize: false,
+    chunkSizeWarningLimit: 1000,
+    modulePreload: { polyfill: false },
+  },
   test: {
     include: ["src/**/*.test.ts"],
     reporters: ["default", ["junit", { outputFile: "../target/report/console/junit.xml" }]],

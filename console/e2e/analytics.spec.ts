@@ -129,7 +129,10 @@ test("a custom dashboard is created, and its new widget has a preview and leads 
 test("gaps, missing nodes and losses are stated, and a drag narrows the range", async ({ page, system }) => {
   await mockIncompleteCounts(page);
   await page.goto(system.url("analytics"));
-  await expect(page.getByRole("alert")).toHaveText([/Node 3 did not respond/, /7 requests could not be counted/]);
+  await expect(page.getByRole("alert")).toHaveText([
+    /Node 3 did not respond or left/,
+    /7 requests could not be counted/,
+  ]);
   await expect(page.getByText("1,200 records left out by sampling")).toBeVisible();
   await expect(region(page, "Requests")).toContainText("≥ 12");
   const chart = region(page, "Requests by status").getByRole("slider");

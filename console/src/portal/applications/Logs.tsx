@@ -19,7 +19,7 @@ export function Component(): ReactNode {
   return (
     <Stack>
       <Filters view={view} />
-      <Coverage missingNodes={query.data?.missingNodes} isLogSearch />
+      <Coverage of={query.data} isLogSearch />
       <Paper withBorder p="md">
         <QueryState query={query}>
           {({ records, names }) => (

@@ -1,3 +1,6 @@
+import "@mantine/core/styles/ColorSwatch.css";
+import "@mantine/core/styles/ColorPicker.css";
+import "@mantine/core/styles/ColorInput.css";
 import { Code } from "@connectrpc/connect";
 import { Button, ColorInput, SimpleGrid } from "@mantine/core";
 import { IconExternalLink } from "@tabler/icons-react";

@@ -60,6 +60,7 @@ export function ConditionFields({ hasFixedApi }: { hasFixedApi?: boolean }): Rea
     const window = CONDITIONS[next]?.others.includes("window") && textAt(document, "condition", "window");
     set(["condition"], { type: next, ...CONDITIONS[next]?.template, ...(window && { window }) });
     if (next === "EDGE_OFFLINE") set(["api"], undefined);
+    if (next === "QUOTA_USAGE") set(["region"], undefined);
   };
   const types = Object.entries(CONDITIONS).filter(([value]) => !hasFixedApi || value !== "EDGE_OFFLINE");
   const at = (field: string) => ["condition", field];
@@ -73,6 +74,7 @@ export function ConditionFields({ hasFixedApi }: { hasFixedApi?: boolean }): Rea
         onChange={(event) => change(event.currentTarget.value)}
       />
       {!hasFixedApi && type !== "EDGE_OFFLINE" && <ApiField />}
+      {type !== "QUOTA_USAGE" && <TextField path={["region"]} label="Region" placeholder="All regions" />}
       {above && <NumberField path={at("above")} label={above} required={type !== "REQUEST_COUNT"} />}
       {others.includes("below") && <NumberField path={at("below")} label="Or below (requests)" />}
       {others.includes("percentile") && <NumberField path={at("percentile")} label="Percentile" placeholder="95" />}
@@ -122,7 +124,12 @@ export function NotificationFields({ children }: { children?: ReactNode }): Reac
         placeholder="0s"
         description="How long it must be over."
       />
-
+      <TextField
+        path={["repeatEvery"]}
+        label="Repeat every"
+        placeholder="Never"
+        description="While it fires, such as 1h."
+      />
       <TextField path={["description"]} label="Description" description="It is sent with the notification." />
     </SimpleGrid>
   );

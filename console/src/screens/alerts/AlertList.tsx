@@ -10,7 +10,7 @@ import { usePaths } from "@/ui/paths";
 import { QueryState } from "@/ui/QueryState";
 import { Time } from "@/ui/values";
 import { ConditionFields, NotificationFields, newAlert } from "./AlertFields";
-import { byUrgency, Severity, State, useAlerts } from "./states";
+import { byUrgency, CurrentState, Severity, useAlerts } from "./states";
 
 export function NewAlertButton({ api, denied }: { api?: string; denied: string | undefined }): ReactNode {
   const [isCreating, { open, close }] = useDisclosure();
@@ -42,7 +42,7 @@ export function AlertList({ api }: { api?: string }): ReactNode {
   );
   const columns: Column<AlertStatus>[] = [
     { title: "Name", cell: ({ name }) => name, to: ({ id }) => path("alerts", id) },
-    { title: "State", cell: ({ state }) => <State state={state} /> },
+    { title: "State", cell: (status) => <CurrentState status={status} /> },
     { title: "Since", cell: ({ sinceMs }) => <Time ms={sinceMs} /> },
     { title: "Severity", cell: ({ severity }) => <Severity severity={severity} /> },
     ...(api ? [] : [{ title: "API", cell: ({ apiName, apiId }: AlertStatus) => apiName || apiId || "All" }]),

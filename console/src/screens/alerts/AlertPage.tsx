@@ -1,6 +1,6 @@
 import type { ReactNode } from "react";
 import { useParams } from "react-router";
-import { useRights } from "@/client/permissions";
+import { type Action, useRights } from "@/client/permissions";
 import { FormOrYaml } from "@/editor/FormOrYaml";
 import { SwitchField, TextField } from "@/editor/fields";
 import { textAt } from "@/editor/json";
@@ -11,7 +11,8 @@ import { QueryState } from "@/ui/QueryState";
 import { Details, Time } from "@/ui/values";
 import { ConditionFields, NotificationFields } from "./AlertFields";
 import { History } from "./History";
-import { State, useAlerts } from "./states";
+import { MuteButton } from "./MuteButton";
+import { CurrentState, useAlerts } from "./states";
 
 export function Component(): ReactNode {
   const { id = "" } = useParams();
@@ -22,6 +23,7 @@ function Alert({ resource, stored }: { resource: string; stored: StoredResource 
   const api = textAt(stored.document, "api");
   const [environment, inApi] = [useRights("environment"), useRights(api ? { api } : "environment")];
   const status = useAlerts(api).data?.find(({ id }) => id === stored.id);
+  const denied = (action: Action) => environment.denied("ALERT", action) && inApi.denied("ALERT", action);
   return (
     <ManifestPage
       kind="alert"
@@ -33,13 +35,13 @@ function Alert({ resource, stored }: { resource: string; stored: StoredResource 
           : ["Alerts", "alerts"]
       }
       deletion="Its history is deleted with it. If it is firing, no notification says that it has resolved."
-      denied={(action) => environment.denied("ALERT", action) && inApi.denied("ALERT", action)}
+      denied={denied}
     >
       {status && (
-        <Section title="State">
+        <Section title="State" actions={<MuteButton status={status} denied={denied("U")} />}>
           <Details
             items={[
-              ["State", <State key="state" state={status.state} />],
+              ["State", <CurrentState key="state" status={status} />],
               ["Since", <Time key="since" ms={status.sinceMs} />],
               ["Fires on", status.condition],
               ["Measured then", status.detail],

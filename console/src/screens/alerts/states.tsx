@@ -1,10 +1,10 @@
 import { AlertService, AlertState, type AlertStatus } from "@admin/alert_pb";
-import { Badge } from "@mantine/core";
+import { Badge, Text } from "@mantine/core";
 import type { ReactNode } from "react";
 import { usePages } from "@/client/calls";
 import { sentence } from "@/screens/cluster/format";
 import { POLL } from "@/screens/cluster/health";
-import { Status, type Tone } from "@/ui/values";
+import { Status, Time, type Tone } from "@/ui/values";
 
 /** The most urgent is first. */
 const STATES = new Map<AlertState, [Tone, string]>([
@@ -20,6 +20,19 @@ const SEVERITY_COLOURS: Record<string, string> = { CRITICAL: "red", WARNING: "ye
 export function State({ state }: { state: AlertState }): ReactNode {
   const [tone, label] = STATES.get(state) ?? ["warning", "Unknown"];
   return <Status tone={tone}>{label}</Status>;
+}
+
+export function CurrentState({ status: { state, mutedUntilMs } }: { status: AlertStatus }): ReactNode {
+  return (
+    <>
+      <State state={state} />
+      {mutedUntilMs > 0n && (
+        <Text size="xs" c="dimmed">
+          Muted until <Time ms={mutedUntilMs} />
+        </Text>
+      )}
+    </>
+  );
 }
 
 export function Severity({ severity }: { severity: string }): ReactNode {

@@ -3,20 +3,28 @@ import { IconAlertTriangle, IconInfoCircle } from "@tabler/icons-react";
 import type { ReactNode } from "react";
 import type { Losses } from "@/gen/tidegate/analytics/v1/records_pb";
 import { counted } from "@/screens/cluster/format";
+import { Time } from "@/ui/values";
 
 export function missingText(nodes: bigint[]): string {
-  return `${nodes.length === 1 ? "Node" : "Nodes"} ${nodes.join(", ")} did not respond`;
+  return `${nodes.length === 1 ? "Node" : "Nodes"} ${nodes.join(", ")} did not respond or left the cluster`;
+}
+
+/** What a response says about its completeness. */
+export interface Gaps {
+  missingNodes: bigint[];
+  silentEdges: string[];
+  completeFromMs: bigint;
 }
 
 interface Props {
-  missingNodes?: bigint[];
-  losses?: Losses;
+  of?: Partial<Gaps> & { losses?: Losses };
   /** Whether it is about log records instead of counts. */
   isLogSearch?: boolean;
 }
 
 /** States what the results lack; nothing if they are complete. */
-export function Coverage({ missingNodes = [], losses, isLogSearch }: Props): ReactNode {
+export function Coverage({ of = {}, isLogSearch }: Props): ReactNode {
+  const { missingNodes = [], silentEdges = [], completeFromMs, losses } = of;
   const sentences = (all: [bigint | undefined, string, string][]) =>
     all.flatMap(([count, noun, rest]) => (count ? `${counted(count, noun)} ${rest}.` : []));
   const uncounted = sentences([[isLogSearch ? 0n : losses?.requests, "request", "could not be counted"]]);
@@ -31,6 +39,21 @@ export function Coverage({ missingNodes = [], losses, isLogSearch }: Props): Rea
         <Alert color="yellow" icon={<IconAlertTriangle />} title={missingText(missingNodes)} py="xs">
           {isLogSearch ? "The records" : "The counts"} that {missingNodes.length === 1 ? "it stores" : "they store"} are
           missing here.
+        </Alert>
+      )}
+      {silentEdges.length > 0 && (
+        <Alert
+          color="yellow"
+          icon={<IconAlertTriangle />}
+          title={`No report from ${counted(silentEdges.length, "edge")}`}
+          py="xs"
+        >
+          The latest traffic of {silentEdges.join(", ")} is missing here.
+        </Alert>
+      )}
+      {Boolean(completeFromMs) && (
+        <Alert color="yellow" icon={<IconAlertTriangle />} title="A part of this range is deleted" py="xs">
+          {isLogSearch ? "The records" : "The counts"} are complete only from <Time ms={completeFromMs} />.
         </Alert>
       )}
       {uncounted.length > 0 && (

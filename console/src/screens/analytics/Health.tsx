@@ -62,7 +62,7 @@ function Checks({ view }: { view: View }): ReactNode {
   const tile = { view, query, width: 4 };
   return (
     <>
-      <Coverage missingNodes={data?.missingNodes} />
+      <Coverage of={{ ...data, losses: undefined }} />
       {data && endpoints.length === 0 ? (
         <Paper withBorder p="xl">
           {data.hasData ? (

@@ -43,6 +43,7 @@ interface Ranking {
 const RANKINGS: Ranking[] = [
   { title: "Top environments", grouping: BY_ENVIRONMENT },
   { title: "Top APIs", grouping: GROUPINGS.API, hint: "No request has matched an API." },
+  { title: "Top regions", grouping: GROUPINGS.REGION, hint: "No edge with a region has served a request." },
   { title: "Top statuses", grouping: GROUPINGS.STATUS },
   { title: "Top applications", grouping: GROUPINGS.APPLICATION, hint: "Keyless requests have no application." },
   { title: "Top plans", grouping: GROUPINGS.PLAN, hint: "No request has matched a plan." },
@@ -103,7 +104,7 @@ export function Traffic({ view, rankings = RANKINGS }: { view: View; rankings?: 
   const shared = { view, query };
   return (
     <>
-      <Coverage missingNodes={data?.missingNodes} losses={data?.losses} />
+      <Coverage of={data} />
       {data && !data.hasData ? (
         <Paper withBorder p="xl">
           <NoData />

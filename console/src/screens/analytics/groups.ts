@@ -27,6 +27,7 @@ export const GROUPINGS = {
   STATUS_CLASS: { label: "Status class", dimension: Dimension.STATUS_CLASS, list: "statuses" },
   ENTRYPOINT: groupingOf("entrypoints"),
   EDGE: groupingOf("edges"),
+  REGION: groupingOf("regions"),
   MAPPED_PATH: groupingOf("mappedPaths"),
   ERROR_KEY: groupingOf("errorKeys"),
 } satisfies Record<string, Grouping>;

@@ -7,7 +7,7 @@ interface List {
   parameter: string;
   label: string;
   dimension: Dimension;
-  /** Counts are stored per family, so one query can use only one. API and status are in all. */
+  /** Counts are stored per family, so one query can use only one. API, region and status are in all. */
   family?: string;
 }
 
@@ -21,6 +21,7 @@ const lists = {
   },
   plans: { parameter: "plan", label: "Plan", dimension: Dimension.PLAN, family: "consumer" },
   statuses: { parameter: "status", label: "Status", dimension: Dimension.STATUS },
+  regions: { parameter: "region", label: "Region", dimension: Dimension.REGION },
   entrypoints: { parameter: "entrypoint", label: "Entrypoint", dimension: Dimension.ENTRYPOINT, family: "entrypoint" },
   edges: { parameter: "edge", label: "Edge", dimension: Dimension.EDGE, family: "edge" },
   mappedPaths: { parameter: "mappedPath", label: "Mapped path", dimension: Dimension.MAPPED_PATH, family: "path" },

@@ -1,3 +1,4 @@
+import "@mantine/core/styles/Stepper.css";
 import { ApiService, ApplyMode } from "@admin/api_pb";
 import { Alert, Button, Group, List, Stack, Stepper } from "@mantine/core";
 import { useMutation } from "@tanstack/react-query";

@@ -15,6 +15,7 @@ export const CONDITIONS = {
   duplicate: ["error", "Duplicate"],
   disconnected: ["error", "Disconnected"],
   rejecting: ["warning", "Rejects changes"],
+  draining: ["pending", "Draining"],
   behind: ["pending", "Behind"],
   synced: ["ok", "In sync"],
   revoked: ["off", "Revoked"],
@@ -29,6 +30,7 @@ export function conditionOf(edge: Edge): Condition {
   if (edge.state === EdgeState.REJECTED) return "rejected";
   if (edge.state === EdgeState.DUPLICATE) return "duplicate";
   if (!edge.connected) return "disconnected";
+  if (edge.state === EdgeState.DRAINING) return "draining";
   if (edge.lastRefusal || edge.refusals.length > 0) return "rejecting";
   return edge.lag > 0 ? "behind" : "synced";
 }

@@ -74,5 +74,5 @@ function Dashboard({ stored: { id, name, document } }: { stored: StoredResource 
 /** Every result has the losses of the whole environment, so this shares the query of one widget. */
 function Losses({ view, widget }: { view: View; widget: Widget }): ReactNode {
   const { data } = useAnalytics(withSelection(view, widget.selection), requestOf(widget));
-  return <Coverage missingNodes={data?.missingNodes} losses={data?.losses} />;
+  return <Coverage of={data} />;
 }

@@ -63,7 +63,7 @@ export function LogDrawer({ view }: { view: View }): ReactNode {
           if (query.hasNextPage) return <Loading />;
           return (
             <Stack>
-              <Coverage missingNodes={missingNodes} isLogSearch />
+              <Coverage of={{ missingNodes }} isLogSearch />
               <Empty title="The record was not found" description="It may have expired, or you may not see it." />
             </Stack>
           );
@@ -92,6 +92,7 @@ function Fields({ view, record, names }: { view: View; record: LogRecord; names:
     ["Sent", isCall && formatBytes(record.responseBytes)],
     ["Client address", record.remoteAddress],
     ["Edge", record.edge],
+    ["Region", record.region],
     ["Entrypoint", record.entrypoint],
     ["Mapped path", record.mappedPath],
   ];
@@ -101,6 +102,7 @@ function Fields({ view, record, names }: { view: View; record: LogRecord; names:
       "Transaction ID",
       record.transactionId && <Copyable key="transaction" label="transaction ID" value={record.transactionId} />,
     ],
+    ["Trace ID", record.traceId && <Copyable key="trace" label="trace ID" value={record.traceId} />],
     ["Path", record.path],
     ["Endpoint", record.endpoint],
     ...Object.entries(attributes).sort(),
@@ -198,7 +200,7 @@ function Messages({ view, record }: { view: View; record: LogRecord }): ReactNod
             : "A sample, newest first."}
         </Text>
       </Box>
-      <Coverage missingNodes={query.data?.missingNodes} isLogSearch />
+      <Coverage of={query.data} isLogSearch />
       <QueryState query={query}>
         {({ records }) =>
           records.map(({ id, timeMs, attributes, content, errorMessage }) => (

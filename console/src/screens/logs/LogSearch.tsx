@@ -38,7 +38,7 @@ export function LogSearch({ scope }: { scope: Scope }): ReactNode {
       <Toolbar view={view} main={["apis", "applications", "plans", "statuses"]} extra={logInputs(view)}>
         <ExportButton search={search} />
       </Toolbar>
-      <Coverage missingNodes={query.data?.missingNodes} losses={losses} isLogSearch />
+      <Coverage of={{ ...query.data, losses }} isLogSearch />
       <Paper withBorder p="md">
         <Stack gap="sm">
           {query.data && <ErrorAlert error={query.error} />}
@@ -62,12 +62,14 @@ function ExportButton({ search }: { search: Search }): ReactNode {
   const { mutate, isPending } = useMutation({
     mutationFn: () => call(AnalyticsService.method.exportLogs, requestOf(search), environment),
     onError: notifyError,
-    onSuccess: ({ csv, truncated, missingNodes }) => {
+    onSuccess: ({ csv, truncated, missingNodes, silentEdges, completeFromMs }) => {
       download(`logs-${environment}.csv`, csv);
       const warn = (message: string) =>
         notifications.show({ color: "yellow", title: "The file is incomplete", message, autoClose: false });
       if (truncated) warn("It has only the newest matches. Narrow the range or the filters to get the others.");
       if (missingNodes.length > 0) warn(`${missingText(missingNodes)}.`);
+      if (silentEdges.length > 0) warn(`It lacks the latest records of ${silentEdges.join(", ")}.`);
+      if (completeFromMs) warn(`Records before ${new Date(Number(completeFromMs)).toLocaleString()} may be deleted.`);
     },
   });
   return (

@@ -27,6 +27,7 @@ export function logFilterOf(parameters: URLSearchParams): Search["logFilter"] {
     pathPrefix: text("path"),
     requestIds: [text("requestId")].filter(Boolean),
     transactionIds: [text("transactionId")].filter(Boolean),
+    traceIds: [text("traceId")].filter(Boolean),
     onlyFailed: text("failed") === "true",
     minLatencyUs: BigInt(Math.round(latency * 1000)),
   };
@@ -104,6 +105,7 @@ export function logInputs(view: View): ExtraFilter[] {
     { ...text("path", "Path starts with"), isMain: true },
     { ...text("requestId", "Request ID"), isMain: true },
     text("transactionId", "Transaction ID"),
+    text("traceId", "Trace ID"),
     text("minLatency", "Latency from (ms)", "number"),
     { parameter: "type", input: type },
     { parameter: "failed", input: failed },

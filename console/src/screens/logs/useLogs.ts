@@ -5,6 +5,7 @@ import { useInfiniteQuery } from "@tanstack/react-query";
 import { useEnvironment } from "@/client/calls";
 import { call } from "@/client/transport";
 import { type LogRecord, LogType } from "@/gen/tidegate/analytics/v1/records_pb";
+import type { Gaps } from "@/screens/analytics/Coverage";
 import { boundsOf, type Range, type Selection, toFilter } from "@/screens/analytics/selection";
 import { ANALYTICS_KEY, type Scope, STORE_QUERY } from "@/screens/analytics/view";
 
@@ -17,6 +18,7 @@ export interface Search {
     pathPrefix?: string;
     requestIds?: string[];
     transactionIds?: string[];
+    traceIds?: string[];
     onlyFailed?: boolean;
     minLatencyUs?: bigint;
   };
@@ -25,11 +27,10 @@ export interface Search {
 }
 
 /** The pages that were loaded so far. */
-export interface Found {
+export interface Found extends Gaps {
   records: LogRecord[];
   /** Of APIs, applications and plans, by ID. */
   names: Map<string, string>;
-  missingNodes: bigint[];
 }
 
 export function requestOf({ range, selection, ...rest }: Search) {
@@ -43,6 +44,8 @@ function join(pages: SearchLogsResponse[]): Found {
     records: pages.flatMap(({ records }) => records),
     names: new Map(pages.flatMap(({ names }) => Object.entries(names))),
     missingNodes: [...new Set(pages.flatMap(({ missingNodes }) => missingNodes))],
+    silentEdges: pages[0]?.silentEdges ?? [],
+    completeFromMs: pages[0]?.completeFromMs ?? 0n,
   };
 }
 

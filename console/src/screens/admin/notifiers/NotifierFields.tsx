@@ -11,12 +11,12 @@ const prefixed = (prefix: string, names: string) => names.split(" ").map((name) 
 const EVENTS = {
   Subscriptions: prefixed(
     "SUBSCRIPTION_",
-    "NEW ACCEPTED REJECTED PAUSED RESUMED TRANSFERRED CLOSED FAILED CLOSE_TO_EXPIRY",
+    "NEW ACCEPTED REJECTED PAUSED RESUMED TRANSFERRED CLOSED FAILED CLOSE_TO_EXPIRY CREDENTIALS_CHANGED",
   ),
   "APIs and alerts": [
     ...prefixed("API_", "UPDATED DEPLOYED STARTED STOPPED DEPRECATED"),
     ...prefixed("ROLLOUT_", "PAUSED COMPLETED ROLLED_BACK"),
-    ...prefixed("ALERT_", "FIRED RESOLVED"),
+    ...prefixed("ALERT_", "FIRED RESOLVED UNKNOWN"),
     "MESSAGE",
   ],
   "Keys and reviews": [
@@ -62,7 +62,13 @@ export function ChannelFields(): ReactNode {
             description="At most 50 addresses. The nodes need the settings smtp-url and smtp-from."
           />
         ) : (
-          <TextField path={["webhook", "url"]} label="URL" placeholder="https://example.org/events" required />
+          <TextField
+            path={["webhook", "url"]}
+            label="URL"
+            placeholder="https://example.org/events"
+            description="Headers, their secrets and a body template are edited as YAML."
+            required
+          />
         )}
       </SimpleGrid>
       {!isEmail && (
@@ -76,10 +82,10 @@ export function ChannelFields(): ReactNode {
             </>
           ) : (
             <Text size="sm" c="dimmed">
-              Stored encrypted.{" "}
+              {secret ? "Stored encrypted." : "Calls are not signed."}{" "}
               {!isReadOnly && (
                 <Button variant="subtle" size="compact-sm" onClick={() => set(["webhook", "secret"], newSecret())}>
-                  Replace the secret
+                  {secret ? "Replace the secret" : "Add a secret"}
                 </Button>
               )}
             </Text>

@@ -7,7 +7,13 @@ import { Section } from "@/ui/Page";
 
 export const WAVES_HELP =
   "Each is like 10%, region=eu-west, region=eu-west:10% or tag=canary. The last is always 100%.";
-export const APPROVAL = "Wait for approval between waves";
+
+/** The labels of the switches of a strategy, by field. */
+export const SWITCHES = {
+  approval: "Wait for approval between waves",
+  allowFailures: "Accept more failures than on the old version",
+  allowClientErrors: "Accept more client errors than on the old version",
+};
 
 /** Edits the field `rollout` of an environment. */
 export function DefaultStrategy(): ReactNode {
@@ -41,7 +47,9 @@ export function DefaultStrategy(): ReactNode {
             <NumberField path={["rollout", "maxP99Ratio"]} label="Highest p99, times the old" placeholder="No gate" />
             <NumberField path={["rollout", "minRequests"]} label="Requests that gates need" placeholder="20" />
           </SimpleGrid>
-          <SwitchField path={["rollout", "approval"]} label={APPROVAL} />
+          {Object.entries(SWITCHES).map(([name, label]) => (
+            <SwitchField key={name} path={["rollout", name]} label={label} />
+          ))}
         </>
       )}
     </Section>

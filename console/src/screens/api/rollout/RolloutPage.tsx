@@ -16,7 +16,7 @@ import { Regions } from "./Regions";
 import { describeProgress, hasEnded, POLL_MS, RolloutStatus } from "./states";
 import { Waves } from "./Waves";
 
-const { getRollout, pauseRollout, resumeRollout, abortRollout } = RolloutService.method;
+const { getRollout, pauseRollout, resumeRollout, abortRollout, promoteRollout } = RolloutService.method;
 
 /** Edges still change their version for a moment after the end. */
 function isChanging(rollout: Rollout): boolean {
@@ -82,6 +82,7 @@ function Summary({ rollout }: { rollout: Rollout }): ReactNode {
 function Controls({ rollout }: { rollout: Rollout }): ReactNode {
   const [denied, request] = [useApi().rights.denied("DEFINITION", "U"), { api: rollout.apiId }];
   const [pause, resume, abort] = [useWrite(pauseRollout), useWrite(resumeRollout), useWrite(abortRollout)];
+  const promote = useWrite(promoteRollout);
   const isPaused = rollout.state === RolloutState.PAUSED;
   // Only the reason tells an approval from another pause. Both labels make the same call.
   const resumeLabel = rollout.reason.endsWith("waits for approval") ? "Approve" : "Resume";
@@ -92,10 +93,20 @@ function Controls({ rollout }: { rollout: Rollout }): ReactNode {
       action: "Abort",
       onConfirm: () => abort.mutate(request),
     });
+  const askToPromote = () =>
+    confirm({
+      title: `Promote the rollout of ${rollout.apiName}?`,
+      message: `All edges get deployment ${rollout.deployment} at once, without the remaining waves and gates.`,
+      action: "Promote",
+      onConfirm: () => promote.mutate(request),
+    });
   return (
     <Group gap="xs">
       <ActionButton variant="default" denied={denied} loading={abort.isPending} onClick={askToAbort}>
         Abort
+      </ActionButton>
+      <ActionButton variant="default" denied={denied} loading={promote.isPending} onClick={askToPromote}>
+        Promote
       </ActionButton>
       <ActionButton
         variant={isPaused ? "filled" : "default"}

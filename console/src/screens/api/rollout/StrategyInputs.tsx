@@ -9,7 +9,7 @@ import { sentenceCase, type Violation, violationsOf } from "@/client/errors";
 import { getIn, isObject, type JsonObject, listAt, textAt } from "@/editor/json";
 import { entered } from "@/screens/admin/forms";
 import { useStored } from "@/screens/admin/manifests/useStored";
-import { APPROVAL, WAVES_HELP } from "./DefaultStrategy";
+import { SWITCHES, WAVES_HELP } from "./DefaultStrategy";
 
 /** `stored` is the field in an environment's strategy, and `byDefault` what its absence there means. */
 const NUMBERS = [
@@ -31,7 +31,7 @@ export function enteredStrategy(values: FormData): MessageInitShape<typeof Rollo
   const numbers = NUMBERS.filter(({ name }) => entered(values, name) !== "");
   return {
     waves: waves.map((wave) => wave.trim()).filter(Boolean),
-    approval: values.has("approval"),
+    ...Object.fromEntries(Object.keys(SWITCHES).map((name) => [name, values.has(name)])),
     ...Object.fromEntries(numbers.map(({ name }) => [name, Number(entered(values, name))])),
   };
 }
@@ -81,12 +81,14 @@ export function StrategyInputs({ defaults, error }: { defaults?: JsonObject; err
           />
         ))}
       </SimpleGrid>
-      <Switch
-        key={textAt(defaults, "approval")}
-        name="approval"
-        label={APPROVAL}
-        defaultChecked={textAt(defaults, "approval").toLowerCase() === "true"}
-      />
+      {Object.entries(SWITCHES).map(([name, label]) => (
+        <Switch
+          key={name + textAt(defaults, name)}
+          name={name}
+          label={label}
+          defaultChecked={textAt(defaults, name).toLowerCase() === "true"}
+        />
+      ))}
     </>
   );
 }
