@@ -193,6 +193,7 @@ impl Connection {
     ) -> Result<A, RPCError<TypeConfig>> {
         let mut envelope = self.encode_request(message)?;
         if let (Call::Append, Some(stamp)) = (call, &mut envelope.stamp) {
+            self.peers.reverted_logs().lead();
             let (matched, applied) = self.quorum.matched();
             stamp.acknowledged.extend(
                 matched

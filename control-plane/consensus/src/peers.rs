@@ -202,6 +202,10 @@ impl Peers {
             .reverted_logs
             .is_own_log_short(acknowledged.copied())
         {
+            tracing::error!(
+                acknowledged,
+                "the log of this node lacks entries that it had acknowledged"
+            );
             self.evict(EvictionReason::Wiped);
             return Err(StampRejection::WrongIncarnation.status());
         }

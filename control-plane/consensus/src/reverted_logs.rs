@@ -14,13 +14,18 @@ pub(crate) struct RevertedLogs {
     /// By node, the last committed index that it is known to have stored. No leader truncates that entry.
     acknowledged: Mutex<BTreeMap<u64, u64>>,
     reverted: Mutex<BTreeSet<u64>>,
-    /// The last index that this node had at its start, until a leader first writes to it.
+    /// The last index that this node had at its start, until it leads or a leader first writes to it.
     opened_at: Mutex<Option<u64>>,
 }
 
 impl RevertedLogs {
     pub(crate) fn open(&self, last_index: u64) {
         *self.opened_at.lock() = Some(last_index);
+    }
+
+    /// Records that this node leads, so that its log grows without a message.
+    pub(crate) fn lead(&self) {
+        *self.opened_at.lock() = None;
     }
 
     /// Returns whether the first message of a leader shows that this node has lost entries. Later ones may count what it has

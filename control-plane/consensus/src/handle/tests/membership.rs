@@ -205,6 +205,29 @@ async fn a_voter_that_lost_its_disk_does_not_vote_again() {
     cluster.finish().await;
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn the_first_leader_is_not_taken_for_a_restored_node_when_it_follows() {
+    let cluster = cluster_with_node_records(3).await;
+    let (leader, next) = (cluster.member_leader().await, cluster.follower().await);
+    let index = write(cluster.node(leader), "before").await;
+    let known = || {
+        cluster
+            .node(next)
+            .consensus
+            .shared
+            .peers
+            .reverted_logs()
+            .acknowledged(leader)
+    };
+    until("a heartbeat", || (known() >= Some(index)).then_some(())).await;
+    let consensus = &cluster.node(leader).consensus;
+    consensus.transfer_leader(Some(next)).await.unwrap();
+    write(cluster.node(next), "after").await;
+    consensus.read_index(TIMEOUT).await.unwrap();
+    assert_eq!(consensus.eviction_reason(), None);
+    cluster.finish().await;
+}
+
 /// Stops a node, and returns its directory once its files are closed.
 async fn stopped_disk(cluster: &mut Cluster, node: u64) -> std::path::PathBuf {
     cluster.stop(node).await;
