@@ -9,7 +9,7 @@ use std::{
     path::{Path, PathBuf},
     sync::{
         Arc,
-        atomic::{AtomicU64, Ordering},
+        atomic::{AtomicBool, AtomicU64, Ordering},
         mpsc::{SyncSender, sync_channel},
     },
     time::Instant,
@@ -22,7 +22,7 @@ use tokio::sync::{OnceCell, Semaphore, oneshot, watch};
 use super::{
     evictions, rollup_reads,
     segments::Segments,
-    writer::{Job, MayUpgrade, Writer},
+    writer::{Job, Writer},
 };
 use crate::{
     Retention, Store, StoreError,
@@ -37,7 +37,10 @@ const JOBS_MAX: usize = 4096;
 
 /// The embedded store. Its writer ends when it is dropped.
 pub struct Sqlite {
-    may_upgrade: MayUpgrade,
+    /// It may hold the node's state, which the writer's thread must not close while the process exits.
+    may_upgrade: Box<dyn Fn() -> bool + Send + Sync>,
+    /// Its last result, for the writer.
+    is_upgraded: Arc<AtomicBool>,
     status: watch::Sender<StoreStatus>,
     folder: PathBuf,
     retention: Retention,
@@ -67,7 +70,8 @@ impl Sqlite {
             started: OnceCell::new(),
             queries: Arc::new(Semaphore::new(QUERIES_MAX)),
             bytes: Arc::default(),
-            may_upgrade: Arc::new(|| true),
+            may_upgrade: Box::new(|| true),
+            is_upgraded: Arc::default(),
             status: watch::Sender::default(),
         }
     }
@@ -76,7 +80,7 @@ impl Sqlite {
     #[must_use]
     pub fn upgrading_when(self, may_upgrade: impl Fn() -> bool + Send + Sync + 'static) -> Self {
         Self {
-            may_upgrade: Arc::new(may_upgrade),
+            may_upgrade: Box::new(may_upgrade),
             ..self
         }
     }
@@ -101,7 +105,7 @@ impl Sqlite {
             });
             let segments = Arc::new(segments.await??);
             let writer = Writer {
-                may_upgrade: Arc::clone(&self.may_upgrade),
+                is_upgraded: Arc::clone(&self.is_upgraded),
                 status: self.status.clone(),
                 folder: self.folder.clone(),
                 retention: self.retention,
@@ -150,6 +154,8 @@ impl Store for Sqlite {
     async fn write(&self, batch: EdgeBatch) -> Result<(), StoreError> {
         let (_, jobs) = self.start().await?;
         let rows = Rows::off_thread(batch, self.retention).await?;
+        self.is_upgraded
+            .fetch_or((self.may_upgrade)(), Ordering::Relaxed);
         let (reply, result) = oneshot::channel();
         jobs.try_send((rows, reply)).map_err(|_full| overloaded())?;
         result

@@ -5,7 +5,7 @@ use std::{
     path::PathBuf,
     sync::{
         Arc,
-        atomic::{AtomicU64, Ordering},
+        atomic::{AtomicBool, AtomicU64, Ordering},
         mpsc::{Receiver, RecvTimeoutError},
     },
     time::{Duration, Instant},
@@ -37,8 +37,6 @@ const SEGMENT_BYTES_MAX: u64 = 64 * 1024 * 1024;
 
 pub(super) type Job = (Rows, oneshot::Sender<Result<(), StoreError>>);
 
-pub(super) type MayUpgrade = Arc<dyn Fn() -> bool + Send + Sync>;
-
 /// What retention deletes as a whole.
 #[derive(Debug, Clone, Copy)]
 enum Unit {
@@ -48,7 +46,7 @@ enum Unit {
 
 pub(super) struct Writer {
     /// Whether files may get the newest format.
-    pub may_upgrade: MayUpgrade,
+    pub is_upgraded: Arc<AtomicBool>,
     pub status: watch::Sender<StoreStatus>,
     pub folder: PathBuf,
     pub retention: Retention,
@@ -104,7 +102,7 @@ impl Writer {
 
     /// A file whose write fails is closed, so that it is created again once it is deleted.
     fn write(&mut self, batches: &mut [Rows]) -> Result<(), StoreError> {
-        let format = if (self.may_upgrade)() {
+        let format = if self.is_upgraded.load(Ordering::Relaxed) {
             Format::V2
         } else {
             Format::V1
