@@ -91,7 +91,8 @@ fn metrics(root: &Path) -> anyhow::Result<String> {
     let text = fs::read_to_string(root.join(source))?;
     let mut page = format!("{MARK}<!-- Source: {source} -->\n\n{METRICS_HEAD}");
     let mut meaning = String::new();
-    for line in text.lines() {
+    // A long constant is wrapped after its name.
+    for line in text.replace("=\n", "=").lines() {
         if let Some(comment) = line.strip_prefix("/// ") {
             if !meaning.is_empty() {
                 meaning.push(' ');
