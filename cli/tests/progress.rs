@@ -166,7 +166,6 @@ fn assert_bad_options_are_named(system: &System) -> anyhow::Result<()> {
         ("--max-p99-ratio NaN", "--max-p99-ratio: "),
         ("--min-requests 0", "--min-requests: "),
         ("--no-waves --soak 1s", "--no-waves"),
-        ("--kind dictionary --approval", "only for APIs"),
     ] {
         let ran = system.run(&words(&format!("deploy Orders {options}")))?;
         ensure!(

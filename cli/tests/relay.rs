@@ -1,8 +1,11 @@
 //! Edges that sync from the control plane through a relay, using the real binaries.
 
-use std::{fs, time::Duration};
+use std::{fs, process::Command, time::Duration};
 
-use crate::definitions::{TIDEGATE, keyed, keyless};
+use crate::{
+    definitions::{TIDEGATE, keyed, keyless},
+    extra_node::{ExtraNode, free_port},
+};
 
 use serde_json::Value;
 use tidegate_testkit::{
@@ -142,36 +145,68 @@ fn relaying_requires_relay_token() -> anyhow::Result<()> {
 #[test]
 fn an_edge_that_reaches_only_its_relay_is_counted_and_named_when_that_is_gone() -> anyhow::Result<()>
 {
-    let (system, _relay, _leaf) = relayed()?;
-    let upstream = Upstream::start("shop")?;
-    system.deploy("shop.yaml", &keyless("Shop", "/shop", upstream.address()))?;
-
-    // The edge keeps its certificate, and knows only an address at which no node listens.
-    let stopped = system.kill("leaf")?;
-    let (directory, node) = (
-        system.data_dir().join("leaf"),
-        system.address("control", 0, "grpc")?.to_string(),
+    // The system only runs the edges. Their node announces an address on which it does not listen.
+    let system = System::start(TIDEGATE, &["--edges", "0", "--no-sample"])?;
+    let (port, settings) = (
+        free_port()?,
+        [
+            "--bootstrap",
+            "--advertise",
+            "127.0.0.2",
+            "--rest",
+            "127.0.0.1:0",
+        ],
     );
-    let membership = directory.join("membership.json");
-    fs::write(
-        &membership,
-        fs::read_to_string(&membership)?.replace(&node, "127.0.0.1:9"),
+    let node = ExtraNode::spawn(
+        system.data_dir().join("node"),
+        port,
+        free_port()?,
+        &settings,
     )?;
-    fs::remove_file(directory.join("endpoints.json"))?;
-    system.restart(&stopped)?;
-    let leaf = wait_for("the edge to listen", TEST_TIMEOUT, || {
-        EdgeAddresses::read(&directory.join("endpoints.json")).map(Some)
+    let (address, grant) = (
+        format!("127.0.0.1:{port}"),
+        node.data_dir.join("edges.join").display().to_string(),
+    );
+    let run = |arguments: &str| {
+        let options =
+            format!("--server {address} --ca ca.pem --token-file admin-token {arguments} -o json");
+        let output = Command::new(TIDEGATE)
+            .current_dir(&node.data_dir)
+            .args(options.split(' '))
+            .output()?;
+        anyhow::ensure!(output.status.success(), "{output:?}");
+        Ok(serde_json::from_slice::<Value>(&output.stdout).unwrap_or_default())
+    };
+    let create = format!(
+        "token create --kind edge --relays --uses 2 --control https://{address} --write edges.join"
+    );
+    wait_for("the node", TEST_TIMEOUT, || run(&create).map(Some))?;
+    let relay = system.add_edge("relay", &grant, &["--relay", "127.0.0.1:0"])?;
+    let via = ["--via", &format!("https://{}", relay.of("relay")?)];
+    system.add_edge("leaf", &grant, &via)?;
+    eventually("the edge to join", TEST_TIMEOUT, || {
+        Ok(run("edges")?[0]["relay"] == "relay")
     })?;
 
-    (0..7).try_for_each(|_| http::get(leaf.of("http")?, "/shop").map(drop))?;
+    // It keeps its certificate, and forgets the address that works.
+    system.kill("leaf")?;
+    let (membership, endpoints) = (
+        system.data_dir().join("leaf/membership.json"),
+        system.data_dir().join("leaf/endpoints.json"),
+    );
+    fs::write(
+        &membership,
+        fs::read_to_string(&membership)?.replace(&address, "127.0.0.1:9"),
+    )?;
+    fs::remove_file(endpoints)?;
+    let leaf = system.add_edge("leaf", &grant, &via)?;
+
+    (0..7).try_for_each(|_| http::get(leaf.of("http")?, "/unknown").map(drop))?;
     eventually("the requests to be counted", TEST_TIMEOUT, || {
-        Ok(system.json(&["stats", "Shop", "--edge", "leaf"])?["total"]["requests"] == 7)
+        Ok(run("stats --edge leaf")?["total"]["requests"] == 7)
     })?;
     system.kill("relay")?;
     eventually("the edge to be named", TEST_TIMEOUT, || {
-        Ok(system
-            .run(&["stats", "Shop"])?
-            .stderr
-            .contains("edges have not reported: leaf"))
+        Ok(run("stats --edge leaf")?["silentEdges"][0] == "leaf")
     })
 }

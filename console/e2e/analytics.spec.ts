@@ -97,6 +97,13 @@ test("an API's owner sees its health and creates an alert, and other screens are
   await expect(region(page, "Alerts")).toContainText(/Spare is downFiring.*Critical/);
   await expect(region(page, "History")).toContainText("Fired");
   await expectAccessible(page);
+
+  await region(page, "Alerts").getByRole("link", { name: "Spare is down" }).click();
+  await button(page, "Mute").click();
+  await page.getByRole("menuitem", { name: "For 1 hour" }).click();
+  await expect(region(page, "State")).toContainText("Muted until");
+  await button(page, "Unmute").click();
+  await expect(region(page, "State")).not.toContainText("Muted until");
 });
 
 test("a custom dashboard is created, and its new widget has a preview and leads to logs", async ({ page, system }) => {

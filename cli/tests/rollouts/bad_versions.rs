@@ -160,7 +160,7 @@ fn a_version_that_fails_in_one_small_region_is_rolled_back() -> anyhow::Result<(
     })?;
     let reason = fleet.until_rolled_back()?;
     assert!(
-        reason.contains("region us") && reason.contains("most with status 500"),
+        reason.contains(r#"region "us""#) && reason.contains("most with status 500"),
         "{reason}"
     );
 

@@ -116,3 +116,20 @@ fn only_trusted_clients_decide_about_sampling() -> anyhow::Result<()> {
     }
     Ok(())
 }
+
+#[test]
+fn logs_are_found_by_trace_id() -> anyhow::Result<()> {
+    let traced = Traced::start(&[], &[])?;
+    traced.deploy_shop()?;
+    traced.get("/shop/wanted", &[("traceparent", &traceparent("01"))])?;
+    traced.get("/shop/other", &[])?;
+    eventually("both records", TEST_TIMEOUT, || {
+        Ok(traced.system.json(&["logs", "shop"])?[1].is_object())
+    })?;
+    let found = traced.system.json(&["logs", "--trace-id", TRACE])?;
+    assert!(
+        found[0]["path"] == "/shop/wanted" && found[1].is_null(),
+        "{found}"
+    );
+    Ok(())
+}

@@ -548,6 +548,7 @@ mod tests {
         let edge = |number: u64, connected| PeerEdge {
             edge_id: format!("e{number}"),
             connected,
+            version: healthy().members[0].version.clone(),
             active_revision: 5,
             published_revision: 5 + number,
             ..PeerEdge::default()

@@ -1,7 +1,7 @@
 //! What other writes do to a rollout. It looks at operations, so it covers every method that rolls an API back or stops it.
 
 use tidegate_control_distribution::rollouts::{Change, Rollout, Status};
-use tidegate_state::{Collection as _, Op, RolloutSubject, StateReader};
+use tidegate_state::{Op, RolloutSubject, StateReader};
 
 use crate::{AdminError, PreparedWrite};
 

@@ -12,6 +12,8 @@ mod peers;
 mod query_channel;
 mod registry;
 mod registry_file;
+#[cfg(test)]
+mod registry_tests;
 mod rejected_objects;
 
 pub use self::{

@@ -21,7 +21,7 @@ use super::{
 };
 
 /// How long a disconnected edge stays listed: a day, so that an overnight outage is noticed.
-const RETENTION_MS: u64 = 24 * 60 * 60 * 1000;
+pub(super) const RETENTION_MS: u64 = 24 * 60 * 60 * 1000;
 /// Maximum number of listed edges. The longest-disconnected ones are evicted first.
 const EDGES_MAX: usize = 50_000;
 /// Interval between pruning rounds.
@@ -360,6 +360,3 @@ pub(super) fn merge(edges: impl IntoIterator<Item = (u64, PeerEdge)>) -> Merged 
 fn rank(edge: &PeerEdge) -> (bool, u64) {
     (edge.connected, edge.last_seen_ms)
 }
-
-#[cfg(test)]
-mod tests;

@@ -1,14 +1,17 @@
 //! Tests of the table of edges.
 
 use tidegate_model::SECRET_PENDING;
-use tidegate_sync::node::RejectedObject;
+use tidegate_proto::raft::v1::PeerEdge;
+use tidegate_sync::{
+    edge::Position,
+    node::{RejectedObject, Report, ValidHello},
+};
 
 use super::{
-    super::{
-        object_status::{ObjectStatus, REJECTION_TEXTS_MAX, REJECTIONS_MAX, object_status},
-        rejected_objects::rejects_object,
-    },
-    *,
+    object_status::{ObjectStatus, REJECTION_TEXTS_MAX, REJECTIONS_MAX, object_status},
+    query_channel::{QueryChannel, QueryError},
+    registry::{RETENTION_MS, Registry, merge},
+    rejected_objects::rejects_object,
 };
 
 fn hello(edge_id: &str) -> ValidHello {

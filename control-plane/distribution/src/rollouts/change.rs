@@ -6,7 +6,7 @@ use prost::Message as _;
 use serde::Deserialize;
 use tidegate_model::ObjectKind;
 use tidegate_state::{
-    Collection as _, Op, Precondition, ReadError, Resource, RolloutSubject, StateReader, Table,
+    Op, Precondition, ReadError, Resource, RolloutSubject, StateReader, Table,
     op::{EndRollout, PutWaves},
     query,
 };

@@ -110,7 +110,11 @@ fn logs_configured_messages_without_credentials() {
         log["entrypoint-response"]["headers"]["x-upstream"],
         json!(["a"])
     );
-    assert_eq!(log["entrypoint-response"]["body"], response.body.as_str());
+    // The upstream repeats the request, with its credentials.
+    assert_eq!(
+        log["entrypoint-response"]["body"],
+        response.body.replace("secret", "*****")
+    );
     assert!(records[1].get("log").is_none(), "{}", records[1]);
 }
 
