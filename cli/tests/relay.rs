@@ -199,6 +199,8 @@ fn an_edge_that_reaches_only_its_relay_is_counted_and_named_when_that_is_gone() 
         fs::read_to_string(&membership)?.replace(&address, "127.0.0.1:9"),
     )?;
     fs::remove_file(endpoints)?;
+    run("token create --kind edge --control https://127.0.0.1:9 --write unreachable.join")?;
+    let grant = grant.replace("edges.join", "unreachable.join");
     let leaf = system.add_edge("leaf", &grant, &via)?;
 
     (0..7).try_for_each(|_| http::get(leaf.of("http")?, "/unknown").map(drop))?;

@@ -26,7 +26,7 @@ test.beforeAll(async ({ system }) => {
   await system.apply([system.api("ticker", { ...streamSpec("ticker"), apiVersion: "2" })], "--deploy", "--wait");
   for (let index = 0; index < 57; index++) await send(`/counted/items/${index}`);
   for (const path of ["items", "items/1"]) await send(`/counted/${path}?status=503`);
-  const headers = { "X-Gravitee-Api-Key": apiKey, "X-Note": "<i>slanted</i>", "Content-Type": "text/plain" };
+  const headers = { "X-Gravitee-Api-Key": apiKey, "X-Note": "is <i>slanted</i>", "Content-Type": "text/plain" };
   await send("/counted/items", { method: "POST", headers, body: "<img src=x>" });
   await send("/ticker", { headers: { Accept: "text/event-stream" } });
 });

@@ -26,7 +26,11 @@ fn an_api_is_unavailable_until_its_secret_exists_and_after_it_is_deleted() -> an
     for expected in ["addHeaders[0].value", "/files/token:value: not found"] {
         assert!(output.contains(expected), "{output}");
     }
-    assert_eq!((status(&system, "/shop")?, upstream.requests()), (503, 0));
+    // The edge reports the rejection before it activates the view.
+    eventually("the API to be unavailable", TEST_TIMEOUT, || {
+        Ok(status(&system, "/shop")? == 503)
+    })?;
+    assert_eq!(upstream.requests(), 0);
     assert_eq!(
         until_state(&system, "/files/token", "FAILED")?["lastError"],
         "not found"

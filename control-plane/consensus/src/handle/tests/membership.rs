@@ -221,11 +221,27 @@ async fn the_first_leader_is_not_taken_for_a_restored_node_when_it_follows() {
     };
     until("a heartbeat", || (known() >= Some(index)).then_some(())).await;
     let consensus = &cluster.node(leader).consensus;
-    consensus.transfer_leader(Some(next)).await.unwrap();
+    transfer(&cluster, next).await;
     write(cluster.node(next), "after").await;
     consensus.read_index(TIMEOUT).await.unwrap();
     assert_eq!(consensus.eviction_reason(), None);
     cluster.finish().await;
+}
+
+/// On a busy machine another node can win the election, so it takes several attempts.
+async fn transfer(cluster: &Cluster, to: u64) {
+    for _ in 0..10 {
+        if cluster
+            .node(to)
+            .consensus
+            .transfer_leader(Some(to))
+            .await
+            .is_ok()
+        {
+            return;
+        }
+    }
+    panic!("node {to} does not become the leader");
 }
 
 /// Stops a node, and returns its directory once its files are closed.
@@ -264,7 +280,7 @@ async fn a_voter_whose_disk_is_restored_from_an_older_copy_is_evicted() {
         let consensus = &cluster.node(restored).consensus;
         consensus.read_index(TIMEOUT).await.unwrap();
         if was_leader {
-            consensus.transfer_leader(Some(restored)).await.unwrap();
+            transfer(&cluster, restored).await;
         }
         let index = write(cluster.node(restored), "acknowledged").await;
         until("the others to know of the acknowledgement", || {
