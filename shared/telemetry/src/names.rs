@@ -181,7 +181,7 @@ pub const CONTROL_OTLP_DROPPED: &str = "tidegate_control_otlp_dropped";
 /// When each certificate of an edge's listeners expires, in Unix seconds, by its file.
 pub const EDGE_LISTENER_CERTIFICATE_EXPIRY: &str =
     "tidegate_edge_listener_certificate_expiry_seconds";
-/// 1 for the state of each rollout that runs, is paused, or has ended in the last hour: `running`, `paused`, `completed` or
+/// 1 for the state of each rollout that runs, is paused, or finished in the last hour: `running`, `paused`, `completed` or
 /// `rolled_back`. By environment, kind and name; only the leader has it.
 pub const CONTROL_ROLLOUT_STATE: &str = "tidegate_control_rollout_state";
 /// 1 for the state of each alert: `ok`, `pending`, `firing`, `unknown` or `disabled`. By environment, alert, its severity as

@@ -132,7 +132,7 @@ pub(super) fn decide(
     })
 }
 
-/// Returns whether a firing alert is notified without a change: its mute has ended, or it repeats.
+/// Returns whether a firing alert is notified without a change: it is no longer muted, or it repeats.
 fn is_reminder_due(alert: &Alert, status: &Status, now_ms: u64) -> bool {
     // Rounds do not take equally long, which must not delay a repetition by a whole one.
     let elapsed = Duration::from_millis(

@@ -93,7 +93,7 @@ impl Leader {
             .buffer_unordered(WRITES_MAX)
             .count()
             .await;
-        // What is left has ended since the last round, by a decision or by a user.
+        // The remaining rollouts were completed or rolled back since the last round, by the leader or by a user.
         let ended = before
             .into_iter()
             .map(|(key, tracked)| write_figures(&self.store, key, tracked.figures));
@@ -206,7 +206,7 @@ async fn write(store: &Store, observed: Observed, next: Rollout) {
     }
 }
 
-/// Stores the last figures of a rollout that has ended, unless its subject is deleted.
+/// Stores the last figures of a finished rollout, unless its API or asset is deleted.
 async fn write_figures(store: &Store, (environment, subject, number): Key, figures: Figures) {
     let prepare = move |state: &dyn StateReader| {
         let mut write = PreparedWrite::default();

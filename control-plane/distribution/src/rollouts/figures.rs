@@ -81,7 +81,7 @@ impl Figures {
         }
     }
 
-    /// Reads the last figures of a rollout that has ended. They are empty if none were stored.
+    /// Reads the last figures of a finished rollout. They are empty if none were stored.
     ///
     /// # Errors
     /// When the state cannot be read.
