@@ -331,16 +331,19 @@ mod tests {
     }
 
     #[test]
-    fn an_edge_that_is_lost_during_a_mute_is_notified_after_it() {
+    fn each_lost_edge_is_notified_at_once_or_after_a_mute() {
         let alert = Alert::read(&json!({"condition": {"type": "EDGE_OFFLINE"}})).unwrap();
         let mut status = Status::default();
-        let rounds = [
+        for (round, (offline, is_muted, is_notified)) in (1..).zip([
             ("a", false, true),
-            ("ab", true, false),
+            ("a", false, false),
             ("ab", false, true),
-            ("ab", false, false),
-        ];
-        for (round, (offline, is_muted, is_notified)) in (1..).zip(rounds) {
+            ("b", false, false),
+            ("ab", false, true),
+            ("abc", true, false),
+            ("abc", false, true),
+            ("abc", false, false),
+        ]) {
             let holds = Verdict::Holds {
                 detail: offline.to_owned(),
                 subjects: offline.chars().map(String::from).collect(),
@@ -354,39 +357,7 @@ mod tests {
                 round * 10_000,
             );
             assert_eq!(
-                change.as_ref().is_some_and(|it| it.notification.is_some()),
-                is_notified,
-                "{round}"
-            );
-            status = change.map_or(status, |change| change.status);
-        }
-    }
-
-    #[test]
-    fn each_lost_edge_is_notified() {
-        let alert = Alert::read(&json!({"condition": {"type": "EDGE_OFFLINE"}})).unwrap();
-        let mut status = Status::default();
-        for (round, (offline, is_notified)) in (1..).zip([
-            ("a", true),
-            ("a", false),
-            ("ab", true),
-            ("b", false),
-            ("ab", true),
-        ]) {
-            let holds = Verdict::Holds {
-                detail: offline.to_owned(),
-                subjects: offline.chars().map(String::from).collect(),
-            };
-            let change = decide(
-                &alert,
-                &status,
-                Some(holds),
-                false,
-                round * 10_000,
-                round * 10_000,
-            );
-            assert_eq!(
-                change.as_ref().and_then(|change| change.event),
+                change.as_ref().and_then(|change| change.notification),
                 is_notified.then_some(EventType::AlertFired),
                 "{round}"
             );
