@@ -1,6 +1,6 @@
 //! Compares the outcomes on the new version with those on the old one.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use tidegate_analytics::outcomes;
 use tidegate_model::rollout::Strategy;
@@ -37,11 +37,43 @@ impl<'a> Comparison<'a> {
         nearby: &[&RolloutEdge],
         old: &[&RolloutEdge],
     ) -> Self {
+        Self::of(None, strategy, edges, nearby, old)
+    }
+
+    /// Returns the evidence if an asset's new version is clearly worse for one of its APIs, which a busy one would hide.
+    pub(super) fn regression_of_one_api(
+        strategy: &Strategy,
+        edges: &'a [&'a RolloutEdge],
+        nearby: &[&RolloutEdge],
+        old: &[&RolloutEdge],
+    ) -> Option<String> {
+        let reports = edges.iter().filter_map(|edge| edge.traffic.as_ref());
+        let apis = BTreeSet::from_iter(reports.flat_map(|counts| counts.apis.keys()));
+        let found = apis.into_iter().find_map(|api| {
+            Self::of(Some(api), strategy, edges, nearby, old).regression(strategy)
+        })?;
+        // The readers of an asset may not see the APIs of other teams.
+        Some(format!("for one API that uses it, {found}"))
+    }
+
+    /// Compares the traffic of one API, or else all of it.
+    fn of(
+        api: Option<&String>,
+        strategy: &Strategy,
+        edges: &'a [&'a RolloutEdge],
+        nearby: &[&RolloutEdge],
+        old: &[&RolloutEdge],
+    ) -> Self {
+        let current = |counts: &RolloutCounts| {
+            api.map_or_else(|| current(counts), |api| counts.apis.get(api)?.outcomes)
+        };
+        let before =
+            |counts: &RolloutCounts| api.map_or(counts.before, |api| counts.apis.get(api)?.before);
         let is_enough = |sample: &OutcomeCounts| sample.requests >= strategy.min_requests.into();
         let mut baselines = vec![sum(nearby, current)];
         if !baselines.iter().all(is_enough) {
             // Other regions share the moment, and the edges' own past shares the place.
-            baselines = vec![sum(old, current), sum(edges, |counts| counts.before)];
+            baselines = vec![sum(old, current), sum(edges, before)];
             baselines.retain(is_enough);
         }
         Self {
@@ -196,7 +228,10 @@ fn current(counts: &RolloutCounts) -> Option<OutcomeCounts> {
 }
 
 /// The duration of the sum is 0 if an edge has not counted all classes.
-fn sum(edges: &[&RolloutEdge], part: fn(&RolloutCounts) -> Option<OutcomeCounts>) -> OutcomeCounts {
+fn sum(
+    edges: &[&RolloutEdge],
+    part: impl Fn(&RolloutCounts) -> Option<OutcomeCounts>,
+) -> OutcomeCounts {
     let (mut total, mut is_complete) = (OutcomeCounts::default(), true);
     for counts in edges.iter().filter_map(|edge| part(edge.traffic.as_ref()?)) {
         outcomes::add(&mut total, &counts);

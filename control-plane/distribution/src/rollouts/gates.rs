@@ -73,6 +73,7 @@ fn of_group(
             failed @ Verdict::Failed(_) => failed,
             other => comparison
                 .regression(strategy)
+                .or_else(|| Comparison::regression_of_one_api(strategy, edges, nearby, old))
                 .map_or(other, Verdict::Failed),
         }
     };

@@ -8,7 +8,7 @@ use tidegate_analytics::measures;
 use tidegate_model::rollout::Strategy;
 use tidegate_proto::{
     analytics::v1::Measures,
-    report::v1::{OutcomeCounts, RolloutCounts},
+    report::v1::{ApiOutcomes, OutcomeCounts, RolloutCounts},
 };
 use tidegate_sync::waves::EdgeLabels;
 use tokio::time::Instant;
@@ -388,6 +388,38 @@ fn an_upstream_that_fails_both_versions_rolls_back_only_above_the_limit() {
             fleet.run(5).is_finished(),
             fails,
             "{limit:?} {regions:?} {before:?}"
+        );
+    }
+}
+
+#[test]
+fn a_busy_api_does_not_hide_a_quiet_one_that_an_asset_breaks() {
+    for (failed_before, is_rolled_back) in [(0, true), (100, false)] {
+        let mut fleet = Fleet::new(&json!({"waves": ["50%", "100%"]}), &["us", "us"]);
+        for (edge, failed) in [(0, 100), (1, failed_before)] {
+            let quiet = OutcomeCounts {
+                failed,
+                ..counts(|_| ())
+            };
+            fleet.report(
+                edge,
+                OutcomeCounts {
+                    requests: 1_000_000,
+                    ..quiet
+                },
+                None,
+            );
+            let part = ApiOutcomes {
+                outcomes: Some(quiet),
+                before: None,
+            };
+            fleet.edges[edge].traffic.as_mut().unwrap().apis = [("quiet".to_owned(), part)].into();
+        }
+        let reason = fleet.run(1).reason();
+        assert_eq!(
+            reason.contains("for one API that uses it, 100 of 100"),
+            is_rolled_back,
+            "{reason}"
         );
     }
 }

@@ -1,7 +1,7 @@
 //! The outcomes of each API in the last one to two minutes. Gates compare a new version with them, which needs no other
 //! edge on the old version.
 
-use std::collections::{BTreeSet, HashMap};
+use std::collections::HashMap;
 
 use tidegate_analytics::outcomes;
 use tidegate_edge_core::analytics::Requests;
@@ -37,12 +37,15 @@ impl RecentOutcomes {
     }
 
     /// Returns the sum over `apis`.
-    pub(super) fn of(&self, apis: &BTreeSet<String>) -> OutcomeCounts {
+    pub(super) fn of<'a>(
+        &self,
+        apis: impl IntoIterator<Item = &'a String> + Copy,
+    ) -> OutcomeCounts {
         let mut total = OutcomeCounts::default();
         for period in &self.0 {
             total.duration_ms += period.duration_ms;
             total.unmatched += period.unmatched;
-            for own in apis.iter().filter_map(|api| period.by_api.get(api)) {
+            for own in apis.into_iter().filter_map(|api| period.by_api.get(api)) {
                 outcomes::add(&mut total, own);
             }
         }

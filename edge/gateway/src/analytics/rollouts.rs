@@ -1,6 +1,7 @@
 //! Counts the traffic of APIs that are being rolled out, or that use an asset that is, for the gates.
 
 use std::{
+    cmp::Reverse,
     collections::{BTreeMap, BTreeSet, HashMap},
     sync::{Mutex, MutexGuard, PoisonError},
     time::Instant,
@@ -12,7 +13,7 @@ use tidegate_edge_core::analytics::{Requests, Rollup};
 use tidegate_model::ObjectKind;
 use tidegate_proto::{
     analytics::v1::Measures,
-    report::v1::{RolloutCounts, RolloutReport},
+    report::v1::{ApiOutcomes, OutcomeCounts, RolloutCounts, RolloutReport},
     sync::v1::RolloutsAsk,
 };
 use tidegate_sync::{selection::Rollout, waves::Subject};
@@ -24,6 +25,8 @@ use super::recent::{RecentOutcomes, add_outcomes};
 const REPORTED_MAX: usize = 100;
 /// Maximum number of causes of each kind per rollout.
 const CAUSES_MAX: usize = 16;
+/// Maximum number of APIs that the report of an asset lists one by one.
+const APIS_MAX: usize = 200;
 
 /// The counts of each rollout in the active view.
 #[derive(Debug, Default)]
@@ -54,6 +57,8 @@ struct Counter {
     measures: Option<Measures>,
     /// The other fields of its report.
     counts: RolloutCounts,
+    /// For an asset, the part of each API.
+    apis: HashMap<String, ApiOutcomes>,
 }
 
 impl RolloutCounters {
@@ -77,8 +82,17 @@ impl RolloutCounters {
                 earlier => {
                     let same_version =
                         earlier.filter(|earlier| earlier.rollout.deployment == rollout.deployment);
-                    let before = same_version.and_then(|earlier| earlier.counts.before);
+                    let (before, mut parts) = same_version
+                        .map(|earlier| (earlier.counts.before, earlier.apis))
+                        .unwrap_or_default();
                     let before = before.or_else(|| rollout.is_in_wave.then(|| recent.of(&apis)));
+                    for api in apis.iter().filter(|_| subject.0 != ObjectKind::Api) {
+                        let part = parts.entry(api.clone()).or_default();
+                        part.outcomes = None;
+                        part.before = part
+                            .before
+                            .or_else(|| rollout.is_in_wave.then(|| recent.of([api])));
+                    }
                     Counter {
                         rollout,
                         since: Instant::now(),
@@ -87,6 +101,7 @@ impl RolloutCounters {
                             before,
                             ..RolloutCounts::default()
                         },
+                        apis: parts,
                     }
                 }
             };
@@ -158,6 +173,7 @@ impl RolloutCounters {
                 waves: u32::try_from(counter.rollout.waves).unwrap_or(u32::MAX),
                 is_in_wave: counter.rollout.is_in_wave,
                 measures: Some(counter.measures.clone()?),
+                apis: counter.worst_apis(),
                 ..counter.counts.clone()
             })
         });
@@ -172,10 +188,47 @@ impl RolloutCounters {
 }
 
 impl Counter {
+    /// Returns the parts of those APIs that have traffic, within the limit.
+    fn worst_apis(&self) -> HashMap<String, ApiOutcomes> {
+        let duration_ms = self.counts.outcomes.unwrap_or_default().duration_ms;
+        let mut parts = Vec::from_iter(self.apis.iter().filter_map(|(api, part)| {
+            Some((
+                api,
+                OutcomeCounts {
+                    duration_ms,
+                    ..part.outcomes?
+                },
+                part.before,
+            ))
+        }));
+        parts.sort_by_key(|(api, counts, _)| {
+            (
+                Reverse((
+                    counts.failed,
+                    counts.rejected + counts.client_errors + counts.abandoned,
+                )),
+                *api,
+            )
+        });
+        let parts = parts.into_iter().take(APIS_MAX);
+        parts
+            .map(|(api, counts, before)| {
+                (
+                    api.clone(),
+                    ApiOutcomes {
+                        outcomes: Some(counts),
+                        before,
+                    },
+                )
+            })
+            .collect()
+    }
+
     fn add(&mut self, rollup: &Rollup) {
         let Self {
             measures: Some(total),
             counts,
+            apis,
             ..
         } = self
         else {
@@ -183,6 +236,9 @@ impl Counter {
         };
         measures::add(total, &measures_of(rollup));
         add_outcomes(counts.outcomes.get_or_insert_default(), &rollup.requests);
+        if let Some(part) = apis.get_mut(rollup.dimensions().api) {
+            add_outcomes(part.outcomes.get_or_insert_default(), &rollup.requests);
+        }
         let Requests {
             errors,
             rejected,
