@@ -274,13 +274,17 @@ impl Sender {
             ),
             None => None,
         };
-        let url = webhook.written_url();
+        let templates = &webhook.templates();
         let values = webhook.secrets.iter().map(|(name, sealed)| {
             Some((
                 name.clone(),
-                Credential::NotifierValue { id, url, name }
-                    .open(&key, sealed.expose())
-                    .ok()?,
+                Credential::NotifierValue {
+                    id,
+                    templates,
+                    name,
+                }
+                .open(&key, sealed.expose())
+                .ok()?,
             ))
         });
         Some((secret, values.collect::<Option<_>>()?))

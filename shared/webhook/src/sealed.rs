@@ -11,13 +11,13 @@ pub enum Credential<'a> {
     SubscriptionSecret(&'a str),
     /// The signing secret of a notifier.
     NotifierSecret(&'a str),
-    /// One of the `secrets` of a notifier. It opens only for the URL that it was given for, so that a change of the URL
-    /// cannot send it elsewhere.
+    /// One of the `secrets` of a notifier. It opens only for the request that it was given for, so that an editor
+    /// can neither send it elsewhere nor copy it into a text that the receiver displays.
     NotifierValue {
         /// The ID of the notifier.
         id: &'a str,
-        /// The URL as it was written.
-        url: &'a str,
+        /// The templates of the URL, the headers and the body.
+        templates: &'a str,
         /// Its name.
         name: &'a str,
     },
@@ -45,8 +45,12 @@ impl Credential<'_> {
             Self::Configuration(id) => format!("subscription-configuration/{id}"),
             Self::SubscriptionSecret(id) => format!("subscription-secret/{id}"),
             Self::NotifierSecret(id) => format!("notifier-secret/{id}"),
-            Self::NotifierValue { id, url, name } => {
-                format!("notifier-value/{id}\n{url}\n{name}")
+            Self::NotifierValue {
+                id,
+                templates,
+                name,
+            } => {
+                format!("notifier-value/{id}\n{templates}\n{name}")
             }
         };
         // No API has the empty ID, so no definition can decrypt it as a property.

@@ -192,14 +192,20 @@ fn seal_values(key: &SealingKey, id: &str, canonical: &mut Value) -> Result<(), 
     else {
         return Ok(());
     };
-    let url = webhook.written_url();
+    let templates = &webhook.templates();
     for (name, value) in &webhook.secrets {
-        let (credential, value) = (Credential::NotifierValue { id, url, name }, value.expose());
+        let (credential, value) = (
+            Credential::NotifierValue {
+                id,
+                templates,
+                name,
+            },
+            value.expose(),
+        );
         if !is_sealed(value) {
             canonical["webhook"]["secrets"][name] = credential.seal(key, value)?.into();
         } else if credential.open(key, value).is_err() {
-            let expected =
-                "the secret itself: this value was encrypted for another URL, notifier or cluster";
+            let expected = "the secret itself: this value was encrypted for another URL, headers, body, notifier or cluster";
             return Err(AdminError::field(
                 &format!("webhook.secrets.{name}"),
                 expected,
@@ -235,5 +241,35 @@ fn unknown(error: AdminError, path: String, name: &str) -> AdminError {
         )
         .into(),
         other => other,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn a_sealed_value_cannot_be_used_in_another_request() {
+        let key = SealingKey::new(&[7; 32]).unwrap();
+        let mut stored = json!({"name": "chat", "events": ["API_DEPLOYED"], "webhook": {
+            "url": "https://chat.example/${secrets.path}", "secrets": {"path": "T0/B0"}, "body": {"a": "1", "b": "2"},
+        }});
+        seal_values(&key, "id", &mut stored).unwrap();
+        for (field, value, is_accepted) in [
+            ("body", json!({"b": "2", "a": "1"}), true),
+            ("body", json!({"text": "${secrets.path}"}), false),
+            ("headers", json!({"X-Copy": "${secrets.path}"}), false),
+            ("url", json!("https://other.example/${secrets.path}"), false),
+        ] {
+            let mut edited = stored.clone();
+            edited["webhook"][field] = value;
+            assert_eq!(
+                seal_values(&key, "id", &mut edited).is_ok(),
+                is_accepted,
+                "{edited}"
+            );
+        }
     }
 }

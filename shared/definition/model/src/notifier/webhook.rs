@@ -2,8 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use serde_json::Value;
-
+use serde_json::{Value, json};
 use url::Url;
 
 use crate::{Secret, limits, read::JsonCursor, webhook::read_url};
@@ -34,6 +33,14 @@ impl Webhook {
     #[must_use]
     pub fn written_url(&self) -> &str {
         self.url_template.as_deref().unwrap_or(self.url.as_str())
+    }
+
+    /// Returns all templates that can read `secrets`, as a text that does not depend on the order of fields.
+    #[must_use]
+    pub fn templates(&self) -> String {
+        let mut all = json!([self.written_url(), self.headers, self.body]);
+        all.sort_all_objects();
+        all.to_string()
     }
 
     /// Whether it uses only the fields of feature level 5.
