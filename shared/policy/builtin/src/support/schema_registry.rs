@@ -1,9 +1,11 @@
 //! Schema registry lookups, and the Confluent wire header: a zero byte followed by a four-byte
 //! big-endian schema ID.
 
-use std::collections::{HashMap, HashSet};
-use std::fmt;
-use std::sync::Arc;
+use std::{
+    collections::{HashMap, HashSet},
+    fmt,
+    sync::Arc,
+};
 
 use parking_lot::Mutex;
 use serde::Deserialize;
@@ -15,6 +17,9 @@ const HEADER_BYTES: usize = 5;
 const SCHEMAS_MAX: usize = 256;
 /// Maximum number of transitive references of a schema.
 const REFERENCED_MAX: usize = 64;
+
+/// How long the latest version of a subject is used before the registry is asked again.
+const LATEST_TTL_MS: u64 = 60_000;
 
 /// A schema type that can be compiled from text.
 pub(crate) trait RegisteredSchema: Sized {
@@ -74,6 +79,8 @@ impl RegisteredSchema for crate::support::avro::Schema {
 pub(crate) struct SchemaRegistry<S> {
     resource: String,
     cache: Mutex<HashMap<u32, Arc<S>>>,
+    /// The ID of the latest version of the step's subject, and when it expires.
+    latest: Mutex<Option<(u32, u64)>>,
 }
 
 impl<S> fmt::Debug for SchemaRegistry<S> {
@@ -89,7 +96,57 @@ impl<S: RegisteredSchema> SchemaRegistry<S> {
         Self {
             resource: resource.to_owned(),
             cache: Mutex::default(),
+            latest: Mutex::default(),
         }
+    }
+
+    /// Returns the ID of the latest version of a subject. While the registry is unavailable, the last known one stays.
+    pub(crate) async fn latest_id(
+        &self,
+        subject: &str,
+        exchange: &Exchange,
+        services: &Services,
+    ) -> Result<u32, SchemaError> {
+        let (known, now_ms) = (*self.latest.lock(), services.ambient.now_ms());
+        if let Some((id, expires_ms)) = known {
+            // Other messages use it meanwhile, instead of asking too.
+            *self.latest.lock() = Some((
+                id,
+                if now_ms < expires_ms {
+                    expires_ms
+                } else {
+                    now_ms + LATEST_TTL_MS
+                },
+            ));
+            if now_ms < expires_ms {
+                return Ok(id);
+            }
+        }
+        let path = format!(
+            "subjects/{}/versions/latest",
+            crate::encode_url_component(subject)
+        );
+        let fetch = async {
+            exchange
+                .api
+                .resources
+                .content(&self.resource)?
+                .fetch(&path, services)
+                .await
+        };
+        let id = match (fetch.await, known) {
+            (Err(ResourceError::Unavailable(_)), Some((id, _))) => Ok(id),
+            (Err(error), _) => Err(error.to_string()),
+            (Ok(response), _) => serde_json::from_slice(&response)
+                .map(|Version { id }| id)
+                .map_err(|_other| "the registry's response has no ID".to_owned()),
+        };
+        *self.latest.lock() = id.as_ref().ok().map(|id| (*id, now_ms + LATEST_TTL_MS));
+        // It would fail for every message.
+        id.map_err(|error| SchemaError {
+            cause: format!("subject {subject}: {error}"),
+            is_temporary: true,
+        })
     }
 
     /// Returns the schema with an ID, fetching it on first use.
@@ -101,13 +158,16 @@ impl<S: RegisteredSchema> SchemaRegistry<S> {
         id: u32,
         exchange: &Exchange,
         services: &Services,
-    ) -> Result<Arc<S>, String> {
+    ) -> Result<Arc<S>, SchemaError> {
         if let Some(cache) = self.cache.lock().get(&id) {
             return Ok(Arc::clone(cache));
         }
         let resources = &exchange.api.resources;
         let fetched = fetch(&self.resource, id, resources, services).await;
-        let schema = Arc::new(fetched.map_err(|error| format!("schema {id}: {error}"))?);
+        let schema = Arc::new(fetched.map_err(|error| SchemaError {
+            cause: format!("schema {id}: {error}"),
+            is_temporary: error.is_temporary(),
+        })?);
         let mut cache = self.cache.lock();
         if cache.len() >= SCHEMAS_MAX {
             cache.clear();
@@ -126,6 +186,36 @@ pub(crate) enum SchemaFetchError {
     /// The registry returned an unusable schema.
     #[error("{0}")]
     Unusable(String),
+    /// The response is of something else than a registry, such as a proxy in front of it.
+    #[error("the registry's response is not a schema")]
+    NotASchema,
+}
+
+impl SchemaFetchError {
+    /// Whether it says nothing about the schema.
+    fn is_temporary(&self) -> bool {
+        !matches!(
+            self,
+            Self::Unusable(_) | Self::Resource(ResourceError::Unexpected(_))
+        )
+    }
+}
+
+/// Why data cannot be read or written with its schema.
+#[derive(Debug)]
+pub(crate) struct SchemaError {
+    pub(crate) cause: String,
+    /// Whether the same data may pass later.
+    pub(crate) is_temporary: bool,
+}
+
+impl From<String> for SchemaError {
+    fn from(cause: String) -> Self {
+        Self {
+            cause,
+            is_temporary: false,
+        }
+    }
 }
 
 /// A registry's response for a schema.
@@ -135,6 +225,12 @@ struct SchemaResponse {
     schema: String,
     schema_type: Option<String>,
     references: Option<Vec<Reference>>,
+}
+
+/// A registry's response for a version of a subject.
+#[derive(Deserialize)]
+struct Version {
+    id: u32,
 }
 
 /// Location of a referenced schema.
@@ -191,9 +287,7 @@ async fn fetch_response(
     services: &Services,
 ) -> Result<SchemaResponse, SchemaFetchError> {
     let response = provider.fetch(reference, services).await?;
-    serde_json::from_slice(&response).map_err(|_other| {
-        SchemaFetchError::Unusable("the registry's response is not a schema".to_owned())
-    })
+    serde_json::from_slice(&response).map_err(|_other| SchemaFetchError::NotASchema)
 }
 
 /// Fetches a schema's transitive references, in dependency order.

@@ -6,7 +6,10 @@ use tidegate_policy::{
     Compiled, CostEstimate, Exchange, Failure, Outcome, Phase, Progress, Services,
 };
 
-use crate::support::half::{EitherHalf, MessageSide, on_either_half};
+use crate::support::{
+    half::{EitherHalf, MessageSide, on_either_half},
+    schema_registry::SchemaError,
+};
 
 /// Deferred conversion that produces the new body; it may run on another thread.
 pub(crate) type ConversionJob = Box<dyn FnOnce() -> Result<Vec<u8>, String> + Send>;
@@ -27,7 +30,7 @@ pub(crate) trait Conversion: Send + Sync {
         body: Bytes,
         exchange: &Exchange,
         services: &Services,
-    ) -> Result<ConversionJob, String>;
+    ) -> Result<ConversionJob, SchemaError>;
 }
 
 /// Builds the step that converts the body of `phase`. An empty body is left unchanged.
@@ -50,14 +53,19 @@ impl<C: Conversion> EitherHalf for ConversionStep<C> {
         let media_type = HeaderValue::from_static(self.0.media_type());
         Progress::waiting(async move {
             let converted = self.convert(body, exchange, services).await;
-            match converted.and_then(|body| half.convert_body(exchange, body, media_type)) {
+            match converted.and_then(|body| Ok(half.convert_body(exchange, body, media_type)?)) {
                 Ok(()) => Outcome::Continue,
-                Err(cause) => Outcome::fail(
-                    Failure::new(StatusCode::INTERNAL_SERVER_ERROR)
-                        .with_key(C::FAILURE_KEY)
-                        .with_message(C::FAILURE_MESSAGE)
-                        .with_cause(cause),
-                ),
+                Err(SchemaError {
+                    cause,
+                    is_temporary,
+                }) => {
+                    let failure =
+                        Failure::new(StatusCode::INTERNAL_SERVER_ERROR).with_key(C::FAILURE_KEY);
+                    Outcome::fail(Failure {
+                        is_temporary,
+                        ..failure.with_message(C::FAILURE_MESSAGE).with_cause(cause)
+                    })
+                }
             }
         })
     }
@@ -69,10 +77,10 @@ impl<C: Conversion> ConversionStep<C> {
         body: Bytes,
         exchange: &Exchange,
         services: &Services,
-    ) -> Result<Vec<u8>, String> {
+    ) -> Result<Vec<u8>, SchemaError> {
         let effort = CostEstimate::for_bytes(body.len());
         let job = self.0.prepare(body, exchange, services).await?;
         let result = services.run_or_offload(effort, &(), move |()| job()).await;
-        result.map_err(|error| error.to_string())?
+        Ok(result.map_err(|error| error.to_string())??)
     }
 }

@@ -5,8 +5,10 @@ use std::sync::Arc;
 
 use tidegate_policy::{ConfigError, Exchange, Services};
 
-use crate::support::schema_registry::{RegisteredSchema, SchemaRegistry, framed, unframed};
-use crate::transformation::avro_json::SerializationFormat;
+use crate::{
+    support::schema_registry::{RegisteredSchema, SchemaError, SchemaRegistry, unframed},
+    transformation::avro_json::SerializationFormat,
+};
 
 /// Schema ID written in the header when the schema is inline.
 const INLINE_SCHEMA_ID: u32 = 1;
@@ -18,6 +20,8 @@ pub(crate) struct DataSchema<S> {
     is_framed: bool,
     /// Schema ID for the header of output data.
     id: u32,
+    /// The subject whose latest version replaces `id`.
+    subject: Option<String>,
 }
 
 #[derive(Debug)]
@@ -46,6 +50,7 @@ impl<S: RegisteredSchema> DataSchema<S> {
             source: Source::Inline(Arc::new(schema)),
             is_framed: format.unwrap_or_default() == SerializationFormat::Confluent,
             id: INLINE_SCHEMA_ID,
+            subject: None,
         })
     }
 
@@ -67,7 +72,16 @@ impl<S: RegisteredSchema> DataSchema<S> {
             source: Source::Registry(SchemaRegistry::new(resource)),
             is_framed: true,
             id: id.unwrap_or(INLINE_SCHEMA_ID),
+            subject: None,
         })
+    }
+
+    /// Makes output data use the latest version of a subject of the registry, if one is given.
+    pub(crate) fn with_subject(self, subject: Option<&str>) -> Self {
+        Self {
+            subject: subject.map(str::to_owned),
+            ..self
+        }
     }
 
     /// Returns the schema of input `data`.
@@ -76,7 +90,7 @@ impl<S: RegisteredSchema> DataSchema<S> {
         data: &[u8],
         exchange: &Exchange,
         services: &Services,
-    ) -> Result<Arc<S>, String> {
+    ) -> Result<Arc<S>, SchemaError> {
         match &self.source {
             Source::Inline(schema) => Ok(Arc::clone(schema)),
             Source::Registry(registry) => {
@@ -85,15 +99,21 @@ impl<S: RegisteredSchema> DataSchema<S> {
         }
     }
 
-    /// Returns the schema for output data.
+    /// Returns the schema for output data, with its ID if the data has a header.
     pub(crate) async fn for_output(
         &self,
         exchange: &Exchange,
         services: &Services,
-    ) -> Result<Arc<S>, String> {
+    ) -> Result<(Arc<S>, Option<u32>), SchemaError> {
         match &self.source {
-            Source::Inline(schema) => Ok(Arc::clone(schema)),
-            Source::Registry(registry) => registry.schema(self.id, exchange, services).await,
+            Source::Inline(schema) => Ok((Arc::clone(schema), self.is_framed.then_some(self.id))),
+            Source::Registry(registry) => {
+                let id = match &self.subject {
+                    Some(subject) => registry.latest_id(subject, exchange, services).await?,
+                    None => self.id,
+                };
+                Ok((registry.schema(id, exchange, services).await?, Some(id)))
+            }
         }
     }
 
@@ -105,18 +125,8 @@ impl<S: RegisteredSchema> DataSchema<S> {
         }
     }
 
-    /// Returns the header for output data.
-    pub(crate) fn header(&self) -> Vec<u8> {
-        self.header_id().map(framed).unwrap_or_default()
-    }
-
     /// Whether the data has a header.
     pub(crate) fn is_framed(&self) -> bool {
         self.is_framed
-    }
-
-    /// Returns the schema ID for the output header, if there is a header.
-    pub(crate) fn header_id(&self) -> Option<u32> {
-        self.is_framed.then_some(self.id)
     }
 }

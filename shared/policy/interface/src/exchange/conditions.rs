@@ -41,12 +41,24 @@ impl Exchange {
     #[must_use]
     pub fn holds(&self, condition: &Condition) -> bool {
         condition.evaluate(self).unwrap_or_else(|error| {
-            if let Some(path) = condition.path() {
-                let mut failed = self.failed_conditions.borrow_mut();
-                failed.get_or_insert_default().add(path, error);
-            }
+            self.record_failed_condition(condition, error);
             false
         })
+    }
+
+    /// Records that a condition has failed to evaluate, if it has a path.
+    pub fn record_failed_condition(&self, condition: &Condition, error: EvalError) {
+        if let Some(path) = condition.path() {
+            self.failed_conditions
+                .borrow_mut()
+                .get_or_insert_default()
+                .add(path, error);
+        }
+    }
+
+    /// Puts back what [`Self::take_failed_conditions`] has returned.
+    pub fn restore_failed_conditions(&mut self, failed: Option<Box<FailedConditions>>) {
+        *self.failed_conditions.get_mut() = failed;
     }
 
     /// Takes the conditions that have failed to evaluate so far; `None` if none has.

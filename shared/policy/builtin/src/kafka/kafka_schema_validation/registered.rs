@@ -1,11 +1,15 @@
 //! Cache of a schema registry. Record validation never blocks: missing schemas are fetched between
 //! two attempts.
 
-use std::collections::{BTreeSet, HashMap};
-use std::mem;
-use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
-use std::time::Duration;
+use std::{
+    collections::{BTreeSet, HashMap},
+    mem,
+    sync::{
+        Arc,
+        atomic::{AtomicU64, Ordering},
+    },
+    time::Duration,
+};
 
 use arc_swap::ArcSwap;
 use futures::future::{Either, select};
@@ -128,8 +132,8 @@ impl RegistryCache {
             }
             let (found, subjects) = match self.fetch_one(id, api, services).await {
                 Ok((schema, subjects)) => (SchemaLookup::Schema(Arc::new(schema)), subjects),
-                Err(SchemaFetchError::Unusable(reason)) => {
-                    (SchemaLookup::Unusable(reason), Vec::new())
+                Err(error @ (SchemaFetchError::Unusable(_) | SchemaFetchError::NotASchema)) => {
+                    (SchemaLookup::Unusable(error.to_string()), Vec::new())
                 }
                 Err(SchemaFetchError::Resource(ResourceError::Unexpected(_))) => {
                     (SchemaLookup::NotFound, Vec::new())

@@ -1,6 +1,8 @@
 //! Compiles and runs the `message-filtering` policy.
 
-use tidegate_expression::{Ambient, Condition, EvalCost, Lookup, Scope, Segment, Template};
+use tidegate_expression::{
+    Ambient, Condition, EvalCost, EvalError, Lookup, Scope, Segment, Template,
+};
 use tidegate_policy::{
     CompileContext, Compiled, ConfigError, Exchange, InlinePolicy, Outcome, Phase, PolicyKind,
 };
@@ -20,7 +22,8 @@ impl PolicyKind for MessageFiltering {
         if config.filter.trim().is_empty() {
             return Err(ConfigError::new("filter", "nothing", "a condition"));
         }
-        let condition = ConfigError::condition("filter", &config.filter)?;
+        let condition =
+            ConfigError::condition("filter", &config.filter)?.with_path("message-filtering.filter");
         let mut needs = condition.needs();
         let indirect = Template::compile(config.filter.trim()).ok();
         let indirect =
@@ -49,19 +52,28 @@ struct Filter {
 }
 
 impl Filter {
-    /// Returns whether the message passes; `None` if the condition cannot be evaluated.
-    fn passes(&self, exchange: &Exchange) -> Option<bool> {
-        self.condition.evaluate(exchange).ok().or_else(|| {
-            let source = self.indirect.as_ref()?.evaluate_text(exchange).ok()??;
-            let condition = Condition::compile(&source).ok()?;
-            condition.evaluate(&ConsumerScope(exchange)).ok()
+    /// Returns whether the message passes.
+    fn passes(&self, exchange: &Exchange) -> Result<bool, EvalError> {
+        self.condition.evaluate(exchange).or_else(|error| {
+            let source = self
+                .indirect
+                .as_ref()
+                .and_then(|template| template.evaluate_text(exchange).ok()?);
+            let condition = source
+                .and_then(|source| Condition::compile(&source).ok())
+                .ok_or(error)?;
+            condition.evaluate(&ConsumerScope(exchange))
         })
     }
 }
 
 impl InlinePolicy for Filter {
     fn on_message(&self, exchange: &mut Exchange) -> Outcome {
-        match self.passes(exchange).unwrap_or(!self.filters_on_error) {
+        let passes = self.passes(exchange).unwrap_or_else(|error| {
+            exchange.record_failed_condition(&self.condition, error);
+            !self.filters_on_error
+        });
+        match passes {
             true => Outcome::Continue,
             false => Outcome::Filter {
                 acknowledge: self.acknowledge,

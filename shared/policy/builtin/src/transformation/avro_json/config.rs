@@ -23,6 +23,12 @@ pub struct AvroJsonConfig {
     /// Name of the schema registry among the resources of the API.
     #[serde(default)]
     pub resource_name: Option<String>,
+    /// For `json-to-avro` with a registry: the subject whose latest version is written.
+    #[serde(default)]
+    pub subject: Option<String>,
+    /// In place of `subject`: the ID of the schema.
+    #[serde(default)]
+    pub schema_id: Option<u32>,
 }
 
 /// Direction of the conversion.

@@ -6,10 +6,17 @@ use tidegate_policy::{
 };
 
 use super::config::{AvroConversion, AvroJsonConfig, SchemaLocation, SerializationFormat};
-use crate::support::avro::{JsonForm, Schema};
-use crate::support::half::WITH_MESSAGES;
-use crate::transformation::conversion::{Conversion, ConversionJob, conversion_step};
-use crate::transformation::data_schema::DataSchema;
+use crate::{
+    support::{
+        avro::{JsonForm, Schema},
+        half::WITH_MESSAGES,
+        schema_registry::{SchemaError, framed},
+    },
+    transformation::{
+        conversion::{Conversion, ConversionJob, conversion_step},
+        data_schema::DataSchema,
+    },
+};
 
 /// Error key for a body that does not match the schema.
 pub const FAILURE_KEY: &str = "INVALID_AVRO_TRANSFORMATION";
@@ -31,7 +38,8 @@ impl PolicyKind for AvroJson {
                 DataSchema::inline("schemaDefinition", text, config.serialization_format)?
             }
             SchemaLocation::SchemaRegistry => {
-                DataSchema::registered("resourceName", resource, None)?
+                DataSchema::registered("resourceName", resource, config.schema_id)?
+                    .with_subject(config.subject.as_deref())
             }
         };
         let step = Step {
@@ -45,9 +53,19 @@ impl PolicyKind for AvroJson {
         if config.schema_location.unwrap_or_default() == SchemaLocation::Inline {
             return None;
         }
-        if config.conversion == AvroConversion::JsonToAvro {
-            let expected = "avro-to-json: only Avro data identifies its schema in a registry";
-            return Some(ConfigError::new("conversion", "json-to-avro", expected));
+        if config.conversion == AvroConversion::JsonToAvro
+            && config.schema_id.is_some() == config.subject.is_some()
+        {
+            let found = if config.subject.is_some() {
+                "both"
+            } else {
+                "nothing"
+            };
+            return Some(ConfigError::new(
+                "subject",
+                found,
+                "either subject or schemaId, to choose the schema in the registry",
+            ));
         }
         let is_simple = config.serialization_format == Some(SerializationFormat::Simple);
         is_simple.then(|| {
@@ -79,7 +97,7 @@ impl Conversion for Step {
         body: Bytes,
         exchange: &Exchange,
         services: &Services,
-    ) -> Result<ConversionJob, String> {
+    ) -> Result<ConversionJob, SchemaError> {
         match self.conversion {
             AvroConversion::AvroToJson => {
                 let schema = self.schema.for_input(&body, exchange, services).await?;
@@ -91,8 +109,8 @@ impl Conversion for Step {
                 }))
             }
             AvroConversion::JsonToAvro => {
-                let schema = self.schema.for_output(exchange, services).await?;
-                let mut out = self.schema.header();
+                let (schema, id) = self.schema.for_output(exchange, services).await?;
+                let mut out = id.map(framed).unwrap_or_default();
                 Ok(Box::new(move || {
                     let value = serde_json::from_slice(&body).map_err(|error| error.to_string())?;
                     let written = schema.to_binary(&value, JsonForm::Avro, &mut out);

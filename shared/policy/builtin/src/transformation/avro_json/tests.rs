@@ -9,8 +9,10 @@ use tidegate_policy::{
     BoxFuture, ContentProvider, Exchange, Phase, Resource, ResourceError, Resources, Services,
 };
 
-use crate::registry::find;
-use crate::testing::{chain, compile_error, example, exchange, failure, run, services};
+use crate::{
+    registry::find,
+    testing::{chain, compile_error, example, exchange, failure, run, services},
+};
 
 const NAME: &str = "avro-json";
 const PAYMENT: &[u8] = b"\x04p1\x00\x00\x00\x00\x00\x00\x04\x40";
@@ -91,6 +93,17 @@ impl ContentProvider for Registry {
         self.0.fetch_add(1, std::sync::atomic::Ordering::Relaxed);
         let response = match reference {
             "schemas/ids/7" => Ok(Bytes::from(json!({"schema": schema()}).to_string())),
+            "subjects/payments-value/versions/latest" => Ok(Bytes::from_static(br#"{"id": 6}"#)),
+            "schemas/ids/6" => {
+                let references = json!([{"name": "Payment", "subject": "payment", "version": 1}]);
+                let order = json!({"type": "record", "name": "Order", "fields": [{"name": "payment", "type": "Payment"}]});
+                Ok(
+                    json!({"schema": order.to_string(), "references": references})
+                        .to_string()
+                        .into(),
+                )
+            }
+            "subjects/payment/versions/1" => Ok(json!({"schema": schema()}).to_string().into()),
             "schemas/ids/8" => Ok(Bytes::from_static(b"{}")),
             _ => Err(ResourceError::Unexpected("status 404".to_owned())),
         };
@@ -119,10 +132,29 @@ fn fetches_each_schema_id_once() {
         assert!(convert(id).is_continue());
     }
     assert_eq!(registry.0.load(std::sync::atomic::Ordering::Relaxed), 1);
-    for id in [8, 9] {
+    for (id, is_temporary) in [(8, true), (9, false)] {
+        let failure = failure(convert(id));
         assert_eq!(
-            failure(convert(id)).key.as_deref(),
-            Some(super::FAILURE_KEY)
+            (failure.key.as_deref(), failure.is_temporary),
+            (Some(super::FAILURE_KEY), is_temporary)
+        );
+    }
+}
+
+#[test]
+fn writes_the_registered_schema_of_a_subject_or_an_id_with_its_references() {
+    let mut resources = Resources::default();
+    resources.insert("schemas", Resource::Content(Arc::new(Registry::default())));
+    for (field, value) in [("subject", json!("payments-value")), ("schemaId", json!(6))] {
+        let configuration = json!({"conversion": "json-to-avro", "schemaLocation": "schema-registry",
+                                   "resourceName": "schemas", field: value});
+        assert!(find(NAME).unwrap().undeployable(&configuration).is_none());
+        let mut exchange = with_body(br#"{"payment": {"id": "p1", "amount": 2.5}}"#);
+        Arc::make_mut(&mut exchange.api).resources = Arc::new(resources.clone());
+        assert!(run(NAME, &configuration, Phase::Request, &mut exchange).is_continue());
+        assert_eq!(
+            exchange.request.content.bytes().unwrap(),
+            &[&[0, 0, 0, 0, 6], PAYMENT].concat()
         );
     }
 }
@@ -149,7 +181,7 @@ fn rejects_invalid_config_with_path() {
         );
     }
     for (member, value, path) in [
-        ("conversion", "json-to-avro", "conversion"),
+        ("conversion", "json-to-avro", "subject"),
         ("serializationFormat", "simple", "serializationFormat"),
     ] {
         let mut configuration = json!({"conversion": "avro-to-json",

@@ -8,14 +8,20 @@ use tidegate_policy::{
 use super::config::{
     AvroProtobufConfig, AvroProtobufConversion, SchemaConfig, SchemaLocation, SerializationFormat,
 };
-use crate::support::avro;
-use crate::support::avro::JsonForm;
-use crate::support::half::WITH_MESSAGES;
-use crate::support::schema_registry::RegisteredSchema;
-use crate::transformation::conversion::{Conversion, ConversionJob, conversion_step};
-use crate::transformation::data_schema::DataSchema;
-use crate::transformation::protobuf_json;
-use crate::transformation::protobuf_json::{FAILURE_KEY, JsonOptions};
+use crate::{
+    support::{
+        avro,
+        avro::JsonForm,
+        half::WITH_MESSAGES,
+        schema_registry::{RegisteredSchema, SchemaError, framed},
+    },
+    transformation::{
+        conversion::{Conversion, ConversionJob, conversion_step},
+        data_schema::DataSchema,
+        protobuf_json,
+        protobuf_json::{FAILURE_KEY, JsonOptions},
+    },
+};
 
 /// Avro needs every field, under its name in the schema.
 const ALL_FIELDS: JsonOptions = JsonOptions {
@@ -118,14 +124,14 @@ impl Conversion for Step {
         body: Bytes,
         exchange: &Exchange,
         services: &Services,
-    ) -> Result<ConversionJob, String> {
+    ) -> Result<ConversionJob, SchemaError> {
         let (avro, protobuf) = (&self.avro, &self.protobuf);
         match self.conversion {
             AvroProtobufConversion::AvroToProtobuf => {
                 let from = avro.for_input(&body, exchange, services).await?;
-                let to = protobuf.for_output(exchange, services).await?;
+                let (to, id) = protobuf.for_output(exchange, services).await?;
                 let content = body.slice_ref(avro.content(&body)?);
-                let id = protobuf.header_id();
+
                 Ok(Box::new(move || {
                     let json = from.to_json(&content, JsonForm::Protobuf);
                     let json = json.map_err(|error| error.to_string())?;
@@ -134,9 +140,9 @@ impl Conversion for Step {
             }
             AvroProtobufConversion::ProtobufToAvro => {
                 let from = protobuf.for_input(&body, exchange, services).await?;
-                let to = avro.for_output(exchange, services).await?;
+                let (to, id) = avro.for_output(exchange, services).await?;
                 let is_framed = protobuf.is_framed();
-                let mut out = avro.header();
+                let mut out = id.map(framed).unwrap_or_default();
                 Ok(Box::new(move || {
                     let json = from.to_json(&body, is_framed, &ALL_FIELDS)?;
                     let json = serde_json::from_slice(&json).map_err(|error| error.to_string())?;

@@ -84,6 +84,8 @@ pub struct RegistryProtobuf {
     pub serialization_format: Option<SerializationFormat>,
     /// Schema ID for output data.
     pub id: Option<RegistryId>,
+    /// In place of `id`: the subject whose latest version is written.
+    pub subject: Option<String>,
 }
 
 /// The ID of a schema.

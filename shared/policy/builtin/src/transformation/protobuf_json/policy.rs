@@ -5,19 +5,25 @@ use tidegate_policy::{
     CompileContext, Compiled, ConfigError, Exchange, Phase, PolicyKind, Services,
 };
 
-use super::config::{
-    InlineProtobuf, JsonOptions, ProtobufConversion, ProtobufJsonConfig, RegistryProtobuf,
-    SchemaLocation, SerializationFormat,
+use super::{
+    config::{
+        InlineProtobuf, JsonOptions, ProtobufConversion, ProtobufJsonConfig, RegistryProtobuf,
+        SchemaLocation, SerializationFormat,
+    },
+    schema::Schema,
 };
-use super::schema::Schema;
-use crate::support::half::WITH_MESSAGES;
-use crate::transformation::conversion::{Conversion, ConversionJob, conversion_step};
-use crate::transformation::data_schema::DataSchema;
+use crate::{
+    support::{half::WITH_MESSAGES, schema_registry::SchemaError},
+    transformation::{
+        conversion::{Conversion, ConversionJob, conversion_step},
+        data_schema::DataSchema,
+    },
+};
 
 /// Error key for a body that does not match the schema.
 pub const FAILURE_KEY: &str = "INVALID_PROTOBUF_TRANSFORMATION";
 
-/// The `oauth2` policy.
+/// The `protobuf-json` policy.
 #[derive(Debug)]
 pub struct ProtobufJson;
 
@@ -83,11 +89,18 @@ impl PolicyKind for ProtobufJson {
                 let id = registry.id.as_ref().and_then(|id| id.value);
                 let path = settings.field_path(part, "resourceName");
                 let schema = DataSchema::registered(path, registry.resource_name.as_deref(), id)?;
-                if id.is_none() && config.conversion == ProtobufConversion::JsonToProtobuf {
+                if id.is_none()
+                    && registry.subject.is_none()
+                    && config.conversion == ProtobufConversion::JsonToProtobuf
+                {
                     let path = settings.field_path(part, "id.value");
-                    return Err(ConfigError::new(path, "nothing", "the id of a schema"));
+                    return Err(ConfigError::new(
+                        path,
+                        "nothing",
+                        "the id of a schema, or a subject",
+                    ));
                 }
-                schema
+                schema.with_subject(registry.subject.as_deref())
             }
         };
         let step = Step {
@@ -140,7 +153,7 @@ impl Conversion for Step {
         body: Bytes,
         exchange: &Exchange,
         services: &Services,
-    ) -> Result<ConversionJob, String> {
+    ) -> Result<ConversionJob, SchemaError> {
         match self.conversion {
             ProtobufConversion::ProtobufToJson => {
                 let schema = self.schema.for_input(&body, exchange, services).await?;
@@ -148,8 +161,7 @@ impl Conversion for Step {
                 Ok(Box::new(move || schema.to_json(&body, is_framed, &options)))
             }
             ProtobufConversion::JsonToProtobuf => {
-                let schema = self.schema.for_output(exchange, services).await?;
-                let id = self.schema.header_id();
+                let (schema, id) = self.schema.for_output(exchange, services).await?;
                 Ok(Box::new(move || schema.to_data(&body, id)))
             }
         }
