@@ -13,6 +13,8 @@ const RARE: &[&str] = &[
     "tidegate_edge_listener_certificate_expiry_seconds",
     "tidegate_control_rollout_state",
     "tidegate_control_alert_state",
+    "tidegate_control_webhooks_failed",
+    "tidegate_edge_messages_settled_total",
 ];
 
 /// Returns the body of a node's response to a GET, whatever its status.

@@ -91,7 +91,7 @@ pub(crate) struct RecordFilter {
     /// Trace ID, as 32 hexadecimal digits
     #[arg(long, value_name = "ID")]
     pub trace_id: Vec<String>,
-    /// Only failed exchanges: also those with a truncated body, a gRPC server error or a broken stream
+    /// Only failures: also a truncated body, a gRPC server error, a broken stream or a dropped message
     #[arg(long)]
     pub failed: bool,
     /// Only requests that took at least this long, such as 250ms

@@ -11,6 +11,12 @@ use crate::timestamp;
 pub(crate) enum WebhookCommand {
     /// Resume a failed webhook at its first unacknowledged message
     Restart(SubscriptionId),
+    /// Resume a failed webhook, and drop the message that it has failed at
+    Skip(SubscriptionId),
+    /// Stop the deliveries of a webhook; unlike `pause`, its subscriber may do and undo this
+    Stop(SubscriptionId),
+    /// Continue the deliveries of a stopped webhook
+    Start(SubscriptionId),
     /// Show the recent attempts of a webhook
     Deliveries(SubscriptionId),
     /// Send the messages of a webhook on Kafka again

@@ -1,4 +1,4 @@
-//! `subscription restart|deliveries|replay|rotate-secret`.
+//! `subscription restart|skip|stop|start|deliveries|replay|rotate-secret`.
 
 use serde_json::{Value, json};
 use tidegate_proto::{
@@ -26,6 +26,7 @@ const ATTEMPT_COLUMNS: &[Column] = &[
     column("MS", "durationMs"),
     column("OUTCOME", "outcome"),
     column("ERROR", "error"),
+    column("RESPONSE", "response"),
     wide("EDGE", "edge"),
 ];
 
@@ -35,6 +36,19 @@ pub(super) async fn run(global: &Global, command: WebhookCommand) -> Result<(), 
     let changed = match command {
         WebhookCommand::Restart(SubscriptionId { id }) => {
             client.restart_webhook(action(global, id)).await?
+        }
+        WebhookCommand::Skip(SubscriptionId { id }) => {
+            output::confirm(
+                global,
+                &format!("drop the message at which subscription {id} has failed"),
+            )?;
+            client.skip_webhook_message(action(global, id)).await?
+        }
+        WebhookCommand::Stop(SubscriptionId { id }) => {
+            client.stop_webhook(action(global, id)).await?
+        }
+        WebhookCommand::Start(SubscriptionId { id }) => {
+            client.start_webhook(action(global, id)).await?
         }
         WebhookCommand::Replay {
             subscription: SubscriptionId { id },
@@ -97,6 +111,7 @@ fn attempt(attempt: &WebhookAttempt, edge: &str) -> Value {
         "durationMs": attempt.duration_ms,
         "outcome": attempt.outcome,
         "error": Some(&attempt.error).filter(|error| !error.is_empty()),
+        "response": Some(&attempt.response).filter(|response| !response.is_empty()),
         "edge": edge,
     })
 }
@@ -113,6 +128,9 @@ fn print_deliveries(global: &Global, found: ListDeliveriesResponse) -> Result<()
             found.edge_id,
             output::cell(&json!(deliveries.outage))
         ));
+    }
+    if deliveries.backlog > 0 {
+        output::note(&format!("backlog: {} messages", deliveries.backlog));
     }
     let rows = deliveries
         .attempts

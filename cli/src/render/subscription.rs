@@ -15,9 +15,9 @@ pub(crate) const SUBSCRIPTION_COLUMNS: &[Column] = &[
     column("API", "apiName"),
     column("PLAN", "planName"),
     column("APPLICATION", "applicationName"),
+    column("WEBHOOK", "consumerStatus"),
     wide("STARTS", "startingAt"),
     wide("ENDS", "endingAt"),
-    wide("WEBHOOK", "consumerStatus"),
 ];
 
 /// Columns of [`created_subscription`].
@@ -57,6 +57,7 @@ pub(crate) fn subscription(subscription: &pb::Subscription) -> Value {
             "CONSUMER_STATUS_"
         ));
         value["failureCause"] = unless_empty(&webhook.failure_cause);
+        value["failurePosition"] = unless_empty(&webhook.failure_position);
         value["edge"] = unless_empty(&webhook.edge_id);
         value["leaseEpoch"] = json!(webhook.lease_epoch);
         value["consumerConfiguration"] =

@@ -10,7 +10,7 @@ use super::fixture::{
 };
 use crate::secrets::fixture::step;
 
-fn rabbitmq_api(name: &str, broker: &Broker, tls: bool) -> Api {
+pub(super) fn rabbitmq_api(name: &str, broker: &Broker, tls: bool) -> Api {
     let own = json!({"serverHost": broker.host(), "serverPort": if tls { Broker::TLS_PORT } else { Broker::PORT }});
     let side = json!({"enabled": true, "routingKey": "a.b", "exchange": {"name": name}});
     Api::new(
@@ -21,7 +21,7 @@ fn rabbitmq_api(name: &str, broker: &Broker, tls: bool) -> Api {
     )
 }
 
-fn solace_api(name: &str, broker: &Broker, tls: bool, topic: &str) -> Api {
+pub(super) fn solace_api(name: &str, broker: &Broker, tls: bool, topic: &str) -> Api {
     let (scheme, port) = if tls {
         ("amqps", Broker::TLS_PORT)
     } else {
@@ -38,7 +38,12 @@ fn solace_api(name: &str, broker: &Broker, tls: bool, topic: &str) -> Api {
 }
 
 /// Calls RabbitMQ's HTTP API.
-fn manage(broker: &Broker, method: &str, path: &str, body: &Value) -> anyhow::Result<String> {
+pub(super) fn manage(
+    broker: &Broker,
+    method: &str,
+    path: &str,
+    body: &Value,
+) -> anyhow::Result<String> {
     let login = format!(
         "Basic {}",
         STANDARD.encode(format!("{}:{}", Broker::USER, Broker::PASSWORD))

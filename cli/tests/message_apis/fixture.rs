@@ -11,7 +11,10 @@ use tidegate_testkit::{
 };
 use tokio_tungstenite::tungstenite::{Message, WebSocket, protocol::Role};
 
-use crate::{definitions::TIDEGATE, secrets::fixture::deploy};
+use crate::{
+    definitions::TIDEGATE,
+    secrets::fixture::{deploy, step},
+};
 
 pub(super) const CLIENT: &str = "X-Gravitee-Client-Identifier";
 
@@ -265,4 +268,27 @@ pub(super) fn assert_keeps_messages(edge: &Edge, target: &str) -> anyhow::Result
         ["kept"]
     );
     Ok(())
+}
+
+/// A step that fails unless a message is a whole number.
+pub(super) fn numbers_only() -> Value {
+    step(
+        "json-validation",
+        &json!({"schema": r#"{"type": "integer"}"#}),
+    )
+}
+
+impl Edge {
+    /// Returns how many messages have ended with all these labels.
+    pub(super) fn settled(&self, labels: &[&str]) -> anyhow::Result<u64> {
+        self.metric("tidegate_edge_messages_settled_total", labels)
+    }
+
+    pub(super) fn await_settled(&self, labels: &[&str], count: u64) -> anyhow::Result<()> {
+        eventually(&format!("{count} of {labels:?}"), TEST_TIMEOUT, || {
+            let found = self.settled(labels)?;
+            ensure!(found == count, "there are {found}");
+            Ok(true)
+        })
+    }
 }

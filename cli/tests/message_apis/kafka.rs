@@ -17,7 +17,7 @@ use crate::secrets::fixture::{SecretFiles, secret, step};
 /// A topic, and librdkafka as its other client.
 pub(crate) struct Cluster {
     pub(super) servers: String,
-    topic: String,
+    pub(super) topic: String,
 }
 
 impl Cluster {
@@ -251,7 +251,9 @@ fn the_edge_logs_in_with_tls_sasl_and_secrets() -> anyhow::Result<()> {
         ("untrusted", Listener::Tls, json!({"protocol": "SSL"})),
     ];
     let apis = cases.map(|(name, listener, security)| {
-        let api = kafka_api(name, &cluster).shared("/security", security);
+        let api = kafka_api(name, &cluster)
+            .shared("/security", security)
+            .shared("/consumer/groupScope", "client");
         api.set(
             "/endpointGroups/0/endpoints/0/configuration/bootstrapServers",
             kafka.bootstrap(listener),

@@ -86,14 +86,11 @@ fn nothing_is_committed_beyond_an_unacknowledged_message() -> anyhow::Result<()>
         "message-filtering",
         &json!({"filter": "{#message.content != '2'}", "ackFilteredMessage": false}),
     );
-    let filtered = kafka_api("filtered", &cluster)
+    let api = |name| kafka_api(name, &cluster).shared("/consumer/groupScope", "client");
+    let filtered = api("filtered")
         .qos("at-least-once")
         .steps("subscribe", &[filter]);
-    let edge = Edge::start(&[
-        filtered,
-        kafka_api("all", &cluster),
-        kafka_api("live", &cluster).qos("none"),
-    ])?;
+    let edge = Edge::start(&[filtered, api("all"), api("live").qos("none")])?;
     assert_eq!(
         contents(&edge.page("/filtered?limit=5", "prefix")?),
         ["0", "1", "3", "4", "5"]

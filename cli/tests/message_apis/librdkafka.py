@@ -41,6 +41,56 @@ def produce_keys(*keys):
     sys.exit(producer.flush(120))
 
 
+def produce_records(*records):
+    """Writes records, each a JSON object with the arguments of `produce`. Keys and headers are in Latin-1."""
+    producer = Producer(CLUSTER)
+    for record in map(json.loads, records):
+        key = record.pop("key", "").encode("latin-1") or None
+        headers = [(name, value.encode("latin-1")) for name, value in record.pop("headers", {}).items()]
+        timestamp = int(time.time() * 1000) + record.pop("shift_ms", 0)
+        producer.produce(TOPIC, key=key, headers=headers, timestamp=timestamp, **record)
+    sys.exit(producer.flush(120))
+
+
+def transactions(*values):
+    """Writes each value in a transaction of its own, and aborts those that start with "aborted"."""
+    producer = Producer({**CLUSTER, "transactional.id": TOPIC})
+    producer.init_transactions(120)
+    for value in values:
+        producer.begin_transaction()
+        producer.produce(TOPIC, value)
+        producer.flush(120)
+        (producer.abort_transaction if value.startswith("aborted") else producer.commit_transaction)(120)
+
+
+def recreate():
+    admin = AdminClient(CLUSTER)
+    admin.delete_topics([TOPIC])[TOPIC].result(120)
+    until(lambda: TOPIC not in admin.list_topics(timeout=120).topics)
+    # A client's request for metadata may have created it meanwhile.
+    admin.create_topics([NewTopic(TOPIC, 1)])[TOPIC].exception(120)
+    until(lambda: TOPIC in admin.list_topics(timeout=120).topics)
+
+
+def create_unclean(*replicas):
+    """Creates a topic with one partition on these brokers, any of which may become its leader."""
+    admin = AdminClient(CLUSTER)
+    config = {"unclean.leader.election.enable": "true"}
+    topic = NewTopic(TOPIC, 1, replica_assignment=[list(map(int, replicas))], config=config)
+    admin.create_topics([topic])[TOPIC].result(120)
+
+
+def in_sync(count):
+    """Waits until each partition has a leader, and this many replicas in sync."""
+    admin = AdminClient(CLUSTER)
+
+    def is_in_sync():
+        topic = admin.list_topics(timeout=120).topics.get(TOPIC)
+        return topic and all(one.leader >= 0 and len(one.isrs) == int(count) for one in topic.partitions.values())
+
+    until(is_in_sync)
+
+
 def consume(group, count):
     consumer = Consumer({**CLUSTER, "group.id": group, "auto.offset.reset": "earliest", "heartbeat.interval.ms": 500})
     consumer.subscribe([TOPIC])

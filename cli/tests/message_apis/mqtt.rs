@@ -8,7 +8,7 @@ use tidegate_testkit::{Broker, TEST_TIMEOUT, eventually, http};
 use super::fixture::{Api, Edge, assert_keeps_messages, assert_round_trip, numbers, security};
 use crate::imports::publish::publish;
 
-fn mqtt_api(name: &str, broker: &Broker, tls: bool) -> Api {
+pub(super) fn mqtt_api(name: &str, broker: &Broker, tls: bool) -> Api {
     let own = json!({"serverHost": broker.host(), "serverPort": if tls { Broker::TLS_PORT } else { Broker::PORT }});
     let side = json!({"enabled": true, "topic": name});
     Api::new(

@@ -121,6 +121,15 @@ fn a_consumer_repairs_a_failed_webhook() -> anyhow::Result<()> {
     let restarted = ada.rest(&format!("POST {path}/_resumeFailure"), &Value::Null, 200)?;
     assert_eq!(restarted["consumerStatus"], "STARTED");
     await_failure()?;
+    for status in ["STOPPED", "STARTED"] {
+        let changed = ada.rest(
+            &format!("POST {path}/_changeConsumerStatus?status={status}"),
+            &Value::Null,
+            200,
+        )?;
+        assert_eq!(changed["consumerStatus"], status);
+    }
+    await_failure()?;
     ada.rest(
         &format!("PUT {path}"),
         &json!({"configuration": calling("/new")}),
@@ -228,11 +237,11 @@ fn check_hidden(other: &Visitor, application: &str, id: &str, key: &str) -> anyh
         codes.push(other.code(&format!("Consumer.{verb}Application"), &request)?);
     }
     let methods = "GetSubscription UpdateSubscription CloseSubscription GetConnection ListKeys RenewKey \
-                   RestartWebhook RotateSigningSecret ListDeliveries";
+                   RestartWebhook SkipWebhookMessage StopWebhook StartWebhook RotateSigningSecret ListDeliveries";
     for method in methods.split(' ') {
         codes.push(other.code(&format!("Consumer.{method}"), &named(id))?);
     }
-    assert_eq!(codes, [Code::NotFound; 15]);
+    assert_eq!(codes, [Code::NotFound; 18]);
     let unfiltered = other.code("Consumer.SearchLogs", &SearchLogsRequest::default())?;
     assert_eq!(unfiltered, Code::InvalidArgument);
     Ok(())

@@ -67,6 +67,7 @@ pub use self::{
     portal::PortalSettings,
     routes::{AdminParts, routes},
     tokens::long_lived_join_tokens,
+    webhooks::WebhookStatus,
 };
 use self::{
     call::{Call, IdempotentRequest, bounded, bounded_name, environment},

@@ -1,11 +1,11 @@
-//! The states of rollouts and alerts, for the metrics of a node.
+//! The states of rollouts, alerts and webhooks, for the metrics of a node.
 
 use std::time::Duration;
 
 use tidegate_control_distribution::rollouts::{ASSET_ROLLOUTS, ROLLOUTS, Rollout, Status};
 use tidegate_state::{Collection as _, StateReader, query};
 
-use crate::{alerts, error::AdminError, page, rollouts::Named};
+use crate::{WebhookStatus, alerts, error::AdminError, page, rollouts::Named};
 
 /// How long a rollout is listed after its end, so that a rule can report its rollback.
 const ENDED_AGE_MAX: Duration = Duration::from_secs(3600);
@@ -13,18 +13,33 @@ const ENDED_AGE_MAX: Duration = Duration::from_secs(3600);
 /// The names and values of the labels of one series.
 type Labels = Vec<(&'static str, String)>;
 
-/// The series of two gauges, each of which has the value 1.
+/// The series of four gauges. Those of rollouts and alerts have the value 1.
 #[derive(Debug, Default)]
 pub struct States {
     pub rollouts: Vec<Labels>,
     pub alerts: Vec<Labels>,
+    pub webhook_backlogs: Vec<(Labels, u64)>,
+    pub failed_webhooks: Vec<(Labels, u64)>,
 }
 
 impl States {
     /// Reads all environments. Returns `None` if the state cannot be read, which is logged.
-    pub fn read(state: &dyn StateReader, now_ms: u64) -> Option<Self> {
+    pub fn read(state: &dyn StateReader, webhooks: &WebhookStatus, now_ms: u64) -> Option<Self> {
         let log = |error: &AdminError| tracing::error!(?error, "cannot read rollouts and alerts");
-        Self::read_all(state, now_ms).inspect_err(log).ok()
+        let mut states = Self::read_all(state, now_ms).inspect_err(log).ok()?;
+        for ((environment, api), of_api) in webhooks.get().unwrap_or_default().iter() {
+            let labels = vec![("environment", environment.clone()), ("api", api.clone())];
+            let backlog = of_api
+                .backlogs
+                .iter()
+                .map(|(_, backlog)| *backlog)
+                .fold(0, u64::saturating_add);
+            states.webhook_backlogs.push((labels.clone(), backlog));
+            states
+                .failed_webhooks
+                .push((labels, of_api.failed.len() as u64));
+        }
+        Some(states)
     }
 
     fn read_all(state: &dyn StateReader, now_ms: u64) -> Result<Self, AdminError> {

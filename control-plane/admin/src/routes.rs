@@ -73,7 +73,7 @@ use crate::{
     tokens::TokenService,
     users::{PasswordChecks, UserService},
     watch::WatchService,
-    webhooks::{Leases, WebhookService},
+    webhooks::{Leases, WebhookService, WebhookStatus, remove_closed_queues},
 };
 
 /// Maximum size of an API message: several 4 MiB documents, or the response to them.
@@ -86,6 +86,7 @@ pub struct AdminParts {
     pub consensus: Consensus,
     pub edges: Arc<EdgeDirectory>,
     pub quotas: Arc<Quotas>,
+    pub webhooks: WebhookStatus,
     /// `None` if the cluster stores no analytics.
     pub analytics: Option<Arc<Analytics>>,
     pub peers: Arc<Peers>,
@@ -236,13 +237,22 @@ fn add_portal(
 
 /// Starts the tasks that work while this node leads.
 fn spawn_leader_loops(store: &Store, parts: &AdminParts, tasks: &Tasks) {
-    let leases = Leases::new(store.clone(), Arc::clone(&parts.edges));
+    let leases = Leases::new(
+        store.clone(),
+        Arc::clone(&parts.edges),
+        parts.webhooks.clone(),
+    );
     tasks.spawn("webhook leases", leases.run());
+    tasks.spawn(
+        "queue removals",
+        remove_closed_queues(store.clone(), Arc::clone(&parts.edges)),
+    );
     let rollouts = rollouts::Leader::new(store.clone(), Arc::clone(&parts.edges));
     tasks.spawn("rollouts", rollouts.run());
     let sources = alerts::Sources {
         store: store.clone(),
         edges: Arc::clone(&parts.edges),
+        webhooks: parts.webhooks.clone(),
         quotas: Arc::clone(&parts.quotas),
         analytics: parts.analytics.clone(),
     };

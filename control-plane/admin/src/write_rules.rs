@@ -8,6 +8,7 @@ use tidegate_state::{Op, StateReader, Txn};
 
 use crate::{
     AdminError, Call, PreparedWrite,
+    apis::messaging::add_messaging,
     audit::{self, AuditSettings},
     authorization,
     isolation::{self, Notices, RouteCache},
@@ -42,6 +43,7 @@ impl WriteRules {
         let notices = self.authorize(state, principal, &changes(&write.ops))?;
         authorization::keep_administrator(state, write)?;
         isolation::add_owners(state, principal, &mut write.ops)?;
+        add_messaging(state, &mut write.ops)?;
         notifiers::suspend_orphaned(state, write)?;
         let ended = rollouts::enforce(state, &txn.actor, &write.ops)?;
         write.preconditions.extend(ended.preconditions);

@@ -33,6 +33,10 @@ pub(crate) fn of_rollups(query: &RollupQuery) -> Vec<Condition> {
 pub(crate) fn of_logs(query: &LogQuery) -> Vec<Condition> {
     let filter = query.log_filter.clone().unwrap_or_default();
     let types = match filter.types.is_empty() {
+        // Each error of the statistics has a record, and that of a dropped message is a message.
+        true if filter.only_failed => {
+            Vec::from([LogType::Request, LogType::Webhook, LogType::Message].map(i32::from))
+        }
         true => vec![LogType::Request.into(), LogType::Webhook.into()],
         false => filter.types,
     };

@@ -243,6 +243,11 @@ fn statistics(total: &Measures) -> Statistics {
         response_bytes: total.response_bytes,
         messages_published: total.messages_published,
         messages_delivered: total.messages_delivered,
+        messages_received: total.messages_received,
+        messages_filtered: total.messages_filtered,
+        messages_dead_lettered: total.messages_dead_lettered,
+        messages_returned: total.messages_returned,
+        messages_dropped: total.messages_dropped,
         latency: (total.latency_count > 0).then(|| Latency {
             mean_ms: mean(total.latency_us, total.latency_count) / 1000.0,
             min_ms: percentile(0),

@@ -20,7 +20,7 @@ use prometheus_client::{
     registry::Registry,
 };
 use tidegate_consensus::Consensus;
-use tidegate_control_admin::{States, long_lived_join_tokens};
+use tidegate_control_admin::{States, WebhookStatus, long_lived_join_tokens};
 use tidegate_control_analytics::Analytics;
 use tidegate_control_auth::Authenticator;
 use tidegate_control_distribution::edges::EdgeDirectory;
@@ -36,6 +36,7 @@ pub(crate) struct Sources {
     pub(crate) consensus: Consensus,
     pub(crate) edges: Arc<EdgeDirectory>,
     pub(crate) quotas: Arc<Quotas>,
+    pub(crate) webhooks: WebhookStatus,
     pub(crate) analytics: Option<Arc<Analytics>>,
     /// The counters of the OTLP export, if there is one.
     pub(crate) export: Option<ExportMetrics>,
@@ -54,7 +55,7 @@ impl Sources {
         }
         // On one node only, so that each rule fires once.
         let states = match self.consensus.status().is_leader {
-            true => States::read(&self.consensus.state().snapshot(), now_ms())?,
+            true => States::read(&self.consensus.state().snapshot(), &self.webhooks, now_ms())?,
             false => States::default(),
         };
         register_states(&mut registry, states);
@@ -175,21 +176,34 @@ fn register_analytics(registry: &mut Registry, analytics: &Analytics) {
 }
 
 fn register_states(registry: &mut Registry, states: States) {
+    let ones = |all: Vec<_>| Vec::from_iter(all.into_iter().map(|labels| (labels, 1)));
     for (name, help, series) in [
         (
             names::CONTROL_ROLLOUT_STATE,
             "State of each recent rollout",
-            states.rollouts,
+            ones(states.rollouts),
         ),
         (
             names::CONTROL_ALERT_STATE,
             "State of each alert",
-            states.alerts,
+            ones(states.alerts),
+        ),
+        (
+            names::CONTROL_WEBHOOK_BACKLOG,
+            "Messages that wait for the webhooks of each API",
+            states.webhook_backlogs,
+        ),
+        (
+            names::CONTROL_WEBHOOKS_FAILED,
+            "Failed webhook subscriptions of each API",
+            states.failed_webhooks,
         ),
     ] {
         let family = Family::<Vec<(&str, String)>, Gauge>::default();
-        for labels in series {
-            family.get_or_create(&labels).set(1);
+        for (labels, value) in series {
+            family
+                .get_or_create(&labels)
+                .set(value.try_into().unwrap_or(i64::MAX));
         }
         registry.register(name, help, family);
     }

@@ -81,9 +81,24 @@ pub const ASSET_ROLLOUTS: u32 = 6;
 /// a repetition or a mute; and notifiers with templates.
 pub const MONITORING: u32 = 6;
 
+/// Level from which a webhook can be stopped, and records the positions of its start and of a failed message.
+pub const WEBHOOK_POSITIONS: u32 = 6;
+
+/// Level from which deployments of message APIs state the scope of their consumer groups.
+pub const GROUP_SCOPES: u32 = 6;
+
 /// Returns the level that introduced an operation or the fields that it uses.
 pub fn required(op: &Op) -> u32 {
     match op {
+        Op::PutSubscription(op)
+            if op
+                .record
+                .webhook
+                .as_ref()
+                .is_some_and(|webhook| webhook.has_newer_fields()) =>
+        {
+            WEBHOOK_POSITIONS
+        }
         Op::PutSubscription(op) if op.record.webhook.is_some() => WEBHOOKS,
         Op::PutSubscription(op) if op.record.accepted_terms.is_some() => TERMS,
         Op::PutSubscription(op) if op.record.keys.iter().any(|key| !key.scram.is_empty()) => {

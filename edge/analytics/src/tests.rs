@@ -117,6 +117,11 @@ fn counts_are_exact_while_threads_race_with_flushes() {
         0,
         0,
         0,
+        0,
+        0,
+        0,
+        0,
+        0,
     ];
     assert_eq!(measures::sums(&total), sums);
     assert_eq!(total.latency_bins, [200, 503].map(histogram::bin));

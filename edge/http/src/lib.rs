@@ -18,7 +18,7 @@ pub mod path_mapping;
 pub mod request_id;
 pub mod routing;
 pub mod trace;
-pub use tidegate_edge_messages::Webhooks;
+pub use tidegate_edge_messages::{BrokerTask, WebhookSummary, Webhooks};
 
 pub use self::{
     data_plane::{HttpDataPlane, HttpSettings},

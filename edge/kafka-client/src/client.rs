@@ -3,9 +3,15 @@
 use std::{cell::RefCell, collections::HashMap, rc::Rc, sync::Arc, time::Duration};
 
 use tidegate_edge_transport::upstream::ClientTls;
-use tidegate_kafka_codec::records::Compression;
+use tidegate_kafka_codec::{
+    records::Compression,
+    typed::{
+        Request as _,
+        messages::{FetchRequest, ProduceRequest},
+    },
+};
 use tidegate_policy::Services;
-use tokio::time::Instant;
+use tokio::time::{Instant, sleep_until};
 
 use crate::{
     ClientError,
@@ -43,6 +49,8 @@ pub struct Client {
     pub(crate) metadata: MetadataCache,
     pub(crate) producers: Producers,
     idle: RefCell<HashMap<Address, Vec<(Connection, Instant)>>>,
+    /// By broker and API key, until when fetches or produce requests are over their quota.
+    throttled: RefCell<HashMap<(Address, i16), Instant>>,
     /// The broker that last responded to a request for any broker.
     preferred: RefCell<Option<Address>>,
 }
@@ -56,6 +64,7 @@ impl Client {
             metadata: MetadataCache::default(),
             producers: Producers::default(),
             idle: RefCell::default(),
+            throttled: RefCell::default(),
             preferred: RefCell::default(),
         })
     }
@@ -67,18 +76,39 @@ impl Client {
         request: &R,
         limit: Duration,
     ) -> Result<R::Response, ClientError> {
+        self.await_quota::<R>(address).await;
         let mut connection = match self.take_idle(address) {
             Some(connection) => connection,
             // Boxed, because idle consumers hold this future.
             None => Box::pin(Connection::open(address, &self.config, &self.services)).await?,
         };
         let response = connection.send(address, request, limit).await?;
+        // Other requests do not wait: a late heartbeat would cost the session.
+        if R::throttle_ms(&response) > 0
+            && [FetchRequest::KEY, ProduceRequest::KEY].contains(&R::KEY)
+        {
+            self.throttled
+                .borrow_mut()
+                .insert((address.clone(), R::KEY), connection.muted_until);
+        }
         let mut idle = self.idle.borrow_mut();
         let idle = idle.entry(address.clone()).or_default();
         if idle.len() < IDLE_MAX {
             idle.push((connection, Instant::now()));
         }
         Ok(response)
+    }
+
+    /// Waits while a broker throttles requests of this kind. All connections of a client share its quota.
+    pub(crate) async fn await_quota<R: Versioned>(&self, address: &Address) {
+        let until = self
+            .throttled
+            .borrow()
+            .get(&(address.clone(), R::KEY))
+            .copied();
+        if let Some(until) = until.filter(|until| *until > Instant::now()) {
+            Box::pin(sleep_until(until)).await;
+        }
     }
 
     /// Sends a request to the first broker that responds.
@@ -116,7 +146,15 @@ impl Client {
         let idle = idle.get_mut(address)?;
         // The oldest are first.
         idle.drain(..idle.partition_point(|(_, since)| since.elapsed() > IDLE_TIMEOUT));
-        std::iter::from_fn(|| idle.pop())
-            .find_map(|(mut connection, _)| connection.is_usable().then_some(connection))
+        let now = Instant::now();
+        std::iter::from_fn(|| {
+            Some(
+                idle.remove(
+                    idle.iter()
+                        .rposition(|(connection, _)| connection.muted_until <= now)?,
+                ),
+            )
+        })
+        .find_map(|(mut connection, _)| connection.is_usable().then_some(connection))
     }
 }

@@ -6,7 +6,10 @@ use bytes::{Buf as _, Bytes};
 use tidegate_edge_transport::io::{Io, connect};
 use tidegate_kafka_codec::{
     Frame, correlation,
-    typed::{self, Request, messages},
+    typed::{
+        self, Request,
+        messages::{self, ApiVersionsRequest, MetadataRequest},
+    },
 };
 use tidegate_policy::Services;
 use tokio::{
@@ -23,6 +26,9 @@ const CLIENT_ID: &str = "tidegate";
 const LOGIN_TIMEOUT: Duration = Duration::from_secs(10);
 /// A fetch response always includes its first batch, whatever size was requested.
 const RESPONSE_BYTES_MAX: u32 = 64 * 1024 * 1024;
+
+/// The first version of `Metadata` with the IDs of topics.
+const METADATA_WITH_IDS: i16 = 10;
 
 /// Where a broker listens.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -48,12 +54,19 @@ impl Address {
 /// A request with the version in which this client sends it.
 pub(crate) trait Versioned: Request {
     const VERSION: i16;
+
+    /// Returns for how long the broker reads nothing more from the connection (KIP-219).
+    fn throttle_ms(response: &Self::Response) -> i32;
 }
 
 macro_rules! versions {
     ($($request:ident: $version:literal),* $(,)?) => {
         $(impl Versioned for messages::$request {
             const VERSION: i16 = $version;
+
+            fn throttle_ms(response: &Self::Response) -> i32 {
+                response.throttle_time_ms
+            }
         })*
     };
 }
@@ -70,6 +83,7 @@ versions! {
     MetadataRequest: 7,
     OffsetCommitRequest: 6,
     OffsetFetchRequest: 5,
+    OffsetForLeaderEpochRequest: 2,
     ProduceRequest: 7,
     SyncGroupRequest: 2,
 }
@@ -81,6 +95,10 @@ pub(crate) struct Connection {
     correlation: i32,
     /// When it is replaced, if the broker limits its session (KIP-368).
     expires: Option<Instant>,
+    /// Until when the broker throttles it.
+    pub(crate) muted_until: Instant,
+    /// Known after its first `Metadata` request.
+    metadata_version: Option<i16>,
 }
 
 impl Connection {
@@ -101,6 +119,8 @@ impl Connection {
             io,
             correlation: 0,
             expires: None,
+            muted_until: Instant::now(),
+            metadata_version: None,
         };
         let login = config
             .login
@@ -128,8 +148,47 @@ impl Connection {
         request: &R,
         limit: Duration,
     ) -> Result<R::Response, ClientError> {
+        let version = match R::KEY == MetadataRequest::KEY {
+            true => Box::pin(self.metadata_version(address, limit)).await?,
+            false => R::VERSION,
+        };
+        let response = self.send_in(version, address, request, limit).await?;
+        self.muted_until = Instant::now()
+            + Duration::from_millis(R::throttle_ms(&response).try_into().unwrap_or(0));
+        Ok(response)
+    }
+
+    async fn metadata_version(
+        &mut self,
+        address: &Address,
+        limit: Duration,
+    ) -> Result<i16, ClientError> {
+        if let Some(version) = self.metadata_version {
+            return Ok(version);
+        }
+        let supported = self
+            .send_in(0, address, &ApiVersionsRequest::default(), limit)
+            .await?
+            .api_keys;
+        let has_ids = supported
+            .iter()
+            .any(|api| api.api_key == MetadataRequest::KEY && api.max_version >= METADATA_WITH_IDS);
+        Ok(*self.metadata_version.insert(if has_ids {
+            METADATA_WITH_IDS
+        } else {
+            MetadataRequest::VERSION
+        }))
+    }
+
+    async fn send_in<R: Request>(
+        &mut self,
+        version: i16,
+        address: &Address,
+        request: &R,
+        limit: Duration,
+    ) -> Result<R::Response, ClientError> {
         self.correlation = self.correlation.wrapping_add(1);
-        let frame = typed::request(R::VERSION, self.correlation, CLIENT_ID, request)
+        let frame = typed::request(version, self.correlation, CLIENT_ID, request)
             .map_err(ClientError::protocol)?;
         let response = timeout(limit, self.round_trip(frame))
             .await
@@ -139,7 +198,7 @@ impl Connection {
         if correlation(&response).ok() != Some(self.correlation) {
             return Err(ClientError::protocol("the response is for another request"));
         }
-        typed::read_response::<R>(R::VERSION, &response).map_err(ClientError::protocol)
+        typed::read_response::<R>(version, &response).map_err(ClientError::protocol)
     }
 }
 

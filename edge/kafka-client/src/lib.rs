@@ -1,12 +1,14 @@
 //! The Kafka client of an edge: a [`Consumer`] with consumer groups, and an idempotent producer
 //! ([`Client::produce`]). The Kafka gateway shares its [`login`].
 //!
-//! A client belongs to one worker thread and starts no other. It uses fixed request versions, which
-//! brokers have supported since Kafka 2.1.
+//! A client belongs to one worker thread and starts no other. It uses request versions that
+//! brokers have supported since Kafka 2.1, and reads the IDs of topics from those that have them.
 
 #![warn(missing_docs)]
 
 mod client;
+#[cfg(test)]
+mod client_tests;
 mod connection;
 mod consumer;
 mod error;
@@ -18,7 +20,7 @@ mod retry;
 
 pub use self::{
     client::{Client, ClientConfig},
-    consumer::{Commits, Consumed, Consumer, ConsumerOptions, Receipt, Topics},
+    consumer::{Commits, Consumed, Consumer, ConsumerOptions, LagProbe, Receipt, Topics},
     error::ClientError,
     partition::{Cursor, Partition},
 };

@@ -2,7 +2,7 @@
 
 use std::{
     cell::{Ref, RefCell},
-    collections::{BTreeMap, HashMap},
+    collections::{BTreeMap, BTreeSet, HashMap},
     time::Duration,
 };
 
@@ -10,6 +10,7 @@ use tidegate_kafka_codec::typed::{
     ResponseError,
     messages::{
         MetadataRequest, MetadataResponse, TopicName, metadata_request::MetadataRequestTopic,
+        metadata_response::MetadataResponseTopic,
     },
 };
 use tokio::{
@@ -19,6 +20,7 @@ use tokio::{
 
 use crate::{
     Client, ClientError, Partition, client::REQUEST_TIMEOUT, connection::Address, error::check,
+    partition::TopicTag,
 };
 
 /// The age at which metadata is fetched again, to see new partitions.
@@ -43,8 +45,9 @@ pub(crate) struct MetadataCache {
 
 #[derive(Debug)]
 struct Topic {
-    /// The leader of each partition; -1 for none.
-    leaders: Vec<i32>,
+    /// The leader of each partition, or -1, with its epoch.
+    leaders: Vec<(i32, i32)>,
+    tag: Option<TopicTag>,
     fetched: Instant,
 }
 
@@ -77,13 +80,28 @@ impl MetadataCache {
     pub(crate) fn leader(&self, partition: &Partition) -> Result<Address, ClientError> {
         let find = || {
             let topics = self.topics.borrow();
-            let node = topics
+            let (node, _) = topics
                 .get(&partition.topic)?
                 .leaders
                 .get(usize::try_from(partition.index).ok()?)?;
             self.brokers.borrow().get(node).cloned()
         };
         find().ok_or(ClientError::Broker(ResponseError::LeaderNotAvailable))
+    }
+
+    /// Returns the last known leader epoch of a partition; -1 if there is none.
+    pub(crate) fn leader_epoch(&self, partition: &Partition) -> i32 {
+        let topics = self.topics.borrow();
+        let leader = topics
+            .get(&partition.topic)
+            .zip(usize::try_from(partition.index).ok())
+            .and_then(|(topic, index)| topic.leaders.get(index));
+        leader.map_or(-1, |(_, epoch)| *epoch)
+    }
+
+    /// Returns the last known tag of a topic; `None` before Kafka 2.8.
+    pub(crate) fn tag(&self, topic: &TopicName) -> Option<TopicTag> {
+        self.topics.borrow().get(topic)?.tag
     }
 
     /// Groups items by the leader of their partition. Those without one are under `None`.
@@ -134,17 +152,18 @@ impl MetadataCache {
     fn store_topic(
         &self,
         name: &TopicName,
-        response: &MetadataResponse,
+        topic: &MetadataResponseTopic,
     ) -> Result<i32, ClientError> {
-        let topic = response
-            .topics
-            .first()
-            .ok_or_else(|| ClientError::protocol("metadata lacks the topic"))?;
         check(topic.error_code)?;
         let mut partitions: Vec<_> = topic
             .partitions
             .iter()
-            .map(|partition| (partition.partition_index, partition.leader_id.0))
+            .map(|partition| {
+                (
+                    partition.partition_index,
+                    (partition.leader_id.0, partition.leader_epoch),
+                )
+            })
             .collect();
         partitions.sort_unstable();
         let count = i32::try_from(partitions.len())
@@ -160,6 +179,7 @@ impl MetadataCache {
             name.clone(),
             Topic {
                 leaders,
+                tag: TopicTag::of(topic.topic_id.as_bytes()),
                 fetched: Instant::now(),
             },
         );
@@ -184,9 +204,47 @@ impl Client {
                 .with_allow_auto_topic_creation(may_create);
             let response = self.send_to_any(&request).await?;
             self.metadata.store_brokers(&response);
-            self.metadata.store_topic(topic, &response)
+            let found = response
+                .topics
+                .first()
+                .ok_or_else(|| ClientError::protocol("metadata lacks the topic"))?;
+            self.metadata.store_topic(topic, found)
         };
         self.cached_or_fetched(cached, fetch).await
+    }
+
+    /// Fetches the leaders and the tags of the topics of some partitions in one request, unless they are younger than `age_max`.
+    /// A failure is left to the request that needs them.
+    pub(crate) async fn refresh<'p>(
+        &self,
+        partitions: impl IntoIterator<Item = &'p Partition>,
+        age_max: Duration,
+    ) {
+        let topics = BTreeSet::from_iter(partitions.into_iter().map(|partition| &partition.topic));
+        let stale = || {
+            topics
+                .iter()
+                .filter(|topic| self.metadata.partition_count(topic, age_max).is_none())
+        };
+        let fetch = async || {
+            let wanted = stale()
+                .map(|topic| MetadataRequestTopic::default().with_name(Some((*topic).clone())));
+            let request = MetadataRequest::default()
+                .with_topics(Some(wanted.collect()))
+                .with_allow_auto_topic_creation(false);
+            let response = self.send_to_any(&request).await?;
+            self.metadata.store_brokers(&response);
+            for found in &response.topics {
+                // The caller's name, because a slice would keep the whole response in memory.
+                if let Some(name) = found.name.as_ref().and_then(|name| topics.get(name)) {
+                    let _ = self.metadata.store_topic(name, found);
+                }
+            }
+            Ok(())
+        };
+        let _ = self
+            .cached_or_fetched(|| stale().next().is_none().then_some(()), fetch)
+            .await;
     }
 
     /// Returns the names of all topics except the internal ones.

@@ -1,6 +1,6 @@
 //! Partitions, and positions in them.
 
-use std::{collections::BTreeMap, fmt, str::FromStr};
+use std::{collections::BTreeMap, fmt, num::NonZeroU32, str::FromStr};
 
 use tidegate_kafka_codec::typed::messages::TopicName;
 
@@ -15,16 +15,33 @@ pub struct Partition {
     pub index: i32,
 }
 
+/// The end of a topic's ID, which tells it from an earlier topic of the same name.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct TopicTag(NonZeroU32);
+
+impl TopicTag {
+    pub(crate) fn of(id: &[u8; 16]) -> Option<Self> {
+        NonZeroU32::new(u32::from_be_bytes(*id.last_chunk()?)).map(Self)
+    }
+
+    /// Whether both tags are known, and belong to different topics.
+    pub(crate) fn differ(one: Option<Self>, other: Option<Self>) -> bool {
+        one.zip(other).is_some_and(|(one, other)| one != other)
+    }
+}
+
 /// The offset of the next record to read, by partition.
 pub(crate) type Offsets = BTreeMap<Partition, i64>;
 
-/// The last record that was read in each partition, written as `orders@0#41,1#7;audit@2#900~CLUSTER`. In a partition where
-/// none was read, the offset is the one before the start, which may be -1.
+/// The last record that was read in each partition, written as `orders@0#41,1#7;audit@2#900~CLUSTER~TAG,TAG`. In a
+/// partition where none was read, the offset is the one before the start, which may be -1.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Cursor {
     pub(crate) offsets: Offsets,
     /// The end of the ID of the cluster that it is for. Gravitee's message IDs lack it.
     pub(crate) cluster: Option<String>,
+    /// The tags of its topics, if it has them.
+    pub(crate) tags: BTreeMap<TopicName, TopicTag>,
 }
 
 pub(crate) fn topic_name(name: &str) -> TopicName {
@@ -67,6 +84,23 @@ pub(crate) fn write_cursor<'p>(
     topic.map_or(Ok(()), |_| write!(out, "~{cluster}"))
 }
 
+/// Completes the text of a [`Cursor`] with the tag of each topic that it lists.
+pub(crate) fn write_tags<'p>(
+    out: &mut impl fmt::Write,
+    partitions: impl Iterator<Item = (&'p Partition, Option<TopicTag>)>,
+) -> fmt::Result {
+    let mut topic = None;
+    for (partition, tag) in partitions {
+        match topic.replace(&partition.topic) {
+            Some(previous) if *previous == partition.topic => continue,
+            Some(_) => out.write_char(',')?,
+            None => out.write_char('~')?,
+        }
+        tag.map_or(Ok(()), |TopicTag(tag)| write!(out, "{tag:x}"))?;
+    }
+    Ok(())
+}
+
 impl fmt::Display for Partition {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(formatter, "{}@{}", &*self.topic.0, self.index)
@@ -77,13 +111,26 @@ impl FromStr for Cursor {
     type Err = ClientError;
 
     fn from_str(text: &str) -> Result<Self, ClientError> {
-        let (text, cluster) = text
-            .split_once('~')
-            .map_or((text, None), |(text, cluster)| {
-                (text, Some(cluster.to_owned()))
+        let mut parts = text.splitn(3, '~');
+        let (text, cluster) = (
+            parts.next().unwrap_or_default(),
+            parts.next().map(str::to_owned),
+        );
+        let tags = text
+            .split(';')
+            .zip(parts.next().unwrap_or_default().split(','))
+            .filter_map(|(topic, tag)| {
+                Some((
+                    topic_name(topic.split_once('@')?.0),
+                    TopicTag(NonZeroU32::new(u32::from_str_radix(tag, 16).ok()?)?),
+                ))
             });
         parse(text)
-            .map(|offsets| Self { offsets, cluster })
+            .map(|offsets| Self {
+                offsets,
+                cluster,
+                tags: tags.collect(),
+            })
             .ok_or_else(|| ClientError::InvalidCursor("it is not the ID of a message".into()))
     }
 }
@@ -114,18 +161,29 @@ fn parse(text: &str) -> Option<Offsets> {
 
 #[cfg(test)]
 mod tests {
-    use super::{Cursor, write_cursor};
+    use super::{Cursor, write_cursor, write_tags};
 
     #[test]
     fn a_cursor_survives_a_round_trip() {
-        let text = "audit@2#900;orders@0#41,1#-1~abc";
-        let Cursor { offsets, cluster } = text.parse().unwrap();
+        let text = "audit@2#900;orders@0#41,1#-1~abc~,1f";
+        let Cursor {
+            offsets,
+            cluster,
+            tags,
+        } = text.parse().unwrap();
         assert_eq!(Vec::from_iter(offsets.values().copied()), [901, 42, 0]);
         let mut written = String::new();
         write_cursor(
             &mut written,
             offsets.iter().map(|(partition, next)| (partition, *next)),
             &cluster.unwrap(),
+        )
+        .unwrap();
+        write_tags(
+            &mut written,
+            offsets
+                .keys()
+                .map(|partition| (partition, tags.get(&partition.topic).copied())),
         )
         .unwrap();
         assert_eq!(written, text);

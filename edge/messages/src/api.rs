@@ -10,11 +10,14 @@ use tidegate_edge_core::{
     redactor::ApiCredentials,
 };
 use tidegate_expression::Scope;
-use tidegate_model::api::{Api, Failover};
+use tidegate_model::{
+    ApiObject,
+    api::{Api, Failover},
+};
 use tidegate_policy::{EntrypointInfo, ExchangeRequest};
 
 use crate::{
-    endpoint::{Endpoints, Operation},
+    endpoint::{ApiIdentity, Endpoints, Operation},
     entrypoint::Entrypoints,
     observe::{ApiCounters, Reporting},
     webhook::WebhookEntrypoint,
@@ -23,6 +26,7 @@ use crate::{
 /// The entrypoints and endpoints of a message API. All workers share it.
 #[derive(Debug)]
 pub struct MessageApi {
+    pub(crate) identity: ApiIdentity,
     pub(crate) entrypoints: Entrypoints,
     pub(crate) webhook: Option<WebhookEntrypoint>,
     pub(crate) endpoints: Endpoints,
@@ -39,12 +43,18 @@ impl MessageApi {
     /// # Errors
     /// An entrypoint, an endpoint or the analytics settings are invalid.
     pub fn compile(
+        object: &ApiObject,
         api: &Api,
         credentials: Arc<ApiCredentials>,
         node: &NodeInfo,
         scope: &dyn Scope,
     ) -> Result<Self, ApiRejection> {
         Ok(Self {
+            identity: ApiIdentity {
+                id: object.id.as_str().into(),
+                environment: object.environment.as_str().into(),
+                messaging: object.messaging,
+            },
             entrypoints: Entrypoints::compile(&api.listeners)?,
             webhook: WebhookEntrypoint::compile(api, node)?,
             endpoints: Endpoints::compile(&api.endpoint_groups, node, scope)?,

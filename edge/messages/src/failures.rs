@@ -1,9 +1,10 @@
 //! The failures of message APIs, as clients see them. Brokers' own messages go to the log only.
 
 use http::StatusCode;
+use tidegate_expression::Text;
 use tidegate_policy::Failure;
 
-use crate::endpoint::EndpointError;
+use crate::endpoint::{EndpointError, Position};
 
 const CONNECTION_FAILED: &str = "FAILURE_ENDPOINT_CONNECTION_FAILED";
 
@@ -61,6 +62,14 @@ impl From<EndpointError> for Box<Failure> {
                 "INVALID_CURSOR",
                 &format!("Invalid cursor: {reason}"),
             ),
+            EndpointError::Unroutable => {
+                failure(internal, "MESSAGE_UNROUTABLE", "No queue takes the message")
+            }
+            EndpointError::Unreadable(_) => failure(
+                internal,
+                "MESSAGE_UNREADABLE",
+                "The message cannot be decoded",
+            ),
             EndpointError::TooLarge => failure(
                 StatusCode::PAYLOAD_TOO_LARGE,
                 "MESSAGE_TOO_LARGE",
@@ -70,4 +79,34 @@ impl From<EndpointError> for Box<Failure> {
         failure.cause = Some(error.to_string());
         failure
     }
+}
+
+/// The parameter of a failure that names its message.
+pub(crate) const POSITION: &str = "position";
+/// The parameter with the cursor after that message.
+pub(crate) const SKIP_CURSOR: &str = "skipCursor";
+
+/// Adds the message that has failed to a failure.
+pub(crate) fn name_position(failure: &mut Failure, position: &Position, skip_cursor: Option<Text>) {
+    let detail = failure
+        .cause
+        .as_deref()
+        .or(failure.message.as_deref())
+        .unwrap_or("a step has failed");
+    failure.cause = Some(format!("message {position}: {detail}"));
+    failure
+        .parameters
+        .push((Text::constant(POSITION), position.to_string().into()));
+    failure
+        .parameters
+        .extend(skip_cursor.map(|cursor| (Text::constant(SKIP_CURSOR), cursor.into())));
+}
+
+/// Returns a parameter that [`name_position`] has set.
+pub(crate) fn parameter(failure: &Failure, name: &str) -> Option<Text> {
+    let (_, value) = failure
+        .parameters
+        .iter()
+        .rfind(|(known, _)| known.as_str() == name)?;
+    value.to_text()
 }

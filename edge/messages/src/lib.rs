@@ -11,9 +11,11 @@
 #![warn(missing_docs)]
 
 mod api;
+mod brokers;
 mod endpoint;
 mod entrypoint;
 mod failures;
+mod headers;
 mod observe;
 mod pipeline;
 mod request;
@@ -22,11 +24,14 @@ mod worker;
 
 pub use self::{
     api::MessageApi,
+    brokers::{BrokerCall, BrokerCalls, BrokerTask},
+    entrypoint::reconnect_later,
     observe::MessageMetrics,
     pipeline::MessageFlows,
     request::{CloseReason, MessageRequest, MessageResponse, StreamFailure},
     webhook::{
-        Attempt, DeliveryState, PushRequest, PushTask, WEBHOOK_ENTRYPOINT, WebhookChange, Webhooks,
+        Attempt, DeliveryState, PushRequest, PushTask, WEBHOOK_ENTRYPOINT, WebhookChange,
+        WebhookFailure, WebhookSummary, Webhooks,
     },
     worker::{MessageWorker, WorkerParts},
 };

@@ -26,6 +26,8 @@ pub struct MessageRequest {
     pub client_identifier: String,
     /// Resolves when a stream must end.
     pub closing: LocalBoxFuture<'static, CloseReason>,
+    /// For a WebSocket: resolves when `closing` would, but not for a deployment or a drain.
+    pub revoked: Option<LocalBoxFuture<'static, CloseReason>>,
     /// Where `closing` puts newer properties, dictionaries and secrets for the steps of later messages.
     pub newer_info: Rc<Cell<Option<Arc<ApiInfo>>>>,
     /// Where a stream puts the failure that ends it.

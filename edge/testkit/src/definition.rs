@@ -66,6 +66,7 @@ pub fn object(definition: Value) -> Arc<ApiObject> {
         deployment_number: 1,
         deployed_ms: 0,
         owner_group: None,
+        messaging: None,
         groups: Default::default(),
     })
 }

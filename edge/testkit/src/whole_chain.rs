@@ -135,6 +135,7 @@ fn start() -> Workers {
         deployment_number: 1,
         deployed_ms: 0,
         owner_group: None,
+        messaging: None,
         groups: Default::default(),
     };
     let configuration = ConfigSnapshot {

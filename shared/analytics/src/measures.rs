@@ -5,7 +5,7 @@ use tidegate_proto::analytics::v1::Measures;
 use crate::histogram;
 
 /// The names of the plain sums, in the order of [`sums`].
-pub const SUM_NAMES: [&str; 13] = [
+pub const SUM_NAMES: [&str; 18] = [
     "requests",
     "errors",
     "request_bytes",
@@ -19,6 +19,11 @@ pub const SUM_NAMES: [&str; 13] = [
     "rejected",
     "client_errors",
     "abandoned",
+    "messages_received",
+    "messages_filtered",
+    "messages_dead_lettered",
+    "messages_returned",
+    "messages_dropped",
 ];
 
 /// Returns every field but the histogram.
@@ -38,6 +43,11 @@ pub fn sums(measures: &Measures) -> [u64; SUM_NAMES.len()] {
         measures.rejected,
         measures.client_errors,
         measures.abandoned,
+        measures.messages_received,
+        measures.messages_filtered,
+        measures.messages_dead_lettered,
+        measures.messages_returned,
+        measures.messages_dropped,
     ]
 }
 
@@ -57,6 +67,11 @@ pub fn add_sums(total: &mut Measures, values: [u64; SUM_NAMES.len()]) {
         &mut total.rejected,
         &mut total.client_errors,
         &mut total.abandoned,
+        &mut total.messages_received,
+        &mut total.messages_filtered,
+        &mut total.messages_dead_lettered,
+        &mut total.messages_returned,
+        &mut total.messages_dropped,
     ];
     for (field, value) in fields.into_iter().zip(values) {
         *field = field.saturating_add(value);

@@ -113,6 +113,13 @@ pub const EDGE_TCP_BYTES: &str = "tidegate_edge_tcp_bytes";
 pub const EDGE_TCP_ACCESS_LOG_DROPPED: &str = "tidegate_edge_tcp_access_log_dropped";
 /// Messages of message APIs, by API, operation and outcome.
 pub const EDGE_MESSAGES: &str = "tidegate_edge_messages";
+/// Messages that message APIs have taken from clients and brokers, by API and operation.
+pub const EDGE_MESSAGES_RECEIVED: &str = "tidegate_edge_messages_received";
+/// Those of them that have reached their `state`: `delivered`, `filtered`, `dead-lettered`, `returned`, or `dropped` with a
+/// `reason`. By API and operation.
+pub const EDGE_MESSAGES_SETTLED: &str = "tidegate_edge_messages_settled";
+/// Conditions and filters that could not be evaluated on a message, by API and operation.
+pub const EDGE_MESSAGE_FAILED_CONDITIONS: &str = "tidegate_edge_message_failed_conditions";
 /// Payload bytes that message APIs have passed on, by API and operation.
 pub const EDGE_MESSAGE_BYTES: &str = "tidegate_edge_message_bytes";
 /// Requests to the callbacks of webhooks, by API and outcome.
@@ -187,3 +194,7 @@ pub const CONTROL_ROLLOUT_STATE: &str = "tidegate_control_rollout_state";
 /// 1 for the state of each alert: `ok`, `pending`, `firing`, `unknown` or `disabled`. By environment, alert, its severity as
 /// `level`, and whether it is `muted`; only the leader has it.
 pub const CONTROL_ALERT_STATE: &str = "tidegate_control_alert_state";
+/// Messages that wait for the webhooks of an API, by environment and API; only the leader has it.
+pub const CONTROL_WEBHOOK_BACKLOG: &str = "tidegate_control_webhook_backlog_messages";
+/// Webhook subscriptions in `FAILURE`, by environment and API; only the leader has it.
+pub const CONTROL_WEBHOOKS_FAILED: &str = "tidegate_control_webhooks_failed";

@@ -9,6 +9,10 @@ use std::{
 };
 
 use anyhow::{Context as _, ensure};
+use nix::{
+    sys::signal::{Signal, kill},
+    unistd::Pid,
+};
 use tempfile::TempDir;
 
 use crate::{
@@ -47,7 +51,7 @@ impl Broker {
     /// Its password.
     pub const PASSWORD: &str = "ann-secret";
 
-    /// Starts Mosquitto, without persistence.
+    /// Starts Mosquitto, which saves its sessions only for [`Broker::restart`].
     ///
     /// # Errors
     /// Fails if it cannot be installed or does not start.
@@ -59,7 +63,7 @@ impl Broker {
         Self::start("brokers", script, |host, directory| {
             // As root it would otherwise change to a user that cannot read its files.
             let settings = format!(
-                "user root\npassword_file passwords\nlistener {} {host}\ncertfile {BROKERS}\nkeyfile {BROKERS}\nlistener {} {host}\n",
+                "user root\npersistence true\npid_file pid\npassword_file passwords\nlistener {} {host}\ncertfile {BROKERS}\nkeyfile {BROKERS}\nlistener {} {host}\n",
                 Self::TLS_PORT,
                 Self::PORT
             );
@@ -197,6 +201,22 @@ impl Broker {
             Ok(Some(TcpStream::connect((self.host, port)).map(drop)?))
         })
         .with_context(|| fs::read_to_string(self.directory.path().join("log")).unwrap_or_default())
+    }
+
+    /// Kills it and starts it again. Mosquitto, which confirms messages before it saves them, is stopped in order.
+    ///
+    /// # Errors
+    /// Fails if it does not stop or start.
+    pub fn restart(&mut self) -> anyhow::Result<()> {
+        let file = self.directory.path().join("pid");
+        if let Ok(pid) = fs::read_to_string(&file) {
+            kill(Pid::from_raw(pid.trim().parse()?), Signal::SIGTERM)?;
+            eventually("the broker to save its data", TEST_TIMEOUT, || {
+                Ok(!file.exists())
+            })?;
+        }
+        self.kill()?;
+        self.resume()
     }
 
     /// Kills it with SIGKILL.

@@ -35,6 +35,7 @@ const TRAFFIC_COLUMNS: &[Column] = &[
     wide("REJECTED", "rejected"),
     wide("CLIENT ERRORS", "clientErrors"),
     wide("ABANDONED", "abandoned"),
+    wide("DROPPED", "messagesDropped"),
 ];
 
 const HEALTH_COLUMNS: &[Column] = &[
@@ -256,9 +257,8 @@ impl Report {
             let parts = names.map(|name| format!("{name} {} ms", of(&format!("{name}Ms"))));
             fields["latency"] = json!(parts.join(", "));
         }
-        let (published, delivered) = (known.messages_published, known.messages_delivered);
-        if published > 0 || delivered > 0 {
-            fields["messages"] = json!(format!("{published} published, {delivered} delivered"));
+        if let Some(messages) = describe_messages(&known) {
+            fields["messages"] = json!(messages);
         }
         if known.connections_ended > 0 {
             let (ended, mean) = (known.connections_ended, of("meanConnectionMs"));
@@ -296,7 +296,8 @@ impl Report {
     fn measures(&self, statistics: Option<Statistics>) -> Value {
         let known = statistics.unwrap_or_default();
         let percent = |part: u64| {
-            (known.requests > 0).then(|| rounded(100.0 * part as f64 / known.requests as f64))
+            (known.requests > 0)
+                .then(|| rounded(100.0 * part.min(known.requests) as f64 / known.requests as f64))
         };
         let counts = match self.is_health {
             true => json!({
@@ -315,6 +316,11 @@ impl Report {
                 "responseBytes": known.response_bytes,
                 "messagesPublished": known.messages_published,
                 "messagesDelivered": known.messages_delivered,
+                "messagesReceived": known.messages_received,
+                "messagesFiltered": known.messages_filtered,
+                "messagesDeadLettered": known.messages_dead_lettered,
+                "messagesReturned": known.messages_returned,
+                "messagesDropped": known.messages_dropped,
                 "connectionsEnded": known.connections_ended,
                 "meanConnectionMs": (known.connections_ended > 0).then(|| rounded(known.mean_connection_ms)),
             }),
@@ -388,6 +394,27 @@ fn bytes(count: u64) -> String {
         || format!("{count} B"),
         |(size, unit)| format!("{size:.1} {unit}"),
     )
+}
+
+/// Lists what has become of the messages; `None` if there were none.
+fn describe_messages(known: &Statistics) -> Option<String> {
+    let (published, delivered) = (known.messages_published, known.messages_delivered);
+    let others = [
+        (known.messages_filtered, "filtered"),
+        (known.messages_dead_lettered, "dead-lettered"),
+        (known.messages_returned, "returned"),
+        (known.messages_dropped, "dropped"),
+    ];
+    let others = others
+        .iter()
+        .filter(|(count, _)| *count > 0)
+        .map(|(count, state)| format!("{count} {state}"));
+    let parts = Vec::from_iter(
+        [format!("{published} published, {delivered} delivered")]
+            .into_iter()
+            .chain(others),
+    );
+    (published > 0 || delivered > 0 || parts.len() > 1).then(|| parts.join(", "))
 }
 
 #[cfg(test)]

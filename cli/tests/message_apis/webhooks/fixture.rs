@@ -15,10 +15,10 @@ use crate::{
     secrets::fixture::deploy,
 };
 
-pub(super) const WEBHOOK: &str = "/listeners/1/entrypoints/0";
+pub(in crate::message_apis) const WEBHOOK: &str = "/listeners/1/entrypoints/0";
 
 /// Adds a webhook entrypoint and the plan `Push`.
-pub(super) fn with_webhook(mut api: Api, qos: &str) -> Api {
+pub(in crate::message_apis) fn with_webhook(mut api: Api, qos: &str) -> Api {
     let listener =
         json!({"type": "subscription", "entrypoints": [{"type": "webhook", "qos": qos}]});
     let plan = json!({"name": "Push", "mode": "push", "status": "published"});
@@ -32,16 +32,16 @@ pub(super) fn with_webhook(mut api: Api, qos: &str) -> Api {
 }
 
 /// Sends `count` messages to each subscription, one at a time, and again after each restart.
-pub(super) fn mock(name: &str, count: u32) -> Api {
+pub(in crate::message_apis) fn mock(name: &str, count: u32) -> Api {
     with_webhook(Api::mock(name, "hello", count), "at-least-once")
 }
 
-pub(super) fn on_kafka(name: &str, cluster: &Cluster) -> Api {
+pub(in crate::message_apis) fn on_kafka(name: &str, cluster: &Cluster) -> Api {
     with_webhook(kafka_api(name, cluster), "at-least-once")
 }
 
 /// Adds the dead-letter group `dead`, which writes `topic`.
-pub(super) fn with_dead_letters(mut api: Api, servers: &str, topic: &str) -> Api {
+pub(in crate::message_apis) fn with_dead_letters(mut api: Api, servers: &str, topic: &str) -> Api {
     let endpoint = json!({"name": "letters", "type": "kafka", "inheritConfiguration": true, "configuration": {"bootstrapServers": servers}});
     let shared = json!({"producer": {"enabled": true, "topics": [topic]}});
     let group = json!({"name": "dead", "type": "kafka", "sharedConfiguration": shared, "endpoints": [endpoint]});
@@ -53,7 +53,7 @@ pub(super) fn with_dead_letters(mut api: Api, servers: &str, topic: &str) -> Api
 }
 
 /// Starts a system with these APIs and the application `shop`.
-pub(super) fn start(
+pub(in crate::message_apis) fn start(
     arguments: &[&str],
     variables: &[(&str, &str)],
     apis: &[Api],
@@ -64,18 +64,22 @@ pub(super) fn start(
     Ok(system)
 }
 
-pub(super) fn retries(count: u32) -> Value {
+pub(in crate::message_apis) fn retries(count: u32) -> Value {
     json!({"retryOption": "Retry On Fail", "retryStrategy": "LINEAR", "maxAttempts": count, "initialDelaySeconds": 1})
 }
 
-pub(super) struct Subscription<'s> {
+pub(in crate::message_apis) struct Subscription<'s> {
     system: &'s System,
-    pub(super) id: String,
-    pub(super) secret: String,
+    pub(in crate::message_apis) id: String,
+    pub(in crate::message_apis) secret: String,
 }
 
 impl<'s> Subscription<'s> {
-    pub(super) fn create(system: &'s System, api: &str, flags: &[&str]) -> anyhow::Result<Self> {
+    pub(in crate::message_apis) fn create(
+        system: &'s System,
+        api: &str,
+        flags: &[&str],
+    ) -> anyhow::Result<Self> {
         let created = system.json(
             &[
                 &[
@@ -96,7 +100,7 @@ impl<'s> Subscription<'s> {
     }
 
     /// Creates one with this `entrypointConfiguration`.
-    pub(super) fn configured(
+    pub(in crate::message_apis) fn configured(
         system: &'s System,
         api: &str,
         entrypoint: &Value,
@@ -108,7 +112,7 @@ impl<'s> Subscription<'s> {
         Self::create(system, api, &["--consumer-configuration", &file])
     }
 
-    pub(super) fn of(system: &'s System, created: &Value) -> anyhow::Result<Self> {
+    pub(in crate::message_apis) fn of(system: &'s System, created: &Value) -> anyhow::Result<Self> {
         let text = |field: &str| {
             created[field]
                 .as_str()
@@ -122,17 +126,21 @@ impl<'s> Subscription<'s> {
         })
     }
 
-    pub(super) fn run(&self, command: &str, flags: &[&str]) -> anyhow::Result<Value> {
+    pub(in crate::message_apis) fn run(
+        &self,
+        command: &str,
+        flags: &[&str],
+    ) -> anyhow::Result<Value> {
         self.system
             .json(&[&["subscription", command, &self.id], flags].concat())
     }
 
-    pub(super) fn get(&self) -> anyhow::Result<Value> {
+    pub(in crate::message_apis) fn get(&self) -> anyhow::Result<Value> {
         self.system.json(&["get", "subscription", &self.id])
     }
 
     /// Waits until a field has a text that `is_wanted` accepts.
-    pub(super) fn wait_for(
+    pub(in crate::message_apis) fn wait_for(
         &self,
         field: &str,
         is_wanted: impl Fn(&str) -> bool,
@@ -146,16 +154,16 @@ impl<'s> Subscription<'s> {
     }
 
     /// Waits until it has failed, and returns the cause.
-    pub(super) fn failure(&self) -> anyhow::Result<String> {
+    pub(in crate::message_apis) fn failure(&self) -> anyhow::Result<String> {
         self.wait_for("failureCause", |_| true)
     }
 
-    pub(super) fn holder(&self) -> anyhow::Result<String> {
+    pub(in crate::message_apis) fn holder(&self) -> anyhow::Result<String> {
         self.wait_for("edge", |_| true)
     }
 
     /// Waits until the edge reports an outage, and returns it.
-    pub(super) fn outage(&self) -> anyhow::Result<String> {
+    pub(in crate::message_apis) fn outage(&self) -> anyhow::Result<String> {
         wait_for("an outage", TEST_TIMEOUT, || {
             let output = self.system.run(&["subscription", "deliveries", &self.id])?;
             Ok(Some(output.stderr).filter(|note| note.contains("is retrying")))
@@ -169,12 +177,12 @@ pub(crate) fn is_signed(call: &Call, secret: &str) -> bool {
         .is_ok_and(|webhook| webhook.verify(call.body.as_bytes(), &call.headers).is_ok())
 }
 
-pub(super) fn bodies(calls: &[Call]) -> Vec<&str> {
+pub(in crate::message_apis) fn bodies(calls: &[Call]) -> Vec<&str> {
     calls.iter().map(|call| call.body.as_str()).collect()
 }
 
 /// Whether a file that a program has written below `directory` contains `text`.
-pub(super) fn is_stored(directory: &Path, text: &str) -> anyhow::Result<bool> {
+pub(in crate::message_apis) fn is_stored(directory: &Path, text: &str) -> anyhow::Result<bool> {
     let mut found = false;
     for entry in fs::read_dir(directory)? {
         let path = entry?.path();

@@ -6,5 +6,6 @@ pub(crate) mod fixture;
 mod guards;
 mod leases;
 mod notifiers;
+mod positions;
 mod retries;
 mod subscriptions;

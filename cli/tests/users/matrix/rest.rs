@@ -67,6 +67,10 @@ impl Interface for Rest {
         fixture: &Fixture,
     ) -> anyhow::Result<Outcome> {
         let (method, path) = &self.operations[operation];
+        let path = path.replace(
+            "_changeConsumerStatus",
+            "_changeConsumerStatus?status=STARTED",
+        );
         let (api, application) = (fixture.api(), fixture.application());
         let page = match path.contains("/portal/") {
             true => format!("{}-portal", fixture.name),

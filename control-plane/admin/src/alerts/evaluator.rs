@@ -25,7 +25,7 @@ use super::{
     stored::{self, StoredAlert},
     transition, write,
 };
-use crate::{AdminError, Call, IdempotentRequest, Store, page};
+use crate::{AdminError, Call, IdempotentRequest, Store, WebhookStatus, page};
 
 /// Time from the end of an interval to its evaluation. Edges send every 2 seconds by default.
 const GRACE_MS: u64 = 5_000;
@@ -44,6 +44,7 @@ pub(crate) struct Sources {
     pub store: Store,
     pub edges: Arc<EdgeDirectory>,
     pub quotas: Arc<Quotas>,
+    pub webhooks: WebhookStatus,
     /// `None` if the cluster stores no analytics.
     pub analytics: Option<Arc<Analytics>>,
 }
@@ -133,7 +134,9 @@ impl Evaluator {
         let mut queues = BTreeMap::<u8, Vec<_>>::new();
         for stored in &environment.alerts {
             let source = match stored.alert.condition {
-                Condition::EdgeOffline => 0,
+                Condition::EdgeOffline
+                | Condition::WebhookBacklog { .. }
+                | Condition::WebhookFailed => 0,
                 Condition::EndpointDown => 1,
                 Condition::QuotaUsage { .. } => 2,
                 _ => 3,

@@ -134,6 +134,9 @@ impl PlainHooks for Alerts {
                 level::MONITORING,
             )?;
         }
+        if alert.condition.is_about_webhooks() {
+            resource::check_level(state, "an alert on webhooks", level::MONITORING)?;
+        }
         let is_new_to_api = before.is_none_or(|before| before.owners != record.owners);
         if let Some(api) = record.owners.first().filter(|_| is_new_to_api) {
             let others = ALERTS.owned_by(state, environment, api, None, API_ALERTS_MAX)?;

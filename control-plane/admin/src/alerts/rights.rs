@@ -33,6 +33,7 @@ impl Need {
         let (in_environment, in_api) = match alert.condition {
             Condition::EdgeOffline => (Some("INSTANCE"), "INSTANCE"),
             Condition::EndpointDown => (None, "HEALTH"),
+            Condition::WebhookBacklog { .. } | Condition::WebhookFailed => (None, "SUBSCRIPTION"),
             _ => (None, "ANALYTICS"),
         };
         Self {

@@ -265,8 +265,9 @@ pub(super) fn deployment(
         deployment_number: number,
         deployed_ms: now_ms(),
         groups: references,
-        // The write rules add it, because the same write may change the owner.
+        // The write rules add both, because the same write may change the owner, and a rollback reuses an object.
         owner_group: None,
+        messaging: None,
     };
     Ok(Ok(Deploy {
         groups: group_ids.into_iter().collect(),

@@ -11,6 +11,7 @@ mod draft;
 mod export_parts;
 mod history;
 mod ids;
+pub(crate) mod messaging;
 mod plans;
 mod progress;
 mod recent;

@@ -28,6 +28,8 @@ pub(super) fn subscription(record: &SubscriptionRecord) -> Value {
             "signingSecret": webhook.secrets.iter().map(|secret| &secret.sealed).collect::<Vec<_>>(),
             "failureCause": webhook.failure_cause,
             "replayFrom": webhook.replay_from_ms,
+            "skip": webhook.skip_position,
+            "stopped": webhook.is_stopped.then_some(true),
         }))
     });
     present(json!({

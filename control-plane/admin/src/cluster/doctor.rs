@@ -11,8 +11,8 @@ use tidegate_state::{StateReader, TokenRecord};
 use tidegate_telemetry::clock::now_ms;
 
 use super::{
-    doctor_analytics, doctor_edges, doctor_edges::listener_certificates, doctor_releases,
-    doctor_secrets, service::ClusterService,
+    doctor_analytics, doctor_edges, doctor_edges::listener_certificates, doctor_messages,
+    doctor_releases, doctor_secrets, service::ClusterService,
 };
 use crate::{AdminError, Call, has_joined_with, isolation, long_lived_join_tokens};
 
@@ -63,6 +63,10 @@ impl ClusterService {
                 [doctor_analytics::check(&analytics.statuses().await)],
             );
         }
+        doctor_edges::add(
+            &mut diagnosis,
+            self.store.read_local(call, doctor_messages::check).await?,
+        );
         let store = self.store.clone();
         let check =
             move |state: &dyn StateReader| isolation::findings(state, &store.rules().routes);

@@ -4,6 +4,7 @@ mod backup;
 mod doctor;
 mod doctor_analytics;
 mod doctor_edges;
+mod doctor_messages;
 mod doctor_releases;
 mod doctor_secrets;
 mod level;

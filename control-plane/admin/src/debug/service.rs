@@ -128,6 +128,7 @@ impl DebugService {
             | answer::Kind::Secrets(_)
             | answer::Kind::Webhooks(_)
             | answer::Kind::Deliveries(_)
+            | answer::Kind::Broker(_)
             | answer::Kind::Rollouts(_)
             | answer::Kind::Challenge(_)
             | answer::Kind::Busy(_) => None,

@@ -263,6 +263,30 @@ impl consumer_service_server::ConsumerService for ConsumerService {
         self.webhooks.restart_webhook(request.await?).await
     }
 
+    async fn skip_webhook_message(
+        &self,
+        request: Request<SubscriptionActionRequest>,
+    ) -> Reply<Subscription> {
+        let request = self.confine(request, |own, it| own.subscription(&it.id));
+        self.webhooks.skip_webhook_message(request.await?).await
+    }
+
+    async fn stop_webhook(
+        &self,
+        request: Request<SubscriptionActionRequest>,
+    ) -> Reply<Subscription> {
+        let request = self.confine(request, |own, it| own.subscription(&it.id));
+        self.webhooks.stop_webhook(request.await?).await
+    }
+
+    async fn start_webhook(
+        &self,
+        request: Request<SubscriptionActionRequest>,
+    ) -> Reply<Subscription> {
+        let request = self.confine(request, |own, it| own.subscription(&it.id));
+        self.webhooks.start_webhook(request.await?).await
+    }
+
     async fn rotate_signing_secret(
         &self,
         request: Request<RotateSigningSecretRequest>,

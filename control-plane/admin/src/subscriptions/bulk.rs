@@ -66,7 +66,10 @@ impl SubscriptionService {
                 signing_secrets.push(secret.map_err(|error| error.at(&location))?);
                 Ok::<_, AdminError>(new)
             });
-        let requested: Arc<[NewSubscription]> = requested.collect::<Result<_, AdminError>>()?;
+        let mut requested = requested.collect::<Result<Vec<_>, AdminError>>()?;
+        self.add_start_positions(call, &environment, &mut requested)
+            .await;
+        let requested: Arc<[NewSubscription]> = requested.into();
 
         let (target, shared) = (environment.clone(), Arc::clone(&requested));
         let origin = match body.imported {

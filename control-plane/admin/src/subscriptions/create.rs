@@ -25,7 +25,7 @@ use crate::{
 /// A requested subscription.
 #[derive(Debug, Clone)]
 pub(super) struct NewSubscription {
-    api: String,
+    pub api: String,
     plan: String,
     application: String,
     starting_ms: Option<u64>,

@@ -117,19 +117,23 @@ pub(super) struct FirstKey {
     pub seed: String,
 }
 
-/// Prepares accepting a subscription for `period`.
+/// Prepares accepting a subscription for `period`. A webhook gets `start_position`.
 pub(super) fn accept(
     state: &dyn StateReader,
     environment: &str,
     id: &str,
     period: Period,
     first: &FirstKey,
+    start_position: &str,
 ) -> Result<PreparedWrite, AdminError> {
     let Some(stored) = check_transition(state, environment, id, Transition::Accept)? else {
         return Ok(PreparedWrite::default());
     };
     change(state, environment, &stored, |record| {
         record.set_status(Transition::Accept.target());
+        if let Some(webhook) = &mut record.webhook {
+            start_position.clone_into(&mut webhook.start_position);
+        }
         period.set(record)?;
         let mut summary =
             lookup::type_and_plans(&lookup::api(state, environment, &record.api_id)?.value)?;
@@ -266,13 +270,17 @@ pub(super) fn put(
     mut record: SubscriptionRecord,
     application: &ApplicationRecord,
 ) -> Result<(), AdminError> {
-    if record.status() == SubscriptionStatus::Accepted
-        && let Some(webhook) = record
-            .webhook
-            .as_mut()
-            .filter(|webhook| webhook.accepted_ms == 0)
+    let is_accepted = record.status() == SubscriptionStatus::Accepted;
+    if let Some(webhook) = record
+        .webhook
+        .as_mut()
+        .filter(|webhook| webhook.accepted_ms == 0)
     {
-        webhook.accepted_ms = now_ms();
+        if is_accepted {
+            webhook.accepted_ms = now_ms();
+        } else {
+            webhook.start_position.clear();
+        }
     }
     let object = match record.status() {
         SubscriptionStatus::Accepted => Some(object(&record, application)?),

@@ -32,7 +32,7 @@ use super::{
 };
 use crate::{
     AdminError, Call, Committed, IdempotentRequest, Page, SecretDeriver, Store, await_propagation,
-    environment, lookup,
+    environment, lookup, webhooks::end_position,
 };
 
 /// Serves `tidegate.admin.v1.SubscriptionService`.
@@ -62,6 +62,36 @@ impl SubscriptionService {
             &secret,
         )?));
         Ok(secret)
+    }
+
+    /// Gives new webhooks the ends of their topics.
+    pub(super) async fn add_start_positions(
+        &self,
+        call: &Call,
+        environment: &str,
+        all: &mut [NewSubscription],
+    ) {
+        /// So that one request stays within the size of a log entry, and within its deadline.
+        const BYTES_MAX: usize = 1024 * 1024;
+        const APIS_MAX: usize = 3;
+        let (mut positions, mut bytes) = (BTreeMap::new(), 0);
+        for NewSubscription { api, webhook, .. } in all {
+            let Some(webhook) = webhook else { continue };
+            if !positions.contains_key(api) && positions.len() < APIS_MAX {
+                let name = api.clone();
+                positions.insert(
+                    api.clone(),
+                    end_position(self, call, environment, |_, _| Ok(Some(name))).await,
+                );
+            }
+            if let Some(position) = positions
+                .get(api)
+                .filter(|position| bytes + position.len() <= BYTES_MAX)
+            {
+                bytes += position.len();
+                webhook.start_position.clone_from(position);
+            }
+        }
     }
 
     /// Reads the subscription after a write, and waits briefly for the change to reach the edges.
@@ -201,6 +231,8 @@ impl subscription_service_server::SubscriptionService for SubscriptionService {
         let (seed, location) = (idempotency.seed(), String::new());
         let mut new = NewSubscription::new(body, metadata, key.clone(), seed, location);
         let signing_secret = self.add_webhook(&environment, &mut new, submitted)?;
+        self.add_start_positions(&call, &environment, slice::from_mut(&mut new))
+            .await;
         let (target, id) = (environment.clone(), new.id());
         let prepare = move |state: &dyn StateReader| {
             create::create(state, &target, slice::from_ref(&new), Origin::New)
@@ -289,8 +321,15 @@ impl subscription_service_server::SubscriptionService for SubscriptionService {
             is_custom: !body.api_key.is_empty(),
             seed: idempotency.seed(),
         };
-        let prepare =
-            move |state: &dyn StateReader| lifecycle::accept(state, &target, &id, period, &first);
+        let wanted = id.clone();
+        let api_of_webhook = move |state: &dyn StateReader, environment: &str| {
+            let record = lookup::subscription(state, environment, &wanted)?.value;
+            Ok(record.webhook.map(|_| record.api_id))
+        };
+        let start = end_position(self, &call, &environment, api_of_webhook).await;
+        let prepare = move |state: &dyn StateReader| {
+            lifecycle::accept(state, &target, &id, period, &first, &start)
+        };
         let committed = self.store.write(&call, &idempotency, prepare).await?;
         self.key_response(&call, &committed, environment, body.id, (key, &idempotency))
             .await

@@ -109,6 +109,7 @@ impl Submitted {
 /// Clears a failure. The new epoch makes the holder start again, and fences its earlier reports.
 pub(crate) fn restart(webhook: &mut WebhookRecord) {
     webhook.failure_cause.clear();
+    webhook.failure_position.clear();
     webhook.epoch += 1;
 }
 
@@ -165,14 +166,22 @@ pub(super) fn object(webhook: &WebhookRecord, starting_ms: Option<u64>) -> Webho
             process: webhook.process_id.clone(),
             epoch: webhook.epoch,
         },
-        has_failed: !webhook.failure_cause.is_empty(),
+        has_failed: !webhook.failure_cause.is_empty() || webhook.is_stopped,
         since_ms: since_ms(webhook, starting_ms),
         replay_from_ms: webhook.replay_from_ms,
+        start_position: if since_ms(webhook, starting_ms) == webhook.accepted_ms {
+            webhook.start_position.clone()
+        } else {
+            String::new()
+        },
+        skip_position: webhook.skip_position.clone(),
     }
 }
 
 pub(super) fn render(webhook: &WebhookRecord) -> Webhook {
-    let status = if webhook.failure_cause.is_empty() {
+    let status = if webhook.is_stopped {
+        ConsumerStatus::Stopped
+    } else if webhook.failure_cause.is_empty() {
         ConsumerStatus::Started
     } else {
         ConsumerStatus::Failure
@@ -183,5 +192,6 @@ pub(super) fn render(webhook: &WebhookRecord) -> Webhook {
         failure_cause: webhook.failure_cause.clone(),
         edge_id: webhook.edge_id.clone(),
         lease_epoch: webhook.epoch,
+        failure_position: webhook.failure_position.clone(),
     }
 }

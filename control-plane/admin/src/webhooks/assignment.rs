@@ -27,9 +27,18 @@ pub(super) struct Leased {
 /// A write that applies only while the lease is as it was read.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Update {
-    Grant { edge_id: String, process_id: String },
-    Fail(String),
+    Grant {
+        edge_id: String,
+        process_id: String,
+    },
+    /// Takes the lease from its holder, for another edge.
+    Release,
+    Fail {
+        cause: String,
+        position: String,
+    },
     ReplayStarted,
+    Skipped,
 }
 
 /// The response of an edge in this round.
@@ -40,6 +49,8 @@ pub(super) struct Report {
     available_plans: HashSet<String>,
     active_subscriptions: HashSet<String>,
     changes: HashMap<String, WebhookChange>,
+    pub backlogs: HashMap<String, u64>,
+    pub pinned_subscriptions: HashSet<String>,
 }
 
 impl Report {
@@ -48,6 +59,8 @@ impl Report {
         Self {
             environment,
             process_id: report.process_id,
+            backlogs: report.backlogs,
+            pinned_subscriptions: report.pinned_subscriptions.into_iter().collect(),
             available_plans: report.available_plans.into_iter().collect(),
             active_subscriptions: report.active_subscriptions.into_iter().collect(),
             changes: changes
@@ -87,6 +100,12 @@ impl Holders {
 
     /// Whether the lease is free: never granted, expired, lost in a restart, or released.
     pub(super) fn is_free(&self, subscription: &Leased, now: Instant) -> bool {
+        if subscription.edge_id.is_empty() {
+            return !self
+                .reports
+                .values()
+                .any(|report| report.active_subscriptions.contains(&subscription.id));
+        }
         let Some(report) = self.reports.get(&subscription.edge_id) else {
             let since = self.unresponsive_since.get(&subscription.edge_id);
             return since.is_none_or(|since| now.duration_since(*since) >= LEASE_TIMEOUT);
@@ -95,6 +114,17 @@ impl Holders {
         report.process_id != subscription.process_id
             || !(report.available_plans.contains(plan)
                 || report.active_subscriptions.contains(&subscription.id))
+    }
+
+    /// Returns the edges that can deliver a subscription.
+    pub(super) fn eligible<'h, 's>(
+        &'h self,
+        subscription: &'s Leased,
+    ) -> impl Iterator<Item = (&'h String, &'h Report)> + use<'h, 's> {
+        self.reports.iter().filter(|(_, report)| {
+            report.environment == subscription.environment
+                && report.available_plans.contains(&subscription.plan_id)
+        })
     }
 
     /// Returns the writes of this round. A free lease goes to the eligible edge that has the fewest.
@@ -107,12 +137,9 @@ impl Holders {
             *counts.entry(&held.edge_id).or_default() += 1;
         }
         let mut grant = |subscription: &Leased| {
-            let eligible = self.reports.iter().filter(|(_, report)| {
-                report.environment == subscription.environment
-                    && report.available_plans.contains(&subscription.plan_id)
-            });
-            let (edge_id, report) =
-                eligible.min_by_key(|(edge_id, _)| counts.get(edge_id.as_str()).copied())?;
+            let (edge_id, report) = self
+                .eligible(subscription)
+                .min_by_key(|(edge_id, _)| counts.get(edge_id.as_str()).copied())?;
             *counts.entry(edge_id).or_default() += 1;
             Some(Update::Grant {
                 edge_id: edge_id.clone(),
@@ -140,7 +167,11 @@ impl Holders {
             _ if change.epoch != subscription.epoch => None,
             // First, so that a restart continues the replay instead of repeating it.
             _ if change.is_replay_started => Some(Update::ReplayStarted),
-            _ => Some(Update::Fail(change.failure_cause.clone())),
+            _ if change.is_skipped => Some(Update::Skipped),
+            _ => Some(Update::Fail {
+                cause: change.failure_cause.clone(),
+                position: change.failure_position.clone(),
+            }),
         }
     }
 }
@@ -183,6 +214,7 @@ mod tests {
         holders.observe(["a"].into_iter(), reports.collect(), now);
         let describe = |(_, update)| match update {
             Update::Grant { edge_id, .. } => edge_id,
+            Update::Fail { cause, .. } => format!("Fail({cause:?})"),
             other => format!("{other:?}"),
         };
         holders
@@ -274,6 +306,7 @@ mod tests {
                 epoch,
                 failure_cause: "gone".to_owned(),
                 is_replay_started: false,
+                ..WebhookChange::default()
             };
             let report = WebhookReport {
                 changes: vec![change],
@@ -289,5 +322,24 @@ mod tests {
                 expected
             );
         }
+    }
+
+    #[test]
+    fn half_of_the_leases_move_to_a_new_edge_once_their_holder_has_stopped() {
+        let (mut holders, now) = (Holders::default(), Instant::now());
+        let mut all = ["1", "2", "3", "4", "5"].map(|id| leased(id, "a"));
+        assert!(round(&mut holders, &all, Some(ready()), now).is_empty());
+        assert_eq!(super::super::balance::releases(&holders, &all).len(), 2);
+
+        all[..2]
+            .iter_mut()
+            .for_each(|released| released.edge_id.clear());
+        let busy = WebhookReport {
+            active_subscriptions: vec!["1".to_owned()],
+            ..ready()
+        };
+        assert_eq!(round(&mut holders, &all, Some(busy), now), ["b"]);
+        assert!(super::super::balance::releases(&holders, &all).is_empty());
+        assert_eq!(round(&mut holders, &all, Some(ready()), now), ["b", "b"]);
     }
 }

@@ -14,20 +14,27 @@ use tidegate_proto::{
     raft::v1::PeerEdge,
     sync::v1::{WebhooksAsk, answer, ask},
 };
-use tidegate_state::{ResourceKind, StateReader, SubscriptionRecord, query};
+use tidegate_state::{ResourceKind, StateReader, SubscriptionRecord, level, query};
 use tidegate_sync::limits::shorten;
 use tokio::{
     sync::broadcast::{Receiver, error::RecvError},
     time::{Instant, timeout_at},
 };
 
-use super::assignment::{Holders, Leased, Report, Update};
+use super::{
+    WebhookStatus,
+    assignment::{Holders, Leased, Report, Update},
+    balance,
+    status::ByApi,
+};
 use crate::{
     AdminError, Call, IdempotentRequest, PreparedWrite, Store, entitlement::Entitlement, page,
     subscriptions::change,
 };
 
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
+/// How often edges without a lease are polled too, to give them some.
+const BALANCE_INTERVAL: Duration = Duration::from_secs(10);
 const QUERY_TIMEOUT: Duration = Duration::from_secs(2);
 const WRITE_TIMEOUT: Duration = Duration::from_secs(10);
 /// Edges without a lease that are queried in one round.
@@ -41,20 +48,33 @@ pub(crate) struct Leases {
     store: Store,
     directory: Arc<EdgeDirectory>,
     /// `None` after a change of any subscription.
-    subscriptions: Option<Arc<[Leased]>>,
+    subscriptions: Option<Arc<Subscriptions>>,
     /// The connected edges with their nodes, by ID. Listed again only when one is missed or needed.
     edges: HashMap<String, (u64, PeerEdge)>,
     holders: Holders,
+    balanced: Instant,
+    status: WebhookStatus,
+}
+
+/// The webhooks that are accepted, and not stopped.
+#[derive(Default)]
+struct Subscriptions {
+    leased: Vec<Leased>,
+    /// Has only the failed ones.
+    status: ByApi,
 }
 
 impl Leases {
-    pub(crate) fn new(store: Store, directory: Arc<EdgeDirectory>) -> Self {
+    pub(crate) fn new(store: Store, directory: Arc<EdgeDirectory>, status: WebhookStatus) -> Self {
+        status.set(None);
         Self {
             store,
             directory,
             subscriptions: None,
             edges: HashMap::new(),
             holders: Holders::default(),
+            balanced: Instant::now(),
+            status,
         }
     }
 
@@ -62,7 +82,7 @@ impl Leases {
         let mut batches = self.store.consensus().events();
         while self.follow_log(&mut batches).await {
             if !self.store.consensus().status().is_leader {
-                self = Self::new(self.store, self.directory);
+                self = Self::new(self.store, self.directory, self.status);
             } else if let Err(error) = self.round().await {
                 tracing::warn!(?error, "cannot update the leases of webhooks; trying again");
             }
@@ -88,13 +108,14 @@ impl Leases {
     }
 
     async fn round(&mut self) -> Result<(), AdminError> {
-        let subscriptions = match &self.subscriptions {
+        let all = match &self.subscriptions {
             Some(known) => Arc::clone(known),
             None => Arc::clone(
                 self.subscriptions
                     .insert(self.store.read_unbounded(read_all).await?),
             ),
         };
+        let subscriptions = &all.leased;
         let holders: BTreeSet<_> = subscriptions
             .iter()
             .map(|leased| leased.edge_id.as_str())
@@ -104,9 +125,12 @@ impl Leases {
         let (is_any_missed, now) = (reports.len() < holders.len(), Instant::now());
         self.holders.observe(holders.iter().copied(), reports, now);
 
+        self.status.set(Some(self.summary(&all)));
+        let is_balancing =
+            subscriptions.len() > 1 && now.duration_since(self.balanced) >= BALANCE_INTERVAL;
         let free = subscriptions
             .iter()
-            .filter(|leased| self.holders.is_free(leased, now));
+            .filter(|leased| is_balancing || self.holders.is_free(leased, now));
         let apis: BTreeSet<_> = free
             .map(|leased| (leased.environment.clone(), leased.api_id.clone()))
             .collect();
@@ -126,14 +150,36 @@ impl Leases {
             let reports = self.poll(candidates.iter().map(String::as_str)).await;
             self.holders.reports.extend(reports);
         }
-        for updates in self
-            .holders
-            .updates(&subscriptions, now)
-            .chunks(UPDATES_MAX)
-        {
+        let mut updates = self.holders.updates(subscriptions, now);
+        if is_balancing {
+            self.balanced = now;
+            if updates.is_empty() {
+                updates = balance::releases(&self.holders, subscriptions);
+            }
+        }
+        for updates in updates.chunks(UPDATES_MAX) {
             self.write(updates.to_vec()).await?;
         }
         Ok(())
+    }
+
+    fn summary(&self, all: &Subscriptions) -> ByApi {
+        let mut status = all.status.clone();
+        for leased in &all.leased {
+            let of_api = status
+                .entry((leased.environment.clone(), leased.api_id.clone()))
+                .or_default();
+            match self.holders.reports.get(&leased.edge_id) {
+                Some(report) => of_api.backlogs.extend(
+                    report
+                        .backlogs
+                        .get(&leased.id)
+                        .map(|backlog| (leased.id.clone(), *backlog)),
+                ),
+                None => of_api.unreported.push(leased.id.clone()),
+            }
+        }
+        status
     }
 
     /// Returns some edges that receive one of `apis`, which are pairs of environment and ID, and hold no lease.
@@ -190,6 +236,7 @@ impl Leases {
         let call = Call::internal("webhooks", WRITE_TIMEOUT);
         let prepare = move |state: &dyn StateReader| {
             let mut all = PreparedWrite::default();
+            let has_positions = query::feature_level(state)? >= level::WEBHOOK_POSITIONS;
             for (leased, update) in &updates {
                 let stored = query::subscription(state, &leased.environment, &leased.id)?;
                 let Some(stored) = stored.filter(|stored| {
@@ -198,7 +245,7 @@ impl Leases {
                     continue;
                 };
                 let write = change(state, &leased.environment, &stored, |record| {
-                    apply(update, record);
+                    apply(update, record, has_positions);
                     Ok(())
                 })?;
                 all.preconditions.extend(write.preconditions);
@@ -214,7 +261,7 @@ impl Leases {
     }
 }
 
-fn apply(update: &Update, record: &mut SubscriptionRecord) {
+fn apply(update: &Update, record: &mut SubscriptionRecord, has_positions: bool) {
     let Some(webhook) = &mut record.webhook else {
         return;
     };
@@ -226,15 +273,23 @@ fn apply(update: &Update, record: &mut SubscriptionRecord) {
             (webhook.edge_id, webhook.process_id) = (edge_id.clone(), shorten(process_id));
             webhook.epoch += 1;
         }
-        Update::Fail(cause) => {
-            webhook.failure_cause = shorten(cause).replace(char::is_control, " ")
+        Update::Release => {
+            (webhook.edge_id, webhook.process_id) = Default::default();
+            webhook.epoch += 1;
         }
+        Update::Fail { cause, position } => {
+            webhook.failure_cause = shorten(cause).replace(char::is_control, " ");
+            if has_positions {
+                webhook.failure_position = shorten(position);
+            }
+        }
+        Update::Skipped => webhook.skip_position = None,
         Update::ReplayStarted => webhook.replay_from_ms = None,
     }
 }
 
-fn read_all(state: &dyn StateReader) -> Result<Arc<[Leased]>, AdminError> {
-    let (mut environments, mut all) = (Vec::new(), Vec::new());
+fn read_all(state: &dyn StateReader) -> Result<Arc<Subscriptions>, AdminError> {
+    let (mut environments, mut all) = (Vec::new(), Subscriptions::default());
     page::for_each(
         |after| query::environments(state, after, PAGE),
         |stored| environments.push(stored.value.id),
@@ -243,7 +298,18 @@ fn read_all(state: &dyn StateReader) -> Result<Arc<[Leased]>, AdminError> {
         let read_page =
             |after: Option<&str>| query::webhook_subscriptions(state, environment, after, PAGE);
         page::for_each(read_page, |stored| {
-            all.extend(leased_of(environment, &stored.value))
+            let record = stored.value;
+            all.leased.extend(leased_of(environment, &record));
+            if record
+                .webhook
+                .is_some_and(|webhook| !webhook.is_stopped && !webhook.failure_cause.is_empty())
+            {
+                all.status
+                    .entry((environment.clone(), record.api_id))
+                    .or_default()
+                    .failed
+                    .push(record.id);
+            }
         })?;
     }
     Ok(all.into())
@@ -253,7 +319,7 @@ fn leased_of(environment: &str, record: &SubscriptionRecord) -> Option<Leased> {
     let webhook = record
         .webhook
         .as_ref()
-        .filter(|webhook| webhook.failure_cause.is_empty())?;
+        .filter(|webhook| webhook.failure_cause.is_empty() && !webhook.is_stopped)?;
     Some(Leased {
         environment: environment.to_owned(),
         id: record.id.clone(),

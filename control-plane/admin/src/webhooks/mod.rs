@@ -1,7 +1,15 @@
-//! Running webhook subscriptions: their leases, and the calls that restart, replay and inspect them.
+//! Webhook subscriptions: the leases that the leader gives to edges, and the calls that only they have.
 
 mod assignment;
+mod balance;
+mod brokers;
 mod leases;
+mod removals;
 mod service;
+mod status;
 
-pub(crate) use self::{leases::Leases, service::WebhookService};
+pub use self::status::WebhookStatus;
+pub(crate) use self::{
+    brokers::end_position, leases::Leases, removals::remove_closed_queues, service::WebhookService,
+    status::ApiWebhooks,
+};

@@ -11,13 +11,14 @@ use tidegate_proto::{
     },
     sync::v1::{DeliveriesAsk, answer, ask},
 };
-use tidegate_state::{SigningSecretRecord, StateReader, SubscriptionRecord, WebhookRecord};
+use tidegate_state::{SigningSecretRecord, StateReader, SubscriptionRecord, WebhookRecord, level};
 use tidegate_telemetry::clock::now_ms;
 use tidegate_webhook::Credential;
 use tonic::{Request, Response, Status};
 
 use crate::{
     AdminError, Call, IdempotentRequest, environment, lookup,
+    resource::check_level,
     subscriptions::{SubscriptionService, change, restart, signing_secret, since_ms, status_name},
 };
 
@@ -68,6 +69,29 @@ impl WebhookService {
             .await?;
         Ok(Response::new(subscription))
     }
+
+    /// As [`Self::edit`], for the request of `method`, which needs the feature level `level`.
+    async fn act(
+        &self,
+        request: Request<SubscriptionActionRequest>,
+        (method, level): (&'static str, u32),
+        edit: fn(&mut WebhookRecord) -> Result<(), AdminError>,
+    ) -> Result<Response<Subscription>, Status> {
+        let (call, body) = (Call::of(&request)?, request.into_inner());
+        let idempotency =
+            IdempotentRequest::new(&call, method, &body.idempotency_key, &body.encode_to_vec())?;
+        self.edit(
+            &call,
+            &idempotency,
+            environment(&body.environment)?,
+            body.id,
+            move |state, _, webhook| {
+                check_level(state, method, level)?;
+                edit(webhook)
+            },
+        )
+        .await
+    }
 }
 
 #[tonic::async_trait]
@@ -76,23 +100,62 @@ impl webhook_service_server::WebhookService for WebhookService {
         &self,
         request: Request<SubscriptionActionRequest>,
     ) -> Result<Response<Subscription>, Status> {
-        let (call, body) = (Call::of(&request)?, request.into_inner());
-        let idempotency = IdempotentRequest::new(
-            &call,
-            "RestartWebhook",
-            &body.idempotency_key,
-            &body.encode_to_vec(),
-        )?;
-        self.edit(
-            &call,
-            &idempotency,
-            environment(&body.environment)?,
-            body.id,
-            |_, _, webhook| {
-                if webhook.failure_cause.is_empty() {
-                    return Err(wrong_state("not in FAILURE"));
+        self.act(request, ("RestartWebhook", level::WEBHOOKS), |webhook| {
+            require_failure(webhook).map(|()| restart(webhook))
+        })
+        .await
+    }
+
+    async fn skip_webhook_message(
+        &self,
+        request: Request<SubscriptionActionRequest>,
+    ) -> Result<Response<Subscription>, Status> {
+        self.act(
+            request,
+            ("SkipWebhookMessage", level::WEBHOOK_POSITIONS),
+            |webhook| {
+                require_failure(webhook)?;
+                if webhook.failure_position.is_empty() {
+                    return Err(AdminError::precondition(
+                        "NO_FAILED_MESSAGE",
+                        "no message blocks the subscription: remove the cause, and restart it",
+                    ));
                 }
+                let position = webhook.failure_position.clone();
                 restart(webhook);
+                webhook.skip_position = Some(position);
+                Ok(())
+            },
+        )
+        .await
+    }
+
+    async fn stop_webhook(
+        &self,
+        request: Request<SubscriptionActionRequest>,
+    ) -> Result<Response<Subscription>, Status> {
+        self.act(
+            request,
+            ("StopWebhook", level::WEBHOOK_POSITIONS),
+            |webhook| {
+                webhook.is_stopped = true;
+                Ok(())
+            },
+        )
+        .await
+    }
+
+    async fn start_webhook(
+        &self,
+        request: Request<SubscriptionActionRequest>,
+    ) -> Result<Response<Subscription>, Status> {
+        self.act(
+            request,
+            ("StartWebhook", level::WEBHOOK_POSITIONS),
+            |webhook| {
+                if std::mem::take(&mut webhook.is_stopped) {
+                    restart(webhook);
+                }
                 Ok(())
             },
         )
@@ -130,6 +193,7 @@ impl webhook_service_server::WebhookService for WebhookService {
                 }
                 webhook.replay_from_ms =
                     Some(from_ms.unwrap_or(since_ms(webhook, record.starting_ms)));
+                webhook.skip_position = None;
                 restart(webhook);
                 Ok(())
             },
@@ -246,6 +310,14 @@ fn rotate(
         },
     );
     Ok(())
+}
+
+fn require_failure(webhook: &WebhookRecord) -> Result<(), AdminError> {
+    if webhook.failure_cause.is_empty() {
+        Err(wrong_state("not in FAILURE"))
+    } else {
+        Ok(())
+    }
 }
 
 fn wrong_state(state: &str) -> AdminError {

@@ -8,7 +8,7 @@ use tidegate_analytics::measures::SUM_NAMES;
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Format {
     V1 = 1,
-    /// Adds regions, trace IDs, and the outcomes besides errors.
+    /// Adds regions, trace IDs, the outcomes besides errors, and the states of messages.
     V2 = 2,
 }
 

@@ -22,7 +22,7 @@ use crate::{
     input::{Input, Nothing, RequestPart, invalid_field},
     operation::Operation,
     response::{Entity, Found, NoContent},
-    routes::webhooks::{ConsumerConfiguration, Webhook},
+    routes::webhooks::{ConsumerConfiguration, StatusChange, WantedStatus, Webhook},
     timestamp::Timestamp,
 };
 
@@ -62,6 +62,18 @@ pub(super) fn operations() -> Operations {
             post("/subscriptions/{id}/_resumeFailure"),
             "Restarts its webhook",
             restart,
+        )?,
+        Operation::new(
+            "skipMessage",
+            post("/subscriptions/{id}/_skipMessage"),
+            "Restarts its webhook, and drops the message that it has failed at",
+            skip_message,
+        )?,
+        Operation::new(
+            "changeConsumerStatus",
+            post("/subscriptions/{id}/_changeConsumerStatus"),
+            "Stops or starts its webhook",
+            change_status,
         )?,
     ])
 }
@@ -284,4 +296,31 @@ async fn restart(
     let request = input.path.action(&caller);
     let restarted = caller.consumer().restart_webhook(request).await?;
     Ok(Found(restarted.into_inner().into()))
+}
+
+async fn skip_message(
+    caller: Caller,
+    input: Input<OfSubscription>,
+) -> Result<Found<Subscription>, Problem> {
+    let request = input.path.action(&caller);
+    Ok(Found(
+        caller
+            .consumer()
+            .skip_webhook_message(request)
+            .await?
+            .into_inner()
+            .into(),
+    ))
+}
+
+async fn change_status(
+    caller: Caller,
+    input: Input<OfSubscription, StatusChange>,
+) -> Result<Found<Subscription>, Problem> {
+    let request = input.path.action(&caller);
+    let changed = match input.query.status {
+        WantedStatus::Started => caller.consumer().start_webhook(request).await?,
+        WantedStatus::Stopped => caller.consumer().stop_webhook(request).await?,
+    };
+    Ok(Found(changed.into_inner().into()))
 }

@@ -11,18 +11,43 @@ use super::{
     Operations,
     subscriptions::{OfSubscription, Subscription, action_request},
 };
-use crate::{caller::Caller, input::Input, operation::Operation, response::Found};
+use crate::{
+    caller::Caller,
+    input::{Input, RequestPart},
+    operation::Operation,
+    response::Found,
+};
 
 pub(super) fn operations() -> Operations {
-    Ok(vec![Operation::new(
-        "resumeFailedApiSubscription",
-        (
-            Method::POST,
-            "/apis/{apiId}/subscriptions/{subscriptionId}/_resumeFailure",
-        ),
-        "Restarts a failed webhook at its first unacknowledged message",
-        resume_failure,
-    )?])
+    Ok(vec![
+        Operation::new(
+            "resumeFailedApiSubscription",
+            (
+                Method::POST,
+                "/apis/{apiId}/subscriptions/{subscriptionId}/_resumeFailure",
+            ),
+            "Restarts a failed webhook at its first unacknowledged message",
+            resume_failure,
+        )?,
+        Operation::new(
+            "skipApiSubscriptionMessage",
+            (
+                Method::POST,
+                "/apis/{apiId}/subscriptions/{subscriptionId}/_skipMessage",
+            ),
+            "Restarts a failed webhook, and drops the message that it has failed at",
+            skip_message,
+        )?,
+        Operation::new(
+            "changeApiSubscriptionConsumerStatus",
+            (
+                Method::POST,
+                "/apis/{apiId}/subscriptions/{subscriptionId}/_changeConsumerStatus",
+            ),
+            "Stops or starts a webhook",
+            change_status,
+        )?,
+    ])
 }
 
 /// The webhook of a subscription to a push plan: `entrypointId`, `channel` and `entrypointConfiguration`. Responses
@@ -51,6 +76,9 @@ pub(crate) struct Webhook {
     consumer_status: ConsumerStatus,
     #[serde(skip_serializing_if = "Option::is_none")]
     failure_cause: Option<String>,
+    /// The position of the message that has caused the failure, if one has.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    failure_position: Option<String>,
     /// Signs the requests to the callback; only in the response that creates the subscription.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub signing_secret: Option<String>,
@@ -62,20 +90,41 @@ pub(crate) struct Webhook {
 enum ConsumerStatus {
     Started,
     Failure,
+    Stopped,
+}
+
+#[derive(Debug, Deserialize, JsonSchema)]
+pub(crate) struct StatusChange {
+    /// The new status of the webhook.
+    pub status: WantedStatus,
+}
+
+impl RequestPart for StatusChange {}
+
+#[derive(Debug, Deserialize, JsonSchema)]
+#[serde(rename_all = "UPPERCASE")]
+#[schemars(inline)]
+pub(crate) enum WantedStatus {
+    Started,
+    Stopped,
 }
 
 impl From<proto::Webhook> for Webhook {
     fn from(webhook: proto::Webhook) -> Self {
-        let has_failed = webhook.consumer_status() == proto::ConsumerStatus::Failure;
+        let consumer_status = match webhook.consumer_status() {
+            proto::ConsumerStatus::Failure => ConsumerStatus::Failure,
+            proto::ConsumerStatus::Stopped => ConsumerStatus::Stopped,
+            proto::ConsumerStatus::Started | proto::ConsumerStatus::Unspecified => {
+                ConsumerStatus::Started
+            }
+        };
+        let unless_empty = |text: String| Some(text).filter(|text| !text.is_empty());
         Self {
             consumer_configuration: serde_json::from_str(&webhook.consumer_configuration)
                 .unwrap_or_default(),
-            consumer_status: if has_failed {
-                ConsumerStatus::Failure
-            } else {
-                ConsumerStatus::Started
-            },
-            failure_cause: has_failed.then_some(webhook.failure_cause),
+            consumer_status,
+            failure_cause: unless_empty(webhook.failure_cause),
+            failure_position: unless_empty(webhook.failure_position),
             signing_secret: None,
         }
     }
@@ -88,4 +137,31 @@ async fn resume_failure(
     let request = action_request(&caller, &input.path).await?;
     let restarted = caller.webhooks().restart_webhook(request).await?;
     Ok(Found(restarted.into_inner().into()))
+}
+
+async fn skip_message(
+    caller: Caller,
+    input: Input<OfSubscription>,
+) -> Result<Found<Subscription>, Problem> {
+    let request = action_request(&caller, &input.path).await?;
+    Ok(Found(
+        caller
+            .webhooks()
+            .skip_webhook_message(request)
+            .await?
+            .into_inner()
+            .into(),
+    ))
+}
+
+async fn change_status(
+    caller: Caller,
+    input: Input<OfSubscription, StatusChange>,
+) -> Result<Found<Subscription>, Problem> {
+    let request = action_request(&caller, &input.path).await?;
+    let changed = match input.query.status {
+        WantedStatus::Started => caller.webhooks().start_webhook(request).await?,
+        WantedStatus::Stopped => caller.webhooks().stop_webhook(request).await?,
+    };
+    Ok(Found(changed.into_inner().into()))
 }

@@ -7,6 +7,7 @@ use std::{
 
 use anyhow::Context as _;
 use tidegate_consensus::Consensus;
+use tidegate_control_admin::WebhookStatus;
 use tidegate_control_analytics::Analytics;
 use tidegate_control_auth::{
     AuthLayer, Authenticator, RateLimit,
@@ -159,6 +160,7 @@ impl Node {
             )
         });
         let live = LiveState {
+            webhooks: WebhookStatus::default(),
             analytics: analytics
                 .transpose()
                 .context("cannot open the analytics store")?,
@@ -254,6 +256,7 @@ impl Node {
             consensus: consensus.clone(),
             edges: Arc::clone(&live.edges),
             quotas: Arc::clone(&live.quotas),
+            webhooks: live.webhooks.clone(),
             analytics: live.analytics.clone(),
             export: exporter.map(|exporter| {
                 exporter.metrics(names::CONTROL_OTLP_EXPORTED, names::CONTROL_OTLP_DROPPED)

@@ -6,7 +6,7 @@ use std::{
 };
 
 use axum::Router;
-use tidegate_control_admin::{AdminParts, AuditExport, AuditLine};
+use tidegate_control_admin::{AdminParts, AuditExport, AuditLine, WebhookStatus};
 use tidegate_control_analytics::{Analytics, ingest_service};
 use tidegate_control_auth::{
     AuthService, Authenticator, EdgeAccess,
@@ -39,6 +39,7 @@ pub(super) struct LiveState {
     pub(super) analytics: Option<Arc<Analytics>>,
     pub(super) edges: Arc<EdgeDirectory>,
     pub(super) quotas: Arc<Quotas>,
+    pub(super) webhooks: WebhookStatus,
     pub(super) peers: Arc<Peers>,
 }
 
@@ -88,6 +89,7 @@ impl Node {
             consensus: consensus.clone(),
             edges: live.edges,
             quotas: live.quotas,
+            webhooks: live.webhooks,
             analytics: live.analytics,
             peers: live.peers,
             tls: tls.clone(),

@@ -30,6 +30,29 @@ pub struct WebhookRecord {
     /// The start of a replay that the holder has not begun yet, in Unix milliseconds.
     #[prost(uint64, optional, tag = "9")]
     pub replay_from_ms: Option<u64>,
+    /// Where Kafka's topics ended when it was accepted; empty if that is unknown. This and the next fields need
+    /// [`level::WEBHOOK_POSITIONS`](crate::level::WEBHOOK_POSITIONS).
+    #[prost(string, tag = "10")]
+    pub start_position: String,
+    /// The position of the message that has caused the failure, if one has.
+    #[prost(string, tag = "11")]
+    pub failure_position: String,
+    /// The position of a message that the holder has not skipped yet.
+    #[prost(string, optional, tag = "12")]
+    pub skip_position: Option<String>,
+    /// Whether the subscriber has stopped it.
+    #[prost(bool, tag = "13")]
+    pub is_stopped: bool,
+}
+
+impl WebhookRecord {
+    /// Whether it uses a field of [`level::WEBHOOK_POSITIONS`](crate::level::WEBHOOK_POSITIONS).
+    pub(crate) fn has_newer_fields(&self) -> bool {
+        !self.start_position.is_empty()
+            || !self.failure_position.is_empty()
+            || self.skip_position.is_some()
+            || self.is_stopped
+    }
 }
 
 /// A secret that signs the requests of a webhook.

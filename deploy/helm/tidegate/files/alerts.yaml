@@ -95,6 +95,16 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The rollout of {{ $labels.kind }} {{ $labels.name }} in {{ $labels.environment }} waits for a decision"
+      - alert: TidegateMessagesDropped
+        expr: sum by (api, reason) (increase(tidegate_edge_messages_settled_total{state="dropped"}[10m])) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "Messages of the API {{ $labels.api }} were dropped: {{ $labels.reason }}"
+      - alert: TidegateWebhookFailed
+        expr: max by (environment, api) (tidegate_control_webhooks_failed) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "A webhook of the API {{ $labels.api }} in {{ $labels.environment }} has failed"
       - alert: TidegateAlertFires
         expr: max by (environment, alert, level) (tidegate_control_alert_state{state="firing", muted="false"})
         labels: { severity: "{{ $labels.level }}" }

@@ -116,6 +116,21 @@ impl Recorder {
         outcome == Outcome::Failed
     }
 
+    /// Counts an error that is not the outcome of a request, such as a dropped message.
+    pub fn count_error(&self, dimensions: &Dimensions<&str>) {
+        self.meter(dimensions, now_ms())
+            .0
+            .requests
+            .lock()
+            .add_outcome(Outcome::Failed);
+    }
+
+    /// Decides whether such an error gets a record.
+    #[must_use]
+    pub fn samples_error(&self) -> bool {
+        self.count_unless(self.0.collector.0.errors.take(now_ms(), false))
+    }
+
     /// Returns a meter without counting a request.
     #[must_use]
     #[inline]

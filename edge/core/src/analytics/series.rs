@@ -57,6 +57,16 @@ pub struct Transferred<T> {
     pub messages_published: T,
     /// Messages to clients.
     pub messages_delivered: T,
+    /// Messages that a message API has taken from clients and brokers.
+    pub messages_received: T,
+    /// Those that a step has filtered out.
+    pub messages_filtered: T,
+    /// Those that have gone to a dead-letter endpoint.
+    pub messages_dead_lettered: T,
+    /// Those that their broker or client still has.
+    pub messages_returned: T,
+    /// Those that are lost.
+    pub messages_dropped: T,
 }
 
 #[derive(Debug)]
@@ -136,6 +146,11 @@ impl Meter {
         delivered.fetch_add(messages, Relaxed);
     }
 
+    /// Counts one message in the counter that `select` returns.
+    pub fn add_message(&self, select: impl FnOnce(&Transferred<AtomicU64>) -> &AtomicU64) {
+        select(&self.0.transferred).fetch_add(1, Relaxed);
+    }
+
     /// Counts the end of a stream or connection.
     pub fn close(&self, duration: Duration) {
         let millis = u64::try_from(duration.as_millis()).unwrap_or(u64::MAX);
@@ -152,6 +167,11 @@ impl Meter {
             response_bytes: counters.response_bytes.swap(0, Relaxed),
             messages_published: counters.messages_published.swap(0, Relaxed),
             messages_delivered: counters.messages_delivered.swap(0, Relaxed),
+            messages_received: counters.messages_received.swap(0, Relaxed),
+            messages_filtered: counters.messages_filtered.swap(0, Relaxed),
+            messages_dead_lettered: counters.messages_dead_lettered.swap(0, Relaxed),
+            messages_returned: counters.messages_returned.swap(0, Relaxed),
+            messages_dropped: counters.messages_dropped.swap(0, Relaxed),
         };
         (std::mem::take(&mut self.0.requests.lock()), transferred)
     }

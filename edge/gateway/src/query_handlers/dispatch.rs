@@ -81,6 +81,11 @@ impl QueryHandlers {
             Some(ask::Kind::Deliveries(request)) => Some(answer::Kind::Deliveries(
                 webhooks::deliveries(&self.sources.webhooks, &request.subscription_id),
             )),
+            Some(ask::Kind::Broker(request)) => {
+                webhooks::call_brokers(&self.sources.webhooks, request)
+                    .await
+                    .map(answer::Kind::Broker)
+            }
             Some(ask::Kind::Rollouts(request)) => {
                 Some(answer::Kind::Rollouts(self.state.rollouts.report(&request)))
             }

@@ -163,7 +163,7 @@ fn compile_decrypted(
     let analytics = Analytics::compile(&api.analytics, Arc::clone(&credentials))
         .map_err(|error| rejection("analytics.logging.condition", &error))?;
     let (endpoints, messages) = if api.kind == ApiKind::Message {
-        let messages = MessageApi::compile(api, credentials, node, ctx.scope())?;
+        let messages = MessageApi::compile(object, api, credentials, node, ctx.scope())?;
         (Endpoints::default(), Some(Arc::new(messages)))
     } else {
         let existing = previous.map(|previous| &previous.endpoints);

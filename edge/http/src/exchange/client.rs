@@ -4,8 +4,9 @@ use std::{net::IpAddr, sync::Arc};
 
 use aws_lc_rs::digest;
 use http::{HeaderName, HeaderValue};
+use percent_encoding::percent_decode_str;
 use tidegate_edge_core::plan::anonymous_subscription;
-use tidegate_policy::SubscriptionInfo;
+use tidegate_policy::{Query, SubscriptionInfo};
 
 /// Carries the identifier in both directions.
 pub(super) static CLIENT_IDENTIFIER: HeaderName =
@@ -69,6 +70,21 @@ impl AnonymousClient {
             subscription: Arc::new(anonymous_subscription(&address)),
         }
     }
+}
+
+/// Returns the identifier in a query, where browsers must put it: `EventSource` and `WebSocket` set no headers.
+pub(super) fn from_query(query: &Query) -> Option<HeaderValue> {
+    let parameters = query.parameters();
+    let named = parameters.iter().find(|parameter| {
+        parameter
+            .name
+            .eq_ignore_ascii_case(CLIENT_IDENTIFIER.as_str())
+    })?;
+    let decoded = Vec::from_iter(percent_decode_str(named.value.as_deref()?));
+    // Not ASCII, so that the request is rejected as it would be for the header.
+    HeaderValue::from_bytes(&decoded)
+        .or_else(|_invalid| HeaderValue::from_bytes(b"\xff"))
+        .ok()
 }
 
 /// Returns the internal identifier: the client's own value, if any, followed by the computed one.

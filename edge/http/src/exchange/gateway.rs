@@ -489,6 +489,7 @@ impl Handler for Gateway {
     }
 
     fn start(self: Rc<Self>) {
+        tokio::task::spawn_local(webhooks::serve_broker_calls(Rc::clone(&self)));
         tokio::task::spawn_local(webhooks::supervise(self));
     }
 

@@ -2,10 +2,15 @@
 
 use std::{cell::RefCell, rc::Rc};
 
+use tidegate_model::api::{IsolationLevel, OffsetReset};
 use tokio::sync::Notify;
 use tokio_util::sync::DropGuard;
 
-use super::{Commits, group::Group, offset_tracker::OffsetTracker};
+use super::{
+    Commits,
+    group::Group,
+    offset_tracker::{Delivered, OffsetTracker, Settlement},
+};
 use crate::{Client, ClientError, Partition, partition::Offsets};
 
 #[derive(Debug)]
@@ -14,6 +19,8 @@ pub(super) struct Shared {
     pub(super) group: Group,
     pub(super) commits: Commits,
     pub(super) fetch_bytes_max: i32,
+    pub(super) offset_reset: OffsetReset,
+    pub(super) isolation_level: IsolationLevel,
     pub(super) assignment: RefCell<Assignment>,
     /// Wakes the reader when the assignment changes.
     pub(super) changed: Notify,
@@ -21,13 +28,16 @@ pub(super) struct Shared {
     pub(super) settled: Notify,
 }
 
+/// Receipts share it, so that they still count if a rebalance leaves their partition with this member.
+pub(super) type Tracker = Rc<RefCell<OffsetTracker>>;
+
 /// The partitions that a consumer has now.
 #[derive(Debug, Default)]
 pub(super) struct Assignment {
-    /// Counts assignments, so that records and receipts of an earlier one are ignored.
+    /// Counts assignments, so that fetches of an earlier one are ignored.
     pub(super) epoch: u64,
     /// Sorted. A position in it is called a slot.
-    pub(super) partitions: Vec<(Partition, OffsetTracker)>,
+    pub(super) partitions: Vec<(Partition, Tracker)>,
     /// The part of its cursor that names partitions of other members.
     pub(super) unassigned: Offsets,
     /// Whether records may be delivered; false during a rebalance.
@@ -44,32 +54,30 @@ impl Shared {
 }
 
 impl Assignment {
-    pub(super) fn replace(&mut self, offsets: Offsets, unassigned: Offsets) {
-        self.unassigned = unassigned;
-        self.partitions = offsets
-            .into_iter()
-            .map(|(partition, offset)| (partition, OffsetTracker::new(offset)))
-            .collect();
+    pub(super) fn replace(&mut self, partitions: Vec<(Partition, Tracker)>, unassigned: Offsets) {
+        (self.partitions, self.unassigned) = (partitions, unassigned);
         self.epoch += 1;
         self.is_active = true;
     }
 
     /// Returns the tracker of a slot, if records of this epoch may be delivered.
-    pub(super) fn active(
-        &mut self,
-        epoch: u64,
-        slot: usize,
-    ) -> Option<&mut (Partition, OffsetTracker)> {
+    pub(super) fn active(&self, epoch: u64, slot: usize) -> Option<&(Partition, Tracker)> {
         self.partitions
-            .get_mut(slot)
+            .get(slot)
             .filter(|_| self.is_active && self.epoch == epoch)
     }
 
     pub(super) fn offsets(&self, offset: impl Fn(&OffsetTracker) -> i64) -> Offsets {
         self.partitions
             .iter()
-            .map(|(partition, tracker)| (partition.clone(), offset(tracker)))
+            .map(|(partition, tracker)| (partition.clone(), offset(&tracker.borrow())))
             .collect()
+    }
+
+    pub(super) fn has_pending(&self) -> bool {
+        self.partitions
+            .iter()
+            .any(|(_, tracker)| tracker.borrow().has_pending())
     }
 }
 
@@ -84,28 +92,31 @@ pub(super) struct Handle {
 #[derive(Debug)]
 pub struct Receipt {
     pub(super) handle: Rc<Handle>,
-    pub(super) epoch: u64,
-    pub(super) slot: usize,
-    pub(super) offset: i64,
-    pub(super) is_acknowledged: bool,
+    pub(super) tracker: Tracker,
+    pub(super) record: Delivered,
+    pub(super) settlement: Settlement,
 }
 
 impl Receipt {
     /// Marks the record as done with.
     pub fn acknowledge(mut self) {
-        self.is_acknowledged = true;
+        self.settlement = Settlement::Acknowledged;
+    }
+
+    /// Marks the record as not passed on, so that the group reads it again also if it commits before delivery. Returns whether it
+    /// will, which needs it to be the last record that is read.
+    #[must_use]
+    pub fn give_back(mut self) -> bool {
+        self.settlement = Settlement::Unused;
+        self.handle.shared.commits != Commits::Never && self.tracker.borrow().is_last(self.record)
     }
 }
 
 impl Drop for Receipt {
     fn drop(&mut self) {
-        let shared = &self.handle.shared;
-        let mut assignment = shared.assignment.borrow_mut();
-        if assignment.epoch == self.epoch
-            && let Some((_, tracker)) = assignment.partitions.get_mut(self.slot)
-        {
-            tracker.settle(self.offset, self.is_acknowledged);
-            shared.settled.notify_one();
-        }
+        self.tracker
+            .borrow_mut()
+            .settle(self.record, self.settlement);
+        self.handle.shared.settled.notify_one();
     }
 }

@@ -1,6 +1,6 @@
 //! One fetch from one broker.
 
-use std::{collections::BTreeMap, rc::Rc, time::Duration};
+use std::{collections::BTreeMap, fmt::Display, rc::Rc, time::Duration};
 
 use tidegate_kafka_codec::{
     records::{Batch, Chunk, chunks},
@@ -13,24 +13,30 @@ use tidegate_kafka_codec::{
         },
     },
 };
+use tidegate_model::api::IsolationLevel;
 use tokio::time::{Instant, sleep};
 
 use super::{
     Commits,
     assignment::Shared,
-    start::{EARLIEST, list_offsets, refresh_leaders},
+    transactions::AbortedTransactions,
+    validation::{after_out_of_range, moved_positions},
 };
 use crate::{
     ClientError, Partition,
     client::REQUEST_TIMEOUT,
     connection::Address,
     error::check,
-    partition::{Offsets, by_topic},
+    metadata::FRESH,
+    partition::{Offsets, TopicTag, by_topic},
     retry::backoff,
 };
 
 /// How long the broker holds a fetch while it has no records. Long, because most clients are idle.
 const FETCH_WAIT_MS: u16 = 10_000;
+
+/// After a longer pause between two fetches, the topic may have been deleted and created again without an error.
+const UNNOTICED_GAP: Duration = Duration::from_secs(1);
 
 /// A partition to fetch from.
 #[derive(Debug)]
@@ -38,6 +44,12 @@ pub(super) struct Request {
     pub(super) slot: usize,
     pub(super) partition: Partition,
     pub(super) offset: i64,
+    /// The topic that the offset belongs to.
+    pub(super) topic: Option<TopicTag>,
+    /// The current one, as far as the client knows.
+    pub(super) leader_epoch: i32,
+    /// When its last fetch has ended.
+    pub(super) idle_since: Instant,
     /// Since when its fetches have been failing.
     pub(super) failing_since: Option<Instant>,
 }
@@ -45,9 +57,12 @@ pub(super) struct Request {
 /// What a fetch has brought for one partition.
 #[derive(Debug)]
 pub(super) enum Fetched {
-    Batches(Vec<Batch>),
-    /// The position no longer exists, and this is the oldest that does.
+    /// Each with whether it has records for the reader, which markers and aborted transactions do not.
+    Batches(Vec<(Batch, bool)>),
+    /// The position no longer exists, and this one replaces it.
     Reset(i64),
+    /// It was not fetched.
+    Unchanged,
 }
 
 pub(super) type Responses = Vec<(Request, Result<Fetched, ClientError>)>;
@@ -57,10 +72,15 @@ pub(super) async fn fetch(
     shared: Rc<Shared>,
     epoch: u64,
     leader: Option<Address>,
-    requests: Vec<Request>,
+    mut requests: Vec<Request>,
 ) -> Responses {
-    let mut responses = match send(&shared, leader, &requests).await {
-        // Boxed, because idle consumers hold this future.
+    // Boxed, because idle consumers hold this future.
+    let sent = match Box::pin(validate(&shared, leader, &mut requests)).await {
+        Ok((_, moved)) if !moved.is_empty() => return reset(requests, &moved),
+        Ok((leader, _)) => send(&shared, &leader, &requests).await,
+        Err(error) => Err(error),
+    };
+    let mut responses = match sent {
         Ok(partitions) => Box::pin(read(&shared, requests, partitions)).await,
         Err(error) => requests
             .into_iter()
@@ -78,16 +98,47 @@ pub(super) async fn fetch(
     responses
 }
 
-async fn send(
+/// Returns the leader, and new positions for the partitions that need one.
+async fn validate(
     shared: &Shared,
     leader: Option<Address>,
+    requests: &mut [Request],
+) -> Result<(Address, Offsets), ClientError> {
+    let leader = leader.ok_or(ClientError::Broker(ResponseError::LeaderNotAvailable))?;
+    let paused = requests
+        .iter()
+        .filter(|request| request.idle_since.elapsed() > UNNOTICED_GAP);
+    shared
+        .client
+        .refresh(paused.map(|request| &request.partition), UNNOTICED_GAP)
+        .await;
+    for request in &mut *requests {
+        request.leader_epoch = shared.client.metadata.leader_epoch(&request.partition);
+    }
+    let moved = moved_positions(shared, &leader, requests).await?;
+    Ok((leader, moved))
+}
+
+fn reset(requests: Vec<Request>, moved: &Offsets) -> Responses {
+    let response = |request: Request| {
+        let fetched = moved
+            .get(&request.partition)
+            .map_or(Fetched::Unchanged, |offset| Fetched::Reset(*offset));
+        (request, Ok(fetched))
+    };
+    requests.into_iter().map(response).collect()
+}
+
+async fn send(
+    shared: &Shared,
+    leader: &Address,
     requests: &[Request],
 ) -> Result<Vec<(Partition, PartitionData)>, ClientError> {
-    let leader = leader.ok_or(ClientError::Broker(ResponseError::LeaderNotAvailable))?;
     let parts = requests.iter().map(|request| {
         let part = FetchPartition::default()
             .with_partition(request.partition.index)
-            .with_fetch_offset(request.offset);
+            .with_fetch_offset(request.offset)
+            .with_current_leader_epoch(request.leader_epoch);
         (
             &request.partition,
             part.with_partition_max_bytes(shared.fetch_bytes_max),
@@ -96,6 +147,7 @@ async fn send(
     let request = FetchRequest::default()
         .with_max_wait_ms(FETCH_WAIT_MS.into())
         .with_min_bytes(1)
+        .with_isolation_level((shared.isolation_level == IsolationLevel::ReadCommitted).into())
         .with_max_bytes(shared.fetch_bytes_max)
         .with_topics(by_topic(parts, |name, parts| {
             FetchTopic::default()
@@ -103,7 +155,7 @@ async fn send(
                 .with_partitions(parts)
         }));
     let limit = Duration::from_millis(FETCH_WAIT_MS.into()) + REQUEST_TIMEOUT;
-    let response = shared.client.send(&leader, &request, limit).await?;
+    let response = shared.client.send(leader, &request, limit).await?;
     check(response.error_code)?;
     let partitions = response.responses.into_iter().flat_map(|topic| {
         topic.partitions.into_iter().map(move |data| {
@@ -129,35 +181,56 @@ async fn read(
     for request in requests {
         let data = partitions.remove(&request.partition).unwrap_or_default();
         let result = match check(data.error_code) {
-            // Retention has overtaken the consumer, or the topic is new. The oldest record loses the least.
             Err(ClientError::Broker(ResponseError::OffsetOutOfRange)) => {
-                tracing::warn!(partition = %request.partition, offset = request.offset, "the offset of a consumer no longer exists; continuing at the oldest record");
-                let earliest = list_offsets(
-                    &shared.client,
-                    std::slice::from_ref(&request.partition),
-                    EARLIEST,
-                )
-                .await;
-                earliest.map(|offsets| Fetched::Reset(offsets.into_values().next().unwrap_or(0)))
+                after_out_of_range(shared, &request)
+                    .await
+                    .map(Fetched::Reset)
             }
-            checked => checked.and_then(|()| batches(&data)).map(Fetched::Batches),
+            checked => checked
+                .and_then(|()| batches(&request, &data))
+                .map(Fetched::Batches),
         };
+        // Before a commit can name the new position.
+        if matches!(&result, Ok(Fetched::Batches(_))) {
+            shared
+                .group
+                .leader_epochs
+                .borrow_mut()
+                .insert(request.partition.clone(), request.leader_epoch);
+        }
         responses.push((request, result));
     }
     responses
 }
 
-fn batches(data: &PartitionData) -> Result<Vec<Batch>, ClientError> {
+fn batches(request: &Request, data: &PartitionData) -> Result<Vec<(Batch, bool)>, ClientError> {
+    let unreadable = |cause: &dyn Display| {
+        ClientError::protocol(format_args!(
+            "{}#{}: {cause}",
+            request.partition, request.offset
+        ))
+    };
+    let mut aborted =
+        AbortedTransactions::new(data.aborted_transactions.as_deref().unwrap_or_default());
     let mut batches = Vec::new();
     for chunk in data.records.iter().flat_map(chunks) {
-        match chunk? {
-            Chunk::Batch(batch) => batches.push(batch),
-            Chunk::Partial(_) => break,
-            Chunk::Legacy(_) => {
-                return Err(ClientError::protocol(
-                    "records in a format older than Kafka 0.11",
-                ));
+        match chunk {
+            Ok(Chunk::Batch(batch)) => {
+                let is_aborted = batch.is_transactional()
+                    && aborted.includes(
+                        batch.producer_id(),
+                        batch.next_offset(),
+                        batch.is_control(),
+                    );
+                let has_records = !is_aborted && !batch.is_control();
+                batches.push((batch, has_records));
             }
+            Ok(Chunk::Legacy(_)) if batches.is_empty() => {
+                return Err(unreadable(&"records in a format older than Kafka 0.11"));
+            }
+            Err(error) if batches.is_empty() => return Err(unreadable(&error)),
+            // The next fetch starts there.
+            Ok(Chunk::Partial(_) | Chunk::Legacy(_)) | Err(_) => break,
         }
     }
     Ok(batches)
@@ -173,14 +246,14 @@ async fn commit_ahead(
         // After a rebalance, this commit would count for the new generation.
         let is_active = shared
             .assignment
-            .borrow_mut()
+            .borrow()
             .active(epoch, request.slot)
             .is_some();
         if let (Ok(Fetched::Batches(batches)), true) = (result, is_active) {
             offsets.extend(
                 batches
                     .last()
-                    .map(|last| (request.partition.clone(), last.next_offset())),
+                    .map(|(last, _)| (request.partition.clone(), last.next_offset())),
             );
         }
     }
@@ -201,6 +274,9 @@ async fn back_off(shared: &Shared, responses: &Responses) {
     });
     if let Some(failing) = failing.min() {
         sleep(backoff(failing)).await;
-        refresh_leaders(&shared.client, failed().map(|request| &request.partition)).await;
+        shared
+            .client
+            .refresh(failed().map(|request| &request.partition), FRESH)
+            .await;
     }
 }

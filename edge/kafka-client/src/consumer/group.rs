@@ -2,7 +2,7 @@
 
 use std::{
     cell::{Cell, RefCell},
-    collections::BTreeSet,
+    collections::{BTreeMap, BTreeSet},
     rc::Rc,
     time::Duration,
 };
@@ -28,7 +28,7 @@ use crate::{
     Client, ClientError, Partition,
     connection::{Address, Versioned},
     error::check,
-    partition::{Offsets, by_topic},
+    partition::{Offsets, by_topic, topic_name},
 };
 
 /// How long the partitions of a crashed edge stay unread. Brokers accept 6 s or more by default.
@@ -49,6 +49,8 @@ pub(super) struct Group {
     /// Empty before the first join.
     member: RefCell<Text>,
     generation: Cell<i32>,
+    /// For each partition, the leader epoch in which its position was last known to exist. Commits carry it (KIP-320).
+    pub(super) leader_epochs: RefCell<BTreeMap<Partition, i32>>,
 }
 
 impl Group {
@@ -59,6 +61,7 @@ impl Group {
             coordinator: RefCell::default(),
             member: RefCell::default(),
             generation: Cell::new(-1),
+            leader_epochs: RefCell::default(),
         }
     }
 
@@ -152,7 +155,8 @@ impl Group {
                 partition,
                 OffsetCommitRequestPartition::default()
                     .with_partition_index(partition.index)
-                    .with_committed_offset(*offset),
+                    .with_committed_offset(*offset)
+                    .with_committed_leader_epoch(self.leader_epoch(partition)),
             )
         });
         let request = OffsetCommitRequest::default()
@@ -199,21 +203,34 @@ impl Group {
         });
         let mut offsets = Offsets::new();
         for topic in sending.await?.topics {
-            for found in topic
-                .partitions
-                .iter()
-                .filter(|found| found.committed_offset >= 0)
-            {
-                offsets.insert(
-                    Partition {
-                        topic: topic.name.clone(),
-                        index: found.partition_index,
-                    },
-                    found.committed_offset,
+            for found in &topic.partitions {
+                // Copied, because a slice would keep the whole response in memory.
+                let partition = Partition {
+                    topic: topic_name(&topic.name),
+                    index: found.partition_index,
+                };
+                // After a rebalance, this member's own position may be ahead of the commit.
+                let epoch = found
+                    .committed_leader_epoch
+                    .max(self.leader_epoch(&partition));
+                self.leader_epochs
+                    .borrow_mut()
+                    .insert(partition.clone(), epoch);
+                offsets.extend(
+                    (found.committed_offset >= 0).then_some((partition, found.committed_offset)),
                 );
             }
         }
         Ok(offsets)
+    }
+
+    /// Returns -1 if it is unknown.
+    pub(super) fn leader_epoch(&self, partition: &Partition) -> i32 {
+        self.leader_epochs
+            .borrow()
+            .get(partition)
+            .copied()
+            .unwrap_or(-1)
     }
 
     fn member(&self) -> Text {

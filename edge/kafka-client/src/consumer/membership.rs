@@ -1,12 +1,15 @@
 //! The task that keeps a consumer in its group: it joins, sends heartbeats, commits and leaves.
 
-use std::{rc::Rc, time::Duration};
+use std::{cell::RefCell, collections::BTreeMap, rc::Rc, time::Duration};
 
 use tokio::time::{Instant, sleep, sleep_until, timeout};
 use tokio_util::sync::CancellationToken;
 
 use super::{
-    Commits, Topics, assignment::Shared, group::SESSION_TIMEOUT_MS, offset_tracker::OffsetTracker,
+    Commits, Topics,
+    assignment::{Shared, Tracker},
+    group::SESSION_TIMEOUT_MS,
+    offset_tracker::OffsetTracker,
     start::Start,
 };
 use crate::{ClientError, Partition, partition::Offsets, retry::retry};
@@ -18,7 +21,7 @@ const HEARTBEAT_INTERVAL: Duration = Duration::from_secs(3);
 /// Acknowledgements are collected for this long before a commit.
 const COMMIT_DELAY: Duration = Duration::from_millis(200);
 /// How long a rebalance waits for records that are on their way to the client.
-const REVOKE_TIMEOUT: Duration = Duration::from_secs(1);
+const REVOKE_TIMEOUT: Duration = Duration::from_secs(3);
 
 pub(super) struct Membership {
     pub(super) shared: Rc<Shared>,
@@ -30,6 +33,8 @@ pub(super) struct Membership {
     pub(super) partitions: Vec<Partition>,
     /// What the group has, as far as this member knows.
     pub(super) committed: Offsets,
+    /// The partitions of its last assignment, during a rebalance.
+    pub(super) revoked: BTreeMap<Partition, Tracker>,
 }
 
 impl Membership {
@@ -110,9 +115,36 @@ impl Membership {
         self.start
             .seeks
             .retain(|partition, _| may_repeat && !offsets.contains_key(partition));
-        self.committed.clone_from(&offsets);
-        shared.update(|assignment| assignment.replace(offsets, self.start.seeks.clone()));
+        // If the topic is created again, these ends are those of the old one.
+        self.start
+            .latest
+            .retain(|partition, _| !offsets.contains_key(partition));
+        let partitions = offsets
+            .iter()
+            .map(|(partition, offset)| (partition.clone(), self.tracker(partition, *offset)))
+            .collect();
+        shared.update(|assignment| assignment.replace(partitions, self.start.seeks.clone()));
+        self.committed = offsets;
+        self.revoked.clear();
         Ok(())
+    }
+
+    /// Returns the tracker of a partition that starts at `offset`. If no other member has moved the group meanwhile, it is the
+    /// one from before the rebalance, so that records on their way to the client are not delivered again.
+    fn tracker(&self, partition: &Partition, offset: i64) -> Tracker {
+        let is_unmoved =
+            |tracker: &&Tracker| match (self.shared.commits, self.committed.get(partition)) {
+                (Commits::AfterAcknowledgement, Some(committed)) => {
+                    (*committed..=tracker.borrow().acknowledged()).contains(&offset)
+                }
+                _ => offset == tracker.borrow().position,
+            };
+        let tag = self.shared.client.metadata.tag(&partition.topic);
+        self.revoked
+            .get(partition)
+            .filter(is_unmoved)
+            .cloned()
+            .unwrap_or_else(|| Rc::new(RefCell::new(OffsetTracker::new(offset, tag))))
     }
 
     /// Commits what is acknowledged and, if it is due, sends a heartbeat. Returns whether the assignment is current.
@@ -155,20 +187,12 @@ impl Membership {
             // Takes back the commits for records that were fetched but never delivered.
             Commits::BeforeDelivery => shared.group.commit(&positions).await,
             Commits::AfterAcknowledgement => {
-                let has_pending = || {
-                    shared
-                        .assignment
-                        .borrow()
-                        .partitions
-                        .iter()
-                        .any(|(_, tracker)| tracker.has_pending())
-                };
                 let settled = async {
-                    while has_pending() {
+                    while shared.assignment.borrow().has_pending() {
                         shared.settled.notified().await;
                     }
                 };
-                // What is still pending then is delivered again.
+                // What is still pending then is delivered again if another member gets its partition.
                 let _ = timeout(REVOKE_TIMEOUT, settled).await;
                 self.commit_acknowledged().await
             }
@@ -176,6 +200,6 @@ impl Membership {
         if let Err(error) = saved {
             tracing::debug!(%error, "cannot commit before a rebalance");
         }
-        shared.update(|assignment| assignment.partitions.clear());
+        shared.update(|assignment| self.revoked.extend(assignment.partitions.drain(..)));
     }
 }

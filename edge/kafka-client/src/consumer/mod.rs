@@ -7,14 +7,19 @@ mod assignment;
 mod assignor;
 mod fetch;
 mod group;
+mod lag;
+mod list_offsets;
 mod membership;
 mod offset_tracker;
 mod options;
 mod reader;
 mod start;
+mod transactions;
+mod validation;
 
 pub use self::{
     assignment::Receipt,
+    lag::LagProbe,
     options::{Commits, ConsumerOptions, Topics},
     reader::{Consumed, Consumer},
 };

@@ -3,7 +3,7 @@
 use std::{collections::BTreeSet, sync::Arc};
 
 use tidegate_kafka_codec::typed::{ResponseError, messages::TopicName};
-use tidegate_model::api::OffsetReset;
+use tidegate_model::api::{IsolationLevel, OffsetReset};
 use tidegate_pattern::Pattern;
 
 use crate::{Client, ClientError, Cursor, Partition, metadata::USUAL_AGE, partition::topic_name};
@@ -19,12 +19,16 @@ pub struct ConsumerOptions {
     pub commits: Commits,
     /// Where to start without a cursor and without committed offsets.
     pub offset_reset: OffsetReset,
+    /// Which records of transactions are read.
+    pub isolation_level: IsolationLevel,
     /// Where to resume. Partitions that it lacks start at the group's offset, or else at their oldest record.
     pub cursor: Option<Cursor>,
     /// Moves the group to the first records at or after this time, in Unix milliseconds.
     pub seek_ms: Option<u64>,
     /// The time that [`OffsetReset::Latest`] stands for, instead of now.
     pub latest_ms: Option<u64>,
+    /// Where topics ended at `latest_ms`, for any number of clusters. Unlike timestamps it does not depend on producers.
+    pub latest_ends: Vec<Cursor>,
     /// The size of a fetch from one broker. A larger batch still comes whole.
     pub fetch_bytes_max: i32,
 }

@@ -1,10 +1,15 @@
 //! The consumer as its caller sees it: it fetches when the caller asks for a record and none is buffered.
 
-use std::{collections::VecDeque, fmt, rc::Rc, time::Duration};
+use std::{
+    collections::{BTreeMap, VecDeque},
+    fmt,
+    rc::Rc,
+    time::Duration,
+};
 
 use futures::{FutureExt as _, StreamExt as _, future::LocalBoxFuture, stream::FuturesUnordered};
 use tidegate_kafka_codec::{
-    records::{Batch, Compression, Record, Records},
+    records::{Batch, Compression, Record, RecordError, Records},
     typed::ResponseError,
 };
 use tidegate_policy::CostEstimate;
@@ -12,16 +17,17 @@ use tokio::{sync::Notify, time::Instant};
 use tokio_util::{sync::CancellationToken, task::TaskTracker};
 
 use super::{
-    ConsumerOptions, Receipt,
+    ConsumerOptions, LagProbe, Receipt,
     assignment::{Handle, Shared},
     fetch::{Fetched, Request, Responses, fetch},
     group::Group,
     membership::{Membership, RECOVERY_TIME},
+    offset_tracker::Settlement,
     start::Start,
 };
 use crate::{
     Client, ClientError, Partition,
-    partition::{Offsets, write_cursor},
+    partition::{Offsets, write_cursor, write_tags},
     retry::retry,
 };
 
@@ -43,6 +49,8 @@ pub struct Consumed {
     pub timestamp_ms: i64,
     /// Its key, value and headers.
     pub record: Record,
+    /// Set if the batch cannot be decoded from this offset on. `record` is then empty, and stands for the rest of the batch.
+    pub defect: Option<RecordError>,
     /// Acknowledges it.
     pub receipt: Receipt,
 }
@@ -52,11 +60,30 @@ pub struct Consumer {
     handle: Rc<Handle>,
     /// The assignment that the other fields belong to.
     epoch: u64,
-    /// The slots that are not being fetched, each with the time since which that has been failing.
-    idle: VecDeque<(usize, Option<Instant>)>,
+    /// The slots that are not being fetched.
+    idle: VecDeque<Idle>,
     fetches: FuturesUnordered<LocalBoxFuture<'static, Responses>>,
-    buffered: VecDeque<(usize, Batch)>,
-    current: Option<(usize, Batch, Records)>,
+    /// By slot, each with whether it has records for the caller.
+    buffered: VecDeque<(usize, Batch, bool)>,
+    current: Option<(usize, Batch, Result<Records, RecordError>)>,
+    /// The last assignment whose end the caller was told of.
+    revoked_epoch: u64,
+}
+
+struct Idle {
+    slot: usize,
+    since: Instant,
+    failing_since: Option<Instant>,
+}
+
+impl Idle {
+    fn new(slot: usize, failing_since: Option<Instant>) -> Self {
+        Self {
+            slot,
+            since: Instant::now(),
+            failing_since,
+        }
+    }
 }
 
 impl Consumer {
@@ -84,6 +111,8 @@ impl Consumer {
             group: Group::new(Rc::clone(client), options.group),
             commits: options.commits,
             fetch_bytes_max: options.fetch_bytes_max,
+            offset_reset: options.offset_reset,
+            isolation_level: options.isolation_level,
             assignment: Default::default(),
             changed: Notify::new(),
             settled: Notify::new(),
@@ -96,6 +125,7 @@ impl Consumer {
             closed: closed.clone(),
             partitions: Vec::new(),
             committed: Offsets::new(),
+            revoked: BTreeMap::new(),
         };
         tasks.spawn_local(membership.run());
         Ok(Self {
@@ -108,6 +138,7 @@ impl Consumer {
             fetches: FuturesUnordered::new(),
             buffered: VecDeque::new(),
             current: None,
+            revoked_epoch: 0,
         })
     }
 
@@ -123,7 +154,7 @@ impl Consumer {
                 if !assignment.is_active || assignment.epoch != self.epoch {
                     (self.fetches, self.buffered, self.current) = Default::default();
                     self.idle = (0..assignment.partitions.len())
-                        .map(|slot| (slot, None))
+                        .map(|slot| Idle::new(slot, None))
                         .collect();
                     self.epoch = assignment.epoch;
                 }
@@ -135,43 +166,71 @@ impl Consumer {
         }
     }
 
-    /// Returns its position as the text of a [`Cursor`](crate::Cursor); empty if it has no partition.
-    pub fn cursor(&self) -> String {
-        let assignment = self.handle.shared.assignment.borrow();
-        let assigned = assignment
-            .partitions
-            .iter()
-            .map(|(partition, tracker)| (partition, tracker.position));
-        let unassigned = assignment
-            .unassigned
-            .iter()
-            .map(|(partition, offset)| (partition, *offset));
+    /// Returns its position as the text of a [`Cursor`](crate::Cursor); empty if it has no partition. Edges before 0.2.0 reject
+    /// a cursor `with_tags`, which is for these topics and not for later ones of the same names.
+    pub fn cursor(&self, with_tags: bool) -> String {
+        let (assignment, metadata) = (
+            self.handle.shared.assignment.borrow(),
+            &self.handle.shared.client.metadata,
+        );
+        let (assigned, unassigned) = (assignment.partitions.iter(), assignment.unassigned.iter());
+        let offsets = assigned
+            .clone()
+            .map(|(partition, tracker)| (partition, tracker.borrow().position));
         let mut text = String::with_capacity(64);
         // Writing to a string does not fail.
         let _ = write_cursor(
             &mut text,
-            assigned.chain(unassigned),
-            &self.handle.shared.client.metadata.cluster(),
+            offsets.chain(
+                unassigned
+                    .clone()
+                    .map(|(partition, offset)| (partition, *offset)),
+            ),
+            &metadata.cluster(),
         );
+        if with_tags {
+            let tags = assigned.map(|(partition, tracker)| (partition, tracker.borrow().topic));
+            let _ = write_tags(
+                &mut text,
+                tags.chain(
+                    unassigned.map(|(partition, _)| (partition, metadata.tag(&partition.topic))),
+                ),
+            );
+        }
         text
     }
 
-    /// Returns the next record. If the future is dropped, the consumer must be dropped too.
+    /// Returns a probe for its lag.
+    pub fn lag_probe(&self) -> LagProbe {
+        LagProbe(Rc::downgrade(&self.handle.shared))
+    }
+
+    /// Returns the next record, or `None` when a rebalance begins, which waits briefly for the receipts so far. If the future is
+    /// dropped, the consumer must be dropped too.
     ///
     /// # Errors
-    /// The cluster rejects a request, or has been unavailable for half a minute.
-    pub async fn next(&mut self) -> Result<Consumed, ClientError> {
+    /// Fails if the cluster rejects the consumer, or is unavailable for too long.
+    pub async fn next(&mut self) -> Result<Option<Consumed>, ClientError> {
         loop {
+            if !self.handle.shared.assignment.borrow().is_active && self.revoked_epoch != self.epoch
+            {
+                self.revoked_epoch = self.epoch;
+                return Ok(None);
+            }
             self.assigned().await?;
             if self.current.is_some() {
-                match self.read_current()? {
-                    Some(consumed) => return Ok(consumed),
+                match self.read_current() {
+                    Some(consumed) => return Ok(Some(consumed)),
                     None => continue,
                 }
             }
-            if let Some((slot, batch)) = self.buffered.pop_front() {
-                let records = Box::pin(self.decompress(&batch)).await?;
-                self.current = Some((slot, batch, records));
+            if let Some((slot, batch, has_records)) = self.buffered.pop_front() {
+                if has_records {
+                    let records = Box::pin(self.decompress(&batch)).await?;
+                    self.current = Some((slot, batch, records));
+                } else {
+                    self.finish(slot, &batch);
+                }
                 continue;
             }
             self.start_fetches();
@@ -184,66 +243,103 @@ impl Consumer {
     }
 
     /// Returns the next record of the current batch, or finishes that.
-    fn read_current(&mut self) -> Result<Option<Consumed>, ClientError> {
-        let mut assignment = self.handle.shared.assignment.borrow_mut();
-        let Some((slot, batch, records)) = &mut self.current else {
-            return Ok(None);
-        };
-        if let Some((partition, tracker)) = assignment.active(self.epoch, *slot) {
-            let mut record = Record::default();
-            while !batch.is_control() && records.read(&mut record)? {
-                // A fetch returns whole batches, also from before its offset.
-                let offset = batch.offset(&record);
-                if offset >= tracker.position {
-                    tracker.deliver(offset);
-                    let receipt = Receipt {
-                        handle: Rc::clone(&self.handle),
-                        epoch: self.epoch,
-                        slot: *slot,
-                        offset,
-                        is_acknowledged: false,
-                    };
-                    return Ok(Some(Consumed {
-                        partition: partition.clone(),
-                        offset,
-                        timestamp_ms: batch.timestamp_ms(&record),
-                        record,
-                        receipt,
-                    }));
-                }
-            }
-            tracker.position = tracker.position.max(batch.next_offset());
+    fn read_current(&mut self) -> Option<Consumed> {
+        let (slot, batch, records) = self.current.as_mut()?;
+        let consumed = self
+            .handle
+            .shared
+            .assignment
+            .borrow()
+            .active(self.epoch, *slot)
+            .and_then(|(partition, tracker)| {
+                let position = tracker.borrow().position;
+                let (offset, record, defect) = match first_from(position, batch, records) {
+                    Ok(record) => record.map(|record| (batch.offset(&record), record, None))?,
+                    Err(defect) => (
+                        position.max(batch.base_offset()),
+                        Record::default(),
+                        Some(defect),
+                    ),
+                };
+                let receipt = Receipt {
+                    handle: Rc::clone(&self.handle),
+                    tracker: Rc::clone(tracker),
+                    record: tracker.borrow_mut().deliver(offset),
+                    settlement: Settlement::Abandoned,
+                };
+                Some(Consumed {
+                    partition: partition.clone(),
+                    offset,
+                    timestamp_ms: batch.timestamp_ms(&record),
+                    record,
+                    defect,
+                    receipt,
+                })
+            });
+        if let Some((slot, batch, _)) = self.current.take_if(|_| {
+            consumed
+                .as_ref()
+                .is_none_or(|consumed| consumed.defect.is_some())
+        }) {
+            self.finish(slot, &batch);
         }
-        self.current = None;
-        Ok(None)
+        consumed
     }
 
-    async fn decompress(&self, batch: &Batch) -> Result<Records, ClientError> {
-        let is_compressed = batch.compression()? != Compression::None;
+    /// Moves the position beyond a batch.
+    fn finish(&self, slot: usize, batch: &Batch) {
+        if let Some((_, tracker)) = self
+            .handle
+            .shared
+            .assignment
+            .borrow()
+            .active(self.epoch, slot)
+        {
+            let mut tracker = tracker.borrow_mut();
+            tracker.position = tracker.position.max(batch.next_offset());
+        }
+    }
+
+    async fn decompress(&self, batch: &Batch) -> Result<Result<Records, RecordError>, ClientError> {
+        let is_compressed = batch
+            .compression()
+            .is_ok_and(|compression| compression != Compression::None);
         let effort = CostEstimate::for_bytes(if is_compressed {
             batch.bytes().len() * EXPANSION
         } else {
             0
         });
-        let services = &self.handle.shared.client.services;
-        let records = services
-            .run_or_offload(effort, batch, |batch| batch.records(BATCH_BYTES_MAX))
-            .await;
-        Ok(records.map_err(ClientError::protocol)??)
+        let records = self
+            .handle
+            .shared
+            .client
+            .services
+            .run_or_offload(effort, batch, |batch| batch.records(BATCH_BYTES_MAX));
+        records.await.map_err(ClientError::protocol)
     }
 
     fn start_fetches(&mut self) {
         let shared = &self.handle.shared;
         let assignment = shared.assignment.borrow();
-        let requests = self.idle.drain(..).filter_map(|(slot, failing_since)| {
-            let (partition, tracker) = assignment.partitions.get(slot)?;
-            Some(Request {
-                slot,
-                partition: partition.clone(),
-                offset: tracker.position,
-                failing_since,
-            })
-        });
+        let requests = self.idle.drain(..).filter_map(
+            |Idle {
+                 slot,
+                 since,
+                 failing_since,
+             }| {
+                let (partition, tracker) = assignment.partitions.get(slot)?;
+                let tracker = tracker.borrow();
+                Some(Request {
+                    slot,
+                    partition: partition.clone(),
+                    offset: tracker.position,
+                    topic: tracker.topic,
+                    leader_epoch: -1,
+                    idle_since: since,
+                    failing_since,
+                })
+            },
+        );
         for (leader, requests) in shared
             .client
             .metadata
@@ -256,51 +352,73 @@ impl Consumer {
 
     fn accept(&mut self, responses: Responses) -> Result<(), ClientError> {
         let mut served = Vec::new();
-        for (
-            Request {
-                slot,
-                failing_since,
-                ..
-            },
-            result,
-        ) in responses
-        {
+        for (request, result) in responses {
+            let slot = request.slot;
             match result {
-                Ok(Fetched::Batches(batches)) if batches.is_empty() => {
-                    self.idle.push_back((slot, None))
+                Ok(Fetched::Batches(batches)) if !batches.is_empty() => {
+                    self.buffered.extend(
+                        batches
+                            .into_iter()
+                            .map(|(batch, has_records)| (slot, batch, has_records)),
+                    );
+                    served.push(slot);
                 }
-                Ok(Fetched::Batches(batches)) => {
-                    self.buffered
-                        .extend(batches.into_iter().map(|batch| (slot, batch)));
-                    served.push((slot, None));
+                Ok(Fetched::Batches(_) | Fetched::Unchanged) => {
+                    self.idle.push_back(Idle::new(slot, None))
                 }
                 Ok(Fetched::Reset(offset)) => {
-                    if let Some((_, tracker)) = self
-                        .handle
-                        .shared
-                        .assignment
-                        .borrow_mut()
-                        .active(self.epoch, slot)
-                    {
-                        tracker.position = offset;
-                    }
-                    self.idle.push_back((slot, None));
+                    self.reset(request, offset);
+                    self.idle.push_back(Idle::new(slot, None));
                 }
                 Err(error) => {
-                    let since = failing_since.unwrap_or_else(Instant::now);
+                    let since = request.failing_since.unwrap_or_else(Instant::now);
                     if !(error.is_retriable() || error.needs_rejoin())
                         || since.elapsed() > RECOVERY_TIME
                     {
                         return Err(error);
                     }
-                    self.idle.push_back((slot, Some(since)));
+                    self.idle.push_back(Idle::new(slot, Some(since)));
                 }
             }
         }
         // The broker fills a response in the order of the request, so a busy partition must not stay first.
-        self.idle.extend(served);
+        self.idle
+            .extend(served.into_iter().map(|slot| Idle::new(slot, None)));
         Ok(())
     }
+
+    fn reset(&self, request: Request, offset: i64) {
+        let shared = &self.handle.shared;
+        if let Some((_, tracker)) = shared.assignment.borrow().active(self.epoch, request.slot) {
+            let mut tracker = tracker.borrow_mut();
+            tracker.reset(offset);
+            tracker.topic = shared.client.metadata.tag(&request.partition.topic);
+            shared
+                .group
+                .leader_epochs
+                .borrow_mut()
+                .insert(request.partition, request.leader_epoch);
+            shared.settled.notify_one();
+        }
+    }
+}
+
+/// Returns the first record at or after `position`. A fetch returns whole batches, also from before its offset.
+fn first_from(
+    position: i64,
+    batch: &Batch,
+    records: &mut Result<Records, RecordError>,
+) -> Result<Option<Record>, RecordError> {
+    let (records, mut record) = (
+        records.as_mut().map_err(|defect| defect.clone())?,
+        Record::default(),
+    );
+    while records.read(&mut record)? {
+        if batch.offset(&record) >= position {
+            return Ok(Some(record));
+        }
+    }
+    Ok(None)
 }
 
 impl fmt::Debug for Consumer {

@@ -2,27 +2,18 @@
 
 use std::collections::BTreeSet;
 
-use tidegate_kafka_codec::typed::{
-    ResponseError,
-    messages::{
-        BrokerId, ListOffsetsRequest,
-        list_offsets_request::{ListOffsetsPartition, ListOffsetsTopic},
-    },
-};
-use tidegate_model::api::OffsetReset;
+use tidegate_model::api::{IsolationLevel, OffsetReset};
 
-use super::{Commits, ConsumerOptions, assignment::Shared};
+use super::{
+    Commits, ConsumerOptions,
+    assignment::Shared,
+    list_offsets::{Place, list_offsets},
+};
 use crate::{
     Client, ClientError, Cursor, Partition,
-    client::REQUEST_TIMEOUT,
-    error::check,
     metadata::FRESH,
-    partition::{Offsets, by_topic},
+    partition::{Offsets, TopicTag},
 };
-
-/// The timestamps that stand for the two ends of a partition.
-pub(super) const EARLIEST: i64 = -2;
-const LATEST: i64 = -1;
 
 /// The offsets to start from, in the order of their precedence.
 #[derive(Debug)]
@@ -32,7 +23,7 @@ pub(super) struct Start {
     /// Whether the group's offsets count.
     reads_committed: bool,
     /// The ends of the partitions when the consumer was opened, so that it misses nothing while it joins.
-    latest: Offsets,
+    pub(super) latest: Offsets,
     /// Whether a partition without any of these starts at its oldest record, instead of failing.
     may_reset: bool,
 }
@@ -44,6 +35,8 @@ impl Start {
         options: &ConsumerOptions,
         partitions: &[Partition],
     ) -> Result<Self, ClientError> {
+        // Positions get the tags of their topics from the cache.
+        client.refresh(partitions, FRESH).await;
         let mut start = Self {
             seeks: Offsets::new(),
             reads_committed: options.commits != Commits::Never || options.cursor.is_some(),
@@ -56,10 +49,10 @@ impl Start {
                 start.seeks.clone_from(&cursor.offsets);
             }
             None if options.seek_ms.is_some() => {
-                start.seeks = offsets_at(client, partitions, options.seek_ms).await?
+                start.seeks = offsets_at(client, options, partitions, options.seek_ms).await?
             }
             None if options.offset_reset == OffsetReset::Latest => {
-                start.latest = offsets_at(client, partitions, options.latest_ms).await?
+                start.latest = offsets_at(client, options, partitions, options.latest_ms).await?
             }
             None => {}
         }
@@ -93,7 +86,7 @@ impl Start {
             }
         }
         // Also with `latest`: the partition is newer than the consumer, and so are all its records.
-        offsets.extend(list_offsets(&shared.client, &missing, EARLIEST).await?);
+        offsets.extend(list_offsets(&shared.client, &missing, Place::Earliest).await?);
         let mut uncommitted = offsets.clone();
         uncommitted.retain(|partition, _| !committed.contains_key(partition));
         Ok((offsets, uncommitted))
@@ -102,13 +95,11 @@ impl Start {
 
 async fn check_cursor(
     client: &Client,
-    Cursor {
-        offsets: cursor,
-        cluster,
-    }: &Cursor,
+    cursor: &Cursor,
     partitions: &[Partition],
 ) -> Result<(), ClientError> {
-    if cluster
+    if cursor
+        .cluster
         .as_ref()
         .is_some_and(|cluster| *cluster != *client.metadata.cluster())
     {
@@ -116,7 +107,7 @@ async fn check_cursor(
             "it is for another cluster".into(),
         ));
     }
-    let named: Vec<_> = cursor.keys().cloned().collect();
+    let named: Vec<_> = cursor.offsets.keys().cloned().collect();
     if named
         .iter()
         .any(|partition| partitions.binary_search(partition).is_err())
@@ -125,9 +116,22 @@ async fn check_cursor(
             "it names a topic or a partition that this API does not read".into(),
         ));
     }
-    let earliest = list_offsets(client, &named, EARLIEST).await?;
-    let latest = list_offsets(client, &named, LATEST).await?;
-    for (partition, offset) in cursor {
+    if named
+        .iter()
+        .any(|partition| is_replaced(client, cursor, partition))
+    {
+        return Err(ClientError::InvalidCursor(
+            "its topic was deleted and created again".into(),
+        ));
+    }
+    let earliest = list_offsets(client, &named, Place::Earliest).await?;
+    let latest = list_offsets(
+        client,
+        &named,
+        Place::Latest(IsolationLevel::ReadUncommitted),
+    )
+    .await?;
+    for (partition, offset) in &cursor.offsets {
         if Some(offset) < earliest.get(partition) {
             return Err(ClientError::InvalidCursor(
                 "the messages after it have expired".into(),
@@ -145,93 +149,41 @@ async fn check_cursor(
 /// Returns the offsets of the first records at or after a time, or else the ends of the partitions.
 async fn offsets_at(
     client: &Client,
+    options: &ConsumerOptions,
     partitions: &[Partition],
     time_ms: Option<u64>,
 ) -> Result<Offsets, ClientError> {
     // The ends first, so that a record which arrives between the two requests is not skipped.
-    let mut offsets = list_offsets(client, partitions, LATEST).await?;
+    let mut offsets =
+        list_offsets(client, partitions, Place::Latest(options.isolation_level)).await?;
     if let Some(time_ms) = time_ms.and_then(|time_ms| i64::try_from(time_ms).ok()) {
-        let found = list_offsets(client, partitions, time_ms).await?;
+        let found = list_offsets(client, partitions, Place::Time(time_ms)).await?;
         offsets.extend(found.into_iter().filter(|(_, offset)| *offset >= 0));
+    }
+    let is_own = |ends: &&Cursor| ends.cluster.as_deref() == Some(&client.metadata.cluster());
+    if let Some(ends) = options
+        .latest_ends
+        .iter()
+        .find(is_own)
+        .filter(|_| time_ms.is_some() && time_ms == options.latest_ms)
+    {
+        let topics = BTreeSet::from_iter(ends.offsets.keys().map(|partition| &partition.topic));
+        for (partition, offset) in offsets
+            .iter_mut()
+            .filter(|(partition, _)| topics.contains(&partition.topic))
+        {
+            // All records of a newer partition or topic have come since.
+            let end = ends
+                .offsets
+                .get(partition)
+                .filter(|_| !is_replaced(client, ends, partition));
+            *offset = end.copied().unwrap_or(0);
+        }
     }
     Ok(offsets)
 }
 
-/// Returns one end of each partition, or its offset at a timestamp. After an error, their leaders are fetched again for the next attempt.
-pub(super) async fn list_offsets(
-    client: &Client,
-    partitions: &[Partition],
-    end: i64,
-) -> Result<Offsets, ClientError> {
-    let listed = ask_leaders(client, partitions, end).await;
-    if listed.is_err() {
-        refresh_leaders(client, partitions.iter()).await;
-    }
-    listed
-}
-
-pub(super) async fn refresh_leaders(client: &Client, partitions: impl Iterator<Item = &Partition>) {
-    for topic in partitions
-        .map(|partition| &partition.topic)
-        .collect::<BTreeSet<_>>()
-    {
-        // The request that needs the leader reports the outage.
-        if client
-            .partition_count(topic, FRESH, false)
-            .await
-            .is_err_and(|error| !error.is_transient())
-        {
-            return;
-        }
-    }
-}
-
-async fn ask_leaders(
-    client: &Client,
-    partitions: &[Partition],
-    end: i64,
-) -> Result<Offsets, ClientError> {
-    let mut offsets = Offsets::new();
-    for (leader, led) in client.metadata.by_leader(partitions, |partition| partition) {
-        let leader = leader.ok_or(ClientError::Broker(ResponseError::LeaderNotAvailable))?;
-        let parts = led.iter().map(|partition| {
-            (
-                *partition,
-                ListOffsetsPartition::default()
-                    .with_partition_index(partition.index)
-                    .with_timestamp(end),
-            )
-        });
-        let topics = by_topic(parts, |name, parts| {
-            ListOffsetsTopic::default()
-                .with_name(name)
-                .with_partitions(parts)
-        });
-        let request = ListOffsetsRequest::default()
-            .with_replica_id(BrokerId(-1))
-            .with_topics(topics);
-        for topic in client
-            .send(&leader, &request, REQUEST_TIMEOUT)
-            .await?
-            .topics
-        {
-            for found in topic.partitions {
-                check(found.error_code)?;
-                offsets.insert(
-                    Partition {
-                        topic: topic.name.clone(),
-                        index: found.partition_index,
-                    },
-                    found.offset,
-                );
-            }
-        }
-    }
-    match partitions
-        .iter()
-        .all(|partition| offsets.contains_key(partition))
-    {
-        true => Ok(offsets),
-        false => Err(ClientError::protocol("the response lacks a partition")),
-    }
+/// Whether the topic of a partition was deleted and created again since the cursor was written.
+fn is_replaced(client: &Client, cursor: &Cursor, Partition { topic, .. }: &Partition) -> bool {
+    TopicTag::differ(cursor.tags.get(topic).copied(), client.metadata.tag(topic))
 }

@@ -217,6 +217,13 @@ impl TopicSender {
             topic: self.topic.clone(),
             index,
         };
+        // Once no caller waits, the batch must not arrive late, beside a copy that went to another endpoint.
+        let is_awaited = || {
+            batch
+                .records
+                .iter()
+                .any(|pending| !pending.done.is_closed())
+        };
         let mut is_first = true;
         let attempt = async || {
             if !std::mem::take(&mut is_first) {
@@ -225,6 +232,12 @@ impl TopicSender {
                     .await?;
             }
             let leader = self.client.metadata.leader(&partition)?;
+            self.client.await_quota::<ProduceRequest>(&leader).await;
+            if !is_awaited() {
+                return Err(ClientError::Disconnected(
+                    "a broker that throttles the producer".into(),
+                ));
+            }
             let response = self.client.send(&leader, &request, REQUEST_TIMEOUT).await?;
             let mut partitions = response
                 .responses
@@ -239,13 +252,7 @@ impl TopicSender {
                 result => result,
             }
         };
-        // Once no caller waits, the batch must not arrive late, beside a copy that went to another endpoint.
-        let is_awaited = || {
-            batch
-                .records
-                .iter()
-                .any(|pending| !pending.done.is_closed())
-        };
+
         let result = retry(
             DELIVERY_RETRY,
             |error| error.is_retriable() && is_awaited(),

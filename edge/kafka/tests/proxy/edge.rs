@@ -78,6 +78,7 @@ fn snapshot(definitions: &[Value], shared: SharedObjects) -> ConfigSnapshot {
             definition: definition.clone().into(),
             groups: groups.clone(),
             owner_group: None,
+            messaging: None,
             started: true,
             deployment_number: 1,
             deployed_ms: 0,

@@ -2,8 +2,10 @@
 
 use std::{
     fmt::{Debug, Display},
+    future::ready,
     rc::Rc,
-    sync::Arc,
+    sync::{Arc, atomic::AtomicU64},
+    time::Duration,
 };
 
 use futures::{
@@ -11,11 +13,13 @@ use futures::{
     future::LocalBoxFuture,
     stream::{self, LocalBoxStream},
 };
-use tidegate_edge_kafka_client as kafka;
+use tidegate_model::Messaging;
+
 use tidegate_expression::Text;
 use tidegate_model::api::Qos;
 use tidegate_policy::{Attributes, Message};
 
+use super::BrokerReceipt;
 use crate::MessageWorker;
 
 /// The settings of one broker, with its address and credentials evaluated. All workers share it.
@@ -48,55 +52,105 @@ pub(crate) trait Connector: Debug {
         topic: &'a str,
         message: &'a Message,
         attributes: &'a Attributes,
-    ) -> LocalBoxFuture<'a, Result<(), EndpointError>>;
+    ) -> LocalBoxFuture<'a, Result<Published, EndpointError>>;
+
+    /// Returns where some topics end now, for [`PushOptions::start_position`]; empty if the broker has no positions.
+    fn end_position<'a>(
+        &'a self,
+        _topics: &'a [Text],
+    ) -> LocalBoxFuture<'a, Result<String, EndpointError>> {
+        Box::pin(ready(Ok(String::new())))
+    }
+
+    /// Removes the queue that [`Self::subscribe`] declares for this request, if any, with its messages.
+    fn remove<'a>(
+        &'a self,
+        _request: SubscribeRequest<'a>,
+    ) -> LocalBoxFuture<'a, Result<(), EndpointError>> {
+        Box::pin(ready(Ok(())))
+    }
+}
+
+/// The largest message that is read from a broker. One above `content-max` is still read, so that it can be counted.
+pub(super) const READ_BYTES_MAX: u32 = 64 * 1024 * 1024;
+/// How often the backlog of a busy webhook is measured.
+pub(super) const BACKLOG_INTERVAL: Duration = Duration::from_secs(5);
+
+/// What a broker has done with a message that it has confirmed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Published {
+    Stored,
+    /// It has discarded the message, because no queue takes it.
+    Unroutable,
+}
+
+/// What the names of an API's groups and queues are made from.
+#[derive(Debug)]
+pub(crate) struct ApiIdentity {
+    pub(crate) id: Text,
+    pub(crate) environment: Text,
+    pub(crate) messaging: Option<Messaging>,
 }
 
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct SubscribeRequest<'a> {
-    pub(crate) api: &'a str,
+    pub(crate) api: &'a ApiIdentity,
     pub(crate) topics: &'a [Text],
     pub(crate) client_identifier: &'a str,
     pub(crate) qos: Qos,
     /// The ID of the message after which to resume.
     pub(crate) cursor: Option<&'a str>,
-    /// Whether the client polls. With a cursor it then owns its position, and the broker's is left alone.
-    pub(crate) is_polling: bool,
+    pub(crate) kind: &'a SubscriberKind,
     /// The attributes of the request.
     pub(crate) attributes: &'a Attributes,
-    /// Present for a webhook.
-    pub(crate) push: Option<PushStart>,
 }
 
-/// Where a webhook starts, on a broker that can seek by time. In Unix milliseconds.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct PushStart {
+/// How a client takes its messages.
+#[derive(Debug)]
+pub(crate) enum SubscriberKind {
+    Stream,
+    /// It acknowledges up to `limit` messages at once, at its end. With a cursor it owns its position, and the broker's is
+    /// left alone.
+    Poll {
+        limit: u32,
+    },
+    Push(Box<PushOptions>),
+}
+
+/// The subscription of a webhook. Times are in Unix milliseconds.
+#[derive(Debug)]
+pub(crate) struct PushOptions {
     /// The time that counts as the latest, if the broker has no position for it.
     pub(crate) since_ms: u64,
+    /// Where the topics ended at that time; empty if that is unknown.
+    pub(crate) start_position: String,
     /// The time to go back to, whatever position the broker has.
     pub(crate) replay_from_ms: Option<u64>,
+    /// How many messages it delivers at once.
+    pub(crate) concurrency: u16,
+    /// Where a broker that knows it puts the number of unacknowledged messages.
+    pub(crate) backlog: Arc<AtomicU64>,
 }
 
 /// The messages for one client. It ends after its first error.
-pub(crate) type Subscription = LocalBoxStream<'static, Result<Event, EndpointError>>;
+pub(crate) type Subscription = LocalBoxStream<'static, Result<BrokerEvent, EndpointError>>;
 
-pub(crate) enum Event {
+pub(crate) enum BrokerEvent {
     /// The client has reached this position without a message. The first event is always one, and comes when messages
     /// can flow, which may take a consumer group seconds.
     Position(Option<Text>),
     Message(Delivery),
+    /// Messages that are not acknowledged soon may go to another client.
+    Rebalance,
 }
 
 pub(crate) struct Delivery {
     pub(crate) message: Box<Message>,
-    pub(crate) receipt: Receipt,
-}
-
-/// Acknowledges one message. It keeps its subscription open; if it is dropped, the broker delivers the message again.
-pub(crate) enum Receipt {
-    None,
-    Kafka(kafka::Receipt),
-    /// Of a broker that sends only a few messages ahead of their acknowledgements.
-    Windowed(Box<dyn FnOnce()>),
+    pub(crate) receipt: BrokerReceipt,
+    /// Whether the client gets it again unless it is acknowledged.
+    pub(crate) is_kept: bool,
+    /// Set if it cannot be decoded. The message then has only its metadata.
+    pub(crate) defect: Option<Box<EndpointError>>,
 }
 
 /// Why an operation on a broker failed.
@@ -118,14 +172,18 @@ pub(crate) enum EndpointError {
     InvalidCursor(String),
     #[error("the message is too large")]
     TooLarge,
+    #[error("no queue is bound to the routing key of the message")]
+    Unroutable,
+    #[error("{0}")]
+    Unreadable(String),
 }
 
 /// Returns a subscription whose messages can flow at once.
 pub(super) fn started(
     position: Option<Text>,
-    messages: impl Stream<Item = Result<Event, EndpointError>> + 'static,
+    messages: impl Stream<Item = Result<BrokerEvent, EndpointError>> + 'static,
 ) -> Subscription {
-    stream::iter([Ok(Event::Position(position))])
+    stream::iter([Ok(BrokerEvent::Position(position))])
         .chain(messages)
         .boxed_local()
 }
@@ -136,9 +194,14 @@ impl SubscribeRequest<'_> {
     pub(crate) fn state_name(&self, source: &str) -> String {
         let mut hasher = blake3::Hasher::new();
         let is_kept = if self.qos == Qos::None { "" } else { "kept" };
-        for part in [self.api, self.client_identifier, is_kept, source]
-            .into_iter()
-            .chain(self.topics.iter().map(Text::as_str))
+        for part in [
+            self.api.id.as_str(),
+            self.client_identifier,
+            is_kept,
+            source,
+        ]
+        .into_iter()
+        .chain(self.topics.iter().map(Text::as_str))
         {
             hasher
                 .update(&(part.len() as u64).to_be_bytes())
@@ -148,12 +211,11 @@ impl SubscribeRequest<'_> {
     }
 }
 
-impl Receipt {
-    pub(crate) fn acknowledge(self) {
+impl SubscriberKind {
+    pub(crate) fn push(&self) -> Option<&PushOptions> {
         match self {
-            Self::None => {}
-            Self::Kafka(receipt) => receipt.acknowledge(),
-            Self::Windowed(acknowledge) => acknowledge(),
+            Self::Push(options) => Some(options),
+            Self::Stream | Self::Poll { .. } => None,
         }
     }
 }

@@ -1,49 +1,178 @@
 //! Connects the task that owns a broker's subscription to the client that reads it.
 
+use std::{cell::Cell, rc::Rc};
+
 use futures::{StreamExt as _, stream};
 use tidegate_policy::Message;
-use tokio::sync::mpsc;
+use tokio::sync::{Notify, mpsc};
 
-use super::{Delivery, EndpointError, Event, Receipt, Subscription, connector::started};
+use super::{
+    BrokerEvent, BrokerReceipt, Delivery, EndpointError, SubscriberKind, Subscription,
+    connector::started, receipt::Sent,
+};
 
-/// How many messages a broker may send ahead of their acknowledgements.
+/// How many messages a broker may send ahead of what a client has taken.
 pub(super) const WINDOW: u16 = 32;
+
+/// A message, what identifies it to its broker, and whether that keeps it until it is acknowledged.
+type Received<A> = Result<(Box<Message>, A, bool), EndpointError>;
 
 /// The task's side. `A` identifies a message to its broker.
 pub(super) struct DeliverySender<A> {
-    messages: mpsc::Sender<Result<(Box<Message>, A), EndpointError>>,
+    messages: mpsc::Sender<Received<A>>,
+    demand: Rc<Demand>,
+}
+
+/// What a client that polls, or a webhook, still wants.
+#[derive(Default)]
+struct Demand {
+    /// How many messages it holds at most; 0 for a stream.
+    limit: u32,
+    /// The messages that were passed on, and are not acknowledged.
+    held: Cell<u32>,
+    /// Those of them that never will be, as after a filter. Up to a window of them do not count for the limit.
+    abandoned: Cell<u32>,
+    is_waiting: Cell<bool>,
+    changed: Notify,
+}
+
+/// One message in the counts of a [`Demand`].
+struct Held(Option<Rc<Demand>>);
+
+impl Held {
+    fn acknowledge(mut self) {
+        self.0
+            .take()
+            .into_iter()
+            .for_each(|demand| demand.held.update(|held| held.saturating_sub(1)));
+    }
+}
+
+impl Drop for Held {
+    fn drop(&mut self) {
+        self.0.iter().for_each(|demand| {
+            demand
+                .abandoned
+                .update(|count| (count + 1).min(WINDOW.into()))
+        });
+    }
 }
 
 /// The messages that the client has acknowledged. It holds no more than were delivered, and ends when the subscription
 /// and all its receipts are dropped.
-pub(super) type Acknowledged<A> = mpsc::UnboundedReceiver<A>;
+pub(super) type Acknowledged<A> = mpsc::UnboundedReceiver<(A, Sent)>;
 
-pub(super) fn delivery_channel<A: 'static>() -> (DeliverySender<A>, Acknowledged<A>, Subscription) {
-    let (sender, mut receiver) =
-        mpsc::channel::<Result<(Box<Message>, A), EndpointError>>(WINDOW.into());
+/// Returns how many unacknowledged messages a broker may send at first.
+pub(super) fn first_window(kind: &SubscriberKind) -> u16 {
+    match kind {
+        SubscriberKind::Stream => WINDOW,
+        SubscriberKind::Poll { limit } => {
+            u16::try_from(*limit).map_or(WINDOW, |limit| limit.min(WINDOW))
+        }
+        SubscriberKind::Push(options) => options.concurrency,
+    }
+}
+
+pub(super) fn delivery_channel<A: 'static>(
+    kind: &SubscriberKind,
+) -> (DeliverySender<A>, Acknowledged<A>, Subscription) {
+    let (messages, mut receiver) = mpsc::channel::<Received<A>>(WINDOW.into());
     let (acknowledge, acknowledged) = mpsc::unbounded_channel();
-    let messages = stream::poll_fn(move |cx| receiver.poll_recv(cx)).map(move |received| {
-        let (message, id) = received?;
-        let acknowledge = acknowledge.clone();
-        // If the task has exited, the broker delivers the message again.
-        let receipt = Receipt::Windowed(Box::new(move || drop(acknowledge.send(id))));
-        Ok(Event::Message(Delivery { message, receipt }))
+    let limit = match kind {
+        SubscriberKind::Stream => 0,
+        SubscriberKind::Poll { limit } => *limit,
+        SubscriberKind::Push(options) => options.concurrency.into(),
+    };
+    let demand = Rc::new(Demand {
+        limit,
+        ..Demand::default()
     });
-    (
-        DeliverySender { messages: sender },
-        acknowledged,
-        started(None, messages),
-    )
+    let (sender, reader) = (
+        DeliverySender {
+            messages,
+            demand: Rc::clone(&demand),
+        },
+        Rc::clone(&demand),
+    );
+    let received = stream::poll_fn(move |cx| {
+        let received = receiver.poll_recv(cx);
+        if reader.limit > 0 && received.is_pending() && receiver.is_empty() {
+            reader.is_waiting.set(true);
+            reader.changed.notify_waiters();
+        }
+        received
+    });
+    let events = received.map(move |received| {
+        let (message, id, is_kept) = received?;
+        let (acknowledge, held) = (acknowledge.clone(), Held(Some(Rc::clone(&demand))));
+        let receipt = BrokerReceipt::Windowed(Box::new(move |sent| {
+            held.acknowledge();
+            // If the task has exited, the broker delivers the message again.
+            let _ = acknowledge.send((id, sent));
+        }));
+        Ok(BrokerEvent::Message(Delivery {
+            message,
+            receipt,
+            is_kept,
+            defect: None,
+        }))
+    });
+    (sender, acknowledged, started(None, events))
+}
+
+/// Tells a client that waits for it that its acknowledgement was sent.
+pub(super) fn confirm(sent: Sent) {
+    // It may have stopped waiting.
+    let _ = sent.map(|sent| sent.send(()));
 }
 
 impl<A> DeliverySender<A> {
     /// Passes a message on, waiting while the client is behind.
-    pub(super) async fn deliver(&self, message: Message, id: A) {
+    pub(super) async fn deliver(&self, message: Message, id: A, is_kept: bool) {
+        self.demand.held.update(|held| held.saturating_add(1));
+        self.demand.is_waiting.set(false);
         // If the client has left, the message stays unacknowledged.
-        let _ = self.messages.send(Ok((Box::new(message), id))).await;
+        let _ = self
+            .messages
+            .send(Ok((Box::new(message), id, is_kept)))
+            .await;
     }
 
     pub(super) async fn fail(&self, error: EndpointError) {
         let _ = self.messages.send(Err(error)).await;
+    }
+
+    /// Waits until the client takes no more messages. It may still acknowledge some.
+    pub(super) async fn closed(&self) {
+        self.messages.closed().await;
+    }
+
+    /// Returns how many messages were passed on, and are not acknowledged.
+    pub(super) fn held(&self) -> u32 {
+        self.demand.held.get()
+    }
+
+    /// Whether the client has a limit, and so [`Self::wanted`] returns.
+    pub(super) fn has_limit(&self) -> bool {
+        self.demand.limit > 0
+    }
+
+    /// Waits until a client with a limit holds at least `held_min` messages and wants more, and returns the next window.
+    /// Messages beyond its limit would be returned, and some queues discard those after a number of returns.
+    pub(super) async fn wanted(&self, held_min: u32) -> u16 {
+        let Demand {
+            limit,
+            abandoned,
+            is_waiting,
+            changed,
+            ..
+        } = &*self.demand;
+        let limit = || limit.saturating_add(abandoned.get());
+        while !is_waiting.get() || !(held_min..limit()).contains(&self.held()) {
+            changed.notified().await;
+        }
+        first_window(&SubscriberKind::Poll {
+            limit: limit() - self.held(),
+        })
     }
 }

@@ -85,6 +85,16 @@ impl Endpoints {
             .any(|endpoint| endpoint.topics(operation).is_some())
     }
 
+    /// Returns the endpoints to subscribe to whose topics have no expression.
+    pub(crate) fn fixed_subscriptions(&self) -> impl Iterator<Item = Route> {
+        self.all.iter().filter_map(|endpoint| {
+            Some(Route {
+                topics: endpoint.topics(Operation::Subscribe)?.literals()?,
+                endpoint: Arc::clone(endpoint),
+            })
+        })
+    }
+
     /// Returns up to `count` routes, at least one, in the order to try them.
     pub(crate) fn routes(
         &self,

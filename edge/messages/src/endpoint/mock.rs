@@ -13,7 +13,8 @@ use tidegate_model::api::{MockOptions, Qos};
 use tidegate_policy::{Attributes, Message, MessageHeaders};
 
 use super::{
-    Connector, Delivery, EndpointError, Event, Receipt, SubscribeRequest, Subscription,
+    BrokerEvent, BrokerReceipt, Connector, Delivery, EndpointError, Published, SubscribeRequest,
+    Subscription,
     connector::{Broker, started},
     topics::TopicRules,
 };
@@ -69,7 +70,7 @@ impl Broker for Mock {
 }
 
 impl MockConnector {
-    async fn generate(self, number: u64) -> Result<Event, EndpointError> {
+    async fn generate(self, number: u64) -> Result<BrokerEvent, EndpointError> {
         if !self.mock.interval.is_zero() {
             tokio::time::sleep(self.mock.interval).await;
         }
@@ -80,9 +81,11 @@ impl MockConnector {
         message.id = Some(number.to_string().into());
         message.headers.clone_from(&self.mock.headers);
         message.metadata.clone_from(&self.mock.metadata);
-        Ok(Event::Message(Delivery {
+        Ok(BrokerEvent::Message(Delivery {
             message,
-            receipt: Receipt::None,
+            receipt: BrokerReceipt::None,
+            is_kept: true,
+            defect: None,
         }))
     }
 }
@@ -112,7 +115,7 @@ impl Connector for MockConnector {
         _topic: &'a str,
         _message: &'a Message,
         _attributes: &'a Attributes,
-    ) -> LocalBoxFuture<'a, Result<(), EndpointError>> {
-        ready(Ok(())).boxed_local()
+    ) -> LocalBoxFuture<'a, Result<Published, EndpointError>> {
+        ready(Ok(Published::Stored)).boxed_local()
     }
 }

@@ -7,7 +7,9 @@ mod groups;
 mod kafka;
 mod mock;
 mod mqtt;
+mod position;
 mod rabbitmq;
+mod receipt;
 mod server;
 mod solace;
 mod topics;
@@ -15,9 +17,11 @@ mod topics;
 pub(crate) use self::{
     compiled::Endpoint,
     connector::{
-        Connector, Delivery, EndpointError, Event, PushStart, Receipt, SubscribeRequest,
-        Subscription,
+        ApiIdentity, BrokerEvent, Connector, Delivery, EndpointError, Published, PushOptions,
+        SubscribeRequest, SubscriberKind, Subscription,
     },
     groups::{Endpoints, Route},
+    position::{Position, metadata},
+    receipt::BrokerReceipt,
     topics::Operation,
 };

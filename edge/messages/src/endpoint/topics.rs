@@ -88,6 +88,14 @@ impl Topics {
             .fold(Needs::NONE, |needs, template| needs | template.needs())
     }
 
+    /// Returns the topics if none has an expression.
+    pub(super) fn literals(&self) -> Option<Vec<Text>> {
+        self.templates
+            .iter()
+            .map(|template| template.as_literal().map(Text::from))
+            .collect()
+    }
+
     pub(super) fn has_literal(&self, topic: &str) -> bool {
         self.templates
             .iter()

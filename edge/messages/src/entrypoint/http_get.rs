@@ -18,9 +18,9 @@ use super::{
 };
 use crate::{
     CloseReason, MessageRequest, MessageResponse, MessageWorker,
-    endpoint::{Delivery, Event, Receipt},
+    endpoint::SubscriberKind,
     failures::{failure, unauthorized},
-    pipeline::{Events, SubscribeOptions, subscribe},
+    pipeline::{Event, Events, Receipt, SubscribeOptions, subscribe},
 };
 
 pub(super) async fn serve(
@@ -39,12 +39,13 @@ pub(super) async fn serve(
         )
     })?;
     let mut page = Page::new(options, parameter(exchange, "cursor"), limit(exchange)?);
-    let subscription = SubscribeOptions {
+    let subscription = SubscribeOptions::new(
         qos,
-        cursor: page.cursor.as_deref(),
-        is_polling: true,
-        push: None,
-    };
+        page.cursor.as_deref(),
+        SubscriberKind::Poll {
+            limit: page.count_max(),
+        },
+    );
     let mut events = subscribe(worker, &request, subscription, exchange).await?;
 
     let mut receipts = Vec::new();
@@ -57,11 +58,9 @@ pub(super) async fn serve(
             return Err(unauthorized());
         },
     }
+    drop(events);
     if let Some(error) = &page.error {
-        exchange
-            .reporting_mut()
-            .tolerated_errors
-            .extend(error.cause.clone());
+        request.failure.set_subscribing(error);
     }
 
     let format = Format::ALL[position];
@@ -82,12 +81,12 @@ pub(super) async fn serve(
     headers.set(CACHE_CONTROL, HeaderValue::from_static("no-store"));
     headers.append(VARY, ACCEPT.into());
     Ok(MessageResponse::Complete(Some(Box::new(move || {
-        receipts.into_iter().for_each(Receipt::acknowledge)
+        receipts.into_iter().for_each(Receipt::delivered)
     }))))
 }
 
-/// Returns how long a page may still be collected. The request must not time out, because it may hold messages that are
-/// acknowledged already.
+/// Returns how long a page may still be collected. The request must not time out, which would lose its messages at
+/// some levels.
 fn time_left(worker: &MessageWorker, exchange: &Exchange) -> Duration {
     let elapsed_ms = worker
         .parts
@@ -139,7 +138,7 @@ async fn collect(
     let mut deadline = pin!(tokio::time::sleep(Duration::from_millis(
         page.options.duration_ms.into()
     )));
-    while !page.is_full() && page.bytes < bytes_max {
+    while !page.is_full() && page.error.is_none() && page.bytes < bytes_max {
         let event = tokio::select! {
             biased;
             () = &mut deadline => None,
@@ -151,13 +150,16 @@ async fn collect(
             Some(Ok(Event::Position(position))) => {
                 page.next_cursor = position.or(page.next_cursor.take())
             }
-            Some(Ok(Event::Message(Delivery { message, receipt }))) => {
+            Some(Ok(Event::Message(message, receipt))) => {
                 page.push(*message);
-                match receipt {
-                    // The broker would send no more than its window. These brokers have no strict level here.
-                    Receipt::Windowed(_) => receipt.acknowledge(),
-                    Receipt::None | Receipt::Kafka(_) => receipts.push(receipt),
-                }
+                receipts.push(receipt);
+            }
+            // The group waits for the acknowledgements, and then gives the messages to another member.
+            Some(Ok(Event::Rebalance)) if !receipts.is_empty() => break,
+            Some(Ok(Event::Rebalance)) => {}
+            Some(Ok(Event::Failed(mut failed))) => {
+                page.next_cursor = failed.next_position.take().or(page.next_cursor.take());
+                page.error = Some(failed.into_failure());
             }
         }
     }

@@ -7,11 +7,14 @@ use http::{HeaderName, StatusCode, header};
 use tidegate_edge_core::access_log::CREDENTIAL_HEADERS;
 use tidegate_policy::{Exchange, Failure, Message};
 
-use crate::{MessageRequest, MessageResponse, MessageWorker, pipeline::Publisher};
+use crate::{
+    MessageRequest, MessageResponse, MessageWorker, failures::failure, headers::TOMBSTONE,
+    pipeline::Publisher,
+};
 
 /// Headers that are not copied besides credentials: they describe the request only. The key header is listed for APIs
 /// whose plans do not read it.
-static OMITTED: [HeaderName; 8] = [
+static OMITTED: [HeaderName; 9] = [
     header::CONNECTION,
     header::CONTENT_LENGTH,
     header::EXPECT,
@@ -20,6 +23,7 @@ static OMITTED: [HeaderName; 8] = [
     header::TRANSFER_ENCODING,
     header::UPGRADE,
     HeaderName::from_static("x-gravitee-api-key"),
+    HeaderName::from_static(TOMBSTONE),
 ];
 
 /// Responds with 202 once the broker has the message.
@@ -27,6 +31,7 @@ pub(super) async fn serve(
     worker: &Rc<MessageWorker>,
     request: &MessageRequest,
     copies_headers: bool,
+    takes_tombstones: bool,
     exchange: &mut Exchange,
 ) -> Result<MessageResponse, Box<Failure>> {
     let content = exchange
@@ -35,7 +40,11 @@ pub(super) async fn serve(
         .bytes()
         .cloned()
         .unwrap_or_default();
-    let mut message = Message::new(Some(content), &*worker.parts.services.ambient);
+    let is_tombstone = is_tombstone(exchange, &content, takes_tombstones)?;
+    let mut message = Message::new(
+        (!is_tombstone).then_some(content),
+        &*worker.parts.services.ambient,
+    );
     if copies_headers {
         let is_omitted = |name| {
             OMITTED
@@ -58,4 +67,31 @@ pub(super) async fn serve(
         .await?;
     exchange.response.status = StatusCode::ACCEPTED;
     Ok(MessageResponse::Complete(None))
+}
+
+/// A request for a tombstone that cannot have one is rejected, because an empty message would delete nothing.
+fn is_tombstone(
+    exchange: &Exchange,
+    content: &[u8],
+    is_allowed: bool,
+) -> Result<bool, Box<Failure>> {
+    let problem = match exchange
+        .request
+        .headers
+        .find(&HeaderName::from_static(TOMBSTONE))
+    {
+        None => return Ok(false),
+        Some(value) if value.eq_ignore_ascii_case(b"false") => return Ok(false),
+        Some(value) if !value.eq_ignore_ascii_case(b"true") => {
+            "Tidegate-Tombstone must be true or false"
+        }
+        Some(_) if !is_allowed => "This API takes no tombstones",
+        Some(_) if !content.is_empty() => "A tombstone has no body",
+        Some(_) => return Ok(true),
+    };
+    Err(failure(
+        StatusCode::BAD_REQUEST,
+        "INVALID_TOMBSTONE",
+        problem,
+    ))
 }

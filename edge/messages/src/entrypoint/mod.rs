@@ -8,5 +8,7 @@ mod select;
 mod sse;
 mod sse_event;
 mod websocket;
+mod websocket_frames;
 
 pub(crate) use select::{Entrypoints, serve};
+pub use sse::reconnect_later;

@@ -9,6 +9,8 @@ use tidegate_expression::{Text, Value as Metadata};
 use tidegate_model::api::HttpGetOptions;
 use tidegate_policy::{Failure, Message};
 
+use crate::failures::{POSITION, SKIP_CURSOR, parameter};
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Format {
     Json,
@@ -55,8 +57,12 @@ impl Page {
         }
     }
 
+    pub(super) fn count_max(&self) -> u32 {
+        self.limit.unwrap_or(u32::MAX).min(self.options.count_max)
+    }
+
     pub(super) fn is_full(&self) -> bool {
-        self.messages.len() >= self.limit.unwrap_or(u32::MAX).min(self.options.count_max) as usize
+        self.messages.len() >= self.count_max() as usize
     }
 
     pub(super) fn push(&mut self, mut message: Message) {
@@ -110,7 +116,12 @@ impl Page {
         let text = text.filter(|text| format != Format::Xml || text.chars().all(is_xml_character));
         let content = text.map_or_else(|| STANDARD.encode(message.payload()), str::to_owned);
         let mut headers = Map::new();
-        for (name, value) in message.headers.texts() {
+        let is_allowed = if format == Format::Xml {
+            is_xml_character
+        } else {
+            |_| true
+        };
+        for (name, value) in crate::headers::texts(message, is_allowed) {
             if let Value::Array(values) = headers.entry(name).or_insert_with(|| json!([])) {
                 values.push(value.into());
             }
@@ -127,6 +138,10 @@ impl Page {
             ("id", json!(message.id.as_deref())),
             ("content", message.content.bytes().map(|_| content).into()),
             ("contentEncoding", text.is_none().then_some("base64").into()),
+            (
+                "tombstone",
+                message.content.bytes().is_none().then_some(true).into(),
+            ),
             (
                 "headers",
                 self.options.shows_headers.then_some(headers).into(),
@@ -152,6 +167,11 @@ pub(super) fn error_item(failure: &Failure) -> Value {
             object([
                 ("key", json!(failure.key.as_deref())),
                 ("statusCode", failure.status.as_u16().into()),
+                (POSITION, json!(parameter(failure, POSITION).as_deref())),
+                (
+                    SKIP_CURSOR,
+                    json!(parameter(failure, SKIP_CURSOR).as_deref()),
+                ),
             ]),
         ),
     ])
@@ -198,7 +218,7 @@ fn is_xml_character(character: char) -> bool {
 }
 
 fn xml_text(text: &str) -> String {
-    // A parser would turn a raw carriage return into a line deliveries.
+    // A parser would turn a raw carriage return into a line feed.
     escape(text)
         .replace('\r', "&#13;")
         .replace(|character| !is_xml_character(character), "\u{fffd}")

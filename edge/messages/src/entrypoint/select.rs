@@ -106,7 +106,17 @@ pub(crate) async fn serve(
     match entrypoint {
         MessageEntrypoint::HttpPost {
             request_headers_to_message,
-        } => http_post::serve(worker, &request, request_headers_to_message, exchange).await,
+            takes_tombstones,
+        } => {
+            http_post::serve(
+                worker,
+                &request,
+                request_headers_to_message,
+                takes_tombstones,
+                exchange,
+            )
+            .await
+        }
         MessageEntrypoint::HttpGet(options) => {
             Box::pin(http_get::serve(worker, request, options, qos, exchange)).await
         }
@@ -116,12 +126,14 @@ pub(crate) async fn serve(
         MessageEntrypoint::WebSocket {
             publishes,
             subscribes,
+            takes_tombstones,
         } => {
             Box::pin(websocket::serve(
                 worker,
                 request,
                 [publishes, subscribes],
                 qos,
+                takes_tombstones,
                 exchange,
             ))
             .await

@@ -26,9 +26,9 @@ use tidegate_policy::{Exchange, Failure};
 use super::sse_event::{GO_AWAY, HEARTBEAT, write_failure, write_id, write_message};
 use crate::{
     CloseReason, MessageRequest, MessageResponse, MessageWorker, StreamFailure,
-    endpoint::{Event, Receipt},
+    endpoint::SubscriberKind,
     failures::unauthorized,
-    pipeline::{Events, SubscribeOptions, subscribe},
+    pipeline::{Event, Events, Receipt, SubscribeOptions, subscribe},
 };
 
 static LAST_EVENT_ID: HeaderName = HeaderName::from_static("last-event-id");
@@ -53,16 +53,45 @@ pub(super) async fn serve(
     let events = subscribe(
         worker,
         &request,
-        SubscribeOptions {
-            qos,
-            cursor: cursor.as_deref(),
-            is_polling: false,
-            push: None,
-        },
+        SubscribeOptions::new(qos, cursor.as_deref(), SubscriberKind::Stream),
         exchange,
     )
     .await?;
 
+    let out = start(exchange);
+    let unwritten = Rc::<RefCell<Vec<Receipt>>>::default();
+    let stream = EventStream {
+        options,
+        events: Some(events),
+        closing: request.closing,
+        failure: request.failure,
+        heartbeat: Deadline::new(),
+        unwritten: Rc::clone(&unwritten),
+        position: None,
+        out,
+    };
+    let acknowledge = move || unwritten.take().into_iter().for_each(Receipt::delivered);
+    Ok(MessageResponse::Stream(
+        Body::stream(stream).confirmed(acknowledge),
+    ))
+}
+
+/// Turns a failure to subscribe into a stream with only an error event. A browser gives up for good after any other status,
+/// and connects again after this.
+pub fn reconnect_later(
+    exchange: &mut Exchange,
+    failure: &Failure,
+    outcome: &StreamFailure,
+) -> MessageResponse {
+    let mut out = start(exchange);
+    write_failure(&mut out, failure);
+    outcome.set_subscribing(failure);
+    // Confirmed, so that the exchange is followed to its end, where its outcome is read.
+    MessageResponse::Stream(Body::full(out).confirmed(|| ()))
+}
+
+/// Sets the head of the response, and returns the start of its body.
+fn start(exchange: &mut Exchange) -> String {
     exchange.response.status = StatusCode::OK;
     let headers = &mut exchange.response.headers;
     headers.set(
@@ -75,21 +104,7 @@ pub(super) async fn serve(
         HeaderValue::from_static("no"),
     );
 
-    let unwritten = Rc::<RefCell<Vec<Receipt>>>::default();
-    let stream = EventStream {
-        options,
-        events: Some(events),
-        closing: request.closing,
-        failure: request.failure,
-        heartbeat: Deadline::new(),
-        unwritten: Rc::clone(&unwritten),
-        position: None,
-        out: format!("retry: {}\n\n", rand::random_range(RETRY_MS)),
-    };
-    let acknowledge = move || unwritten.take().into_iter().for_each(Receipt::acknowledge);
-    Ok(MessageResponse::Stream(
-        Body::stream(stream).confirmed(acknowledge),
-    ))
+    format!("retry: {}\n\n", rand::random_range(RETRY_MS))
 }
 
 /// The response body. It is polled only while the socket takes more, which is the back-pressure on the broker.
@@ -125,28 +140,37 @@ impl EventStream {
             return true;
         }
         while self.out.len() < CHUNK_BYTES {
-            match events.poll_next_unpin(cx) {
+            let failure = match events.poll_next_unpin(cx) {
                 Poll::Pending => break,
                 Poll::Ready(None) => return true,
+                Poll::Ready(Some(Ok(Event::Rebalance))) => continue,
                 Poll::Ready(Some(Ok(Event::Position(position)))) => {
-                    self.position = position.or(self.position.take())
+                    self.position = position.or(self.position.take());
+                    continue;
                 }
-                Poll::Ready(Some(Ok(Event::Message(delivery)))) => {
+                Poll::Ready(Some(Ok(Event::Message(message, receipt)))) => {
                     self.position = None;
-                    write_message(&mut self.out, &delivery.message, self.options);
-                    self.unwritten.borrow_mut().push(delivery.receipt);
+                    write_message(&mut self.out, &message, self.options);
+                    self.unwritten.borrow_mut().push(receipt);
+                    continue;
                 }
-                Poll::Ready(Some(Err(failure))) => {
-                    tracing::warn!(
-                        key = failure.key.as_deref(),
-                        cause = failure.cause,
-                        "an event stream failed"
-                    );
-                    write_failure(&mut self.out, &failure);
-                    self.failure.set_subscribing(&failure);
-                    return true;
+                Poll::Ready(Some(Ok(Event::Failed(mut failed)))) => {
+                    self.position = failed.next_position.take().or(self.position.take());
+                    failed.into_failure()
                 }
-            }
+                Poll::Ready(Some(Err(failure))) => failure,
+            };
+            tracing::warn!(
+                key = failure.key.as_deref(),
+                cause = failure.cause,
+                "an event stream failed"
+            );
+            self.position
+                .iter()
+                .for_each(|id| write_id(&mut self.out, id));
+            write_failure(&mut self.out, &failure);
+            self.failure.set_subscribing(&failure);
+            return true;
         }
         false
     }

@@ -5,6 +5,7 @@ use tidegate_model::api::SseOptions;
 use tidegate_policy::{Failure, Message};
 
 use super::page::error_item;
+use crate::{endpoint::metadata, headers};
 
 pub(super) const HEARTBEAT: &str = ":\n\n";
 pub(super) const GO_AWAY: &str = "event: goaway\ndata: reconnect\n\n";
@@ -29,6 +30,18 @@ pub(super) fn write_message(out: &mut String, message: &Message, options: SseOpt
         write_id(out, id);
     }
     match std::str::from_utf8(message.payload()) {
+        // A browser cannot read comments, and a tombstone means nothing without its key.
+        _ if message.content.bytes().is_none() => {
+            let key = metadata(message, "key-base64")
+                .or_else(|| metadata(message, "key"))
+                .filter(|_| options.shows_metadata);
+            out.push_str("event: tombstone\n");
+            write_lines(
+                out,
+                "data: ",
+                &key.and_then(|key| key.to_text()).unwrap_or_default(),
+            );
+        }
         Ok(text) => {
             out.push_str("event: message\n");
             write_lines(out, "data: ", text);
@@ -48,10 +61,7 @@ pub(super) fn write_message(out: &mut String, message: &Message, options: SseOpt
         }
     }
     if options.shows_headers {
-        message
-            .headers
-            .texts()
-            .for_each(|(name, value)| comment(name, &value));
+        headers::texts(message, |_| true).for_each(|(name, value)| comment(&name, &value));
     }
     out.push('\n');
 }

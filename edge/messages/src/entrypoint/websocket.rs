@@ -1,12 +1,12 @@
 //! `websocket`: publishes the client's frames, and sends messages as binary frames.
 
-use std::{cell::Cell, pin::pin, rc::Rc, time::Duration};
+use std::{cell::Cell, future::pending, pin::pin, rc::Rc, time::Duration};
 
 use bytes::{Bytes, BytesMut};
 use futures::{
     FutureExt as _, SinkExt as _, StreamExt as _,
-    future::{FusedFuture as _, LocalBoxFuture},
-    stream::{self, SplitSink, SplitStream},
+    future::{FusedFuture as _, LocalBoxFuture, join},
+    stream::{self, SplitSink},
 };
 use http::{
     HeaderValue, StatusCode,
@@ -17,24 +17,22 @@ use tidegate_edge_transport::{
     upstream::{ClientStream, UpgradedIo},
 };
 use tidegate_model::api::Qos;
-use tidegate_policy::{Exchange, Failure, Message};
+use tidegate_policy::{Exchange, Failure};
 use tokio::{
     io::AsyncWriteExt as _,
     time::{Instant, interval_at, timeout},
 };
-use tokio_tungstenite::{
-    WebSocketStream,
-    tungstenite::{
-        Error, Message as WireMessage,
-        protocol::{CloseFrame, Role, WebSocketConfig, frame::coding::CloseCode},
-    },
+use tokio_tungstenite::tungstenite::{
+    Message as WireMessage,
+    protocol::{CloseFrame, Role, WebSocketConfig, frame::coding::CloseCode},
 };
 
+use super::websocket_frames::{CLOSE_TIMEOUT, Publishing, Receiver, Socket, close, close_for};
 use crate::{
     CloseReason, MessageRequest, MessageResponse, MessageWorker, StreamFailure,
-    endpoint::{Event, Operation},
+    endpoint::{Operation, SubscriberKind},
     failures::{failure, unauthorized},
-    pipeline::{Events, Publisher, SubscribeOptions, subscribe},
+    pipeline::{Event, Events, Publisher, Receipt, SubscribeOptions, subscribe},
 };
 
 const PING_INTERVAL: Duration = Duration::from_secs(30);
@@ -42,21 +40,16 @@ const PING_INTERVAL: Duration = Duration::from_secs(30);
 const PINGS_MISSED_MAX: u8 = 2;
 /// Time for a client to take a frame, as for a response body.
 const WRITE_TIMEOUT: Duration = Duration::from_secs(30);
-/// Time for the closing handshake, in which the client's last frames are still published.
-const CLOSE_TIMEOUT: Duration = Duration::from_secs(5);
+
 /// Small, because every idle client has one.
 const READ_BUFFER_BYTES: usize = 4096;
-/// The longest reason that a close frame can have.
-const REASON_BYTES_MAX: usize = 123;
-
-type Socket = WebSocketStream<Box<dyn ClientStream>>;
 
 struct Connection {
     worker: Rc<MessageWorker>,
-    /// `None` if the client's frames are ignored.
-    publisher: Option<(Publisher, Exchange)>,
+    publishing: Option<Publishing>,
     events: Events,
     closing: LocalBoxFuture<'static, CloseReason>,
+    revoked: LocalBoxFuture<'static, CloseReason>,
     failure: StreamFailure,
 }
 
@@ -66,6 +59,7 @@ pub(super) async fn serve(
     request: MessageRequest,
     enabled: [bool; 2],
     qos: Qos,
+    takes_tombstones: bool,
     exchange: &mut Exchange,
 ) -> Result<MessageResponse, Box<Failure>> {
     let accept = handshake(exchange)?;
@@ -76,12 +70,7 @@ pub(super) async fn serve(
             subscribe(
                 worker,
                 &request,
-                SubscribeOptions {
-                    qos,
-                    cursor: None,
-                    is_polling: false,
-                    push: None,
-                },
+                SubscribeOptions::new(qos, None, SubscriberKind::Stream),
                 exchange,
             )
             .await?
@@ -95,13 +84,17 @@ pub(super) async fn serve(
             ));
         }
     };
-    let publisher =
-        publishes.then(|| (Publisher::new(worker, &request, exchange), exchange.clone()));
+    let publishing = publishes.then(|| Publishing {
+        publisher: Publisher::new(worker, &request, exchange),
+        exchange: exchange.clone(),
+        takes_tombstones,
+    });
     let connection = Connection {
         worker: Rc::clone(worker),
-        publisher,
+        publishing,
         events,
         closing: request.closing,
+        revoked: request.revoked.unwrap_or_else(|| Box::pin(pending())),
         failure: request.failure,
     };
 
@@ -153,42 +146,41 @@ impl Connection {
                 .await
                 .split();
         drop(read);
-        let missed_pings = Cell::new(0);
+        let (receiver, unwritten) = (Receiver::new(&self.worker, &self.failure), Cell::new(None));
         {
-            let mut receiving = pin!(
-                receive(
-                    &mut frames,
-                    &mut self.publisher,
-                    &self.worker,
-                    &missed_pings,
-                    &self.failure
-                )
-                .fuse()
-            );
+            let mut receiving = pin!(receiver.run(&mut frames, &mut self.publishing).fuse());
             let frame = tokio::select! {
-                frame = &mut receiving => frame,
-                frame = send(&mut sink, self.events, &missed_pings, &self.failure) => frame,
+                () = &mut receiving => None,
+                frame = receiver.rejection() => Some(frame),
+                frame = send(&mut sink, self.events, &receiver.missed_pings, &unwritten, &self.failure) => frame,
                 reason = self.closing => Some(match reason {
                     CloseReason::Reconnect => close(CloseCode::Again, "reconnect"),
-                    CloseReason::Unauthorized => close_for(&unauthorized()),
+                    CloseReason::Unauthorized => {
+                        receiver.stop_publishing();
+                        close_for(&unauthorized())
+                    }
                 }),
             };
-            // A client that is to reconnect, or has had all messages, cannot know which of its frames have arrived.
-            let takes_rest = frame
-                .as_ref()
-                .is_some_and(|frame| matches!(frame.code, CloseCode::Again | CloseCode::Normal));
+            let frame = receiver.take_rejection().or(frame);
             let closing = async {
                 if frame.is_some() {
                     sink.send(WireMessage::Close(frame)).await?;
                 }
-                if takes_rest && !receiving.is_terminated() {
-                    receiving.await;
+                sink.flush()
+                    .await
+                    .map(|()| unwritten.take().into_iter().for_each(Receipt::delivered))
+            };
+            // The client cannot know which of its frames have arrived, so those that it has sent are still read.
+            let rest = async {
+                if !receiving.is_terminated() {
+                    Box::pin(receiver.finish(receiving, self.revoked)).await;
                 }
-                sink.flush().await
             };
             // The connection ends either way.
-            let _ = timeout(CLOSE_TIMEOUT, closing).await;
+            let _ = join(timeout(CLOSE_TIMEOUT, closing), rest).await;
         }
+        // Responds to the client's close frame, if that has come last.
+        let _ = timeout(CLOSE_TIMEOUT, sink.flush()).await;
         if let Ok(socket) = sink.reunite(frames) {
             let _ = timeout(CLOSE_TIMEOUT, Box::pin(linger(socket.into_inner()))).await;
         }
@@ -201,47 +193,12 @@ async fn linger(mut client: Box<dyn ClientStream>) -> std::io::Result<u64> {
     tokio::io::copy(&mut client, &mut tokio::io::sink()).await
 }
 
-/// Publishes frames one at a time, which keeps their order and slows the client down to the broker. Returns the close
-/// frame to send, if any.
-async fn receive(
-    frames: &mut SplitStream<Socket>,
-    publisher: &mut Option<(Publisher, Exchange)>,
-    worker: &MessageWorker,
-    missed_pings: &Cell<u8>,
-    ended_by: &StreamFailure,
-) -> Option<CloseFrame> {
-    loop {
-        let frame = frames.next().await?;
-        missed_pings.set(0);
-        let content = match frame {
-            Ok(WireMessage::Text(text)) => Bytes::from(text),
-            Ok(WireMessage::Binary(bytes)) => bytes,
-            Ok(WireMessage::Close(_))
-            | Err(Error::Io(_) | Error::ConnectionClosed | Error::AlreadyClosed) => return None,
-            Ok(_) => continue,
-            Err(Error::Capacity(_)) => {
-                return Some(close(CloseCode::Size, "The message is too large"));
-            }
-            Err(Error::Utf8(_)) => {
-                return Some(close(CloseCode::Invalid, "A text frame is not UTF-8"));
-            }
-            Err(_) => return Some(close(CloseCode::Protocol, "")),
-        };
-        if let Some((publisher, exchange)) = publisher {
-            let message = Message::new(Some(content), &*worker.parts.services.ambient);
-            if let Err(failure) = Box::pin(publisher.publish(message, exchange)).await {
-                ended_by.set_publishing(&failure);
-                return Some(close_for(&failure));
-            }
-        }
-    }
-}
-
-/// Sends messages and pings. Returns the close frame to send, if any.
+/// Sends messages and pings. Returns the close frame to send, if any. If it is cancelled, the sink has the message of `unwritten`.
 async fn send(
     sink: &mut SplitSink<Socket, WireMessage>,
     mut events: Events,
     missed_pings: &Cell<u8>,
+    unwritten: &Cell<Option<Receipt>>,
     ended_by: &StreamFailure,
 ) -> Option<CloseFrame> {
     let mut pings = interval_at(Instant::now() + PING_INTERVAL, PING_INTERVAL);
@@ -254,43 +211,20 @@ async fn send(
             event = events.next() => match event {
                 None => return Some(close(CloseCode::Normal, "")),
                 Some(Err(failure)) => { ended_by.set_subscribing(&failure); return Some(close_for(&failure)); }
-                Some(Ok(Event::Position(_))) => continue,
-                Some(Ok(Event::Message(mut delivery))) => (WireMessage::Binary(delivery.message.content.take().unwrap_or_default()), Some(delivery.receipt)),
+                Some(Ok(Event::Failed(failed))) => {
+                    let failure = failed.into_failure();
+                    ended_by.set_subscribing(&failure);
+                    return Some(close_for(&failure));
+                }
+                Some(Ok(Event::Position(_) | Event::Rebalance)) => continue,
+                // Only a tombstone is a text frame.
+                Some(Ok(Event::Message(mut message, receipt))) => {
+                    (message.content.take().map_or_else(|| WireMessage::text(""), WireMessage::Binary), Some(receipt))
+                }
             },
         };
+        unwritten.set(receipt);
         timeout(WRITE_TIMEOUT, sink.send(frame)).await.ok()?.ok()?;
-        if let Some(receipt) = receipt {
-            receipt.acknowledge();
-        }
+        unwritten.take().into_iter().for_each(Receipt::delivered);
     }
-}
-
-fn close(code: CloseCode, reason: &str) -> CloseFrame {
-    CloseFrame {
-        code,
-        reason: reason[..reason.floor_char_boundary(REASON_BYTES_MAX)].into(),
-    }
-}
-
-fn close_for(failure: &Failure) -> CloseFrame {
-    let code = match failure.status {
-        StatusCode::PAYLOAD_TOO_LARGE => CloseCode::Size,
-        StatusCode::UNAUTHORIZED => CloseCode::Policy,
-        _ => CloseCode::Error,
-    };
-    if failure.status.is_server_error() {
-        tracing::warn!(
-            key = failure.key.as_deref(),
-            cause = failure.cause,
-            "a WebSocket failed"
-        );
-    }
-    close(
-        code,
-        failure
-            .key
-            .as_deref()
-            .or(failure.message.as_deref())
-            .unwrap_or_default(),
-    )
 }

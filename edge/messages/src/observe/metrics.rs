@@ -1,6 +1,7 @@
 //! The counters of message APIs.
 
 use std::{
+    collections::BTreeMap,
     fmt::Error,
     sync::{
         Arc,
@@ -16,18 +17,11 @@ use prometheus_client::{
 use tidegate_edge_core::metrics::{PerApi, PerApiCounters};
 use tidegate_telemetry::names;
 
+use super::State;
 use crate::endpoint::Operation;
 
-/// What has become of a message.
-#[derive(Clone, Copy, Debug)]
-pub(crate) enum Outcome {
-    /// The broker has taken it, or it was passed to the client.
-    Delivered,
-    Filtered,
-    Failed,
-}
-
-const OUTCOMES: [&str; 3] = ["delivered", "filtered", "failed"];
+/// The conditions that fail on an API's messages are reported once in this time.
+const CONDITIONS_INTERVAL_MS: u64 = 10_000;
 
 /// What has followed from one request to the callback of a webhook.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -52,11 +46,21 @@ impl AttemptOutcome {
 #[derive(Clone, Debug, Default)]
 pub struct MessageMetrics(Arc<PerApi<ApiCounters>>);
 
-/// The counters of one API, by operation.
+/// The counters of one API in one direction.
+#[derive(Debug, Default)]
+struct OperationCounters {
+    received: AtomicU64,
+    settled: [AtomicU64; State::LABELS.len()],
+    failed: AtomicU64,
+    failed_conditions: AtomicU64,
+    bytes: AtomicU64,
+}
+
+/// The counters of one API.
 #[derive(Debug, Default)]
 pub(crate) struct ApiCounters {
-    messages: [[AtomicU64; OUTCOMES.len()]; 2],
-    bytes: [AtomicU64; 2],
+    operations: [OperationCounters; 2],
+    conditions_reported_ms: AtomicU64,
     subscribers: AtomicU64,
     attempts: [AtomicU64; AttemptOutcome::NAMES.len()],
 }
@@ -72,11 +76,36 @@ impl MessageMetrics {
 }
 
 impl ApiCounters {
-    pub(crate) fn count(&self, operation: Operation, outcome: Outcome, bytes: usize) {
-        self.messages[operation as usize][outcome as usize].fetch_add(1, Relaxed);
-        if let Outcome::Delivered = outcome {
-            self.bytes[operation as usize].fetch_add(bytes as u64, Relaxed);
+    pub(super) fn count_received(&self, operation: Operation) {
+        self.operations[operation as usize]
+            .received
+            .fetch_add(1, Relaxed);
+    }
+
+    pub(super) fn count_failed(&self, operation: Operation) {
+        self.operations[operation as usize]
+            .failed
+            .fetch_add(1, Relaxed);
+    }
+
+    pub(super) fn count_settled(&self, operation: Operation, state: State, bytes: usize) {
+        let counters = &self.operations[operation as usize];
+        counters.settled[state.index()].fetch_add(1, Relaxed);
+        if state == State::Delivered {
+            counters.bytes.fetch_add(bytes as u64, Relaxed);
         }
+    }
+
+    /// Returns whether these are to be reported.
+    pub(super) fn count_conditions(&self, operation: Operation, count: u64, now_ms: u64) -> bool {
+        self.operations[operation as usize]
+            .failed_conditions
+            .fetch_add(count, Relaxed);
+        let renew =
+            |last_ms: u64| (now_ms.abs_diff(last_ms) >= CONDITIONS_INTERVAL_MS).then_some(now_ms);
+        self.conditions_reported_ms
+            .fetch_update(Relaxed, Relaxed, renew)
+            .is_ok()
     }
 
     pub(crate) fn count_attempt(&self, outcome: AttemptOutcome) {
@@ -104,42 +133,7 @@ impl PerApiCounters for ApiCounters {
 impl Collector for MessageMetrics {
     fn encode(&self, mut encoder: DescriptorEncoder<'_>) -> Result<(), Error> {
         let apis = self.0.all();
-        let series = || {
-            apis.iter().flat_map(|(id, counters)| {
-                Operation::ALL.map(|operation| (id.as_str(), operation, counters))
-            })
-        };
-
-        let help = "Messages of message APIs, by API, operation and outcome";
-        let mut family =
-            encoder.encode_descriptor(names::EDGE_MESSAGES, help, None, MetricType::Counter)?;
-        for (api, operation, counters) in series() {
-            for (outcome, count) in OUTCOMES.iter().zip(&counters.messages[operation as usize]) {
-                let labels = [
-                    ("api", api),
-                    ("operation", operation.name()),
-                    ("outcome", *outcome),
-                ];
-                family
-                    .encode_family(&labels)?
-                    .encode_counter::<NoLabelSet, _, u64>(&count.load(Relaxed), None)?;
-            }
-        }
-
-        let help = "Payload bytes that message APIs have passed on, by API and operation";
-        let mut family = encoder.encode_descriptor(
-            names::EDGE_MESSAGE_BYTES,
-            help,
-            None,
-            MetricType::Counter,
-        )?;
-        for (api, operation, counters) in series() {
-            let bytes = counters.bytes[operation as usize].load(Relaxed);
-            family
-                .encode_family(&[("api", api), ("operation", operation.name())])?
-                .encode_counter::<NoLabelSet, _, u64>(&bytes, None)?;
-        }
-
+        encode_messages(&mut encoder, &apis)?;
         let help = "Requests to the callbacks of webhooks, by API and outcome";
         let mut family = encoder.encode_descriptor(
             names::EDGE_WEBHOOK_ATTEMPTS,
@@ -169,4 +163,70 @@ impl Collector for MessageMetrics {
         }
         Ok(())
     }
+}
+
+/// The further labels and the counter of each series of a metric.
+type Series<'c> = Vec<(Vec<(&'static str, &'static str)>, &'c AtomicU64)>;
+
+fn encode_messages(
+    encoder: &mut DescriptorEncoder<'_>,
+    apis: &BTreeMap<String, Arc<ApiCounters>>,
+) -> Result<(), Error> {
+    let mut encode = |name, help, series: fn(&OperationCounters) -> Series<'_>| {
+        let mut family = encoder.encode_descriptor(name, help, None, MetricType::Counter)?;
+        for (api, counters) in apis {
+            for (operation, counters) in Operation::ALL.iter().zip(&counters.operations) {
+                for (further, count) in series(counters) {
+                    let labels = [
+                        vec![("api", api.as_str()), ("operation", operation.name())],
+                        further,
+                    ]
+                    .concat();
+                    family
+                        .encode_family(&labels)?
+                        .encode_counter::<NoLabelSet, _, u64>(&count.load(Relaxed), None)?;
+                }
+            }
+        }
+        Ok(())
+    };
+    encode(
+        names::EDGE_MESSAGES,
+        "Messages of message APIs, by API, operation and outcome",
+        |it| {
+            let [delivered, filtered] =
+                [State::Delivered, State::Filtered].map(|state| &it.settled[state.index()]);
+            [
+                ("delivered", delivered),
+                ("filtered", filtered),
+                ("failed", &it.failed),
+            ]
+            .map(|(outcome, count)| (vec![("outcome", outcome)], count))
+            .into()
+        },
+    )?;
+    encode(
+        names::EDGE_MESSAGES_RECEIVED,
+        "Messages taken from clients and brokers, by API and operation",
+        |it| vec![(Vec::new(), &it.received)],
+    )?;
+    encode(
+        names::EDGE_MESSAGES_SETTLED,
+        "Messages in their final state, by API, operation, state and reason",
+        |it| {
+            let labels =
+                State::LABELS.map(|(state, reason)| vec![("state", state), ("reason", reason)]);
+            labels.into_iter().zip(&it.settled).collect()
+        },
+    )?;
+    encode(
+        names::EDGE_MESSAGE_FAILED_CONDITIONS,
+        "Conditions that could not be evaluated on a message, by API and operation",
+        |it| vec![(Vec::new(), &it.failed_conditions)],
+    )?;
+    encode(
+        names::EDGE_MESSAGE_BYTES,
+        "Payload bytes that message APIs have passed on, by API and operation",
+        |it| vec![(Vec::new(), &it.bytes)],
+    )
 }

@@ -1,14 +1,16 @@
 //! What operators see of messages: counts of all, and logs and spans of a sample.
 
+mod ledger;
 mod log;
 mod metrics;
 mod settings;
 mod spans;
+mod state;
 
+pub(crate) use ledger::Ledger;
+pub(crate) use log::{MessageLogger, Side};
 pub use metrics::MessageMetrics;
-pub(crate) use {
-    log::{MessageLogger, Side},
-    metrics::{ApiCounters, AttemptOutcome, Outcome, Subscriber},
-    settings::{Reporting, Sampler},
-    spans::MessageSpans,
-};
+pub(crate) use metrics::{ApiCounters, AttemptOutcome, Subscriber};
+pub(crate) use settings::{Reporting, Sampler};
+pub(crate) use spans::MessageSpans;
+pub(crate) use state::{DropReason, State};

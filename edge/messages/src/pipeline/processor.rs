@@ -2,32 +2,35 @@
 
 use std::{cell::Cell, rc::Rc, sync::Arc};
 
-use tidegate_edge_core::{
-    access_log::AccessRecord,
-    analytics::{Dimensions, Meter},
-    clock::now_ms,
-};
-use tidegate_model::api::WEBHOOK;
+use tidegate_edge_core::access_log::AccessRecord;
 use tidegate_policy::{ApiInfo, Exchange, Failure, Outcome as StepOutcome, Services};
 use tidegate_tracer::Span;
 
-use super::MessageFlows;
+use super::{MessageFlows, Receipt, dependencies::Dependencies};
 use crate::{
     MessageApi, MessageRequest, MessageWorker,
     endpoint::{Operation, Route},
-    observe::{MessageLogger, MessageSpans, Outcome, Sampler, Side},
+    observe::{Ledger, MessageLogger, MessageSpans, Sampler, Side},
 };
 
 pub(super) struct Processor {
-    pub(super) worker: Rc<MessageWorker>,
-    pub(super) api: Arc<MessageApi>,
+    pub(super) ledger: Rc<Ledger>,
+    /// Present for a subscription with steps.
+    dependencies: Option<Box<Dependencies>>,
     operation: Operation,
     flows: MessageFlows,
     newer_info: Rc<Cell<Option<Arc<ApiInfo>>>>,
     sampler: Sampler,
-    meter: Option<Meter>,
+
     logger: Option<MessageLogger>,
     spans: Option<MessageSpans>,
+}
+
+/// What the steps have decided about a message that has not failed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Outcome {
+    Passed,
+    Filtered,
 }
 
 /// What is recorded of one message while it is processed.
@@ -52,19 +55,15 @@ impl Processor {
         let may_log =
             reporting.is_enabled && (request.is_logged || request.flows.has_steps(operation));
         let logger = may_log.then(|| MessageLogger::new(worker, request, operation, exchange));
-        let dimensions = Dimensions::of(exchange);
-        // The message of a webhook counts when its call has succeeded.
-        let recorder = worker
-            .recorder(&request.api)
-            .filter(|_| dimensions.entrypoint != WEBHOOK);
+        let is_watched = operation == Operation::Subscribe && request.flows.has_steps(operation);
         Self {
-            worker: Rc::clone(worker),
-            api: Arc::clone(&request.api),
+            ledger: Rc::new(Ledger::new(worker, &request.api, operation, exchange)),
+            dependencies: is_watched.then(|| Box::new(Dependencies::watch(&worker.parts.services))),
             operation,
             flows: request.flows.clone(),
             newer_info: Rc::clone(&request.newer_info),
             sampler: Sampler::new(reporting.sampling),
-            meter: recorder.map(|recorder| recorder.meter(&dimensions, now_ms())),
+
             logger: logger.flatten(),
             spans: request
                 .trace
@@ -94,11 +93,16 @@ impl Processor {
             self.newer_info.set(Some(Arc::clone(&info)));
             exchange.api = info;
         }
-        let services = &self.worker.parts.services;
+        let services = self
+            .dependencies
+            .as_ref()
+            .map_or(&self.ledger.worker.parts.services, |watched| {
+                &watched.services
+            });
         let mut observation = Observation::default();
         let is_sampled = self.sampler.sample();
         if let (Some(spans), Some(message)) = (&self.spans, &exchange.message)
-            && (is_sampled || self.api.reporting.sampling.is_none())
+            && (is_sampled || self.ledger.api.reporting.sampling.is_none())
         {
             observation.span = spans.start(self.operation, message, services).map(Box::new);
         }
@@ -111,7 +115,14 @@ impl Processor {
             .span
             .as_deref()
             .map_or(services, |(_, services)| services);
-        let outcome = self.flows.run(self.operation, exchange, services).await;
+        let mut outcome = self.flows.run(self.operation, exchange, services).await;
+        if let Some(watched) = &self.dependencies {
+            watched.classify(if let StepOutcome::Fail(failure) = &mut outcome {
+                Some(failure)
+            } else {
+                None
+            });
+        }
         if let (Operation::Publish, Some(spans), Some(message)) =
             (self.operation, &self.spans, &mut exchange.message)
         {
@@ -127,17 +138,21 @@ impl Processor {
         exchange: &mut Exchange,
         (target, route): (&'static str, Option<&Route>),
         result: Result<Outcome, &Failure>,
+        receipt: &mut Receipt,
     ) {
         let Some(message) = exchange.message.as_deref() else {
             return;
         };
-        self.count(result.unwrap_or(Outcome::Failed), message.payload().len());
+        receipt.bytes = message.payload().len();
+        if result.is_err() {
+            self.ledger.count_failed();
+        }
         let span = self.spans.as_ref().zip(observation.span);
         let span = span.map(|(spans, started)| {
             spans.finish(started.0, (self.operation, route), message, result.err())
         });
         if let (Some(logger), Some(is_accepted)) = (&self.logger, observation.is_accepted) {
-            let is_delivered = matches!(result, Ok(Outcome::Delivered));
+            let is_delivered = matches!(result, Ok(Outcome::Passed));
             let departure = logger.record(
                 exchange,
                 (self.sides().1, target),
@@ -150,19 +165,8 @@ impl Processor {
         // Both would otherwise grow for as long as the stream lasts.
         exchange.reporting = None;
         if let Some(failed) = exchange.take_failed_conditions() {
-            failed.listed.iter().for_each(|(path, error)| tracing::debug!(%path, error = %error.redacted(), "a condition failed on a message"));
-        }
-    }
-
-    pub(super) fn count(&self, outcome: Outcome, bytes: usize) {
-        if let Some(counters) = self.api.counters.get() {
-            counters.count(self.operation, outcome, bytes);
-        }
-        if let (Some(meter), Outcome::Delivered) = (&self.meter, outcome) {
-            match self.operation {
-                Operation::Publish => meter.add_published(1),
-                Operation::Subscribe => meter.add_delivered(1),
-            }
+            self.ledger
+                .report_conditions(&failed, &receipt.position, receipt.bytes);
         }
     }
 
@@ -196,7 +200,7 @@ pub(super) fn outcome_of(
     exchange: &Exchange,
 ) -> Result<Outcome, Box<Failure>> {
     match outcome {
-        StepOutcome::Continue => Ok(Outcome::Delivered),
+        StepOutcome::Continue => Ok(Outcome::Passed),
         StepOutcome::Filter { .. } | StepOutcome::Respond(_) => Ok(Outcome::Filtered),
         StepOutcome::Fail(mut failure) => {
             if let Some(secrets) = &exchange.api.secrets {

@@ -3,20 +3,28 @@
 use std::{rc::Rc, sync::Arc};
 
 use futures::future::try_join_all;
-use tidegate_policy::{Attributes, Exchange, Failure, Message, Reporting};
+use http::StatusCode;
+use tidegate_model::api::HTTP_POST;
+use tidegate_policy::{Attributes, Exchange, FailedConditions, Failure, Message, Reporting};
 
 use super::{
+    Receipt,
     failover::first_reachable,
-    processor::{Processor, outcome_of, routes},
+    processor::{Outcome, Processor, outcome_of, routes},
 };
 use crate::{
     MessageApi, MessageRequest, MessageWorker,
-    endpoint::{EndpointError, Operation, Route},
-    observe::Outcome,
+    endpoint::{BrokerReceipt, EndpointError, Operation, Position, Published, Route},
+    observe::{DropReason, Ledger, State},
 };
 
 /// Publishes the messages of one request, one at a time.
-pub(crate) struct Publisher(Processor);
+pub(crate) struct Publisher {
+    processor: Processor,
+    received: u64,
+    /// Whether the client gets a response to each message, and so still has one that fails.
+    has_responses: bool,
+}
 
 impl Publisher {
     pub(crate) fn new(
@@ -24,12 +32,29 @@ impl Publisher {
         request: &MessageRequest,
         exchange: &Exchange,
     ) -> Self {
-        Self(Processor::new(
-            worker,
-            request,
-            Operation::Publish,
-            exchange,
-        ))
+        Self {
+            processor: Processor::new(worker, request, Operation::Publish, exchange),
+            received: 0,
+            has_responses: exchange
+                .entrypoint
+                .is_some_and(|entrypoint| entrypoint.id == HTTP_POST),
+        }
+    }
+
+    /// Counts a message of the client that is not published.
+    pub(crate) fn discard(&mut self, reason: DropReason, bytes: usize) {
+        self.receive(bytes).discard(reason, None, false);
+    }
+
+    fn receive(&mut self, bytes: usize) -> Receipt {
+        self.received += 1;
+        Receipt::new(
+            &self.processor.ledger,
+            BrokerReceipt::None,
+            Position::Frame(self.received),
+            bytes,
+            self.has_responses,
+        )
     }
 
     /// Runs the steps of a message and, unless they filter it out, waits until the broker has it in all its topics.
@@ -38,31 +63,47 @@ impl Publisher {
         message: Message,
         exchange: &mut Exchange,
     ) -> Result<(), Box<Failure>> {
+        let mut receipt = self.receive(message.payload().len());
         // What request steps have reported belongs to the request's record.
-        let of_request = exchange.reporting.take();
         let scope = MessageScope {
+            reporting: exchange.reporting.take(),
+            failed_conditions: exchange.take_failed_conditions(),
             exchange,
-            of_request,
         };
         let exchange = &mut *scope.exchange;
         exchange.message = Some(Box::new(message));
         let entrypoint = exchange.entrypoint.map_or("", |entrypoint| entrypoint.id);
-        let (outcome, observation) = self.0.run(exchange, entrypoint).await;
-        let mut route = None;
-        let result = match outcome_of(outcome, exchange) {
-            Ok(Outcome::Delivered) => self
-                .send(exchange, &mut route)
-                .await
-                .map(|()| Outcome::Delivered),
-            stopped => stopped,
+        let (outcome, observation) = self.processor.run(exchange, entrypoint).await;
+        let (outcome, mut route) = (outcome_of(outcome, exchange), None);
+        let reason = if outcome.is_ok() {
+            DropReason::NotPublished
+        } else {
+            DropReason::StepFailed
+        };
+        let result = match outcome {
+            Ok(Outcome::Passed) => self.send(exchange, &mut route).await.map(Some),
+            stopped => stopped.map(|_| None),
         };
         let target = route.as_ref().map_or("", |route| route.endpoint.kind);
-        self.0.finish(
+        let outcome = result
+            .as_ref()
+            .map(|published| published.map_or(Outcome::Filtered, |_| Outcome::Passed));
+        self.processor.finish(
             observation,
             exchange,
             (target, route.as_ref()),
-            result.as_ref().copied().map_err(AsRef::as_ref),
+            outcome.map_err(AsRef::as_ref),
+            &mut receipt,
         );
+        match &result {
+            Ok(None) => receipt.settle(State::Filtered),
+            Ok(Some(Published::Stored)) => receipt.delivered(),
+            Ok(Some(Published::Unroutable)) => receipt.discard(DropReason::Unroutable, None, false),
+            Err(failure) if failure.status == StatusCode::PAYLOAD_TOO_LARGE => {
+                receipt.fail(DropReason::TooLarge, Some(failure), false)
+            }
+            Err(failure) => receipt.fail(reason, Some(failure), failure.status.is_server_error()),
+        }
         result.map(drop)
     }
 
@@ -71,8 +112,8 @@ impl Publisher {
         &self,
         exchange: &mut Exchange,
         used: &mut Option<Route>,
-    ) -> Result<(), Box<Failure>> {
-        let Processor { worker, api, .. } = &self.0;
+    ) -> Result<Published, Box<Failure>> {
+        let Ledger { worker, api, .. } = &*self.processor.ledger;
         let mut routes = routes(api, Operation::Publish, exchange, &worker.parts.services).await?;
         let message = exchange.message.as_deref();
         let message = message
@@ -81,12 +122,12 @@ impl Publisher {
         let attempt =
             async |route: &Route| publish_on(worker, route, message, &exchange.attributes).await;
         let result = first_reachable(api, &routes, false, attempt).await;
-        *used = Some(routes.swap_remove(result.as_ref().map_or(0, |((), position)| *position)));
-        result.map(drop)
+        *used = Some(routes.swap_remove(result.as_ref().map_or(0, |(_, position)| *position)));
+        result.map(|(published, _)| published)
     }
 }
 
-/// Publishes the current message as it is, without its steps.
+/// Publishes the current message as it is, without its steps. It is an error if no queue takes it.
 pub(crate) async fn publish_unprocessed(
     worker: &Rc<MessageWorker>,
     api: &Arc<MessageApi>,
@@ -96,36 +137,48 @@ pub(crate) async fn publish_unprocessed(
     let message = exchange.message.as_deref().ok_or(EndpointError::TooLarge)?;
     let attempt =
         async |route: &Route| publish_on(worker, route, message, &exchange.attributes).await;
-    first_reachable(api, &routes, true, attempt).await.map(drop)
+    match first_reachable(api, &routes, true, attempt).await? {
+        (Published::Stored, _) => Ok(()),
+        (Published::Unroutable, _) => Err(EndpointError::Unroutable.into()),
+    }
 }
 
+/// A message is stored if any of its topics has it.
 async fn publish_on(
     worker: &Rc<MessageWorker>,
     route: &Route,
     message: &Message,
     attributes: &Attributes,
-) -> Result<(), EndpointError> {
+) -> Result<Published, EndpointError> {
     let connector = worker.connector(&route.endpoint);
     let publish = |topic| connector.publish(topic, message, attributes);
     match &route.topics[..] {
         // An empty routing key is valid, and other connectors reject it.
         [] => publish("").await,
         [topic] => publish(topic).await,
-        topics => try_join_all(topics.iter().map(|topic| publish(topic)))
-            .await
-            .map(drop),
+        topics => {
+            let all = try_join_all(topics.iter().map(|topic| publish(topic))).await?;
+            Ok(if all.contains(&Published::Stored) {
+                Published::Stored
+            } else {
+                Published::Unroutable
+            })
+        }
     }
 }
 
 /// Gives an exchange back to its request, also if the request times out within a message.
 struct MessageScope<'e> {
+    reporting: Option<Box<Reporting>>,
+    failed_conditions: Option<Box<FailedConditions>>,
     exchange: &'e mut Exchange,
-    of_request: Option<Box<Reporting>>,
 }
 
 impl Drop for MessageScope<'_> {
     fn drop(&mut self) {
         self.exchange.message = None;
-        self.exchange.reporting = self.of_request.take();
+        self.exchange.reporting = self.reporting.take();
+        self.exchange
+            .restore_failed_conditions(self.failed_conditions.take());
     }
 }

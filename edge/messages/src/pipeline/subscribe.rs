@@ -12,16 +12,18 @@ use tidegate_model::api::{Qos, incompatible_qos};
 use tidegate_policy::{Attributes, Exchange, Failure, Message, Outcome as StepOutcome};
 
 use super::{
+    FailedMessage, Receipt,
     failover::first_reachable,
-    processor::{Processor, outcome_of, routes},
+    processor::{Outcome, Processor, outcome_of, routes},
 };
 use crate::{
     MessageRequest, MessageWorker,
     endpoint::{
-        Delivery, EndpointError, Event, Operation, PushStart, Route, SubscribeRequest, Subscription,
+        BrokerEvent, Delivery, EndpointError, Operation, Position, Route, SubscribeRequest,
+        SubscriberKind, Subscription,
     },
-    failures::failure,
-    observe::{Outcome, Subscriber},
+    failures::{failure, name_position},
+    observe::{DropReason, Ledger, State, Subscriber},
 };
 
 /// Maximum number of subscriptions per worker. Those whose clients have left count until their brokers know.
@@ -29,16 +31,41 @@ const SUBSCRIPTIONS_MAX: usize = 32 * 1024;
 /// The pause before the first attempt to reopen a subscription; it doubles up to 16 times that.
 const RECONNECT_BACKOFF: Duration = Duration::from_millis(500);
 
-/// The messages for a client, after their steps. It ends after its first failure.
+/// The messages for a client, after their steps. It ends after its first error.
 pub(crate) type Events = LocalBoxStream<'static, Result<Event, Box<Failure>>>;
 
-#[derive(Clone, Copy, Debug)]
+pub(crate) enum Event {
+    /// See [`BrokerEvent::Position`]. A filtered message moves the position too.
+    Position(Option<Text>),
+    Message(Box<Message>, Receipt),
+    /// Only a webhook reads on after it.
+    Failed(Box<FailedMessage>),
+    /// See [`BrokerEvent::Rebalance`].
+    Rebalance,
+}
+
+/// Returns whether the message at a position is to be dropped before its steps.
+type Skip = Box<dyn Fn(&Position) -> bool>;
+
 pub(crate) struct SubscribeOptions<'a> {
     pub(crate) qos: Qos,
     pub(crate) cursor: Option<&'a str>,
-    pub(crate) is_polling: bool,
-    /// Present for a webhook.
-    pub(crate) push: Option<PushStart>,
+    pub(crate) kind: SubscriberKind,
+    pub(crate) skip: Option<Skip>,
+    /// Whether it needs [`FailedMessage::original`].
+    pub(crate) keeps_originals: bool,
+}
+
+impl<'a> SubscribeOptions<'a> {
+    pub(crate) fn new(qos: Qos, cursor: Option<&'a str>, kind: SubscriberKind) -> Self {
+        Self {
+            qos,
+            cursor,
+            kind,
+            skip: None,
+            keeps_originals: false,
+        }
+    }
 }
 
 /// Opens a subscription on the first endpoint that can be reached.
@@ -64,7 +91,9 @@ pub(crate) async fn subscribe(
     .await?;
     // Deployment checks the default group, but dynamic routing may have chosen another.
     let endpoint = &routes[0].endpoint;
-    if let Some(message) = incompatible_qos(endpoint.kind, options.qos) {
+    if let Some(message) =
+        incompatible_qos(endpoint.kind, options.qos).filter(|_| options.kind.push().is_none())
+    {
         return Err(failure(
             StatusCode::BAD_REQUEST,
             "INCOMPATIBLE_QOS",
@@ -90,16 +119,18 @@ pub(crate) async fn subscribe(
         routes,
         route: 0,
         subscription: stream::empty().boxed_local(),
-        api: exchange.api.id.clone(),
+
         entrypoint: exchange.entrypoint.map_or("", |entrypoint| entrypoint.id),
         client_identifier: request.client_identifier.clone(),
         attributes: exchange.attributes.clone(),
         qos: options.qos,
-        is_polling: options.is_polling,
-        push: options.push,
+        kind: options.kind,
+        skip: options.skip,
+        keeps_originals: options.keeps_originals,
     };
     if let Some(exchange) = &mut source.exchange {
         exchange.reporting = None;
+        exchange.take_failed_conditions();
     }
     source.open(options.cursor).await?;
     let next = |mut source: Box<Source>| async move {
@@ -117,37 +148,32 @@ struct Source {
     /// The position of the one in use.
     route: usize,
     subscription: Subscription,
-    api: Text,
     entrypoint: &'static str,
     client_identifier: String,
     attributes: Attributes,
     qos: Qos,
-    is_polling: bool,
-    push: Option<PushStart>,
+    kind: SubscriberKind,
+    skip: Option<Skip>,
+    keeps_originals: bool,
     _subscriber: Option<Subscriber>,
 }
 
 impl Source {
     async fn open(&mut self, cursor: Option<&str>) -> Result<(), Box<Failure>> {
+        let Ledger { worker, api, .. } = &*self.processor.ledger;
         let attempt = async |route: &Route| {
             let request = SubscribeRequest {
-                api: &self.api,
+                api: &api.identity,
                 topics: &route.topics,
                 client_identifier: &self.client_identifier,
                 qos: self.qos,
                 cursor,
-                is_polling: self.is_polling,
+                kind: &self.kind,
                 attributes: &self.attributes,
-                push: self.push,
             };
-            self.processor
-                .worker
-                .connector(&route.endpoint)
-                .subscribe(request)
-                .await
+            worker.connector(&route.endpoint).subscribe(request).await
         };
-        (self.subscription, self.route) =
-            first_reachable(&self.processor.api, &self.routes, true, attempt).await?;
+        (self.subscription, self.route) = first_reachable(api, &self.routes, true, attempt).await?;
         Ok(())
     }
 
@@ -155,12 +181,21 @@ impl Source {
         // A backlog, or a filter that drops all of it, must not keep other clients waiting.
         tokio::task::coop::consume_budget().await;
         match self.subscription.next().await {
-            Some(Ok(Event::Message(delivery))) => self.process(delivery).await.map(Some),
+            None => Ok(None),
+            Some(Ok(BrokerEvent::Position(position))) => Ok(Some(Event::Position(position))),
+            Some(Ok(BrokerEvent::Rebalance)) => Ok(Some(Event::Rebalance)),
+            Some(Ok(BrokerEvent::Message(delivery))) => {
+                let mut event = self.process(delivery).await?;
+                // A webhook may still wait for its rate limit.
+                if let Event::Message(_, receipt) = &mut event {
+                    receipt.is_passed_on = self.kind.push().is_none();
+                }
+                Ok(Some(event))
+            }
             // Boxed, as rare steps are, because idle clients hold this future.
             Some(Err(error)) => Box::pin(self.reopen(error))
                 .await
                 .map(|()| Some(Event::Position(None))),
-            other => Ok(other.transpose()?),
         }
     }
 
@@ -168,8 +203,9 @@ impl Source {
     async fn reopen(&mut self, error: EndpointError) -> Result<(), Box<Failure>> {
         self.subscription = stream::empty().boxed_local();
         // Clients that poll or have a cursor know their position better than the broker does. A webhook has its own retries.
-        let may_reopen =
-            error.is_outage() && self.push.is_none() && !self.is_polling && !self.qos.is_strict();
+        let may_reopen = error.is_outage()
+            && matches!(self.kind, SubscriberKind::Stream)
+            && !self.qos.is_strict();
         let attempts = if may_reopen {
             self.routes[self.route].endpoint.broker.reconnect_attempts()
         } else {
@@ -189,65 +225,107 @@ impl Source {
 
     async fn process(
         &mut self,
-        Delivery { message, receipt }: Delivery,
+        Delivery {
+            message,
+            receipt,
+            is_kept,
+            defect,
+        }: Delivery,
     ) -> Result<Event, Box<Failure>> {
-        let bytes = message.payload().len();
-        let result = if bytes > self.processor.worker.parts.message_bytes_max {
-            self.processor.count(Outcome::Failed, bytes);
-            Err(EndpointError::TooLarge.into())
-        } else if self.exchange.is_none() {
-            self.processor.count(Outcome::Delivered, bytes);
-            Ok(StepDecision::Deliver(message))
-        } else {
-            Box::pin(self.run_steps(message)).await
-        };
-        match result {
-            Ok(StepDecision::Deliver(message)) => Ok(Event::Message(Delivery { message, receipt })),
-            Ok(StepDecision::Filter { id, acknowledge }) => {
-                if acknowledge {
-                    receipt.acknowledge();
-                }
-                Ok(Event::Position(id.filter(|_| acknowledge)))
-            }
-            Err(failure) => {
-                // Unless the level promises it, a message that always fails must not block those behind it. A webhook
-                // resumes at it after a restart.
-                if self.qos != Qos::AtLeastOnce && self.push.is_none() {
-                    receipt.acknowledge();
-                }
-                Err(failure)
-            }
+        let (ledger, bytes) = (&self.processor.ledger, message.payload().len());
+        let receipt = Receipt::new(ledger, receipt, Position::of(&message), bytes, is_kept);
+        if self
+            .skip
+            .as_ref()
+            .is_some_and(|skip| skip(&receipt.position))
+        {
+            receipt.discard(DropReason::Skipped, None, false);
+            return Ok(Event::Position(None));
         }
+        let (error, reason) = match defect {
+            Some(defect) => (*defect, DropReason::Unreadable),
+            None if bytes > ledger.worker.parts.message_bytes_max => {
+                (EndpointError::TooLarge, DropReason::TooLarge)
+            }
+            None if self.exchange.is_none() => return Ok(Event::Message(message, receipt)),
+            None => return Box::pin(self.run_steps(message, receipt)).await,
+        };
+        ledger.count_failed();
+        let id = message.id.clone();
+        let original =
+            Some(message).filter(|_| self.keeps_originals && reason == DropReason::TooLarge);
+        self.failed(error.into(), reason, (id, original), receipt)
     }
 
-    async fn run_steps(&mut self, message: Box<Message>) -> Result<StepDecision, Box<Failure>> {
+    async fn run_steps(
+        &mut self,
+        message: Box<Message>,
+        mut receipt: Receipt,
+    ) -> Result<Event, Box<Failure>> {
         let Some(exchange) = self.exchange.as_deref_mut() else {
-            return Ok(StepDecision::Deliver(message));
+            return Ok(Event::Message(message, receipt));
         };
-        let route = &self.routes[self.route];
+        let (route, original) = (
+            &self.routes[self.route],
+            self.keeps_originals.then(|| message.clone()),
+        );
         exchange.message = Some(message);
         let (outcome, observation) = self.processor.run(exchange, route.endpoint.kind).await;
-        let acknowledge = !matches!(outcome, StepOutcome::Filter { acknowledge: false });
+        let acknowledges = !matches!(outcome, StepOutcome::Filter { acknowledge: false });
         let result = outcome_of(outcome, exchange);
         self.processor.finish(
             observation,
             exchange,
             (self.entrypoint, Some(route)),
             result.as_ref().copied().map_err(AsRef::as_ref),
+            &mut receipt,
         );
         let message = exchange.message.take().unwrap_or_default();
-        Ok(match result? {
-            Outcome::Delivered => StepDecision::Deliver(message),
-            Outcome::Filtered | Outcome::Failed => StepDecision::Filter {
-                id: message.id,
-                acknowledge,
-            },
-        })
+        match result {
+            Ok(Outcome::Passed) => Ok(Event::Message(message, receipt)),
+            Ok(Outcome::Filtered) if acknowledges => {
+                receipt.settle(State::Filtered);
+                Ok(Event::Position(message.id))
+            }
+            Ok(Outcome::Filtered) => {
+                receipt.filter_only();
+                Ok(Event::Position(None))
+            }
+            Err(failure) => self.failed(
+                failure,
+                DropReason::StepFailed,
+                (message.id, original),
+                receipt,
+            ),
+        }
     }
-}
 
-/// What the steps have decided about a message.
-enum StepDecision {
-    Deliver(Box<Message>),
-    Filter { id: Option<Text>, acknowledge: bool },
+    /// A temporary failure ends the subscription, and leaves the message to the next one.
+    fn failed(
+        &self,
+        mut failure: Box<Failure>,
+        reason: DropReason,
+        (id, original): (Option<Text>, Option<Box<Message>>),
+        receipt: Receipt,
+    ) -> Result<Event, Box<Failure>> {
+        let must_stay = self.qos == Qos::AtLeastOnce;
+        let (skip_cursor, next_position) = if must_stay {
+            (id.filter(|_| !failure.is_temporary), None)
+        } else {
+            (None, id)
+        };
+        name_position(&mut failure, &receipt.position, skip_cursor);
+        if failure.is_temporary {
+            receipt.give_back(reason, &failure, self.kind.push().is_none());
+            return Err(failure);
+        }
+        Ok(Event::Failed(Box::new(FailedMessage {
+            failure,
+            reason,
+            original,
+            receipt,
+            must_stay,
+            next_position,
+        })))
+    }
 }

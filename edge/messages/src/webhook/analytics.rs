@@ -13,7 +13,7 @@ use tidegate_model::api::WEBHOOK;
 use super::{Attempt, delivery::Deliverer, outcome::AttemptError};
 
 impl Deliverer<'_> {
-    /// Counts one call with a payload of `bytes`. Its message counts when a call succeeds.
+    /// Counts one call with a payload of `bytes`.
     pub(super) fn count_call(
         &self,
         attempt: &Attempt,
@@ -47,7 +47,7 @@ impl Deliverer<'_> {
         );
         let bytes = if has_response { bytes } else { 0 };
         counted.meter.add_response_bytes(bytes);
-        counted.meter.add_delivered(error.is_none().into());
+
         if !recorder.samples(&counted, false, now_ms) {
             return;
         }

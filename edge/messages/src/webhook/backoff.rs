@@ -28,7 +28,8 @@ impl Backoff {
             return true;
         }
         self.errors += 1;
-        let may_pass = failure.status.is_server_error()
+        let may_pass = failure.is_temporary
+            || failure.status.is_server_error()
             || matches!(
                 failure.status,
                 StatusCode::CONFLICT | StatusCode::TOO_MANY_REQUESTS

@@ -17,6 +17,7 @@ use tidegate_model::{
 };
 use tidegate_sealing::SealingKey;
 use tidegate_webhook::{Credential, ID, SIGNATURE, SigningSecret, TIMESTAMP, sign};
+use tokio::sync::Mutex;
 
 use super::{
     WebhookEntrypoint, client::Destination, headers, oauth::TokenSource, outcome::AttemptError,
@@ -24,6 +25,12 @@ use super::{
 
 /// The attempts that may follow each other at once are those of this time, because timers are coarse.
 const BURST: Duration = Duration::from_millis(10);
+
+/// A subscription takes no more messages at once than its rate allows in this time. Brokers limit how long they wait for an
+/// acknowledgement, RabbitMQ to 30 minutes.
+const HOLD_MAX: Duration = Duration::from_secs(60);
+/// How much of a response's body an attempt keeps.
+const EXCERPT_BYTES: usize = 256;
 
 #[derive(Debug)]
 pub(super) struct Callback {
@@ -36,6 +43,10 @@ pub(super) struct Callback {
     /// Newest first, each with its expiry in Unix milliseconds.
     secrets: Vec<(SigningSecret, u64)>,
     limiter: Option<DefaultDirectRateLimiter>,
+    /// Makes attempts wait for the limiter in order, so that a stop leaves no gap before a delivered message.
+    turn: Mutex<()>,
+    /// How many messages are delivered at once.
+    pub(super) concurrency: u16,
 }
 
 impl Callback {
@@ -111,12 +122,15 @@ impl Callback {
             secrets: secrets
                 .collect::<Option<_>>()
                 .ok_or("a signing secret cannot be decrypted")?,
+            concurrency: concurrency(entrypoint.options.concurrency, configuration.rate),
+            turn: Mutex::default(),
             limiter: configuration.rate.and_then(quota).map(RateLimiter::direct),
         })
     }
 
     /// Waits until the rate allows another attempt.
     pub(super) async fn ready(&self) {
+        let _turn = self.turn.lock().await;
         while let Some((limiter, Err(not_until))) = self
             .limiter
             .as_ref()
@@ -126,13 +140,15 @@ impl Callback {
         }
     }
 
-    /// Authenticates, signs and sends one request, and returns its successful status.
+    /// Authenticates, signs and sends one request, and returns its successful status. `excerpt` gets the start of the
+    /// response's body.
     pub(super) async fn send(
         &self,
         pools: &UpstreamPools,
         id: &str,
         mut headers: HeaderMap,
         body: Bytes,
+        excerpt: &mut String,
     ) -> Result<StatusCode, AttemptError> {
         let token = match &self.tokens {
             Some(tokens) => Some((tokens, tokens.header(pools).await?)),
@@ -154,7 +170,13 @@ impl Callback {
                 headers.insert(HeaderName::from_static(name), value);
             }
         }
-        let (response, _) = self.destination.post(pools, headers, body).await?;
+        let (response, content) = self.destination.post(pools, headers, body).await?;
+        *excerpt = excerpt_of(
+            &content,
+            self.headers
+                .values()
+                .chain(token.iter().map(|(_, header)| header)),
+        );
         if let Some((tokens, header)) =
             token.filter(|_| response.status == StatusCode::UNAUTHORIZED)
         {
@@ -175,4 +197,62 @@ fn quota(rate: DeliveryRate) -> Option<Quota> {
     let burst = u32::try_from(BURST.as_nanos().checked_div(interval.as_nanos())?).ok()?;
     let burst = NonZeroU32::new(burst).unwrap_or(NonZeroU32::MIN);
     Some(Quota::with_period(interval)?.allow_burst(burst))
+}
+
+fn concurrency(configured: u32, rate: Option<DeliveryRate>) -> u16 {
+    let allowed = rate.and_then(|rate| {
+        (HOLD_MAX * rate.limit.get())
+            .as_nanos()
+            .checked_div(rate.period.as_nanos())
+    });
+    u16::try_from(allowed.unwrap_or(u128::MAX).min(configured.into()))
+        .unwrap_or(u16::MAX)
+        .max(1)
+}
+
+/// Returns the start of a body as one line. A callback may echo its request, whose credentials readers must not see.
+fn excerpt_of<'h>(content: &[u8], credentials: impl Iterator<Item = &'h HeaderValue>) -> String {
+    let mut text = String::from_utf8_lossy(content).into_owned();
+    for value in credentials.filter_map(|value| value.to_str().ok()) {
+        let secret = value.split_once(' ').map_or(value, |(_, secret)| secret);
+        if secret.len() >= 4 && text.contains(secret) {
+            text = text.replace(secret, "********");
+        }
+    }
+    text[..text.floor_char_boundary(EXCERPT_BYTES)]
+        .replace(char::is_control, " ")
+        .trim()
+        .to_owned()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_low_rate_takes_fewer_messages_at_once() {
+        let rate = |limit: u32, seconds| {
+            Some(DeliveryRate {
+                limit: limit.try_into().unwrap(),
+                period: Duration::from_secs(seconds),
+            })
+        };
+        assert_eq!(
+            [None, rate(10, 1), rate(3, 60), rate(1, 600)].map(|rate| concurrency(5, rate)),
+            [5, 5, 3, 1]
+        );
+    }
+
+    #[test]
+    fn an_excerpt_is_one_short_line_without_credentials() {
+        let body = format!("no\ntoken s3cret-token {}", "é".repeat(200));
+        let excerpt = excerpt_of(
+            body.as_bytes(),
+            [HeaderValue::from_static("Bearer s3cret-token")].iter(),
+        );
+        assert!(
+            excerpt.starts_with("no token ******** é") && excerpt.len() <= EXCERPT_BYTES,
+            "{excerpt}"
+        );
+    }
 }

@@ -1,9 +1,10 @@
 //! POSTs to a URL that a subscriber has chosen: only to allowed addresses, and without following redirects.
 
-use std::{error::Error, iter::successors, sync::Arc, time::Duration};
+use std::{error::Error, future::poll_fn, iter::successors, pin::Pin, sync::Arc, time::Duration};
 
 use bytes::Bytes;
 use http::{HeaderMap, Method, Uri};
+use http_body::Body as _;
 use tidegate_edge_transport::{
     body::Body,
     message::{RequestParts, Response},
@@ -17,8 +18,8 @@ use url::{Position, Url};
 
 use super::{WebhookEntrypoint, outcome::AttemptError};
 
-/// A longer response is not read, and its connection is closed.
-const RESPONSE_BYTES_MAX: u64 = 64 * 1024;
+/// No more of a response is read, and its connection is then closed.
+const RESPONSE_BYTES_MAX: usize = 64 * 1024;
 /// Subscriptions to one host share its pool. Each has its own small limit, so none may wait for another's connections.
 const CONNECTIONS_MAX: usize = 1 << 20;
 
@@ -60,13 +61,13 @@ impl Destination {
         })
     }
 
-    /// Returns the head of the response, and its body if that is complete and short.
+    /// Returns the head of the response, and as much of its body as comes within the limits.
     pub(super) async fn post(
         &self,
         pools: &UpstreamPools,
         headers: HeaderMap,
         body: Bytes,
-    ) -> Result<(Response, Option<Bytes>), AttemptError> {
+    ) -> Result<(Response, Vec<u8>), AttemptError> {
         let options = self.target.options();
         // The timeouts of the pool restart with every byte, so a slow peer could stretch them.
         let deadline = Instant::now() + options.connect_timeout + options.read_timeout;
@@ -84,12 +85,17 @@ impl Destination {
         let mut response = *sent
             .map_err(|_elapsed| AttemptError::NoResponse("no response in time".to_owned()))??
             .response;
-        let content = timeout_at(
-            deadline,
-            std::mem::take(&mut response.body).collect(RESPONSE_BYTES_MAX),
-        )
-        .await;
-        Ok((response, content.ok().and_then(Result::ok)))
+        let (mut body, mut content) = (std::mem::take(&mut response.body), Vec::new());
+        let read = async {
+            while content.len() <= RESPONSE_BYTES_MAX
+                && let Some(Ok(frame)) = poll_fn(|cx| Pin::new(&mut body).poll_frame(cx)).await
+            {
+                content.extend_from_slice(&frame.into_data().unwrap_or_default());
+            }
+        };
+        // The status has decided the attempt.
+        let _ = timeout_at(deadline, read).await;
+        Ok((response, content))
     }
 }
 

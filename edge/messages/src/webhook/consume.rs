@@ -2,14 +2,18 @@
 
 use std::{
     rc::Rc,
-    sync::Arc,
+    sync::{Arc, atomic::Ordering::Relaxed},
     time::{Duration, Instant},
 };
 
-use futures::{StreamExt as _, stream::FuturesOrdered};
+use futures::{FutureExt as _, StreamExt as _, stream::FuturesOrdered};
 use tidegate_edge_core::redactor::Redactor;
 use tidegate_edge_transport::upstream::UpstreamPools;
-use tidegate_model::{AllowedNetworks, SubscriptionObject, webhook::WebhookObject};
+use tidegate_model::{
+    AllowedNetworks, SubscriptionObject,
+    api::{FailureClass, Qos, WebhookOptions},
+    webhook::WebhookObject,
+};
 use tidegate_policy::{Exchange, Failure};
 use tidegate_sealing::SealingKey;
 use tidegate_tracer::Tracer;
@@ -23,9 +27,9 @@ use super::{
 };
 use crate::{
     MessageApi, MessageRequest, MessageWorker,
-    endpoint::{Delivery, Event, PushStart, Receipt},
-    failures::describe,
-    pipeline::{Events, SubscribeOptions, subscribe},
+    endpoint::{PushOptions, SubscriberKind},
+    failures::{POSITION, describe, parameter},
+    pipeline::{Event, Events, SubscribeOptions, subscribe},
 };
 
 /// A subscription that was open for this long has made progress, also without a message.
@@ -71,6 +75,27 @@ enum Interruption {
 const STOPPED: Interruption = Interruption::Undelivered(Undelivered::Stopped);
 
 impl PushTask {
+    fn subscribe_options(
+        &self,
+        webhook: &WebhookObject,
+        options: &WebhookOptions,
+        concurrency: u16,
+    ) -> SubscribeOptions<'static> {
+        let push = PushOptions {
+            since_ms: webhook.since_ms,
+            start_position: webhook.start_position.clone(),
+            replay_from_ms: self.state.replay_from_ms(),
+            concurrency,
+            backlog: Arc::clone(&self.state.backlog),
+        };
+        let (state, epoch) = (Arc::clone(&self.state), webhook.lease.epoch);
+        SubscribeOptions {
+            skip: Some(Box::new(move |position| state.take_skip(epoch, position))),
+            keeps_originals: options.dead_letter_on.contains(&FailureClass::Exception),
+            ..SubscribeOptions::new(options.qos, None, SubscriberKind::Push(Box::new(push)))
+        }
+    }
+
     pub(super) fn report_outage(&self, cause: &str) {
         if self.state.set_outage(cause.to_owned()) {
             tracing::warn!(
@@ -98,13 +123,13 @@ impl MessageWorker {
         if task.state.has_failed() {
             return;
         }
-        if let Undelivered::Failed(cause) = self.consume(task, webhook, entrypoint, admit).await {
+        if let Undelivered::Failed(failure) = self.consume(task, webhook, entrypoint, admit).await {
             tracing::warn!(
                 subscription = task.subscription.id.as_str(),
-                cause,
+                cause = failure.cause,
                 "a webhook has failed"
             );
-            task.state.fail(webhook.lease.epoch, cause);
+            task.state.fail(webhook.lease.epoch, failure);
         }
     }
 
@@ -117,7 +142,7 @@ impl MessageWorker {
     ) -> Undelivered {
         let callback = match task.stop.run_until_cancelled(self.compile(task)).await {
             Some(Ok(callback)) => callback,
-            Some(Err(cause)) => return Undelivered::Failed(cause),
+            Some(Err(cause)) => return Undelivered::failed(cause, None),
             None => return Undelivered::Stopped,
         };
         let (options, mut backoff) = (&entrypoint.options, Backoff::default());
@@ -128,16 +153,7 @@ impl MessageWorker {
                     mut exchange,
                     tracing,
                 } = admit(&callback.channel).await?;
-                let push = Some(PushStart {
-                    since_ms: webhook.since_ms,
-                    replay_from_ms: task.state.replay_from_ms(),
-                });
-                let subscription = SubscribeOptions {
-                    qos: options.qos,
-                    cursor: None,
-                    is_polling: false,
-                    push,
-                };
+                let subscription = task.subscribe_options(webhook, options, callback.concurrency);
                 let mut events = subscribe(self, &request, subscription, &mut exchange).await?;
                 // The first event comes when messages can flow.
                 events.next().await.transpose()?;
@@ -172,7 +188,12 @@ impl MessageWorker {
                 Interruption::Failure(failure) if backoff.retries(&failure) => {
                     task.report_outage(&describe(&failure))
                 }
-                Interruption::Failure(failure) => return Undelivered::Failed(describe(&failure)),
+                Interruption::Failure(failure) => {
+                    return Undelivered::failed(
+                        describe(&failure),
+                        parameter(&failure, POSITION).map(|position| position.to_string()),
+                    );
+                }
             }
             task.stop.run_until_cancelled(backoff.wait()).await;
         }
@@ -211,7 +232,7 @@ impl MessageWorker {
 }
 
 impl Deliverer<'_> {
-    /// Delivers some messages at once, and acknowledges them in the order of their arrival.
+    /// Delivers some messages at once. No more are started while the oldest is that many behind.
     async fn pump(&self, mut events: Events, backoff: &mut Backoff) -> Interruption {
         let (mut deliveries, mut interruption) = (FuturesOrdered::new(), None);
         let (mut stopped, mut has_more) = (std::pin::pin!(self.task.stop.cancelled()), true);
@@ -221,22 +242,33 @@ impl Deliverer<'_> {
             }
             let has_room = has_more
                 && interruption.is_none()
-                && deliveries.len() < self.options.concurrency as usize;
+                && deliveries.len() < self.callback.concurrency.into();
+            self.task
+                .state
+                .in_delivery
+                .store(deliveries.len() as u64, Relaxed);
+            // Messages that are delivered behind one that is not yet cannot be committed.
+            self.task.state.is_pinned.store(
+                self.options.qos == Qos::None || deliveries.len() > 1,
+                Relaxed,
+            );
             tokio::select! {
                 biased;
                 () = &mut stopped, if interruption.is_none() => interruption = Some(STOPPED),
-                Some((result, receipt)) = deliveries.next() => match result {
-                    Ok(()) => {
-                        Receipt::acknowledge(receipt);
-                        *backoff = Backoff::default();
-                    }
+                Some(result) = deliveries.next() => match result {
+                    Ok(()) => *backoff = Backoff::default(),
+                    // The other requests in flight are completed.
+                    Err(Undelivered::Stopped) => interruption = Some(STOPPED),
                     Err(undelivered) => return Interruption::Undelivered(undelivered),
                 },
                 event = events.next(), if has_room => match event {
-                    Some(Ok(Event::Message(Delivery { message, receipt }))) => {
-                        deliveries.push_back(async move { (self.deliver(message).await, receipt) });
+                    Some(Ok(Event::Message(message, receipt))) => deliveries.push_back(self.deliver(message, receipt).boxed_local()),
+                    Some(Ok(Event::Failed(failed))) => {
+                        // Without a dead letter the subscription fails, once the messages before it are delivered.
+                        has_more = failed.original.is_some();
+                        deliveries.push_back(self.reject(*failed).boxed_local());
                     }
-                    Some(Ok(Event::Position(_))) => {}
+                    Some(Ok(Event::Position(_) | Event::Rebalance)) => {}
                     Some(Err(failure)) => interruption = Some(Interruption::Failure(failure)),
                     None => has_more = false,
                 },

@@ -1,28 +1,78 @@
 //! Publishes a message that cannot be delivered to the dead-letter endpoint.
 
 use http::StatusCode;
+use tidegate_edge_core::clock::now_ms;
 use tidegate_policy::{Attributes, Message};
 
 use super::{
     Attempt,
     backoff::Backoff,
     delivery::{Deliverer, Undelivered},
-    headers::metadata,
+    headers::{metadata, webhook_id},
 };
-use crate::{failures::describe, pipeline::publish_unprocessed};
+use crate::{
+    endpoint::Position,
+    failures::describe,
+    observe::{AttemptOutcome, State},
+    pipeline::{FailedMessage, publish_unprocessed},
+};
 
 impl Deliverer<'_> {
+    /// Settles a message that has failed before its first attempt: it is a dead letter, or else the subscription fails.
+    pub(super) async fn reject(
+        &self,
+        FailedMessage {
+            failure,
+            reason,
+            original,
+            receipt,
+            ..
+        }: FailedMessage,
+    ) -> Result<(), Undelivered> {
+        let Some(message) = original else {
+            let position = receipt.position.to_string();
+            let is_returned = receipt.give_back(reason, &failure, false);
+            return Err(Undelivered::failed(
+                describe(&failure),
+                is_returned.then_some(position),
+            ));
+        };
+        let attempt = Attempt {
+            webhook_id: webhook_id(
+                self.task.subscription.id.as_str(),
+                &message,
+                &receipt.position,
+            ),
+            number: 0,
+            started_ms: now_ms(),
+            duration_ms: 0,
+            status: 0,
+            error: describe(&failure),
+            response: String::new(),
+            outcome: AttemptOutcome::DeadLettered.name(),
+        };
+        self.dead_letter(message, &receipt.position, &attempt, attempt.started_ms)
+            .await?;
+        receipt.settle(State::DeadLettered);
+        self.task.state.record(attempt);
+        Ok(())
+    }
+
     /// Tries until the endpoint has the message. `last` is its last attempt, and `first_ms` the time of its first.
     pub(super) async fn dead_letter(
         &self,
         mut message: Box<Message>,
+        position: &Position,
         last: &Attempt,
         first_ms: u64,
     ) -> Result<(), Undelivered> {
         let (Some(mut exchange), Some(endpoint)) =
             (self.exchange.clone(), &self.options.dead_letter_endpoint)
         else {
-            return Err(Undelivered::Failed(last.error.clone()));
+            return Err(Undelivered::failed(
+                last.error.clone(),
+                self.blocking(position),
+            ));
         };
         self.describe_failure(&mut message, last, first_ms);
         // An attribute that has chosen the topic to read would send the message back there.
@@ -42,7 +92,7 @@ impl Deliverer<'_> {
                     describe(&failure)
                 );
                 if failure.status == StatusCode::PAYLOAD_TOO_LARGE {
-                    return Err(Undelivered::Failed(cause));
+                    return Err(Undelivered::failed(cause, self.blocking(position)));
                 }
                 self.task.report_outage(&cause);
                 backoff.wait().await;

@@ -4,19 +4,24 @@ use std::{rc::Rc, sync::Arc};
 
 use http::StatusCode;
 use tidegate_edge_core::{clock::now_ms, redactor::Redactor};
-use tidegate_model::api::WebhookOptions;
+use tidegate_model::api::{Qos, WebhookOptions};
 use tidegate_policy::{Exchange, Message};
 use tidegate_tracer::Tracer;
 use tokio::time::{Instant, sleep};
 
 use super::{
-    Attempt, PushTask,
+    Attempt, PushTask, WebhookFailure,
     callback::Callback,
     headers,
     outcome::{AttemptError, Decision},
     spans::{DeliverySpans, finish_attempt},
 };
-use crate::{MessageWorker, observe::AttemptOutcome};
+use crate::{
+    MessageWorker,
+    endpoint::Position,
+    observe::{AttemptOutcome, DropReason, State},
+    pipeline::Receipt,
+};
 
 /// What the deliveries of one open subscription share.
 pub(super) struct Deliverer<'a> {
@@ -33,15 +38,53 @@ pub(super) struct Deliverer<'a> {
 pub(super) enum Undelivered {
     /// The task must stop.
     Stopped,
-    /// The subscription has failed, for this cause.
-    Failed(String),
+    /// The subscription has failed.
+    Failed(WebhookFailure),
+}
+
+impl Undelivered {
+    pub(super) fn failed(cause: String, position: Option<String>) -> Self {
+        Self::Failed(WebhookFailure { cause, position })
+    }
 }
 
 impl Deliverer<'_> {
-    /// Returns `Ok` if the message may be acknowledged. A request in flight is completed also if the task must stop.
-    pub(super) async fn deliver(&self, message: Box<Message>) -> Result<(), Undelivered> {
+    /// Delivers a message and settles it. A request in flight is completed also if the task must stop.
+    pub(super) async fn deliver(
+        &self,
+        message: Box<Message>,
+        mut receipt: Receipt,
+    ) -> Result<(), Undelivered> {
+        self.task
+            .stop
+            .run_until_cancelled(self.callback.ready())
+            .await
+            .ok_or(Undelivered::Stopped)?;
+        receipt.is_passed_on = true;
+        // Without the acknowledgement the message comes again, once the subscription has noticed the loss of its broker.
+        if self.options.qos == Qos::AtMostOnce && !Box::pin(receipt.acknowledge_first()).await {
+            return Ok(());
+        }
+        // The failed attempts count as errors.
+        match self.attempts(message, &receipt.position).await {
+            Ok(State::Dropped(reason)) => receipt.discard(reason, None, true),
+            Ok(state) => receipt.settle(state),
+            Err(undelivered) => {
+                receipt.fail(DropReason::CallbackFailed, None, true);
+                return Err(undelivered);
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns the final state of a message, whose first attempt the rate allows.
+    async fn attempts(
+        &self,
+        message: Box<Message>,
+        position: &Position,
+    ) -> Result<State, Undelivered> {
         let (subscription, stop) = (&self.task.subscription, &self.task.stop);
-        let id = headers::webhook_id(subscription.id.as_str(), &message);
+        let id = headers::webhook_id(subscription.id.as_str(), &message, position);
         let tracing = self.tracing.as_ref();
         let mut spans = tracing.map(|(tracer, redactor)| {
             Box::new(DeliverySpans::start(
@@ -54,14 +97,16 @@ impl Deliverer<'_> {
         });
         let (first_ms, mut number, mut token_renewals) = (now_ms(), 0, 0);
         loop {
-            stop.run_until_cancelled(self.callback.ready())
-                .await
-                .ok_or(Undelivered::Stopped)?;
+            if number > 0 {
+                stop.run_until_cancelled(self.callback.ready())
+                    .await
+                    .ok_or(Undelivered::Stopped)?;
+            }
             number += 1;
             let (attempt, error) = self.attempt(&id, number, &message, spans.as_deref()).await;
             let Some(error) = error else {
                 self.record(attempt, AttemptOutcome::Delivered);
-                return Ok(());
+                return Ok(State::Delivered);
             };
             // A token can be revoked before it expires. That costs none of the retries.
             if error.status() == Some(StatusCode::UNAUTHORIZED)
@@ -86,15 +131,19 @@ impl Deliverer<'_> {
                     continue;
                 }
                 Decision::DeadLetter => {
-                    Box::pin(self.dead_letter(message, &attempt, first_ms)).await?;
-                    (AttemptOutcome::DeadLettered, Ok(()))
+                    Box::pin(self.dead_letter(message, position, &attempt, first_ms)).await?;
+                    (AttemptOutcome::DeadLettered, Ok(State::DeadLettered))
                 }
-                Decision::Skip => (AttemptOutcome::Skipped, Ok(())),
+                Decision::Skip => (
+                    AttemptOutcome::Skipped,
+                    Ok(State::Dropped(DropReason::CallbackFailed)),
+                ),
                 Decision::Fail => (
                     AttemptOutcome::Failed,
-                    Err(Undelivered::Failed(format!(
-                        "{error} (attempt {number} of {id})"
-                    ))),
+                    Err(Undelivered::failed(
+                        format!("{error} (attempt {number} of {id}, message {position})"),
+                        self.blocking(position),
+                    )),
                 ),
             };
             spans
@@ -118,9 +167,10 @@ impl Deliverer<'_> {
             .map(|spans| Box::new(spans.attempt(number, &self.callback.destination, &mut headers)));
         let body = message.content.bytes().cloned().unwrap_or_default();
         let bytes = body.len() as u64;
+        let mut response = String::new();
         let result = self
             .callback
-            .send(&self.task.pools, id, headers, body)
+            .send(&self.task.pools, id, headers, body, &mut response)
             .await;
         if let Some(span) = span {
             finish_attempt(*span, &result);
@@ -140,10 +190,16 @@ impl Deliverer<'_> {
                 .err()
                 .map(ToString::to_string)
                 .unwrap_or_default(),
+            response,
             outcome: "",
         };
         self.count_call(&attempt, result.as_ref().err(), duration, bytes);
         (attempt, result.err())
+    }
+
+    /// Returns the position of a failed message, unless a restart would not meet it again.
+    pub(super) fn blocking(&self, position: &Position) -> Option<String> {
+        matches!(self.options.qos, Qos::Auto | Qos::AtLeastOnce).then(|| position.to_string())
     }
 
     fn record(&self, attempt: Attempt, outcome: AttemptOutcome) {

@@ -11,10 +11,16 @@ use http::{
 };
 use tidegate_policy::{Headers, Message};
 
+use crate::{
+    endpoint::{self, Position},
+    headers::{TOMBSTONE, encoded},
+};
+
 /// Further headers of a message are dropped. Servers accept about 100 in all.
 const HEADERS_MAX: usize = 64;
 /// Headers that frame or route the request, which only the edge sets.
-const RESERVED: [&str; 10] = [
+const RESERVED: [&str; 11] = [
+    TOMBSTONE,
     "connection",
     "content-length",
     "expect",
@@ -27,8 +33,8 @@ const RESERVED: [&str; 10] = [
     "upgrade",
 ];
 
-/// Returns the `webhook-id` of a message. It is the same on every edge if the broker gives the message a position.
-pub(super) fn webhook_id(subscription: &str, message: &Message) -> Arc<str> {
+/// Returns the `webhook-id` of a message. It is the same on every edge if the message has a position, or an ID from its producer.
+pub(super) fn webhook_id(subscription: &str, message: &Message, position: &Position) -> Arc<str> {
     let mut hasher = blake3::Hasher::new();
     let mut add = |part: &str| {
         hasher
@@ -48,6 +54,7 @@ pub(super) fn webhook_id(subscription: &str, message: &Message) -> Arc<str> {
             .iter()
             .for_each(|part| add(part));
         }
+        _ if metadata(message, "messageId").is_some() => add(&position.to_string()),
         _ => add(&message
             .id
             .as_deref()
@@ -57,11 +64,7 @@ pub(super) fn webhook_id(subscription: &str, message: &Message) -> Arc<str> {
 }
 
 pub(super) fn metadata(message: &Message, name: &str) -> Option<String> {
-    let (_, value) = message
-        .metadata
-        .iter()
-        .find(|(known, _)| known.as_str() == name)?;
-    Some(value.to_text()?.to_string())
+    Some(endpoint::metadata(message, name)?.to_text()?.to_string())
 }
 
 /// Collects the headers that HTTP can carry and that are not reserved.
@@ -82,12 +85,25 @@ pub(super) fn collect<'a>(headers: impl Iterator<Item = (&'a str, &'a [u8])>) ->
 
 /// Returns the headers of a message, with those of the subscription in place of any that have the same name.
 pub(super) fn merged(message: &Message, subscription: &HeaderMap) -> HeaderMap {
+    let binary = message
+        .headers
+        .iter()
+        .filter(|(_, value)| HeaderValue::from_bytes(value).is_err());
+    let binary = Vec::from_iter(binary.map(|(name, value)| encoded(name, value)));
+    let plain = message
+        .headers
+        .iter()
+        .map(|(name, value)| (name.as_str(), &value[..]));
     let mut headers = collect(
-        message
-            .headers
-            .iter()
-            .map(|(name, value)| (name.as_str(), &value[..])),
+        plain.chain(
+            binary
+                .iter()
+                .map(|(name, value)| (name.as_str(), value.as_bytes())),
+        ),
     );
+    if message.content.bytes().is_none() {
+        headers.insert(TOMBSTONE, HeaderValue::from_static("true"));
+    }
     headers.insert(USER_AGENT, HeaderValue::from_static("tidegate"));
     headers.extend(subscription.clone());
     headers
@@ -118,10 +134,12 @@ mod tests {
     #[test]
     fn a_message_cannot_frame_the_request_or_override_the_subscription() {
         let mut message = Message::default();
+        message.content.set("body".into());
         message.headers = [
             ("Host", "other"),
             ("Content-Length", "0"),
             ("bad name", "a"),
+            ("Tidegate-Tombstone", "true"),
             ("Split", "a\r\nB: c"),
             ("Tenant", "x"),
             ("Tag", "1"),
@@ -136,7 +154,13 @@ mod tests {
             .collect();
         assert_eq!(
             lines,
-            ["tenant: acme", "tag: 1", "tag: 2", "user-agent: tidegate"]
+            [
+                "tenant: acme",
+                "tag: 1",
+                "tag: 2",
+                "split-base64: YQ0KQjogYw==",
+                "user-agent: tidegate"
+            ]
         );
     }
 

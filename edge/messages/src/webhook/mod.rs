@@ -21,5 +21,5 @@ pub(crate) use self::entrypoint::WebhookEntrypoint;
 pub use self::{
     consume::{PushRequest, PushTask},
     entrypoint::WEBHOOK_ENTRYPOINT,
-    state::{Attempt, DeliveryState, WebhookChange, Webhooks},
+    state::{Attempt, DeliveryState, WebhookChange, WebhookFailure, WebhookSummary, Webhooks},
 };

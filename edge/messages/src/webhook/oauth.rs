@@ -102,9 +102,7 @@ impl TokenSource {
                 is_transient(response.status),
             ));
         }
-        let body: Value = body
-            .and_then(|body| serde_json::from_slice(&body).ok())
-            .unwrap_or_default();
+        let body: Value = serde_json::from_slice(&body).unwrap_or_default();
         let header = body["access_token"]
             .as_str()
             .and_then(|token| authorization("Bearer", token));

@@ -4,13 +4,15 @@ use std::{
     collections::{HashMap, VecDeque},
     sync::{
         Arc, Weak,
-        atomic::{AtomicBool, Ordering},
+        atomic::{AtomicBool, AtomicU64, Ordering},
     },
 };
 
 use parking_lot::Mutex;
 use tidegate_model::webhook::WebhookObject;
 use tokio::sync::Notify;
+
+use crate::{BrokerCalls, endpoint::Position};
 
 /// The attempts that are kept per subscription.
 const ATTEMPTS_MAX: usize = 50;
@@ -23,6 +25,8 @@ pub struct Webhooks {
     states: Mutex<HashMap<String, Weak<DeliveryState>>>,
     is_draining: AtomicBool,
     reported: Notify,
+    /// What the control plane asks of brokers.
+    pub broker_calls: BrokerCalls,
 }
 
 /// The state of one subscription.
@@ -31,6 +35,12 @@ pub struct DeliveryState {
     progress: Mutex<Progress>,
     /// Held by the task that delivers, so that its successor waits for the requests in flight.
     pub(super) delivering: tokio::sync::Mutex<()>,
+    /// The unacknowledged messages, on a broker that counts them.
+    pub(super) backlog: Arc<AtomicU64>,
+    /// Those that the edge has taken.
+    pub(super) in_delivery: AtomicU64,
+    /// Whether a move to another edge would now lose or repeat messages.
+    pub(super) is_pinned: AtomicBool,
 }
 
 #[derive(Debug, Default)]
@@ -38,8 +48,12 @@ struct Progress {
     epoch: u64,
     has_failed: bool,
     /// Set until the view shows the failure.
-    unrecorded_failure: Option<String>,
+    unrecorded_failure: Option<WebhookFailure>,
     replay: Replay,
+    /// The position of a message to drop.
+    skip: Option<String>,
+    /// Set until the view shows that it is dropped.
+    has_skipped: bool,
     outage: String,
     /// Newest first.
     attempts: VecDeque<Attempt>,
@@ -61,7 +75,7 @@ enum Replay {
 pub struct Attempt {
     /// The ID of its message.
     pub webhook_id: Arc<str>,
-    /// Counted from 1.
+    /// Counted from 1; 0 if the message has failed before its first.
     pub number: u32,
     /// Its start, in Unix milliseconds.
     pub started_ms: u64,
@@ -71,8 +85,30 @@ pub struct Attempt {
     pub status: u16,
     /// Why it has failed; empty if it has not.
     pub error: String,
+    /// The start of the response's body.
+    pub response: String,
     /// What has followed from it.
     pub outcome: &'static str,
+}
+
+/// Why a subscription has failed.
+#[derive(Clone, Debug, Default)]
+pub struct WebhookFailure {
+    /// For operators.
+    pub cause: String,
+    /// The position of the message at fault, if there is one.
+    pub position: Option<String>,
+}
+
+/// The webhooks of a process at one moment.
+#[derive(Debug, Default)]
+pub struct WebhookSummary {
+    /// The IDs of the subscriptions that are being delivered, each with its backlog.
+    pub active: Vec<(String, u64)>,
+    /// Those of them that would lose or repeat messages if they moved now.
+    pub pinned: Vec<String>,
+    /// What the control plane is to record.
+    pub changes: Vec<WebhookChange>,
 }
 
 /// What has happened under a lease, and is not in the view yet.
@@ -83,9 +119,11 @@ pub struct WebhookChange {
     /// The epoch of the lease.
     pub epoch: u64,
     /// Why it has failed, if it has.
-    pub failure: Option<String>,
+    pub failure: Option<WebhookFailure>,
     /// Whether the requested replay has begun.
     pub is_replay_started: bool,
+    /// Whether the requested message is skipped.
+    pub is_skipped: bool,
 }
 
 impl Default for Webhooks {
@@ -95,6 +133,7 @@ impl Default for Webhooks {
             states: Mutex::default(),
             is_draining: AtomicBool::new(false),
             reported: Notify::new(),
+            broker_calls: BrokerCalls::default(),
         }
     }
 }
@@ -131,11 +170,11 @@ impl Webhooks {
         self.is_draining.load(Ordering::Relaxed)
     }
 
-    /// Returns the IDs of the subscriptions that are being delivered, and the changes to record.
-    pub fn report(&self) -> (Vec<String>, Vec<WebhookChange>) {
+    /// Returns what the leader polls.
+    pub fn report(&self) -> WebhookSummary {
         // First: a task that stops during this call must wait for the next report.
         self.reported.notify_waiters();
-        let (mut active, mut changes) = (Vec::new(), Vec::new());
+        let (mut active, mut pinned, mut changes) = (Vec::new(), Vec::new(), Vec::new());
         for (id, state) in self
             .states
             .lock()
@@ -143,21 +182,33 @@ impl Webhooks {
             .filter_map(|(id, state)| Some((id, state.upgrade()?)))
         {
             let progress = state.progress.lock();
-            active.extend(state.delivering.try_lock().is_err().then(|| id.clone()));
+            active.extend(
+                state
+                    .delivering
+                    .try_lock()
+                    .is_err()
+                    .then(|| (id.clone(), state.backlog())),
+            );
+            pinned.extend(state.is_pinned.load(Ordering::Relaxed).then(|| id.clone()));
             let (failure, is_replay_started) = (
                 progress.unrecorded_failure.clone(),
                 progress.replay == Replay::Started,
             );
-            if failure.is_some() || is_replay_started {
+            if failure.is_some() || is_replay_started || progress.has_skipped {
                 changes.push(WebhookChange {
                     subscription: id.clone(),
                     epoch: progress.epoch,
                     failure,
                     is_replay_started,
+                    is_skipped: progress.has_skipped,
                 });
             }
         }
-        (active, changes)
+        WebhookSummary {
+            active,
+            pinned,
+            changes,
+        }
     }
 
     /// Waits for the next call of [`Self::report`].
@@ -165,13 +216,14 @@ impl Webhooks {
         self.reported.notified().await;
     }
 
-    /// Returns the recent attempts of a subscription, newest first, and the outage that it waits out, if any.
-    pub fn deliveries(&self, subscription: &str) -> Option<(Vec<Attempt>, String)> {
+    /// Returns the recent attempts of a subscription, newest first, the outage that it waits out, if any, and its backlog.
+    pub fn deliveries(&self, subscription: &str) -> Option<(Vec<Attempt>, String, u64)> {
         let state = self.states.lock().get(subscription)?.upgrade()?;
         let progress = state.progress.lock();
         Some((
             progress.attempts.iter().cloned().collect(),
             progress.outage.clone(),
+            state.backlog(),
         ))
     }
 }
@@ -185,6 +237,7 @@ impl Progress {
             *self = Self {
                 epoch: webhook.lease.epoch,
                 replay,
+                skip: webhook.skip_position.clone(),
                 attempts: std::mem::take(&mut self.attempts),
                 ..Self::default()
             };
@@ -194,6 +247,7 @@ impl Progress {
         }
         // Also back: a restored backup may be from before the failure.
         self.has_failed = webhook.has_failed || self.unrecorded_failure.is_some();
+        self.has_skipped &= webhook.skip_position.is_some();
         if webhook.replay_from_ms.is_none() {
             self.replay = Replay::None;
         }
@@ -203,12 +257,30 @@ impl Progress {
 /// A task passes the epoch of its lease, so that it changes nothing under a later one.
 impl DeliveryState {
     /// Stops the subscription until its lease has another epoch.
-    pub fn fail(&self, epoch: u64, cause: String) {
+    pub fn fail(&self, epoch: u64, failure: WebhookFailure) {
         let mut progress = self.progress.lock();
         if progress.epoch == epoch {
-            (progress.has_failed, progress.unrecorded_failure) = (true, Some(cause));
+            (progress.has_failed, progress.unrecorded_failure) = (true, Some(failure));
             progress.outage.clear();
         }
+    }
+
+    fn backlog(&self) -> u64 {
+        self.backlog
+            .load(Ordering::Relaxed)
+            .max(self.in_delivery.load(Ordering::Relaxed))
+    }
+
+    /// Returns whether the message at this position is to be skipped, and records that it is.
+    pub(super) fn take_skip(&self, epoch: u64, position: &Position) -> bool {
+        let mut progress = self.progress.lock();
+        let is_skipped = progress.epoch == epoch
+            && progress
+                .skip
+                .take_if(|skip| *skip == position.to_string())
+                .is_some();
+        progress.has_skipped |= is_skipped;
+        is_skipped
     }
 
     pub(super) fn has_failed(&self) -> bool {
@@ -266,11 +338,11 @@ mod tests {
             )
         };
         let state = follow(1, false);
-        state.fail(1, "gone".to_owned());
-        assert!(follow(1, false).has_failed() && webhooks.report().1.len() == 1);
-        assert!(follow(1, true).has_failed() && webhooks.report().1.is_empty());
+        state.fail(1, WebhookFailure::default());
+        assert!(follow(1, false).has_failed() && webhooks.report().changes.len() == 1);
+        assert!(follow(1, true).has_failed() && webhooks.report().changes.is_empty());
         assert!(!follow(1, false).has_failed(), "after a restore");
-        follow(2, false).fail(1, "late".to_owned());
-        assert!(!state.has_failed() && webhooks.report().1.is_empty());
+        follow(2, false).fail(1, WebhookFailure::default());
+        assert!(!state.has_failed() && webhooks.report().changes.is_empty());
     }
 }

@@ -98,6 +98,7 @@ fn object(definition: Value) -> Arc<ApiObject> {
         environment: "default".to_owned(),
         definition: definition.into(),
         owner_group: None,
+        messaging: None,
         groups: Default::default(),
         started: true,
         deployment_number: 1,

@@ -63,3 +63,6 @@ pub const fn dead_after_ms(beat_ms: u32) -> u64 {
     // `u64::from` is not const yet.
     beat_ms as u64 * 5 / 2
 }
+
+/// Maximum size of the position of an API's topics, which a subscription stores: about 1,000 partitions.
+pub const POSITION_BYTES_MAX: usize = 16 * 1024;

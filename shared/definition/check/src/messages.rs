@@ -8,8 +8,8 @@ use tidegate_expression::Template;
 use tidegate_model::{
     Notice, Violation,
     api::{
-        Api, ApiKind, Endpoint, Entrypoint, HTTP_GET, HTTP_POST, Listener, MessageEndpoint,
-        RABBITMQ, SSE, TextField, WEBHOOK, incompatible_qos,
+        Api, ApiKind, Endpoint, Entrypoint, HTTP_GET, HTTP_POST, KAFKA, Listener, MOCK,
+        MessageEndpoint, MessageEntrypoint, RABBITMQ, SSE, TextField, WEBHOOK, incompatible_qos,
     },
 };
 
@@ -21,14 +21,29 @@ pub(crate) fn undeployable(api: &Api) -> Vec<Violation> {
     let mut reasons = webhook_violations(api);
     let default_group = api.endpoint_groups.first();
     for (path, entrypoint) in entrypoints(api) {
-        if entrypoint.kind != WEBHOOK {
-            reasons.extend(
-                entrypoint
-                    .message_configuration(&path)
-                    .err()
-                    .into_iter()
-                    .flatten(),
-            );
+        if entrypoint.kind == WEBHOOK {
+            continue;
+        }
+        match entrypoint.message_configuration(&path) {
+            Ok(
+                MessageEntrypoint::HttpPost {
+                    takes_tombstones: true,
+                    ..
+                }
+                | MessageEntrypoint::WebSocket {
+                    takes_tombstones: true,
+                    ..
+                },
+            ) if default_group
+                .is_some_and(|group| ![KAFKA, MOCK].contains(&group.kind.as_str())) =>
+            {
+                reasons.push(Violation::new(
+                    format!("{path}.configuration.tombstones"),
+                    "true",
+                    "false: only Kafka has tombstones",
+                ))
+            }
+            other => reasons.extend(other.err().into_iter().flatten()),
         }
         if let Some(group) =
             default_group.filter(|group| incompatible_qos(&group.kind, entrypoint.qos).is_some())
@@ -47,7 +62,12 @@ pub(crate) fn undeployable(api: &Api) -> Vec<Violation> {
     for endpoint in endpoints(api) {
         for reason in endpoint.map_or_else(
             |violations| violations,
-            |endpoint| expression_violations(&endpoint),
+            |endpoint| {
+                expression_violations(&endpoint)
+                    .into_iter()
+                    .chain(endpoint.vpn_violation())
+                    .collect()
+            },
         ) {
             // An inherited setting is read once for each endpoint.
             if !reasons.contains(&reason) {

@@ -10,7 +10,7 @@ use tidegate_secret::ApiSecrets;
 
 use crate::{
     ApiId, ApplicationId, DefinitionText, Epoch, PlanId, Revision, Secret, SubscriptionId,
-    webhook::WebhookObject,
+    api::GroupScope, webhook::WebhookObject,
 };
 
 /// Rejection code of an object whose secret is missing, denied or empty. The edge retries by itself.
@@ -117,6 +117,17 @@ pub struct ApiObject<Definition = DefinitionText> {
     /// The group of users that was its primary owner when it was deployed. Access rules of secrets can name it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub owner_group: Option<String>,
+    /// Present for a message API that was deployed at feature level 6 or later. Edges then write cursors and declare queues in
+    /// ways that older edges would reject.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub messaging: Option<Messaging>,
+}
+
+/// What a message API keeps from one deployment to the next.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Messaging {
+    /// The scope of its consumer groups, unless an endpoint sets one. A change would lose their offsets.
+    pub group_scope: GroupScope,
 }
 
 /// A deployed shared policy group.

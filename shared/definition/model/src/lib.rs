@@ -44,9 +44,9 @@ pub use address::is_link_local;
 pub use api::Api;
 pub use asset::{Asset, AssetKind};
 pub use config_snapshot::{
-    ApiObject, ConfigSnapshot, DictionaryObject, KeyObject, ObjectKind, OrganizationObject,
-    PropertiesObject, SECRET_PENDING, SECRET_UNAVAILABLE, SharedObjects, SharedPolicyGroupObject,
-    SubscriptionObject,
+    ApiObject, ConfigSnapshot, DictionaryObject, KeyObject, Messaging, ObjectKind,
+    OrganizationObject, PropertiesObject, SECRET_PENDING, SECRET_UNAVAILABLE, SharedObjects,
+    SharedPolicyGroupObject, SubscriptionObject,
 };
 pub use definition_text::DefinitionText;
 pub use deployment::{Difference, differences, out_of_sync};

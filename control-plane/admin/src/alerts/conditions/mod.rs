@@ -6,6 +6,7 @@ mod observer;
 mod quotas;
 mod traffic;
 mod verdict;
+mod webhooks;
 
 pub(super) use self::{
     edges::KnownEdges,

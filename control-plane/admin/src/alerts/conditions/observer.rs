@@ -28,6 +28,7 @@ use super::{
     quotas,
     traffic::{self, Counts, Coverage, Progress, Reports},
     verdict::Verdict,
+    webhooks,
 };
 use crate::{
     AdminError, alerts::Sources, entitlement::Entitlement, lookup, subscriptions::plan_names,
@@ -140,9 +141,27 @@ impl<'a> Observer<'a> {
                 Ok(endpoints::verdict(&edges(), reports, id, self.round_ms))
             }
             Condition::QuotaUsage { above } => self.quota_usage(*above, api, subjects).await,
+            Condition::WebhookBacklog { .. } | Condition::WebhookFailed => {
+                self.webhooks(condition, api)
+            }
             _ => self.traffic(condition, api, edges()).await,
         };
         observed.unwrap_or_else(Verdict::Unknown)
+    }
+
+    fn webhooks(&self, condition: &Condition, api: Option<&WatchedApi>) -> Observed<Verdict> {
+        let status = self
+            .sources
+            .webhooks
+            .get()
+            .ok_or("the leader has not polled the edges yet")?;
+        let watched = status.iter().filter(|((environment, id), _)| {
+            environment == self.environment && api.is_none_or(|api| api.id == *id)
+        });
+        Ok(webhooks::verdict(
+            condition,
+            &Vec::from_iter(watched.map(|(_, webhooks)| webhooks)),
+        ))
     }
 
     async fn traffic(

@@ -5,9 +5,10 @@ use std::{rc::Rc, sync::Arc};
 use http::StatusCode;
 use tidegate_edge_messages::{
     MessageFlows, MessageRequest, MessageResponse, StreamFailure, is_endpoint_failure,
+    reconnect_later,
 };
 use tidegate_edge_transport::body::Body;
-use tidegate_model::api::HTTP_POST;
+use tidegate_model::api::{HTTP_POST, SSE, WEBSOCKET};
 use tidegate_policy::{Exchange, Failure};
 
 use super::watch::StreamWatch;
@@ -119,38 +120,50 @@ pub(in crate::exchange) async fn call(
             .admit(caller)
             .ok_or_else(|| exhausted("the circuit is open"))
     });
-    let permit = permit.transpose()?;
-
-    let newer_info = Rc::default();
-    let is_post = exchange
-        .entrypoint
-        .is_some_and(|entrypoint| entrypoint.id == HTTP_POST);
+    let is_at = |id| {
+        exchange
+            .entrypoint
+            .is_some_and(|entrypoint| entrypoint.id == id)
+    };
+    let (is_post, is_sse, newer_info) = (is_at(HTTP_POST), is_at(SSE), Rc::default());
+    let watch = || StreamWatch::new(gateway, messages.served, exchange, &newer_info);
     let request = MessageRequest {
         api: Arc::clone(message_api),
         flows: messages.flows.clone(),
         client_identifier: messages.client_identifier.clone(),
         closing: match is_post {
             true => Box::pin(std::future::pending()),
-            false => {
-                Box::pin(StreamWatch::new(gateway, messages.served, exchange, &newer_info).closed())
-            }
+            false => Box::pin(watch().closed()),
         },
+        revoked: is_at(WEBSOCKET).then(|| Box::pin(watch().revoked()) as _),
         newer_info,
         failure: messages.failure.clone(),
         is_logged: transfer.capture.is_some(),
         trace: transfer.spans.as_deref().map(RequestSpans::for_messages),
     };
     let snapshot = messages.snapshot;
-    let result = gateway
-        .messages
-        .serve(request, exchange, |id| snapshot.serves(id))
-        .await;
-    match (permit, &result) {
-        (Some(permit), Ok(_)) => permit.succeeded(),
-        (Some(permit), Err(failure)) if is_endpoint_failure(failure) => permit.failed(),
-        _ => {}
-    }
-    match result? {
+    let result = match permit.transpose() {
+        Err(failure) => Err(failure),
+        Ok(permit) => {
+            let result = gateway
+                .messages
+                .serve(request, exchange, |id| snapshot.serves(id))
+                .await;
+            match (permit, &result) {
+                (Some(permit), Ok(_)) => permit.succeeded(),
+                (Some(permit), Err(failure)) if is_endpoint_failure(failure) => permit.failed(),
+                _ => {}
+            }
+            result
+        }
+    };
+    let response = match result {
+        Err(failure) if is_sse && failure.status.is_server_error() => {
+            reconnect_later(exchange, &failure, &messages.failure)
+        }
+        other => other?,
+    };
+    match response {
         MessageResponse::Complete(acknowledge) => messages.acknowledge = acknowledge,
         MessageResponse::Stream(body) => {
             (messages.is_stream, transfer.response_body) = (true, body)

@@ -21,6 +21,8 @@ pub(super) struct StreamWatch {
     live: Arc<LiveConfig>,
     draining: CancellationToken,
     api: Arc<CompiledApi>,
+    /// Whether another deployment of the API ends it.
+    ends_with_deployment: bool,
     /// `None` for an anonymous client.
     subscription: Option<Arc<SubscriptionObject>>,
     /// When the stream ends by itself, in Unix milliseconds.
@@ -55,6 +57,7 @@ impl StreamWatch {
             live: Arc::clone(&gateway.live),
             draining: gateway.draining.clone(),
             api: Arc::clone(&served.api),
+            ends_with_deployment: true,
             subscription: subscription.cloned(),
             expiry: ends
                 .map(|at| (at, CloseReason::Unauthorized))
@@ -62,6 +65,16 @@ impl StreamWatch {
                 .min_by_key(|(at, _)| *at),
             newer_info: Rc::clone(newer_info),
         }
+    }
+
+    /// Resolves when the client may no longer be admitted.
+    pub(super) fn revoked(self) -> impl Future<Output = CloseReason> {
+        Self {
+            ends_with_deployment: false,
+            draining: CancellationToken::new(),
+            ..self
+        }
+        .closed()
     }
 
     /// Resolves when the stream must end.
@@ -99,7 +112,9 @@ impl StreamWatch {
             Some((_, None)) => Some(CloseReason::Unauthorized),
             // Its keys or its plan may have changed, which the next request will check.
             Some((before, Some(now))) if before != now => Some(CloseReason::Reconnect),
-            _ if !Arc::ptr_eq(&served.api, &self.api) => Some(CloseReason::Reconnect),
+            _ if self.ends_with_deployment && !Arc::ptr_eq(&served.api, &self.api) => {
+                Some(CloseReason::Reconnect)
+            }
             _ => {
                 self.newer_info.set(Some(Arc::clone(&served.info)));
                 None

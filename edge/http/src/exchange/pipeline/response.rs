@@ -8,7 +8,7 @@ use super::phases::RequestPipeline;
 use crate::{
     cors::CorsRequest,
     error_response,
-    exchange::client::{CLIENT_IDENTIFIER, combined},
+    exchange::client::{CLIENT_IDENTIFIER, combined, from_query},
 };
 
 impl<'s> RequestPipeline<'s> {
@@ -23,11 +23,13 @@ impl<'s> RequestPipeline<'s> {
         let computed = authenticated.unwrap_or_else(|| self.anonymous.clone());
         // The client chooses its transaction ID, and with it could name the consumer group of another.
         let transaction = (!self.is_message_api()).then_some(&self.ids.transaction);
-        combined(
-            request.headers.find_value(&CLIENT_IDENTIFIER),
-            computed,
-            transaction,
-        )
+        let supplied = request
+            .headers
+            .find_value(&CLIENT_IDENTIFIER)
+            .filter(|value| !value.is_empty());
+        let supplied =
+            supplied.or_else(|| self.is_message_api().then(|| from_query(&request.query))?);
+        combined(supplied, computed, transaction)
     }
 
     /// Builds the error response for a failure.

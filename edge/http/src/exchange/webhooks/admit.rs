@@ -90,6 +90,7 @@ pub(super) async fn admit(
         flows,
         client_identifier: subscription.id.as_str().to_owned(),
         closing: Box::pin(std::future::pending()),
+        revoked: None,
         newer_info: newer_info.clone(),
         failure: StreamFailure::default(),
         is_logged,

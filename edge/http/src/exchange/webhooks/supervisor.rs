@@ -105,14 +105,14 @@ fn is_own(
             .any(|plan| plan.info.id.as_str() == subscription.plan.as_str())
 }
 
-/// The start of a replay is removed once the task has reached it, which is no reason to restart that.
+/// The start of a replay, or a message to skip, is removed once the task has reached it, which is no reason to restart that.
 fn is_same_version(old: &Arc<SubscriptionObject>, new: &Arc<SubscriptionObject>) -> bool {
     let without_replay = |subscription: &SubscriptionObject| {
         let mut subscription = subscription.clone();
         subscription
             .webhook
             .iter_mut()
-            .for_each(|webhook| webhook.replay_from_ms = None);
+            .for_each(|webhook| (webhook.replay_from_ms, webhook.skip_position) = (None, None));
         subscription
     };
     old == new || without_replay(old) == without_replay(new)

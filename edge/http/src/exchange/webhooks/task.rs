@@ -6,7 +6,7 @@ use std::{
 
 use futures::FutureExt as _;
 use tidegate_edge_core::clock::now_ms;
-use tidegate_edge_messages::PushTask;
+use tidegate_edge_messages::{PushTask, WebhookFailure};
 use tidegate_model::webhook::Lease;
 use tidegate_policy::ApiInfo;
 use tokio::time::{sleep, timeout};
@@ -47,7 +47,7 @@ pub(super) async fn run(gateway: Rc<Gateway>, task: PushTask, lease: Lease, newe
         biased;
         () = expire => {}
         result = AssertUnwindSafe(push).catch_unwind() => if result.is_err() {
-            task.state.fail(lease.epoch, "internal error of the edge".to_owned());
+            task.state.fail(lease.epoch, WebhookFailure { cause: "internal error of the edge".to_owned(), position: None });
         },
     }
     if webhooks.is_draining() {

@@ -153,14 +153,14 @@ fn each_webhook_call_counts_and_its_message_once() {
             process: settings.webhooks.process_id().to_owned(),
             epoch: 1,
         },
-        has_failed: false,
-        since_ms: 0,
-        replay_from_ms: None,
+        ..WebhookObject::default()
     }));
     let mut configuration = snapshot(1, vec![object(definition)], vec![subscription]);
     configuration.shared.property_key = Secret::new(key.into());
     let _edge = Edge::with(&configuration, settings, None);
-    until(&mut received, |received| received.records.len() == 2);
+    until(&mut received, |received| {
+        received.records.len() == 2 && received.total().messages_delivered == 1
+    });
 
     let sum = received
         .sum(|it| [&it.entrypoint, &it.plan_id, &it.application_id] == ["webhook", "push", "app"]);

@@ -18,16 +18,19 @@ use tokio_util::{
 };
 
 use super::{
-    session::{EmptySessions, Takeover},
+    session::{EmptySessions, SESSIONS, Takeover},
     subscriber::Subscriber,
 };
-use crate::MessageWorker;
-use crate::endpoint::{
-    Connector, EndpointError, SubscribeRequest, Subscription,
-    connector::Broker,
-    delivery_channel::{WINDOW, delivery_channel},
-    server::{DeployScope, Server, SharedConnection},
-    topics::{TopicRules, attribute_names},
+use crate::{
+    MessageWorker,
+    endpoint::{
+        Connector, EndpointError, Published, SubscribeRequest, SubscriberKind, Subscription,
+        connector::{Broker, READ_BYTES_MAX},
+        delivery_channel::{WINDOW, delivery_channel},
+        server::{DeployScope, Server, SharedConnection},
+        topics::{TopicRules, attribute_names},
+    },
+    headers,
 };
 
 pub(in crate::endpoint) static TOPICS: TopicRules = TopicRules {
@@ -56,7 +59,6 @@ struct MqttConnector {
     publisher: SharedConnection<Publisher>,
     ambient: Arc<dyn Ambient>,
     tasks: TaskTracker,
-    packet_bytes_max: u32,
 }
 
 struct Publisher {
@@ -154,10 +156,7 @@ impl Mqtt {
     fn properties(&self, message: &Message) -> Result<PublishProperties, EndpointError> {
         // Brokers close the connection for a control character, and other publishers share it.
         let valid = |text: &str| match text.len() <= TEXT_BYTES_MAX {
-            true => Ok(text.replace(
-                |character: char| character.is_control() || is_noncharacter(character),
-                " ",
-            )),
+            true => Ok(text.replace(|character| !is_allowed(character), " ")),
             false => Err(EndpointError::TooLarge),
         };
         Ok(PublishProperties {
@@ -168,14 +167,16 @@ impl Mqtt {
                 .text("content-type")
                 .map(valid)
                 .transpose()?,
-            user_properties: message
-                .headers
-                .texts()
-                .map(|(name, value)| Ok((valid(name)?, valid(&value)?)))
+            user_properties: headers::texts(message, is_allowed)
+                .map(|(name, value)| Ok((valid(&name)?, valid(&value)?)))
                 .collect::<Result<_, EndpointError>>()?,
             ..PublishProperties::default()
         })
     }
+}
+
+fn is_allowed(character: char) -> bool {
+    !character.is_control() && !is_noncharacter(character)
 }
 
 /// See MQTT 5.0 §1.5.4.
@@ -198,8 +199,6 @@ impl Broker for Mqtt {
             publisher: SharedConnection::new(),
             ambient: Arc::clone(&worker.parts.services.ambient),
             tasks: worker.tasks.clone(),
-            packet_bytes_max: u32::try_from(worker.parts.message_bytes_max + TEXT_BYTES_MAX)
-                .unwrap_or(u32::MAX),
         })
     }
 
@@ -219,14 +218,26 @@ impl Connector for MqttConnector {
             // One session per client, which its newest request takes over. Brokers would also queue messages for a second
             // one while nothing reads it.
             let has_session = request.qos != Qos::None;
+            let lock = if has_session {
+                SESSIONS.lock(&name).await
+            } else {
+                None
+            };
+            // The window is fixed for the connection, and a page is acknowledged at its end.
+            let window = match request.kind {
+                SubscriberKind::Poll { limit } => {
+                    u16::try_from(*limit).unwrap_or(u16::MAX).max(WINDOW)
+                }
+                SubscriberKind::Stream | SubscriberKind::Push(_) => WINDOW,
+            };
             let takeover = Takeover::default();
             let mut options = self
                 .mqtt
                 .client_options(has_session.then_some(&name), takeover.clone());
             options
                 .set_ack_mode(AckMode::Manual)
-                .set_receive_maximum(Some(WINDOW))
-                .set_max_packet_size(Some(self.packet_bytes_max));
+                .set_receive_maximum(Some(window))
+                .set_max_packet_size(Some(READ_BYTES_MAX));
             let (client, events, _) = self.mqtt.connect(options).await?;
 
             let qos = if request.qos == Qos::None {
@@ -238,12 +249,14 @@ impl Connector for MqttConnector {
                 .subscribe(format!("$share/{name}/{topic}"), qos)
                 .await
                 .map_err(EndpointError::invalid)?;
-            let (deliveries, acknowledged, subscription) = delivery_channel();
+            let (deliveries, acknowledged, subscription) = delivery_channel(request.kind);
             let (subscribed, result) = oneshot::channel();
             let subscriber =
                 Subscriber::new(client, deliveries, takeover, Arc::clone(&self.ambient));
-            self.tasks
-                .spawn_local(subscriber.run(events, acknowledged, subscribed));
+            self.tasks.spawn_local(async move {
+                subscriber.run(events, acknowledged, subscribed).await;
+                drop(lock);
+            });
             result.await.map_err(|_exited| {
                 EndpointError::disconnected("the broker closed the connection")
             })??;
@@ -257,7 +270,7 @@ impl Connector for MqttConnector {
         topic: &'a str,
         message: &'a Message,
         _attributes: &'a Attributes,
-    ) -> LocalBoxFuture<'a, Result<(), EndpointError>> {
+    ) -> LocalBoxFuture<'a, Result<Published, EndpointError>> {
         async move {
             let (topic, properties) = (check_topic(topic)?, self.mqtt.properties(message)?);
             let payload = message.content.bytes().cloned().unwrap_or_default();
@@ -292,6 +305,7 @@ impl Connector for MqttConnector {
             notice
                 .wait_completion_async()
                 .await
+                .map(|_| Published::Stored)
                 .map_err(|error| match error {
                     PublishNoticeError::V5PubAck(_) | PublishNoticeError::RetainNotSupported => {
                         EndpointError::rejected(error)

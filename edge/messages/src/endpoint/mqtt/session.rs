@@ -1,16 +1,22 @@
 //! The client's side of a subscriber's session.
 
 use std::{
+    collections::HashMap,
     future::ready,
     sync::{
-        Arc,
+        Arc, LazyLock, Weak,
         atomic::{AtomicBool, Ordering::Relaxed},
     },
+    time::Duration,
 };
 
 use futures::future::BoxFuture;
 use rumqttc::{
     PersistedAckMode, PersistedSession, SessionStore, SessionStoreError, SessionStoreKey,
+};
+use tokio::{
+    sync::{Mutex, OwnedMutexGuard},
+    time::timeout,
 };
 
 /// A DISCONNECT with the reason "session taken over" and no property length (MQTT 5.0 §3.14.2.2.1), as Mosquitto sends it.
@@ -66,5 +72,35 @@ impl SessionStore for EmptySessions {
 
     fn clear<'a>(&'a self, _key: &'a SessionStoreKey) -> Stored<'a, ()> {
         Box::pin(ready(Ok(())))
+    }
+}
+
+/// How long a request waits for the previous one of its session to send its acknowledgements.
+const HANDOVER_TIMEOUT: Duration = Duration::from_secs(2);
+
+/// One for the process, because a client's next request may reach another worker, or another deployment of its API.
+pub(super) static SESSIONS: LazyLock<SessionLocks> = LazyLock::new(SessionLocks::default);
+
+/// Keeps the next request of a client from taking the session over at once, which would repeat the last messages.
+#[derive(Debug, Default)]
+pub(super) struct SessionLocks(parking_lot::Mutex<HashMap<String, Weak<Mutex<()>>>>);
+
+impl SessionLocks {
+    /// Returns `None` if another request of this edge still has the session.
+    pub(super) async fn lock(&self, name: &str) -> Option<OwnedMutexGuard<()>> {
+        let lock = {
+            let mut locks = self.0.lock();
+            // Only before the table would grow, and with room for as many again, which keeps the mean cost constant.
+            if locks.len() == locks.capacity() {
+                locks.retain(|_, lock| lock.strong_count() > 0);
+                let kept = locks.len();
+                locks.reserve(kept);
+            }
+            let known = locks.entry(name.to_owned()).or_default();
+            let lock = known.upgrade().unwrap_or_default();
+            *known = Arc::downgrade(&lock);
+            lock
+        };
+        timeout(HANDOVER_TIMEOUT, lock.lock_owned()).await.ok()
     }
 }

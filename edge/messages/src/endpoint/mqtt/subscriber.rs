@@ -2,6 +2,7 @@
 
 use std::{cell::RefCell, collections::VecDeque, pin::pin, sync::Arc, time::Duration};
 
+use futures::future::join;
 use rumqttc::{
     AsyncClient, ConnectionError, DisconnectReasonCode, Event, EventLoop, ManualAck, Outgoing,
     Packet, Publish, StateError, SubscribeReasonCode,
@@ -13,11 +14,13 @@ use tokio::{sync::oneshot, time::timeout};
 use super::session::Takeover;
 use crate::endpoint::{
     EndpointError,
-    delivery_channel::{Acknowledged, DeliverySender},
+    delivery_channel::{Acknowledged, DeliverySender, confirm},
 };
 
 /// Time for the last acknowledgements and the DISCONNECT packet.
-const CLOSE_TIMEOUT: Duration = Duration::from_secs(2);
+const CLOSE_TIMEOUT: Duration = Duration::from_secs(5);
+/// No client of the edge subscribes to it.
+const UNUSED_FILTER: &str = "tidegate/unused";
 
 /// The packet ID of a message; `None` at QoS 0.
 type PacketId = Option<u16>;
@@ -64,9 +67,10 @@ impl Subscriber {
                 }
             }
             () = self.acknowledge(acknowledged) => {
-                // The connection is dropped either way.
-                let _ = self.client.try_disconnect();
-                let _ = timeout(CLOSE_TIMEOUT, receiving).await;
+                // Closing with unread messages resets the connection, and the broker may lose the last acknowledgements.
+                // Its response to this shows that it has read them. The connection is dropped either way.
+                let closing = join(self.client.unsubscribe(UNUSED_FILTER), receiving);
+                let _ = timeout(CLOSE_TIMEOUT, closing).await;
             }
         }
     }
@@ -87,7 +91,9 @@ impl Subscriber {
                     self.unacknowledged
                         .borrow_mut()
                         .extend(ack.map(|ack| (publish.pkid, ack, false)));
-                    self.deliveries.deliver(self.message(publish), id).await;
+                    self.deliveries
+                        .deliver(self.message(publish), id, id.is_some())
+                        .await;
                     continue;
                 }
                 Event::Incoming(Packet::SubAck(response)) => match response.return_codes.first() {
@@ -96,6 +102,10 @@ impl Subscriber {
                         "the broker rejected the subscription: {other:?}"
                     ))),
                 },
+                Event::Incoming(Packet::UnsubAck(_)) => {
+                    let _ = self.client.try_disconnect();
+                    continue;
+                }
                 Event::Outgoing(Outgoing::Disconnect) => return Ok(()),
                 _ => continue,
             };
@@ -105,15 +115,25 @@ impl Subscriber {
 
     /// Sends acknowledgements until the client has left.
     async fn acknowledge(&self, mut acknowledged: Acknowledged<PacketId>) {
-        while let Some(id) = acknowledged.recv().await {
-            let mut queue = self.unacknowledged.borrow_mut();
-            if let Some((_, _, is_due)) = queue.iter_mut().find(|(known, ..)| Some(*known) == id) {
+        while let Some((id, sent)) = acknowledged.recv().await {
+            if let Some((_, _, is_due)) = self
+                .unacknowledged
+                .borrow_mut()
+                .iter_mut()
+                .find(|(known, ..)| Some(*known) == id)
+            {
                 *is_due = true;
             }
-            while let Some((_, ack, _)) = queue.pop_front_if(|(_, _, is_due)| *is_due) {
-                // The queue of requests is longer than the window, so this fails only without a connection.
-                let _ = self.client.try_manual_ack(ack);
+            let next = || {
+                self.unacknowledged
+                    .borrow_mut()
+                    .pop_front_if(|(_, _, is_due)| *is_due)
+            };
+            while let Some((_, ack, _)) = next() {
+                // This fails only without a connection, which the receiving side reports.
+                let _ = self.client.manual_ack(ack).await;
             }
+            confirm(sent);
         }
     }
 

@@ -1,31 +1,35 @@
 //! Connects, subscribes and publishes.
 
-use std::{cell::RefCell, rc::Rc, sync::Arc, time::Duration};
+use std::{rc::Rc, sync::Arc, time::Duration};
 
-use futures::{FutureExt as _, StreamExt as _, future::LocalBoxFuture};
+use futures::{FutureExt as _, future::LocalBoxFuture};
 use lapin::{
-    Acker, Channel, Connection, ConnectionProperties, Consumer, ExchangeKind,
-    options::{ExchangeDeclareOptions, QueueDeclareOptions},
+    Channel, Connection, ConnectionProperties,
     tcp::{AsyncTcpStream, RustlsConnector},
-    types::{AMQPValue, FieldTable, ShortString},
+    types::FieldTable,
     uri::{AMQPUri, AMQPUserInfo},
 };
 use tidegate_edge_core::compile::ApiRejection;
-use tidegate_expression::{Ambient, Text, Value};
-use tidegate_model::api::{AmqpExchange, BrokerServer, Qos, RabbitMqOptions};
+use tidegate_expression::{Ambient, Text};
+use tidegate_model::api::{BrokerServer, Qos, RabbitMqOptions};
 use tidegate_policy::{Attributes, Message};
 use tokio::time::timeout;
 use tokio_util::task::TaskTracker;
 
-use super::convert::{self, short};
+use super::{
+    consumer,
+    convert::{self, short},
+    exchange::Exchange,
+    publisher::Publishers,
+    queue,
+};
 use crate::{
     MessageWorker,
     endpoint::{
-        Connector, EndpointError, SubscribeRequest, Subscription,
+        Connector, EndpointError, Published, SubscribeRequest, Subscription,
         connector::Broker,
-        delivery_channel::{Acknowledged, DeliverySender, WINDOW, delivery_channel},
         server::{DeployScope, Server, SharedConnection},
-        topics::{TopicRules, attribute, attribute_names},
+        topics::{TopicRules, attribute_names},
     },
 };
 
@@ -39,25 +43,15 @@ pub(in crate::endpoint) static TOPICS: TopicRules = TopicRules {
 };
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
-/// Time for an acknowledgement to be sent, or a channel to be closed.
-const WRITE_TIMEOUT: Duration = Duration::from_secs(10);
-/// The queue of a client that does not return is deleted after a week, as Kafka's offsets are.
-const QUEUE_EXPIRY_MS: i32 = 7 * 24 * 3_600_000;
 
 #[derive(Debug)]
 pub(in crate::endpoint) struct RabbitMq {
     server: Server,
     consumer: Exchange,
     producer: Exchange,
-}
-
-#[derive(Debug)]
-struct Exchange {
-    name: Option<Text>,
-    /// The attributes that replace the name.
-    attributes: &'static [&'static str],
-    kind: String,
-    options: ExchangeDeclareOptions,
+    /// An existing queue to read.
+    queue: Option<String>,
+    is_mandatory: bool,
 }
 
 #[derive(Debug)]
@@ -65,69 +59,9 @@ struct RabbitConnector {
     rabbit: Arc<RabbitMq>,
     subscribers: SharedConnection<Connection>,
     publishers: SharedConnection<Connection>,
-    publisher: SharedConnection<Publisher>,
+    channels: Publishers,
     ambient: Arc<dyn Ambient>,
     tasks: TaskTracker,
-}
-
-struct Publisher {
-    channel: Channel,
-    /// The exchange that it has last declared.
-    declared: RefCell<Option<ShortString>>,
-}
-
-impl Exchange {
-    fn compile(
-        exchange: &AmqpExchange,
-        attributes: &'static [&'static str],
-        scope: &DeployScope<'_>,
-    ) -> Result<Self, ApiRejection> {
-        Ok(Self {
-            name: scope.optional(exchange.name.as_ref())?.map(Text::from),
-            attributes,
-            kind: exchange.kind.clone(),
-            options: ExchangeDeclareOptions {
-                durable: exchange.durable,
-                auto_delete: exchange.auto_delete,
-                ..Default::default()
-            },
-        })
-    }
-
-    fn name(&self, attributes: &Attributes) -> Result<ShortString, EndpointError> {
-        let computed = attribute(attributes, self.attributes).and_then(Value::to_text);
-        // The broker's own exchanges carry its logs and traces.
-        if computed
-            .as_ref()
-            .is_some_and(|name| name.starts_with("amq."))
-        {
-            return Err(EndpointError::invalid(
-                "an attribute names an exchange of the broker",
-            ));
-        }
-        let name = computed.or_else(|| self.name.clone());
-        short(
-            &name
-                .filter(|name| !name.is_empty())
-                .ok_or_else(|| EndpointError::invalid("the exchange has no name"))?,
-        )
-    }
-
-    async fn declare(&self, name: &ShortString, channel: &Channel) -> Result<(), EndpointError> {
-        // The broker's own exchanges can only be looked up.
-        let options = ExchangeDeclareOptions {
-            passive: name.as_str().starts_with("amq."),
-            ..self.options
-        };
-        Ok(channel
-            .exchange_declare(
-                name.clone(),
-                ExchangeKind::Custom(self.kind.clone()),
-                options,
-                FieldTable::default(),
-            )
-            .await?)
-    }
 }
 
 impl RabbitMq {
@@ -138,6 +72,8 @@ impl RabbitMq {
     ) -> Result<Self, ApiRejection> {
         Ok(Self {
             server: scope.server(server, [5672, 5671])?,
+            queue: scope.optional(options.queue.as_ref())?,
+            is_mandatory: options.is_mandatory,
             consumer: Exchange::compile(
                 &options.consumer,
                 attribute_names!("rabbitmq": "consumer.exchange.name", "exchange"),
@@ -230,7 +166,7 @@ impl Broker for RabbitMq {
             rabbit: self,
             subscribers: SharedConnection::new(),
             publishers: SharedConnection::new(),
-            publisher: SharedConnection::new(),
+            channels: Publishers::default(),
             ambient: Arc::clone(&worker.parts.services.ambient),
             tasks: worker.tasks.clone(),
         })
@@ -243,50 +179,39 @@ impl Connector for RabbitConnector {
         request: SubscribeRequest<'a>,
     ) -> LocalBoxFuture<'a, Result<Subscription, EndpointError>> {
         async move {
-            let exchange = self.rabbit.consumer.name(request.attributes)?;
-            let key = short(request.topics.first().map_or("", Text::as_str))?;
-            let queue = short(&format!(
-                "gravitee/gio-gateway/{}/{}",
-                request.client_identifier,
-                request.state_name(exchange.as_str())
-            ))?;
-            let channel = self.rabbit.channel(&self.subscribers).await?;
-            self.rabbit.consumer.declare(&exchange, &channel).await?;
-
-            // Always durable: RabbitMQ 4 deprecates other queues that several connections share.
-            let options = QueueDeclareOptions {
-                durable: true,
-                auto_delete: request.qos == Qos::None,
-                ..Default::default()
+            let open = async || self.rabbit.channel(&self.subscribers).await;
+            let (channel, name) = match &self.rabbit.queue {
+                Some(existing) => (open().await?, short(existing)?),
+                None => {
+                    let exchange = self.rabbit.consumer.name(request.attributes)?;
+                    let (key, name) = (
+                        short(request.topics.first().map_or("", Text::as_str))?,
+                        queue::name(&request, &exchange)?,
+                    );
+                    let channel = queue::declare(&name, &request, open).await?;
+                    self.rabbit.consumer.declare(&exchange, &channel).await?;
+                    channel
+                        .queue_bind(
+                            name.clone(),
+                            exchange,
+                            key,
+                            Default::default(),
+                            FieldTable::default(),
+                        )
+                        .await?;
+                    (channel, name)
+                }
             };
-            let mut arguments = FieldTable::default();
-            arguments.insert("x-expires".into(), AMQPValue::LongInt(QUEUE_EXPIRY_MS));
-            channel
-                .queue_declare(queue.clone(), options, arguments)
-                .await?;
-            channel
-                .queue_bind(
-                    queue.clone(),
-                    exchange,
-                    key,
-                    Default::default(),
-                    FieldTable::default(),
-                )
-                .await?;
-            channel.basic_qos(WINDOW, Default::default()).await?;
-            let consumer = channel
-                .basic_consume(queue, "".into(), Default::default(), FieldTable::default())
-                .await?;
-
-            let (deliveries, acknowledged, subscription) = delivery_channel();
-            self.tasks.spawn_local(consume(
+            let is_kept = request.qos != Qos::None || self.rabbit.queue.is_some();
+            consumer::start(
                 channel,
-                consumer,
-                deliveries,
-                acknowledged,
+                name,
+                request.kind,
+                is_kept,
                 Arc::clone(&self.ambient),
-            ));
-            Ok(subscription)
+                &self.tasks,
+            )
+            .await
         }
         .boxed_local()
     }
@@ -296,77 +221,47 @@ impl Connector for RabbitConnector {
         key: &'a str,
         message: &'a Message,
         attributes: &'a Attributes,
-    ) -> LocalBoxFuture<'a, Result<(), EndpointError>> {
+    ) -> LocalBoxFuture<'a, Result<Published, EndpointError>> {
         async move {
             let exchange = &self.rabbit.producer;
             let (name, key, properties) = (
                 exchange.name(attributes)?,
                 short(key)?,
-                convert::properties(message)?,
+                convert::properties(message, attributes)?,
             );
-            let open = async || {
-                let channel = self.rabbit.channel(&self.publishers).await?;
-                channel.confirm_select(Default::default()).await?;
-                Ok(Publisher {
-                    channel,
-                    declared: RefCell::default(),
-                })
-            };
-            let publisher = self
-                .publisher
-                .get(|publisher| publisher.channel.status().connected(), open)
+            let mut publisher = self
+                .channels
+                .take(async || self.rabbit.channel(&self.publishers).await)
                 .await?;
-            // An auto-delete exchange disappears with its last subscriber.
-            if exchange.options.auto_delete || publisher.declared.borrow().as_ref() != Some(&name) {
-                exchange.declare(&name, &publisher.channel).await?;
-                publisher.declared.replace(Some(name.clone()));
-            }
-            let confirmation = publisher
-                .channel
-                .basic_publish(name, key, Default::default(), message.payload(), properties)
+            publisher.declare(exchange, &name).await?;
+            match publisher
+                .publish(name, key, message.payload(), properties)
                 .await?
-                .await
-                .map_err(|error| convert::publish_error(error, message))?;
-            confirmation
-                .is_ack()
-                .then_some(())
-                .ok_or_else(|| EndpointError::rejected("the broker did not confirm the message"))
+            {
+                Published::Unroutable if self.rabbit.is_mandatory => Err(EndpointError::Unroutable),
+                published => Ok(published),
+            }
         }
         .boxed_local()
     }
-}
 
-/// Passes deliveries on until the client leaves. Closing the channel requeues those that it has not acknowledged.
-async fn consume(
-    channel: Channel,
-    mut consumer: Consumer,
-    deliveries: DeliverySender<Acker>,
-    mut acknowledged: Acknowledged<Acker>,
-    ambient: Arc<dyn Ambient>,
-) {
-    let receiving = async {
-        loop {
-            match consumer.next().await {
-                Some(Ok(mut delivery)) => {
-                    deliveries
-                        .deliver(convert::message(&mut delivery, &*ambient), delivery.acker)
-                        .await
-                }
-                Some(Err(error)) => return error.into(),
-                None => return EndpointError::disconnected("the broker cancelled the consumer"),
+    fn remove<'a>(
+        &'a self,
+        request: SubscribeRequest<'a>,
+    ) -> LocalBoxFuture<'a, Result<(), EndpointError>> {
+        async move {
+            // Without a name the exchange comes from a request, and the queue expires.
+            if let (None, Ok(exchange)) = (
+                &self.rabbit.queue,
+                self.rabbit.consumer.name(request.attributes),
+            ) {
+                let channel = self.rabbit.channel(&self.subscribers).await?;
+                channel
+                    .queue_delete(queue::name(&request, &exchange)?, Default::default())
+                    .await?;
             }
+            Ok(())
         }
-    };
-    let acknowledging = async {
-        while let Some(acker) = acknowledged.recv().await {
-            // A failure of the channel reaches the consumer too.
-            let _ = timeout(WRITE_TIMEOUT, acker.ack(Default::default())).await;
-        }
-    };
-    tokio::select! {
-        error = receiving => deliveries.fail(error).await,
-        () = acknowledging => {}
+        .boxed_local()
     }
-    // It may be closed already.
-    let _ = timeout(WRITE_TIMEOUT, channel.close(200, "".into())).await;
 }

@@ -6,10 +6,13 @@ use lapin::{
     protocol::AMQPErrorKind,
     types::{AMQPValue, FieldTable, ShortString},
 };
-use tidegate_expression::{Ambient, Text};
-use tidegate_policy::Message;
+use tidegate_expression::{Ambient, Text, Value};
+use tidegate_policy::{Attributes, Message};
 
-use crate::endpoint::EndpointError;
+use crate::endpoint::{
+    EndpointError, metadata,
+    topics::{attribute, attribute_names},
+};
 
 const CONTENT_TYPE: &str = "content-type";
 const PERSISTENT: u8 = 2;
@@ -22,7 +25,27 @@ pub(super) fn short(text: &str) -> Result<ShortString, EndpointError> {
     ShortString::try_new(text).map_err(EndpointError::invalid)
 }
 
-pub(super) fn properties(message: &Message) -> Result<BasicProperties, EndpointError> {
+/// Returns the value that attributes give a property, or else the one that the message has had. Headers cannot set one,
+/// because `reply_to` chooses where a response goes.
+fn property(
+    message: &Message,
+    attributes: &Attributes,
+    names: &[&str],
+    metadata_name: &str,
+) -> Result<Option<ShortString>, EndpointError> {
+    let value = attribute(&message.attributes, names)
+        .or_else(|| attribute(attributes, names))
+        .or_else(|| metadata(message, metadata_name));
+    value
+        .and_then(Value::to_text)
+        .map(|text| short(&text))
+        .transpose()
+}
+
+pub(super) fn properties(
+    message: &Message,
+    attributes: &Attributes,
+) -> Result<BasicProperties, EndpointError> {
     if message
         .headers
         .iter()
@@ -48,9 +71,34 @@ pub(super) fn properties(message: &Message) -> Result<BasicProperties, EndpointE
         };
         headers.insert(short(name)?, value);
     }
-    let properties = BasicProperties::default()
+    // With an ID, a webhook can tell a redelivery from a new message.
+    let id = property(
+        message,
+        attributes,
+        attribute_names!("rabbitmq": "messageId"),
+        "messageId",
+    )?
+    .map_or_else(|| short(&message.correlation_id()), Ok)?;
+    let mut properties = BasicProperties::default()
         .with_headers(headers)
-        .with_delivery_mode(PERSISTENT);
+        .with_delivery_mode(PERSISTENT)
+        .with_message_id(id);
+    if let Some(id) = property(
+        message,
+        attributes,
+        attribute_names!("rabbitmq": "correlationId"),
+        "correlationId",
+    )? {
+        properties = properties.with_correlation_id(id);
+    }
+    if let Some(address) = property(
+        message,
+        attributes,
+        attribute_names!("rabbitmq": "replyTo"),
+        "replyTo",
+    )? {
+        properties = properties.with_reply_to(address);
+    }
     Ok(
         match message
             .headers
@@ -86,9 +134,19 @@ pub(super) fn message(delivery: &mut Delivery, ambient: &dyn Ambient) -> Message
         ("routingKey", delivery.routing_key.as_str().into()),
         ("redelivered", delivery.redelivered.into()),
     ];
+    let optional = [
+        ("messageId", properties.message_id()),
+        ("correlationId", properties.correlation_id()),
+        ("replyTo", properties.reply_to()),
+    ];
+    let optional = optional
+        .into_iter()
+        .filter_map(|(name, value)| Some((name, value.as_ref()?.as_str().into())));
     message.metadata = metadata
+        .into_iter()
+        .chain(optional)
         .map(|(name, value)| (Text::constant(name), value))
-        .into();
+        .collect();
     message
 }
 
@@ -114,16 +172,12 @@ fn scalar(value: &AMQPValue) -> Option<Vec<u8>> {
     Some(text.into_bytes())
 }
 
-/// An oversized message closes the channel, and all that are in flight get its error. The size tells whose it is.
-pub(super) fn publish_error(error: lapin::Error, message: &Message) -> EndpointError {
-    let text = error.to_string();
-    match text
-        .split_once("message size ")
-        .and_then(|(_, rest)| rest.split(' ').next()?.parse::<usize>().ok())
-    {
-        Some(size) if size == message.payload().len() => EndpointError::TooLarge,
-        Some(_) => EndpointError::disconnected(error),
-        None => error.into(),
+/// The broker has no code for an oversized message.
+pub(super) fn publish_error(error: lapin::Error) -> EndpointError {
+    if error.to_string().contains("message size ") {
+        EndpointError::TooLarge
+    } else {
+        error.into()
     }
 }
 

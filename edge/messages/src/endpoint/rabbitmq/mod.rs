@@ -2,6 +2,10 @@
 //! one for its publishers, so that a broker which blocks publishers still delivers.
 
 mod connector;
+mod consumer;
 mod convert;
+mod exchange;
+mod publisher;
+mod queue;
 
 pub(super) use connector::{RabbitMq, TOPICS};

@@ -1,37 +1,27 @@
 //! Connects, subscribes and publishes.
 
-use std::{collections::HashMap, convert::Infallible, rc::Rc, sync::Arc, time::Duration};
+use std::{collections::HashMap, rc::Rc, sync::Arc};
 
-use fe2o3_amqp::{
-    Connection, Receiver, Sender, Session,
-    connection::ConnectionHandle,
-    link::{delivery::DeliveryInfo, receiver::CreditMode},
-    sasl_profile::SaslProfile,
-    session::SessionHandle,
-    types::{
-        messaging::{Body, Source, TerminusDurability, TerminusExpiryPolicy},
-        primitives::{Symbol, Value},
-    },
-};
-use futures::{
-    FutureExt as _,
-    future::{LocalBoxFuture, join_all, select_all},
-};
+use fe2o3_amqp::{Connection, Sender, Session, sasl_profile::SaslProfile};
+use futures::{FutureExt as _, future::LocalBoxFuture};
 use tidegate_edge_core::compile::{ApiRejection, rejection};
 use tidegate_expression::{Ambient, Text};
-use tidegate_model::api::{BrokerServer, Qos, SslOptions};
+use tidegate_model::api::{BrokerServer, SslOptions};
 use tidegate_policy::{Attributes, Message};
-use tokio::{sync::Mutex, time::timeout};
+use tokio::sync::Mutex;
 use tokio_util::task::TaskTracker;
 use url::Url;
 
-use super::convert;
+use super::{
+    convert,
+    receiver::{Link, OpenSession, consume, is_topic},
+};
 use crate::{
     MessageWorker,
     endpoint::{
-        Connector, EndpointError, SubscribeRequest, Subscription,
+        Connector, EndpointError, Published, SubscribeRequest, Subscription,
         connector::Broker,
-        delivery_channel::{Acknowledged, DeliverySender, WINDOW, delivery_channel},
+        delivery_channel::delivery_channel,
         server::{DeployScope, Server, SharedConnection},
         topics::TopicRules,
     },
@@ -44,8 +34,6 @@ pub(in crate::endpoint) static TOPICS: TopicRules = TopicRules {
     is_plain: |text| !text.starts_with('/') && !text.contains(['*', '>', '#', '+', ':']),
 };
 
-/// Time for an acknowledgement to be sent, or a connection to be closed.
-const WRITE_TIMEOUT: Duration = Duration::from_secs(10);
 /// A broker that sends nothing for this long is considered gone.
 const IDLE_TIMEOUT_MS: u32 = 60_000;
 /// A publisher's connection is replaced when it has this many links, one per topic.
@@ -63,13 +51,6 @@ struct SolaceConnector {
     publisher: SharedConnection<Mutex<Publisher>>,
     ambient: Arc<dyn Ambient>,
     tasks: TaskTracker,
-    message_bytes_max: u64,
-}
-
-/// A session, and the connection that closes when it is dropped.
-struct OpenSession {
-    session: SessionHandle<()>,
-    connection: ConnectionHandle<()>,
 }
 
 struct Publisher {
@@ -77,9 +58,6 @@ struct Publisher {
     senders: HashMap<String, Rc<Mutex<Option<Sender>>>>,
     open: OpenSession,
 }
-
-/// The receiver of a message, by position, and its delivery.
-type Delivered = (usize, DeliveryInfo);
 
 impl Solace {
     pub(in crate::endpoint) fn compile(
@@ -172,38 +150,7 @@ impl Broker for Solace {
             publisher: SharedConnection::new(),
             ambient: Arc::clone(&worker.parts.services.ambient),
             tasks: worker.tasks.clone(),
-            message_bytes_max: worker.parts.message_bytes_max as u64,
         })
-    }
-}
-
-impl SolaceConnector {
-    async fn attach(
-        &self,
-        open: &mut OpenSession,
-        topic: &str,
-        request: &SubscribeRequest<'_>,
-    ) -> Result<Receiver, EndpointError> {
-        let address = address(topic)?;
-        let is_topic = address.starts_with("topic://");
-        let mut source = Source::builder().address(address);
-        if is_topic {
-            // A shared subscription as the JMS mapping of AMQP has it, so that connections of one client split the messages.
-            source = source.capabilities(["topic", "shared", "global"].map(Symbol::from).to_vec());
-            if request.qos != Qos::None {
-                source = source
-                    .durable(TerminusDurability::UnsettledState)
-                    .expiry_policy(TerminusExpiryPolicy::Never);
-            }
-        }
-        let builder = Receiver::builder()
-            .name(format!("tg{}|global", request.state_name(topic)))
-            .source(source.build())
-            .max_message_size(self.message_bytes_max + 64 * 1024)
-            .credit_mode(CreditMode::Auto(WINDOW.into()));
-        Box::pin(builder.attach(&mut open.session))
-            .await
-            .map_err(EndpointError::rejected)
     }
 }
 
@@ -214,17 +161,14 @@ impl Connector for SolaceConnector {
     ) -> LocalBoxFuture<'a, Result<Subscription, EndpointError>> {
         async move {
             address(request.topics.first().map_or("", Text::as_str))?;
-            let (mut open, mut receivers) = (self.solace.connect().await?, Vec::new());
+            let (mut open, mut links) = (self.solace.connect().await?, Vec::new());
             for topic in request.topics {
-                receivers.push((
-                    topic.clone(),
-                    self.attach(&mut open, topic, &request).await?,
-                ));
+                links.push(Link::attach(&mut open, topic, address(topic)?, &request).await?);
             }
-            let (deliveries, acknowledged, subscription) = delivery_channel();
+            let (deliveries, acknowledged, subscription) = delivery_channel(request.kind);
             self.tasks.spawn_local(consume(
                 open,
-                receivers,
+                links,
                 deliveries,
                 acknowledged,
                 Arc::clone(&self.ambient),
@@ -234,12 +178,33 @@ impl Connector for SolaceConnector {
         .boxed_local()
     }
 
+    fn remove<'a>(
+        &'a self,
+        request: SubscribeRequest<'a>,
+    ) -> LocalBoxFuture<'a, Result<(), EndpointError>> {
+        async move {
+            let mut open = self.solace.connect().await?;
+            for topic in request.topics {
+                let address = address(topic)?;
+                if is_topic(&address) {
+                    Link::attach(&mut open, topic, address, &request)
+                        .await?
+                        .remove()
+                        .await?;
+                }
+            }
+            open.close().await;
+            Ok(())
+        }
+        .boxed_local()
+    }
+
     fn publish<'a>(
         &'a self,
         topic: &'a str,
         message: &'a Message,
         _attributes: &'a Attributes,
-    ) -> LocalBoxFuture<'a, Result<(), EndpointError>> {
+    ) -> LocalBoxFuture<'a, Result<Published, EndpointError>> {
         async move {
             let address = address(topic)?;
             let is_usable = |publisher: &Mutex<Publisher>| {
@@ -282,71 +247,12 @@ impl Connector for SolaceConnector {
             *slot = Some(sender);
             drop(slot);
             let outcome = outcome.await.map_err(EndpointError::disconnected)?;
-            // Released means that no subscriber takes it, which the other brokers do not report either.
-            (outcome.is_accepted() || outcome.is_released())
-                .then_some(())
-                .ok_or_else(|| EndpointError::rejected(format_args!("{outcome:?}")))
+            match outcome {
+                _ if outcome.is_accepted() => Ok(Published::Stored),
+                _ if outcome.is_released() => Ok(Published::Unroutable),
+                _ => Err(EndpointError::rejected(format_args!("{outcome:?}"))),
+            }
         }
         .boxed_local()
-    }
-}
-
-/// Passes deliveries on until the client leaves.
-async fn consume(
-    mut open: OpenSession,
-    mut receivers: Vec<(Text, Receiver)>,
-    deliveries: DeliverySender<Delivered>,
-    mut acknowledged: Acknowledged<Delivered>,
-    ambient: Arc<dyn Ambient>,
-) {
-    let disposers: Vec<_> = receivers
-        .iter()
-        .map(|(_, receiver)| receiver.disposer())
-        .collect();
-    let receiving = receivers
-        .iter_mut()
-        .enumerate()
-        .map(|(index, (topic, receiver))| {
-            receive(index, topic, receiver, &deliveries, &*ambient).boxed_local()
-        });
-    let acknowledging = async {
-        while let Some((index, delivery)) = acknowledged.recv().await {
-            // A failure of the link reaches its receiver too.
-            let _ = timeout(WRITE_TIMEOUT, disposers[index].accept(delivery)).await;
-        }
-    };
-    tokio::select! {
-        (Err(error), ..) = select_all(receiving) => deliveries.fail(error).await,
-        () = acknowledging => {}
-    }
-    let closing = async {
-        // Detached and not closed, which would delete a durable subscription.
-        join_all(receivers.into_iter().map(|(_, receiver)| receiver.detach())).await;
-        let _ = open.session.end().await;
-        open.connection.close().await
-    };
-    // The connection may be gone already.
-    let _ = timeout(WRITE_TIMEOUT, Box::pin(closing)).await;
-}
-
-async fn receive(
-    index: usize,
-    topic: &Text,
-    receiver: &mut Receiver,
-    deliveries: &DeliverySender<Delivered>,
-    ambient: &dyn Ambient,
-) -> Result<Infallible, EndpointError> {
-    loop {
-        let (delivery, message) = receiver
-            .recv::<Body<Value>>()
-            .await
-            .map_err(EndpointError::disconnected)?
-            .into_parts();
-        deliveries
-            .deliver(
-                convert::incoming(message, topic, ambient),
-                (index, delivery),
-            )
-            .await;
     }
 }

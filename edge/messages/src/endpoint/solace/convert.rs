@@ -16,12 +16,13 @@ pub(super) fn outgoing(message: &Message, durable: bool) -> AmqpMessage<Data> {
     let mut headers = ApplicationProperties::default();
     for (name, _) in message.headers.iter() {
         // A property has one value.
-        let values: Vec<_> = message
-            .headers
-            .get_all(name)
-            .map(|value| String::from_utf8_lossy(value))
-            .collect();
-        headers.insert(name.to_string(), values.join(", ").into());
+        let values =
+            Vec::from_iter(message.headers.get_all(name).map(|value| &value[..])).join(&b", "[..]);
+        let value = String::from_utf8(values).map_or_else(
+            |other| SimpleValue::Binary(other.into_bytes().into()),
+            SimpleValue::String,
+        );
+        headers.insert(name.to_string(), value);
     }
     let media_type = message
         .headers
@@ -55,7 +56,8 @@ pub(super) fn incoming(
         ),
         Body::Value(AmqpValue(Value::String(text))) => Some(Bytes::from(text)),
         Body::Value(AmqpValue(Value::Binary(bytes))) => Some(bytes.into_vec().into()),
-        Body::Value(AmqpValue(Value::Null)) | Body::Empty => None,
+        // Only Kafka has tombstones.
+        Body::Value(AmqpValue(Value::Null)) | Body::Empty => Some(Bytes::new()),
         Body::Value(AmqpValue(value)) => Some(structured(&value)),
         Body::Sequence(sections) => Some(structured(&Value::List(
             sections.into_iter().flat_map(|section| section.0).collect(),

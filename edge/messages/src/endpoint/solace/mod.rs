@@ -3,5 +3,6 @@
 
 mod connector;
 mod convert;
+mod receiver;
 
 pub(super) use connector::{Solace, TOPICS};

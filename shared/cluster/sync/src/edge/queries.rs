@@ -57,6 +57,7 @@ impl Queries {
                 | ask::Kind::Secrets(_)
                 | ask::Kind::Webhooks(_)
                 | ask::Kind::Deliveries(_)
+                | ask::Kind::Broker(_)
                 | ask::Kind::Rollouts(_),
             )
             | None => Effect::Query(query),

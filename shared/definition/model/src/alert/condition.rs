@@ -66,6 +66,13 @@ pub enum Condition {
     },
     /// An edge has lost its connection.
     EdgeOffline,
+    /// Too many messages wait for one webhook subscription.
+    WebhookBacklog {
+        /// In messages.
+        above: u64,
+    },
+    /// A webhook subscription is in `FAILURE`.
+    WebhookFailed,
 }
 
 #[derive(Clone, Copy, PartialEq)]
@@ -77,6 +84,8 @@ enum Type {
     EndpointDown,
     QuotaUsage,
     EdgeOffline,
+    WebhookBacklog,
+    WebhookFailed,
 }
 
 impl Label for Type {
@@ -88,6 +97,8 @@ impl Label for Type {
         ("ENDPOINT_DOWN", Self::EndpointDown),
         ("QUOTA_USAGE", Self::QuotaUsage),
         ("EDGE_OFFLINE", Self::EdgeOffline),
+        ("WEBHOOK_BACKLOG", Self::WebhookBacklog),
+        ("WEBHOOK_FAILED", Self::WebhookFailed),
     ];
 }
 
@@ -98,8 +109,8 @@ impl Type {
             Self::Latency => &["type", "window", "above", "percentile", "minRequests"],
             Self::RequestCount => &["type", "window", "above", "below", "statuses"],
             Self::NoTraffic => &["type", "window"],
-            Self::QuotaUsage => &["type", "above"],
-            Self::EndpointDown | Self::EdgeOffline => &["type"],
+            Self::QuotaUsage | Self::WebhookBacklog => &["type", "above"],
+            Self::EndpointDown | Self::EdgeOffline | Self::WebhookFailed => &["type"],
         }
     }
 }
@@ -113,8 +124,18 @@ impl Condition {
             | Self::Latency { window, .. }
             | Self::RequestCount { window, .. }
             | Self::NoTraffic { window } => Some(*window),
-            Self::EndpointDown | Self::QuotaUsage { .. } | Self::EdgeOffline => None,
+            Self::EndpointDown
+            | Self::QuotaUsage { .. }
+            | Self::EdgeOffline
+            | Self::WebhookBacklog { .. }
+            | Self::WebhookFailed => None,
         }
+    }
+
+    /// Whether it watches webhook subscriptions.
+    #[must_use]
+    pub fn is_about_webhooks(&self) -> bool {
+        matches!(self, Self::WebhookBacklog { .. } | Self::WebhookFailed)
     }
 
     /// Reads the field `condition` of an alert.
@@ -150,6 +171,15 @@ impl Condition {
             Type::EndpointDown => Self::EndpointDown,
             Type::QuotaUsage => Self::QuotaUsage { above: percent() },
             Type::EdgeOffline => Self::EdgeOffline,
+            Type::WebhookBacklog => {
+                if at.field("above").is_none() {
+                    at.missing("above", "a number of messages");
+                }
+                Self::WebhookBacklog {
+                    above: at.integer("above", 0..=COUNT_MAX, 0).unsigned_abs(),
+                }
+            }
+            Type::WebhookFailed => Self::WebhookFailed,
         })
     }
 }
@@ -231,6 +261,8 @@ impl fmt::Display for Condition {
             Self::EndpointDown => f.write_str("an endpoint is down"),
             Self::QuotaUsage { above } => write!(f, "quota usage above {above} %"),
             Self::EdgeOffline => f.write_str("an edge is offline"),
+            Self::WebhookBacklog { above } => write!(f, "webhook backlog above {above} messages"),
+            Self::WebhookFailed => f.write_str("a webhook has failed"),
         }?;
         self.window().map_or(Ok(()), |window| {
             write!(f, " in {}", format_duration(window))

@@ -130,6 +130,12 @@ impl Alert {
         if let (Some(region), Some(Condition::QuotaUsage { .. })) = (&region, &condition) {
             region.fail("no region: the counters of QUOTA_USAGE are shared by all regions");
         }
+        if let Some(region) = region
+            .as_ref()
+            .filter(|_| condition.as_ref().is_some_and(Condition::is_about_webhooks))
+        {
+            region.fail("no region: an edge of any region may deliver a webhook");
+        }
         let dampening = at.part("dampening");
         dampening.reject_unknown_fields(&["for", "resolveAfter"]);
         let delay = |name| read_duration(&dampening, name, &DAMPENING).unwrap_or_default();

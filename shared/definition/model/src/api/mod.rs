@@ -45,10 +45,11 @@ pub use listener::{
     SubscriptionListener, TcpListener, normalize_path,
 };
 pub use message::{
-    AmqpExchange, BrokerServer, FailureClass, HTTP_GET, HTTP_POST, HttpGetOptions, KAFKA,
-    KafkaOptions, MOCK, MQTT5, MessageConnector, MessageEndpoint, MessageEntrypoint, MockOptions,
-    MqttOptions, OffsetReset, RABBITMQ, RabbitMqOptions, SOLACE, SSE, SseOptions, TextField,
-    WEBHOOK, WEBSOCKET, WebhookOptions, incompatible_qos, jaas_credentials,
+    AmqpExchange, BrokerServer, FailureClass, GroupScope, HTTP_GET, HTTP_POST, HttpGetOptions,
+    IsolationLevel, KAFKA, KafkaOptions, MOCK, MQTT5, MessageConnector, MessageEndpoint,
+    MessageEntrypoint, MockOptions, MqttOptions, OffsetReset, RABBITMQ, RabbitMqOptions, SOLACE,
+    SSE, SseOptions, TextField, WEBHOOK, WEBSOCKET, WebhookOptions, incompatible_qos,
+    jaas_credentials,
 };
 pub use plan::{Plan, PlanMode, PlanSecurity, PlanStatus, SecurityKind};
 pub use property::Property;

@@ -17,7 +17,7 @@ pub(super) const ENTRYPOINT: Shape = Plugin(&[
     (
         HTTP_POST,
         Object(
-            "requestHeadersToMessage produceEmptyMessageFlowWhenCalled",
+            "requestHeadersToMessage produceEmptyMessageFlowWhenCalled tombstones",
             &[],
         ),
     ),
@@ -30,7 +30,10 @@ pub(super) const ENTRYPOINT: Shape = Plugin(&[
     ),
     (
         WEBSOCKET,
-        Object("", &[("publisher", SWITCH), ("subscriber", SWITCH)]),
+        Object(
+            "tombstones",
+            &[("publisher", SWITCH), ("subscriber", SWITCH)],
+        ),
     ),
     (
         WEBHOOK,
@@ -68,7 +71,7 @@ pub(super) const KAFKA: Shape = Object(
             "consumer",
             Object(
                 "enabled topics topicPattern topics.pattern autoOffsetReset encodeMessageId \
-                 checkTopicExistence removeConfluentHeader",
+                 checkTopicExistence removeConfluentHeader isolationLevel groupScope",
                 &[],
             ),
         ),
@@ -95,15 +98,18 @@ pub(super) const RABBITMQ: Shape = Object(
     "",
     &[
         ("security", SECURITY),
-        ("consumer", BINDING),
-        ("producer", BINDING),
+        (
+            "consumer",
+            Object("enabled routingKey queue", &[("exchange", EXCHANGE)]),
+        ),
+        (
+            "producer",
+            Object("enabled routingKey mandatory", &[("exchange", EXCHANGE)]),
+        ),
     ],
 );
 
-const BINDING: Shape = Object(
-    "enabled routingKey",
-    &[("exchange", Object("name type durable autoDelete", &[]))],
-);
+const EXCHANGE: Shape = Object("name type durable autoDelete", &[]);
 
 pub(super) const SOLACE: Shape = Object(
     "",

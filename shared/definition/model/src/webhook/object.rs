@@ -12,12 +12,18 @@ pub struct WebhookObject {
     pub secrets: Vec<SealedSecret>,
     /// The right to deliver it.
     pub lease: Lease,
-    /// Whether it has failed, and waits for a restart.
+    /// Whether it waits for a restart: it has failed, or its subscriber has stopped it.
     pub has_failed: bool,
     /// The time of the first messages that belong to it, in Unix milliseconds.
     pub since_ms: u64,
     /// The time from which messages are to be sent again, until the holder reports that it has gone back there.
     pub replay_from_ms: Option<u64>,
+    /// Where Kafka's topics ended when it was accepted; empty if that is unknown.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub start_position: String,
+    /// The position of a message to drop, until the holder reports that it has.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub skip_position: Option<String>,
 }
 
 /// A signing secret.

@@ -135,10 +135,16 @@ impl Batch {
         self.attributes() & IS_TRANSACTIONAL != 0
     }
 
+    /// Returns the ID of its producer; -1 without one.
+    #[must_use]
+    pub fn producer_id(&self) -> i64 {
+        i64::from_be_bytes(self.number(43))
+    }
+
     /// Whether the producer has an ID, by which the broker drops duplicates.
     #[must_use]
     pub fn is_idempotent(&self) -> bool {
-        i64::from_be_bytes(self.number(43)) >= 0
+        self.producer_id() >= 0
     }
 
     /// Returns the record count in the header; negative only in a malformed batch.

@@ -161,6 +161,30 @@ fn read_topics(side: &JsonCursor<'_>, name: &str) -> Vec<TextField> {
 }
 
 impl MessageEndpoint {
+    /// Reports a VPN of Solace that the edge may not reach. Over AMQP the port chooses the VPN, and the port that stands for
+    /// a URL of Solace's own protocol is that of the VPN `default`.
+    pub fn vpn_violation(&self) -> Option<Violation> {
+        let MessageConnector::Solace { server, .. } = &self.connector else {
+            return None;
+        };
+        let vpn = server
+            .virtual_host
+            .as_ref()
+            .filter(|vpn| vpn.literal().map(str::trim) != Some("default"))?;
+        let url = server.address.source.expose().trim().to_ascii_lowercase();
+        let authority = url
+            .strip_prefix("amqp://")
+            .or_else(|| url.strip_prefix("amqps://"));
+        let has_port = authority
+            .and_then(|rest| rest.rsplit([']', '@']).next())
+            .is_some_and(|rest| rest.contains(':'));
+        let expected = format!(
+            "amqp://HOST:PORT or amqps://HOST:PORT, with the AMQP port of the VPN in {}: the port chooses the VPN",
+            vpn.path
+        );
+        (!has_port).then(|| Violation::new(&server.address.path, "another URL", expected))
+    }
+
     /// Returns the fields that are evaluated once, at deployment: no request may choose an address or a credential.
     pub fn deploy_time_fields(&self) -> Vec<&TextField> {
         match &self.connector {
@@ -177,6 +201,7 @@ impl MessageEndpoint {
                 server
                     .fields()
                     .chain(exchanges.into_iter().flat_map(|exchange| &exchange.name))
+                    .chain(&options.queue)
                     .collect()
             }
             MessageConnector::Mock(_) => Vec::new(),

@@ -26,6 +26,8 @@ pub enum MessageEntrypoint {
     HttpPost {
         /// Whether the headers of the request become those of the message.
         request_headers_to_message: bool,
+        /// Whether clients may publish tombstones.
+        takes_tombstones: bool,
     },
     /// See [`SSE`].
     Sse(SseOptions),
@@ -35,6 +37,8 @@ pub enum MessageEntrypoint {
         publishes: bool,
         /// Whether messages are sent to the client.
         subscribes: bool,
+        /// Whether an empty text frame is a tombstone.
+        takes_tombstones: bool,
     },
 }
 
@@ -89,6 +93,7 @@ impl Entrypoint {
                 }
                 MessageEntrypoint::HttpPost {
                     request_headers_to_message: at.flag("requestHeadersToMessage", false),
+                    takes_tombstones: at.flag("tombstones", false),
                 }
             }
             SSE => MessageEntrypoint::Sse(SseOptions {
@@ -99,6 +104,7 @@ impl Entrypoint {
             WEBSOCKET => MessageEntrypoint::WebSocket {
                 publishes: is_enabled("publisher"),
                 subscribes: is_enabled("subscriber"),
+                takes_tombstones: at.flag("tombstones", false),
             },
             other => {
                 let expected = "http-get, http-post, sse or websocket";

@@ -8,6 +8,7 @@ use crate::{
     },
     read::{JsonCursor, Label},
 };
+use serde::{Deserialize, Serialize};
 
 /// The settings of a `kafka` endpoint.
 #[derive(Clone, Debug, PartialEq)]
@@ -24,6 +25,10 @@ pub struct KafkaOptions {
     pub topic_pattern: Option<TextField>,
     /// Where a group without committed offsets starts.
     pub offset_reset: OffsetReset,
+    /// Which records of transactions are read.
+    pub isolation_level: IsolationLevel,
+    /// Who shares a consumer group; `None` for the default of the API.
+    pub group_scope: Option<GroupScope>,
     /// Whether message IDs are in base64.
     pub encodes_ids: bool,
     /// Whether a missing topic is an error at once, instead of being created by the broker.
@@ -43,6 +48,36 @@ pub enum OffsetReset {
     Latest,
     /// Nowhere: it fails.
     None,
+}
+
+/// Which records of transactions a consumer reads.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum IsolationLevel {
+    /// All, as soon as they are written.
+    ReadUncommitted,
+    /// Those of committed transactions.
+    ReadCommitted,
+}
+
+impl Label for IsolationLevel {
+    const LABELS: &'static [(&'static str, Self)] = &[
+        ("read_uncommitted", Self::ReadUncommitted),
+        ("read_committed", Self::ReadCommitted),
+    ];
+}
+
+/// Which requests with the same client identifier share a consumer group.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum GroupScope {
+    /// Those to one API.
+    Api,
+    /// Those to all APIs with this scope.
+    Client,
+}
+
+impl Label for GroupScope {
+    const LABELS: &'static [(&'static str, Self)] = &[("api", Self::Api), ("client", Self::Client)];
 }
 
 impl Label for OffsetReset {
@@ -102,6 +137,8 @@ impl KafkaOptions {
             topic_pattern: TextField::optional(&consumer, "topicPattern")
                 .or_else(|| TextField::optional(&consumer, "topics.pattern")),
             offset_reset: consumer.label("autoOffsetReset", OffsetReset::Latest),
+            isolation_level: consumer.label("isolationLevel", IsolationLevel::ReadUncommitted),
+            group_scope: consumer.optional_label("groupScope"),
             encodes_ids: consumer.flag("encodeMessageId", true),
             checks_topics: consumer.flag("checkTopicExistence", false),
             removes_confluent_header: consumer.flag("removeConfluentHeader", false),

@@ -14,7 +14,7 @@ pub use self::{
     entrypoint::{
         HTTP_GET, HTTP_POST, HttpGetOptions, MessageEntrypoint, SSE, SseOptions, WEBSOCKET,
     },
-    kafka::{KafkaOptions, OffsetReset, jaas_credentials},
+    kafka::{GroupScope, IsolationLevel, KafkaOptions, OffsetReset, jaas_credentials},
     options::{AmqpExchange, MockOptions, MqttOptions, RabbitMqOptions},
     server::{BrokerServer, TextField},
     webhook::{FailureClass, WEBHOOK, WebhookOptions},

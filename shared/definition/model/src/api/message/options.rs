@@ -27,6 +27,10 @@ pub struct RabbitMqOptions {
     pub consumer: AmqpExchange,
     /// The exchange to publish to.
     pub producer: AmqpExchange,
+    /// An existing queue to read, in place of one for each client.
+    pub queue: Option<TextField>,
+    /// Whether it is an error that no queue takes a published message.
+    pub is_mandatory: bool,
 }
 
 /// An exchange of RabbitMQ, as it is declared.
@@ -93,6 +97,8 @@ impl RabbitMqOptions {
         Self {
             consumer: exchange("consumer"),
             producer: exchange("producer"),
+            queue: TextField::optional(&shared.part("consumer"), "queue"),
+            is_mandatory: shared.part("producer").flag("mandatory", false),
         }
     }
 }

@@ -1,37 +1,38 @@
-//! The `kafka` endpoint.
+//! Connects, subscribes and publishes.
 
 use std::{rc::Rc, sync::Arc};
 
-use base64::{
-    Engine as _, alphabet,
-    engine::{DecodePaddingMode, GeneralPurpose, GeneralPurposeConfig},
-};
+use base64::Engine as _;
 use bytes::Bytes;
-use futures::{FutureExt as _, StreamExt as _, future::LocalBoxFuture, stream};
+use futures::{FutureExt as _, future::LocalBoxFuture};
 use tidegate_edge_core::compile::{ApiRejection, rejection};
 use tidegate_edge_kafka_client::{
-    Client, ClientConfig, ClientError, Commits, Consumed, Consumer, ConsumerOptions, Cursor,
-    Topics, login::Login,
+    Client, ClientConfig, ClientError, Commits, Consumer, ConsumerOptions, Topics, login::Login,
 };
 use tidegate_expression::{Ambient, Text, Value};
 use tidegate_kafka_codec::{
     records::{Compression, Header, Record},
     typed::ResponseError,
 };
-use tidegate_model::api::{KafkaOptions, OffsetReset, Qos, bootstrap_servers, jaas_credentials};
+use tidegate_model::api::{
+    GroupScope, IsolationLevel, KafkaOptions, OffsetReset, Qos, bootstrap_servers, jaas_credentials,
+};
 use tidegate_pattern::Pattern;
 use tidegate_policy::{Attributes, Message};
 use tokio_util::task::TaskTracker;
 
-use super::{
-    Connector, Delivery, EndpointError, Event, Receipt, SubscribeRequest, Subscription,
-    connector::Broker,
-    server::DeployScope,
-    topics::{TopicRules, attribute, attribute_names},
+use super::reader::{self, Format};
+use crate::{
+    MessageWorker,
+    endpoint::{
+        Connector, EndpointError, Published, SubscribeRequest, SubscriberKind, Subscription,
+        connector::Broker,
+        server::DeployScope,
+        topics::{TopicRules, attribute, attribute_names},
+    },
 };
-use crate::MessageWorker;
 
-pub(super) static TOPICS: TopicRules = TopicRules {
+pub(in crate::endpoint) static TOPICS: TopicRules = TopicRules {
     attributes: [
         attribute_names!("kafka": "producer.topics", "topics"),
         attribute_names!("kafka": "consumer.topics", "topics"),
@@ -46,27 +47,23 @@ pub(super) static TOPICS: TopicRules = TopicRules {
     },
 };
 const RECORD_KEY: &[&str] = attribute_names!("kafka": "recordKey");
+const RECORD_KEY_BASE64: &[&str] = attribute_names!("kafka": "recordKeyBase64");
 const GROUP_ID: &[&str] = attribute_names!("kafka": "consumer.groupId", "groupId");
 const OFFSET_RESET: &[&str] = attribute_names!("kafka": "consumer.autoOffsetReset");
 
-const BASE64: GeneralPurpose = GeneralPurpose::new(
-    &alphabet::STANDARD,
-    GeneralPurposeConfig::new().with_decode_padding_mode(DecodePaddingMode::Indifferent),
-);
-/// A zero byte and the ID of a schema.
-const CONFLUENT_HEADER_BYTES: usize = 5;
 const STREAM_FETCH_BYTES: i32 = 1024 * 1024;
 /// A webhook sends one request per record, so larger fetches would only cost memory.
 const PUSH_FETCH_BYTES: i32 = 32 * 1024;
 
 #[derive(Debug)]
-pub(super) struct Cluster {
+pub(in crate::endpoint) struct Cluster {
     config: Arc<ClientConfig>,
     topic_pattern: Option<Arc<Pattern>>,
     offset_reset: OffsetReset,
-    encodes_ids: bool,
+    isolation_level: IsolationLevel,
+    group_scope: Option<GroupScope>,
     checks_topics: bool,
-    removes_confluent_header: bool,
+    format: Format,
 }
 
 #[derive(Debug)]
@@ -78,7 +75,7 @@ struct KafkaConnector {
 }
 
 impl Cluster {
-    pub(super) fn compile(
+    pub(in crate::endpoint) fn compile(
         options: &KafkaOptions,
         scope: &DeployScope<'_>,
     ) -> Result<Self, ApiRejection> {
@@ -103,10 +100,44 @@ impl Cluster {
             config: Arc::new(config),
             topic_pattern: pattern.transpose()?,
             offset_reset: options.offset_reset,
-            encodes_ids: options.encodes_ids,
+            isolation_level: options.isolation_level,
+            group_scope: options.group_scope,
             checks_topics: options.checks_topics,
-            removes_confluent_header: options.removes_confluent_header,
+            format: Format {
+                encodes_ids: options.encodes_ids,
+                removes_confluent_header: options.removes_confluent_header,
+            },
         })
+    }
+
+    fn topics(&self, names: &[Text]) -> Option<Topics> {
+        match names {
+            [] => self.topic_pattern.clone().map(Topics::Matching),
+            names => Some(Topics::Named {
+                names: names.iter().map(Text::to_string).collect(),
+                may_create: !self.checks_topics,
+            }),
+        }
+    }
+
+    /// Returns the consumer group of a request that names none.
+    fn group(
+        &self,
+        SubscribeRequest {
+            api,
+            client_identifier,
+            kind,
+            ..
+        }: &SubscribeRequest<'_>,
+    ) -> String {
+        let scope = self
+            .group_scope
+            .or(api.messaging.map(|messaging| messaging.group_scope));
+        // The identifier of a webhook is its subscription, which belongs to one API.
+        match scope == Some(GroupScope::Api) && kind.push().is_none() {
+            true => format!("{client_identifier}-{}-{}", api.environment, api.id),
+            false => (*client_identifier).to_owned(),
+        }
     }
 
     fn consumer_options(
@@ -114,14 +145,6 @@ impl Cluster {
         request: &SubscribeRequest<'_>,
     ) -> Result<ConsumerOptions, EndpointError> {
         let setting = |names| attribute(request.attributes, names).and_then(Value::to_text);
-        let topics = match (request.topics, &self.topic_pattern) {
-            ([], Some(pattern)) => Topics::Matching(Arc::clone(pattern)),
-            ([], None) => return Err(EndpointError::invalid("the consumer has no topic")),
-            (names, _) => Topics::Named {
-                names: names.iter().map(Text::to_string).collect(),
-                may_create: !self.checks_topics,
-            },
-        };
         let offset_reset = match (request.qos, setting(OFFSET_RESET)) {
             (Qos::None, _) => OffsetReset::Latest,
             (_, Some(name)) => OffsetReset::parse(&name).ok_or_else(|| {
@@ -129,82 +152,59 @@ impl Cluster {
             })?,
             (_, None) => self.offset_reset,
         };
+        let push = request.kind.push();
+        let ends = push.iter().flat_map(|push| push.start_position.split(' '));
         Ok(ConsumerOptions {
-            topics,
-            group: setting(GROUP_ID)
-                .as_deref()
-                .unwrap_or(request.client_identifier)
-                .to_owned(),
+            topics: self
+                .topics(request.topics)
+                .ok_or_else(|| EndpointError::invalid("the consumer has no topic"))?,
+            group: setting(GROUP_ID).map_or_else(|| self.group(request), |group| group.to_string()),
             commits: match request.qos {
-                _ if request.is_polling && request.cursor.is_some() => Commits::Never,
+                _ if owns_position(request) => Commits::Never,
                 Qos::None => Commits::Never,
                 Qos::AtMostOnce => Commits::BeforeDelivery,
                 Qos::Auto | Qos::AtLeastOnce => Commits::AfterAcknowledgement,
             },
             offset_reset,
-            cursor: request.cursor.map(|id| self.cursor_of(id)).transpose()?,
-            seek_ms: request.push.and_then(|push| push.replay_from_ms),
+            isolation_level: self.isolation_level,
+            cursor: request
+                .cursor
+                .map(|id| self.format.cursor_of(id))
+                .transpose()?,
+            seek_ms: push.and_then(|push| push.replay_from_ms),
             // Without commits it would go back there each time.
-            latest_ms: request
-                .push
+            latest_ms: push
                 .filter(|_| request.qos != Qos::None)
                 .map(|push| push.since_ms),
-            fetch_bytes_max: if request.push.is_some() {
+            latest_ends: ends.filter_map(|text| text.parse().ok()).collect(),
+            fetch_bytes_max: if push.is_some() {
                 PUSH_FETCH_BYTES
             } else {
                 STREAM_FETCH_BYTES
             },
         })
     }
+}
 
-    fn cursor_of(&self, id: &str) -> Result<Cursor, ClientError> {
-        if !self.encodes_ids {
-            return id.parse();
+fn owns_position(request: &SubscribeRequest<'_>) -> bool {
+    matches!(request.kind, SubscriberKind::Poll { .. }) && request.cursor.is_some()
+}
+
+/// Returns the key that attributes give a record, or else the one that it has had.
+fn record_key(message: &Message, attributes: &Attributes) -> Result<Option<Bytes>, EndpointError> {
+    for attributes in [&message.attributes, attributes] {
+        let text = |names| attribute(attributes, names).and_then(Value::to_text);
+        if let Some(encoded) = text(RECORD_KEY_BASE64) {
+            let key = reader::BASE64
+                .decode(&*encoded)
+                .map_err(|_invalid| EndpointError::invalid("recordKeyBase64 is not in base64"))?;
+            return Ok(Some(key.into()));
         }
-        let decoded = BASE64.decode(id).unwrap_or_default();
-        String::from_utf8_lossy(&decoded).parse()
-    }
-
-    fn delivery(&self, consumed: Consumed, id: Option<Text>, ambient: &dyn Ambient) -> Delivery {
-        let Consumed {
-            partition,
-            offset,
-            timestamp_ms,
-            record,
-            receipt,
-        } = consumed;
-        let content = record.value.map(|value| match value.first() {
-            Some(0) if self.removes_confluent_header && value.len() >= CONFLUENT_HEADER_BYTES => {
-                value.slice(CONFLUENT_HEADER_BYTES..)
-            }
-            _ => value,
-        });
-        let text = |bytes: &[u8]| Text::from(&*String::from_utf8_lossy(bytes));
-        let mut message = Box::new(Message::new(content, ambient));
-        message.id = id;
-        message.source_timestamp_ms = u64::try_from(timestamp_ms).unwrap_or(message.timestamp_ms);
-        message.headers = record
-            .headers
-            .into_iter()
-            .map(|header| (text(&header.name), header.value.unwrap_or_default()))
-            .collect();
-        let key = record.key.as_ref().map(|key| ("key", text(key).into()));
-        message.key = record.key;
-        let place = [
-            ("topic", partition.topic.as_str().into()),
-            ("partition", partition.index.into()),
-            ("offset", offset.into()),
-        ];
-        message.metadata = key
-            .into_iter()
-            .chain(place)
-            .map(|(name, value)| (Text::constant(name), value))
-            .collect();
-        Delivery {
-            message,
-            receipt: Receipt::Kafka(receipt),
+        if let Some(key) = text(RECORD_KEY) {
+            return Ok(Some(Bytes::copy_from_slice(key.as_bytes())));
         }
     }
+    Ok(message.key.clone())
 }
 
 fn compile_login(options: &KafkaOptions, scope: &DeployScope<'_>) -> Result<Login, ApiRejection> {
@@ -232,48 +232,6 @@ fn compile_login(options: &KafkaOptions, scope: &DeployScope<'_>) -> Result<Logi
     }
 }
 
-/// The state of one subscription.
-struct Reader {
-    consumer: Consumer,
-    cluster: Arc<Cluster>,
-    ambient: Arc<dyn Ambient>,
-    has_ids: bool,
-}
-
-impl Reader {
-    async fn next(
-        (mut reader, is_first): (Box<Self>, bool),
-    ) -> Result<Option<(Event, (Box<Self>, bool))>, EndpointError> {
-        let event = if is_first {
-            reader.consumer.assigned().await?;
-            Event::Position(reader.id())
-        } else {
-            let consumed = reader.consumer.next().await?;
-            Event::Message(
-                reader
-                    .cluster
-                    .delivery(consumed, reader.id(), &*reader.ambient),
-            )
-        };
-        Ok(Some((event, (reader, false))))
-    }
-
-    fn id(&self) -> Option<Text> {
-        let cursor = self
-            .has_ids
-            .then(|| self.consumer.cursor())
-            .filter(|cursor| !cursor.is_empty())?;
-        Some(
-            if self.cluster.encodes_ids {
-                BASE64.encode(cursor)
-            } else {
-                cursor
-            }
-            .into(),
-        )
-    }
-}
-
 impl Broker for Cluster {
     fn connector(self: Arc<Self>, worker: &MessageWorker) -> Rc<dyn Connector> {
         let services = &worker.parts.services;
@@ -297,16 +255,16 @@ impl Connector for KafkaConnector {
     ) -> LocalBoxFuture<'a, Result<Subscription, EndpointError>> {
         async move {
             let options = self.cluster.consumer_options(&request)?;
+            let is_kept =
+                options.commits == Commits::AfterAcknowledgement || owns_position(&request);
             let consumer = Consumer::open(&self.client, options, &self.tasks).await?;
-            let reader = Reader {
+            Ok(reader::subscription(
                 consumer,
-                cluster: Arc::clone(&self.cluster),
-                ambient: Arc::clone(&self.ambient),
-                has_ids: request.qos.is_strict(),
-            };
-            // The reader is boxed, because it is moved for each message.
-            let messages = stream::try_unfold((Box::new(reader), true), Reader::next);
-            Ok(messages.boxed_local())
+                &request,
+                self.cluster.format,
+                is_kept,
+                Arc::clone(&self.ambient),
+            ))
         }
         .boxed_local()
     }
@@ -316,32 +274,39 @@ impl Connector for KafkaConnector {
         topic: &'a str,
         message: &'a Message,
         attributes: &'a Attributes,
-    ) -> LocalBoxFuture<'a, Result<(), EndpointError>> {
-        let key = attribute(&message.attributes, RECORD_KEY)
-            .or_else(|| attribute(attributes, RECORD_KEY));
-        let bytes = |text: &str| Bytes::copy_from_slice(text.as_bytes());
-        let record = Record {
-            key: key
-                .and_then(Value::to_text)
-                .as_deref()
-                .map(bytes)
-                .or_else(|| message.key.clone()),
-            value: message.content.bytes().cloned(),
-            headers: message
-                .headers
-                .iter()
-                .map(|(name, value)| Header {
-                    name: bytes(name),
-                    value: Some(value.clone()),
-                })
-                .collect(),
-            ..Record::default()
-        };
+    ) -> LocalBoxFuture<'a, Result<Published, EndpointError>> {
         async move {
             if topic.is_empty() {
                 return Err(EndpointError::invalid("the producer has no topic"));
             }
-            Ok(self.client.produce(topic, record).await?)
+            let headers = message.headers.iter().map(|(name, value)| Header {
+                name: Bytes::copy_from_slice(name.as_bytes()),
+                value: Some(value.clone()),
+            });
+            let record = Record {
+                key: record_key(message, attributes)?,
+                value: message.content.bytes().cloned(),
+                headers: headers.collect(),
+                ..Record::default()
+            };
+            self.client.produce(topic, record).await?;
+            Ok(Published::Stored)
+        }
+        .boxed_local()
+    }
+
+    fn end_position<'a>(
+        &'a self,
+        topics: &'a [Text],
+    ) -> LocalBoxFuture<'a, Result<String, EndpointError>> {
+        async move {
+            let Some(topics) = self.cluster.topics(topics) else {
+                return Ok(String::new());
+            };
+            Ok(self
+                .client
+                .end_cursor(&topics, self.cluster.isolation_level)
+                .await?)
         }
         .boxed_local()
     }

@@ -1,0 +1,41 @@
+//! Decides the scope of the consumer groups of a message API, which its first deployment fixes.
+
+use serde_json::Value;
+use tidegate_model::{ApiObject, Messaging, api::GroupScope};
+use tidegate_state::{Op, StateReader, level, query};
+
+use super::object_bytes;
+use crate::{AdminError, lookup};
+
+/// Adds [`Messaging`] to the deployments of message APIs among `ops`.
+pub(crate) fn add_messaging(state: &dyn StateReader, ops: &mut [Op]) -> Result<(), AdminError> {
+    for op in ops {
+        let Op::Deploy(op) = op else { continue };
+        let object: ApiObject<Value> = serde_json::from_slice(&op.object)
+            .map_err(|error| AdminError::Internal(format!("a new object: {error}")))?;
+        // An older node would drop it when it starts or stops the API.
+        if !is_message_api(&object) || query::feature_level(state)? < level::GROUP_SCOPES {
+            continue;
+        }
+        let before = lookup::newest_object(state, &op.environment, &op.api_id)?;
+        let group_scope = before.map_or(GroupScope::Api, |before| group_scope(&before));
+        op.object = object_bytes(&ApiObject {
+            messaging: Some(Messaging { group_scope }),
+            ..object
+        })?;
+    }
+    Ok(())
+}
+
+pub(crate) fn is_message_api(object: &ApiObject<Value>) -> bool {
+    object.definition["type"]
+        .as_str()
+        .is_some_and(|kind| kind.eq_ignore_ascii_case("message"))
+}
+
+/// Returns the scope for the endpoints that set none.
+pub(crate) fn group_scope(object: &ApiObject<Value>) -> GroupScope {
+    object
+        .messaging
+        .map_or(GroupScope::Client, |messaging| messaging.group_scope)
+}

@@ -1,0 +1,103 @@
+//! The client against a stand-in for a broker that throttles it.
+
+use std::{sync::Arc, time::Duration};
+
+use bytes::Buf as _;
+use futures::FutureExt as _;
+use tidegate_expression::{Ambient, Lookup, Scope, Segment};
+use tidegate_kafka_codec::{
+    records::Compression,
+    typed::{
+        self,
+        messages::{FetchRequest, FetchResponse, HeartbeatRequest, HeartbeatResponse},
+    },
+};
+use tidegate_model::api::KafkaSasl;
+use tidegate_policy::Services;
+use tokio::{
+    io::{AsyncReadExt as _, AsyncWriteExt as _},
+    net::{TcpListener, TcpStream},
+};
+
+use crate::{
+    Client, ClientConfig,
+    connection::{Address, Versioned},
+    login::Login,
+};
+
+#[derive(Debug)]
+struct Nothing;
+
+impl Ambient for Nothing {
+    fn now_ms(&self) -> u64 {
+        0
+    }
+    fn nanos(&self) -> u64 {
+        0
+    }
+    fn random(&self) -> u64 {
+        0
+    }
+}
+
+impl Scope for Nothing {
+    fn lookup(&self, _variable: &str, _path: &[Segment]) -> Lookup {
+        Lookup::Undefined
+    }
+    fn ambient(&self) -> &dyn Ambient {
+        self
+    }
+}
+
+/// Responds to the first request of the next connection, and then reads nothing more from it.
+async fn respond<R: Versioned>(
+    listener: &TcpListener,
+    response: &R::Response,
+) -> std::io::Result<TcpStream> {
+    let (mut stream, _) = listener.accept().await?;
+    let mut request = vec![0; stream.read_u32().await? as usize];
+    stream.read_exact(&mut request).await?;
+    let frame = typed::response::<R>(R::VERSION, (&request[4..]).get_i32(), response)
+        .map_err(std::io::Error::other)?;
+    stream.write_all(&frame.pieces().concat()).await?;
+    Ok(stream)
+}
+
+#[tokio::test]
+async fn a_throttled_fetch_delays_the_next_one_and_its_connection_is_not_shared() {
+    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let address = Address::new("127.0.0.1", listener.local_addr().unwrap().port().into());
+    let config = ClientConfig {
+        bootstrap_servers: Vec::new(),
+        tls: None,
+        login: Login::compile(&KafkaSasl::None, "", &Nothing).unwrap(),
+        compression: Compression::None,
+    };
+    let (client, limit) = (
+        Client::new(Arc::new(config), Services::isolated(Arc::new(Nothing))),
+        Duration::from_secs(30),
+    );
+
+    let (fetch, throttled) = (
+        FetchRequest::default(),
+        FetchResponse::default().with_throttle_time_ms(600_000),
+    );
+    let (sent, _muted) = tokio::join!(
+        client.send(&address, &fetch, limit),
+        respond::<FetchRequest>(&listener, &throttled)
+    );
+    sent.unwrap();
+    assert!(
+        client
+            .await_quota::<FetchRequest>(&address)
+            .now_or_never()
+            .is_none()
+    );
+
+    let (heartbeat, response) = (HeartbeatRequest::default(), HeartbeatResponse::default());
+    let on_another = respond::<HeartbeatRequest>(&listener, &response).map(Ok);
+    tokio::try_join!(client.send(&address, &heartbeat, limit), on_another)
+        .unwrap()
+        .1
+        .unwrap();
+}

@@ -1,0 +1,6 @@
+//! The `kafka` endpoint.
+
+mod connector;
+mod reader;
+
+pub(super) use connector::{Cluster, TOPICS};
