@@ -117,10 +117,19 @@ test("a consumer creates an application, subscribes a webhook, and restarts it",
   await expect(page.getByRole("alert").filter({ hasText: "Deliveries have stopped" })).toContainText("403");
   await expect(button(page, "Pause")).toBeDisabled();
   await expectAccessible(page);
+  await button(page, "Skip the message").click();
+  await expect(dialog).toContainText("never delivered");
+  await inDialog(page, "Cancel").click();
   callback.status = 200;
   await button(page, "Restart").click();
   await expect(deliveries).toContainText("Delivered");
   expect(callback.accepted).toBeGreaterThan(0);
+
+  await expect(page.getByText("Backlog")).toBeVisible();
+  await choose(page, "the webhook", "Stop deliveries");
+  await expect(page.getByText("Stopped", { exact: true })).toBeVisible();
+  await choose(page, "the webhook", "Start deliveries");
+  await expect(page.getByText("Delivering", { exact: true })).toBeVisible();
 
   await choose(page, "the webhook", "Rotate the signing secret");
   await inDialog(page, "Rotate").click();

@@ -5,7 +5,7 @@ import { IconAlertTriangle } from "@tabler/icons-react";
 import { type ReactNode, useState } from "react";
 import { useRead, useWrite } from "@/client/calls";
 import { parseObject, textAt } from "@/editor/json";
-import { hasFailed, isOpen } from "@/screens/subscriptions/states";
+import { hasFailed, isOpen, isStopped } from "@/screens/subscriptions/states";
 import { DELIVERY_COLUMNS } from "@/screens/subscriptions/Webhook";
 import { RotateDialog, SettingsDialog } from "@/screens/subscriptions/WebhookDialogs";
 import { DataTable } from "@/ui/DataTable";
@@ -15,10 +15,11 @@ import { QueryState } from "@/ui/QueryState";
 import { Details, Status, type Tone } from "@/ui/values";
 
 const POLL_MS = 3_000;
-const { restartWebhook, updateSubscription, rotateSigningSecret, listDeliveries } = ConsumerService.method;
+const { restartWebhook, stopWebhook, startWebhook, updateSubscription, rotateSigningSecret, listDeliveries } = ConsumerService.method;
 
 function stateOf(subscription: Subscription): [Tone, string] {
   if (hasFailed(subscription)) return ["error", "Failed"];
+  if (isStopped(subscription)) return ["warning", "Stopped"];
   if (subscription.status !== SubscriptionStatus.ACCEPTED) return ["off", "Not delivering"];
   return subscription.webhook?.edgeId ? ["ok", "Delivering"] : ["pending", "Starting"];
 }
@@ -26,6 +27,9 @@ function stateOf(subscription: Subscription): [Tone, string] {
 export function Webhook({ subscription, webhook }: { subscription: Subscription; webhook: WebhookState }): ReactNode {
   const [dialog, setDialog] = useState<"settings" | "rotate">();
   const restart = useWrite(restartWebhook, { success: "Webhook restarted" });
+  const stop = useWrite(stopWebhook, { success: "Webhook stopped" });
+  const start = useWrite(startWebhook, { success: "Webhook started" });
+  const [toggle, toggleLabel] = isStopped(subscription) ? [start, "Start deliveries"] : [stop, "Stop deliveries"];
   const [settings, [tone, label]] = [parseObject(webhook.consumerConfiguration), stateOf(subscription)];
   const props = { subscription, onClose: () => setDialog(undefined) };
   return (
@@ -66,6 +70,9 @@ export function Webhook({ subscription, webhook }: { subscription: Subscription;
             </Button>
             <Button variant="default" onClick={() => setDialog("rotate")}>
               Rotate the signing secret
+            </Button>
+            <Button variant="default" loading={toggle.isPending} onClick={() => toggle.mutate({ id: subscription.id })}>
+              {toggleLabel}
             </Button>
           </Group>
         )}

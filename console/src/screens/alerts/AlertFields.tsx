@@ -42,6 +42,8 @@ const CONDITIONS: Record<string, Condition> = {
   ENDPOINT_DOWN: { label: "An endpoint is down", template: {}, others: [] },
   QUOTA_USAGE: { label: "Quota usage", template: { above: 80 }, above: "Above (%)", others: [] },
   EDGE_OFFLINE: { label: "An edge is offline", template: {}, others: [] },
+  WEBHOOK_BACKLOG: { label: "Webhook backlog", template: { above: 1000 }, above: "Above (messages)", others: [] },
+  WEBHOOK_FAILED: { label: "A webhook has failed", template: {}, others: [] },
 };
 
 const SEVERITIES = ["INFO", "WARNING", "CRITICAL"].map((value) => ({ value, label: sentence(value) }));

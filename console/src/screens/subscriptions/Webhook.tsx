@@ -14,14 +14,17 @@ import { useUrlState } from "@/ui/paths";
 import { QueryState } from "@/ui/QueryState";
 import { Details, NONE, Status, Time, type Tone } from "@/ui/values";
 import { RowActions } from "./RowActions";
-import { hasFailed, isOpen, type SubscriptionContext } from "./states";
-import { ReplayDialog, RotateDialog, SettingsDialog } from "./WebhookDialogs";
+import { hasFailed, isOpen, isStopped, type SubscriptionContext } from "./states";
+import { ReplayDialog, RotateDialog, SettingsDialog, SkipDialog } from "./WebhookDialogs";
 
 const POLL_MS = 2_000;
 
 export function Webhook({ subscription, webhook, denied }: SubscriptionContext & { webhook: WebhookState }): ReactNode {
   const [{ dialog }, update] = useUrlState({ dialog: "" });
   const restart = useWrite(WebhookService.method.restartWebhook, { success: "Webhook restarted" });
+  const stop = useWrite(WebhookService.method.stopWebhook, { success: "Webhook stopped" });
+  const start = useWrite(WebhookService.method.startWebhook, { success: "Webhook started" });
+  const [toggle, toggleLabel] = isStopped(subscription) ? [start, "Start deliveries"] : [stop, "Stop deliveries"];
   const settings = parseObject(webhook.consumerConfiguration);
   const props = { subscription, onClose: () => update({ dialog: "" }, { replace: true }) };
   const action = (label: string, name: string) => ({
@@ -31,6 +34,7 @@ export function Webhook({ subscription, webhook, denied }: SubscriptionContext &
   });
   const state = (): [Tone, string] => {
     if (hasFailed(subscription)) return ["error", "Failed"];
+    if (isStopped(subscription)) return ["warning", "Stopped"];
     if (subscription.status !== SubscriptionStatus.ACCEPTED) return ["off", "Not delivering"];
     return webhook.edgeId ? ["ok", "Delivering"] : ["pending", "Waiting for an edge"];
   };
@@ -47,7 +51,11 @@ export function Webhook({ subscription, webhook, denied }: SubscriptionContext &
               </ActionButton>
               <RowActions
                 name="the webhook"
-                more={[action("Replay messages", "replay"), action("Rotate the signing secret", "rotate")]}
+                more={[
+                  { label: toggleLabel, denied: denied("U"), onClick: () => toggle.mutate({ id: subscription.id }) },
+                  action("Replay messages", "replay"),
+                  action("Rotate the signing secret", "rotate"),
+                ]}
               />
             </>
           )
@@ -62,6 +70,11 @@ export function Webhook({ subscription, webhook, denied }: SubscriptionContext &
                 </Text>
                 <Text size="sm">A restart continues at the first unacknowledged message.</Text>
               </div>
+              {webhook.failurePosition && (
+                <ActionButton flex="none" ml="auto" variant="default" denied={denied("U")} onClick={() => update({ dialog: "skip" })}>
+                  Skip the message
+                </ActionButton>
+              )}
               <ActionButton
                 flex="none"
                 denied={denied("U")}
@@ -89,6 +102,7 @@ export function Webhook({ subscription, webhook, denied }: SubscriptionContext &
       </Section>
       {isOpen(subscription) && <Deliveries id={subscription.id} />}
       {dialog === "settings" && <SettingsDialog {...props} settings={settings} />}
+      {dialog === "skip" && <SkipDialog {...props} />}
       {dialog === "replay" && <ReplayDialog {...props} />}
       {dialog === "rotate" && <RotateDialog {...props} />}
     </>
@@ -112,6 +126,7 @@ export const DELIVERY_COLUMNS: Column<WebhookAttempt>[] = [
   { title: "Time", cell: ({ startedMs }) => <Time ms={startedMs} /> },
   { title: "Outcome", cell: Outcome },
   { title: "Response", cell: ({ status, error }) => status || error || NONE },
+  { title: "Body", cell: ({ response }) => (response ? <Code style={{ overflowWrap: "anywhere" }}>{response}</Code> : NONE) },
   { title: "Attempt", cell: ({ attempt }) => attempt, align: "right" },
   { title: "Duration", cell: ({ durationMs }) => `${durationMs.toLocaleString()} ms`, align: "right" },
   { title: "Message ID", cell: ({ webhookId }) => <Code style={{ overflowWrap: "anywhere" }}>{webhookId}</Code> },
@@ -129,6 +144,7 @@ function Deliveries({ id }: { id: string }): ReactNode {
                 {deliveries.outage}
               </Alert>
             )}
+            <Details items={[["Backlog", edgeId && `${(deliveries?.backlog ?? 0n).toLocaleString()} messages`]]} />
             <DataTable
               label="Recent deliveries"
               rows={deliveries?.attempts ?? []}

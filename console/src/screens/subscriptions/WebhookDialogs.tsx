@@ -62,6 +62,19 @@ export function ReplayDialog({ subscription, onClose }: DialogProps): ReactNode 
   );
 }
 
+export function SkipDialog({ subscription, onClose }: DialogProps): ReactNode {
+  const options = { inlineError: true, success: "Message skipped", onSuccess: onClose };
+  const write = useWrite(WebhookService.method.skipWebhookMessage, options);
+  const submit = () => write.mutate({ id: subscription.id });
+  return (
+    <FormDialog title="Skip the message" action="Skip" write={write} onClose={onClose} onSubmit={submit}>
+      <Text size="sm" style={{ overflowWrap: "anywhere" }}>
+        The message {subscription.webhook?.failurePosition} is never delivered. Deliveries continue with the next one.
+      </Text>
+    </FormDialog>
+  );
+}
+
 interface RotateProps extends DialogProps {
   method?: typeof WebhookService.method.rotateSigningSecret;
 }

@@ -22,6 +22,10 @@ export function hasFailed(subscription: Subscription): boolean {
   return isOpen(subscription) && subscription.webhook?.consumerStatus === ConsumerStatus.FAILURE;
 }
 
+export function isStopped(subscription: Subscription): boolean {
+  return isOpen(subscription) && subscription.webhook?.consumerStatus === ConsumerStatus.STOPPED;
+}
+
 export function SubscriptionState(subscription: Subscription): ReactNode {
   const found = STATUSES.find(({ status }) => status === subscription.status);
   const hasEnded = isOpen(subscription) && subscription.endingMs > 0n && subscription.endingMs < Date.now();
@@ -30,6 +34,7 @@ export function SubscriptionState(subscription: Subscription): ReactNode {
       {found && <Status tone={found.tone}>{found.label}</Status>}
       {hasEnded && <Status tone="warning">Ended</Status>}
       {hasFailed(subscription) && <Status tone="error">Webhook failed</Status>}
+      {isStopped(subscription) && <Status tone="warning">Webhook stopped</Status>}
     </Group>
   );
 }

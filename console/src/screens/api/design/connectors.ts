@@ -124,6 +124,7 @@ export const ENDPOINTS = new Map<string, Connector>(
       shared: {
         "Offsets and compression": [
           choice("consumer.autoOffsetReset", "New consumers start at", ["earliest", "latest"], "latest"),
+          choice("consumer.isolationLevel", "Records of transactions", ["read_uncommitted", "read_committed"], "read_uncommitted"),
           choice("producer.compressionType", "Compression", ["none", "gzip", "snappy", "lz4", "zstd"], "none"),
         ],
         ...kafkaSecurity(),
@@ -142,7 +143,9 @@ export const ENDPOINTS = new Map<string, Connector>(
         text("consumer.exchange.name", "Exchange to consume"),
         text("producer.exchange.name", "Exchange to produce to"),
         text("consumer.routingKey", "Routing key to consume"),
+        text("consumer.queue", "Existing queue to consume instead"),
         text("producer.routingKey", "Routing key to produce with"),
+        flag("producer.mandatory", "Reject a message that no queue takes"),
         ...SIDES,
       ],
       shared: BROKER_SECURITY,
