@@ -5,7 +5,7 @@ use std::{rc::Rc, sync::Arc};
 use futures::{FutureExt as _, future::LocalBoxFuture};
 use rumqttc::{
     AckMode, AsyncClient, Event, EventLoop, MqttOptions as ClientOptions, Packet, Publish,
-    PublishNoticeError, PublishOptions, PublishProperties, QoS,
+    PublishNoticeError, PublishOptions, PublishProperties, QoS, RetainForwardRule, SubscribeFilter,
 };
 use tidegate_edge_core::compile::ApiRejection;
 use tidegate_expression::{Ambient, Text};
@@ -245,16 +245,39 @@ impl Connector for MqttConnector {
             } else {
                 QoS::AtLeastOnce
             };
+            let shared = format!("$share/{name}/{topic}");
+            // Brokers need not store a shared subscription with its session, or queue its messages while the client is
+            // away. Older edges make one, so the change waits for a deployment that they do not get.
+            let is_exclusive = has_session && request.api.messaging.is_some();
+            let filter = SubscribeFilter {
+                retain_forward_rule: RetainForwardRule::Never,
+                ..SubscribeFilter::new(topic, qos)
+            };
+            let filter = if is_exclusive {
+                filter
+            } else {
+                SubscribeFilter::new(&shared, qos)
+            };
             client
-                .subscribe(format!("$share/{name}/{topic}"), qos)
+                .subscribe_many([filter])
                 .await
                 .map_err(EndpointError::invalid)?;
+            if has_session {
+                // An earlier deployment may have left the other one in the session.
+                let other = if is_exclusive { &shared } else { topic };
+                client
+                    .unsubscribe(other)
+                    .await
+                    .map_err(EndpointError::invalid)?;
+            }
             let (deliveries, acknowledged, subscription) = delivery_channel(request.kind);
             let (subscribed, result) = oneshot::channel();
             let subscriber =
                 Subscriber::new(client, deliveries, takeover, Arc::clone(&self.ambient));
             self.tasks.spawn_local(async move {
-                subscriber.run(events, acknowledged, subscribed).await;
+                subscriber
+                    .run(events, acknowledged, subscribed, has_session)
+                    .await;
                 drop(lock);
             });
             result.await.map_err(|_exited| {

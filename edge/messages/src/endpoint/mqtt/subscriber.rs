@@ -51,15 +51,17 @@ impl Subscriber {
         }
     }
 
-    /// Runs until the connection fails or the client leaves. `subscribed` gets the broker's response.
+    /// Runs until the connection fails or the client leaves. `subscribed` gets the broker's response. With
+    /// `is_unsubscribing`, an UNSUBSCRIBE has followed the SUBSCRIBE.
     pub(super) async fn run(
         self,
         mut events: Box<EventLoop>,
         acknowledged: Acknowledged<PacketId>,
         subscribed: Subscribed,
+        is_unsubscribing: bool,
     ) {
         // Polling the event loop is not cancelled before the end: it may be within a packet.
-        let mut receiving = pin!(self.receive(&mut events, subscribed));
+        let mut receiving = pin!(self.receive(&mut events, subscribed, is_unsubscribing));
         tokio::select! {
             result = &mut receiving => {
                 if let Err(error) = result {
@@ -79,6 +81,7 @@ impl Subscriber {
         &self,
         events: &mut EventLoop,
         subscribed: Subscribed,
+        mut is_unsubscribing: bool,
     ) -> Result<(), ConnectionError> {
         let mut subscribed = Some(subscribed);
         loop {
@@ -103,7 +106,9 @@ impl Subscriber {
                     ))),
                 },
                 Event::Incoming(Packet::UnsubAck(_)) => {
-                    let _ = self.client.try_disconnect();
+                    if !std::mem::take(&mut is_unsubscribing) {
+                        let _ = self.client.try_disconnect();
+                    }
                     continue;
                 }
                 Event::Outgoing(Outgoing::Disconnect) => return Ok(()),
