@@ -26,7 +26,7 @@ const ATTEMPT_COLUMNS: &[Column] = &[
     column("MS", "durationMs"),
     column("OUTCOME", "outcome"),
     column("ERROR", "error"),
-    column("RESPONSE", "response"),
+    wide("RESPONSE", "response"),
     wide("EDGE", "edge"),
 ];
 
