@@ -1,7 +1,8 @@
 //! The alert resource kind, and `alert list|history|mute|unmute`.
 
-use serde_json::{Value, json};
 use std::time::Duration;
+
+use serde_json::{Value, json};
 use tidegate_model::alert::ALERT;
 use tidegate_proto::admin::v1::{
     AlertEvent, AlertState, AlertStatus, ListAlertEventsRequest, ListAlertsRequest,
@@ -27,7 +28,7 @@ pub(super) const KIND: Kind = Kind {
     completes: true,
     folder: Some("alerts"),
     plain: Some(&ALERT),
-    ..Kind::new(ALERT.name, COLUMNS, &ALERTS)
+    ..Kind::new(ALERT.name(), COLUMNS, &ALERTS)
 };
 
 const ALERTS: PlainClient = PlainClient {

@@ -16,7 +16,7 @@ pub(super) const KIND: Kind = Kind {
     completes: true,
     folder: Some("categories"),
     plain: Some(&CATEGORY),
-    ..Kind::new(CATEGORY.name, COLUMNS, &CATEGORIES)
+    ..Kind::new(CATEGORY.name(), COLUMNS, &CATEGORIES)
 };
 
 const CATEGORIES: PlainClient = PlainClient {

@@ -11,7 +11,7 @@ pub(super) const KIND: Kind = Kind {
     completes: true,
     folder: Some("dashboards"),
     plain: Some(&DASHBOARD),
-    ..Kind::new(DASHBOARD.name, COLUMNS, &DASHBOARDS)
+    ..Kind::new(DASHBOARD.name(), COLUMNS, &DASHBOARDS)
 };
 
 const DASHBOARDS: PlainClient = PlainClient {

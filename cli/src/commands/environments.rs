@@ -26,7 +26,7 @@ pub(super) const KIND: Kind = Kind {
     aliases: &["environments"],
     completes: true,
     plain: Some(&ENVIRONMENT),
-    ..Kind::new(ENVIRONMENT.name, COLUMNS, &Environments)
+    ..Kind::new(ENVIRONMENT.name(), COLUMNS, &Environments)
 };
 
 const COLUMNS: &[Column] = &[

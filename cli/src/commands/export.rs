@@ -182,7 +182,7 @@ pub(super) fn manifest(
         etag,
         ..ExportInfo::default()
     };
-    export_manifest(kind.manifest_kind, document, &metadata)
+    export_manifest(kind.manifest_kind(), document, &metadata)
         .ok_or_else(|| Failure::failed("the control plane sent no document"))
 }
 

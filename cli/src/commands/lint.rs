@@ -208,7 +208,7 @@ fn check_manifest(manifest: &Manifest) -> Vec<Violation> {
         .iter()
         .filter_map(|kind| kind.plain)
         .chain(DECLARED_KINDS);
-    match kinds.find(|kind| kind.manifest_kind == manifest.kind) {
+    match kinds.find(|kind| kind.manifest_kind() == manifest.kind) {
         Some(kind) => kind.read(manifest).err().unwrap_or_default(),
         None => vec![manifest.unsupported()],
     }

@@ -24,7 +24,7 @@ pub(super) const KIND: Kind = Kind {
     completes: true,
     folder: Some("notifiers"),
     plain: Some(&NOTIFIER),
-    ..Kind::new(NOTIFIER.name, COLUMNS, &Notifiers)
+    ..Kind::new(NOTIFIER.name(), COLUMNS, &Notifiers)
 };
 
 const COLUMNS: &[Column] = &[
@@ -81,7 +81,7 @@ impl KindClient for Notifiers {
             idempotency_key: idempotency_key(),
         };
         client(global).await?.delete_notifier(request).await?;
-        output::done(global.output, NOTIFIER.name, &args.name, "deleted")
+        output::done(global.output, NOTIFIER.name(), &args.name, "deleted")
     }
 }
 

@@ -35,7 +35,7 @@ impl KindClient for PlainClient {
         let resources = all_pages(async |page_token| {
             let request = ListResourcesRequest {
                 environment: global.environment.clone(),
-                kind: self.kind.name.to_owned(),
+                kind: self.kind.name().to_owned(),
                 page_size: PAGE_SIZE,
                 page_token,
             };
@@ -49,7 +49,7 @@ impl KindClient for PlainClient {
     async fn get(&self, global: &Global, resource: String) -> Result<Value, Failure> {
         let request = GetResourceRequest {
             environment: global.environment.clone(),
-            kind: self.kind.name.to_owned(),
+            kind: self.kind.name().to_owned(),
             resource,
         };
         self.render(client(global).await?.get_resource(request).await?.get_ref())
@@ -94,15 +94,15 @@ impl PlainClient {
 
     /// Asks for confirmation, deletes a resource and prints the outcome.
     pub(super) async fn remove(&self, global: &Global, name: String) -> Result<(), Failure> {
-        output::confirm(global, &format!("delete {} {name:?}", self.kind.name))?;
+        output::confirm(global, &format!("delete {} {name:?}", self.kind.name()))?;
         let request = DeleteResourceRequest {
             environment: global.environment.clone(),
-            kind: self.kind.name.to_owned(),
+            kind: self.kind.name().to_owned(),
             resource: name.clone(),
             idempotency_key: idempotency_key(),
         };
         client(global).await?.delete_resource(request).await?;
-        output::done(global.output, self.kind.name, &name, "deleted")
+        output::done(global.output, self.kind.name(), &name, "deleted")
     }
 
     fn request(
@@ -115,7 +115,7 @@ impl PlainClient {
         Ok(ApplyRequest {
             environment: global.environment.clone(),
             text_documents: vec![TextDocument {
-                name: self.kind.name.to_owned(),
+                name: self.kind.name().to_owned(),
                 text,
             }],
             idempotency_key: idempotency_key(),
@@ -130,7 +130,7 @@ impl PlainClient {
             .pop()
             .unwrap_or_default();
         let outcome = output::cell(&render::apply_result(&result)["outcome"]);
-        output::done(global.output, self.kind.name, &result.name, &outcome)
+        output::done(global.output, self.kind.name(), &result.name, &outcome)
     }
 
     fn render(&self, resource: &Resource) -> Result<Value, Failure> {

@@ -22,7 +22,7 @@ pub(super) const KIND: Kind = Kind {
     completes: true,
     folder: Some("portal"),
     plain: Some(&PORTAL),
-    ..Kind::new(PORTAL.name, COLUMNS, &PORTALS)
+    ..Kind::new(PORTAL.name(), COLUMNS, &PORTALS)
 };
 
 const PORTALS: PlainClient = PlainClient {

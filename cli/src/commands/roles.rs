@@ -16,7 +16,7 @@ pub(super) const KIND: Kind = Kind {
     aliases: &["roles"],
     completes: true,
     plain: Some(&ROLE),
-    ..Kind::new(ROLE.name, COLUMNS, &CLIENT)
+    ..Kind::new(ROLE.name(), COLUMNS, &CLIENT)
 };
 
 const COLUMNS: &[Column] = &[

@@ -14,7 +14,7 @@ pub(super) const KIND: Kind = Kind {
     aliases: &["user-groups"],
     completes: true,
     plain: Some(&GROUP),
-    ..Kind::new(GROUP.name, COLUMNS, &CLIENT)
+    ..Kind::new(GROUP.name(), COLUMNS, &CLIENT)
 };
 
 const COLUMNS: &[Column] = &[

@@ -70,7 +70,8 @@ fn publish_during_restarts(
             orders.run("in_sync 3").map(drop)
         });
         is_over.store(true, Relaxed);
-        restarted.map(|()| publishing.join().expect("publishing does not panic"))
+        restarted?;
+        anyhow::Context::context(publishing.join().ok(), "the publisher has panicked")
     })?;
     assert!(
         confirmed.len() > 50 * rejected.len().max(1),

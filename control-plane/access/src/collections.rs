@@ -3,7 +3,10 @@
 use std::borrow::Cow;
 
 use serde::{Serialize, de::DeserializeOwned};
-use tidegate_model::access::{ENVIRONMENT, GROUP, ROLE, Role, Scope, built_in_role};
+use tidegate_model::{
+    Kind,
+    access::{ENVIRONMENT, GROUP, ROLE, Role, Scope, built_in_role},
+};
 use tidegate_state::{
     Collection as _, DocumentRecord, Documents, ReadError, StateReader, Table, level,
 };
@@ -16,15 +19,15 @@ const fn global(kind: &'static str) -> Documents<'static> {
     }
 }
 
-pub const USERS: Documents<'static> = global("user");
+pub const USERS: Documents<'static> = global(Kind::User.name());
 /// Password hashes by user, as text. They are separate so that no code which shows a user has one.
-pub const PASSWORDS: Documents<'static> = global("password");
-pub const GROUPS: Documents<'static> = global(GROUP.name);
+pub const PASSWORDS: Documents<'static> = global(Kind::Password.name());
+pub const GROUPS: Documents<'static> = global(GROUP.name());
 /// The custom roles.
-pub const ROLES: Documents<'static> = global(ROLE.name);
-pub const MEMBERSHIPS: Documents<'static> = global("membership");
+pub const ROLES: Documents<'static> = global(ROLE.name());
+pub const MEMBERSHIPS: Documents<'static> = global(Kind::Membership.name());
 /// The settings of environments. An environment without a document has the defaults.
-pub const ENVIRONMENTS: Documents<'static> = global(ENVIRONMENT.name);
+pub const ENVIRONMENTS: Documents<'static> = global(ENVIRONMENT.name());
 
 /// Parses a stored JSON document.
 ///

@@ -1,6 +1,6 @@
 //! The rule that a caller grants, and takes away, no more than the caller holds.
 
-use tidegate_model::access::{ADMIN, Action, LEAD, PRIMARY_OWNER, Role};
+use tidegate_model::access::{ADMIN, Action, LEAD, PRIMARY_OWNER, Permission, Role};
 
 use crate::{
     AccessError, Member, Membership, Principal, Rights, Target, collections::custom_role, role,
@@ -35,13 +35,13 @@ impl Principal<'_> {
             return Ok(());
         }
         if !target.is_owned() {
-            self.require(&Target::Organization, "USER", Action::Update)?;
+            self.require(&Target::Organization, Permission::User, Action::Update)?;
             return before
                 .into_iter()
                 .chain(after)
                 .try_for_each(|one| self.require_held(one));
         }
-        rights.require("MEMBER", action)?;
+        rights.require(Permission::Member, action)?;
         for membership in before.into_iter().chain(after) {
             self.require_roles(&rights, membership)?;
         }

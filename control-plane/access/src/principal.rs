@@ -5,7 +5,7 @@ use std::{
     fmt,
 };
 
-use tidegate_model::access::{ADMIN, Action, Permissions, Scope, USER, built_in_role};
+use tidegate_model::access::{ADMIN, Action, Permission, Permissions, Scope, USER, built_in_role};
 use tidegate_state::{ReadError, StateReader};
 
 use crate::{
@@ -215,7 +215,12 @@ impl<'a> Principal<'a> {
     ///
     /// # Errors
     /// Fails if the state cannot be read.
-    pub fn may(&self, target: &Target, name: &str, action: Action) -> Result<bool, ReadError> {
+    pub fn may(
+        &self,
+        target: &Target,
+        name: Permission,
+        action: Action,
+    ) -> Result<bool, ReadError> {
         Ok(self.rights(target)?.allows(name, action))
     }
 
@@ -226,7 +231,7 @@ impl<'a> Principal<'a> {
     pub fn require(
         &self,
         target: &Target,
-        name: &'static str,
+        name: Permission,
         action: Action,
     ) -> Result<(), AccessError> {
         self.rights(target)?.require(name, action)
@@ -236,7 +241,7 @@ impl<'a> Principal<'a> {
     ///
     /// # Errors
     /// Fails if the state cannot be read.
-    pub fn visible_apis(&self, environment: &str, name: &str) -> Result<Visible, ReadError> {
+    pub fn visible_apis(&self, environment: &str, name: Permission) -> Result<Visible, ReadError> {
         if self.may(&Target::AllApis(environment.to_owned()), name, Action::Read)? {
             return Ok(Visible::All);
         }
@@ -250,7 +255,7 @@ impl<'a> Principal<'a> {
     pub fn visible_applications(
         &self,
         environment: &str,
-        name: &str,
+        name: Permission,
     ) -> Result<Visible, ReadError> {
         if self.rights(&Target::in_environment(environment))?.is_admin {
             return Ok(Visible::All);
@@ -269,10 +274,10 @@ impl<'a> Principal<'a> {
     /// Fails if the state cannot be read.
     pub fn own_applications(&self, environment: &str) -> Result<BTreeSet<String>, ReadError> {
         let like = Target::application(environment, "");
-        self.readable(&like, Scope::Application, "DEFINITION")
+        self.readable(&like, Scope::Application, Permission::Definition)
     }
 
-    fn visible(&self, like: &Target, scope: Scope, name: &str) -> Result<Visible, ReadError> {
+    fn visible(&self, like: &Target, scope: Scope, name: Permission) -> Result<Visible, ReadError> {
         self.readable(like, scope, name).map(Visible::Only)
     }
 
@@ -280,7 +285,7 @@ impl<'a> Principal<'a> {
         &self,
         like: &Target,
         scope: Scope,
-        name: &str,
+        name: Permission,
     ) -> Result<BTreeSet<String>, ReadError> {
         let (mut ids, mut allows) = (BTreeSet::new(), BTreeMap::new());
         for member in &self.members {

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use tidegate_model::access::{Action, Permission, Permissions, Role};
+use tidegate_model::access::{Action, Grant, Permission, Permissions, Role};
 
 use crate::{AccessError, Target};
 
@@ -23,7 +23,7 @@ impl Rights {
     }
 
     /// Returns whether `action` is allowed under the permission `name` of the target's scope.
-    pub fn allows(&self, name: &str, action: Action) -> bool {
+    pub fn allows(&self, name: Permission, action: Action) -> bool {
         self.is_admin || self.permissions.allows(name, action)
     }
 
@@ -36,10 +36,10 @@ impl Rights {
     ///
     /// # Errors
     /// Names the missing permission.
-    pub fn require(&self, name: &'static str, action: Action) -> Result<(), AccessError> {
+    pub fn require(&self, name: Permission, action: Action) -> Result<(), AccessError> {
         match self.target.scope() {
             _ if self.allows(name, action) => Ok(()),
-            Some(scope) => Err(self.missing(Permission::new(scope, name, action))),
+            Some(scope) => Err(self.missing(Grant::new(scope, name, action))),
             None => self.require_admin(),
         }
     }
@@ -100,7 +100,7 @@ impl Rights {
         }
     }
 
-    fn missing(&self, permission: Permission) -> AccessError {
+    fn missing(&self, permission: Grant) -> AccessError {
         AccessError::Denied(format!(
             "you lack the permission {permission} in {}",
             self.target

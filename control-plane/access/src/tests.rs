@@ -1,5 +1,5 @@
 use serde_json::{Value, json};
-use tidegate_model::access::{Action, Role};
+use tidegate_model::access::{Action, Permission, Role};
 use tidegate_state::{
     ApiRecord, Collection as _, DocumentRecord, Documents, MemoryState, Op, Reply, Txn, apply,
     level,
@@ -91,7 +91,9 @@ impl World {
     }
 
     fn ana_sees(&self) -> Visible {
-        self.ana().visible_apis("E", "DEFINITION").unwrap()
+        self.ana()
+            .visible_apis("E", Permission::Definition)
+            .unwrap()
     }
 }
 
@@ -126,8 +128,11 @@ fn rights_are_the_union_of_own_and_group_roles() {
     world.grant(team(), "ana", &[]);
     assert_eq!(world.ana_sees(), only(&["a", "b"]));
     let rights = world.ana().rights(&api("a")).unwrap();
-    assert!(rights.allows("REVIEWS", Action::Update) && rights.allows("MEMBER", Action::Read));
-    assert!(!rights.allows("DEFINITION", Action::Update));
+    assert!(
+        rights.allows(Permission::Reviews, Action::Update)
+            && rights.allows(Permission::Member, Action::Read)
+    );
+    assert!(!rights.allows(Permission::Definition, Action::Update));
     world.grant(Target::AllApis("E".into()), "team", &["USER"]);
     assert_eq!(world.ana_sees(), Visible::All);
 }

@@ -2,21 +2,24 @@
 //! the broadcasts by e-mail of each API or environment.
 
 use serde::{Deserialize, Serialize};
-use tidegate_model::notifier::{Channel, Event, NOTIFIER, Notifier};
+use tidegate_model::{
+    Kind,
+    notifier::{Channel, Event, NOTIFIER, Notifier},
+};
 use tidegate_state::{
     Collection as _, DocumentRecord, Documents, Op, ReadError, StateReader, Table, level,
 };
 
 /// The stored notifiers.
 pub const NOTIFIERS: Documents<'static> = Documents {
-    kind: NOTIFIER.name,
+    kind: NOTIFIER.name(),
     level: level::DOCUMENTS,
     is_global: false,
 };
 
 /// The ID of a batch is `<queue>/<UUID version 7>`, so a queue is listed in the order of time.
 pub const BATCHES: Documents<'static> = Documents {
-    kind: "notification",
+    kind: Kind::Notification.name(),
     level: level::DOCUMENTS,
     is_global: true,
 };

@@ -8,11 +8,11 @@ use tidegate_model::{
 use tidegate_state::{Collection as _, Documents, ReadError, StateReader, level};
 
 /// The rulesets of an environment.
-pub const RULESETS: Documents<'static> = collection(RULESET.name);
+pub const RULESETS: Documents<'static> = collection(RULESET.name());
 /// Their functions, by file name.
-pub const FUNCTIONS: Documents<'static> = collection(RULESET_FUNCTION.name);
+pub const FUNCTIONS: Documents<'static> = collection(RULESET_FUNCTION.name());
 /// The pages of an environment. Those in OpenAPI and AsyncAPI have a secondary key, their [`page_key`].
-pub const PAGES: Documents<'static> = collection(PAGE.name);
+pub const PAGES: Documents<'static> = collection(PAGE.name());
 
 /// Rulesets per environment.
 pub const RULESETS_MAX: usize = 32;

@@ -1,9 +1,11 @@
 //! One node of the Tidegate control plane.
 
+mod admin;
 mod bootstrap;
 mod config;
 mod health;
 mod join_client;
+mod log_aliases;
 mod metrics;
 mod node;
 mod peer_service;
@@ -32,31 +34,6 @@ const FILES_MIN: u64 = 4_096;
 /// that is down at `warn`: a million lines a day.
 const LOG_FILTER: &str = "info,openraft=warn,openraft::core::heartbeat=error,openraft::replication=error,\
                           openraft::engine::handler::replication_handler=error";
-/// Released log targets, and where their modules are now. `tidegate_control` itself is a prefix of all of them.
-const LOG_ALIASES: &[(&str, &str)] = &[
-    ("tidegate_control::admin", "tidegate_control_admin"),
-    ("tidegate_control::auth", "tidegate_control_auth"),
-    ("tidegate_control::join", "tidegate_control_auth::join"),
-    ("tidegate_control::keys", "tidegate_control_auth::keys"),
-    ("tidegate_control::tls", "tidegate_control_auth::tls"),
-    (
-        "tidegate_control::edges",
-        "tidegate_control_distribution::edges",
-    ),
-    (
-        "tidegate_control::feeds",
-        "tidegate_control_distribution::dynamic_values",
-    ),
-    (
-        "tidegate_control::sync",
-        "tidegate_control_distribution::sync",
-    ),
-    (
-        "tidegate_control::views",
-        "tidegate_control_distribution::views",
-    ),
-    ("tidegate_control::quota", "tidegate_control_quota"),
-];
 
 /// Runs one node of the Tidegate control plane.
 #[derive(Debug, clap::Parser)]
@@ -121,7 +98,15 @@ fn start(arguments: Arguments) -> anyhow::Result<()> {
         nix::sys::prctl::set_pdeathsig(nix::sys::signal::Signal::SIGTERM)
             .context("cannot bind this process to its parent")?;
     }
-    tidegate_telemetry::init_with_aliases(config.log_format, LOG_FILTER, LOG_ALIASES)?;
+    tidegate_telemetry::init_with_aliases(
+        config.log_format,
+        LOG_FILTER,
+        &Vec::from_iter(
+            log_aliases::all()
+                .iter()
+                .map(|(old, new)| (*old, new.as_str())),
+        ),
+    )?;
     tidegate_telemetry::open_files::raise_limit(FILES_MIN);
     // The allocator asks for huge pages, and each thread leaves several of them mostly unused.
     if let Err(error) = nix::sys::prctl::set_thp_disable(true) {
@@ -131,7 +116,15 @@ fn start(arguments: Arguments) -> anyhow::Result<()> {
 }
 
 fn run_task(task: Task) -> anyhow::Result<()> {
-    tidegate_telemetry::init_with_aliases(LogFormat::default(), "warn", LOG_ALIASES)?;
+    tidegate_telemetry::init_with_aliases(
+        LogFormat::default(),
+        "warn",
+        &Vec::from_iter(
+            log_aliases::all()
+                .iter()
+                .map(|(old, new)| (*old, new.as_str())),
+        ),
+    )?;
     let runtime = runtime()?;
     match task {
         Task::Recover(arguments) => runtime.block_on(recovery::recover(*arguments)),

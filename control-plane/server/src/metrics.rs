@@ -20,7 +20,9 @@ use prometheus_client::{
     registry::Registry,
 };
 use tidegate_consensus::Consensus;
-use tidegate_control_admin::{States, WebhookStatus, long_lived_join_tokens};
+use tidegate_control_admin_identity::tokens::long_lived_join_tokens;
+use tidegate_control_admin_monitoring::states::States;
+use tidegate_control_admin_subscriptions::webhooks::WebhookStatus;
 use tidegate_control_analytics::Analytics;
 use tidegate_control_auth::Authenticator;
 use tidegate_control_distribution::edges::EdgeDirectory;

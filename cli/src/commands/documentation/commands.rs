@@ -28,7 +28,7 @@ pub(in crate::commands) const KIND: Kind = Kind {
     completes: true,
     folder: Some("pages"),
     plain: Some(&PAGE),
-    ..Kind::new(PAGE.name, COLUMNS, &CLIENT)
+    ..Kind::new(PAGE.name(), COLUMNS, &CLIENT)
 };
 
 const COLUMNS: &[Column] = &[
@@ -89,7 +89,7 @@ async fn upload(global: &Global, args: PageUpload) -> Result<(), Failure> {
         .map_err(|found| Failure::failed(found.in_source(&source).to_string()))?;
     let request = GetResourceRequest {
         environment: global.environment.clone(),
-        kind: PAGE.name.to_owned(),
+        kind: PAGE.name().to_owned(),
         resource: args.name.clone(),
     };
     let resources = ResourceServiceClient::new(connection::connect(global).await?);
@@ -201,7 +201,7 @@ async fn publish(global: &Global, page: String, is_published: bool) -> Result<()
         .name;
     output::done(
         global.output,
-        PAGE.name,
+        PAGE.name(),
         &name,
         if is_published {
             "published"

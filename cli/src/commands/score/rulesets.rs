@@ -28,7 +28,7 @@ pub(crate) const RULESET_KIND: Kind = Kind {
     completes: true,
     folder: Some("rulesets"),
     plain: Some(&RULESET),
-    ..Kind::new(RULESET.name, RULESET_COLUMNS, &RULESETS)
+    ..Kind::new(RULESET.name(), RULESET_COLUMNS, &RULESETS)
 };
 
 pub(crate) const FUNCTION_KIND: Kind = Kind {
@@ -36,7 +36,7 @@ pub(crate) const FUNCTION_KIND: Kind = Kind {
     completes: true,
     folder: Some("ruleset-functions"),
     plain: Some(&RULESET_FUNCTION),
-    ..Kind::new(RULESET_FUNCTION.name, FUNCTION_COLUMNS, &FUNCTIONS)
+    ..Kind::new(RULESET_FUNCTION.name(), FUNCTION_COLUMNS, &FUNCTIONS)
 };
 
 const RULESET_COLUMNS: &[Column] = &[

@@ -1,5 +1,5 @@
 //! Two teams on one cluster, and what an administrator needs to keep them apart. The rules on routes, names and groups
-//! have their tests in `control-plane/admin`.
+//! have their tests in `control-plane/server/src/admin`.
 
 mod accounts;
 mod audit;

@@ -1,6 +1,6 @@
 //! What a rule requires, and how that of a method is found.
 
-use tidegate_model::access::Action;
+use tidegate_model::access::{Action, Permission};
 
 use super::table::RULES;
 use crate::Role;
@@ -15,7 +15,7 @@ pub(crate) struct Rule {
 /// The rule of the cluster's status and metrics.
 pub(crate) const MONITORING: Rule = Rule {
     access: Access::Read,
-    user: Requirement::Organization("INSTALLATION", Action::Read),
+    user: Requirement::Organization(Permission::Installation, Action::Read),
 };
 
 /// The credentials that a method accepts.
@@ -56,13 +56,13 @@ pub enum Requirement {
     /// The role `ADMIN` of the organisation.
     Administrator,
     /// A permission in the organisation.
-    Organization(&'static str, Action),
+    Organization(Permission, Action),
     /// A permission in the request's environment.
-    Environment(&'static str, Action),
+    Environment(Permission, Action),
     /// A permission in the API that the request names, directly or through a subscription.
-    Api(&'static str, Action),
+    Api(Permission, Action),
     /// A permission in the application that the request names.
-    Application(&'static str, Action),
+    Application(Permission, Action),
     /// The permission `SUBSCRIPTION` in the API or in the application of a subscription.
     Subscription(Action),
     /// The permission that covers the kind of resource that the request names.

@@ -1,6 +1,9 @@
 //! The rule of every gRPC method.
 
-use tidegate_model::access::Action::{Create as C, Delete as D, Read as R, Update as U};
+use tidegate_model::access::{
+    Action::{Create as C, Delete as D, Read as R, Update as U},
+    Permission,
+};
 
 use super::{
     Access::{self, Authenticated, Edge, Public, Read, Visitor, Write},
@@ -35,36 +38,52 @@ pub(super) const RULES: &[(&str, &[Method])] = &[
         "tidegate.admin.v1.ApiService",
         &[
             ("Apply", Write, PerResource),
-            ("GetApi", Read, Api("DEFINITION", R)),
+            ("GetApi", Read, Api(Permission::Definition, R)),
             ("ListApis", Read, PerResource),
             ("SearchApis", Read, PerResource),
-            ("DeleteApi", Write, Api("DEFINITION", D)),
-            ("ExportApi", Read, Api("GATEWAY_DEFINITION", R)),
-            ("DeployApi", Write, Api("DEFINITION", U)),
-            ("RollbackApi", Write, Api("DEFINITION", U)),
-            ("StartApi", Write, Api("DEFINITION", U)),
-            ("StopApi", Write, Api("DEFINITION", U)),
-            ("ListDeployments", Read, Api("DEFINITION", R)),
+            ("DeleteApi", Write, Api(Permission::Definition, D)),
+            ("ExportApi", Read, Api(Permission::GatewayDefinition, R)),
+            ("DeployApi", Write, Api(Permission::Definition, U)),
+            ("RollbackApi", Write, Api(Permission::Definition, U)),
+            ("StartApi", Write, Api(Permission::Definition, U)),
+            ("StopApi", Write, Api(Permission::Definition, U)),
+            ("ListDeployments", Read, Api(Permission::Definition, R)),
             ("ListRecentDeployments", Read, PerResource),
-            ("CompareApi", Read, Api("GATEWAY_DEFINITION", R)),
-            ("WatchDeployment", Read, Api("DEFINITION", R)),
-            ("PublishPlan", Write, Api("PLAN", U)),
-            ("DeprecatePlan", Write, Api("PLAN", U)),
-            ("ClosePlan", Write, Api("PLAN", U)),
-            ("PutPlan", Write, Api("PLAN", U)),
-            ("DeletePlan", Write, Api("PLAN", D)),
-            ("RestoreApi", Write, Api("DEFINITION", U)),
+            ("CompareApi", Read, Api(Permission::GatewayDefinition, R)),
+            ("WatchDeployment", Read, Api(Permission::Definition, R)),
+            ("PublishPlan", Write, Api(Permission::Plan, U)),
+            ("DeprecatePlan", Write, Api(Permission::Plan, U)),
+            ("ClosePlan", Write, Api(Permission::Plan, U)),
+            ("PutPlan", Write, Api(Permission::Plan, U)),
+            ("DeletePlan", Write, Api(Permission::Plan, D)),
+            ("RestoreApi", Write, Api(Permission::Definition, U)),
         ],
     ),
     (
         "tidegate.admin.v1.ApplicationService",
         &[
-            ("CreateApplication", Write, Environment("APPLICATION", C)),
-            ("GetApplication", Read, Application("DEFINITION", R)),
+            (
+                "CreateApplication",
+                Write,
+                Environment(Permission::Application, C),
+            ),
+            (
+                "GetApplication",
+                Read,
+                Application(Permission::Definition, R),
+            ),
             ("ListApplications", Read, PerResource),
             ("SearchApplications", Read, PerResource),
-            ("UpdateApplication", Write, Application("DEFINITION", U)),
-            ("DeleteApplication", Write, Application("DEFINITION", D)),
+            (
+                "UpdateApplication",
+                Write,
+                Application(Permission::Definition, U),
+            ),
+            (
+                "DeleteApplication",
+                Write,
+                Application(Permission::Definition, D),
+            ),
         ],
     ),
     (
@@ -83,14 +102,18 @@ pub(super) const RULES: &[(&str, &[Method])] = &[
         "tidegate.admin.v1.AuditService",
         &[
             ("ListAuditRecords", Read, PerResource),
-            ("VerifyAuditLog", Read, Organization("AUDIT", R)),
+            ("VerifyAuditLog", Read, Organization(Permission::Audit, R)),
         ],
     ),
     (
         "tidegate.admin.v1.BroadcastService",
         &[
-            ("SendApiBroadcast", Write, Api("MESSAGE", C)),
-            ("SendEnvironmentBroadcast", Write, Environment("MESSAGE", C)),
+            ("SendApiBroadcast", Write, Api(Permission::Message, C)),
+            (
+                "SendEnvironmentBroadcast",
+                Write,
+                Environment(Permission::Message, C),
+            ),
         ],
     ),
     (
@@ -119,25 +142,33 @@ pub(super) const RULES: &[(&str, &[Method])] = &[
     ),
     (
         "tidegate.admin.v1.DebugService",
-        &[("DebugApi", Write, Api("DEFINITION", U))],
+        &[("DebugApi", Write, Api(Permission::Definition, U))],
     ),
     (
         "tidegate.admin.v1.EdgeService",
         &[
             ("ListEdges", Read, PerResource),
             ("GetEdge", Read, PerResource),
-            ("ListTags", Read, Environment("TAG", R)),
-            ("ListKafkaSessions", Read, Api("ANALYTICS", R)),
+            ("ListTags", Read, Environment(Permission::Tag, R)),
+            ("ListKafkaSessions", Read, Api(Permission::Analytics, R)),
             ("RevokeEdge", Write, PerResource),
         ],
     ),
     (
         "tidegate.admin.v1.EnvironmentService",
         &[
-            ("CreateEnvironment", Write, Organization("ENVIRONMENT", C)),
-            ("ListEnvironments", Read, Organization("ENVIRONMENT", R)),
+            (
+                "CreateEnvironment",
+                Write,
+                Organization(Permission::Environment, C),
+            ),
+            (
+                "ListEnvironments",
+                Read,
+                Organization(Permission::Environment, R),
+            ),
             // The copy has the encrypted properties too, so reading is not enough.
-            ("PromoteApi", Write, Api("DEFINITION", U)),
+            ("PromoteApi", Write, Api(Permission::Definition, U)),
         ],
     ),
     (
@@ -193,9 +224,9 @@ pub(super) const RULES: &[(&str, &[Method])] = &[
     (
         "tidegate.admin.v1.QuotaService",
         &[
-            ("ListQuotas", Read, Environment("INSTANCE", R)),
-            ("GetQuota", Read, Environment("INSTANCE", R)),
-            ("ResetQuota", Write, Environment("INSTANCE", U)),
+            ("ListQuotas", Read, Environment(Permission::Instance, R)),
+            ("GetQuota", Read, Environment(Permission::Instance, R)),
+            ("ResetQuota", Write, Environment(Permission::Instance, U)),
         ],
     ),
     (
@@ -209,52 +240,76 @@ pub(super) const RULES: &[(&str, &[Method])] = &[
     (
         "tidegate.admin.v1.ReviewService",
         &[
-            ("GetReview", Read, Api("DEFINITION", R)),
-            ("AskReview", Write, Api("DEFINITION", U)),
-            ("AcceptReview", Write, Api("REVIEWS", U)),
-            ("RejectReview", Write, Api("REVIEWS", U)),
+            ("GetReview", Read, Api(Permission::Definition, R)),
+            ("AskReview", Write, Api(Permission::Definition, U)),
+            ("AcceptReview", Write, Api(Permission::Reviews, U)),
+            ("RejectReview", Write, Api(Permission::Reviews, U)),
         ],
     ),
     (
         "tidegate.admin.v1.RolloutService",
         &[
-            ("StartRollout", Write, Api("DEFINITION", U)),
-            ("GetRollout", Read, Api("DEFINITION", R)),
+            ("StartRollout", Write, Api(Permission::Definition, U)),
+            ("GetRollout", Read, Api(Permission::Definition, R)),
             ("ListRollouts", Read, PerResource),
-            ("PauseRollout", Write, Api("DEFINITION", U)),
-            ("ResumeRollout", Write, Api("DEFINITION", U)),
-            ("AbortRollout", Write, Api("DEFINITION", U)),
-            ("PromoteRollout", Write, Api("DEFINITION", U)),
+            ("PauseRollout", Write, Api(Permission::Definition, U)),
+            ("ResumeRollout", Write, Api(Permission::Definition, U)),
+            ("AbortRollout", Write, Api(Permission::Definition, U)),
+            ("PromoteRollout", Write, Api(Permission::Definition, U)),
         ],
     ),
     (
         "tidegate.admin.v1.ScoreService",
         &[
-            ("GetScore", Read, Api("GATEWAY_DEFINITION", R)),
+            ("GetScore", Read, Api(Permission::GatewayDefinition, R)),
             ("ListScores", Read, PerResource),
             // It runs the caller's code.
-            ("TryRuleset", Write, Environment("QUALITY_RULE", U)),
+            ("TryRuleset", Write, Environment(Permission::QualityRule, U)),
         ],
     ),
     (
         "tidegate.admin.v1.SubscriptionService",
         &[
             ("CreateSubscription", Write, Subscription(C)),
-            ("CreateSubscriptions", Write, Api("SUBSCRIPTION", C)),
+            (
+                "CreateSubscriptions",
+                Write,
+                Api(Permission::Subscription, C),
+            ),
             ("GetSubscription", Read, Subscription(R)),
             ("ListSubscriptions", Read, PerResource),
-            ("SearchSubscriptions", Read, Api("SUBSCRIPTION", R)),
-            ("AcceptSubscription", Write, Api("SUBSCRIPTION", U)),
-            ("RejectSubscription", Write, Api("SUBSCRIPTION", U)),
-            ("PauseSubscription", Write, Api("SUBSCRIPTION", U)),
-            ("ResumeSubscription", Write, Api("SUBSCRIPTION", U)),
+            (
+                "SearchSubscriptions",
+                Read,
+                Api(Permission::Subscription, R),
+            ),
+            (
+                "AcceptSubscription",
+                Write,
+                Api(Permission::Subscription, U),
+            ),
+            (
+                "RejectSubscription",
+                Write,
+                Api(Permission::Subscription, U),
+            ),
+            ("PauseSubscription", Write, Api(Permission::Subscription, U)),
+            (
+                "ResumeSubscription",
+                Write,
+                Api(Permission::Subscription, U),
+            ),
             ("CloseSubscription", Write, Subscription(D)),
             ("UpdateSubscription", Write, Subscription(U)),
-            ("TransferSubscription", Write, Api("SUBSCRIPTION", U)),
+            (
+                "TransferSubscription",
+                Write,
+                Api(Permission::Subscription, U),
+            ),
             ("ListKeys", Read, Subscription(R)),
             ("RenewKey", Write, Subscription(U)),
             ("RevokeKey", Write, Subscription(U)),
-            ("ExpireKey", Write, Api("SUBSCRIPTION", U)),
+            ("ExpireKey", Write, Api(Permission::Subscription, U)),
         ],
     ),
     (
@@ -269,12 +324,12 @@ pub(super) const RULES: &[(&str, &[Method])] = &[
     (
         "tidegate.admin.v1.UserService",
         &[
-            ("CreateUser", Write, Organization("USER", C)),
+            ("CreateUser", Write, Organization(Permission::User, C)),
             ("GetUser", Read, PerResource),
-            ("ListUsers", Read, Organization("USER", R)),
-            ("UpdateUser", Write, Organization("USER", U)),
+            ("ListUsers", Read, Organization(Permission::User, R)),
+            ("UpdateUser", Write, Organization(Permission::User, U)),
             ("SetPassword", Write, PerResource),
-            ("DeleteUser", Write, Organization("USER", D)),
+            ("DeleteUser", Write, Organization(Permission::User, D)),
             ("OffboardUser", Write, Administrator),
         ],
     ),
@@ -331,10 +386,26 @@ pub(super) const RULES: &[(&str, &[Method])] = &[
         "tidegate.portal.v1.ConsumerService",
         &[
             ("ListApplications", Read, PerResource),
-            ("CreateApplication", Write, Environment("APPLICATION", C)),
-            ("GetApplication", Read, Application("DEFINITION", R)),
-            ("UpdateApplication", Write, Application("DEFINITION", U)),
-            ("DeleteApplication", Write, Application("DEFINITION", D)),
+            (
+                "CreateApplication",
+                Write,
+                Environment(Permission::Application, C),
+            ),
+            (
+                "GetApplication",
+                Read,
+                Application(Permission::Definition, R),
+            ),
+            (
+                "UpdateApplication",
+                Write,
+                Application(Permission::Definition, U),
+            ),
+            (
+                "DeleteApplication",
+                Write,
+                Application(Permission::Definition, D),
+            ),
             ("CreateSubscription", Write, Subscription(C)),
             ("ListSubscriptions", Read, PerResource),
             ("GetSubscription", Read, Subscription(R)),

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 use tidegate_analytics::measures;
+use tidegate_model::Kind;
 use tidegate_proto::analytics::v1::Measures;
 use tidegate_state::{
     Collection as _, Documents, Op, ReadError, RolloutSubject, StateReader, Table, level,
@@ -13,7 +14,7 @@ use super::{Rollout, RolloutEdge, record::owned_document};
 
 /// By `KIND/ID` of the subject, which owns them. They are apart from the rollout, whose revision is that of its end.
 const FIGURES: Documents<'static> = Documents {
-    kind: "rollout-figures",
+    kind: Kind::RolloutFigures.name(),
     level: level::MONITORING,
     is_global: false,
 };

@@ -1,8 +1,12 @@
 //! The stored state of a rollout.
 
-use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
-use tidegate_model::rollout::{Strategy, WaveSpec};
+
+use serde::{Deserialize, Serialize};
+use tidegate_model::{
+    Kind,
+    rollout::{Strategy, WaveSpec},
+};
 use tidegate_proto::sync::v1::{Wave, Waves};
 use tidegate_state::{
     Collection as _, DocumentRecord, Documents, Op, Precondition, ReadError, ResourceKind,
@@ -11,14 +15,14 @@ use tidegate_state::{
 
 /// The newest rollout of each API, by the ID of the API, which owns it.
 pub const ROLLOUTS: Documents<'static> = Documents {
-    kind: "rollout",
+    kind: Kind::Rollout.name(),
     level: level::ROLLOUTS,
     is_global: false,
 };
 
 /// The newest rollout of each asset, by `KIND/ID` of the asset, which owns it.
 pub const ASSET_ROLLOUTS: Documents<'static> = Documents {
-    kind: "asset-rollout",
+    kind: Kind::AssetRollout.name(),
     level: level::ASSET_ROLLOUTS,
     is_global: false,
 };

@@ -27,7 +27,7 @@ pub(super) async fn find(
 ) -> Result<Resource, Problem> {
     let request = GetResourceRequest {
         environment: caller.environment.clone(),
-        kind: kind.name.to_owned(),
+        kind: kind.name().to_owned(),
         resource,
     };
     Ok(caller.resources().get_resource(request).await?.into_inner())
@@ -37,7 +37,7 @@ pub(super) async fn find(
 pub(super) async fn list(caller: &Caller, kind: &PlainKind) -> Result<Vec<Resource>, Problem> {
     let request = ListResourcesRequest {
         environment: caller.environment.clone(),
-        kind: kind.name.to_owned(),
+        kind: kind.name().to_owned(),
         page_size: PAGE_SIZE,
         page_token: String::new(),
     };
@@ -55,7 +55,7 @@ pub(super) fn manifest(
         etag,
         ..ExportInfo::default()
     };
-    let manifest = export_manifest(kind.manifest_kind, document, &info);
+    let manifest = export_manifest(kind.manifest_kind(), document, &info);
     manifest.ok_or_else(|| internal(&"a document is no object"))
 }
 
@@ -83,7 +83,7 @@ pub(super) async fn delete(
 ) -> Result<NoContent, Problem> {
     let request = DeleteResourceRequest {
         environment: caller.environment.clone(),
-        kind: kind.name.to_owned(),
+        kind: kind.name().to_owned(),
         resource,
         idempotency_key: caller.idempotency_key.clone(),
     };

@@ -221,7 +221,7 @@ async fn change(
 async fn delete(caller: Caller, input: Input<OfApiPage>) -> Result<NoContent, Problem> {
     let request = DeleteResourceRequest {
         environment: caller.environment.clone(),
-        kind: PAGE.name.to_owned(),
+        kind: PAGE.name().to_owned(),
         resource: find(&caller, input.path).await?.page.id,
         idempotency_key: caller.idempotency_key.clone(),
     };

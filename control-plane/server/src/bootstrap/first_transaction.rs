@@ -1,7 +1,7 @@
 //! The first transaction of a cluster: its keys, admin token and default environment.
 
 use bytes::Bytes;
-use tidegate_control_admin::ENVIRONMENT_DEFAULT;
+use tidegate_control_admin_core::ENVIRONMENT_DEFAULT;
 use tidegate_control_auth::{
     Role, Token,
     keys::{ClusterFile, KeyHolder},

@@ -3,8 +3,9 @@
 use std::{num::NonZeroU32, path::PathBuf, time::Duration};
 
 use serde::Deserialize;
-use tidegate_control_admin::{
-    AuditSettings, ClaimMapping, ClaimRule, LoginSettings, OidcLogin, OidcUsers,
+use tidegate_control_admin_core::audit_settings::AuditSettings;
+use tidegate_control_admin_identity::login::{
+    ClaimMapping, ClaimRule, LoginSettings, OidcLogin, OidcUsers,
 };
 use tidegate_control_oidc::{Provider, Settings};
 use tidegate_input::read_text;

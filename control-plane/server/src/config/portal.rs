@@ -3,7 +3,7 @@
 use std::{net::SocketAddr, num::NonZeroU32};
 
 use serde_json::json;
-use tidegate_control_admin::PortalSettings;
+use tidegate_control_admin_portal::catalogue::PortalSettings;
 use tidegate_model::parse_value;
 
 use super::{error::ConfigError, raw::RawConfig};

@@ -2,7 +2,7 @@
 
 use std::{net::SocketAddr, path::PathBuf, sync::Arc, time::Duration};
 
-use tidegate_control_admin::RestrictedDomains;
+use tidegate_control_admin_apply::domains::RestrictedDomains;
 use tidegate_control_distribution::dynamic_values::EgressConfig;
 use tidegate_rest::Origins;
 use tidegate_telemetry::LogFormat;

@@ -7,7 +7,7 @@ use std::{
     time::Duration,
 };
 
-use tidegate_control_admin::{InvalidDomains, RestrictedDomains};
+use tidegate_control_admin_apply::domains::{InvalidDomains, RestrictedDomains};
 use tidegate_control_distribution::dynamic_values::{EgressConfig, InvalidProxy, SystemProxy};
 use tidegate_telemetry::LogFormat;
 

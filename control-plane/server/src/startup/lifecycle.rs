@@ -7,7 +7,7 @@ use std::{
 
 use anyhow::Context as _;
 use tidegate_consensus::Consensus;
-use tidegate_control_admin::WebhookStatus;
+use tidegate_control_admin_subscriptions::webhooks::WebhookStatus;
 use tidegate_control_analytics::Analytics;
 use tidegate_control_auth::{
     AuthLayer, Authenticator, RateLimit,

@@ -6,7 +6,8 @@ use std::{
 };
 
 use axum::Router;
-use tidegate_control_admin::{AdminParts, AuditExport, AuditLine, WebhookStatus};
+use tidegate_control_admin_governance::audit::{AuditExport, AuditLine};
+use tidegate_control_admin_subscriptions::webhooks::WebhookStatus;
 use tidegate_control_analytics::{Analytics, ingest_service};
 use tidegate_control_auth::{
     AuthService, Authenticator, EdgeAccess,
@@ -28,7 +29,7 @@ use tokio_util::sync::CancellationToken;
 use tonic::service::Routes;
 
 use super::{credentials::Trust, lifecycle::Node};
-use crate::{health, ports::RestListeners};
+use crate::{admin::AdminParts, health, ports::RestListeners};
 
 const CONSOLE: ConsoleFiles =
     ConsoleFiles::Embedded(include!(concat!(env!("OUT_DIR"), "/console.rs")));
@@ -108,7 +109,7 @@ impl Node {
             token_ttl_max: config.access.token_ttl_max,
             portal: config.portal.settings.clone(),
         };
-        Ok(tidegate_control_admin::routes(admin, calls, tasks)
+        Ok(crate::admin::routes(admin, calls, tasks)
             .add_service(sync::service(parts, tasks))
             .add_service(tidegate_control_quota::service(quota_parts, tasks))
             .add_service(ingest)

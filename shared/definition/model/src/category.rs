@@ -3,7 +3,7 @@
 use serde_json::Value;
 
 use crate::{
-    Violation,
+    Kind, Violation,
     document::PlainKind,
     limits,
     media::read_hash,
@@ -18,8 +18,7 @@ const ORDER_MAX: u32 = 1_000_000;
 
 /// The names and the validation of the kind.
 pub const CATEGORY: PlainKind = PlainKind {
-    name: "category",
-    manifest_kind: "Category",
+    kind: Kind::Category,
     validate,
 };
 

@@ -3,7 +3,7 @@
 use serde_json::Value;
 
 use crate::{
-    StatusRange, Violation,
+    Kind, StatusRange, Violation,
     document::PlainKind,
     limits,
     read::{JsonCursor, Label, ViolationCollector},
@@ -14,8 +14,7 @@ const FILTER_ITEMS_MAX: usize = 100;
 
 /// The names and the validation of the kind.
 pub const DASHBOARD: PlainKind = PlainKind {
-    name: "dashboard",
-    manifest_kind: "Dashboard",
+    kind: Kind::Dashboard,
     validate: |spec| {
         let collector = ViolationCollector::default();
         let at = JsonCursor::root(spec, &collector);

@@ -19,6 +19,7 @@ pub mod deployment;
 pub mod document;
 mod error_kind;
 mod id;
+pub mod kind;
 mod limits;
 pub mod media;
 mod networks;
@@ -59,6 +60,7 @@ pub use id::{
     ApiId, ApplicationId, DeploymentNumber, EdgeId, EnvironmentId, Epoch, ID_CHARACTERS_MAX,
     IdError, KeyId, NameError, PlanId, Revision, SubscriptionId, check_name,
 };
+pub use kind::Kind;
 pub use networks::{AllowedNetworks, InvalidNetwork};
 pub use openapi::{OPENAPI_BYTES_MAX, OpenapiImport, import_openapi, openapi, parse_openapi};
 pub use schedule::{Schedule, ScheduleError};

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use crate::{
+    Kind,
     document::PlainKind,
     limits,
     read::{JsonCursor, ViolationCollector},
@@ -13,8 +14,7 @@ use crate::{
 pub const MEDIA_BYTES_MAX: usize = 1024 * 1024;
 /// A file with its content in base64, of the environment or of one API. Its name is that of the file.
 pub const MEDIA_MANIFEST: PlainKind = PlainKind {
-    name: "media",
-    manifest_kind: "Media",
+    kind: Kind::Media,
     validate: |spec| {
         let collector = ViolationCollector::default();
         let at = JsonCursor::root(spec, &collector);

@@ -4,7 +4,7 @@ use serde_json::Value;
 use url::Url;
 
 use crate::{
-    TagSelector, Violation,
+    Kind, TagSelector, Violation,
     api::{HttpPath, KafkaListener},
     document::PlainKind,
     limits,
@@ -23,8 +23,7 @@ const HOST: &str = "{host}";
 
 /// The names and the validation of the kind.
 pub const PORTAL: PlainKind = PlainKind {
-    name: "portal",
-    manifest_kind: "Portal",
+    kind: Kind::Portal,
     validate: |spec| {
         let collector = ViolationCollector::default();
         let at = JsonCursor::root(spec, &collector);

@@ -3,7 +3,7 @@
 use serde_json::Value;
 
 use crate::{
-    Violation,
+    Kind, Violation,
     document::PlainKind,
     limits,
     read::{JsonCursor, Label, ViolationCollector},
@@ -15,8 +15,7 @@ const FUNCTION_NAME_BYTES_MAX: usize = 100;
 
 /// A Spectral ruleset that scores the APIs of an environment.
 pub const RULESET: PlainKind = PlainKind {
-    name: "ruleset",
-    manifest_kind: "Ruleset",
+    kind: Kind::Ruleset,
     validate: |spec| {
         validate(spec, RULESET_BYTES_MAX, |at| {
             at.reject_unknown_fields(&["description", "format", "payload"]);
@@ -28,8 +27,7 @@ pub const RULESET: PlainKind = PlainKind {
 
 /// A JavaScript function that rulesets can call.
 pub const RULESET_FUNCTION: PlainKind = PlainKind {
-    name: "ruleset-function",
-    manifest_kind: "RulesetFunction",
+    kind: Kind::RulesetFunction,
     validate: |spec| {
         validate(spec, FUNCTION_BYTES_MAX, |at| {
             at.reject_unknown_fields(&["payload"]);

@@ -1,5 +1,6 @@
 //! The dependencies that each crate of the workspace may have.
 
+mod admin;
 mod all;
 mod control_plane;
 mod edge;

@@ -66,9 +66,9 @@ static ROLES: LazyLock<Vec<Role>> = LazyLock::new(|| {
     let role = |&(scope, name, granted): &(Scope, &str, &'static str)| {
         let mut permissions = Permissions::default();
         for (letters, names) in granted.split(' ').filter_map(|part| part.split_once(':')) {
-            let listed = scope
-                .permissions()
-                .filter(|known| names == "*" || names.split(',').any(|name| name == *known));
+            let listed = scope.permissions().iter().copied().filter(|known| {
+                names == "*" || names.split(',').any(|name| name == known.into_str())
+            });
             permissions
                 .0
                 .extend(listed.zip(std::iter::repeat(Action::bits(letters).unwrap_or_default())));
@@ -100,6 +100,7 @@ pub fn built_in_role(scope: Scope, name: &str) -> Option<&'static Role> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::access::Permission;
 
     #[test]
     fn the_table_names_only_permissions_of_the_scope() {
@@ -109,7 +110,10 @@ mod tests {
                 assert!(Action::bits(letters).is_some(), "{role}: {letters}");
                 for name in names.split(',').filter(|name| *name != "*") {
                     assert!(
-                        scope.permissions().any(|known| known == name),
+                        scope
+                            .permissions()
+                            .iter()
+                            .any(|known| known.into_str() == name),
                         "{role}: {name}"
                     );
                 }
@@ -123,7 +127,7 @@ mod tests {
             built_in_role(Scope::Api, name)
                 .unwrap()
                 .permissions
-                .allows("DEFINITION", Action::Delete)
+                .allows(Permission::Definition, Action::Delete)
         };
         assert_eq!(
             [PRIMARY_OWNER, OWNER, "REVIEWER", USER].map(deletes),

@@ -4,7 +4,7 @@ use serde_json::Value;
 
 use super::{ROLE_NAME_BYTES_MAX, Role, USER};
 use crate::{
-    Violation,
+    Kind, Violation,
     document::PlainKind,
     limits,
     read::{JsonCursor, ViolationCollector},
@@ -16,8 +16,7 @@ const REVIEWERS_MAX: usize = 100;
 
 /// A custom role.
 pub const ROLE: PlainKind = PlainKind {
-    name: "role",
-    manifest_kind: "Role",
+    kind: Kind::Role,
     validate: |spec| {
         validate(
             spec,
@@ -31,8 +30,7 @@ pub const ROLE: PlainKind = PlainKind {
 
 /// A group of users. The name `group` is that of shared policy groups in commands.
 pub const GROUP: PlainKind = PlainKind {
-    name: "user-group",
-    manifest_kind: "Group",
+    kind: Kind::UserGroup,
     validate: |spec| {
         validate(spec, &["description", "apiRole"], |at| {
             at.text("apiRole", ROLE_NAME_BYTES_MAX);
@@ -42,8 +40,7 @@ pub const GROUP: PlainKind = PlainKind {
 
 /// An environment with its settings.
 pub const ENVIRONMENT: PlainKind = PlainKind {
-    name: "environment",
-    manifest_kind: "Environment",
+    kind: Kind::Environment,
     validate: |spec| {
         validate(
             spec,

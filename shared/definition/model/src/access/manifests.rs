@@ -5,7 +5,7 @@ use serde_json::Value;
 
 use super::{MEMBER_NAME_BYTES_MAX, ROLE_NAME_BYTES_MAX};
 use crate::{
-    Violation,
+    Kind, Violation,
     document::PlainKind,
     limits,
     read::{JsonCursor, ViolationCollector},
@@ -17,8 +17,7 @@ pub const ROLES_MAX: usize = 16;
 
 /// The account of a user, without a password.
 pub const USER_MANIFEST: PlainKind = PlainKind {
-    name: "user",
-    manifest_kind: "User",
+    kind: Kind::User,
     validate: |spec| {
         validate(
             spec,
@@ -30,8 +29,7 @@ pub const USER_MANIFEST: PlainKind = PlainKind {
 
 /// All members of one target.
 pub const MEMBERS: PlainKind = PlainKind {
-    name: "members",
-    manifest_kind: "Members",
+    kind: Kind::Members,
     validate: |spec| {
         validate(
             spec,

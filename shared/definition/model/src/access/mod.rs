@@ -18,6 +18,6 @@ pub use self::{
         UserSpec,
     },
     name::{MEMBER_NAME_BYTES_MAX, ROLE_NAME_BYTES_MAX, check_access_name},
-    permission::{Action, Permission, Permissions, Scope},
+    permission::{Action, Grant, Permission, Permissions, Scope},
     role::Role,
 };

@@ -1,6 +1,10 @@
 //! Scopes, permissions and actions. Source of their names: Gravitee APIM 4.6.
 
+#![expect(missing_docs, reason = "the manual says what each permission covers")]
+
 use std::{collections::BTreeMap, fmt};
+
+use strum::{Display, IntoStaticStr, VariantArray};
 
 use crate::read::Label;
 
@@ -33,29 +37,91 @@ impl Scope {
         self.label()
     }
 
-    /// Returns the names of its permissions.
-    pub fn permissions(self) -> impl Iterator<Item = &'static str> {
-        let names = match self {
-            Self::Organization => {
-                "AUDIT CUSTOM_USER_FIELDS ENTRYPOINT ENVIRONMENT IDENTITY_PROVIDER IDENTITY_PROVIDER_ACTIVATION \
-                 INSTALLATION LICENSE_MANAGEMENT NOTIFICATION_TEMPLATES POLICIES ROLE SETTINGS TAG TENANT USER USER_TOKEN"
-            }
-            Self::Environment => {
-                "ALERT API API_HEADER APPLICATION AUDIT CATEGORY CLIENT_REGISTRATION_PROVIDER DASHBOARD DICTIONARY \
-                 DOCUMENTATION ENTRYPOINT GROUP IDENTITY_PROVIDER_ACTIVATION INSTANCE INTEGRATION MESSAGE METADATA \
-                 NOTIFICATION PLATFORM QUALITY_RULE SETTINGS SHARED_POLICY_GROUP TAG TENANT THEME TOP_APIS"
-            }
-            Self::Api => {
-                "ALERT ANALYTICS AUDIT DEFINITION DISCOVERY DOCUMENTATION EVENT GATEWAY_DEFINITION HEALTH LOG MEMBER \
-                 MESSAGE METADATA NOTIFICATION PLAN QUALITY_RULE RATING RATING_ANSWER RESPONSE_TEMPLATES REVIEWS \
-                 SUBSCRIPTION"
-            }
-            Self::Application => {
-                "ALERT ANALYTICS DEFINITION LOG MEMBER METADATA NOTIFICATION SUBSCRIPTION"
-            }
-        };
-        names.split(' ')
+    /// Returns its permissions.
+    #[must_use]
+    #[rustfmt::skip]
+    pub const fn permissions(self) -> &'static [Permission] {
+        use Permission as P;
+        match self {
+            Self::Organization => &[
+                P::Audit, P::CustomUserFields, P::Entrypoint, P::Environment, P::IdentityProvider,
+                P::IdentityProviderActivation, P::Installation, P::LicenseManagement, P::NotificationTemplates,
+                P::Policies, P::Role, P::Settings, P::Tag, P::Tenant, P::User, P::UserToken,
+            ],
+            Self::Environment => &[
+                P::Alert, P::Api, P::ApiHeader, P::Application, P::Audit, P::Category, P::ClientRegistrationProvider,
+                P::Dashboard, P::Dictionary, P::Documentation, P::Entrypoint, P::Group, P::IdentityProviderActivation,
+                P::Instance, P::Integration, P::Message, P::Metadata, P::Notification, P::Platform, P::QualityRule,
+                P::Settings, P::SharedPolicyGroup, P::Tag, P::Tenant, P::Theme, P::TopApis,
+            ],
+            Self::Api => &[
+                P::Alert, P::Analytics, P::Audit, P::Definition, P::Discovery, P::Documentation, P::Event,
+                P::GatewayDefinition, P::Health, P::Log, P::Member, P::Message, P::Metadata, P::Notification, P::Plan,
+                P::QualityRule, P::Rating, P::RatingAnswer, P::ResponseTemplates, P::Reviews, P::Subscription,
+            ],
+            Self::Application => &[
+                P::Alert, P::Analytics, P::Definition, P::Log, P::Member, P::Metadata, P::Notification, P::Subscription,
+            ],
+        }
     }
+}
+
+/// What a role may act on. Its scope decides which of these a role can have.
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Display, IntoStaticStr, VariantArray,
+)]
+#[strum(serialize_all = "SCREAMING_SNAKE_CASE", const_into_str)]
+pub enum Permission {
+    Alert,
+    Analytics,
+    Api,
+    ApiHeader,
+    Application,
+    Audit,
+    Category,
+    ClientRegistrationProvider,
+    CustomUserFields,
+    Dashboard,
+    Definition,
+    Dictionary,
+    Discovery,
+    Documentation,
+    Entrypoint,
+    Environment,
+    Event,
+    GatewayDefinition,
+    Group,
+    Health,
+    IdentityProvider,
+    IdentityProviderActivation,
+    Installation,
+    Instance,
+    Integration,
+    LicenseManagement,
+    Log,
+    Member,
+    Message,
+    Metadata,
+    Notification,
+    NotificationTemplates,
+    Plan,
+    Platform,
+    Policies,
+    QualityRule,
+    Rating,
+    RatingAnswer,
+    ResponseTemplates,
+    Reviews,
+    Role,
+    Settings,
+    SharedPolicyGroup,
+    Subscription,
+    Tag,
+    Tenant,
+    Theme,
+    TopApis,
+    User,
+    UserToken,
 }
 
 /// What is done to an object. The values are the bits of a set of actions.
@@ -97,19 +163,19 @@ impl Action {
 
 /// One action under one permission, such as `API_PLAN[U]`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Permission {
+pub struct Grant {
     /// Its scope.
     pub scope: Scope,
     /// One of [`Scope::permissions`].
-    pub name: &'static str,
+    pub name: Permission,
     /// The action.
     pub action: Action,
 }
 
-impl Permission {
-    /// Creates a permission.
+impl Grant {
+    /// Creates a grant.
     #[must_use]
-    pub const fn new(scope: Scope, name: &'static str, action: Action) -> Self {
+    pub const fn new(scope: Scope, name: Permission, action: Action) -> Self {
         Self {
             scope,
             name,
@@ -118,7 +184,7 @@ impl Permission {
     }
 }
 
-impl fmt::Display for Permission {
+impl fmt::Display for Grant {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(
             f,
@@ -132,30 +198,30 @@ impl fmt::Display for Permission {
 
 /// The allowed actions under each permission of one scope.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Permissions(pub(super) BTreeMap<&'static str, u8>);
+pub struct Permissions(pub(super) BTreeMap<Permission, u8>);
 
 impl Permissions {
     /// Returns whether `action` is allowed under the permission `name`.
     #[must_use]
-    pub fn allows(&self, name: &str, action: Action) -> bool {
+    pub fn allows(&self, name: Permission, action: Action) -> bool {
         self.0
-            .get(name)
+            .get(&name)
             .is_some_and(|bits| bits & action as u8 != 0)
     }
 
     /// Adds all actions of `other`.
     pub fn extend(&mut self, other: &Self) {
         for (name, bits) in &other.0 {
-            *self.0.entry(name).or_default() |= bits;
+            *self.0.entry(*name).or_default() |= bits;
         }
     }
 
-    /// Returns every allowed action, as a permission of `scope`.
-    pub fn iter(&self, scope: Scope) -> impl Iterator<Item = Permission> {
+    /// Returns every allowed action, as a grant in `scope`.
+    pub fn iter(&self, scope: Scope) -> impl Iterator<Item = Grant> {
         let all = self
             .0
             .keys()
-            .flat_map(move |name| Action::ALL.map(|action| Permission::new(scope, name, action)));
+            .flat_map(move |name| Action::ALL.map(|action| Grant::new(scope, *name, action)));
         all.filter(|one| self.allows(one.name, one.action))
     }
 
@@ -164,8 +230,8 @@ impl Permissions {
         self.0.keys().map(|name| {
             let allowed = Action::ALL
                 .into_iter()
-                .filter(|action| self.allows(name, *action));
-            (*name, allowed.map(Action::letter).collect())
+                .filter(|action| self.allows(*name, *action));
+            (name.into_str(), allowed.map(Action::letter).collect())
         })
     }
 }

@@ -84,9 +84,15 @@ fn read_permissions(at: &JsonCursor<'_>, scope: Scope) -> Permissions {
     for (name, actions) in listed.iter().flat_map(JsonCursor::entries) {
         let Some(name) = scope
             .permissions()
-            .find(|known| known.eq_ignore_ascii_case(name))
+            .iter()
+            .copied()
+            .find(|known| known.into_str().eq_ignore_ascii_case(name))
         else {
-            let known: Vec<_> = scope.permissions().collect();
+            let known: Vec<_> = scope
+                .permissions()
+                .iter()
+                .map(|known| known.into_str())
+                .collect();
             actions.fail(format!(
                 "a permission of the scope {}: {}",
                 scope.name(),

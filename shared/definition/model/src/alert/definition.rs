@@ -6,7 +6,7 @@ use serde_json::Value;
 
 use super::Condition;
 use crate::{
-    Violation,
+    Kind, Violation,
     document::PlainKind,
     limits,
     read::{JsonCursor, Label, ViolationCollector},
@@ -20,8 +20,7 @@ const REPETITION: RangeInclusive<Duration> =
 
 /// The names and the validation of the kind.
 pub const ALERT: PlainKind = PlainKind {
-    name: "alert",
-    manifest_kind: "Alert",
+    kind: Kind::Alert,
     validate: |spec| {
         let collector = ViolationCollector::default();
         let at = JsonCursor::root(spec, &collector);

@@ -2,7 +2,7 @@
 
 use std::{fmt, str::FromStr};
 
-use crate::config_snapshot::ObjectKind;
+use crate::{Kind, config_snapshot::ObjectKind};
 
 /// The kind of an asset.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -32,10 +32,16 @@ impl AssetKind {
     /// The `kind` of its manifests.
     #[must_use]
     pub const fn manifest_kind(self) -> &'static str {
+        self.kind().manifest_kind()
+    }
+
+    /// Returns it as one of all kinds.
+    #[must_use]
+    pub const fn kind(self) -> Kind {
         match self {
-            Self::SharedPolicyGroup => "SharedPolicyGroup",
-            Self::Dictionary => "Dictionary",
-            Self::Organization => "Organization",
+            Self::SharedPolicyGroup => Kind::SharedPolicyGroup,
+            Self::Dictionary => Kind::Dictionary,
+            Self::Organization => Kind::Organization,
         }
     }
 

@@ -4,6 +4,7 @@ use serde_json::{Map, Value};
 
 use super::{ExportInfo, formats::native, managed::METADATA, to_yaml, unsupported};
 use crate::{
+    Kind,
     id::ApiId,
     limits,
     read::{JsonCursor, ViolationCollector},
@@ -27,13 +28,11 @@ impl Manifest {
     }
 }
 
-/// The names and the validation of a plain kind, shared by the control plane and the command line.
+/// The validation of a plain kind, shared by the control plane and the command line.
 #[derive(Debug)]
 pub struct PlainKind {
-    /// Name in commands, watch events and stored keys, such as `category`.
-    pub name: &'static str,
-    /// The `kind` of its manifests, such as `Category`.
-    pub manifest_kind: &'static str,
+    /// The kind that it validates.
+    pub kind: Kind,
     /// Returns every violation of a `spec`, which is an object without ID, name and metadata.
     pub validate: fn(&Value) -> Vec<Violation>,
 }
@@ -60,6 +59,18 @@ pub struct PlainDocument {
 }
 
 impl PlainKind {
+    /// See [`Kind::name`].
+    #[must_use]
+    pub const fn name(&self) -> &'static str {
+        self.kind.name()
+    }
+
+    /// See [`Kind::manifest_kind`].
+    #[must_use]
+    pub const fn manifest_kind(&self) -> &'static str {
+        self.kind.manifest_kind()
+    }
+
     /// Reads and validates a manifest of this kind.
     ///
     /// # Errors
@@ -101,9 +112,8 @@ mod tests {
     use super::*;
     use crate::document::{SourceDocument, parse_source};
 
-    const NOTE: PlainKind = PlainKind {
-        name: "note",
-        manifest_kind: "Note",
+    const DASHBOARD: PlainKind = PlainKind {
+        kind: Kind::Dashboard,
         validate: |spec| {
             let fields = spec.as_object().unwrap().keys();
             let unknown = fields.filter(|field| *field != "text");
@@ -116,25 +126,26 @@ mod tests {
         let [SourceDocument::Manifest(manifest)] = documents.as_slice() else {
             panic!("{documents:?}");
         };
-        NOTE.read(manifest)
+        DASHBOARD.read(manifest)
     }
 
     #[test]
     fn an_exported_manifest_reads_back() {
-        let text = "{apiVersion: tidegate/v1, kind: Note, spec: {text: hi}, \
+        let text = "{apiVersion: tidegate/v1, kind: Dashboard, spec: {text: hi}, \
                     metadata: {name: a, id: b, etag: c, team: blue}}";
         let document = read(text).unwrap();
         let info = ExportInfo {
             etag: Some("c".to_owned()),
             ..ExportInfo::default()
         };
-        let exported = export_manifest("Note", &document.canonical, &info).unwrap();
+        let exported = export_manifest("Dashboard", &document.canonical, &info).unwrap();
         assert_eq!(read(&exported), Ok(document));
     }
 
     #[test]
     fn violations_of_the_metadata_and_the_spec_are_reported_together() {
-        let text = "{apiVersion: tidegate/v1, kind: Note, metadata: {id: ''}, spec: {txet: hi}}";
+        let text =
+            "{apiVersion: tidegate/v1, kind: Dashboard, metadata: {id: ''}, spec: {txet: hi}}";
         let violations = read(text).unwrap_err();
         let paths: Vec<_> = violations.iter().map(|found| &found.path).collect();
         assert_eq!(paths, ["name", "id", "txet"]);

@@ -4,7 +4,7 @@ use serde_json::Value;
 
 use super::{Event, EventType, Named, Webhook};
 use crate::{
-    Violation,
+    Kind, Violation,
     document::PlainKind,
     limits,
     read::{JsonCursor, Label as _, ViolationCollector},
@@ -17,8 +17,7 @@ const ADDRESS_CHARS_MAX: usize = 254;
 
 /// The names and the validation of the kind.
 pub const NOTIFIER: PlainKind = PlainKind {
-    name: "notifier",
-    manifest_kind: "Notifier",
+    kind: Kind::Notifier,
     validate: |spec| {
         let collector = ViolationCollector::default();
         let at = JsonCursor::root(spec, &collector);

@@ -24,7 +24,7 @@ pub fn documentation(definition: &Value, source: &[u8]) -> Result<Value, Notice>
     let name = format!("{api} {version}").trim_end().to_owned() + " OpenAPI";
     Ok(json!({
         "apiVersion": "tidegate/v1",
-        "kind": PAGE.manifest_kind,
+        "kind": PAGE.manifest_kind(),
         "metadata": {"name": name},
         "spec": {
             "api": api,

@@ -6,7 +6,7 @@ use serde_json::Value;
 
 use super::{Access, Attachment, Page, PageType, TemplateMode, Translation, Visibility};
 use crate::{
-    Violation,
+    Kind, Violation,
     document::PlainKind,
     limits, media,
     read::{JsonCursor, Label, ViolationCollector},
@@ -25,8 +25,7 @@ const ITEMS_MAX: usize = 100;
 
 /// Documentation of an API or of the portal.
 pub const PAGE: PlainKind = PlainKind {
-    name: "page",
-    manifest_kind: "Page",
+    kind: Kind::Page,
     validate,
 };
 

@@ -182,7 +182,7 @@ impl Page {
                 metadata[field] = value;
             }
         }
-        json!({"apiVersion": "tidegate/v1", "kind": PAGE.manifest_kind, "metadata": metadata, "spec": spec})
+        json!({"apiVersion": "tidegate/v1", "kind": PAGE.manifest_kind(), "metadata": metadata, "spec": spec})
     }
 }
 

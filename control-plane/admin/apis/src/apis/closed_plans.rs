@@ -1,0 +1,150 @@
+//! Keeps closed plans closed, even if an old file or deployment has them open. Reopening one could
+//! give anonymous callers access.
+//!
+//! The exception is a plan that only a rollback closed: the rollback itself must be reversible.
+
+use bytes::Bytes;
+use serde_json::{Value, json};
+use tidegate_control_admin_core::{
+    AdminError,
+    definition::{PlanStage, plan_id, plan_name, plans_of},
+    lookup,
+};
+use tidegate_model::{Notice, document::entry_key};
+use tidegate_state::ApiRecord;
+
+/// Maximum number of closed plans remembered after removal from the draft. The oldest are dropped
+/// first.
+const REMOVED_MAX: usize = 100;
+
+/// The plans of a stored API that cannot be reopened.
+#[derive(Debug, Default)]
+pub(super) struct ClosedPlans {
+    /// The fields that identify each plan; those that were removed from the draft come first.
+    plans: Vec<Value>,
+}
+
+impl ClosedPlans {
+    pub(super) fn of(record: &ApiRecord) -> Result<Self, AdminError> {
+        let mut plans = removed(record)?;
+        let summary = lookup::type_and_plans(record)?;
+        let is_rolled_back = |plan: &Value| {
+            let mut ids = record.rolled_back_plan_ids.iter();
+            ids.any(|id| plan_id(plan) == Some(id))
+        };
+        let closed = plans_of(&summary).iter();
+        let closed = closed.filter(|plan| PlanStage::of(plan) == PlanStage::Closed);
+        plans.extend(closed.filter(|plan| !is_rolled_back(plan)).map(identity));
+        Ok(Self { plans })
+    }
+
+    /// Returns whether `plan` has the ID of a closed plan.
+    pub(super) fn contains(&self, plan: &Value) -> bool {
+        let mut plans = self.plans.iter();
+        plans.any(|closed| plan_id(closed) == plan_id(plan))
+    }
+
+    /// Closes the plans that `document` would reopen, and returns a notice for each.
+    pub(super) fn enforce(&self, document: &mut Value) -> Vec<Notice> {
+        let plans = document.get_mut("plans").and_then(Value::as_array_mut);
+        let mut notices = Vec::new();
+        for (index, plan) in plans.into_iter().flatten().enumerate() {
+            if PlanStage::of(plan) != PlanStage::Closed && self.contains(plan) {
+                PlanStage::Closed.write(plan);
+                notices.push(stays_closed(format!("plans[{index}].status"), plan));
+            }
+        }
+        notices
+    }
+
+    /// Returns the closed plans missing from `document`, in the form of
+    /// [`ApiRecord::removed_closed_plans`].
+    pub(super) fn missing_from(&self, document: &Value) -> Vec<Bytes> {
+        let present = plans_of(document);
+        let is_missing = |closed: &&Value| {
+            let mut present = present.iter();
+            present.all(|plan| plan_id(plan) != plan_id(closed))
+        };
+        let missing: Vec<&Value> = self.plans.iter().filter(is_missing).collect();
+        let newest = missing
+            .iter()
+            .skip(missing.len().saturating_sub(REMOVED_MAX));
+        newest.map(|plan| plan.to_string().into()).collect()
+    }
+}
+
+/// Returns the closed plans that were removed from a draft, with the fields that identify each.
+pub fn removed(record: &ApiRecord) -> Result<Vec<Value>, AdminError> {
+    let plans = record.removed_closed_plans.iter();
+    let plans: Result<_, _> = plans.map(|plan| serde_json::from_slice(plan)).collect();
+    plans
+        .map_err(|error| AdminError::Internal(format!("closed plan of API {}: {error}", record.id)))
+}
+
+/// Describes how the rollback that deployed `result` treated plans. `target` is the deployment it
+/// restored, and `before` the one it replaced.
+pub(super) fn rollback_notices(target: &Value, before: &Value, result: &Value) -> Vec<Notice> {
+    let not_in = |document: &Value, plan: &Value| {
+        let mut plans = plans_of(document).iter();
+        plans.all(|other| plan_id(other) != plan_id(plan))
+    };
+    let notice = |code, plan: &Value, what: &str| {
+        Notice::new(code, "", format!("plan {:?} {what}", plan_name(plan)))
+    };
+    let mut notices = Vec::new();
+    for plan in plans_of(target) {
+        if not_in(result, plan) {
+            notices.push(stays_closed(String::new(), plan));
+        } else if not_in(before, plan) {
+            notices.push(notice("plan-restored", plan, "is served again"));
+        }
+    }
+    for plan in plans_of(before).iter().filter(|plan| not_in(target, plan)) {
+        let what = "is not part of that deployment, and no longer served";
+        notices.push(notice("plan-withdrawn", plan, what));
+    }
+    notices
+}
+
+/// Code of the notice for a plan that was not reopened.
+pub(super) const STAYS_CLOSED: &str = "plan-stays-closed";
+
+fn stays_closed(path: String, plan: &Value) -> Notice {
+    let message = format!(
+        "plan {:?} was closed and stays closed; to offer it again, add a plan with a new id",
+        plan_name(plan)
+    );
+    Notice::new(STAYS_CLOSED, path, message)
+}
+
+/// The fields by which [`assign_ids`](super::ids::assign_ids) recognises a plan.
+fn identity(plan: &Value) -> Value {
+    json!({
+        "id": plan.get("id"),
+        "crossId": plan.get("crossId"),
+        "name": plan.get("name"),
+        "x-tidegate-key": entry_key(plan),
+        "security": {"type": plan.pointer("/security/type")},
+        "status": PlanStage::Closed.as_str(),
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_newest_removed_plans_are_remembered() {
+        let plan = |id: usize| json!({"id": id.to_string(), "status": "closed"});
+        let mut record = ApiRecord::default();
+        for id in 0..=REMOVED_MAX {
+            record.document = json!({"plans": [plan(id)]}).to_string().into();
+            let closed = ClosedPlans::of(&record).unwrap();
+            record.removed_closed_plans = closed.missing_from(&json!({"plans": []}));
+        }
+        record.document = "{}".into();
+        let closed = ClosedPlans::of(&record).unwrap();
+        let remembered = [0, 1, REMOVED_MAX].map(|id| closed.contains(&plan(id)));
+        assert_eq!(remembered, [false, true, true]);
+    }
+}

@@ -1,0 +1,50 @@
+//! Prepares the deletion of an API.
+
+use tidegate_control_admin_core::{
+    AdminError, PreparedWrite,
+    definition::{PlanStage, text},
+    etag, lookup,
+};
+use tidegate_proto::admin::v1::DeleteApiRequest;
+use tidegate_state::{ResourceKind, StateReader, op::DeleteApi};
+
+pub(super) fn delete(
+    state: &dyn StateReader,
+    environment: &str,
+    request: &DeleteApiRequest,
+) -> Result<PreparedWrite, AdminError> {
+    let stored = lookup::api(state, environment, &request.api)?;
+    let record = &stored.value;
+    let resource = format!("API {:?}", record.name);
+    let current = etag::of_api(record, record.started);
+    etag::check(&resource, current, &request.if_match)?;
+    if !request.close_plans {
+        if record.started && record.deployed_number > 0 {
+            return Err(AdminError::precondition(
+                "API_STARTED",
+                "stop the API first, or close its plans",
+            ));
+        }
+        let document = lookup::document(record)?;
+        let plans = document.get("plans").and_then(serde_json::Value::as_array);
+        let live = plans
+            .into_iter()
+            .flatten()
+            .filter(|plan| PlanStage::of(plan).is_live());
+        let names: Vec<&str> = live.filter_map(|plan| text(plan, "name")).collect();
+        if !names.is_empty() {
+            return Err(AdminError::precondition(
+                "PLAN_OPEN",
+                format!("close these plans first: {}", names.join(", ")),
+            ));
+        }
+    }
+    let mut write = PreparedWrite::default();
+    write.require_revision(ResourceKind::Api, environment, &record.id, stored.revision);
+    let op = DeleteApi {
+        environment: environment.to_owned(),
+        id: record.id.clone(),
+    };
+    write.ops.push(op.into());
+    Ok(write)
+}

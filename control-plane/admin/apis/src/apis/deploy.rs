@@ -1,0 +1,245 @@
+//! Prepares the writes that deploy, start and stop APIs. Nothing is proposed here.
+
+use std::collections::BTreeSet;
+
+use bytes::Bytes;
+use serde_json::Value;
+use tidegate_control_admin_core::{
+    AdminError, PreparedWrite, etag, lookup, resource::DeploymentAnnotation,
+};
+use tidegate_model::{
+    ApiId, ApiObject, Violation, api::Api, asset::DynamicValueSource, deployed_part::map_to_draft,
+    validate::operator_templates,
+};
+use tidegate_proto::admin::v1::DeployApiRequest;
+use tidegate_state::{
+    ApiRecord, ResourceKind, RolloutSubject, StateReader,
+    op::{Deploy, SetApiState},
+};
+use tidegate_telemetry::clock::now_ms;
+
+use super::definition::deployed_part;
+use crate::{
+    assets::{Groups, References, check_transformation},
+    deployments,
+    deployments::{StrategyChoice, object_bytes},
+};
+
+/// Prepares the deployment of the stored draft. The response data is the API ID.
+pub(super) fn deploy_draft(
+    state: &dyn StateReader,
+    environment: &str,
+    request: &DeployApiRequest,
+    annotation: &DeploymentAnnotation,
+    strategy: &StrategyChoice,
+) -> Result<PreparedWrite, AdminError> {
+    let (api, if_match) = (&request.api, &request.if_match);
+    let stored = lookup::api(state, environment, api)?;
+    let subject = format!("API {:?}", stored.value.name);
+    etag::check(
+        &subject,
+        etag::of_api(&stored.value, stored.value.started),
+        if_match,
+    )?;
+    let document = lookup::document(&stored.value)?;
+    let mut write = PreparedWrite {
+        response: stored.value.id.clone().into(),
+        ..PreparedWrite::default()
+    };
+    write.require_revision(
+        ResourceKind::Api,
+        environment,
+        &stored.value.id,
+        stored.revision,
+    );
+    let number = stored.value.deployed_number + 1;
+    let groups = groups(state, environment);
+    let deploy =
+        deployment(groups, &stored.value, &document, number, annotation)?.map_err(undeployable)?;
+    if !request.force {
+        deployments::require_not_withdrawn(
+            state,
+            &deploy.environment,
+            RolloutSubject::api(&deploy.api_id),
+            deploy.number,
+            &deploy.object,
+        )?;
+    }
+    write.ops = deployments::stage(state, deploy, strategy)?;
+    Ok(write)
+}
+
+/// Prepares starting or stopping an API. Starting one that was never deployed deploys it (as in
+/// Gravitee APIM 4.6).
+pub(super) fn set_started(
+    state: &dyn StateReader,
+    environment: &str,
+    api: &str,
+    started: bool,
+) -> Result<PreparedWrite, AdminError> {
+    let stored = lookup::api(state, environment, api)?;
+    let mut write = PreparedWrite::default();
+    let live = lookup::live_object(state, environment, &stored.value.id)?;
+    let never_deployed = live.is_none();
+    if stored.value.started == started && !(started && never_deployed) {
+        return Ok(write);
+    }
+    write.require_revision(
+        ResourceKind::Api,
+        environment,
+        &stored.value.id,
+        stored.revision,
+    );
+    if stored.value.started != started {
+        write
+            .ops
+            .push(state_change(environment, &stored.value.id, live, started)?.into());
+    }
+    if started && never_deployed {
+        let document = lookup::document(&stored.value)?;
+        let record = ApiRecord {
+            started,
+            ..stored.value
+        };
+        let groups = groups(state, environment);
+        let deploy = deployment(
+            groups,
+            &record,
+            &document,
+            1,
+            &DeploymentAnnotation::default(),
+        )?
+        .map_err(undeployable)?;
+        write.ops.push(deploy.into());
+    }
+    Ok(write)
+}
+
+/// Returns the operation that starts or stops an API. `live` is its deployed object.
+pub fn state_change(
+    environment: &str,
+    api_id: &str,
+    live: Option<ApiObject<Value>>,
+    started: bool,
+) -> Result<SetApiState, AdminError> {
+    let object = match live {
+        Some(live) => object_bytes(&ApiObject { started, ..live })?,
+        None => Bytes::new(),
+    };
+    Ok(SetApiState {
+        environment: environment.to_owned(),
+        api_id: api_id.to_owned(),
+        started,
+        object,
+    })
+}
+
+/// Returns a resolver over the stored groups only.
+pub fn groups<'a>(state: &'a dyn StateReader, environment: &'a str) -> Groups<'a> {
+    Groups {
+        state,
+        environment,
+        new: &[],
+    }
+}
+
+/// Returns the operation that deploys `document` as `number`, or all violations that prevent it.
+pub fn deployment(
+    groups: Groups<'_>,
+    record: &ApiRecord,
+    document: &Value,
+    number: u64,
+    annotation: &DeploymentAnnotation,
+) -> Result<Result<Deploy, Vec<Violation>>, AdminError> {
+    let definition = deployed_part(document);
+    let reject = |reasons| Ok(Err(map_to_draft(document, reasons)));
+    // An unresolved template may hide a value that is needed to parse the definition.
+    let templates = operator_templates(&definition);
+    if !templates.is_empty() {
+        return reject(templates);
+    }
+    let api = match Api::from_canonical(&definition) {
+        Ok(api) => api,
+        Err(violations) => return reject(violations),
+    };
+    let mut reasons = deployment_violations(&definition, &api);
+    let references = match groups.of_deployment(&api)? {
+        Ok(references) => references,
+        Err(missing) => {
+            reasons.extend(missing);
+            References::new()
+        }
+    };
+    if !reasons.is_empty() {
+        return reject(reasons);
+    }
+    let environment = groups.environment;
+    let group_ids: BTreeSet<String> = references.values().cloned().collect();
+    let id = ApiId::parse(record.id.as_str())
+        .map_err(|error| AdminError::Internal(format!("stored API id: {error}")))?;
+    let object = ApiObject {
+        id,
+        environment: environment.to_owned(),
+        definition,
+        started: record.started,
+        deployment_number: number,
+        deployed_ms: now_ms(),
+        groups: references,
+        // The write rules add both, because the same write may change the owner, and a rollback reuses an object.
+        owner_group: None,
+        messaging: None,
+    };
+    Ok(Ok(Deploy {
+        groups: group_ids.into_iter().collect(),
+        has_dynamic_values: dynamic_source_of(&api).is_ok_and(|feed| feed.is_some()),
+        environment: environment.to_owned(),
+        api_id: record.id.clone(),
+        number,
+        label: annotation.label.clone(),
+        message: annotation.message.clone(),
+        rollback_of: 0,
+        is_candidate: false,
+        object: object_bytes(&object)?,
+        tags: api.tags.iter().cloned().collect(),
+        plan_tags: api
+            .plans
+            .iter()
+            .map(|plan| plan.tags.iter().cloned().collect::<Vec<_>>().into())
+            .collect(),
+    }))
+}
+
+fn deployment_violations(definition: &Value, api: &Api) -> Vec<Violation> {
+    let mut reasons = tidegate_check::undeployable(definition, api);
+    match dynamic_source_of(api) {
+        Ok(None) => {}
+        Ok(Some(feed)) => {
+            let path = "services.dynamicProperty.configuration";
+            reasons.extend(check_transformation(
+                &feed,
+                &format!("{path}.transformation"),
+            ));
+        }
+        Err(violations) => reasons.extend(violations),
+    }
+    reasons
+}
+
+/// Returns the dynamic property source of an API, or the violations in its configuration.
+pub(crate) fn dynamic_source_of(api: &Api) -> Result<Option<DynamicValueSource>, Vec<Violation>> {
+    let Some(service) = &api.services.dynamic_property else {
+        return Ok(None);
+    };
+    DynamicValueSource::from_service(service).map_err(|violations| {
+        let path = "services.dynamicProperty";
+        violations
+            .into_iter()
+            .map(|violation| violation.under(path))
+            .collect()
+    })
+}
+
+pub fn undeployable(violations: Vec<Violation>) -> AdminError {
+    let subject = "the API cannot be deployed";
+    AdminError::precondition_with("API_NOT_DEPLOYABLE", subject, violations)
+}

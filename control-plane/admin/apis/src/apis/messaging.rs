@@ -1,0 +1,50 @@
+//! Decides the scope of the consumer groups of a message API, which its first deployment fixes.
+
+use serde_json::Value;
+use tidegate_control_admin_core::{AdminError, PendingWrite, WriteRule, lookup};
+use tidegate_model::{ApiObject, Messaging, api::GroupScope};
+use tidegate_state::{Op, StateReader, level, query};
+
+use crate::deployments::object_bytes;
+
+/// The write rule that gives the deployments of message APIs their scope.
+pub struct ConsumerGroupScope;
+
+impl WriteRule for ConsumerGroupScope {
+    fn apply(&self, write: &mut PendingWrite<'_>) -> Result<(), AdminError> {
+        add_messaging(write.state, &mut write.prepared.ops)
+    }
+}
+
+/// Adds [`Messaging`] to the deployments of message APIs among `ops`.
+fn add_messaging(state: &dyn StateReader, ops: &mut [Op]) -> Result<(), AdminError> {
+    for op in ops {
+        let Op::Deploy(op) = op else { continue };
+        let object: ApiObject<Value> = serde_json::from_slice(&op.object)
+            .map_err(|error| AdminError::Internal(format!("a new object: {error}")))?;
+        // An older node would drop it when it starts or stops the API.
+        if !is_message_api(&object) || query::feature_level(state)? < level::GROUP_SCOPES {
+            continue;
+        }
+        let before = lookup::newest_object(state, &op.environment, &op.api_id)?;
+        let group_scope = before.map_or(GroupScope::Api, |before| group_scope(&before));
+        op.object = object_bytes(&ApiObject {
+            messaging: Some(Messaging { group_scope }),
+            ..object
+        })?;
+    }
+    Ok(())
+}
+
+pub fn is_message_api(object: &ApiObject<Value>) -> bool {
+    object.definition["type"]
+        .as_str()
+        .is_some_and(|kind| kind.eq_ignore_ascii_case("message"))
+}
+
+/// Returns the scope for the endpoints that set none.
+pub fn group_scope(object: &ApiObject<Value>) -> GroupScope {
+    object
+        .messaging
+        .map_or(GroupScope::Client, |messaging| messaging.group_scope)
+}

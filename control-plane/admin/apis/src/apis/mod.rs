@@ -1,0 +1,31 @@
+//! APIs: drafts, deployments, history, plans.
+
+mod closed_plans;
+mod definition;
+mod delete;
+mod deploy;
+mod draft;
+mod history;
+mod ids;
+pub mod messaging;
+mod plans;
+mod progress;
+mod recent;
+mod redact;
+mod render;
+mod rights;
+mod rollback;
+mod search;
+mod service;
+
+pub(crate) use self::rights::change_api;
+pub use self::{
+    closed_plans::removed,
+    definition::updated,
+    deploy::{deployment, groups, state_change, undeployable},
+    draft::{CheckedDraft, check, put},
+    ids::assign_ids,
+    render::api,
+    rights::ApiRules,
+    service::ApiService,
+};

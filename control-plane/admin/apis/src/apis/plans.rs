@@ -1,0 +1,242 @@
+//! Edits of individual plans in a draft. Edges see them after the next deployment.
+
+use serde_json::{Value, json};
+use tidegate_control_access::Principal;
+use tidegate_control_admin_core::{
+    AdminError, PreparedWrite,
+    definition::{PlanStage, find_plan, plan_id, text},
+    lookup,
+};
+use tidegate_model::document::{SourceDocument, parse_source};
+use tidegate_state::{
+    ApiRecord, Resource, StateReader, SubscriptionStatus, op::PutSubscription, query,
+};
+
+use super::{closed_plans::ClosedPlans, deploy::groups, draft};
+
+/// Maximum number of subscriptions closed in the same transaction as their plan.
+const SUBSCRIPTIONS_MAX: usize = 1000;
+/// Page size when reading subscriptions.
+const PAGE: usize = 500;
+
+/// Prepares moving `plan` (ID or name) to status `next`. The response data is the plan ID.
+pub(super) fn advance(
+    state: &dyn StateReader,
+    environment: &str,
+    api: &str,
+    plan: &str,
+    next: PlanStage,
+) -> Result<PreparedWrite, AdminError> {
+    let stored = lookup::api(state, environment, api)?;
+    let mut document = lookup::document(&stored.value)?;
+    let found =
+        find_plan(&mut document, plan).ok_or_else(|| AdminError::not_found("plan", plan))?;
+    let id = plan_id(found).unwrap_or_default().to_owned();
+    let stage = PlanStage::of(found);
+    let mut write = PreparedWrite {
+        response: id.clone().into(),
+        ..PreparedWrite::default()
+    };
+    // Closing a plan that a rollback has closed makes that final.
+    if stage == next && !stored.value.rolled_back_plan_ids.contains(&id) {
+        return Ok(write);
+    }
+    if stage != next && !stage.can_transition_to(next) {
+        return Err(AdminError::precondition(
+            "PLAN_STATE",
+            format!("a {} plan cannot become {}", stage.as_str(), next.as_str()),
+        ));
+    }
+    next.write(found);
+    let started = stored.value.started;
+    let checked = draft::check(
+        groups(state, environment),
+        &Principal::unrestricted(state),
+        document,
+        started,
+        &[],
+    )?
+    .map_err(|found| {
+        let summary = format!("the API is not valid with plan {plan:?} {}", next.as_str());
+        AdminError::precondition_with("PLAN_REFUSED", summary, found)
+    })?;
+    draft::put(&mut write, environment, &checked, stored.revision);
+    if next == PlanStage::Closed {
+        close_subscriptions(state, &mut write, environment, &stored.value.id, &id)?;
+    }
+    Ok(write)
+}
+
+/// Plan fields that an update preserves.
+const PRESERVED_FIELDS: &[&str] = &["id", "status", "mode", "type", "crossId", "createdAt"];
+
+/// Prepares replacing `plan` (ID or name) with `definition`, or adding it with `new_id` if `plan`
+/// is empty. The response data is the plan ID.
+pub(super) fn put(
+    state: &dyn StateReader,
+    environment: &str,
+    api: &str,
+    plan: &str,
+    definition: &Value,
+    new_id: &str,
+) -> Result<PreparedWrite, AdminError> {
+    let stored = lookup::api(state, environment, api)?;
+    let mut document = lookup::document(&stored.value)?;
+    let mut definition = definition.clone();
+    let fields = definition
+        .as_object_mut()
+        .ok_or_else(|| AdminError::field("plan", "an object"))?;
+    let security = if plan.is_empty() {
+        fields.entry("id").or_insert_with(|| json!(new_id));
+        fields.entry("status").or_insert_with(|| json!("staging"));
+        if ClosedPlans::of(&stored.value)?.contains(&definition) {
+            let message = "this id belongs to a closed plan; a new plan needs a new id";
+            return Err(AdminError::precondition("PLAN_STATE", message));
+        }
+        let plans = document.get_mut("plans").and_then(Value::as_array_mut);
+        let plans =
+            plans.ok_or_else(|| AdminError::Internal("a draft without plans".to_owned()))?;
+        plans.push(definition.clone());
+        None
+    } else {
+        let found =
+            find_plan(&mut document, plan).ok_or_else(|| AdminError::not_found("plan", plan))?;
+        let preserved = PRESERVED_FIELDS
+            .iter()
+            .filter_map(|name| Some((*name, found.get(*name)?)));
+        fields.extend(preserved.map(|(name, value)| (name.to_owned(), value.clone())));
+        let mut kind = None;
+        if let Some(before) = found.get("security") {
+            kind = before.get("type").cloned();
+            let security = fields.entry("security").or_insert_with(|| before.clone());
+            if let (Value::Object(security), Some(kind)) = (security, &kind) {
+                security.entry("type").or_insert_with(|| kind.clone());
+            }
+        }
+        *found = definition.clone();
+        kind
+    };
+    let id = text(&definition, "id").unwrap_or_default().to_owned();
+    let mut document = canonical(&document)?;
+    let written = find_plan(&mut document, &id).and_then(|plan| plan.get("security")?.get("type"));
+    if security
+        .as_ref()
+        .is_some_and(|before| written != Some(before))
+    {
+        let expected =
+            "the current security type: clients rely on it, so create a new plan to change it";
+        return Err(AdminError::field("security.type", expected));
+    }
+    store(state, environment, &stored, document, id)
+}
+
+/// Prepares removing a plan that is not live from the draft. The response data is the plan ID.
+pub(super) fn delete(
+    state: &dyn StateReader,
+    environment: &str,
+    api: &str,
+    plan: &str,
+) -> Result<PreparedWrite, AdminError> {
+    let stored = lookup::api(state, environment, api)?;
+    let mut document = lookup::document(&stored.value)?;
+    let found =
+        find_plan(&mut document, plan).ok_or_else(|| AdminError::not_found("plan", plan))?;
+    let (id, stage) = (
+        plan_id(found).unwrap_or_default().to_owned(),
+        PlanStage::of(found),
+    );
+    if stage.is_live() {
+        let message = format!("a {} plan must be closed first", stage.as_str());
+        return Err(AdminError::precondition("PLAN_STATE", message));
+    }
+    if let Some(plans) = document.get_mut("plans").and_then(Value::as_array_mut) {
+        plans.retain(|plan| plan_id(plan) != Some(&id));
+    }
+    store(state, environment, &stored, document, id)
+}
+
+/// Canonicalises a draft that contains a client-supplied part.
+fn canonical(document: &Value) -> Result<Value, AdminError> {
+    let mut parsed =
+        parse_source("plan", document.to_string().as_bytes()).map_err(AdminError::Invalid)?;
+    match parsed.pop() {
+        Some(SourceDocument::Api(api)) => Ok(api.canonical),
+        _ => Err(AdminError::Internal(
+            "draft does not parse as an API".to_owned(),
+        )),
+    }
+}
+
+fn store(
+    state: &dyn StateReader,
+    environment: &str,
+    stored: &Resource<ApiRecord>,
+    document: Value,
+    plan_id: String,
+) -> Result<PreparedWrite, AdminError> {
+    let started = stored.value.started;
+    let checked = draft::check(
+        groups(state, environment),
+        &Principal::unrestricted(state),
+        document,
+        started,
+        &[],
+    )?
+    .map_err(AdminError::Invalid)?;
+    let mut write = PreparedWrite {
+        response: plan_id.into(),
+        ..PreparedWrite::default()
+    };
+    draft::put(&mut write, environment, &checked, stored.revision);
+    Ok(write)
+}
+
+fn close_subscriptions(
+    state: &dyn StateReader,
+    write: &mut PreparedWrite,
+    environment: &str,
+    api_id: &str,
+    plan: &str,
+) -> Result<(), AdminError> {
+    let mut after = None;
+    let mut closed = 0;
+    loop {
+        let page = query::subscriptions_of_api(state, environment, api_id, after.as_deref(), PAGE)?;
+        for found in page.items {
+            if found.value.plan_id != plan || !found.value.status().is_open() {
+                continue;
+            }
+            closed += 1;
+            if closed > SUBSCRIPTIONS_MAX {
+                return Err(AdminError::precondition(
+                    "PLAN_IN_USE",
+                    format!(
+                        "the plan has more than {SUBSCRIPTIONS_MAX} open subscriptions; close some \
+                         first"
+                    ),
+                ));
+            }
+            write.require_revision(
+                tidegate_state::ResourceKind::Subscription,
+                environment,
+                &found.value.id,
+                found.revision,
+            );
+            let mut record = found.value;
+            record.set_status(SubscriptionStatus::Closed);
+            let environment = environment.to_owned();
+            write.ops.push(
+                PutSubscription {
+                    environment,
+                    record,
+                    object: None,
+                }
+                .into(),
+            );
+        }
+        match page.next {
+            Some(next) => after = Some(next),
+            None => return Ok(()),
+        }
+    }
+}

@@ -1,0 +1,115 @@
+//! Converts stored records to API messages.
+
+use serde_json::Value;
+use tidegate_control_access::{Principal, Target};
+use tidegate_control_admin_core::{
+    AdminError,
+    definition::{PlanStage, plan_id, text},
+    document_text, etag, lookup,
+};
+use tidegate_control_admin_identity::members;
+use tidegate_model::deployment::out_of_sync;
+use tidegate_proto::admin::v1::{Api, ApiState, DeploymentState, Plan};
+use tidegate_state::{ApiRecord, Resource, StateReader};
+
+use super::redact;
+use crate::{assets::fetched, categories, claims, review_state};
+
+/// Renders an API with its groups, and as much of its document as the caller may see.
+pub(super) fn api_for(
+    state: &dyn StateReader,
+    principal: &Principal<'_>,
+    environment: &str,
+    stored: &Resource<ApiRecord>,
+) -> Result<Api, AdminError> {
+    let groups = members::groups_of(state, &Target::api(environment, &stored.value.id))?;
+    redact::redact(
+        principal,
+        environment,
+        Api {
+            groups,
+            ..api(state, environment, stored)?
+        },
+    )
+}
+
+/// Renders an API without its groups, and with its whole document.
+pub fn api(
+    state: &dyn StateReader,
+    environment: &str,
+    api: &Resource<ApiRecord>,
+) -> Result<Api, AdminError> {
+    let record = &api.value;
+    let document = lookup::document(record)?;
+    let live = lookup::newest_object(state, environment, &record.id)?;
+    let in_sync = live.is_some_and(|live| !out_of_sync(&live.definition, &document));
+    let deployment_state = if in_sync {
+        DeploymentState::Deployed
+    } else {
+        DeploymentState::NeedRedeploy
+    };
+    let run_state = if record.started {
+        ApiState::Started
+    } else {
+        ApiState::Stopped
+    };
+    Ok(Api {
+        id: record.id.clone(),
+        name: record.name.clone(),
+        version: text(&document, "apiVersion").unwrap_or_default().to_owned(),
+        r#type: text(&document, "type").unwrap_or("proxy").to_owned(),
+        state: run_state.into(),
+        deployment_state: deployment_state.into(),
+        tags: record.tags.clone(),
+        etag: etag::of_api(record, record.started),
+        deployment_number: record.deployed_number,
+        created_ms: api.created_ms,
+        updated_ms: api.updated_ms,
+        plans: plans(&record.id, &document),
+        entrypoints: record
+            .claims
+            .iter()
+            .map(|claim| claims::display(claim))
+            .collect(),
+        document: record.document.clone(),
+        document_text: document_text::of(&record.document),
+        feed: match record.has_dynamic_values {
+            true => {
+                Some(fetched(state, environment, "properties", &record.id)?.unwrap_or_default())
+            }
+            false => None,
+        },
+        primary_owner: Some(members::render_owner(
+            state,
+            &Target::api(environment, &record.id),
+        )?),
+        groups: Vec::new(),
+        categories: categories::keys_of(state, environment, &document)?,
+        review_state: review_state::state_name(state, environment, api)?.to_owned(),
+    })
+}
+
+fn plans(api_id: &str, document: &Value) -> Vec<Plan> {
+    let plans = document.get("plans").and_then(Value::as_array);
+    plans
+        .into_iter()
+        .flatten()
+        .map(|value| plan(api_id, value))
+        .collect()
+}
+
+pub(super) fn plan(api_id: &str, plan: &Value) -> Plan {
+    let security = plan
+        .get("security")
+        .and_then(|security| text(security, "type"));
+    Plan {
+        id: plan_id(plan).unwrap_or_default().to_owned(),
+        name: text(plan, "name").unwrap_or_default().to_owned(),
+        security: security
+            .unwrap_or_default()
+            .to_ascii_lowercase()
+            .replace('_', "-"),
+        status: PlanStage::of(plan).as_str().to_owned(),
+        api_id: api_id.to_owned(),
+    }
+}

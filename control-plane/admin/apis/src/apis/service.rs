@@ -1,0 +1,472 @@
+//! The `ApiService` handlers. They map calls to reads and writes; the rules are in the sibling
+//! modules.
+
+use std::{sync::Arc, time::Duration};
+
+use prost::Message as _;
+use tidegate_control_access::Principal;
+use tidegate_control_admin_core::{
+    AdminError, Call, Committed, IdempotentRequest, Store,
+    definition::{PlanStage, find_plan},
+    document_text, environment, lookup, mint,
+    render::notice,
+    resource::DeploymentAnnotation,
+};
+use tidegate_control_distribution::edges::EdgeDirectory;
+use tidegate_model::{Kind, document::parse_value};
+use tidegate_proto::admin::v1::{
+    Api, ApplyRequest, ApplyResponse, CompareApiRequest, CompareApiResponse, DeleteApiRequest,
+    DeleteApiResponse, DeletePlanResponse, DeployApiRequest, Deployment, DeploymentProgress,
+    ExportApiRequest, ExportApiResponse, GetApiRequest, ListApisRequest, ListApisResponse,
+    ListDeploymentsRequest, ListDeploymentsResponse, ListRecentDeploymentsRequest,
+    ListRecentDeploymentsResponse, Plan, PlanRequest, PutPlanRequest, RestoreApiRequest,
+    RollbackApiRequest, SearchApisRequest, SearchApisResponse, StartApiRequest, StopApiRequest,
+    WatchDeploymentRequest, api_service_server,
+};
+use tidegate_state::StateReader;
+use tidegate_telemetry::tasks::Tasks;
+use tokio::sync::mpsc;
+use tokio_stream::wrappers::ReceiverStream;
+use tonic::{Request, Response, Status};
+
+use super::{delete::delete, deploy, history, plans, progress, recent, render, rollback, search};
+use crate::{
+    api_files::ApiFiles,
+    client_address,
+    deployments::{StrategyChoice, refresh_secret_rejections},
+};
+
+/// Default timeout for watching a deployment.
+const WATCH_TIMEOUT: Duration = Duration::from_secs(60);
+/// Progress messages buffered for a slow client.
+const PROGRESS_QUEUE: usize = 4;
+
+/// Serves `tidegate.admin.v1.ApiService`.
+#[derive(Debug)]
+pub struct ApiService {
+    pub store: Store,
+    pub edges: Arc<EdgeDirectory>,
+    pub files: Arc<dyn ApiFiles>,
+    /// Runs the streams of `WatchDeployment`.
+    pub tasks: Tasks,
+}
+
+impl ApiService {
+    /// Reads the API that a write changed.
+    async fn api_response(
+        &self,
+        call: &Call,
+        committed: &Committed,
+        environment: String,
+        api: String,
+    ) -> Result<Response<Api>, Status> {
+        let caller = call.identity.clone();
+        let work = move |state: &dyn StateReader| {
+            let stored = lookup::api(state, &environment, &api)?;
+            render::api_for(state, &caller.principal(state)?, &environment, &stored)
+        };
+        Ok(Response::new(
+            self.store.read_after(call, committed, work).await?,
+        ))
+    }
+
+    /// Reads the deployment that a write created. The write's response data is the API ID.
+    async fn deployment_response(
+        &self,
+        call: &Call,
+        committed: &Committed,
+        environment: String,
+    ) -> Result<Response<Deployment>, Status> {
+        let api = committed.response_text();
+        let number = committed.numbers.first().copied().unwrap_or_default();
+        let of_rules: Vec<_> = committed
+            .notices
+            .about(Kind::Api.manifest_kind(), &api)
+            .cloned()
+            .collect();
+        let work = move |state: &dyn StateReader| {
+            let stored = lookup::api(state, &environment, &api)?;
+            let record = lookup::deployment(state, &environment, &stored.value, number)?;
+            let mut notices = rollback::notices(state, &environment, &record)?;
+            notices.extend(of_rules);
+            let deployment = Deployment {
+                notices: notices.iter().map(notice).collect(),
+                ..crate::deployments::deployment(&record, stored.value.deployed_number)
+            };
+            let used =
+                client_address::ClientAddressUse::find(state, &environment, "api", &record.api_id)?;
+            Ok((deployment, used))
+        };
+        let (mut deployment, used) = self.store.read_after(call, committed, work).await?;
+        deployment
+            .notices
+            .extend(client_address::warning(&self.edges, used).await);
+        Ok(Response::new(deployment))
+    }
+
+    /// Deploys a draft.
+    pub(crate) async fn deploy(
+        &self,
+        call: &Call,
+        idempotency: &IdempotentRequest,
+        body: DeployApiRequest,
+        strategy: StrategyChoice,
+    ) -> Result<Response<Deployment>, Status> {
+        let environment = environment(&body.environment)?;
+        let annotation = DeploymentAnnotation::parse(&body.label, &body.message)?;
+        let target = environment.clone();
+        let prepare = move |state: &dyn StateReader| {
+            deploy::deploy_draft(state, &target, &body, &annotation, &strategy)
+        };
+        let committed = self.store.write(call, idempotency, prepare).await?;
+        self.deployment_response(call, &committed, environment)
+            .await
+    }
+
+    async fn set_started(
+        &self,
+        call: Call,
+        idempotency: IdempotentRequest,
+        environment: String,
+        api: String,
+        started: bool,
+    ) -> Result<Response<Api>, Status> {
+        let (target, name) = (environment.clone(), api.clone());
+        let prepare =
+            move |state: &dyn StateReader| deploy::set_started(state, &target, &name, started);
+        let committed = self.store.write(&call, &idempotency, prepare).await?;
+        self.api_response(&call, &committed, environment, api).await
+    }
+
+    async fn advance_plan(
+        &self,
+        request: Request<PlanRequest>,
+        method: &str,
+        next: PlanStage,
+    ) -> Result<Response<Plan>, Status> {
+        let call = Call::of(&request)?;
+        let body = request.into_inner();
+        let idempotency =
+            IdempotentRequest::new(&call, method, &body.idempotency_key, &body.encode_to_vec())?;
+        let environment = environment(&body.environment)?;
+        let (target, api, plan) = (environment.clone(), body.api.clone(), body.plan);
+        let prepare =
+            move |state: &dyn StateReader| plans::advance(state, &target, &api, &plan, next);
+        let committed = self.store.write(&call, &idempotency, prepare).await?;
+        self.plan_response(&call, &committed, environment, body.api)
+            .await
+    }
+
+    /// Reads the plan whose ID is the write's response data.
+    async fn plan_response(
+        &self,
+        call: &Call,
+        committed: &Committed,
+        environment: String,
+        api: String,
+    ) -> Result<Response<Plan>, Status> {
+        let plan = committed.response_text();
+        let work = move |state: &dyn StateReader| {
+            let stored = lookup::api(state, &environment, &api)?;
+            let mut document = lookup::document(&stored.value)?;
+            let found = find_plan(&mut document, &plan);
+            let found = found.ok_or_else(|| AdminError::not_found("plan", &plan))?;
+            Ok(render::plan(&stored.value.id, found))
+        };
+        Ok(Response::new(
+            self.store.read_after(call, committed, work).await?,
+        ))
+    }
+}
+
+#[tonic::async_trait]
+impl api_service_server::ApiService for ApiService {
+    async fn apply(
+        &self,
+        request: Request<ApplyRequest>,
+    ) -> Result<Response<ApplyResponse>, Status> {
+        self.files.apply(request).await
+    }
+
+    async fn export_api(
+        &self,
+        request: Request<ExportApiRequest>,
+    ) -> Result<Response<ExportApiResponse>, Status> {
+        self.files.export(request).await
+    }
+
+    async fn get_api(&self, request: Request<GetApiRequest>) -> Result<Response<Api>, Status> {
+        let call = Call::of(&request)?;
+        let body = request.into_inner();
+        let environment = environment(&body.environment)?;
+        let read = self
+            .store
+            .read_as(&call, move |state, principal, _revision| {
+                let stored = lookup::api(state, &environment, &body.api)?;
+                render::api_for(state, principal, &environment, &stored)
+            });
+        Ok(Response::new(read.await?))
+    }
+
+    async fn list_apis(
+        &self,
+        request: Request<ListApisRequest>,
+    ) -> Result<Response<ListApisResponse>, Status> {
+        let call = Call::of(&request)?;
+        let body = request.into_inner();
+        let environment = environment(&body.environment)?;
+        let read = self
+            .store
+            .read_as(&call, move |state, principal, revision| {
+                search::list(state, principal, &environment, &body, revision)
+            });
+        Ok(Response::new(read.await?))
+    }
+
+    async fn search_apis(
+        &self,
+        request: Request<SearchApisRequest>,
+    ) -> Result<Response<SearchApisResponse>, Status> {
+        let call = Call::of(&request)?;
+        let body = request.into_inner();
+        let environment = environment(&body.environment)?;
+        let read = self
+            .store
+            .read_as(&call, move |state, principal, revision| {
+                search::search(state, principal, &environment, &body, revision)
+            });
+        Ok(Response::new(read.await?))
+    }
+
+    async fn delete_api(
+        &self,
+        request: Request<DeleteApiRequest>,
+    ) -> Result<Response<DeleteApiResponse>, Status> {
+        let call = Call::of(&request)?;
+        let body = request.into_inner();
+        let idempotency = IdempotentRequest::new(
+            &call,
+            "DeleteApi",
+            &body.idempotency_key,
+            &body.encode_to_vec(),
+        )?;
+        let environment = environment(&body.environment)?;
+        let prepare = move |state: &dyn StateReader| delete(state, &environment, &body);
+        self.store.write(&call, &idempotency, prepare).await?;
+        Ok(Response::new(DeleteApiResponse {}))
+    }
+
+    async fn deploy_api(
+        &self,
+        request: Request<DeployApiRequest>,
+    ) -> Result<Response<Deployment>, Status> {
+        let call = Call::of(&request)?;
+        let body = request.into_inner();
+        let idempotency = IdempotentRequest::new(
+            &call,
+            "DeployApi",
+            &body.idempotency_key,
+            &body.encode_to_vec(),
+        )?;
+        let strategy = StrategyChoice::default_unless(body.skip_rollout);
+        self.deploy(&call, &idempotency, body, strategy).await
+    }
+
+    async fn rollback_api(
+        &self,
+        request: Request<RollbackApiRequest>,
+    ) -> Result<Response<Deployment>, Status> {
+        let call = Call::of(&request)?;
+        let body = request.into_inner();
+        let content = body.encode_to_vec();
+        let idempotency =
+            IdempotentRequest::new(&call, "RollbackApi", &body.idempotency_key, &content)?;
+        let environment = environment(&body.environment)?;
+        let annotation = DeploymentAnnotation::parse(&body.label, &body.message)?;
+        let target = environment.clone();
+        let prepare = move |state: &dyn StateReader, principal: &Principal<'_>| {
+            rollback::roll_back(
+                state,
+                principal,
+                &target,
+                &body.api,
+                body.number,
+                &annotation,
+            )
+        };
+        let committed = self.store.write_as(&call, &idempotency, prepare).await?;
+        self.deployment_response(&call, &committed, environment)
+            .await
+    }
+
+    async fn restore_api(
+        &self,
+        request: Request<RestoreApiRequest>,
+    ) -> Result<Response<Api>, Status> {
+        let call = Call::of(&request)?;
+        let body = request.into_inner();
+        let content = body.encode_to_vec();
+        let idempotency =
+            IdempotentRequest::new(&call, "RestoreApi", &body.idempotency_key, &content)?;
+        let environment = environment(&body.environment)?;
+        let target = environment.clone();
+        let prepare = move |state: &dyn StateReader, principal: &Principal<'_>| {
+            rollback::restore(state, principal, &target, &body.api, body.number)
+        };
+        let committed = self.store.write_as(&call, &idempotency, prepare).await?;
+        let api = committed.response_text();
+        self.api_response(&call, &committed, environment, api).await
+    }
+
+    async fn start_api(&self, request: Request<StartApiRequest>) -> Result<Response<Api>, Status> {
+        let call = Call::of(&request)?;
+        let body = request.into_inner();
+        let idempotency = IdempotentRequest::new(
+            &call,
+            "StartApi",
+            &body.idempotency_key,
+            &body.encode_to_vec(),
+        )?;
+        let environment = environment(&body.environment)?;
+        self.set_started(call, idempotency, environment, body.api, true)
+            .await
+    }
+
+    async fn stop_api(&self, request: Request<StopApiRequest>) -> Result<Response<Api>, Status> {
+        let call = Call::of(&request)?;
+        let body = request.into_inner();
+        let idempotency = IdempotentRequest::new(
+            &call,
+            "StopApi",
+            &body.idempotency_key,
+            &body.encode_to_vec(),
+        )?;
+        let environment = environment(&body.environment)?;
+        self.set_started(call, idempotency, environment, body.api, false)
+            .await
+    }
+
+    async fn list_deployments(
+        &self,
+        request: Request<ListDeploymentsRequest>,
+    ) -> Result<Response<ListDeploymentsResponse>, Status> {
+        let call = Call::of(&request)?;
+        let body = request.into_inner();
+        let environment = environment(&body.environment)?;
+        let work = move |state: &dyn StateReader, revision| {
+            history::list(state, &environment, &body, revision)
+        };
+        let mut listed = self.store.read_with_revision(&call, work).await?;
+        refresh_secret_rejections(&self.edges, listed.deployments.iter_mut().collect()).await;
+        Ok(Response::new(listed))
+    }
+
+    async fn list_recent_deployments(
+        &self,
+        request: Request<ListRecentDeploymentsRequest>,
+    ) -> Result<Response<ListRecentDeploymentsResponse>, Status> {
+        let (call, body) = (Call::of(&request)?, request.into_inner());
+        let environment = environment(&body.environment)?;
+        let read = self
+            .store
+            .read_as(&call, move |state, principal, revision| {
+                let deployments = recent::list(state, principal, &environment, body.page_size)?;
+                Ok(ListRecentDeploymentsResponse {
+                    deployments,
+                    revision,
+                })
+            });
+        Ok(Response::new(read.await?))
+    }
+
+    async fn compare_api(
+        &self,
+        request: Request<CompareApiRequest>,
+    ) -> Result<Response<CompareApiResponse>, Status> {
+        let call = Call::of(&request)?;
+        let body = request.into_inner();
+        let environment = environment(&body.environment)?;
+        let work = move |state: &dyn StateReader| history::compare(state, &environment, &body);
+        Ok(Response::new(self.store.read(&call, work).await?))
+    }
+
+    type WatchDeploymentStream = ReceiverStream<Result<DeploymentProgress, Status>>;
+
+    async fn watch_deployment(
+        &self,
+        request: Request<WatchDeploymentRequest>,
+    ) -> Result<Response<Self::WatchDeploymentStream>, Status> {
+        let mut call = Call::of(&request)?;
+        let body = request.into_inner();
+        let environment = environment(&body.environment)?;
+        let work = move |state: &dyn StateReader| progress::target(state, &environment, &body);
+        let target = self.store.read(&call, work).await?;
+        call.deadline = call.deadline.or(WATCH_TIMEOUT);
+        let (sender, receiver) = mpsc::channel(PROGRESS_QUEUE);
+        let (store, edges) = (self.store.clone(), Arc::clone(&self.edges));
+        self.tasks.spawn(
+            "watch_deployment",
+            progress::follow(store, edges, call, target, sender),
+        );
+        Ok(Response::new(ReceiverStream::new(receiver)))
+    }
+
+    async fn publish_plan(&self, request: Request<PlanRequest>) -> Result<Response<Plan>, Status> {
+        self.advance_plan(request, "PublishPlan", PlanStage::Published)
+            .await
+    }
+
+    async fn deprecate_plan(
+        &self,
+        request: Request<PlanRequest>,
+    ) -> Result<Response<Plan>, Status> {
+        self.advance_plan(request, "DeprecatePlan", PlanStage::Deprecated)
+            .await
+    }
+
+    async fn close_plan(&self, request: Request<PlanRequest>) -> Result<Response<Plan>, Status> {
+        self.advance_plan(request, "ClosePlan", PlanStage::Closed)
+            .await
+    }
+
+    async fn put_plan(&self, request: Request<PutPlanRequest>) -> Result<Response<Plan>, Status> {
+        let call = Call::of(&request)?;
+        let body = request.into_inner();
+        let idempotency = IdempotentRequest::new(
+            &call,
+            "PutPlan",
+            &body.idempotency_key,
+            &body.encode_to_vec(),
+        )?;
+        let environment = environment(&body.environment)?;
+        let given = parse_value("plan", &document_text::plan(&body)?);
+        let given = given.map_err(|violation| AdminError::Invalid(vec![violation]))?;
+        let new_id = mint::resource_id("plan", &idempotency.seed());
+        let (target, api, plan) = (environment.clone(), body.api.clone(), body.plan);
+        let prepare =
+            move |state: &dyn StateReader| plans::put(state, &target, &api, &plan, &given, &new_id);
+        let committed = self.store.write(&call, &idempotency, prepare).await?;
+        self.plan_response(&call, &committed, environment, body.api)
+            .await
+    }
+
+    async fn delete_plan(
+        &self,
+        request: Request<PlanRequest>,
+    ) -> Result<Response<DeletePlanResponse>, Status> {
+        let call = Call::of(&request)?;
+        let body = request.into_inner();
+        let idempotency = IdempotentRequest::new(
+            &call,
+            "DeletePlan",
+            &body.idempotency_key,
+            &body.encode_to_vec(),
+        )?;
+        let environment = environment(&body.environment)?;
+        let prepare = move |state: &dyn StateReader| {
+            plans::delete(state, &environment, &body.api, &body.plan)
+        };
+        self.store.write(&call, &idempotency, prepare).await?;
+        Ok(Response::new(DeletePlanResponse {}))
+    }
+}

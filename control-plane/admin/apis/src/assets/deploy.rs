@@ -1,0 +1,242 @@
+//! Prepares the writes that deploy assets. Nothing is proposed here.
+
+use std::collections::BTreeMap;
+
+use bytes::Bytes;
+use serde_json::Value;
+use tidegate_control_admin_core::{
+    AdminError, PreparedWrite,
+    asset_kinds::stored_kind,
+    document_text::to_bytes,
+    resource::{DeploymentAnnotation, ResourceType as _, require_revision},
+};
+use tidegate_jolt::Transformation;
+use tidegate_model::{
+    Asset, AssetKind, DictionaryObject, OrganizationObject, SharedPolicyGroupObject, Violation,
+    asset::{Dictionary, DictionarySource, DynamicValueSource},
+};
+use tidegate_proto::admin::v1::{DeployAssetRequest, RolloutStrategy};
+use tidegate_state::{
+    AssetRecord, Op, Resource, RolloutSubject, StateReader, op::DeployAsset, query,
+};
+
+use super::{
+    Assets,
+    stored::{document_of, live_object, object, parse_definition},
+};
+use crate::deployments;
+
+/// Management fields, which edges do not need.
+const MANAGEMENT_FIELDS: &[&str] = &["description", "prerequisiteMessage", "x-tidegate-metadata"];
+
+/// Prepares the deployment of the stored draft.
+pub(super) fn deploy_draft(
+    state: &dyn StateReader,
+    environment: &str,
+    kind: AssetKind,
+    stored: &Resource<AssetRecord>,
+    request: &DeployAssetRequest,
+    strategy: Option<&RolloutStrategy>,
+) -> Result<PreparedWrite, AdminError> {
+    let record = &stored.value;
+    let annotation = &DeploymentAnnotation::parse(&request.label, &request.message)?;
+    Assets(kind).check_etag(record, &request.if_match)?;
+    let mut write = PreparedWrite::default();
+    require_revision(&mut write, environment, Assets(kind), stored);
+    let document = document_of(record)?;
+    let asset = parse_definition(kind, &document)?;
+    let violations = tidegate_check::undeployable_asset(&document, &asset);
+    if !violations.is_empty() {
+        return Err(undeployable(kind, violations));
+    }
+    let op = deployment(state, environment, record, &asset, &document, annotation)?;
+    write.ops.extend(stage(state, op, request.force, strategy)?);
+    Ok(write)
+}
+
+/// Returns the operations of a deployment, unless it would bypass or undo what the gates of a rollout decide.
+pub(super) fn stage(
+    state: &dyn StateReader,
+    op: DeployAsset,
+    is_forced: bool,
+    strategy: Option<&RolloutStrategy>,
+) -> Result<Vec<Op>, AdminError> {
+    if !is_forced {
+        deployments::require_not_withdrawn(
+            state,
+            &op.environment,
+            RolloutSubject::new(op.kind(), &op.id),
+            op.number,
+            &op.object,
+        )?;
+    }
+    deployments::stage_asset(state, op, strategy)
+}
+
+fn undeployable(kind: AssetKind, violations: Vec<Violation>) -> AdminError {
+    let subject = format!("the {kind} cannot be deployed");
+    AdminError::precondition_with("ASSET_NOT_DEPLOYABLE", subject, violations)
+}
+
+/// Returns the operation that deploys an asset under its next number.
+pub(super) fn deployment(
+    state: &dyn StateReader,
+    environment: &str,
+    record: &AssetRecord,
+    asset: &Asset,
+    document: &Value,
+    annotation: &DeploymentAnnotation,
+) -> Result<DeployAsset, AdminError> {
+    let id = record.id.as_str();
+    let number = record.deployed_number + 1;
+    let object = match asset {
+        Asset::SharedPolicyGroup(_) => serialised(&SharedPolicyGroupObject {
+            id: id.to_owned(),
+            definition: deployed_part(document),
+            deployment_number: number,
+        })?,
+        Asset::Organization(_) => serialised(&OrganizationObject {
+            id: id.to_owned(),
+            definition: deployed_part(document),
+            deployment_number: number,
+        })?,
+        Asset::Dictionary(dictionary) => {
+            let entries = entries(state, environment, id, dictionary)?;
+            serialised(&dictionary_object(id, dictionary, entries))?
+        }
+    };
+    Ok(DeployAsset {
+        environment: environment.to_owned(),
+        kind: stored_kind(asset.kind()).into(),
+        id: id.to_owned(),
+        number,
+        label: annotation.label.clone(),
+        message: annotation.message.clone(),
+        object,
+        has_dynamic_values: dynamic_source_of(asset).is_some(),
+        is_candidate: false,
+    })
+}
+
+/// Returns whether the deployed object equals what deploying `document` would produce.
+pub(super) fn is_live(
+    state: &dyn StateReader,
+    environment: &str,
+    record: &AssetRecord,
+    asset: &Asset,
+    document: &Value,
+) -> Result<bool, AdminError> {
+    if !record.is_deployed {
+        return Ok(false);
+    }
+    let kind = asset.kind();
+    // During a rollout, the new version counts.
+    let candidate = RolloutSubject::new(stored_kind(kind), &record.id).candidate_kind();
+    let live = match query::live(state, environment, &candidate, &record.id)? {
+        Some(candidate) => Some(object(state, &candidate.value.object_hash)?),
+        None => live_object(state, environment, kind, &record.id)?,
+    };
+    let Some(live) = live else {
+        return Ok(false);
+    };
+    if let Asset::Dictionary(dictionary) = asset {
+        // A dynamic dictionary's entries change without a deployment, so compare its source
+        // instead.
+        let newest = newest_document(state, environment, kind, record)?;
+        let is_same =
+            newest.is_some_and(|newest| deployed_part(&newest) == deployed_part(document));
+        return Ok(match &dictionary.source {
+            DictionarySource::Dynamic(_) => is_same,
+            DictionarySource::Manual(entries) => {
+                let object = dictionary_object(&record.id, dictionary, entries.clone());
+                serde_json::to_value(object).is_ok_and(|object| object == live)
+            }
+        });
+    }
+    Ok(live.get("definition") == Some(&deployed_part(document)))
+}
+
+/// Returns the most recently deployed draft.
+fn newest_document(
+    state: &dyn StateReader,
+    environment: &str,
+    kind: AssetKind,
+    record: &AssetRecord,
+) -> Result<Option<Value>, AdminError> {
+    let owner = stored_kind(kind).owner(&record.id);
+    match query::deployment(state, environment, &owner, record.deployed_number)? {
+        Some(deployment) => object(state, &deployment.document_hash).map(Some),
+        None => Ok(None),
+    }
+}
+
+/// Returns the part of a document that is sent to edges.
+fn deployed_part(document: &Value) -> Value {
+    let mut part = document.clone();
+    if let Value::Object(fields) = &mut part {
+        fields.retain(|name, _| !MANAGEMENT_FIELDS.contains(&name.as_str()));
+    }
+    part
+}
+
+fn dictionary_object(
+    id: &str,
+    dictionary: &Dictionary,
+    entries: BTreeMap<String, String>,
+) -> DictionaryObject {
+    let key = match dictionary.key.as_str() {
+        "" => id,
+        key => key,
+    };
+    DictionaryObject {
+        id: id.to_owned(),
+        key: key.to_owned(),
+        entries,
+    }
+}
+
+/// Returns the entries to deploy. A dynamic dictionary starts with the last fetched ones.
+fn entries(
+    state: &dyn StateReader,
+    environment: &str,
+    id: &str,
+    dictionary: &Dictionary,
+) -> Result<BTreeMap<String, String>, AdminError> {
+    match &dictionary.source {
+        DictionarySource::Manual(entries) => Ok(entries.clone()),
+        DictionarySource::Dynamic(_) => {
+            let kind = AssetKind::Dictionary.as_str();
+            let feed = super::render::fetched(state, environment, kind, id)?;
+            let entries = feed.map(|feed| feed.entries).unwrap_or_default();
+            Ok(entries.into_iter().collect())
+        }
+    }
+}
+
+/// Returns the source of an asset's dynamic entries.
+pub(super) fn dynamic_source_of(asset: &Asset) -> Option<&DynamicValueSource> {
+    match asset {
+        Asset::Dictionary(Dictionary {
+            source: DictionarySource::Dynamic(feed),
+            ..
+        }) => Some(feed),
+        Asset::Dictionary(_) | Asset::SharedPolicyGroup(_) | Asset::Organization(_) => None,
+    }
+}
+
+/// Compiles the transformation of a feed and returns any violation.
+pub(crate) fn check_transformation(feed: &DynamicValueSource, path: &str) -> Option<Violation> {
+    let specification = feed.transformation.as_ref()?;
+    let error = Transformation::compile(specification).err()?;
+    Some(Violation::new(
+        path,
+        "",
+        format!("a JOLT specification: {error}"),
+    ))
+}
+
+fn serialised<T: serde::Serialize>(object: &T) -> Result<Bytes, AdminError> {
+    serde_json::to_value(object)
+        .map_err(|error| AdminError::Internal(format!("cannot serialise an object: {error}")))
+        .and_then(|value| to_bytes(&value))
+}

@@ -1,0 +1,55 @@
+//! Reading the stored drafts and the published objects of assets.
+
+use serde_json::Value;
+use tidegate_control_admin_core::AdminError;
+use tidegate_model::{Asset as AssetDefinition, AssetKind};
+use tidegate_state::{AssetRecord, StateReader, query};
+
+/// Parses the draft document of an asset.
+pub(super) fn document_of(record: &AssetRecord) -> Result<Value, AdminError> {
+    serde_json::from_slice(&record.document)
+        .map_err(|error| AdminError::Internal(format!("draft of {}: {error}", record.id)))
+}
+
+/// Returns the deployed definition of a group or of the organisation.
+pub(super) fn deployed_definition(
+    state: &dyn StateReader,
+    environment: &str,
+    kind: AssetKind,
+    id: &str,
+) -> Result<Option<Value>, AdminError> {
+    Ok(live_object(state, environment, kind, id)?
+        .and_then(|mut object| object.get_mut("definition").map(Value::take)))
+}
+
+/// Returns the deployed object of an asset.
+pub(super) fn live_object(
+    state: &dyn StateReader,
+    environment: &str,
+    kind: AssetKind,
+    id: &str,
+) -> Result<Option<Value>, AdminError> {
+    match query::live(state, environment, kind.as_str(), id)? {
+        Some(live) => object(state, &live.value.object_hash).map(Some),
+        None => Ok(None),
+    }
+}
+
+/// Reads a published object by hash.
+pub(super) fn object(state: &dyn StateReader, hash: &[u8]) -> Result<Value, AdminError> {
+    let bytes = query::object(state, &query::hash_of(hash)?)?
+        .ok_or_else(|| AdminError::Internal("a published object is missing".to_owned()))?;
+    serde_json::from_slice(&bytes).map_err(|error| {
+        AdminError::Internal(format!("a published object does not parse: {error}"))
+    })
+}
+
+/// Parses a definition that was validated when it was stored.
+pub(super) fn parse_definition(
+    kind: AssetKind,
+    definition: &Value,
+) -> Result<AssetDefinition, AdminError> {
+    AssetDefinition::from_canonical(kind, definition).map_err(|found| {
+        AdminError::Internal(format!("a stored {kind} has {} violations", found.len()))
+    })
+}

@@ -1,0 +1,113 @@
+//! Finds uses of the client address in a deployed definition.
+
+use serde_json::Value;
+use tidegate_control_admin_core::definition::text;
+
+/// False for TCP and Kafka APIs, which never read `X-Forwarded-For`.
+pub(super) fn is_http(definition: &Value) -> bool {
+    let listeners = definition.get("listeners").and_then(Value::as_array);
+    listeners.is_none_or(|listeners| listeners.iter().any(|one| has_type(one, "http")))
+}
+
+/// Names the first use of the client address in an API, a shared policy group or the organisation.
+pub(super) fn first_use(definition: &Value) -> Option<&'static str> {
+    let plans = definition.get("plans").and_then(Value::as_array);
+    let plans = || plans.into_iter().flatten();
+    let is_keyless = |plan: &Value| {
+        plan.get("security")
+            .is_some_and(|one| has_type(one, "keyless"))
+    };
+    let has_keyless = plans().any(is_keyless);
+    let mut fields = definition
+        .as_object()?
+        .iter()
+        .filter(|(name, _)| *name != "plans");
+    fields
+        .find_map(|(_, value)| find(value, has_keyless))
+        .or_else(|| plans().find_map(|plan| find(plan, is_keyless(plan))))
+}
+
+/// `is_keyless` is set where anonymous clients are admitted, which limits count by address.
+fn find(value: &Value, is_keyless: bool) -> Option<&'static str> {
+    match value {
+        Value::String(text) => {
+            // Scripts may also call `getRemoteAddress()`.
+            let reads = text.contains("remoteAddress") || text.contains("RemoteAddress");
+            reads.then_some("request.remoteAddress")
+        }
+        Value::Array(items) => items.iter().find_map(|item| find(item, is_keyless)),
+        Value::Object(_) if value.get("enabled") == Some(&Value::Bool(false)) => None,
+        Value::Object(fields) => of_step(value, is_keyless)
+            .or_else(|| fields.values().find_map(|field| find(field, is_keyless))),
+        Value::Null | Value::Bool(_) | Value::Number(_) => None,
+    }
+}
+
+fn of_step(step: &Value, is_keyless: bool) -> Option<&'static str> {
+    let is_set = |option: &str| step.pointer(option) == Some(&Value::Bool(true));
+    match text(step, "policy")? {
+        "ip-filtering" => Some("ip-filtering"),
+        "rate-limit" if is_keyless && !is_set("/configuration/rate/useKeyOnly") => {
+            Some("rate-limit on a keyless plan")
+        }
+        "quota" if is_keyless && !is_set("/configuration/quota/useKeyOnly") => {
+            Some("quota on a keyless plan")
+        }
+        _ => None,
+    }
+}
+
+/// Compares types ignoring case and separators: `KEY_LESS` and `key-less` match `keyless`.
+fn has_type(value: &Value, expected: &str) -> bool {
+    text(value, "type")
+        .is_some_and(|kind| kind.replace(['-', '_'], "").eq_ignore_ascii_case(expected))
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn detects_filters_expressions_and_keyless_limits() {
+        let flows = |step: Value| json!([{"request": [step]}]);
+        let plan =
+            |security: &str, flows: Value| json!({"security": {"type": security}, "flows": flows});
+        let limit = || flows(json!({"policy": "rate-limit"}));
+        let by_key = json!({"policy": "quota", "configuration": {"quota": {"useKeyOnly": true}}});
+        let reads = json!({"policy": "mock", "condition": "{#request.remoteAddress == '::1'}"});
+        let keyless = || plan("KEY_LESS", json!([]));
+        let limited = Some("rate-limit on a keyless plan");
+        for (definition, expected) in [
+            (
+                json!({"steps": [{"policy": "ip-filtering"}]}),
+                Some("ip-filtering"),
+            ),
+            (
+                json!({"steps": [{"policy": "ip-filtering", "enabled": false}]}),
+                None,
+            ),
+            (
+                json!({"flows": flows(reads)}),
+                Some("request.remoteAddress"),
+            ),
+            (json!({"flows": limit(), "plans": [keyless()]}), limited),
+            (json!({"plans": [plan("key-less", limit())]}), limited),
+            (
+                json!({"plans": [keyless(), plan("api-key", limit())]}),
+                None,
+            ),
+            (json!({"flows": flows(by_key), "plans": [keyless()]}), None),
+        ] {
+            assert_eq!(first_use(&definition), expected, "{definition}");
+        }
+    }
+
+    #[test]
+    fn only_http_reads_forwarded_addresses() {
+        let api = |kind: &str| json!({"listeners": [{"type": kind}]});
+        let definitions = [api("http"), api("kafka"), json!({"steps": []})];
+        assert_eq!(definitions.map(|one| is_http(&one)), [true, false, true]);
+    }
+}

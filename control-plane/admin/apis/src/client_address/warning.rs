@@ -1,0 +1,110 @@
+//! The deployment warning about a client address that can be spoofed.
+
+use serde_json::Value;
+use tidegate_control_admin_core::{AdminError, entitlement::Entitlement};
+use tidegate_control_distribution::edges::EdgeDirectory;
+use tidegate_model::AssetKind;
+use tidegate_proto::{
+    admin::v1::{ApplyResult, Notice},
+    raft::v1::PeerEdge,
+};
+use tidegate_state::{RolloutSubject, StateReader, query};
+
+use super::scan;
+
+/// Remedy shown with the warning.
+pub const REMEDY: &str =
+    "set --trusted-proxies on the edges to the networks of your proxies, or to \"\" without any";
+
+/// A deployed API or asset that relies on the client address.
+#[derive(Debug)]
+pub struct ClientAddressUse {
+    /// The first feature that relies on it, such as `ip-filtering`.
+    feature: &'static str,
+    entitlement: Entitlement,
+}
+
+impl ClientAddressUse {
+    /// Examines the newest deployed object of this kind and ID. For an API that includes the shared policy
+    /// groups it runs.
+    pub fn find(
+        state: &dyn StateReader,
+        environment: &str,
+        kind: &str,
+        id: &str,
+    ) -> Result<Option<Self>, AdminError> {
+        let candidate = match RolloutSubject::of_object(kind, id) {
+            Some(subject) => query::live(state, environment, &subject.candidate_kind(), id)?,
+            None => None,
+        };
+        let Some(live) = candidate.or(query::live(state, environment, kind, id)?) else {
+            return Ok(None);
+        };
+        let object = query::object(state, &query::hash_of(&live.value.object_hash)?)?;
+        let object = object.and_then(|bytes| serde_json::from_slice::<Value>(&bytes).ok());
+        let object = object.unwrap_or_default();
+        let definition = object.get("definition");
+        let Some(definition) = definition.filter(|definition| scan::is_http(definition)) else {
+            return Ok(None);
+        };
+        if object.get("started") == Some(&Value::Bool(false)) {
+            return Ok(None);
+        }
+        let mut feature = scan::first_use(definition);
+        let groups = object.get("groups").and_then(Value::as_object);
+        for group in groups
+            .into_iter()
+            .flatten()
+            .filter_map(|(_, id)| id.as_str())
+        {
+            if feature.is_none() {
+                let kind = AssetKind::SharedPolicyGroup.as_str();
+                feature = Self::find(state, environment, kind, group)?.map(|usage| usage.feature);
+            }
+        }
+        Ok(feature.map(|feature| Self {
+            feature,
+            entitlement: Entitlement::new(environment, live.value),
+        }))
+    }
+
+    /// Examines the object that an applied document deployed.
+    pub fn of_result(
+        state: &dyn StateReader,
+        environment: &str,
+        result: &ApplyResult,
+    ) -> Result<Option<Self>, AdminError> {
+        if result.deployment.is_none() {
+            return Ok(None);
+        }
+        let mut assets = AssetKind::ALL.into_iter();
+        let asset = assets.find(|kind| kind.manifest_kind() == result.kind);
+        let kind = asset.map_or("api", AssetKind::as_str);
+        Self::find(state, environment, kind, &result.id)
+    }
+
+    /// Returns whether clients of `edge` can forge the address.
+    pub fn is_exposed_on(&self, edge: &PeerEdge) -> bool {
+        edge.connected && edge.trusts_all_clients && self.entitlement.includes(edge)
+    }
+}
+
+/// Returns the warning for a deployment, if it is exposed on any edge. Other nodes are queried only if `used` is set.
+pub async fn warning(edges: &EdgeDirectory, usage: Option<ClientAddressUse>) -> Option<Notice> {
+    let usage = usage?;
+    let exposed = edges.filter_map(|edge| usage.is_exposed_on(edge).then(|| edge.edge_id.clone()));
+    let exposed = exposed.await;
+    let first = exposed.iter().min()?;
+    let edges = match exposed.len() - 1 {
+        0 => format!("edge {first}"),
+        more => format!("edge {first} and {more} more"),
+    };
+    Some(Notice {
+        code: "client-address-untrusted".to_owned(),
+        path: String::new(),
+        message: format!(
+            "{} relies on the client address, which any client can forge with X-Forwarded-For on {edges}; {REMEDY}",
+            usage.feature
+        ),
+    })
+}

@@ -1,0 +1,25 @@
+//! What the deployments of APIs and of assets share: their history, their strategy and their rejections.
+
+mod history;
+mod object;
+mod render;
+mod secret_rejections;
+mod strategy;
+mod subject;
+mod withdrawn;
+
+pub use self::{
+    history::historic_document,
+    render::deployment,
+    secret_rejections::refresh_secret_rejections,
+    strategy::{StrategyChoice, stage},
+    subject::Named,
+    withdrawn::require_not_withdrawn,
+};
+pub(crate) use self::{
+    history::{History, deployments},
+    object::object_bytes,
+    render::rejection,
+    strategy::{follows_waves, stage_asset},
+    withdrawn::ACTOR,
+};

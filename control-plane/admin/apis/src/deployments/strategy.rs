@@ -1,0 +1,200 @@
+//! Turns a deployment into the start of a rollout.
+
+use serde_json::{Map, Value, json};
+use tidegate_control_access::{ENVIRONMENTS, decode};
+use tidegate_control_admin_core::{AdminError, lookup, resource::check_level};
+use tidegate_control_distribution::rollouts::Rollout;
+use tidegate_model::{ApiObject, rollout::Strategy};
+use tidegate_proto::{admin::v1::RolloutStrategy, raft::v1::PeerEdge};
+use tidegate_state::{
+    Collection as _, Op, RolloutSubject, StateReader, level,
+    op::{Deploy, DeployAsset},
+    query,
+};
+
+use super::subject::Named;
+
+/// The strategy that a request asks for.
+#[derive(Debug)]
+pub enum StrategyChoice {
+    AllAtOnce,
+    /// That of the environment, if it has one.
+    Default,
+    /// These fields, and the others from that of the environment.
+    Requested(RolloutStrategy),
+}
+
+impl StrategyChoice {
+    /// Returns that of a request which can only skip the default strategy.
+    pub fn default_unless(skip_rollout: bool) -> Self {
+        if skip_rollout {
+            Self::AllAtOnce
+        } else {
+            Self::Default
+        }
+    }
+}
+
+/// Returns the operations that make `deploy` with the chosen strategy. Only an API that is served before and after it
+/// has traffic to protect.
+///
+/// Fails during a rollout, whose gates the deployment would bypass.
+pub fn stage(
+    state: &dyn StateReader,
+    deploy: Deploy,
+    choice: &StrategyChoice,
+) -> Result<Vec<Op>, AdminError> {
+    let (environment, id) = (&deploy.environment, &deploy.api_id);
+    let subject = RolloutSubject::api(id);
+    require_no_rollout(state, environment, &subject)?;
+    let Some(strategy) = strategy(state, environment, choice)? else {
+        return Ok(vec![deploy.into()]);
+    };
+    let new: ApiObject<Value> = serde_json::from_slice(&deploy.object)
+        .map_err(|error| AdminError::Internal(format!("a new object: {error}")))?;
+    let old = lookup::live_object(state, environment, id)?;
+    let Some(old) = old.filter(|old| old.started && new.started) else {
+        return Ok(vec![deploy.into()]);
+    };
+    // An older node would ignore `is_candidate`, and stop at the document.
+    let (needed, level) = (level::ROLLOUTS, query::feature_level(state)?);
+    if level < needed {
+        let message = format!("rollouts need feature level {needed}, the cluster has {level}");
+        return Err(AdminError::precondition("FEATURE_LEVEL", message));
+    }
+    if strategy.allow_failures || strategy.allow_client_errors {
+        check_level(
+            state,
+            "allowing failures or client errors",
+            level::OWNERSHIP,
+        )?;
+    }
+    let source = "/services/dynamicProperty";
+    if old.definition.pointer(source) != new.definition.pointer(source) {
+        let message = "services.dynamicProperty has changed, and both versions of a rollout would share the fetched \
+                       properties: deploy this change with `tidegate deploy --no-waves`";
+        return Err(AdminError::precondition("ROLLOUT_NOT_POSSIBLE", message));
+    }
+    let rollout = Rollout::new(deploy.number, strategy).put_op(environment, &subject);
+    let deploy = Deploy {
+        is_candidate: true,
+        ..deploy
+    };
+    Ok(vec![deploy.into(), rollout])
+}
+
+/// Like [`stage`], for an asset. `requested` is its whole strategy: the default one is for APIs.
+pub(crate) fn stage_asset(
+    state: &dyn StateReader,
+    deploy: DeployAsset,
+    requested: Option<&RolloutStrategy>,
+) -> Result<Vec<Op>, AdminError> {
+    let (environment, subject) = (
+        &deploy.environment,
+        RolloutSubject::new(deploy.kind(), &deploy.id),
+    );
+    require_no_rollout(state, environment, &subject)?;
+    let Some(requested) = requested else {
+        return Ok(vec![deploy.into()]);
+    };
+    let strategy =
+        Strategy::parse(&requested_fields(requested).collect()).map_err(AdminError::Invalid)?;
+    let old = deploy.kind().get(state, environment, &deploy.id)?;
+    let Some(old) = old.filter(|old| old.value.is_deployed) else {
+        return Ok(vec![deploy.into()]);
+    };
+    check_level(state, "a rollout of an asset", level::ASSET_ROLLOUTS)?;
+    if old.value.has_dynamic_values || deploy.has_dynamic_values {
+        let message = "the dictionary is dynamic, and fetched values reach all edges at once: deploy it without --waves";
+        return Err(AdminError::precondition("ROLLOUT_NOT_POSSIBLE", message));
+    }
+    let rollout = Rollout::new(deploy.number, strategy).put_op(environment, &subject);
+    Ok(vec![
+        DeployAsset {
+            is_candidate: true,
+            ..deploy
+        }
+        .into(),
+        rollout,
+    ])
+}
+
+fn require_no_rollout(
+    state: &dyn StateReader,
+    environment: &str,
+    subject: &RolloutSubject,
+) -> Result<(), AdminError> {
+    if query::live(state, environment, &subject.candidate_kind(), &subject.id)?.is_none() {
+        return Ok(());
+    }
+    let named = Named::read(state, environment, subject.clone())?;
+    let message = format!(
+        "deployment {} of {named} is being rolled out: wait for it, or end it with `tidegate rollout abort`",
+        named.deployed_number
+    );
+    Err(AdminError::precondition("ROLLOUT_IN_PROGRESS", message))
+}
+
+fn strategy(
+    state: &dyn StateReader,
+    environment: &str,
+    choice: &StrategyChoice,
+) -> Result<Option<Strategy>, AdminError> {
+    let fields = match choice {
+        StrategyChoice::AllAtOnce => None,
+        StrategyChoice::Default => default_fields(state, environment)?,
+        StrategyChoice::Requested(requested) => {
+            let mut fields = default_fields(state, environment)?.unwrap_or_default();
+            fields.extend(requested_fields(requested));
+            Some(fields)
+        }
+    };
+    let strategy = fields.map(|fields| Strategy::parse(&fields.into()));
+    strategy.transpose().map_err(AdminError::Invalid)
+}
+
+fn default_fields(
+    state: &dyn StateReader,
+    environment: &str,
+) -> Result<Option<Map<String, Value>>, AdminError> {
+    let Some(settings) = ENVIRONMENTS.get(state, "", environment)? else {
+        return Ok(None);
+    };
+    let settings: Value = decode(&settings.value)?;
+    Ok(settings.get("rollout").and_then(Value::as_object).cloned())
+}
+
+/// Returns the fields that a request sets, as an environment would have them. Numbers become texts, because JSON has no NaN.
+fn requested_fields(requested: &RolloutStrategy) -> impl Iterator<Item = (String, Value)> {
+    let fields = [
+        (
+            "waves",
+            json!(Some(&requested.waves).filter(|waves| !waves.is_empty())),
+        ),
+        (
+            "soak",
+            json!(requested.soak_seconds.map(|seconds| format!("{seconds}s"))),
+        ),
+        ("approval", json!(requested.approval)),
+        (
+            "maxErrorRate",
+            json!(requested.max_error_rate.map(|rate| format!("{rate}%"))),
+        ),
+        (
+            "maxP99Ratio",
+            json!(requested.max_p99_ratio.map(|ratio| ratio.to_string())),
+        ),
+        ("minRequests", json!(requested.min_requests)),
+        ("allowFailures", json!(requested.allow_failures)),
+        ("allowClientErrors", json!(requested.allow_client_errors)),
+    ];
+    let set = fields.into_iter().filter(|(_, value)| !value.is_null());
+    set.map(|(name, value)| (name.to_owned(), value))
+}
+
+/// Returns whether the release of an edge knows the waves of `subject`.
+pub(crate) fn follows_waves(edge: &PeerEdge, subject: &RolloutSubject) -> bool {
+    subject
+        .asset
+        .map_or(edge.follows_waves, |_| edge.follows_asset_waves)
+}

@@ -1,0 +1,114 @@
+//! The kind `Environment`: the settings of an environment. Applying it creates the environment.
+
+use serde_json::{Value, json};
+use tidegate_control_access::{ENVIRONMENTS, Target, decode};
+use tidegate_control_admin_core::{
+    AdminError, PreparedWrite,
+    authorization::{Check, KindRules},
+    resource::{check_level, plain::PlainHooks},
+};
+use tidegate_control_auth::random_hex;
+use tidegate_model::{
+    Violation,
+    access::{Action, ENVIRONMENT, Permission, reviewers},
+    document::PlainKind,
+};
+use tidegate_state::{Collection as _, DocumentRecord, Op, StateReader, level, query};
+
+use super::{create, delete};
+
+pub struct Environments;
+
+impl PlainHooks for Environments {
+    fn definition(&self) -> &'static PlainKind {
+        &ENVIRONMENT
+    }
+
+    fn level(&self) -> u32 {
+        ENVIRONMENTS.level
+    }
+
+    fn id_of(&self, name: &str) -> Result<Option<String>, Violation> {
+        create::check_id("name", name).map(|()| Some(name.to_owned()))
+    }
+
+    /// The environments with default settings.
+    fn implicit(&self, state: &dyn StateReader) -> Result<Vec<(String, Value)>, AdminError> {
+        let mut found = Vec::new();
+        for id in create::ids(state)? {
+            if ENVIRONMENTS.get(state, "", &id)?.is_none() {
+                found.push((id.clone(), json!({"name": id})));
+            }
+        }
+        Ok(found)
+    }
+
+    fn on_put(
+        &self,
+        state: &dyn StateReader,
+        write: &mut PreparedWrite,
+        _environment: &str,
+        _before: Option<&DocumentRecord>,
+        record: &DocumentRecord,
+    ) -> Result<(), AdminError> {
+        if !reviewers(&decode(record)?).is_empty() {
+            check_level(state, "a list of reviewers", level::OWNERSHIP)?;
+        }
+        let settings: Value = decode(record)?;
+        if ["allowFailures", "allowClientErrors"]
+            .iter()
+            .any(|field| settings["rollout"].get(field).is_some())
+        {
+            check_level(
+                state,
+                "allowing failures or client errors",
+                level::OWNERSHIP,
+            )?;
+        }
+        if query::environment(state, &record.id)?.is_none() {
+            let created = create::prepare(state, &record.id, random_hex::<32>()?.into())?;
+            write.preconditions.extend(created.preconditions);
+            write.ops.extend(created.ops);
+        }
+        Ok(())
+    }
+
+    fn on_delete(
+        &self,
+        state: &dyn StateReader,
+        write: &mut PreparedWrite,
+        _environment: &str,
+        record: &DocumentRecord,
+    ) -> Result<(), AdminError> {
+        self.delete_implicit(state, write, &record.id).map(drop)
+    }
+
+    fn delete_implicit(
+        &self,
+        state: &dyn StateReader,
+        write: &mut PreparedWrite,
+        id: &str,
+    ) -> Result<bool, AdminError> {
+        delete::prepare(state, write, id).map(|()| true)
+    }
+}
+
+impl KindRules for Environments {
+    fn authorize(&self, check: &mut Check<'_>, op: &Op) -> Result<(), AdminError> {
+        let require =
+            |action| check.require(&Target::Organization, Permission::Environment, action);
+        match op {
+            Op::PutEnvironment(_) => require(Action::Create),
+            // The creation of the environment is an operation of its own.
+            Op::PutDocument(op) if query::environment(check.state, &op.record.id)?.is_none() => {
+                Ok(())
+            }
+            Op::PutDocument(op) => check.require(
+                &Target::in_environment(&op.record.id),
+                Permission::Settings,
+                Action::Update,
+            ),
+            _ => require(Action::Delete),
+        }
+    }
+}

@@ -1,0 +1,16 @@
+//! Rollouts: deployments that reach the edges in waves. The decisions are those of
+//! [`tidegate_control_distribution::rollouts`]; this module starts rollouts, runs them on the leader and serves them.
+
+mod enforce;
+mod events;
+mod leader;
+mod observe;
+mod render;
+mod service;
+
+pub use self::{
+    enforce::{RolloutEnds, RolloutRules},
+    events::RolloutEvent,
+    leader::Leader,
+    service::RolloutService,
+};

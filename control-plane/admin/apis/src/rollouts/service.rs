@@ -1,0 +1,313 @@
+//! The `RolloutService` handlers.
+
+use std::sync::Arc;
+
+use prost::Message as _;
+use tidegate_control_admin_core::{
+    AdminError, Call, IdempotentRequest, PreparedWrite, Store,
+    asset_kinds::{kind_of, stored_kind},
+    authorization, environment, lookup,
+    render::notice as render_notice,
+};
+use tidegate_control_distribution::{
+    edges::EdgeDirectory,
+    rollouts::{Change, Figures, Rollout, Status as RolloutStatus},
+};
+use tidegate_model::{Notice, access::Permission};
+use tidegate_proto::admin::v1::{
+    self as proto, DeployApiRequest, DeployAssetRequest, Deployment, ListRolloutsRequest,
+    ListRolloutsResponse, RolloutRequest, StartRolloutRequest, rollout_service_server,
+};
+use tidegate_state::{Collection as _, RolloutSubject, StateReader};
+use tokio::time::timeout_at;
+use tonic::{Request, Response, Status};
+
+use super::{
+    observe::{EdgeList, Observed},
+    render,
+};
+use crate::{
+    apis::ApiService,
+    assets::AssetService,
+    deployments::{Named, StrategyChoice},
+};
+
+/// Serves `tidegate.admin.v1.RolloutService`.
+#[derive(Debug)]
+pub struct RolloutService {
+    pub store: Store,
+    pub edges: Arc<EdgeDirectory>,
+    pub apis: Arc<ApiService>,
+    pub assets: AssetService,
+}
+
+impl RolloutService {
+    /// Changes a rollout that has not ended. `next` also gets the name of the caller.
+    async fn change(
+        &self,
+        request: Request<RolloutRequest>,
+        method: &str,
+        next: fn(&Rollout, &str) -> Rollout,
+    ) -> Result<Response<proto::Rollout>, Status> {
+        let (call, body) = (Call::of(&request)?, request.into_inner());
+        let idempotency =
+            IdempotentRequest::new(&call, method, &body.idempotency_key, &body.encode_to_vec())?;
+        let environment = environment(&body.environment)?;
+        let (target, asked) = (environment.clone(), body.clone());
+        let actor = call.actor();
+        let prepare = move |state: &dyn StateReader| {
+            let (named, Observed { stored, .. }) = find(state, &target, &asked)?;
+            if stored.value.status.is_finished() {
+                let number = stored.value.deployment;
+                let message =
+                    format!("the rollout of deployment {number} of {named} is not in progress");
+                return Err(AdminError::precondition("ROLLOUT_FINISHED", message));
+            }
+            if let Some(wave) = body
+                .wave
+                .filter(|wave| *wave as usize != stored.value.waves.len())
+            {
+                let message = format!(
+                    "the rollout of {named} is in {}, not in wave {wave}",
+                    stored.value.describe_wave()
+                );
+                return Err(AdminError::precondition("ROLLOUT_IN_OTHER_WAVE", message));
+            }
+            let next = next(&stored.value, &actor);
+            if next == stored.value {
+                return Ok(PreparedWrite::default());
+            }
+            Ok(Change::new(state, &target, &named.subject, &stored, &next)?.into())
+        };
+        let committed = self.store.write(&call, &idempotency, prepare).await?;
+        let work = move |state: &dyn StateReader| {
+            let (named, observed) = find(state, &environment, &body)?;
+            Ok(render::summary(&named, &observed.stored))
+        };
+        let rollout = self.store.read_after(&call, &committed, work).await?;
+        Ok(Response::new(rollout))
+    }
+
+    async fn details(
+        &self,
+        call: &Call,
+        request: RolloutRequest,
+    ) -> Result<proto::Rollout, AdminError> {
+        let environment = environment(&request.environment)?;
+        let work = move |state: &dyn StateReader| {
+            let (named, observed) = find(state, &environment, &request)?;
+            let figures =
+                Figures::read(state, &environment, &named.subject, &observed.stored.value)?;
+            Ok((named, observed, figures))
+        };
+        let (named, observed, mut figures) = self.store.read(call, work).await?;
+        let rollout = &observed.stored.value;
+        let is_rolled_back = matches!(rollout.status, RolloutStatus::RolledBack { .. });
+        if named.deployed_number > rollout.deployment + u64::from(is_rolled_back) {
+            // Edges run neither of its versions any more.
+            return Ok(render::details(&named, &observed.stored, &[], &figures));
+        }
+        let edges = EdgeList::fetch(&self.edges).await;
+        let assign = move |state: &dyn StateReader| {
+            let mut rollouts = [observed];
+            edges.assign(state, &mut rollouts)?;
+            Ok((edges, rollouts))
+        };
+        let (edges, [mut observed]) = self.store.read_local(call, assign).await?;
+        if !observed.stored.value.status.is_finished() {
+            edges.count_traffic(&self.edges, vec![&mut observed]).await;
+            figures = Figures::of(&observed.stored.value, &observed.edges);
+        }
+        Ok(render::details(
+            &named,
+            &observed.stored,
+            &observed.edges,
+            &figures,
+        ))
+    }
+}
+
+#[tonic::async_trait]
+impl rollout_service_server::RolloutService for RolloutService {
+    async fn start_rollout(
+        &self,
+        request: Request<StartRolloutRequest>,
+    ) -> Result<Response<Deployment>, Status> {
+        let (call, body) = (Call::of(&request)?, request.into_inner());
+        let (key, content) = (&body.idempotency_key, body.encode_to_vec());
+        let idempotency = IdempotentRequest::new(&call, "StartRollout", key, &content)?;
+        let environment = environment(&body.environment)?;
+        let asset = kind_of(body.asset_kind()).ok();
+        let StartRolloutRequest {
+            label,
+            message,
+            if_match,
+            force,
+            strategy,
+            ..
+        } = body;
+        let strategy = strategy.unwrap_or_default();
+        let mut deployment = if asset.is_some() {
+            let deploy = DeployAssetRequest {
+                environment: environment.clone(),
+                kind: body.asset_kind,
+                asset: body.asset,
+                label,
+                message,
+                if_match,
+                force,
+                ..DeployAssetRequest::default()
+            };
+            self.assets
+                .deploy(&call, &idempotency, deploy, Some(strategy))
+                .await?
+        } else {
+            let deploy = DeployApiRequest {
+                environment: environment.clone(),
+                api: body.api,
+                label,
+                message,
+                if_match,
+                force,
+                ..DeployApiRequest::default()
+            };
+            self.apis
+                .deploy(
+                    &call,
+                    &idempotency,
+                    deploy,
+                    StrategyChoice::Requested(strategy),
+                )
+                .await?
+                .into_inner()
+        };
+        let subject = RolloutSubject {
+            asset: asset.map(stored_kind),
+            id: deployment.api_id.clone(),
+        };
+        let number = deployment.number;
+        let is_skipped = move |state: &dyn StateReader| {
+            let newest = Rollout::read(state, &environment, &subject)?;
+            Ok(newest.is_none_or(|newest| newest.value.deployment < number))
+        };
+        if self.store.read_local(&call, is_skipped).await? {
+            let message = match asset {
+                None => "the API was not being served, so it was deployed to all edges at once",
+                Some(_) => "it had no deployed version, so it was deployed to all edges at once",
+            };
+            let notice = Notice::new("rollout-skipped", "", message);
+            deployment.notices.push(render_notice(&notice));
+        }
+        Ok(Response::new(deployment))
+    }
+
+    async fn get_rollout(
+        &self,
+        request: Request<RolloutRequest>,
+    ) -> Result<Response<proto::Rollout>, Status> {
+        let (call, body) = (Call::of(&request)?, request.into_inner());
+        let details = self.details(&call, body);
+        let details = timeout_at(call.deadline.at(), details).await;
+        Ok(Response::new(details.unwrap_or(Err(AdminError::Deadline))?))
+    }
+
+    async fn list_rollouts(
+        &self,
+        request: Request<ListRolloutsRequest>,
+    ) -> Result<Response<ListRolloutsResponse>, Status> {
+        let (call, body) = (Call::of(&request)?, request.into_inner());
+        let environment = environment(&body.environment)?;
+        let read = self
+            .store
+            .read_as(&call, move |state, principal, revision| {
+                lookup::environment(state, &environment)?;
+                let visible = principal.visible_apis(&environment, Permission::Definition)?;
+                let mut rollouts = Vec::new();
+                for Observed {
+                    subject, stored, ..
+                } in Observed::read_active(state, &environment)?
+                {
+                    let is_visible = match subject.asset {
+                        None => visible.contains(&subject.id),
+                        Some(kind) => match kind
+                            .get(state, &environment, &subject.id)?
+                            .filter(|_| body.with_assets)
+                        {
+                            Some(asset) => authorization::may_read_asset(
+                                state,
+                                principal,
+                                &environment,
+                                &asset.value,
+                            )?,
+                            None => false,
+                        },
+                    };
+                    if is_visible {
+                        rollouts.push(render::summary(
+                            &Named::read(state, &environment, subject)?,
+                            &stored,
+                        ));
+                    }
+                }
+                rollouts.sort_by(|a, b| a.api_name.cmp(&b.api_name));
+                Ok(ListRolloutsResponse { rollouts, revision })
+            });
+        Ok(Response::new(read.await?))
+    }
+
+    async fn pause_rollout(
+        &self,
+        request: Request<RolloutRequest>,
+    ) -> Result<Response<proto::Rollout>, Status> {
+        let pause = |rollout: &Rollout, actor: &str| match rollout.status {
+            RolloutStatus::Running => rollout.with_status(RolloutStatus::Paused {
+                reason: format!("{actor} has paused it"),
+                needs_acceptance: false,
+            }),
+            _ => rollout.clone(),
+        };
+        self.change(request, "PauseRollout", pause).await
+    }
+
+    async fn resume_rollout(
+        &self,
+        request: Request<RolloutRequest>,
+    ) -> Result<Response<proto::Rollout>, Status> {
+        self.change(request, "ResumeRollout", |rollout, _| rollout.resumed())
+            .await
+    }
+
+    async fn abort_rollout(
+        &self,
+        request: Request<RolloutRequest>,
+    ) -> Result<Response<proto::Rollout>, Status> {
+        let abort = |rollout: &Rollout, actor: &str| {
+            let reason = format!("{actor} has aborted it in {}", rollout.describe_wave());
+            rollout.with_status(RolloutStatus::rolled_back(&reason))
+        };
+        self.change(request, "AbortRollout", abort).await
+    }
+
+    async fn promote_rollout(
+        &self,
+        request: Request<RolloutRequest>,
+    ) -> Result<Response<proto::Rollout>, Status> {
+        let promote = |rollout: &Rollout, _: &str| rollout.with_status(RolloutStatus::Completed);
+        self.change(request, "PromoteRollout", promote).await
+    }
+}
+
+fn find(
+    state: &dyn StateReader,
+    environment: &str,
+    request: &RolloutRequest,
+) -> Result<(Named, Observed), AdminError> {
+    let (kind, name, missing) = match kind_of(request.asset_kind()) {
+        Ok(kind) => (Some(kind), &request.asset, "rollout of"),
+        Err(_no_asset) => (None, &request.api, "rollout of API"),
+    };
+    let named = Named::find(state, environment, kind, name)?;
+    let observed = Observed::read(state, environment, &named.subject)?;
+    let observed = observed.ok_or_else(|| AdminError::not_found(missing, &named.name))?;
+    Ok((named, observed))
+}

@@ -1,0 +1,251 @@
+//! Prepares the operations for all documents of one apply request.
+
+use std::{
+    cell::OnceCell,
+    collections::{BTreeMap, BTreeSet},
+};
+
+use tidegate_control_access::Principal;
+use tidegate_control_admin_apis::assets::{Assets, NewGroup, group_of};
+use tidegate_control_admin_core::{
+    AdminError, PreparedWrite, dry_run, lookup, render, resource::DeployOutcome,
+};
+use tidegate_control_admin_subscriptions::applications::ApplicationType;
+use tidegate_model::{
+    Violation,
+    document::{SourceDocument, unsupported},
+    validate::ListenerClaim,
+};
+use tidegate_proto::admin::v1::{ApplyResult, Deployment, apply_result::Outcome};
+use tidegate_state::{StateReader, query};
+
+use super::{
+    contents::{Contents, Rejected},
+    request::ParsedApply,
+    resources::Pending,
+    response,
+};
+
+/// Maximum total size of the drafts and published objects of a request, which must fit into one log
+/// entry.
+const BYTES_MAX: usize = tidegate_state::TXN_BYTES_MAX - (1 << 20);
+
+/// Maximum number of times that a request is prepared, each without more of its pages and files.
+const ATTEMPTS_MAX: usize = 4;
+
+/// Prepares a parsed request. The response data holds the result of each document. A dry run does
+/// the same and adds diffs.
+pub fn prepare(
+    state: &dyn StateReader,
+    principal: &Principal<'_>,
+    parsed: &ParsedApply,
+) -> Result<PreparedWrite, AdminError> {
+    let mut rejected = Rejected::new();
+    // One attempt finds the files that cannot be stored, and one the pages.
+    for _ in 0..ATTEMPTS_MAX {
+        match attempt(state, principal, parsed, &rejected)? {
+            Ok(write) => return Ok(write),
+            Err(more) => rejected.extend(more),
+        }
+    }
+    Err(AdminError::field(
+        "documents",
+        "pages and media that fit together",
+    ))
+}
+
+/// Prepares the request without the `rejected` pages and files. Returns those that turn out to be rejected too.
+fn attempt(
+    state: &dyn StateReader,
+    principal: &Principal<'_>,
+    parsed: &ParsedApply,
+    rejected: &Rejected,
+) -> Result<Result<PreparedWrite, Rejected>, AdminError> {
+    let mut batch = Batch::new(state, principal, parsed, rejected);
+    // APIs may refer to the groups and roles of the same request.
+    batch.add_global(state)?;
+    batch.add_users(state)?;
+    batch.prune_apis()?;
+    let pruned = dry_run::after(state, &batch.write)?;
+    // The request may have created it.
+    if batch.violations.is_empty() {
+        lookup::environment(&pruned, &parsed.environment)?;
+    } else if query::environment(&pruned, &parsed.environment)?.is_none() {
+        return Err(AdminError::Invalid(batch.violations));
+    }
+    let mut batch = Batch {
+        state: &pruned,
+        ..batch
+    };
+    let documents = || parsed.documents.iter().enumerate();
+    // Assets come first, whatever the file order, because APIs may refer to them.
+    let (asset_documents, others): (Vec<_>, Vec<_>) =
+        documents().partition(|(_, (_, one))| matches!(one, SourceDocument::Asset(_)));
+    for (index, (source, document)) in asset_documents.into_iter().chain(others) {
+        let before = batch.violations.len();
+        batch.add(index, source, document)?;
+        for violation in batch.violations.iter_mut().skip(before) {
+            if violation.source.is_empty() {
+                violation.source.clone_from(source);
+            }
+        }
+    }
+    batch.prune_assets()?;
+    batch.add_subscriptions(state)?;
+    batch.add_media(state)?;
+    batch.add_plain(state)?;
+    if !batch.newly_rejected.is_empty() {
+        return Ok(Err(batch.newly_rejected));
+    }
+    batch.add_members(state)?;
+    batch.report_terms(state)?;
+    let write = batch.finish()?;
+    if parsed.dry_run {
+        dry_run::check(state, &write)?;
+    }
+    Ok(Ok(write))
+}
+
+pub(super) struct Batch<'a> {
+    pub(super) state: &'a dyn StateReader,
+    /// The caller's rights before the request.
+    pub(super) principal: &'a Principal<'a>,
+    pub(super) parsed: &'a ParsedApply,
+    pub(super) write: PreparedWrite,
+    /// Results with their document index: assets are processed first, but reported in document
+    /// order.
+    pub(super) results: Vec<(usize, ApplyResult)>,
+    pub(super) violations: Vec<Violation>,
+    /// Claims of the preceding documents.
+    pub(super) claims: Vec<ListenerClaim>,
+    pub(super) groups: Vec<NewGroup>,
+    /// Kind and ID of the non-API resources that the request's documents describe.
+    pub(super) described: BTreeSet<(&'static str, String)>,
+    pub(super) pending: Vec<Pending>,
+    /// The pages and files of the API documents.
+    pub(super) contents: Vec<Contents>,
+    /// How many operations they may still add.
+    pub(super) content_ops_left: usize,
+    /// Those that earlier attempts could not store.
+    pub(super) rejected: &'a Rejected,
+    pub(super) newly_rejected: Rejected,
+    pub(super) names: BTreeSet<String>,
+    pub(super) ids: BTreeSet<String>,
+    pub(super) plans: BTreeMap<String, String>,
+    /// IDs of the stored APIs by cross ID, loaded on first use.
+    pub(super) cross_ids: OnceCell<BTreeMap<String, String>>,
+    pub(super) bytes: usize,
+}
+
+impl<'a> Batch<'a> {
+    fn new(
+        state: &'a dyn StateReader,
+        principal: &'a Principal<'a>,
+        parsed: &'a ParsedApply,
+        rejected: &'a Rejected,
+    ) -> Self {
+        Self {
+            state,
+            principal,
+            parsed,
+            write: PreparedWrite::default(),
+            results: Vec::new(),
+            violations: Vec::new(),
+            claims: Vec::new(),
+            groups: Vec::new(),
+            described: BTreeSet::new(),
+            pending: Vec::new(),
+            contents: Vec::new(),
+            content_ops_left: 0,
+            rejected,
+            newly_rejected: Rejected::new(),
+            names: BTreeSet::new(),
+            ids: BTreeSet::new(),
+            plans: BTreeMap::new(),
+            cross_ids: OnceCell::new(),
+            bytes: 0,
+        }
+    }
+
+    fn finish(mut self) -> Result<PreparedWrite, AdminError> {
+        if !self.violations.is_empty() {
+            return Err(AdminError::Invalid(self.violations));
+        }
+        self.results.sort_by_key(|(index, _)| *index);
+        let results = self.results.into_iter().map(|(_, result)| result);
+        let response = response::encode(results.collect());
+        // The response of a dry run is not stored.
+        let bytes = match self.parsed.dry_run {
+            true => self.bytes,
+            false => self.bytes + response.len(),
+        };
+        if bytes > BYTES_MAX {
+            let expected = format!("at most {BYTES_MAX} bytes in one request, not {bytes}");
+            return Err(AdminError::field("documents", &expected));
+        }
+        Ok(PreparedWrite {
+            response,
+            ..self.write
+        })
+    }
+
+    pub(super) fn push(
+        &mut self,
+        index: usize,
+        source: &str,
+        result: ApplyResult,
+        deploys: DeployOutcome,
+    ) {
+        let annotation = &self.parsed.annotation;
+        let deployment = deploys.number().map(|number| Deployment {
+            api_id: result.id.clone(),
+            number,
+            label: annotation.label.clone(),
+            message: annotation.message.clone(),
+            ..Deployment::default()
+        });
+        let result = ApplyResult {
+            source: source.to_owned(),
+            deployment,
+            awaits_deployment: deploys == DeployOutcome::Pending,
+            ..result
+        };
+        self.results.push((index, result));
+    }
+
+    fn add(
+        &mut self,
+        index: usize,
+        source: &str,
+        document: &SourceDocument,
+    ) -> Result<(), AdminError> {
+        match document {
+            SourceDocument::Api(api) => self.add_api(index, source, api)?,
+            SourceDocument::Asset(asset) => {
+                let applied = self.add_resource(index, source, Assets(asset.kind), asset)?;
+                self.groups.extend(applied.and_then(group_of));
+            }
+            SourceDocument::Application(application) => {
+                self.add_resource(index, source, ApplicationType, application)?;
+            }
+            // Resources are inlined into the APIs that refer to them; the others have their own steps.
+            SourceDocument::Resource(_)
+            | SourceDocument::Subscription(_)
+            | SourceDocument::Manifest(_) => {}
+            SourceDocument::LeftOut { kind, name, notice } => {
+                let result = ApplyResult {
+                    kind: kind.clone(),
+                    name: name.clone(),
+                    outcome: Outcome::Unchanged.into(),
+                    notices: vec![render::notice(notice)],
+                    ..ApplyResult::default()
+                };
+                self.push(index, source, result, DeployOutcome::Skipped);
+            }
+            SourceDocument::Unsupported { kind, name } => {
+                self.violations.push(unsupported(kind, name));
+            }
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,32 @@
+//! Applies documents as drafts, atomically: computes the outcome of each, all violations, and the
+//! operations.
+
+mod access;
+mod api;
+mod asset_documents;
+mod batch;
+pub(super) mod contents;
+mod identity;
+mod import;
+mod media;
+mod members;
+mod nesting;
+#[cfg(test)]
+mod plain_tests;
+mod promoted;
+mod properties;
+mod prune;
+mod request;
+mod resources;
+mod response;
+mod subscription_documents;
+mod terms;
+#[cfg(test)]
+pub(crate) mod test_kinds;
+
+pub use self::{batch::prepare, request::parse, resources::Pending};
+pub(crate) use self::{
+    members::entry_name,
+    request::ParsedApply,
+    response::{complete, updated_applications},
+};

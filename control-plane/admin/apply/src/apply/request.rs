@@ -1,0 +1,162 @@
+//! Parses the files and options of an apply request.
+
+use tidegate_control_access::Target;
+use tidegate_control_admin_apis::deployments::StrategyChoice;
+use tidegate_control_admin_core::{AdminError, registry::Registry, resource::DeploymentAnnotation};
+use tidegate_model::{
+    Violation,
+    document::{SourceDocument, parse_source, resolve_references},
+};
+use tidegate_proto::admin::v1::{ApplyMode, ApplyRequest};
+use tidegate_sealing::SealingKey;
+
+use super::{import, prune, resources::has_own_step};
+use crate::domains::RestrictedDomains;
+
+/// Maximum number of files per request.
+const FILES_MAX: usize = 1000;
+/// Maximum number of documents per request, across all files.
+const DOCUMENTS_MAX: usize = 500;
+/// Maximum number of users, member lists and media files besides those.
+const DECLARED_MAX: usize = 4000;
+
+/// A parsed apply request.
+#[derive(Debug)]
+pub struct ParsedApply {
+    pub environment: String,
+    pub(super) registry: Registry,
+    /// Source name and document.
+    pub(super) documents: Vec<(String, SourceDocument)>,
+    pub(super) deploy: bool,
+    pub(super) strategy: StrategyChoice,
+    /// Whether content that a gate has rolled back is deployed too.
+    pub(super) is_forced: bool,
+    pub(super) if_match: String,
+    pub(super) annotation: DeploymentAnnotation,
+    pub(super) dry_run: bool,
+    pub(super) mode: ApplyMode,
+    /// Manager of the described resources; may be empty.
+    pub(super) managed_by: String,
+    /// API whose encrypted properties the documents may also contain; may be empty.
+    pub(super) copied_from: String,
+    /// Resources that may be deleted if no document describes them.
+    pub(super) prunable: Option<Vec<String>>,
+    /// Seed for generated IDs.
+    pub(super) seed: String,
+    /// Key that seals properties.
+    pub(super) key: SealingKey,
+    /// The API in another environment that the only document is a copy of.
+    pub promoted_from: Option<Target>,
+}
+
+/// Parses all files; violations of all files are reported together.
+pub fn parse(
+    registry: Registry,
+    environment: String,
+    key: SealingKey,
+    request: &ApplyRequest,
+    seed: String,
+) -> Result<ParsedApply, AdminError> {
+    if request.documents.len() > FILES_MAX {
+        return Err(AdminError::field(
+            "documents",
+            &format!("at most {FILES_MAX} files"),
+        ));
+    }
+    if request.import_options.is_some() && request.documents.len() != 1 {
+        return Err(AdminError::field("documents", "one file to import"));
+    }
+    let annotation = DeploymentAnnotation::parse(&request.label, &request.message)?;
+    let prunable = prune::requested(request)?;
+    let mut documents = Vec::new();
+    let mut violations = Vec::new();
+    for (index, file) in request.documents.iter().enumerate() {
+        let name = if file.name.is_empty() {
+            format!("documents[{index}]")
+        } else {
+            file.name.chars().take(256).collect()
+        };
+        let parsed = match &request.import_options {
+            Some(options) => import::documents(&name, &file.content, options),
+            None => parse_source(&name, &file.content),
+        };
+        match parsed {
+            Ok(found) => documents.extend(found.into_iter().map(|one| (name.clone(), one))),
+            Err(found) => violations.extend(found),
+        }
+    }
+    if !violations.is_empty() {
+        return Err(AdminError::Invalid(violations));
+    }
+    resolve_references(&mut documents);
+    check_counts(&documents)?;
+    let apis = documents
+        .iter()
+        .filter(|(_, one)| matches!(one, SourceDocument::Api(_)))
+        .count();
+    if !request.if_match.is_empty() && apis != 1 {
+        return Err(AdminError::field(
+            "if_match",
+            "an etag only when exactly one API is applied",
+        ));
+    }
+    Ok(ParsedApply {
+        registry,
+        environment,
+        documents,
+        deploy: request.deploy,
+        strategy: StrategyChoice::default_unless(request.skip_rollout),
+        is_forced: request.force,
+        if_match: request.if_match.clone(),
+        annotation,
+        dry_run: request.dry_run,
+        mode: request.mode(),
+        managed_by: request.managed_by.clone(),
+        copied_from: request.copied_from.clone(),
+        prunable,
+        seed,
+        key,
+        promoted_from: None,
+    })
+}
+
+fn check_counts(documents: &[(String, SourceDocument)]) -> Result<(), AdminError> {
+    let is_declared = |one: &SourceDocument| matches!(one, SourceDocument::Manifest(manifest) if has_own_step(manifest));
+    let declared = documents.iter().filter(|(_, one)| is_declared(one)).count();
+    let others = documents.len() - declared;
+    if documents.is_empty() || others > DOCUMENTS_MAX {
+        return Err(AdminError::field(
+            "documents",
+            &format!("1 to {DOCUMENTS_MAX} documents, not {others}"),
+        ));
+    }
+    if declared > DECLARED_MAX {
+        let expected =
+            format!("at most {DECLARED_MAX} of the kinds User, Members and Media, not {declared}");
+        return Err(AdminError::field("documents", &expected));
+    }
+    Ok(())
+}
+
+impl ParsedApply {
+    /// Restricts API listeners to the configured domains.
+    pub(crate) fn restricted(mut self, domains: &RestrictedDomains) -> Result<Self, AdminError> {
+        let mut violations = Vec::new();
+        for (source, document) in &mut self.documents {
+            let SourceDocument::Api(api) = document else {
+                continue;
+            };
+            let (found, notices) = domains.apply(&mut api.canonical);
+            api.notices.extend(notices);
+            violations.extend(found.into_iter().map(|violation| Violation {
+                source: source.clone(),
+                ..violation
+            }));
+        }
+        if violations.is_empty() {
+            Ok(self)
+        } else {
+            Err(AdminError::Invalid(violations))
+        }
+    }
+}

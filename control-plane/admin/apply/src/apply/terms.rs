@@ -1,0 +1,35 @@
+//! Reports the plans whose terms and conditions name no page.
+
+use tidegate_control_admin_core::{AdminError, definition::text, dry_run, render};
+use tidegate_control_admin_portal::pages;
+use tidegate_model::document::SourceDocument;
+use tidegate_state::StateReader;
+
+use super::batch::Batch;
+
+impl Batch<'_> {
+    /// Runs last, because a page may come with its plan. `stored` is the state before the request.
+    pub(super) fn report_terms(&mut self, stored: &dyn StateReader) -> Result<(), AdminError> {
+        let parsed = self.parsed;
+        let has_terms = |index: usize| match parsed.documents.get(index) {
+            Some((_, SourceDocument::Api(api))) => {
+                let mut plans = api.canonical["plans"].as_array().into_iter().flatten();
+                plans.any(|plan| text(plan, "generalConditions").is_some_and(|id| !id.is_empty()))
+            }
+            _ => false,
+        };
+        let results = self.results.iter_mut();
+        let apis = Vec::from_iter(
+            results.filter(|(index, result)| result.kind == "Api" && has_terms(*index)),
+        );
+        if apis.is_empty() || !self.violations.is_empty() {
+            return Ok(());
+        }
+        let after = dry_run::after(stored, &self.write)?;
+        for (_, result) in apis {
+            let notices = pages::missing_terms(&after, &parsed.environment, &result.id)?;
+            result.notices.extend(notices.iter().map(render::notice));
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,126 @@
+//! Writes the draft or an earlier version of an API in a format.
+
+use serde_json::Value;
+use tidegate_control_access::{Principal, Target};
+use tidegate_control_admin_apis::{apis, deployments::historic_document};
+use tidegate_control_admin_core::{AdminError, definition::text, document_text, etag, lookup};
+use tidegate_control_admin_portal::pages;
+use tidegate_model::{
+    Api, document,
+    document::{DocumentFormat, ExportInfo},
+    openapi,
+    page::STORED_MARK,
+};
+use tidegate_proto::admin::{
+    v1 as proto,
+    v1::{ExportApiRequest, ExportApiResponse},
+};
+use tidegate_state::StateReader;
+
+use super::{
+    members,
+    parts::{ApiContents, excluded_fields},
+};
+
+pub(crate) fn export(
+    state: &dyn StateReader,
+    principal: &Principal<'_>,
+    environment: &str,
+    request: &ExportApiRequest,
+) -> Result<ExportApiResponse, AdminError> {
+    let excluded = excluded_fields(&request.exclude)?;
+    let stored = lookup::api(state, environment, &request.api)?;
+    let record = &stored.value;
+    let (mut canonical, etag) = match request.number {
+        0 => (
+            lookup::document(record)?,
+            Some(etag::of_api(record, record.started)),
+        ),
+        number => {
+            let deployment = lookup::deployment(state, environment, record, number)?;
+            (historic_document(state, &deployment.document_hash)?, None)
+        }
+    };
+    let (spelling, extension) = match request.spelling() {
+        proto::Spelling::Unspecified | proto::Spelling::Tidegate => {
+            (DocumentFormat::Native, "yaml")
+        }
+        proto::Spelling::Gravitee => (DocumentFormat::Envelope, "json"),
+        proto::Spelling::Gko => (DocumentFormat::Gko, "yaml"),
+        proto::Spelling::Openapi => return openapi_export(&canonical),
+    };
+    members::add_to_export(
+        state,
+        principal,
+        &Target::api(environment, &record.id),
+        spelling,
+        &mut canonical,
+    )?;
+    if request.number == 0
+        && !excluded.contains(STORED_MARK)
+        && pages::may_read(principal, environment, &record.id)?
+    {
+        let contents = ApiContents::read(state, principal, environment, &record.id)?;
+        if let Some(contents) = contents.exported(&canonical, spelling, &excluded) {
+            contents.add_to(state, environment, spelling, &mut canonical)?;
+        }
+    }
+    if let Some(fields) = canonical.as_object_mut() {
+        fields.retain(|field, _| !excluded.contains(field.as_str()));
+    }
+    let api = apis::api(state, environment, &stored)?;
+    let metadata = ExportInfo {
+        etag,
+        started: Some(record.started),
+        in_sync: (record.deployed_number > 0)
+            .then(|| api.deployment_state() == proto::DeploymentState::Deployed),
+    };
+    let content = document::export(&canonical, spelling, &metadata);
+    Ok(document_text::exported(
+        content,
+        file_name(&canonical, extension),
+    ))
+}
+
+/// Exports the API as an OpenAPI document.
+fn openapi_export(canonical: &Value) -> Result<ExportApiResponse, AdminError> {
+    let api = Api::from_canonical(canonical).map_err(AdminError::Invalid)?;
+    let openapi_export = openapi(&api, canonical).ok_or_else(|| {
+        let message = "cannot export as OpenAPI: the API has no HTTP listener";
+        AdminError::precondition("NOT_HTTP", message)
+    })?;
+    Ok(document_text::exported(
+        document::to_yaml(&openapi_export),
+        file_name(canonical, "openapi.yaml"),
+    ))
+}
+
+/// Returns `<name>-<version>.<extension>` in lower case, with other characters replaced by `-` (as
+/// in Gravitee APIM 4.6).
+fn file_name(document: &Value, extension: &str) -> String {
+    let part = |field: &str| {
+        let text = text(document, field).unwrap_or("api").to_lowercase();
+        let plain = |c: char| {
+            if c.is_alphanumeric() || c == '.' {
+                c
+            } else {
+                '-'
+            }
+        };
+        text.chars().map(plain).collect::<String>()
+    };
+    format!("{}-{}.{extension}", part("name"), part("apiVersion"))
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn file_name_uses_api_name_and_version() {
+        let document = json!({"name": "My Shop/API", "apiVersion": "1.0"});
+        assert_eq!(file_name(&document, "yaml"), "my-shop-api-1.0.yaml");
+    }
+}

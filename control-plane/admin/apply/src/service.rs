@@ -1,0 +1,163 @@
+//! The handlers of `Apply`, `ExportApi` and `PromoteApi`.
+
+use std::{fmt::Debug, sync::Arc};
+
+use prost::Message as _;
+use tidegate_control_access::{Principal, Target};
+use tidegate_control_admin_apis::{
+    api_files::ApiFiles, client_address, deployments::refresh_secret_rejections,
+};
+use tidegate_control_admin_core::{
+    AdminError, Call, IdempotentRequest, Store, document_text, environment,
+};
+use tidegate_control_admin_subscriptions::subscriptions::propagate_remaining;
+use tidegate_control_auth::{Requirement, keys::PropertyKeys};
+use tidegate_control_distribution::edges::EdgeDirectory;
+use tidegate_proto::admin::v1::{
+    ApplyRequest, ApplyResponse, ExportApiRequest, ExportApiResponse, PromoteApiRequest,
+};
+use tidegate_state::StateReader;
+use tonic::{Request, Response, Status};
+
+use crate::{apply, domains::RestrictedDomains, export, promotion::Promotion};
+
+/// Applies, exports and promotes files.
+#[derive(Debug)]
+pub struct FileService {
+    pub store: Store,
+    pub edges: Arc<EdgeDirectory>,
+    pub keys: PropertyKeys,
+    /// The domains that the hosts of APIs must be in; `None` allows every host.
+    pub domains: Option<Arc<RestrictedDomains>>,
+}
+
+#[tonic::async_trait]
+impl ApiFiles for FileService {
+    async fn apply(
+        &self,
+        request: Request<ApplyRequest>,
+    ) -> Result<Response<ApplyResponse>, Status> {
+        let call = Call::of(&request)?;
+        let promoted_from = request.extensions().get::<Target>().cloned();
+        let body = document_text::merged(request.into_inner());
+        let environment = environment(&body.environment)?;
+        let keys = &self.keys;
+        let digest = keys
+            .digest(&environment, &body.encode_to_vec())
+            .map_err(AdminError::from)?;
+        let idempotency = IdempotentRequest::new(&call, "Apply", &body.idempotency_key, &digest)?;
+        let key = keys.key(&environment).map_err(AdminError::from)?;
+        let (target, seed, dry_run) = (environment.clone(), idempotency.seed(), body.dry_run);
+        // Documents can be large, so parse them off the runtime's worker threads.
+        let (domains, registry) = (self.domains.clone(), self.store.registry());
+        let parsed = tokio::task::spawn_blocking(move || {
+            let mut parsed = apply::parse(registry, target, key, &body, seed)?;
+            parsed.promoted_from = promoted_from;
+            match &domains {
+                Some(domains) => parsed.restricted(domains),
+                None => Ok(parsed),
+            }
+        });
+        let parsed = parsed
+            .await
+            .map_err(|error| AdminError::Internal(error.to_string()))??;
+        let prepare = move |state: &dyn StateReader, principal: &Principal<'_>| {
+            apply::prepare(state, principal, &parsed)
+        };
+        let committed = match dry_run {
+            true => self.store.dry_run(&call, prepare).await?,
+            false => self.store.write_as(&call, &idempotency, prepare).await?,
+        };
+        let written = committed.clone();
+        let target = environment.clone();
+        let work = move |state: &dyn StateReader| {
+            let response = apply::complete(state, &target, &written)?;
+            let deployed = response.results.iter().filter(|_| !dry_run);
+            let uses = deployed
+                .map(|result| client_address::ClientAddressUse::of_result(state, &target, result));
+            let uses = uses.collect::<Result<Vec<_>, _>>()?;
+            Ok((response, uses))
+        };
+        let (mut response, uses) = self.store.read_after(&call, &committed, work).await?;
+        let deployments = response
+            .results
+            .iter_mut()
+            .filter_map(|result| result.deployment.as_mut());
+        refresh_secret_rejections(&self.edges, deployments.collect()).await;
+        for (result, used) in response.results.iter_mut().zip(uses) {
+            result
+                .notices
+                .extend(client_address::warning(&self.edges, used).await);
+        }
+        if !dry_run {
+            for id in apply::updated_applications(&response) {
+                propagate_remaining(
+                    &self.store,
+                    &call,
+                    &idempotency,
+                    &committed,
+                    &environment,
+                    id,
+                )
+                .await?;
+            }
+        }
+        Ok(Response::new(response))
+    }
+
+    async fn export(
+        &self,
+        request: Request<ExportApiRequest>,
+    ) -> Result<Response<ExportApiResponse>, Status> {
+        let call = Call::of(&request)?;
+        let body = request.into_inner();
+        let environment = environment(&body.environment)?;
+        let read = self
+            .store
+            .read_as(&call, move |state, principal, _revision| {
+                export::export(state, principal, &environment, &body)
+            });
+        Ok(Response::new(read.await?))
+    }
+
+    async fn promote(
+        &self,
+        request: Request<PromoteApiRequest>,
+    ) -> Result<Response<ApplyResponse>, Status> {
+        let call = Call::of(&request)?;
+        let (metadata, mut extensions, body) = request.into_parts();
+        let source = environment(&body.environment)?;
+        let target = body.target_environment;
+        if target.is_empty() || target == source || environment(&target).is_err() {
+            let expected = format!("the id of an environment other than {source}");
+            return Err(AdminError::field("target_environment", &expected).into());
+        }
+        let promotion = Promotion {
+            key: self.keys.key(&source).map_err(AdminError::from)?,
+            source,
+            target: target.clone(),
+            api: body.api,
+        };
+        let document = self
+            .store
+            .read_as(&call, move |state, principal, _revision| {
+                Ok((
+                    promotion.original(state, principal)?,
+                    promotion.document(state, principal)?,
+                ))
+            });
+        let (original, document) = document.await?;
+        let apply = ApplyRequest {
+            environment: target,
+            documents: vec![document],
+            dry_run: body.dry_run,
+            idempotency_key: body.idempotency_key,
+            ..ApplyRequest::default()
+        };
+        // The rest is an ordinary apply, under the caller's rights in the target.
+        extensions.insert(Requirement::PerResource);
+        extensions.insert(original);
+        let request = Request::from_parts(metadata, extensions, apply);
+        self.apply(request).await
+    }
+}

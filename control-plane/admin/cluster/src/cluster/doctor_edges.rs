@@ -1,0 +1,154 @@
+//! Findings about the identities and settings of edges.
+
+use std::{
+    collections::BTreeMap,
+    time::{Duration, UNIX_EPOCH},
+};
+
+use tidegate_control_admin_apis::{client_address, client_address::ClientAddressUse};
+use tidegate_control_admin_core::{AdminError, asset_kinds::stored_kind, paging};
+use tidegate_model::AssetKind;
+use tidegate_proto::{
+    admin::v1::{Diagnosis, EdgeState, Finding, finding::Severity},
+    raft::v1::PeerEdge,
+};
+use tidegate_state::{Collection as _, StateReader, query};
+
+use super::doctor::{CheckContext, finding, names};
+use crate::edges::state_of;
+
+/// The result of each check.
+pub(super) type CheckResults = [Option<Finding>; 3];
+
+/// Page size when reading APIs and assets.
+const PAGE: usize = 200;
+/// The end of the year 9999. An edge may report any time, and a later one cannot be formatted.
+const TIME_MS_MAX: u64 = 253_402_300_799_000;
+
+/// Runs the checks. Also returns the edges for the other checks, without revoked and rejected ones,
+/// which do not count as missing.
+pub(super) fn check(
+    state: &dyn StateReader,
+    listed: Vec<PeerEdge>,
+) -> Result<(Vec<PeerEdge>, CheckResults), AdminError> {
+    let (mut edges, mut rejected, mut duplicates) = (Vec::new(), Vec::new(), Vec::new());
+    for edge in listed {
+        match state_of(state, &edge)? {
+            EdgeState::Revoked => {}
+            EdgeState::Rejected => rejected.push(edge.edge_id),
+            EdgeState::Duplicate => {
+                duplicates.push(edge.edge_id.clone());
+                edges.push(edge);
+            }
+            EdgeState::Connected
+            | EdgeState::Draining
+            | EdgeState::Disconnected
+            | EdgeState::Unspecified => {
+                edges.push(edge);
+            }
+        }
+    }
+    let checked = [
+        warning(
+            "EDGES_REJECTED",
+            "the control plane rejects the settings of edges",
+            &rejected,
+            "see the reason, then correct the edge or rejoin it with another token: tidegate edges describe EDGE",
+        ),
+        warning(
+            "EDGES_DUPLICATE",
+            "several processes use the identity of one edge",
+            &duplicates,
+            "stop the copies; every edge needs its own data directory and name, and joins by itself",
+        ),
+        warning(
+            "CLIENT_ADDRESS_UNTRUSTED",
+            "edges accept X-Forwarded-For from any client, and these rely on the client address",
+            &exposed(state, &edges)?,
+            client_address::REMEDY,
+        ),
+    ];
+    Ok((edges, checked))
+}
+
+/// Adds the results to a diagnosis, most severe findings first.
+pub(super) fn add(
+    diagnosis: &mut Diagnosis,
+    checked: impl IntoIterator<Item = impl IntoIterator<Item = Finding>>,
+) {
+    for result in checked {
+        diagnosis.checks += 1;
+        diagnosis.findings.extend(result);
+    }
+    let findings = &mut diagnosis.findings;
+    findings.sort_by_key(|finding| std::cmp::Reverse(finding.severity));
+}
+
+pub(super) fn listener_certificates(context: &CheckContext<'_>, found: &mut Vec<Finding>) {
+    let connected = context.edges.iter().filter(|edge| edge.connected);
+    let due =
+        connected.filter_map(|edge| Some((&edge.edge_id, edge.expiring_certificate.as_ref()?)));
+    let (expired, expiring): (Vec<_>, Vec<_>) =
+        due.partition(|(_, it)| it.ends_ms <= context.now_ms);
+    for (severity, what, due) in [
+        (Severity::Error, "have expired", expired),
+        (Severity::Warning, "expire soon", expiring),
+    ] {
+        let each = Vec::from_iter(due.iter().map(|(edge, it)| {
+            let end = humantime::format_rfc3339_seconds(
+                UNIX_EPOCH + Duration::from_millis(it.ends_ms.min(TIME_MS_MAX)),
+            );
+            format!("{} on {edge} ({end})", it.source)
+        }));
+        if !each.is_empty() {
+            let message = format!(
+                "certificates that edges present to clients {what}: {}",
+                names(each.iter().map(String::as_str))
+            );
+            found.push(finding(
+                severity,
+                "LISTENER_CERTIFICATE_ENDS",
+                message,
+                "replace the files; edges read them again within a second",
+            ));
+        }
+    }
+}
+
+fn warning(code: &str, summary: &str, found: &[String], remedy: &str) -> Option<Finding> {
+    let message = format!("{summary}: {}", names(found.iter().map(String::as_str)));
+    (!found.is_empty()).then(|| finding(Severity::Warning, code, message, remedy))
+}
+
+/// Lists the APIs and organisations that rely on an address that clients of some edge can forge.
+fn exposed(state: &dyn StateReader, edges: &[PeerEdge]) -> Result<Vec<String>, AdminError> {
+    // One edge represents all edges with the same view.
+    let mut trusting = BTreeMap::<&str, BTreeMap<&str, &PeerEdge>>::new();
+    for edge in edges
+        .iter()
+        .filter(|edge| edge.connected && edge.trusts_all_clients)
+    {
+        let of_environment = trusting.entry(&edge.environment).or_default();
+        of_environment.insert(&edge.view_id, edge);
+    }
+    let mut exposed = Vec::new();
+    for (environment, edges) in trusting {
+        let mut objects = Vec::new();
+        paging::for_each(
+            |after| query::apis(state, environment, after, PAGE),
+            |api| objects.push(("api", api.value.id, api.value.name)),
+        )?;
+        let kind = AssetKind::Organization;
+        paging::for_each(
+            |after| stored_kind(kind).list(state, environment, after, PAGE),
+            |asset| objects.push((kind.as_str(), asset.value.id, asset.value.name)),
+        )?;
+        for (kind, id, name) in objects {
+            let used = ClientAddressUse::find(state, environment, kind, &id)?;
+            if used.is_some_and(|used| edges.values().any(|edge| used.is_exposed_on(edge))) {
+                exposed.push(format!("{kind} {name:?}"));
+            }
+        }
+    }
+    Ok(exposed)
+}

@@ -1,0 +1,220 @@
+//! What is stored and keeps working, but the rules between teams would reject today.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use tidegate_control_access::{Membership, Target, USERS};
+use tidegate_control_admin_apis::{assets::Assets, isolation, isolation::RouteCache};
+use tidegate_control_admin_core::{AdminError, asset_kinds::stored_kind, paging};
+use tidegate_control_admin_monitoring::notifiers;
+use tidegate_model::{
+    asset::AssetKind,
+    validate::{ListenerClaim, without_port},
+};
+use tidegate_proto::admin::v1::{Finding, finding::Severity};
+use tidegate_state::{AssetSharing, Collection, NamedRecord as _, StateReader, query};
+
+use crate::cluster::finding;
+
+/// Maximum findings of one check. The last one counts the rest.
+const FINDINGS_MAX: usize = 50;
+const PAGE: usize = 200;
+
+/// Returns the findings of each check, in all environments.
+pub fn findings(
+    state: &dyn StateReader,
+    cache: &RouteCache,
+) -> Result<[Vec<Finding>; 4], AdminError> {
+    let mut found = <[Vec<Finding>; 4]>::default();
+    for environment in query::environments(state, None, query::PAGE_MAX)?.items {
+        let environment = &environment.value.id;
+        found[0].extend(overlaps(state, cache, environment)?);
+        found[1].extend(collisions(state, environment)?);
+        found[2].extend(unowned_assets(state, environment)?);
+        found[3].extend(notifiers::orphaned(state, environment)?.into_iter().map(|(name, author)| {
+            let message = format!("in {environment}, the notifier {name:?} was stored by {author}, who is gone or may not read what it sends");
+            finding(Severity::Warning, "NOTIFIER_ORPHANED", message, "check its destination, then delete it, or change it to become its author")
+        }));
+    }
+    for findings in &mut found {
+        findings.sort_by_key(|finding| std::cmp::Reverse(finding.severity));
+        let more = findings.len().saturating_sub(FINDINGS_MAX);
+        findings.truncate(FINDINGS_MAX);
+        if let Some(last) = findings.last_mut().filter(|_| more > 0) {
+            last.message += &format!("; and {more} more like it");
+        }
+    }
+    Ok(found)
+}
+
+/// Objects of one owner are likely to overlap on purpose.
+fn severity<'a>(
+    state: &dyn StateReader,
+    targets: impl IntoIterator<Item = &'a Target>,
+) -> Result<Severity, AdminError> {
+    let mut owners = BTreeSet::new();
+    for target in targets {
+        owners.insert(Membership::primary_owner(state, target)?.map(|(owner, _)| owner.member));
+    }
+    Ok(if owners.len() > 1 {
+        Severity::Warning
+    } else {
+        Severity::Notice
+    })
+}
+
+fn overlaps(
+    state: &dyn StateReader,
+    cache: &RouteCache,
+    environment: &str,
+) -> Result<Vec<Finding>, AdminError> {
+    let deployed = cache.deployed(state, environment)?;
+    let mut by_host = BTreeMap::<Option<&str>, Vec<&ListenerClaim>>::new();
+    for claim in deployed.iter().flat_map(|(routes, _)| &routes.claims) {
+        by_host
+            .entry(claim.host.as_deref())
+            .or_default()
+            .push(claim);
+    }
+    by_host
+        .values_mut()
+        .for_each(|claims| claims.sort_by_key(|claim| &claim.path));
+    let mut pairs = BTreeSet::new();
+    for (host, claims) in &by_host {
+        let wider = BTreeSet::from([None, host.map(without_port)]);
+        let wider = wider
+            .iter()
+            .filter(|other| *other != host)
+            .filter_map(|other| by_host.get(other))
+            .flatten();
+        let across = wider.flat_map(|other| claims.iter().map(move |own| (*own, *other)));
+        // In this order a path follows its prefix.
+        let within = claims.iter().skip(1).copied().zip(claims.iter().copied());
+        pairs.extend(
+            across.chain(within).filter(|(own, other)| {
+                own.api_id != other.api_id && own.takes_requests_from(other)
+            }),
+        );
+    }
+    let describe = |(own, other): (&ListenerClaim, &ListenerClaim)| {
+        let targets = [own, other].map(|claim| Target::api(environment, &claim.api_id));
+        let message = format!(
+            "in {environment}, API {:?} at {own} takes requests from API {:?} at {other}",
+            own.api_name, other.api_name
+        );
+        Ok(finding(
+            severity(state, &targets)?,
+            "ROUTES_OVERLAP",
+            message,
+            "unless that is intended, give one of them another host or path, and deploy it",
+        ))
+    };
+    pairs.into_iter().map(describe).collect()
+}
+
+fn collisions(state: &dyn StateReader, environment: &str) -> Result<Vec<Finding>, AdminError> {
+    let mut objects = Vec::new();
+    paging::for_each(
+        |after| query::apis(state, environment, after, PAGE),
+        |api| {
+            objects.push((
+                "API",
+                Target::api(environment, &api.value.id),
+                isolation::of_api(&api.value),
+            ))
+        },
+    )?;
+    add_objects(
+        state,
+        environment,
+        isolation::APPLICATIONS,
+        Target::Application,
+        &mut objects,
+    )?;
+    add_objects(
+        state,
+        environment,
+        isolation::name_space(Assets(AssetKind::SharedPolicyGroup)),
+        Target::SharedPolicyGroup,
+        &mut objects,
+    )?;
+    add_objects(
+        state,
+        environment,
+        isolation::name_space(Assets(AssetKind::Dictionary)),
+        Target::Dictionary,
+        &mut objects,
+    )?;
+    let mut holders = BTreeMap::<_, BTreeSet<&Target>>::new();
+    for (kind, target, identifiers) in &objects {
+        for (_, text) in identifiers {
+            holders.entry((kind, text)).or_default().insert(target);
+        }
+    }
+    let describe = |((_, text), targets): ((_, &String), BTreeSet<&Target>)| {
+        let listed: Vec<_> = targets.iter().map(ToString::to_string).collect();
+        let message = format!(
+            "in {environment}, {text:?} identifies {}",
+            listed.join(" and ")
+        );
+        let remedy =
+            "change the name or the cross ID of one, or delete it: a lookup finds the ID first";
+        Ok(finding(
+            severity(state, targets)?,
+            "NAMES_COLLIDE",
+            message,
+            remedy,
+        ))
+    };
+    holders
+        .into_iter()
+        .filter(|(_, targets)| targets.len() > 1)
+        .map(describe)
+        .collect()
+}
+
+fn add_objects<C: Collection>(
+    state: &dyn StateReader,
+    environment: &str,
+    space: isolation::NameSpace<C>,
+    target: fn(String, String) -> Target,
+    objects: &mut Vec<(&'static str, Target, isolation::Identifiers)>,
+) -> Result<(), AdminError> {
+    paging::for_each(
+        |after| space.collection.list(state, environment, after, PAGE),
+        |found| {
+            let target = target(environment.to_owned(), found.value.id().to_owned());
+            objects.push((
+                space.kind.name(),
+                target,
+                isolation::of_record(space, &found.value),
+            ));
+        },
+    )
+}
+
+fn unowned_assets(state: &dyn StateReader, environment: &str) -> Result<Vec<Finding>, AdminError> {
+    let (mut older, mut findings) = (Vec::new(), Vec::new());
+    if USERS.names(state, "", None, 1)?.items.is_empty() {
+        return Ok(findings);
+    }
+    for kind in AssetKind::ALL.map(stored_kind) {
+        paging::for_each(
+            |after| kind.list(state, environment, after, PAGE),
+            |found| {
+                let is_older = found.value.sharing() == AssetSharing::Unspecified;
+                older
+                    .extend(Target::asset(kind, environment, &found.value.id).filter(|_| is_older));
+            },
+        )?;
+    }
+    for target in older {
+        if Membership::primary_owner(state, &target)?.is_none() {
+            let message = format!(
+                "in {environment}, {target} has no owner: the roles of the environment decide who changes it"
+            );
+            let remedy = "tidegate member transfer NAME --policy-group ID, or --dictionary ID";
+            findings.push(finding(Severity::Notice, "ASSET_UNOWNED", message, remedy));
+        }
+    }
+    Ok(findings)
+}

@@ -1,0 +1,146 @@
+//! Finds deployed message APIs that keep working as they did, and may lose messages by that.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use tidegate_control_admin_apis::apis::messaging::{group_scope, is_message_api};
+use tidegate_control_admin_core::{AdminError, lookup, paging};
+use tidegate_model::api::{
+    Api, GroupScope, HTTP_POST, Listener, MessageConnector, Qos, SecurityKind,
+};
+use tidegate_proto::admin::v1::{Finding, finding::Severity};
+use tidegate_state::{StateReader, query};
+
+use super::doctor::{finding, names};
+
+#[derive(Default)]
+struct Deployed {
+    /// By bootstrap servers and topic, the APIs whose clients read it in groups that are not the API's own.
+    readers: BTreeMap<(String, String), BTreeSet<String>>,
+    without_vpn_port: BTreeSet<String>,
+}
+
+/// Returns the findings of each check, in all environments.
+pub(super) fn check(state: &dyn StateReader) -> Result<[Vec<Finding>; 2], AdminError> {
+    let mut deployed = Deployed::default();
+    for environment in query::environments(state, None, query::PAGE_MAX)?.items {
+        let (environment, mut ids) = (environment.value.id, Vec::new());
+        paging::for_each(
+            |after| query::apis(state, &environment, after, query::PAGE_MAX),
+            |api| ids.push(api.value.id),
+        )?;
+        for id in ids {
+            if let Some(object) =
+                lookup::live_object(state, &environment, &id)?.filter(is_message_api)
+                && let Ok(api) = Api::from_canonical(&object.definition)
+            {
+                deployed.add(
+                    &format!("{environment}/{}", api.name),
+                    &api,
+                    group_scope(&object),
+                );
+            }
+        }
+    }
+    let sharing = BTreeSet::from_iter(
+        deployed
+            .readers
+            .into_values()
+            .filter(|apis| apis.len() > 1)
+            .flatten(),
+    );
+    let found = |apis: BTreeSet<String>, code, problem, remedy| {
+        Vec::from_iter((!apis.is_empty()).then(|| {
+            finding(
+                Severity::Warning,
+                code,
+                format!("{problem}: {}", names(apis.iter().map(String::as_str))),
+                remedy,
+            )
+        }))
+    };
+    Ok([
+        found(
+            sharing,
+            "CONSUMER_GROUP_SHARED",
+            "these APIs read a topic in the same consumer groups, so a keyless client gets each message from only one of them",
+            "set consumer.groupScope to api, which starts new groups at autoOffsetReset, or to client if this is intended",
+        ),
+        found(
+            deployed.without_vpn_port,
+            "SOLACE_VPN_PORT",
+            "these APIs name a Solace VPN, but may connect to the port of the VPN default",
+            "set their url to amqp://HOST:PORT or amqps://HOST:PORT, with the AMQP port of the VPN",
+        ),
+    ])
+}
+
+impl Deployed {
+    fn add(&mut self, name: &str, api: &Api, default_scope: GroupScope) {
+        // The identifiers of other clients are their subscriptions.
+        let is_keyless = api.plans.iter().any(|plan| {
+            plan.security
+                .as_ref()
+                .is_some_and(|security| security.kind == SecurityKind::KeyLess)
+        });
+        let mut entrypoints = api
+            .listeners
+            .iter()
+            .filter(|listener| matches!(listener, Listener::Http(_)))
+            .flat_map(Listener::entrypoints);
+        let has_shared_groups = default_scope == GroupScope::Client
+            && is_keyless
+            && entrypoints.any(|it| it.kind != HTTP_POST && it.qos != Qos::None);
+        for group in &api.endpoint_groups {
+            for endpoint in group
+                .endpoints
+                .iter()
+                .filter_map(|endpoint| endpoint.message_configuration(group, "", 0).ok())
+            {
+                self.without_vpn_port
+                    .extend(endpoint.vpn_violation().map(|_| name.to_owned()));
+                if let (MessageConnector::Kafka(kafka), Some(topics)) =
+                    (&endpoint.connector, &endpoint.consumer)
+                    && has_shared_groups
+                    && kafka.group_scope.is_none()
+                {
+                    for topic in topics.iter().chain(&kafka.topic_pattern) {
+                        let key = (
+                            kafka.bootstrap_servers.source.expose().clone(),
+                            topic.source.expose().clone(),
+                        );
+                        self.readers.entry(key).or_default().insert(name.to_owned());
+                    }
+                }
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn only_apis_from_before_the_upgrade_share_groups_unasked() {
+        let mut deployed = Deployed::default();
+        for (name, default, own) in [
+            ("old", GroupScope::Client, None),
+            ("new", GroupScope::Api, None),
+            ("told", GroupScope::Client, Some("client")),
+        ] {
+            let api = json!({"id": name, "name": name, "apiVersion": "1", "type": "message",
+                "listeners": [{"type": "http", "paths": [{"path": "/"}], "entrypoints": [{"type": "sse"}]}],
+                "endpointGroups": [{"name": "default", "type": "kafka",
+                    "sharedConfiguration": {"consumer": {"enabled": true, "topics": ["sales"], "groupScope": own}},
+                    "endpoints": [{"name": "one", "type": "kafka", "inheritConfiguration": true, "configuration": {"bootstrapServers": "kafka:9092"}}]}],
+                "plans": [{"id": "free", "name": "Free", "security": {"type": "key-less"}, "status": "published"}]});
+            deployed.add(name, &Api::from_canonical(&api).unwrap(), default);
+        }
+        assert_eq!(
+            Vec::from_iter(deployed.readers.into_values().flatten()),
+            ["old"]
+        );
+    }
+}

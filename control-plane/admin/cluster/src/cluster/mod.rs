@@ -1,0 +1,20 @@
+//! The cluster service: membership, status, key rotation and backups.
+
+mod backup;
+mod doctor;
+mod doctor_analytics;
+mod doctor_edges;
+mod doctor_isolation;
+mod doctor_messages;
+mod doctor_releases;
+mod doctor_secrets;
+mod level;
+mod members;
+mod rotation;
+mod service;
+mod status;
+
+pub(crate) use self::doctor::finding;
+pub use self::{
+    doctor_isolation::findings as isolation_findings, rotation::Rotation, service::ClusterService,
+};

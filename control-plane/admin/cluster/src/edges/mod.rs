@@ -1,0 +1,8 @@
+//! The edge service: cluster-wide view of edges, and usage of sharding tags.
+
+mod render;
+mod secrets;
+mod service;
+
+pub use self::service::{EdgeService, IdentityRules};
+pub(crate) use self::{render::state_of, secrets::secret_report};

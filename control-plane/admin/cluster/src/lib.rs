@@ -1,0 +1,16 @@
+//! The cluster: its members, its diagnosis, its edges, quotas and debug requests.
+//!
+//! **A query.** Operators query an edge over its open sync stream, through the node that serves it. A draft to debug is sent as a
+//! signed request that includes a challenge from the edge. The edge compiles it beside the active configuration, with recording
+//! steps, and runs it on a separate thread.
+
+#![allow(
+    clippy::missing_errors_doc,
+    missing_debug_implementations,
+    reason = "only a node uses this crate, and every failure is an `AdminError`"
+)]
+
+pub mod cluster;
+pub mod debug;
+pub mod edges;
+pub mod quotas;

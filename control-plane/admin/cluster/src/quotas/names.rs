@@ -1,0 +1,50 @@
+//! Resolves the IDs in counter keys to names.
+
+use std::collections::{HashMap, hash_map::Entry};
+
+use tidegate_control_admin_core::{AdminError, lookup};
+use tidegate_control_admin_subscriptions::subscriptions::plan_names;
+use tidegate_control_quota::KeyParts;
+use tidegate_proto::admin::v1::Quota;
+use tidegate_state::{Applications, Collection as _, StateReader, query};
+
+/// Fills in `name` and `api_name`. The ID of a deleted plan or subscription is left as is.
+pub(super) fn add_names(state: &dyn StateReader, quotas: &mut [Quota]) -> Result<(), AdminError> {
+    let mut plans = HashMap::new();
+    for quota in quotas {
+        let (environment, parts) = (&quota.environment, KeyParts::of(&quota.key));
+        let (api_name, plan_name) = match plans.entry(parts.plan.to_owned()) {
+            Entry::Occupied(known) => known.into_mut(),
+            Entry::Vacant(new) => new.insert(api_and_plan(state, environment, parts.plan)?),
+        };
+        let client = match parts.subscription {
+            Some(id) => format!("/{}", client(state, environment, id)?),
+            None => String::new(),
+        };
+        quota.name = format!("{plan_name}{client}{}", parts.rest);
+        quota.api_name.clone_from(api_name);
+    }
+    Ok(())
+}
+
+fn api_and_plan(
+    state: &dyn StateReader,
+    environment: &str,
+    plan: &str,
+) -> Result<(String, String), AdminError> {
+    let Some(api) = query::api_of_plan(state, environment, plan)? else {
+        return Ok((String::new(), plan.to_owned()));
+    };
+    let name = plan_names(&lookup::type_and_plans(&api.value)?).remove(plan);
+    Ok((api.value.name, name.unwrap_or_else(|| plan.to_owned())))
+}
+
+/// Returns the name of a subscription's application. On a keyless plan, `id` is an address and is
+/// returned unchanged.
+fn client(state: &dyn StateReader, environment: &str, id: &str) -> Result<String, AdminError> {
+    let application = match query::subscription(state, environment, id)? {
+        Some(found) => Applications.get(state, environment, &found.value.application_id)?,
+        None => None,
+    };
+    Ok(application.map_or_else(|| id.to_owned(), |found| found.value.name))
+}

@@ -1,0 +1,156 @@
+//! The `QuotaService` handlers.
+
+use std::sync::Arc;
+
+use tidegate_control_admin_core::{
+    AdminError, Call, Store, audit_actions::record_action, environment, lookup,
+};
+use tidegate_control_quota::{GetError, Quotas};
+use tidegate_model::{
+    Kind,
+    kind::{AuditEvent, Verb},
+};
+use tidegate_proto::admin::v1::{
+    GetQuotaRequest, ListQuotasRequest, ListQuotasResponse, Quota, ResetQuotaRequest,
+    ResetQuotaResponse, quota_service_server,
+};
+use tidegate_state::{StateReader, level, query};
+use tokio::time::timeout_at;
+use tonic::{Request, Response, Status};
+
+use super::names;
+
+/// Serves `tidegate.admin.v1.QuotaService`.
+#[derive(Debug)]
+pub struct QuotaService {
+    store: Store,
+    quotas: Arc<Quotas>,
+}
+
+impl QuotaService {
+    pub fn new(store: Store, quotas: Arc<Quotas>) -> Self {
+        Self { store, quotas }
+    }
+
+    /// Resolves the environment of a request, which must exist.
+    async fn environment(&self, call: &Call, requested: &str) -> Result<String, AdminError> {
+        let id = environment(requested)?;
+        let found = move |state: &dyn StateReader| lookup::environment(state, &id);
+        Ok(self.store.read_local(call, found).await?.value.id)
+    }
+
+    /// Adds names to counters of one environment.
+    async fn with_names(
+        &self,
+        call: &Call,
+        mut quotas: Vec<Quota>,
+    ) -> Result<Vec<Quota>, AdminError> {
+        let work = move |state: &dyn StateReader| {
+            names::add_names(state, &mut quotas)?;
+            Ok(quotas)
+        };
+        self.store.read_local(call, work).await
+    }
+
+    /// Waits for the response of a counter's owner, and adds names to it.
+    async fn response(
+        &self,
+        call: &Call,
+        key: &str,
+        response: impl Future<Output = Result<Option<Quota>, GetError>>,
+    ) -> Result<Quota, AdminError> {
+        let found = timeout_at(call.deadline.at(), response).await;
+        let found = found.map_err(|_elapsed| AdminError::Deadline)?;
+        let found = found.map_err(|error| match error {
+            GetError::State(error) => AdminError::Read(error),
+            GetError::OwnerUnreachable { .. } | GetError::NotReset { .. } => {
+                AdminError::Unreachable {
+                    key: "OWNER_UNREACHABLE",
+                    message: error.to_string(),
+                }
+            }
+        })?;
+        let quota = self.with_names(call, Vec::from_iter(found)).await?.pop();
+        quota.ok_or_else(|| AdminError::not_found("quota with a running window", key))
+    }
+}
+
+#[tonic::async_trait]
+impl quota_service_server::QuotaService for QuotaService {
+    async fn list_quotas(
+        &self,
+        request: Request<ListQuotasRequest>,
+    ) -> Result<Response<ListQuotasResponse>, Status> {
+        let call = Call::of(&request)?;
+        let request = request.into_inner();
+        let request = ListQuotasRequest {
+            environment: self.environment(&call, &request.environment).await?,
+            ..request
+        };
+        let revision = self.store.local_revision();
+        let listed = timeout_at(call.deadline.at(), self.quotas.list(&request)).await;
+        let listed = listed.map_err(|_elapsed| AdminError::Deadline)?;
+        let listed = listed.map_err(AdminError::from)?;
+        Ok(Response::new(ListQuotasResponse {
+            quotas: self.with_names(&call, listed.quotas).await?,
+            revision,
+            ..listed
+        }))
+    }
+
+    async fn get_quota(
+        &self,
+        request: Request<GetQuotaRequest>,
+    ) -> Result<Response<Quota>, Status> {
+        let call = Call::of(&request)?;
+        let request = request.into_inner();
+        let key = request.key.clone();
+        let request = GetQuotaRequest {
+            environment: self.environment(&call, &request.environment).await?,
+            ..request
+        };
+        let quota = self.response(&call, &key, self.quotas.get(request));
+        Ok(Response::new(quota.await?))
+    }
+
+    async fn reset_quota(
+        &self,
+        request: Request<ResetQuotaRequest>,
+    ) -> Result<Response<ResetQuotaResponse>, Status> {
+        let call = Call::of(&request)?;
+        let ResetQuotaRequest { environment, key } = request.into_inner();
+        let environment = self.environment(&call, &environment).await?;
+        let request = GetQuotaRequest {
+            environment: environment.clone(),
+            key: key.clone(),
+        };
+        let work = |state: &dyn StateReader| Ok(query::feature_level(state)?);
+        if self.store.read(&call, work).await? < level::EXACT_QUOTA_MARKS {
+            let message = format!(
+                "a reset needs feature level {}: upgrade all nodes, then run tidegate cluster raise-level",
+                level::EXACT_QUOTA_MARKS
+            );
+            return Err(AdminError::precondition("FEATURE_LEVEL", message).into());
+        }
+        let before = self
+            .response(&call, &key, self.quotas.reset(request))
+            .await?;
+        tracing::info!(
+            counter = before.id,
+            spent = before.spent,
+            actor = call.identity.name,
+            "quota counter reset"
+        );
+        record_action(
+            &self.store,
+            &call,
+            AuditEvent::Of(Kind::Quota, Verb::Reset),
+            &environment,
+            (Kind::Quota, before.id.clone()),
+        )
+        .await;
+        Ok(Response::new(ResetQuotaResponse {
+            before: Some(before),
+        }))
+    }
+}

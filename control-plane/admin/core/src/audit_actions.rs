@@ -1,0 +1,59 @@
+//! Records actions that change nothing in the replicated state.
+
+use serde_json::{Value, json};
+use tidegate_model::{Kind, kind::AuditEvent};
+use tidegate_state::{StateReader, audit::AuditEntry};
+
+use crate::{AdminError, Call, IdempotentRequest, PreparedWrite, Store, audit_log::action_op};
+
+/// Records an action that has changed something outside the replicated state, such as the members
+/// of the cluster. The action is done, so a failure is only logged.
+pub async fn record_action(
+    store: &Store,
+    call: &Call,
+    event: AuditEvent,
+    environment: &str,
+    (kind, id): (Kind, String),
+) {
+    let entry = AuditEntry {
+        event: event.to_string(),
+        environment: environment.to_owned(),
+        kind: kind.to_string(),
+        id,
+        ..AuditEntry::default()
+    };
+    record(store, call, entry, json!({})).await;
+}
+
+/// Like [`record_action`], with a patch that adds `details`.
+pub async fn record(store: &Store, call: &Call, entry: AuditEntry, details: Value) {
+    let event = entry.event.clone();
+    if let Err(error) = try_record(store, call, entry, details).await {
+        tracing::warn!(%error, event, actor = call.actor(), "cannot write audit record");
+    }
+}
+
+/// Records an action that is yet to be done, and must not be if this fails.
+pub async fn try_record(
+    store: &Store,
+    call: &Call,
+    entry: AuditEntry,
+    details: Value,
+) -> Result<(), AdminError> {
+    let (caller, settings) = (call.clone(), store.audit_settings());
+    let idempotency = IdempotentRequest::new(call, &entry.event, "", b"")?;
+    let prepare = move |state: &dyn StateReader| {
+        let ops = Vec::from_iter(action_op(
+            state,
+            &caller,
+            settings,
+            entry.clone(),
+            details.clone(),
+        )?);
+        Ok(PreparedWrite {
+            ops,
+            ..PreparedWrite::default()
+        })
+    };
+    store.write(call, &idempotency, prepare).await.map(drop)
+}

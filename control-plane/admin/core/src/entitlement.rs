@@ -1,0 +1,52 @@
+//! Determines which edges receive a deployed object.
+
+use std::collections::BTreeSet;
+
+use tidegate_model::tags::TagSelector;
+use tidegate_proto::raft::v1::PeerEdge;
+use tidegate_state::{LiveRecord, ReadError, StateReader, query};
+
+/// The environment and sharding tags of a deployed object.
+#[derive(Debug, Clone)]
+pub struct Entitlement {
+    environment: String,
+    pub tags: BTreeSet<String>,
+    pub plan_tags: Vec<BTreeSet<String>>,
+    /// Whether every edge of the environment receives the object.
+    is_everywhere: bool,
+}
+
+impl Entitlement {
+    pub fn new(environment: &str, live: LiveRecord) -> Self {
+        let plan_tags = live.plan_tags.into_iter();
+        Self {
+            environment: environment.to_owned(),
+            tags: live.tags.into_iter().collect(),
+            plan_tags: plan_tags
+                .map(|set| set.tags.into_iter().collect())
+                .collect(),
+            is_everywhere: live.is_everywhere,
+        }
+    }
+
+    /// True if the object is in the view of `edge`.
+    pub fn includes(&self, edge: &PeerEdge) -> bool {
+        edge.environment == self.environment && self.includes_tags(&edge.tags)
+    }
+
+    /// True if the object is in the view of the environment's edges with these sharding tags.
+    pub fn includes_tags(&self, tags: &[String]) -> bool {
+        TagSelector::parse(tags).is_ok_and(|selector| self.includes_selector(&selector))
+    }
+
+    /// Like [`Self::includes_tags`], for tags that are parsed.
+    pub fn includes_selector(&self, selector: &TagSelector) -> bool {
+        self.is_everywhere || selector.entitles(&self.tags, &self.plan_tags)
+    }
+}
+
+/// Returns whether the edge was revoked and has not rejoined.
+pub fn is_revoked(state: &dyn StateReader, name: &str) -> Result<bool, ReadError> {
+    let identity = query::identity(state, &format!("edge/{name}"))?;
+    Ok(identity.is_some_and(|identity| identity.value.revoked_ms.is_some()))
+}

@@ -1,0 +1,31 @@
+//! The settings of an environment that decide what may be deployed.
+
+use serde_json::Value;
+use tidegate_control_access::{ENVIRONMENTS, decode};
+use tidegate_model::access;
+use tidegate_state::{Collection as _, ReadError, StateReader};
+
+/// The stored settings of an environment, or the defaults.
+pub struct EnvironmentSettings(Value);
+
+impl EnvironmentSettings {
+    pub fn read(state: &dyn StateReader, environment: &str) -> Result<Self, ReadError> {
+        let stored = ENVIRONMENTS.get(state, "", environment)?;
+        Ok(Self(
+            stored
+                .map(|stored| decode(&stored.value))
+                .transpose()?
+                .unwrap_or_default(),
+        ))
+    }
+
+    /// Returns whether it deploys only accepted drafts.
+    pub fn requires_review(&self) -> bool {
+        access::requires_review(&self.0)
+    }
+
+    /// Returns the score that a deployment needs; 0 for none.
+    pub fn minimum_score(&self) -> u32 {
+        access::minimum_score(&self.0)
+    }
+}

@@ -1,0 +1,316 @@
+//! Looks up the resources that a request names, their documents and their deployed objects.
+
+use std::collections::BTreeMap;
+
+use memchr::memmem;
+use serde::Deserialize;
+use serde_json::Value;
+use tidegate_model::{ApiObject, AssetKind, Kind, check_name, kind::Storage};
+use tidegate_state::{
+    ApiRecord, ApplicationRecord, Applications, AssetRecord, Collection, DeploymentRecord,
+    Documents, EnvironmentRecord, Resource, StateReader, SubscriptionRecord, level, query,
+};
+
+use super::AdminError;
+use crate::{api_key, asset_kinds::stored_kind, paging};
+
+/// Page size of the scan for cross IDs.
+const APIS_PAGE: usize = 100;
+
+/// Rejects an invalid ID or name before it becomes part of a storage key.
+pub fn check(kind: &'static str, text: &str) -> Result<(), AdminError> {
+    if text.is_empty() || check_name(text).is_err() {
+        return Err(AdminError::not_found(kind, text));
+    }
+    Ok(())
+}
+
+/// Turns the error that a resource does not exist into `None`.
+pub fn existing<T>(found: Result<T, AdminError>) -> Result<Option<T>, AdminError> {
+    match found {
+        Err(AdminError::NotFound { .. }) => Ok(None),
+        found => found.map(Some),
+    }
+}
+
+/// Looks up the environment of a request.
+pub fn environment(
+    state: &dyn StateReader,
+    id: &str,
+) -> Result<Resource<EnvironmentRecord>, AdminError> {
+    query::environment(state, id)?.ok_or_else(|| AdminError::not_found("environment", id))
+}
+
+/// Looks up an API by ID, then by name.
+pub fn api(
+    state: &dyn StateReader,
+    environment: &str,
+    api: &str,
+) -> Result<Resource<ApiRecord>, AdminError> {
+    check("API", api)?;
+    if let Some(found) = query::api(state, environment, api)? {
+        return Ok(found);
+    }
+    query::api_by_name(state, environment, api)?.ok_or_else(|| AdminError::not_found("API", api))
+}
+
+/// Returns the IDs of all APIs whose drafts have a cross ID, keyed by cross ID.
+///
+/// Cross IDs are not indexed, because only imports of documents without IDs need them. This scans
+/// all drafts, so call it once per request.
+pub fn apis_by_cross_id(
+    state: &dyn StateReader,
+    environment: &str,
+) -> Result<BTreeMap<String, String>, AdminError> {
+    let mut ids = BTreeMap::new();
+    paging::for_each(
+        |after| query::apis(state, environment, after, APIS_PAGE),
+        |Resource { value: api, .. }| {
+            if let Some(cross_id) = cross_id(&api) {
+                ids.entry(cross_id).or_insert(api.id);
+            }
+        },
+    )?;
+    Ok(ids)
+}
+
+/// Returns the cross ID of a draft.
+pub fn cross_id(api: &ApiRecord) -> Option<String> {
+    #[derive(Deserialize)]
+    struct Draft {
+        #[serde(rename = "crossId")]
+        cross_id: String,
+    }
+    // The text may also occur in a plan.
+    memmem::find(&api.document, br#""crossId""#)?;
+    let draft = serde_json::from_slice::<Draft>(&api.document);
+    draft
+        .ok()
+        .map(|draft| draft.cross_id)
+        .filter(|id| !id.is_empty())
+}
+
+/// Looks up a subscription by ID.
+pub fn subscription(
+    state: &dyn StateReader,
+    environment: &str,
+    id: &str,
+) -> Result<Resource<SubscriptionRecord>, AdminError> {
+    check("subscription", id)?;
+    query::subscription(state, environment, id)?
+        .ok_or_else(|| AdminError::not_found("subscription", id))
+}
+
+/// Parses the draft document of an API.
+pub fn document(record: &ApiRecord) -> Result<Value, AdminError> {
+    serde_json::from_slice(&record.document)
+        .map_err(|error| AdminError::Internal(format!("draft of API {}: {error}", record.id)))
+}
+
+/// Returns the `type` and `plans` fields of a draft, which subscriptions depend on. The rest, most
+/// of a large definition, is not parsed.
+pub fn type_and_plans(record: &ApiRecord) -> Result<Value, AdminError> {
+    #[derive(Deserialize)]
+    struct Offer {
+        #[serde(rename = "type", default)]
+        kind: Value,
+        #[serde(default)]
+        plans: Value,
+    }
+    let Offer { kind, plans } = serde_json::from_slice(&record.document)
+        .map_err(|error| AdminError::Internal(format!("draft of API {}: {error}", record.id)))?;
+    Ok(serde_json::json!({ "type": kind, "plans": plans }))
+}
+
+/// Returns the deployed object of an API; `None` if it was never deployed.
+pub fn live_object(
+    state: &dyn StateReader,
+    environment: &str,
+    api_id: &str,
+) -> Result<Option<ApiObject<Value>>, AdminError> {
+    match query::live(state, environment, "api", api_id)? {
+        Some(live) => object(state, &live.value.object_hash).map(Some),
+        None => Ok(None),
+    }
+}
+
+/// Returns the object of an API's newest deployment. During a rollout that is not the live one.
+pub fn newest_object(
+    state: &dyn StateReader,
+    environment: &str,
+    api_id: &str,
+) -> Result<Option<ApiObject<Value>>, AdminError> {
+    match query::live(state, environment, query::CANDIDATE_KIND, api_id)? {
+        Some(candidate) => object(state, &candidate.value.object_hash).map(Some),
+        None => live_object(state, environment, api_id),
+    }
+}
+
+/// Looks up one deployment of an API.
+pub fn deployment(
+    state: &dyn StateReader,
+    environment: &str,
+    api: &ApiRecord,
+    number: u64,
+) -> Result<DeploymentRecord, AdminError> {
+    query::deployment(state, environment, &api.id, number)?
+        .ok_or_else(|| AdminError::not_found("deployment", &format!("{}/{number}", api.name)))
+}
+
+/// Reads an API object by hash.
+pub fn object(state: &dyn StateReader, hash: &[u8]) -> Result<ApiObject<Value>, AdminError> {
+    let hash = query::hash_of(hash)?;
+    let bytes = query::object(state, &hash)?
+        .ok_or_else(|| AdminError::Internal("a published object is missing".to_owned()))?;
+    serde_json::from_slice(&bytes).map_err(|error| {
+        AdminError::Internal(format!("a published object does not parse: {error}"))
+    })
+}
+
+/// Looks up an application by ID, then by name.
+pub fn application(
+    state: &dyn StateReader,
+    environment: &str,
+    name: &str,
+) -> Result<Resource<ApplicationRecord>, AdminError> {
+    in_collection(
+        state,
+        environment,
+        (Kind::Application, Applications),
+        name,
+        false,
+    )
+}
+
+/// Looks up an asset by ID, then by alias, then by name.
+pub fn asset(
+    state: &dyn StateReader,
+    environment: &str,
+    kind: AssetKind,
+    name: &str,
+) -> Result<Resource<AssetRecord>, AdminError> {
+    in_collection(
+        state,
+        environment,
+        (kind.kind(), stored_kind(kind)),
+        name,
+        true,
+    )
+}
+
+/// Looks up a resource by ID, then by secondary key if `by_key` is set, then by name.
+pub fn in_collection<C: Collection>(
+    state: &dyn StateReader,
+    environment: &str,
+    (kind, collection): (Kind, C),
+    name: &str,
+    by_key: bool,
+) -> Result<Resource<C::Record>, AdminError> {
+    check(kind.name(), name)?;
+    if let Some(found) = collection.get(state, environment, name)? {
+        return Ok(found);
+    }
+    if by_key && let Some(found) = collection.by_key(state, environment, name)? {
+        return Ok(found);
+    }
+    let found = collection.by_name(state, environment, name)?;
+    found.ok_or_else(|| AdminError::not_found(kind.name(), name))
+}
+
+/// Returns the documents of a kind, for reading.
+pub fn documents(kind: Kind) -> Documents<'static> {
+    Documents {
+        kind: kind.name(),
+        level: level::DOCUMENTS,
+        is_global: kind.declaration().storage == Storage::GlobalDocument,
+    }
+}
+
+/// Finds a key by ID or value, and returns its subscription and key ID.
+pub fn find_key(
+    state: &dyn StateReader,
+    environment: &str,
+    key: &str,
+) -> Result<(Resource<SubscriptionRecord>, String), AdminError> {
+    // Never echoed: it may be a key.
+    let unknown = || AdminError::not_found("API key", "");
+    if key.is_empty() || key.len() > 256 || key.chars().any(char::is_control) {
+        return Err(unknown());
+    }
+    if let Some(found) = query::subscription_by_key_id(state, environment, key)? {
+        return Ok((found, key.to_owned()));
+    }
+    let pepper = self::environment(state, environment)?.value.api_key_pepper;
+    let hash = api_key::hash(&pepper, key);
+    let found = query::subscription_by_key_hash(state, environment, &hash)?.ok_or_else(unknown)?;
+    let id = found
+        .value
+        .keys
+        .iter()
+        .find(|key| key.hash == hash)
+        .map(|key| key.id.clone());
+    Ok((found, id.ok_or_else(unknown)?))
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+    use tidegate_state::{
+        MemoryState, Op, Txn, apply,
+        op::{PutApi, PutEnvironment},
+    };
+
+    use super::*;
+
+    fn draft(id: &str, document: &Value) -> ApiRecord {
+        ApiRecord {
+            id: id.to_owned(),
+            name: format!("name of {id}"),
+            document: document.to_string().into(),
+            ..ApiRecord::default()
+        }
+    }
+
+    #[test]
+    fn finds_cross_ids_of_all_drafts() {
+        let environment = "DEFAULT".to_owned();
+        let created = PutEnvironment {
+            id: environment.clone(),
+            api_key_pepper: vec![1; 32].into(),
+        };
+        let drafts = [
+            draft("a", &json!({"crossId": "shared"})),
+            draft("b", &json!({"crossId": "shared"})),
+            draft("c", &json!({"plans": [{"crossId": "of a plan"}]})),
+            draft("d", &json!({"crossId": 7})),
+            draft("e", &json!({"crossId": "own", "plans": []})),
+        ];
+        let puts = drafts.map(|record| PutApi {
+            environment: environment.clone(),
+            record,
+        });
+        let mut ops = vec![Op::from(created)];
+        ops.extend(puts.map(Op::from));
+        let txn = Txn {
+            ops,
+            ..Txn::default()
+        };
+        let mut state = MemoryState::new();
+        state.commit(apply(&state, 1, &txn).unwrap().writes);
+        let found = apis_by_cross_id(&state, &environment).unwrap();
+        let expected = [("own", "e"), ("shared", "a")];
+        let found = found
+            .iter()
+            .map(|(cross, id)| (cross.as_str(), id.as_str()));
+        assert_eq!(found.collect::<Vec<_>>(), expected);
+    }
+
+    #[test]
+    fn extracts_type_and_plans() {
+        let document = json!({"flows": [{"x": [1, 2]}], "type": "proxy", "plans": [{"id": "p"}]});
+        let found = type_and_plans(&draft("a", &document)).unwrap();
+        assert_eq!(found, json!({"type": "proxy", "plans": [{"id": "p"}]}));
+        let empty = type_and_plans(&draft("a", &json!({}))).unwrap();
+        assert_eq!(empty["plans"], Value::Null);
+    }
+}

@@ -1,0 +1,93 @@
+//! The `WatchService` handlers.
+
+use std::sync::Arc;
+
+use tidegate_model::Kind;
+use tidegate_proto::admin::v1::{WatchEvent, WatchRequest, watch_service_server};
+use tidegate_state::{
+    StateReader,
+    query::{self, EventCursor},
+};
+use tidegate_telemetry::tasks::Tasks;
+use tokio::sync::{Semaphore, mpsc};
+use tokio_stream::wrappers::ReceiverStream;
+use tonic::{Request, Response, Status};
+
+use super::stream::{Filter, follow, kinds};
+use crate::{AdminError, Call, Store, environment};
+
+/// Maximum number of watchers per node.
+const WATCHERS_MAX: usize = 1024;
+/// Events buffered for a slow watcher before reading pauses.
+const QUEUE: usize = 64;
+
+/// Serves `tidegate.admin.v1.WatchService`.
+#[derive(Debug)]
+pub struct WatchService {
+    store: Store,
+    tasks: Tasks,
+    watchers: Arc<Semaphore>,
+}
+
+impl WatchService {
+    pub fn new(store: Store, tasks: Tasks) -> Self {
+        Self {
+            store,
+            tasks,
+            watchers: Arc::new(Semaphore::new(WATCHERS_MAX)),
+        }
+    }
+}
+
+#[tonic::async_trait]
+impl watch_service_server::WatchService for WatchService {
+    type WatchStream = ReceiverStream<Result<WatchEvent, Status>>;
+
+    async fn watch(
+        &self,
+        request: Request<WatchRequest>,
+    ) -> Result<Response<Self::WatchStream>, Status> {
+        let call = Call::of(&request)?;
+        let body = request.into_inner();
+        let registry = self.store.registry();
+        let filter = Filter {
+            environment: environment(&body.environment)?,
+            kinds: Vec::from_iter(
+                kinds(registry).filter(|kind| body.kind.is_empty() || body.kind == kind.name()),
+            ),
+            registry,
+        };
+        if filter.kinds.is_empty() {
+            let kinds: Vec<_> = kinds(registry).map(Kind::name).collect();
+            return Err(AdminError::field("kind", &format!("one of {}", kinds.join(", "))).into());
+        }
+        let permit = Arc::clone(&self.watchers)
+            .try_acquire_owned()
+            .map_err(|_full| {
+                AdminError::Exhausted("this node has reached its limit of watchers")
+            })?;
+        let after = body.after_revision;
+        let work =
+            move |state: &dyn StateReader, applied| Ok((query::events_pruned_to(state)?, applied));
+        let (pruned, applied) = self.store.read_with_revision(&call, work).await?;
+        let start = match after {
+            0 => applied,
+            // A future revision comes from before a restore. Waiting for it would hide every change
+            // until then.
+            after if after < pruned || after > applied => {
+                return Err(AdminError::RevisionGone(after).into());
+            }
+            after => after,
+        };
+        let (sender, receiver) = mpsc::channel(QUEUE);
+        let store = self.store.clone();
+        self.tasks.spawn("watch", async move {
+            let cursor = EventCursor::after_revision(start);
+            if let Err(status) = follow(&store, &call.identity, &filter, cursor, &sender).await {
+                let _ = sender.send(Err(status)).await;
+            }
+            drop(permit);
+        });
+        Ok(Response::new(ReceiverStream::new(receiver)))
+    }
+}

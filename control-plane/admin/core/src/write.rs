@@ -1,0 +1,98 @@
+//! A write before and after its commit.
+
+use bytes::Bytes;
+use tidegate_control_distribution::rollouts::Change;
+use tidegate_model::{Kind, Notice};
+use tidegate_state::{Op, Precondition, ResourceKind};
+
+/// The operations of a write and the revisions that they depend on.
+#[derive(Debug, Default)]
+pub struct PreparedWrite {
+    pub preconditions: Vec<Precondition>,
+    /// Empty if the state is already as requested.
+    pub ops: Vec<Op>,
+    /// Response data for the client. It is stored with the write, for retries.
+    pub response: Bytes,
+}
+
+impl PreparedWrite {
+    /// Adds the preconditions and operations of another write.
+    pub fn append(&mut self, other: Self) {
+        self.preconditions.extend(other.preconditions);
+        self.ops.extend(other.ops);
+    }
+
+    /// Requires a resource to be at `revision`; 0 means that it must not exist.
+    pub fn require_revision(
+        &mut self,
+        kind: ResourceKind,
+        environment: &str,
+        id: &str,
+        revision: u64,
+    ) {
+        self.preconditions.push(Precondition {
+            kind,
+            environment: environment.to_owned(),
+            id: id.to_owned(),
+            revision,
+        });
+    }
+}
+
+/// A committed write.
+#[derive(Debug, Clone, Default)]
+pub struct Committed {
+    /// Log index of the write; 0 when there was nothing to do.
+    pub revision: u64,
+    /// Assigned deployment numbers, in the order of the `Deploy` operations.
+    pub numbers: Vec<u64>,
+    /// Response data of the committed write.
+    pub response: Bytes,
+    /// What the rules between teams have to tell. A repeated call gets none.
+    pub notices: Notices,
+}
+
+impl Committed {
+    /// Returns the response data as text.
+    pub fn response_text(&self) -> String {
+        String::from_utf8_lossy(&self.response).into_owned()
+    }
+}
+
+/// The notices of one write, each with the `kind` of a manifest and an ID.
+#[derive(Clone, Debug, Default)]
+pub struct Notices(Vec<(&'static str, String, Notice)>);
+
+impl Notices {
+    /// Returns those about one object.
+    pub fn about<'a>(&'a self, kind: &'a str, id: &'a str) -> impl Iterator<Item = &'a Notice> {
+        let own = self
+            .0
+            .iter()
+            .filter(move |one| one.0 == kind && one.1 == id);
+        own.map(|(_, _, notice)| notice)
+    }
+
+    /// Adds one about an object, unless it has that one or enough.
+    pub fn add(&mut self, kind: Kind, id: &str, notice: Notice) {
+        let kind = kind.manifest_kind();
+        if self.about(kind, id).count() < NOTICES_MAX
+            && self.about(kind, id).all(|other| *other != notice)
+        {
+            self.0.push((kind, id.to_owned(), notice));
+        }
+    }
+}
+
+/// Maximum notices about one object.
+const NOTICES_MAX: usize = 10;
+
+impl From<Change> for PreparedWrite {
+    fn from(change: Change) -> Self {
+        Self {
+            preconditions: vec![change.precondition],
+            ops: change.ops,
+            ..Self::default()
+        }
+    }
+}

@@ -1,0 +1,134 @@
+//! The leader's loop that sends the audit log to another system.
+//!
+//! Its position is in the replicated state, so every record is sent at least once, under any leader.
+
+use std::{sync::Arc, time::Duration};
+
+use futures::future::BoxFuture;
+use serde_json::{Value, json};
+use tidegate_control_access::{decode, encode};
+use tidegate_control_admin_core::{
+    AdminError, Call, IdempotentRequest, PreparedWrite, Store, resource::check_level,
+};
+use tidegate_model::Kind;
+use tidegate_state::{
+    Collection as _, DocumentRecord, Documents, StateReader,
+    audit::{self, StoredRecord},
+    level,
+};
+use tokio::time::sleep;
+
+/// One document with the sequence of the last record that was delivered.
+const POSITIONS: Documents<'static> = Documents {
+    kind: Kind::AuditExport.name(),
+    level: level::OWNERSHIP,
+    is_global: true,
+};
+const POSITION_ID: &str = "otlp";
+/// With patches of 64 KiB, a batch stays below the 4 MiB that a collector accepts by default.
+const BATCH: u16 = 48;
+const PAUSE: Duration = Duration::from_secs(1);
+const WRITE_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// One record, as a JSON object.
+#[derive(Debug)]
+pub struct AuditLine {
+    pub time_ms: u64,
+    pub json: String,
+}
+
+/// Delivers records, and returns whether the receiver has accepted them. It reports its own failures.
+pub type AuditExport = Arc<dyn Fn(Vec<AuditLine>) -> BoxFuture<'static, bool> + Send + Sync>;
+
+pub async fn stream(store: Store, export: AuditExport) {
+    let mut is_failing = false;
+    loop {
+        let sent = match store.consensus().status().is_leader {
+            true => send_batch(&store, &export).await,
+            false => Ok(0),
+        };
+        if let Some(error) = sent.as_ref().err().filter(|_| !is_failing) {
+            tracing::warn!(%error, "cannot export the audit log; trying again");
+        }
+        is_failing = sent.is_err();
+        if sent.ok() != Some(BATCH.into()) {
+            sleep(PAUSE).await;
+        }
+    }
+}
+
+/// Returns how many records were delivered.
+async fn send_batch(store: &Store, export: &AuditExport) -> Result<usize, AdminError> {
+    let read = |state: &dyn StateReader| {
+        check_level(state, "the export", POSITIONS.level)?;
+        let stored = POSITIONS.get(state, "", POSITION_ID)?;
+        let position: u64 = stored
+            .map(|stored| decode(&stored.value))
+            .transpose()?
+            .unwrap_or_default();
+        Ok((position, audit::records_after(state, position, BATCH)?))
+    };
+    let (position, records) = store.read_unbounded(read).await?;
+    let (Some(first), Some(last)) = (records.first(), records.last().map(|last| last.sequence))
+    else {
+        return Ok(0);
+    };
+    if !export(records.iter().map(line).collect()).await {
+        return Ok(0);
+    }
+    if position > 0 && first.sequence > position + 1 {
+        let records = first.sequence - position - 1;
+        tracing::error!(
+            records,
+            "audit records were deleted before they could be exported"
+        );
+    }
+    let call = Call::internal("audit-export", WRITE_TIMEOUT);
+    let record = DocumentRecord {
+        id: POSITION_ID.to_owned(),
+        name: POSITION_ID.to_owned(),
+        document: encode(&last).into(),
+        ..DocumentRecord::default()
+    };
+    let prepare = move |_: &dyn StateReader| {
+        Ok(PreparedWrite {
+            ops: vec![POSITIONS.put_op("", record.clone())],
+            ..PreparedWrite::default()
+        })
+    };
+    store
+        .write(&call, &IdempotentRequest::new(&call, "", "", b"")?, prepare)
+        .await?;
+    Ok(records.len())
+}
+
+fn line(
+    StoredRecord {
+        sequence,
+        hash,
+        record,
+        ..
+    }: &StoredRecord,
+) -> AuditLine {
+    let entry = &record.entry;
+    let fields = json!({
+        "sequence": sequence,
+        "revision": record.revision,
+        "actor": record.actor,
+        "isUser": record.is_user,
+        "tokenId": record.token_id,
+        "event": entry.event,
+        "environment": entry.environment,
+        "apiId": entry.api_id,
+        "applicationId": entry.application_id,
+        "kind": entry.kind,
+        "id": entry.id,
+        "name": entry.name,
+        "patch": serde_json::from_str::<Value>(&entry.patch).unwrap_or_default(),
+        "hash": format!("{hash:x}"),
+    });
+    AuditLine {
+        time_ms: record.time_ms,
+        json: fields.to_string(),
+    }
+}

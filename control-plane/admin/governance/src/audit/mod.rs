@@ -1,0 +1,13 @@
+//! The audit log. Its records derive from the operations of a write, so that no method can omit one.
+
+mod entries;
+mod export;
+mod rule;
+mod service;
+mod values;
+
+pub use self::{
+    export::{AuditExport, AuditLine, stream},
+    rule::AuditRecords,
+    service::AuditService,
+};

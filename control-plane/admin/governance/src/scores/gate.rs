@@ -1,0 +1,124 @@
+//! Keeps APIs below the minimum score of their environment from being deployed. It looks at operations, so it covers
+//! every method that deploys.
+
+use std::{fmt::Debug, sync::Arc};
+
+use futures::future::BoxFuture;
+use tidegate_control_access::{ENVIRONMENTS, decode};
+use tidegate_control_admin_core::{
+    AdminError, PendingWrite, PreparedWrite, WriteRule, dry_run::after as state_after,
+    environment_settings::EnvironmentSettings, error::Prerequisite, lookup,
+};
+use tidegate_control_auth::Deadline;
+use tidegate_control_score::{Job, Rules, ScoreKey, Scorer, ScorerError};
+use tidegate_model::access::minimum_score;
+use tidegate_proto::admin::v1::ScoreReport;
+use tidegate_state::{Op, StateReader};
+use tokio::time::timeout;
+
+/// The documents that a write holds while it waits for their scores. It is prepared again for more.
+const UNSCORED_BYTES_MAX: usize = 64 << 20;
+
+/// The write rule that keeps APIs below the minimum score from being deployed.
+pub struct MinimumScore(pub Scorer);
+
+impl WriteRule for MinimumScore {
+    fn runs_in_dry_run(&self) -> bool {
+        true
+    }
+
+    fn apply(&self, write: &mut PendingWrite<'_>) -> Result<(), AdminError> {
+        enforce(write.state, &self.0, write.prepared)
+    }
+}
+
+/// The scores that a write waits for.
+#[derive(Debug)]
+struct Unscored(Scorer, Vec<Job>);
+
+impl Prerequisite for Unscored {
+    fn complete(self: Box<Self>, deadline: Deadline) -> BoxFuture<'static, Result<(), AdminError>> {
+        Box::pin(async move {
+            for job in self.1 {
+                score_in_time(&self.0, deadline, job).await?;
+            }
+            Ok(())
+        })
+    }
+}
+
+/// Rejects a write that deploys an API with too low a score. The pages, rulesets and settings of the same write count.
+/// A rollback passes, because it is how an incident is ended.
+///
+/// Reads have few threads, so this only looks scores up. It defers the write for missing ones.
+pub(crate) fn enforce(
+    state: &dyn StateReader,
+    scorer: &Scorer,
+    write: &PreparedWrite,
+) -> Result<(), AdminError> {
+    let deployments = Vec::from_iter(write.ops.iter().filter_map(|op| match op {
+        Op::Deploy(deploy) if deploy.rollback_of == 0 => Some(deploy),
+        _ => None,
+    }));
+    // A write deploys in one environment.
+    let Some(environment) = deployments.first().map(|deploy| &deploy.environment) else {
+        return Ok(());
+    };
+    let written = write.ops.iter().find_map(|op| match op {
+        Op::PutDocument(put) if put.kind == ENVIRONMENTS.kind && put.record.id == *environment => {
+            Some(&put.record)
+        }
+        _ => None,
+    });
+    let minimum = match written {
+        Some(settings) => minimum_score(&decode(settings)?),
+        None => EnvironmentSettings::read(state, environment)?.minimum_score(),
+    };
+    if minimum == 0 {
+        return Ok(());
+    }
+    let after = state_after(state, write)?;
+    let rules = Arc::new(Rules::read(&after, environment)?);
+    let (mut unscored, mut bytes) = (Vec::new(), 0);
+    for deploy in deployments {
+        let api = lookup::api(&after, environment, &deploy.api_id)?.value;
+        match scorer.cached(&ScoreKey::of(&after, environment, &api, &rules)?) {
+            Some(summary) if summary.score < minimum => {
+                let message = format!(
+                    "API {:?} has a score of {} %, and environment {environment:?} deploys only from {minimum} %: \
+                     store it without deploying, and list its findings with `tidegate score --api`",
+                    api.name, summary.score
+                );
+                return Err(AdminError::precondition("SCORE_TOO_LOW", message));
+            }
+            None if bytes < UNSCORED_BYTES_MAX => {
+                let job = Job::read(&after, environment, api, Arc::clone(&rules))?;
+                bytes += job.bytes();
+                unscored.push(job);
+            }
+            _ => {}
+        }
+    }
+    match unscored.is_empty() {
+        true => Ok(()),
+        false => Err(AdminError::Deferred(Box::new(Unscored(
+            scorer.clone(),
+            unscored,
+        )))),
+    }
+}
+
+/// Scores an API, or fails shortly before the deadline so that the caller learns the reason.
+pub(super) async fn score_in_time(
+    scorer: &Scorer,
+    deadline: Deadline,
+    job: Job,
+) -> Result<ScoreReport, AdminError> {
+    match timeout(deadline.remaining().mul_f32(0.9), scorer.score(job)).await {
+        Ok(Err(ScorerError::Unfinished)) | Err(_) => Err(AdminError::Unreachable {
+            key: "SCORE_PENDING",
+            message: "the API is still being scored; try again".to_owned(),
+        }),
+        Ok(report) => report.map_err(|error| AdminError::Internal(error.to_string())),
+    }
+}

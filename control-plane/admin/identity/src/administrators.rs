@@ -1,0 +1,119 @@
+//! Keeps at least one administrator: an admin token without an expiry, or an enabled user who has
+//! a password and the organisation's role `ADMIN` in their own name. Neither depends on another server.
+
+use tidegate_control_access::{
+    MEMBERSHIPS, Member, Membership, PASSWORDS, Target, USERS, User, decode,
+};
+use tidegate_control_admin_core::{AdminError, PendingWrite, PreparedWrite, WriteRule, paging};
+use tidegate_control_auth::Role;
+use tidegate_model::access::ADMIN;
+use tidegate_state::{Collection as _, Op, Precondition, ResourceKind, StateReader, query};
+
+/// The write rule that keeps an administrator.
+pub struct LastAdministrator;
+
+impl WriteRule for LastAdministrator {
+    fn apply(&self, write: &mut PendingWrite<'_>) -> Result<(), AdminError> {
+        keep_administrator(write.state, write.prepared)
+    }
+}
+
+/// Rejects a write that removes the last administrator. It then depends on one that remains, so
+/// that two administrators cannot remove each other concurrently.
+fn keep_administrator(
+    state: &dyn StateReader,
+    write: &mut PreparedWrite,
+) -> Result<(), AdminError> {
+    let mut removed = Vec::new();
+    for op in &write.ops {
+        if let Some(user) = demoted_user(state, op)?
+            && as_administrator(state, &user)?.is_some()
+        {
+            removed.push(user);
+        }
+    }
+    if removed.is_empty() || rely_on_admin_user(state, write, &removed)? {
+        return Ok(());
+    }
+    let mut token = None;
+    paging::for_each(
+        |after| query::tokens(state, after, query::PAGE_MAX),
+        |found| {
+            if Role::of(&found.value) == Some(Role::Admin) && found.value.expires_ms.is_none() {
+                token = Some(found);
+            }
+        },
+    )?;
+    let message =
+        "this is the last administrator; give the role ADMIN to another user with a password first";
+    let token = token.ok_or_else(|| AdminError::precondition("LAST_ADMIN", message))?;
+    write.require_revision(ResourceKind::Token, "", &token.value.id, token.revision);
+    Ok(())
+}
+
+/// Makes a write depend on a user who is an administrator and not among `except`. Returns false if there is none.
+pub(crate) fn rely_on_admin_user(
+    state: &dyn StateReader,
+    write: &mut PreparedWrite,
+    except: &[String],
+) -> Result<bool, AdminError> {
+    for membership in Membership::all_in(state, &Target::Organization)? {
+        if let Member::User(user) = &membership.member
+            && !except.contains(user)
+            && let Some(preconditions) = as_administrator(state, user)?
+        {
+            write.preconditions.extend(preconditions);
+            return Ok(true);
+        }
+    }
+    Ok(false)
+}
+
+/// Returns the user who is no administrator after `op`, whether or not they were one.
+fn demoted_user(state: &dyn StateReader, op: &Op) -> Result<Option<String>, AdminError> {
+    let membership: Membership = match op {
+        Op::DeleteDocument(op) if op.kind == USERS.kind => return Ok(Some(op.id.clone())),
+        Op::PutDocument(op) if op.kind == USERS.kind => {
+            return Ok(decode::<User>(&op.record)?
+                .disabled
+                .then(|| op.record.id.clone()));
+        }
+        Op::PutDocument(op) if op.kind == MEMBERSHIPS.kind => {
+            match decode::<Membership>(&op.record)? {
+                after if after.roles.contains(ADMIN) => return Ok(None),
+                after => after,
+            }
+        }
+        Op::DeleteDocument(op) if op.kind == MEMBERSHIPS.kind => {
+            match MEMBERSHIPS.get(state, "", &op.id)? {
+                Some(before) => decode(&before.value)?,
+                None => return Ok(None),
+            }
+        }
+        _ => return Ok(None),
+    };
+    Ok(match (membership.target, membership.member) {
+        (Target::Organization, Member::User(user)) => Some(user),
+        _ => None,
+    })
+}
+
+/// Returns the preconditions under which a user stays an administrator; `None` if they are none.
+fn as_administrator(
+    state: &dyn StateReader,
+    name: &str,
+) -> Result<Option<[Precondition; 2]>, AdminError> {
+    let membership = Membership::get(state, &Target::Organization, &Member::User(name.to_owned()))?;
+    let (Some((membership, revision)), Some(user)) = (membership, User::get(state, name)?) else {
+        return Ok(None);
+    };
+    let is_administrator = membership.roles.contains(ADMIN)
+        && !user.value.disabled
+        && PASSWORDS.get(state, "", name)?.is_some();
+    Ok(is_administrator.then(|| {
+        [
+            MEMBERSHIPS.precondition("", &membership.id(), revision),
+            USERS.precondition("", name, user.revision),
+        ]
+    }))
+}

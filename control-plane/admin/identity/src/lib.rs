@@ -1,0 +1,15 @@
+//! Users, roles, groups, members, tokens and logins.
+
+#![allow(
+    clippy::missing_errors_doc,
+    missing_debug_implementations,
+    reason = "only a node uses this crate, and every failure is an `AdminError`"
+)]
+
+mod accounts;
+pub mod administrators;
+pub mod join;
+pub mod login;
+pub mod members;
+pub mod tokens;
+pub mod users;

@@ -1,0 +1,19 @@
+//! Memberships: their service, and the `members` and `groups` of API definitions.
+
+mod changes;
+mod declare;
+mod names;
+mod rights;
+mod service;
+
+pub use self::{
+    changes::{granted, store},
+    declare::{Declared, declare, line},
+    names::{grantable_role, groups_of, render_member, render_owner},
+    rights::MembershipRules,
+    service::MemberService,
+};
+pub(crate) use self::{
+    changes::{hand_over, require_no_ownership},
+    names::{member as parse_member, render_target, require_exists},
+};

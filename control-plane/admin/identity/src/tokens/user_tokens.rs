@@ -1,0 +1,60 @@
+//! Tokens that act as a user.
+
+use tidegate_control_access::{Principal, Target};
+use tidegate_control_admin_core::{AdminError, PreparedWrite, paging};
+use tidegate_model::access::{Action, Permission};
+use tidegate_state::{Resource, StateReader, TokenRecord, query};
+use tidegate_telemetry::clock::now_ms;
+
+use crate::accounts;
+
+/// Maximum tokens of one user, besides sessions.
+const TOKENS_MAX: usize = 100;
+
+/// Returns the write to which a new token of the user `name` is added.
+pub(super) fn prepare(
+    state: &dyn StateReader,
+    principal: &Principal<'_>,
+    name: &str,
+) -> Result<PreparedWrite, AdminError> {
+    if principal.name() != Some(name) {
+        principal.require(&Target::Organization, Permission::UserToken, Action::Create)?;
+    }
+    let user = accounts::find(state, name)?;
+    if query::tokens_of_user(state, name)?
+        .iter()
+        .filter(|stored| !stored.value.is_session)
+        .count()
+        >= TOKENS_MAX
+    {
+        let message = format!("a user has at most {TOKENS_MAX} tokens; revoke one first");
+        return Err(AdminError::precondition("TOO_MANY_TOKENS", message));
+    }
+    // Written unchanged, so that a concurrent deletion of the user does not miss the token.
+    accounts::put(state, &user.value, user.revision)
+}
+
+/// Returns the tokens that the caller may see, without expired sessions.
+pub(super) fn visible(
+    state: &dyn StateReader,
+    principal: &Principal<'_>,
+) -> Result<Vec<Resource<TokenRecord>>, AdminError> {
+    let mut tokens = Vec::new();
+    match principal.name() {
+        Some(name)
+            if !principal.may(&Target::Organization, Permission::UserToken, Action::Read)? =>
+        {
+            tokens = query::tokens_of_user(state, name)?
+        }
+        _ => paging::for_each(
+            |after| query::tokens(state, after, query::PAGE_MAX),
+            |stored| tokens.push(stored),
+        )?,
+    }
+    let now = Some(now_ms());
+    tokens.retain(|Resource { value: token, .. }| {
+        (principal.is_admin() || !token.user.is_empty())
+            && (!token.is_session || token.expires_ms > now)
+    });
+    Ok(tokens)
+}

@@ -1,0 +1,56 @@
+//! The kind `Group`.
+
+use tidegate_control_access::{GROUPS, Member, decode};
+use tidegate_control_admin_core::{AdminError, PreparedWrite, resource::plain::PlainHooks};
+use tidegate_model::{
+    Violation,
+    access::{GROUP, MEMBER_NAME_BYTES_MAX, Scope, check_access_name, default_api_role},
+    document::PlainKind,
+};
+use tidegate_state::{DocumentRecord, StateReader};
+
+use crate::members;
+
+pub struct Groups;
+
+impl PlainHooks for Groups {
+    fn definition(&self) -> &'static PlainKind {
+        &GROUP
+    }
+
+    fn level(&self) -> u32 {
+        GROUPS.level
+    }
+
+    fn id_of(&self, name: &str) -> Result<Option<String>, Violation> {
+        let id = name.to_lowercase();
+        check_access_name("name", &id, MEMBER_NAME_BYTES_MAX).map(|()| Some(id))
+    }
+
+    fn on_put(
+        &self,
+        state: &dyn StateReader,
+        _write: &mut PreparedWrite,
+        _environment: &str,
+        _before: Option<&DocumentRecord>,
+        record: &DocumentRecord,
+    ) -> Result<(), AdminError> {
+        members::grantable_role(
+            state,
+            Scope::Api,
+            "apiRole",
+            &default_api_role(&decode(record)?),
+        )
+        .map(drop)
+    }
+
+    fn on_delete(
+        &self,
+        state: &dyn StateReader,
+        _write: &mut PreparedWrite,
+        _environment: &str,
+        record: &DocumentRecord,
+    ) -> Result<(), AdminError> {
+        members::require_no_ownership(state, &Member::Group(record.id.clone()))
+    }
+}

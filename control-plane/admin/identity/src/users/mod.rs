@@ -1,0 +1,19 @@
+//! Users with their passwords, and the kinds `Group` and `Role`.
+
+mod declare;
+mod groups;
+mod offboard;
+mod passwords;
+mod rights;
+mod roles;
+mod service;
+
+pub(crate) use self::passwords::stored_hash;
+pub use self::{
+    declare::declare,
+    groups::Groups,
+    passwords::PasswordChecks,
+    rights::{PasswordRules, UserRules},
+    roles::Roles,
+    service::UserService,
+};

@@ -1,0 +1,312 @@
+//! The conditions on traffic, and how complete its counts are.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use tidegate_analytics::{INTERVAL_MS, measures};
+use tidegate_model::alert::Condition;
+use tidegate_proto::analytics::v1::Measures;
+
+use super::{
+    edges::Serving,
+    verdict::{Verdict, listing},
+};
+
+/// For how long after its last report an edge makes the counts incomplete. One that has crashed looks
+/// like one that is cut off, and must not keep alerts from resolving for good.
+pub(super) const SILENT_MS: u64 = 15 * 60_000;
+/// For how long a disconnected edge may have the traffic that the others lack.
+const RETIRED_MS: u64 = 60 * 60_000;
+
+/// How far the edges of an environment have reported.
+#[derive(Debug, Default)]
+pub(super) struct Progress {
+    /// The edges that have reported within [`SILENT_MS`], each with the time before which all its counts have arrived:
+    /// the start of its newest interval, because batches arrive in order. 0 if that is too old to be of use.
+    pub complete_until: BTreeMap<String, u64>,
+}
+
+impl Progress {
+    /// Returns the end of the newest window that has all counts. A late edge moves it back by one interval.
+    pub(super) fn window_end(&self, edges: &Serving<'_>, round_ms: u64) -> u64 {
+        let earlier_ms = round_ms - INTERVAL_MS;
+        let mut all = self.complete_until.iter();
+        match all.any(|(name, until_ms)| *until_ms == earlier_ms && edges.includes(name)) {
+            true => earlier_ms,
+            false => round_ms,
+        }
+    }
+}
+
+/// What was reported in a window.
+#[derive(Debug, Default)]
+pub(super) struct Reports {
+    pub from_ms: u64,
+    pub to_ms: u64,
+    /// The number of intervals of each edge.
+    pub intervals: BTreeMap<String, u64>,
+    pub lost_requests: u64,
+}
+
+/// How complete the counts of a window are, with the reason.
+#[derive(Debug, PartialEq, Eq)]
+pub(super) enum Coverage {
+    Complete,
+    /// All that was counted is there, but an edge has not counted all the time: it was not running, or collects nothing.
+    Partial(String),
+    /// Counts may be missing.
+    Incomplete(String),
+}
+
+impl Coverage {
+    pub(super) fn of(
+        edges: &Serving<'_>,
+        progress: &Progress,
+        reports: &Reports,
+        missing_nodes: &BTreeSet<u64>,
+    ) -> Self {
+        let reporting = || {
+            let all = progress.complete_until.iter();
+            all.filter(|(name, _)| edges.includes(name))
+        };
+        let intervals = |name: &str| reports.intervals.get(name).copied().unwrap_or(0);
+        let silent = reporting().filter(|(_, until_ms)| **until_ms < reports.to_ms);
+        let lost = reports.lost_requests > 0;
+        let is_empty = reporting().all(|(name, _)| intervals(name) == 0);
+        let older = edges
+            .edges
+            .iter()
+            .filter(|(_, edge)| edges.region.is_some() && edge.node.is_some() && edge.lacks_region);
+        let missing = listing("nodes that do not respond", missing_nodes)
+            .or_else(|| {
+                listing(
+                    "edges too old to report their region",
+                    older.map(|(name, _)| name),
+                )
+            })
+            .or_else(|| listing("silent edges", silent.map(|(name, _)| name)))
+            .or_else(|| lost.then(|| "edges have dropped counts".to_owned()))
+            .or_else(|| is_empty.then(|| "no edge has reported".to_owned()));
+        if let Some(reason) = missing {
+            return Self::Incomplete(reason);
+        }
+        let recent = edges.edges.iter();
+        let recent = recent.filter(|(_, edge)| edge.last_seen_ms + RETIRED_MS > reports.to_ms);
+        let mut expected = BTreeSet::from_iter(recent.map(|(name, _)| *name));
+        expected.extend(reporting().map(|(name, _)| name.as_str()));
+        let all = (reports.to_ms - reports.from_ms) / INTERVAL_MS;
+        expected.retain(|name| intervals(name) < all);
+        listing("edges that have not reported the whole window", expected)
+            .map_or(Self::Complete, Self::Partial)
+    }
+}
+
+/// The counts of a window.
+#[derive(Debug, Default)]
+pub(super) struct Counts {
+    pub total: Measures,
+    /// The requests with one of the condition's statuses, if it has any.
+    pub with_status: Option<u64>,
+}
+
+/// Judges a condition that has a window.
+pub(super) fn verdict(condition: &Condition, counts: &Counts, coverage: Coverage) -> Verdict {
+    let Counts { total, with_status } = counts;
+    let too_few = |count, min| Verdict::Clear(format!("{count} requests, fewer than {min}"));
+    match (condition, coverage) {
+        (Condition::RequestCount { above, below, .. }, coverage) => {
+            let count = with_status.unwrap_or(total.requests);
+            count_verdict(count, *above, *below, coverage)
+        }
+        (Condition::NoTraffic { .. }, coverage) => {
+            // Open streams and connections have bytes and messages, and count as a request only once.
+            let has_traffic = measures::sums(total).iter().any(|sum| *sum > 0);
+            match coverage {
+                _ if has_traffic && total.requests == 0 => {
+                    Verdict::Clear("traffic on open connections".to_owned())
+                }
+                coverage => count_verdict(total.requests, None, Some(1), coverage),
+            }
+        }
+        // Missing data must not hide a known failure, but it may hold an unknown one.
+        (_, Coverage::Incomplete(reason)) => match verdict(condition, counts, Coverage::Complete) {
+            Verdict::Holds { detail, .. } => Verdict::holds(format!("{detail}; {reason}")),
+            _ => Verdict::Unknown(reason),
+        },
+        (Condition::ErrorRate { min_requests, .. }, _) if total.requests < *min_requests => {
+            too_few(total.requests, min_requests)
+        }
+        (Condition::ErrorRate { above, .. }, _) => {
+            let (errors, requests) = (with_status.unwrap_or(total.errors), total.requests);
+            // A stream can fail in a later window than that of its request.
+            let requests = requests.max(errors);
+            let rate = errors as f64 * 100.0 / requests as f64;
+            let detail = format!("{rate:.1} % errors: {errors} of {requests} requests");
+            Verdict::of(rate > *above, detail)
+        }
+        (Condition::Latency { min_requests, .. }, _) if total.latency_count < *min_requests => {
+            too_few(total.latency_count, min_requests)
+        }
+        (
+            Condition::Latency {
+                above, percentile, ..
+            },
+            _,
+        ) => match measures::percentile(total, *percentile) {
+            Some(micros) => {
+                let (millis, requests) = (micros / 1000.0, total.latency_count);
+                let detail = format!("p{percentile} of {requests} requests is {millis:.1} ms");
+                Verdict::of(millis > *above, detail)
+            }
+            None => Verdict::Unknown("the store has no histogram".to_owned()),
+        },
+        _ => Verdict::Unknown("not a condition on traffic".to_owned()),
+    }
+}
+
+/// Missing data can only raise a count.
+fn count_verdict(
+    count: u64,
+    above: Option<u64>,
+    below: Option<u64>,
+    coverage: Coverage,
+) -> Verdict {
+    let detail = format!("{count} requests");
+    let is_low = below.is_some_and(|below| count < below);
+    match coverage {
+        _ if above.is_some_and(|above| count > above) => Verdict::holds(detail),
+        Coverage::Incomplete(reason) if is_low || above.is_some() => Verdict::Unknown(reason),
+        Coverage::Partial(reason) if is_low => Verdict::Unknown(reason),
+        _ => Verdict::of(is_low, detail),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+    use tidegate_control_admin_core::entitlement::Entitlement;
+    use tidegate_model::alert::Alert;
+    use tidegate_state::LiveRecord;
+
+    use super::*;
+    use crate::alerts::conditions::edges::{
+        KnownEdges,
+        tests::{START_MS, identity, listed},
+    };
+
+    #[test]
+    fn missing_data_hides_no_known_failure_and_clears_nothing() {
+        // The verdicts with complete, partial and incomplete counts.
+        for (kind, mut condition, requests, expected) in [
+            ("NO_TRAFFIC", json!({}), 0, "h??"),
+            ("NO_TRAFFIC", json!({}), 1, "ccc"),
+            ("REQUEST_COUNT", json!({"above": 10}), 11, "hhh"),
+            ("REQUEST_COUNT", json!({"above": 10}), 10, "cc?"),
+            ("REQUEST_COUNT", json!({"below": 10}), 9, "h??"),
+            ("REQUEST_COUNT", json!({"below": 10}), 10, "ccc"),
+            ("REQUEST_COUNT", json!({"below": 5, "above": 9}), 7, "cc?"),
+            ("ERROR_RATE", json!({"above": 10}), 9, "hhh"),
+            ("ERROR_RATE", json!({"above": 10}), 10, "cc?"),
+            ("ERROR_RATE", json!({"above": 0}), 0, "cc?"),
+            (
+                "ERROR_RATE",
+                json!({"above": 1, "minRequests": 3}),
+                2,
+                "cc?",
+            ),
+            ("LATENCY", json!({"above": 90}), 100, "hhh"),
+            (
+                "LATENCY",
+                json!({"above": 90, "percentile": 50}),
+                100,
+                "cc?",
+            ),
+            ("LATENCY", json!({"above": 0}), 0, "cc?"),
+        ] {
+            condition["type"] = kind.into();
+            let alert = Alert::read(&json!({"condition": condition})).unwrap();
+            let mut counts = Counts::default();
+            (counts.total.requests, counts.total.errors) = (requests, requests.min(1));
+            (1..=requests).for_each(|ms| measures::add_latency(&mut counts.total, ms * 1000));
+            let coverages = [
+                Coverage::Complete,
+                Coverage::Partial(String::new()),
+                Coverage::Incomplete(String::new()),
+            ];
+            let found = coverages.map(|one| verdict(&alert.condition, &counts, one).letter());
+            assert_eq!(String::from_iter(found), expected, "{condition} {requests}");
+        }
+    }
+
+    #[test]
+    fn messages_of_an_open_stream_are_traffic() {
+        let alert = Alert::read(&json!({"condition": {"type": "NO_TRAFFIC"}})).unwrap();
+        let mut counts = Counts::default();
+        counts.total.messages_delivered = 1;
+        let found = verdict(&alert.condition, &counts, Coverage::Complete);
+        assert_eq!(found.letter(), 'c');
+    }
+
+    /// Returns the coverage of an API with the tags `a` and `b`. `a` reports all six intervals, and `other` has `report`:
+    /// how long before the end of the window its counts are complete, and its intervals.
+    fn coverage(other: &str, closed_ms: Option<u64>, report: Option<(u64, u64)>) -> Coverage {
+        let mut known = KnownEdges::default();
+        let mut edges = vec![listed("a", None), listed(other, closed_ms)];
+        edges.retain(|(_, edge)| edge.edge_id != "unlisted");
+        known.observe(&[identity("revoked", Some(1))], edges.iter(), START_MS);
+        let live = LiveRecord {
+            tags: ["a", "b", "revoked"].map(str::to_owned).into(),
+            plan_tags: vec![Vec::new().into()],
+            ..LiveRecord::default()
+        };
+        let serving = known.serving(Some(&Entitlement::new("", live)), None);
+        let (mut progress, mut reports) = (Progress::default(), Reports::default());
+        for (name, report) in [("a", Some((0, 6))), (other, report)] {
+            if let Some((lag_ms, intervals)) = report {
+                let until_ms = START_MS - lag_ms;
+                progress.complete_until.insert(name.to_owned(), until_ms);
+                reports.intervals.insert(name.to_owned(), intervals);
+            }
+        }
+        reports.to_ms = progress.window_end(&serving, START_MS);
+        reports.from_ms = reports.to_ms - 60_000;
+        Coverage::of(&serving, &progress, &reports, &BTreeSet::new())
+    }
+
+    #[test]
+    fn only_edges_that_may_have_the_traffic_reduce_the_coverage() {
+        let (recently, retired) = (Some(START_MS - SILENT_MS), Some(START_MS - RETIRED_MS));
+        for (case, other, closed_ms, report, expected) in [
+            ("reports", "b", None, Some((0, 6)), "Complete"),
+            ("is late", "b", None, Some((10_000, 6)), "Complete"),
+            ("is silent", "b", None, Some((20_000, 5)), "Incomplete"),
+            ("is new", "unlisted", None, Some((20_000, 5)), "Incomplete"),
+            ("has restarted", "b", None, Some((0, 4)), "Partial"),
+            ("collects nothing", "b", None, None, "Partial"),
+            ("has stopped", "b", recently, None, "Partial"),
+            ("is retired", "b", retired, None, "Complete"),
+            ("has other tags", "c", None, Some((20_000, 5)), "Complete"),
+            ("is revoked", "revoked", None, Some((20_000, 5)), "Complete"),
+        ] {
+            let found = format!("{:?}", coverage(other, closed_ms, report));
+            assert!(found.starts_with(expected), "{case}: {found}");
+        }
+    }
+
+    #[test]
+    fn missing_node_lost_counts_and_no_report_are_incomplete() {
+        let known = KnownEdges::default();
+        for (nodes, lost_requests, reason) in [
+            (vec![2], 0, "nodes that do not respond: 2"),
+            (vec![], 1, "edges have dropped counts"),
+            (vec![], 0, "no edge has reported"),
+        ] {
+            let reports = Reports {
+                lost_requests,
+                ..Reports::default()
+            };
+            let (edges, nodes) = (known.serving(None, None), BTreeSet::from_iter(nodes));
+            let found = Coverage::of(&edges, &Progress::default(), &reports, &nodes);
+            assert_eq!(found, Coverage::Incomplete(reason.to_owned()));
+        }
+    }
+}

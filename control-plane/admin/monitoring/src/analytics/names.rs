@@ -1,0 +1,68 @@
+//! The current names of the APIs, applications and plans in a result.
+
+use std::collections::{BTreeSet, HashMap};
+
+use tidegate_control_admin_core::{AdminError, lookup};
+use tidegate_model::check_name;
+use tidegate_proto::analytics::v1::{Dimension, LogRecord};
+use tidegate_state::{Applications, Collection as _, StateReader, query};
+
+/// Returns the name of a value of `dimension` in the first of `environments` that has it.
+pub(super) fn find(
+    state: &dyn StateReader,
+    environments: &[String],
+    dimension: Dimension,
+    id: &str,
+) -> Result<Option<String>, AdminError> {
+    // Edges report it, and it may be no valid key.
+    if id.is_empty() || check_name(id).is_err() {
+        return Ok(None);
+    }
+    let mut found = environments.iter().map(|environment| {
+        Ok(match dimension {
+            Dimension::Api => query::api(state, environment, id)?.map(|api| api.value.name),
+            Dimension::Application => Applications
+                .get(state, environment, id)?
+                .map(|found| found.value.name),
+            Dimension::Plan => plan(state, environment, id)?,
+            _ => None,
+        })
+    });
+    found.find_map(Result::transpose).transpose()
+}
+
+fn plan(
+    state: &dyn StateReader,
+    environment: &str,
+    id: &str,
+) -> Result<Option<String>, AdminError> {
+    let Some(api) = query::api_of_plan(state, environment, id)? else {
+        return Ok(None);
+    };
+    let offer = lookup::type_and_plans(&api.value)?;
+    let mut plans = offer["plans"].as_array().into_iter().flatten();
+    let name = plans
+        .find(|plan| plan["id"] == id)
+        .and_then(|plan| plan["name"].as_str());
+    Ok(name.map(str::to_owned))
+}
+
+/// Returns the names of what records refer to, by ID.
+pub(super) fn of_records(
+    state: &dyn StateReader,
+    environments: &[String],
+    records: &[LogRecord],
+) -> Result<HashMap<String, String>, AdminError> {
+    let ids = records.iter().flat_map(|record| {
+        [
+            (Dimension::Api, &record.api_id),
+            (Dimension::Application, &record.application_id),
+            (Dimension::Plan, &record.plan_id),
+        ]
+    });
+    let mut names = HashMap::new();
+    for (dimension, id) in ids.collect::<BTreeSet<_>>() {
+        names.extend(find(state, environments, dimension, id)?.map(|name| (id.clone(), name)));
+    }
+    Ok(names)
+}

@@ -1,0 +1,215 @@
+//! The leader's loop that turns pending events into notifications.
+//!
+//! Many recipients take several writes, and the last one deletes the events. The IDs of notifications follow from those
+//! of the events, so a new leader that starts again adds none twice.
+
+use std::{collections::BTreeMap, mem, time::Duration};
+
+use tidegate_control_access::{User, decode};
+use tidegate_control_admin_core::{AdminError, Call, IdempotentRequest, PreparedWrite, Store};
+use tidegate_model::notifier::EventType;
+use tidegate_state::{Collection as _, StateReader};
+use tokio::time::sleep;
+
+use super::{
+    INBOXES, PENDING, Pending,
+    recipients::{Audience, Recipients},
+    stored::{self, NOTIFICATIONS_MAX, Notification},
+    text,
+};
+
+/// Without pending events, the loop costs one read at this interval.
+const POLL_INTERVAL: Duration = Duration::from_millis(250);
+const RETRY_INTERVAL: Duration = Duration::from_secs(2);
+const WRITE_TIMEOUT: Duration = Duration::from_secs(10);
+/// The writes whose events one round delivers.
+const PENDING_MAX: usize = 200;
+/// A round takes no further events once it has this many notifications.
+const ROUND_NOTIFICATIONS: usize = 2000;
+/// A write takes no further inbox once it has this many notifications.
+const WRITE_NOTIFICATIONS: usize = 100;
+/// More events of one type and API in one write become a single notification.
+const ITEMISED_MAX: usize = 5;
+
+/// New notifications by user, oldest first.
+type Deliveries = BTreeMap<String, Vec<Notification>>;
+
+/// Fills the inboxes while this node leads.
+pub async fn deliver(store: Store) {
+    loop {
+        if !store.consensus().status().is_leader {
+            sleep(POLL_INTERVAL).await;
+            continue;
+        }
+        match round(&store).await {
+            Ok(true) => {}
+            Ok(false) => sleep(POLL_INTERVAL).await,
+            Err(error) => {
+                tracing::warn!(?error, "cannot fill the inboxes; trying again");
+                sleep(RETRY_INTERVAL).await;
+            }
+        }
+    }
+}
+
+/// Delivers the oldest events, and returns whether more may be waiting.
+async fn round(store: &Store) -> Result<bool, AdminError> {
+    let (ids, deliveries) = store.read_unbounded(plan).await?;
+    if ids.is_empty() {
+        return Ok(false);
+    }
+    let (mut part, mut count) = (Deliveries::new(), 0);
+    for (user, notifications) in deliveries {
+        if count >= WRITE_NOTIFICATIONS {
+            write(store, &ids, mem::take(&mut part), false).await?;
+            count = 0;
+        }
+        count += notifications.len();
+        part.insert(user, notifications);
+    }
+    write(store, &ids, part, true).await?;
+    // Otherwise a pause lets the events of many small writes share one round.
+    let waiting =
+        |state: &dyn StateReader| Ok(PENDING.names(state, "", None, PENDING_MAX)?.next.is_some());
+    store.read_unbounded(waiting).await
+}
+
+/// Returns the IDs of the oldest pending documents, and their notifications.
+fn plan(state: &dyn StateReader) -> Result<(Vec<String>, Deliveries), AdminError> {
+    let (mut ids, mut deliveries, mut count) = (Vec::new(), Deliveries::new(), 0);
+    let mut recipients = Recipients::new(state);
+    for (_, id) in PENDING.names(state, "", None, PENDING_MAX)?.items {
+        let Some(stored) = PENDING
+            .get(state, "", &id)?
+            .filter(|_| count < ROUND_NOTIFICATIONS)
+        else {
+            break;
+        };
+        for (user, notification) in notifications(&mut recipients, &id, &decode(&stored.value)?)? {
+            deliveries.entry(user).or_default().push(notification);
+            count += 1;
+        }
+        ids.push(id);
+    }
+    for notifications in deliveries.values_mut() {
+        notifications.sort_by(|a, b| a.id.cmp(&b.id));
+        notifications.drain(..notifications.len().saturating_sub(NOTIFICATIONS_MAX));
+    }
+    Ok((ids, deliveries))
+}
+
+/// The events of one write that have the same recipient, type and API.
+#[derive(Default)]
+struct Similar {
+    count: usize,
+    /// The audience of the first few, by their position in the write.
+    first: BTreeMap<usize, Option<Audience>>,
+    last_position: Option<usize>,
+}
+
+impl Similar {
+    fn add(&mut self, position: usize, audience: Option<Audience>) {
+        // A user may be in two audiences of one event.
+        if self.last_position.replace(position) != Some(position) {
+            self.count += 1;
+            self.first
+                .extend((self.count <= ITEMISED_MAX).then_some((position, audience)));
+        }
+    }
+}
+
+/// Returns the notifications of the pending document `id`, each with its user.
+fn notifications(
+    recipients: &mut Recipients<'_>,
+    id: &str,
+    pending: &Pending,
+) -> Result<Vec<(String, Notification)>, AdminError> {
+    let mut groups: BTreeMap<(String, EventType, Option<&str>), Similar> = BTreeMap::new();
+    for (position, event) in pending.events.iter().enumerate() {
+        let api = event.api.as_ref().map(|api| api.id.as_str());
+        let mut add = |user: &String, audience| {
+            if pending.author.as_ref() != Some(user) {
+                let key = (user.clone(), event.event, api);
+                groups.entry(key).or_default().add(position, audience);
+            }
+        };
+        pending.recipients.iter().for_each(|user| add(user, None));
+        for audience in Audience::of(event.event) {
+            let users = recipients.of(*audience, event)?;
+            users.iter().for_each(|user| add(user, Some(*audience)));
+        }
+    }
+    let mut notifications = Vec::new();
+    for ((user, ..), Similar { count, first, .. }) in groups {
+        for (position, audience) in first {
+            let (id, event) = (format!("{id}-{position:05}"), &pending.events[position]);
+            if count > ITEMISED_MAX {
+                notifications.push((user, text::summary(id, event, count)));
+                break;
+            }
+            notifications.push((user.clone(), text::single(id, event, audience)));
+        }
+    }
+    Ok(notifications)
+}
+
+/// Writes some notifications of the pending documents `ids`. The last write deletes those.
+async fn write(
+    store: &Store,
+    ids: &[String],
+    part: Deliveries,
+    is_last: bool,
+) -> Result<(), AdminError> {
+    let (call, ids) = (Call::internal("inbox", WRITE_TIMEOUT), ids.to_vec());
+    let prepare = move |state: &dyn StateReader| {
+        let mut write = PreparedWrite::default();
+        for id in &ids {
+            // Another leader has delivered it. The next round plans the rest again.
+            let Some(pending) = PENDING.get(state, "", id)? else {
+                return Ok(PreparedWrite::default());
+            };
+            write
+                .preconditions
+                .push(PENDING.precondition("", id, pending.revision));
+            write.ops.extend(is_last.then(|| PENDING.delete_op("", id)));
+        }
+        for (user, notifications) in &part {
+            add_to_inbox(state, &mut write, user, notifications)?;
+        }
+        Ok(write)
+    };
+    let idempotency = IdempotentRequest::new(&call, "", "", &[])?;
+    store.write(&call, &idempotency, prepare).await.map(drop)
+}
+
+/// Adds the notifications that an inbox lacks, and deletes its oldest ones to make room.
+fn add_to_inbox(
+    state: &dyn StateReader,
+    write: &mut PreparedWrite,
+    user: &str,
+    notifications: &[Notification],
+) -> Result<(), AdminError> {
+    if User::get(state, user)?.is_none_or(|user| user.value.disabled) {
+        return Ok(());
+    }
+    let stored = stored::ids(state, user)?;
+    let records = notifications
+        .iter()
+        .map(|notification| notification.record(user));
+    let added = Vec::from_iter(records.filter(|record| !stored.contains(&record.id)));
+    let excess = (stored.len() + added.len()).saturating_sub(NOTIFICATIONS_MAX);
+    for id in stored.iter().take(excess) {
+        // Its user may be deleting it.
+        let revision = INBOXES
+            .get(state, "", id)?
+            .map_or(0, |oldest| oldest.revision);
+        write
+            .preconditions
+            .push(INBOXES.precondition("", id, revision));
+        write.ops.push(INBOXES.delete_op("", id));
+    }
+    write
+        .ops
+        .extend(added.into_iter().map(|record| INBOXES.put_op("", record)));
+    Ok(())
+}

@@ -1,0 +1,20 @@
+//! Notifiers, the events of writes and of time, and the notifications that they cause.
+
+mod events;
+mod expiry;
+mod kind;
+mod notifications;
+mod reader;
+pub(crate) mod rights;
+mod service;
+mod suspension;
+
+pub use self::{
+    events::of_subscription as subscription_events,
+    expiry::announce_expiries,
+    kind::Notifiers,
+    notifications::Notifications,
+    service::NotifierService,
+    suspension::{NotifierSuspension, orphaned, suspend_authored},
+};
+pub(crate) use self::{kind::read_all, notifications::Dispatcher};

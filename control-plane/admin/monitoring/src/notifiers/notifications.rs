@@ -1,0 +1,157 @@
+//! Adds to a write the notifications of its events, so that both are in one log entry.
+
+use std::collections::BTreeSet;
+
+use tidegate_control_access::{USERS, encode};
+use tidegate_control_admin_core::{AdminError, PendingWrite, WriteRule};
+use tidegate_control_notify::outbox::{Batch, NOTIFIERS};
+use tidegate_model::notifier::{Event, EventType};
+use tidegate_state::{Collection as _, Op, StateReader, SubscriptionStatus, Txn};
+
+use super::{
+    read_all,
+    reader::{EventReader, environment_of},
+};
+use crate::{inbox, inbox::Pending};
+
+/// The size of all events in one write. A log entry has 16 MiB, and an event about 400 bytes.
+const BYTES_MAX: usize = 4 << 20;
+/// A write with this many operations gets no further batch: the state machine takes 4,096.
+const OPS_MAX: usize = 4090;
+
+/// The write rule that queues the notifications of a write.
+pub struct Notifications;
+
+impl WriteRule for Notifications {
+    fn apply(&self, write: &mut PendingWrite<'_>) -> Result<(), AdminError> {
+        add_notifications(
+            write.state,
+            write.txn,
+            write.call.identity.user(),
+            &mut write.prepared.ops,
+        )
+    }
+}
+
+/// Appends the batches for the events of `ops`. `txn` has their time and actor, and `author` is the calling user.
+pub(crate) fn add_notifications(
+    state: &dyn StateReader,
+    txn: &Txn,
+    author: Option<&str>,
+    ops: &mut Vec<Op>,
+) -> Result<(), AdminError> {
+    let environments =
+        BTreeSet::from_iter(ops.iter().filter_map(environment_of).map(str::to_owned));
+    let mut dispatcher = Dispatcher::new(state);
+    for environment in &environments {
+        if !dispatcher.has_receivers(environment)? {
+            continue;
+        }
+        let mut reader = EventReader::new(state, environment, txn.time_ms, &txn.actor);
+        ops.iter().try_for_each(|op| reader.read(op))?;
+        let (events, undecided) = (reader.into_events(), pending_subscriptions(ops));
+        // A subscription that is accepted at once is one notification for a person, not two.
+        let for_users = events.iter().filter(|event| {
+            let id = event.subscription.as_ref().map(|named| &named.id);
+            event.event != EventType::SubscriptionNew || id.is_some_and(|id| undecided.contains(id))
+        });
+        dispatcher.add_for_users(for_users, author, ops)?;
+        dispatcher.add_for_notifiers(environment, &events, ops)?;
+    }
+    Ok(())
+}
+
+fn pending_subscriptions(ops: &[Op]) -> BTreeSet<String> {
+    let pending = ops.iter().filter_map(|op| match op {
+        Op::PutSubscription(op) if op.record.status() == SubscriptionStatus::Pending => {
+            Some(op.record.id.clone())
+        }
+        _ => None,
+    });
+    pending.collect()
+}
+
+/// Adds batches of events to one write, within a budget: a write never fails for its notifications.
+pub(crate) struct Dispatcher<'a> {
+    state: &'a dyn StateReader,
+    bytes_left: usize,
+}
+
+impl<'a> Dispatcher<'a> {
+    pub(crate) fn new(state: &'a dyn StateReader) -> Self {
+        Self {
+            state,
+            bytes_left: BYTES_MAX,
+        }
+    }
+
+    /// Returns whether there is a user or a notifier. Both need the feature level of notifications.
+    pub(super) fn has_receivers(&self, environment: &str) -> Result<bool, AdminError> {
+        Ok(!USERS.names(self.state, "", None, 1)?.items.is_empty()
+            || !NOTIFIERS
+                .names(self.state, environment, None, 1)?
+                .items
+                .is_empty())
+    }
+
+    /// Adds one batch, whose recipients the leader finds later.
+    pub(super) fn add_for_users<'e>(
+        &mut self,
+        events: impl Iterator<Item = &'e Event>,
+        author: Option<&str>,
+        ops: &mut Vec<Op>,
+    ) -> Result<(), AdminError> {
+        let mut wanted = Vec::new();
+        for event in events {
+            wanted.extend(inbox::may_have_recipients(self.state, event)?.then_some(event));
+        }
+        let events = self.within_budget(&wanted, ops);
+        if !events.is_empty() {
+            let pending = Pending {
+                events,
+                author: author.map(str::to_owned),
+                recipients: Vec::new(),
+            };
+            ops.push(pending.put_op());
+        }
+        Ok(())
+    }
+
+    /// Adds one batch for each notifier that selects one of `events`.
+    pub(crate) fn add_for_notifiers(
+        &mut self,
+        environment: &str,
+        events: &[Event],
+        ops: &mut Vec<Op>,
+    ) -> Result<(), AdminError> {
+        if events.is_empty() {
+            return Ok(());
+        }
+        for (id, notifier) in read_all(self.state, environment)? {
+            let selected = Vec::from_iter(events.iter().filter(|event| notifier.selects(event)));
+            let selected = self.within_budget(&selected, ops);
+            if !selected.is_empty() {
+                ops.push(Batch::new(environment, &id, selected).put_op());
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns the first of `events` that the write has room for.
+    fn within_budget(&mut self, events: &[&Event], ops: &[Op]) -> Vec<Event> {
+        let fitting = events.iter().map_while(|event| {
+            let left = self.bytes_left.checked_sub(encode(event).len());
+            self.bytes_left = left.filter(|_| ops.len() < OPS_MAX)?;
+            Some((*event).clone())
+        });
+        let fitting = Vec::from_iter(fitting);
+        if fitting.len() < events.len() {
+            let events = events.len() - fitting.len();
+            tracing::error!(
+                events,
+                "discarding notifications that do not fit into their write"
+            );
+        }
+        fitting
+    }
+}

@@ -1,0 +1,107 @@
+//! Where and how clients reach an API.
+
+use serde_json::Value;
+use tidegate_control_admin_core::{AdminError, lookup};
+use tidegate_model::{
+    Api,
+    api::{Listener, PlanMode},
+    portal::{Gateway, HttpAddress},
+};
+use tidegate_proto::portal::v1::{Connection, Snippet};
+use tidegate_state::StateReader;
+
+use super::{curl, kafka_client};
+
+/// Stands for the gateway where none is configured.
+pub(super) const UNKNOWN_HOST: &str = "GATEWAY_HOST";
+pub(super) const API_KEY: &str = "YOUR_API_KEY";
+const URLS_MAX: usize = 100;
+
+/// An API as edges serve it, and the gateways that have it.
+pub(crate) struct Served<'a> {
+    /// Its deployment, or else its draft. Plans that are only in the draft follow the deployed ones.
+    api: Api,
+    gateways: Vec<&'a Gateway>,
+}
+
+impl<'a> Served<'a> {
+    pub(crate) fn read(
+        state: &dyn StateReader,
+        environment: &str,
+        (id, draft): (&str, &Value),
+        gateways: &'a [Gateway],
+    ) -> Result<Self, AdminError> {
+        let read = |document| {
+            let invalid = |_violations| AdminError::Internal(format!("API {id} is invalid"));
+            Api::from_canonical(document).map_err(invalid)
+        };
+        let (mut api, live) = (read(draft)?, lookup::live_object(state, environment, id)?);
+        if let Some(live) = &live {
+            let draft = std::mem::replace(&mut api, read(&live.definition)?);
+            api.plans.extend(draft.plans);
+        }
+        let gateways = gateways.iter().filter(|one| one.tags.accepts(&api.tags));
+        Ok(Self {
+            gateways: gateways.collect(),
+            api,
+        })
+    }
+
+    /// Returns the URL of each path on each gateway.
+    pub(super) fn urls(&self) -> Vec<String> {
+        let mut bases: Vec<_> = self.gateways.iter().map(|one| one.url.as_ref()).collect();
+        bases.retain(Option::is_some);
+        if bases.is_empty() {
+            bases.push(None);
+        }
+        let mut urls = Vec::new();
+        for listener in &self.api.listeners {
+            let Listener::Http(http) = listener else {
+                continue;
+            };
+            let paths = curl::shown_paths(http);
+            let addresses = bases
+                .iter()
+                .flat_map(|base| paths.iter().filter_map(|path| HttpAddress::of(*base, path)));
+            for address in addresses.take(URLS_MAX) {
+                if !urls.contains(&address.url) {
+                    urls.push(address.url);
+                }
+            }
+        }
+        urls
+    }
+
+    /// Returns how a client connects with a plan; nothing for a push plan.
+    pub(crate) fn connection(&self, plan_id: &str) -> Connection {
+        let mut plans = self.api.plans.iter();
+        let plan = plans.find(|plan| plan.id.as_str() == plan_id);
+        let plan = plan.filter(|plan| plan.mode == PlanMode::Standard);
+        let Some((plan, Some(security))) = plan.map(|plan| (plan, &plan.security)) else {
+            return Connection::default();
+        };
+        let mut gateways = self.gateways.clone();
+        gateways.retain(|gateway| gateway.tags.accepts_plan(&plan.tags));
+        let snippets = self.api.listeners.iter().flat_map(|one| match one {
+            Listener::Http(http) => curl::snippets(&gateways, http, security),
+            Listener::Kafka(kafka) => kafka_client::snippets(&gateways, kafka, security.kind),
+            Listener::Subscription(_) | Listener::Tcp(_) => Vec::new(),
+        });
+        Connection {
+            security: security.kind.as_str().to_owned(),
+            snippets: snippets.collect(),
+        }
+    }
+}
+
+pub(super) fn snippet(kind: &str, text: String) -> Snippet {
+    Snippet {
+        kind: kind.to_owned(),
+        text,
+    }
+}
+
+/// Quotes one word for a POSIX shell.
+pub(super) fn quote(word: &str) -> String {
+    format!("'{}'", word.replace('\'', r"'\''"))
+}

@@ -1,0 +1,201 @@
+//! A node's cache of the published APIs of each environment. It follows the stored events, so a definition is parsed
+//! when it has changed, and not for each search.
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::{Arc, Mutex, PoisonError},
+};
+
+use serde_json::{Value, json};
+use tidegate_control_access::Principal;
+use tidegate_control_admin_core::{
+    AdminError,
+    definition::{text, texts},
+    lookup, paging,
+};
+use tidegate_proto::portal::v1::Api;
+use tidegate_state::{
+    ApiRecord, ResourceKind, StateReader,
+    query::{self, EventCursor},
+};
+
+use super::audience::has;
+use crate::pages::{Visitor, tree_event_id};
+
+/// Records that a scan holds at once; each may have 4 MiB.
+const BATCH: usize = 32;
+/// What a list shows, and a search reads, of a description.
+const DESCRIPTION_CHARS_MAX: usize = 2000;
+const LABELS_MAX: usize = 64;
+const LABEL_CHARS_MAX: usize = 128;
+
+/// What lists need of a published API.
+#[derive(Debug)]
+pub(super) struct Listing {
+    /// Without categories.
+    pub summary: Api,
+    pub is_public: bool,
+    /// A document with only its `categories`.
+    pub categories: Value,
+    /// Name, description and labels, in lower case.
+    pub words: String,
+}
+
+/// The published APIs of one environment, by ID.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Published {
+    revision: u64,
+    pub apis: BTreeMap<String, Arc<Listing>>,
+    /// The titles of all pages of each, also of hidden ones, in lower case.
+    pub titles: BTreeMap<String, Arc<str>>,
+}
+
+/// It has an entry for each existing environment that was visited.
+#[derive(Debug, Default)]
+pub(super) struct Listings(Mutex<BTreeMap<String, Arc<Published>>>);
+
+impl Listings {
+    /// Returns the APIs as they are at `revision`, which is that of `state`, or later.
+    pub(super) fn current(
+        &self,
+        state: &dyn StateReader,
+        environment: &str,
+        revision: u64,
+    ) -> Result<Arc<Published>, AdminError> {
+        let mut cache = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        // It is taken out, so that a failure leaves nothing half changed.
+        let current = match cache.remove(environment) {
+            Some(known) if known.revision >= revision => known,
+            known => {
+                let mut current = update(state, environment, known.map(Arc::unwrap_or_clone))?;
+                current.revision = revision;
+                Arc::new(current)
+            }
+        };
+        cache.insert(environment.to_owned(), Arc::clone(&current));
+        Ok(current)
+    }
+}
+
+fn update(
+    state: &dyn StateReader,
+    environment: &str,
+    known: Option<Published>,
+) -> Result<Published, AdminError> {
+    let pruned_to = query::events_pruned_to(state)?;
+    let Some(mut published) = known.filter(|known| known.revision >= pruned_to) else {
+        let mut published = Published::default();
+        paging::for_each(
+            |after| query::apis(state, environment, after, BATCH),
+            |api| published.put(&api.value),
+        )?;
+        return published.with_titles(state, environment);
+    };
+    let (mut changed, mut documents) = (BTreeSet::new(), BTreeSet::new());
+    let mut after = EventCursor::after_revision(published.revision);
+    loop {
+        let events = query::events(state, after, query::PAGE_MAX)?;
+        let Some((last, _)) = events.last() else {
+            break;
+        };
+        after = *last;
+        for (_, event) in events {
+            if event.environment != environment {
+                continue;
+            }
+            if event.kind == ResourceKind::Api {
+                changed.insert(event.id);
+            } else if event.kind == ResourceKind::Document {
+                documents.insert(event.id);
+            }
+        }
+    }
+    if !documents.is_empty() {
+        published
+            .titles
+            .retain(|api, _| !documents.contains(&tree_event_id(api)));
+    }
+    for id in changed {
+        published.apis.remove(&id);
+        published.titles.remove(&id);
+        if let Some(api) = query::api(state, environment, &id)? {
+            published.put(&api.value);
+        }
+    }
+    published.with_titles(state, environment)
+}
+
+impl Published {
+    /// Adds an API if it is published.
+    fn put(&mut self, record: &ApiRecord) {
+        let document = lookup::document(record).unwrap_or_default();
+        if !has(&document, "lifecycleState", "published") {
+            return;
+        }
+        let summary = summary(record, &document);
+        let words = [&summary.name, &summary.description].into_iter();
+        let words: Vec<_> = words.chain(&summary.labels).map(String::as_str).collect();
+        let listing = Listing {
+            is_public: has(&document, "visibility", "public"),
+            categories: json!({"categories": labels(&document, "categories")}),
+            words: words.join("\n").to_lowercase(),
+            summary,
+        };
+        self.apis.insert(record.id.clone(), Arc::new(listing));
+    }
+
+    /// Reads the titles that are missing.
+    fn with_titles(
+        mut self,
+        state: &dyn StateReader,
+        environment: &str,
+    ) -> Result<Self, AdminError> {
+        let editor = Visitor {
+            state,
+            environment,
+            principal: Some(&Principal::unrestricted(state)),
+        };
+        for id in self.apis.keys() {
+            if !self.titles.contains_key(id) {
+                self.titles.insert(id.clone(), titles(editor, id)?.into());
+            }
+        }
+        Ok(self)
+    }
+}
+
+/// Returns the titles of the pages that the visitor may see, in lower case.
+pub(super) fn titles(visitor: Visitor<'_>, api: &str) -> Result<String, AdminError> {
+    let pages = visitor.pages(api, "")?.into_iter();
+    Ok(pages.map(|page| page.title.to_lowercase() + "\n").collect())
+}
+
+/// Returns the fields that lists show, except categories.
+pub(super) fn summary(record: &ApiRecord, document: &Value) -> Api {
+    let listeners = document["listeners"].as_array().into_iter().flatten();
+    let entrypoints = listeners
+        .filter_map(|listener| listener["entrypoints"].as_array())
+        .flatten();
+    let description = text(document, "description").unwrap_or_default();
+    Api {
+        id: record.id.clone(),
+        name: record.name.clone(),
+        version: match &document["apiVersion"] {
+            Value::Number(number) => number.to_string(),
+            version => version.as_str().unwrap_or_default().to_owned(),
+        },
+        description: description.chars().take(DESCRIPTION_CHARS_MAX).collect(),
+        r#type: text(document, "type").unwrap_or("proxy").to_lowercase(),
+        labels: labels(document, "labels"),
+        entrypoints: entrypoints
+            .filter_map(|entrypoint| text(entrypoint, "type").map(str::to_owned))
+            .collect(),
+        ..Api::default()
+    }
+}
+
+fn labels(document: &Value, field: &str) -> Vec<String> {
+    let labels = texts(document, field).into_iter().take(LABELS_MAX);
+    let shorten = |label: String| label.chars().take(LABEL_CHARS_MAX).collect();
+    labels.map(shorten).collect()
+}

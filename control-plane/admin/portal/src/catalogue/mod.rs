@@ -1,0 +1,20 @@
+//! The catalogue: the APIs, plans and pages that a visitor sees.
+
+mod admission;
+mod audience;
+mod connection;
+mod curl;
+mod details;
+mod kafka_client;
+mod listings;
+mod search;
+mod service;
+
+pub use self::{
+    admission::Admission,
+    service::{CatalogueService, PortalSettings},
+};
+pub(crate) use self::{
+    audience::{Shown, shows_page},
+    connection::Served,
+};

@@ -1,0 +1,196 @@
+//! The hooks of the kind `Page`.
+
+use bytes::Bytes;
+use serde_json::{Value, json};
+use tidegate_control_access::{GROUPS, Target, decode, role};
+use tidegate_control_admin_core::{
+    AdminError, PreparedWrite,
+    authorization::{Check, DocumentChange, KindRules, Watcher},
+    definition::text,
+    lookup,
+    resource::{
+        Request,
+        plain::{PlainHooks, Viewer},
+    },
+};
+use tidegate_control_score::{PAGES, page_key};
+use tidegate_model::{
+    Notice,
+    access::{Permission, Scope},
+    check_name,
+    document::PlainKind,
+    media::linked_hashes,
+    page::{PAGE, PageType},
+};
+use tidegate_state::{Collection as _, DocumentRecord, ReadError, ResourceKind, StateReader, key};
+
+use super::{derived, may_read_page, resolve::resolve, stored::Outline};
+use crate::media;
+
+pub struct Pages;
+
+impl PlainHooks for Pages {
+    fn definition(&self) -> &'static PlainKind {
+        &PAGE
+    }
+
+    fn level(&self) -> u32 {
+        PAGES.level
+    }
+
+    fn keys(&self, page: &Value) -> Vec<String> {
+        let attached = page["attachedMedia"].as_array().into_iter().flatten();
+        let attached = attached.filter_map(|file| text(file, "hash").map(str::to_owned));
+        let translations = page["translations"]
+            .as_object()
+            .into_iter()
+            .flat_map(|all| all.values());
+        let linked = translations
+            .chain([page])
+            .filter_map(|one| text(one, "content"))
+            .flat_map(linked_hashes);
+        let id = text(page, "id").unwrap_or_default();
+        let mut keys = media::use_keys(text(page, "api"), id, attached.chain(linked));
+        keys.extend(
+            PageType::of(page)
+                .filter(|kind| kind.is_description())
+                .map(|_| page_key(page)),
+        );
+        keys
+    }
+
+    fn parent<'a>(&self, page: &'a Value) -> Option<&'a str> {
+        text(page, "parent")
+    }
+
+    fn resolve(
+        &self,
+        request: Request<'_>,
+        before: Option<&Value>,
+        page: &mut Value,
+    ) -> Result<(), AdminError> {
+        resolve(
+            request.state,
+            request.principal,
+            request.environment,
+            before,
+            page,
+        )
+    }
+
+    /// Groups and roles may come later, as after an import, but a misspelt exclusion excludes no one.
+    fn notices(&self, state: &dyn StateReader, page: &Value) -> Result<Vec<Notice>, AdminError> {
+        let mut notices = Vec::new();
+        for field in ["groups", "roles"] {
+            let names = page["access"][field].as_array().into_iter().flatten();
+            for name in names.filter_map(Value::as_str) {
+                let exists = match field {
+                    _ if check_name(name).is_err() => false,
+                    "groups" => GROUPS.get(state, "", name)?.is_some(),
+                    _ => role(state, Scope::Api, name)?
+                        .or(role(state, Scope::Environment, name)?)
+                        .is_some(),
+                };
+                let message = format!("{name:?} does not exist, and matches no user");
+                notices
+                    .extend((!exists).then(|| {
+                        Notice::new("unknown-access", format!("access.{field}"), message)
+                    }));
+            }
+        }
+        Ok(notices)
+    }
+
+    fn owners(&self, environment: &str, page: &Value) -> Vec<Bytes> {
+        Vec::from_iter(
+            text(page, "api").map(|id| key::resource(ResourceKind::Api, environment, id)),
+        )
+    }
+
+    /// Shows the API and the folder by their current names.
+    fn view(
+        &self,
+        viewer: Viewer<'_>,
+        record: &DocumentRecord,
+    ) -> Result<Option<String>, AdminError> {
+        let Viewer {
+            state, environment, ..
+        } = viewer;
+        if may_read_page(state, viewer.principal, environment, &record.id)? != Some(true) {
+            return Ok(None);
+        }
+        let mut page: Value = match Outline::find(state, environment, &record.id)? {
+            Some(outline) if viewer.is_list => json!(outline.value.page),
+            _ => decode(record)?,
+        };
+        if let Some(id) = text(&page, "api") {
+            page["api"] = lookup::api(state, environment, id)?.value.name.into();
+        }
+        if let Some(folder) = Outline::find(
+            state,
+            environment,
+            text(&page, "parent").unwrap_or_default(),
+        )? {
+            page["parent"] = folder.value.page.name.into();
+        }
+        Ok(Some(page.to_string()))
+    }
+
+    fn on_put(
+        &self,
+        state: &dyn StateReader,
+        write: &mut PreparedWrite,
+        environment: &str,
+        before: Option<&DocumentRecord>,
+        record: &DocumentRecord,
+    ) -> Result<(), AdminError> {
+        media::conflict_with_deletion(state, write, environment, before, record)?;
+        derived::on_put(state, write, environment, before, record)
+    }
+
+    fn on_delete(
+        &self,
+        state: &dyn StateReader,
+        write: &mut PreparedWrite,
+        environment: &str,
+        record: &DocumentRecord,
+    ) -> Result<(), AdminError> {
+        derived::on_delete(state, write, environment, record)
+    }
+}
+
+impl KindRules for Pages {
+    fn authorize_document(
+        &self,
+        check: &Check<'_>,
+        change: &DocumentChange<'_>,
+    ) -> Result<(), AdminError> {
+        let Some(page) = change.record() else {
+            return Ok(());
+        };
+        let target = super::access::target(change.environment, &super::stored::api_of(page)?);
+        check.require(&target, Permission::Documentation, change.action())
+    }
+
+    /// The API and the rules of a deleted page are unknown, so only those who see every page see its events.
+    fn sees_event(
+        &self,
+        Watcher {
+            state,
+            principal,
+            environment,
+        }: Watcher<'_>,
+        id: &str,
+    ) -> Result<Option<bool>, ReadError> {
+        let edits = |target| super::access::may_edit(principal, &target);
+        Ok(Some(
+            match may_read_page(state, principal, environment, id)? {
+                Some(is_readable) => is_readable,
+                None => {
+                    edits(Target::AllApis(environment.to_owned()))?
+                        && edits(Target::in_environment(environment))?
+                }
+            },
+        ))
+    }
+}

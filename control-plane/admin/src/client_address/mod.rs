@@ -1,6 +1,0 @@
-//! Warns about deployments that rely on the client address while an edge lets any client forge it.
-
-mod scan;
-mod warning;
-
-pub(super) use self::warning::{ClientAddressUse, REMEDY, warning};

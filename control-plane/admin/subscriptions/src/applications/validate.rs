@@ -1,0 +1,47 @@
+//! The limits and formats of an application's fields.
+
+use tidegate_control_admin_core::{AdminError, bounded, bounded_name};
+use tidegate_model::Violation;
+use tidegate_state::ApplicationRecord;
+
+/// Maximum name length in characters.
+const NAME_CHARS_MAX: usize = 128;
+/// Maximum description length in characters.
+const DESCRIPTION_CHARS_MAX: usize = 4096;
+/// Maximum length of an OAuth client ID in characters.
+const CLIENT_ID_CHARS_MAX: usize = 256;
+/// Maximum size of a PEM certificate.
+const CERTIFICATE_BYTES_MAX: usize = 64 * 1024;
+
+/// Fails with every violation of a record.
+pub(super) fn validate(record: &ApplicationRecord) -> Result<(), AdminError> {
+    let mut violations = Vec::new();
+    for checked in [
+        bounded_name("name", &record.name, 1, NAME_CHARS_MAX),
+        bounded("description", &record.description, 0, DESCRIPTION_CHARS_MAX),
+        bounded_name("client_id", &record.client_id, 0, CLIENT_ID_CHARS_MAX),
+    ] {
+        if let Err(AdminError::Invalid(found)) = checked {
+            violations.extend(found);
+        }
+    }
+    let certificate = record.client_certificate.as_bytes();
+    let expected = if certificate.len() > CERTIFICATE_BYTES_MAX {
+        Some("at most 64 KiB")
+    } else if certificate.is_empty() || is_certificate(certificate) {
+        None
+    } else {
+        Some("an X.509 certificate in PEM form")
+    };
+    if let Some(expected) = expected {
+        violations.push(Violation::new("client_certificate", "", expected));
+    }
+    match violations.is_empty() {
+        true => Ok(()),
+        false => Err(AdminError::Invalid(violations)),
+    }
+}
+
+fn is_certificate(pem: &[u8]) -> bool {
+    x509_parser::pem::parse_x509_pem(pem).is_ok_and(|(_, pem)| pem.parse_x509().is_ok())
+}

@@ -1,0 +1,256 @@
+//! Declarative subscriptions. Applying a subscription document is idempotent.
+
+use std::{collections::BTreeMap, slice};
+
+use serde_json::Value;
+use tidegate_control_admin_core::{
+    AdminError, PreparedWrite,
+    definition::{find_plan, plan_id},
+    lookup,
+    render::notice as render_notice,
+};
+use tidegate_model::{
+    Notice,
+    document::{SubscriptionDocument, entry_key},
+};
+use tidegate_proto::admin::v1::{ApplyResult, CreateSubscriptionRequest, apply_result::Outcome};
+use tidegate_state::{StateReader, SubscriptionRecord, SubscriptionStatus};
+
+use super::{
+    create::{NewSubscription, Origin, create, open_subscription},
+    lifecycle::{Period, change, security_of, status_name},
+    offer::Terms,
+};
+
+/// Prepares the subscription that a document describes, with its end date.
+///
+/// A new one is accepted immediately, as in Gravitee, and gets no API key, since the key could not
+/// be shown.
+pub fn declare(
+    state: &dyn StateReader,
+    environment: &str,
+    document: &SubscriptionDocument,
+    seed: String,
+    terms: &dyn Terms,
+) -> Result<(ApplyResult, PreparedWrite), AdminError> {
+    let api = lookup::api(state, environment, &document.api.name)?.value;
+    let application = lookup::application(state, environment, &document.application.name)?.value;
+    let plan = described_plan(&mut lookup::type_and_plans(&api)?, &document.plan);
+    let plan = plan.ok_or_else(|| AdminError::not_found("plan", &document.plan))?;
+    let plan_id = plan_id(&plan).unwrap_or_default();
+    let open = open_subscription(state, environment, &api.id, plan_id, &application.id)?;
+    let open = open.map(|open| open.record);
+    let notices = warnings(&plan, open.as_ref());
+    let (id, outcome, write) = match open {
+        Some(SubscriptionRecord { id, .. }) => {
+            let period = Period {
+                starting_ms: None,
+                ending_ms: Some(document.ending_ms.unwrap_or_default()),
+            };
+            let stored = lookup::subscription(state, environment, &id)?;
+            let write = change(state, environment, &stored, |record| period.set(record))?;
+            match write.ops.is_empty() {
+                true => (id, Outcome::Unchanged, write),
+                false => (id, Outcome::Updated, write),
+            }
+        }
+        None => {
+            let request = CreateSubscriptionRequest {
+                api: api.id,
+                plan: plan_id.to_owned(),
+                application: application.id,
+                ending_ms: document.ending_ms.unwrap_or_default(),
+                accept: true,
+                ..CreateSubscriptionRequest::default()
+            };
+            let (key, location) = (String::new(), String::new());
+            let new = NewSubscription::new(request, BTreeMap::new(), key, seed, location);
+            let write = create(
+                state,
+                environment,
+                slice::from_ref(&new),
+                Origin::Imported,
+                terms,
+            )?;
+            (new.id(), Outcome::Created, write)
+        }
+    };
+    let result = ApplyResult {
+        kind: "Subscription".to_owned(),
+        id,
+        name: document.name.clone(),
+        outcome: outcome.into(),
+        notices: document
+            .notices
+            .iter()
+            .chain(&notices)
+            .map(render_notice)
+            .collect(),
+        ..ApplyResult::default()
+    };
+    Ok((result, write))
+}
+
+/// Finds the plan that a document refers to: by its key in the API's manifest, then by ID or name.
+fn described_plan(summary: &mut Value, plan: &str) -> Option<Value> {
+    let plans = summary.get("plans").and_then(Value::as_array);
+    let mut plans = plans.into_iter().flatten();
+    let by_key = plans.find(|one| entry_key(one).as_deref() == Some(plan));
+    let by_key = by_key.cloned();
+    by_key.or_else(|| find_plan(summary, plan).cloned())
+}
+
+/// Returns notices about anything that keeps clients from using a subscription. `stored` is `None`
+/// for a new one.
+fn warnings(plan: &Value, stored: Option<&SubscriptionRecord>) -> Vec<Notice> {
+    let mut warnings = Vec::new();
+    if security_of(plan) == "api-key" && stored.is_none_or(|stored| stored.keys.is_empty()) {
+        let message = "it has no API key: create one with `tidegate key renew --subscription ID`";
+        warnings.push(Notice::new("no-api-key", "", message));
+    }
+    let status = stored.map(SubscriptionRecord::status);
+    if let Some(status) = status.filter(|status| *status != SubscriptionStatus::Accepted) {
+        let message = format!(
+            "it is {}, and applying does not change that",
+            status_name(status)
+        );
+        warnings.push(Notice::new("subscription-state", "", message));
+    }
+    warnings
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+    use tidegate_model::document::ObjectName;
+    use tidegate_state::{
+        ApiRecord, ApplicationRecord, MemoryState, Op, Reply, Txn, apply,
+        op::{PutApi, PutApplication, PutEnvironment},
+    };
+
+    use super::*;
+
+    const ENVIRONMENT: &str = "DEFAULT";
+
+    /// A state, and the index of its last transaction.
+    struct World(MemoryState, u64);
+
+    impl World {
+        fn write(&mut self, write: PreparedWrite) {
+            self.1 += 1;
+            let txn = Txn {
+                preconditions: write.preconditions,
+                ops: write.ops,
+                ..Txn::default()
+            };
+            let applied = apply(&self.0, self.1, &txn).unwrap();
+            assert!(matches!(applied.reply, Reply::Done { .. }), "{applied:?}");
+            self.0.commit(applied.writes);
+        }
+
+        /// Applies a document and returns its result.
+        fn declare(
+            &mut self,
+            plan: &str,
+            ending_ms: Option<u64>,
+        ) -> Result<ApplyResult, AdminError> {
+            let named = |name: &str| ObjectName {
+                name: name.to_owned(),
+                namespace: None,
+            };
+            let document = SubscriptionDocument {
+                name: "s".to_owned(),
+                api: named("Orders"),
+                application: named("Shop"),
+                plan: plan.to_owned(),
+                ending_ms,
+                notices: Vec::new(),
+            };
+            let seed = self.1.to_string();
+            let (result, write) = declare(
+                &self.0,
+                ENVIRONMENT,
+                &document,
+                seed,
+                &crate::subscriptions::offer::NoTerms,
+            )?;
+            self.write(write);
+            Ok(result)
+        }
+    }
+
+    /// An API with a plan for tokens and one for API keys, and an application.
+    fn world() -> World {
+        let plans = json!([
+            {"id": "1", "name": "Tokens", "x-tidegate-key": "JWT", "status": "published",
+             "security": {"type": "jwt"}, "validation": "manual"},
+            {"id": "2", "name": "Keys", "status": "published", "security": {"type": "api-key"}},
+        ]);
+        let environment = ENVIRONMENT.to_owned();
+        let ops: Vec<Op> = vec![
+            PutEnvironment {
+                id: environment.clone(),
+                api_key_pepper: vec![1; 32].into(),
+            }
+            .into(),
+            PutApi {
+                environment: environment.clone(),
+                record: ApiRecord {
+                    id: "orders".to_owned(),
+                    name: "Orders".to_owned(),
+                    document: json!({ "plans": plans }).to_string().into(),
+                    plan_ids: vec!["1".to_owned(), "2".to_owned()],
+                    ..ApiRecord::default()
+                },
+            }
+            .into(),
+            PutApplication {
+                environment,
+                record: ApplicationRecord {
+                    id: "shop".to_owned(),
+                    name: "Shop".to_owned(),
+                    client_id: "shop".to_owned(),
+                    ..ApplicationRecord::default()
+                },
+            }
+            .into(),
+        ];
+        let mut world = World(MemoryState::new(), 0);
+        world.write(PreparedWrite {
+            ops,
+            ..PreparedWrite::default()
+        });
+        world
+    }
+
+    #[test]
+    fn reapplying_changes_only_the_end_date() {
+        let mut world = world();
+        let first = world.declare("JWT", None).unwrap();
+        assert_eq!(first.outcome(), Outcome::Created);
+        assert!(first.notices.is_empty(), "{first:?}");
+        for (ending_ms, outcome) in [
+            (None, Outcome::Unchanged),
+            (Some(5), Outcome::Updated),
+            (Some(5), Outcome::Unchanged),
+            (None, Outcome::Updated),
+        ] {
+            let again = world.declare("Tokens", ending_ms).unwrap();
+            assert_eq!((again.outcome(), &again.id), (outcome, &first.id));
+            let stored = lookup::subscription(&world.0, ENVIRONMENT, &first.id).unwrap();
+            assert_eq!(stored.value.ending_ms, ending_ms);
+            assert_eq!(stored.value.status(), SubscriptionStatus::Accepted);
+        }
+    }
+
+    #[test]
+    fn creates_no_api_key() {
+        let mut world = world();
+        let created = world.declare("Keys", None).unwrap();
+        assert_eq!(created.notices[0].code, "no-api-key");
+        let stored = lookup::subscription(&world.0, ENVIRONMENT, &created.id).unwrap();
+        assert!(stored.value.keys.is_empty());
+        let missing = world.declare("Gold", None).unwrap_err();
+        assert!(matches!(missing, AdminError::NotFound { kind: "plan", .. }));
+    }
+}

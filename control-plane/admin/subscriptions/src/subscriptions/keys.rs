@@ -1,0 +1,143 @@
+//! API key records and renewal. The keys themselves are never stored.
+
+use serde_json::Value;
+use tidegate_control_admin_core::{AdminError, api_key::hash, definition::text, lookup, mint};
+use tidegate_sasl::accounts::Accounts;
+use tidegate_state::{KeyRecord, StateReader, level, query};
+use tidegate_telemetry::clock::now_ms;
+
+/// How long older keys still work after a renewal (as in Gravitee APIM 4.6).
+pub(super) const GRACE_MS: u64 = 2 * 3600 * 1000;
+/// Number of key characters shown as a hint.
+const HINT_CHARS: usize = 4;
+/// Allowed length of a custom key in characters.
+const CUSTOM_CHARS: std::ops::RangeInclusive<usize> = 8..=64;
+/// Maximum number of keys per subscription. Invalid ones are dropped first.
+const KEYS_MAX: usize = 64;
+
+/// Validates a custom key.
+pub(super) fn check_custom(key: &str) -> Result<(), AdminError> {
+    if CUSTOM_CHARS.contains(&key.len()) && key.bytes().all(|byte| byte.is_ascii_graphic()) {
+        return Ok(());
+    }
+    Err(AdminError::field(
+        "api_key",
+        "8 to 64 visible ASCII characters",
+    ))
+}
+
+/// Creates the record of `key` for a subscription to an API with this
+/// [summary](lookup::type_and_plans). `seed` is the scoped idempotency key of the call.
+///
+/// For native APIs it includes the SCRAM credentials, which can be derived only while the key
+/// itself is known.
+pub(super) fn new_record(
+    state: &dyn StateReader,
+    environment: &str,
+    summary: &Value,
+    key: &str,
+    seed: &str,
+) -> Result<KeyRecord, AdminError> {
+    let pepper = lookup::environment(state, environment)?
+        .value
+        .api_key_pepper;
+    let mut record = record(&pepper, key, seed, now_ms());
+    let is_native = text(summary, "type").is_some_and(|kind| kind.eq_ignore_ascii_case("native"));
+    if is_native && query::feature_level(state)? >= level::SCRAM_KEYS {
+        let sealed = Accounts::new(&pepper).seal(key, &record.hash);
+        record.scram = sealed.map_err(|error| AdminError::Internal(error.to_string()))?;
+    }
+    Ok(record)
+}
+
+fn record(pepper: &[u8], key: &str, seed: &str, now_ms: u64) -> KeyRecord {
+    let hint = key.len().saturating_sub(HINT_CHARS);
+    KeyRecord {
+        id: mint::resource_id("api-key", seed),
+        hash: hash(pepper, key),
+        hint: key.get(hint..).unwrap_or_default().to_owned(),
+        created_ms: now_ms,
+        expires_ms: None,
+        revoked_ms: None,
+        scram: String::new(),
+    }
+}
+
+/// Returns whether the key is valid at `now_ms`.
+pub(super) fn is_valid(key: &KeyRecord, now_ms: u64) -> bool {
+    key.revoked_ms.is_none() && key.expires_ms.is_none_or(|expires_ms| expires_ms > now_ms)
+}
+
+/// Adds `fresh`. The other keys expire after the grace period, unless they were due to expire
+/// earlier.
+pub(super) fn renew(keys: &mut Vec<KeyRecord>, fresh: KeyRecord, now_ms: u64) {
+    let end_ms = now_ms.saturating_add(GRACE_MS);
+    for key in keys.iter_mut().filter(|key| key.revoked_ms.is_none()) {
+        key.expires_ms = Some(
+            key.expires_ms
+                .map_or(end_ms, |expires_ms| expires_ms.min(end_ms)),
+        );
+    }
+    keys.push(fresh);
+    while keys.len() > KEYS_MAX {
+        // Drop the oldest invalid key, or else the oldest key, which already has an expiry.
+        let invalid = keys.iter().position(|key| !is_valid(key, now_ms));
+        keys.remove(invalid.unwrap_or(0));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_hash_is_hmac_sha256() {
+        // RFC 4231, test case 2.
+        assert_eq!(
+            hash(b"Jefe", "what do ya want for nothing?"),
+            "5bdcc146bf60754e6a042426089575c75a003f089d2739839dec58b964ec3843"
+        );
+    }
+
+    #[test]
+    fn validates_custom_keys() {
+        for key in ["12345678", "abc-DEF_123~!", &"x".repeat(64)] {
+            assert!(check_custom(key).is_ok(), "{key}");
+        }
+        for key in [
+            "",
+            "1234567",
+            "with blank",
+            "ümläut12",
+            &"x".repeat(65),
+            "tab\tabcdef",
+        ] {
+            assert!(check_custom(key).is_err(), "{key}");
+        }
+    }
+
+    #[test]
+    fn renewal_expires_old_keys_without_extending_them() {
+        let key = |seed: &str| record(b"pepper", seed, seed, 0);
+        let mut keys = vec![key("one"), key("two"), key("three")];
+        keys[1].expires_ms = Some(5);
+        keys[2].revoked_ms = Some(1);
+        renew(&mut keys, key("four"), 1000);
+        assert_eq!(keys[0].expires_ms, Some(1000 + GRACE_MS));
+        assert_eq!(keys[1].expires_ms, Some(5));
+        assert_eq!(keys[2].expires_ms, None);
+        assert_eq!(keys[3].expires_ms, None);
+        assert_eq!(keys[3].hint, "four");
+    }
+
+    #[test]
+    fn key_count_is_bounded() {
+        let mut keys = Vec::new();
+        for number in 0..200 {
+            let name = format!("key-{number}");
+            renew(&mut keys, record(b"pepper", &name, &name, number), number);
+        }
+        assert_eq!(keys.len(), KEYS_MAX);
+        assert_eq!(keys.last().unwrap().hint, "-199");
+    }
+}

@@ -1,0 +1,122 @@
+//! Lists the subscriptions that a caller may read.
+
+use std::collections::BTreeMap;
+
+use tidegate_control_access::{Principal, Target, Visible};
+use tidegate_control_admin_core::{
+    AdminError,
+    authorization::{require_api, require_application, require_subscribable, visibility::Readable},
+    lookup,
+    paging::Page,
+};
+use tidegate_model::access::{Action, Permission};
+use tidegate_proto::admin::v1::{ListSubscriptionsRequest, ListSubscriptionsResponse};
+use tidegate_state::{ReadError, Resource, StateReader, SubscriptionRecord, query};
+
+use super::render::{self, Names};
+
+type Subscriptions = query::Page<Resource<SubscriptionRecord>>;
+
+pub(super) fn list(
+    state: &dyn StateReader,
+    principal: &Principal<'_>,
+    environment: &str,
+    request: &ListSubscriptionsRequest,
+    page: &Page,
+    revision: u64,
+) -> Result<ListSubscriptionsResponse, AdminError> {
+    lookup::environment(state, environment)?;
+    let after = page.after_id()?;
+    let (after, size) = (after.as_deref(), page.size);
+    let application = Some(&request.application).filter(|name| !name.is_empty());
+    let application = application
+        .map(|name| lookup::application(state, environment, name))
+        .transpose()?;
+    let api = Some(&request.api)
+        .filter(|name| !name.is_empty())
+        .map(|name| lookup::api(state, environment, name))
+        .transpose()?;
+    let require_consumer = |id| {
+        Ok::<_, AdminError>(
+            require_application(principal, environment, id, &request.application)?
+                .require(Permission::Subscription, Action::Read)?,
+        )
+    };
+    let found = match (
+        application.as_ref().map(|found| &found.value.id),
+        api.as_ref().map(|found| &found.value),
+    ) {
+        (Some(application), Some(api)) => {
+            if !principal.may(
+                &Target::api(environment, &api.id),
+                Permission::Subscription,
+                Action::Read,
+            )? {
+                require_subscribable(principal, environment, api, &request.api)?;
+                require_consumer(application)?;
+            }
+            let mut items = query::subscriptions_between(state, environment, &api.id, application)?;
+            items.retain(|stored| after.is_none_or(|after| stored.value.id.as_str() > after));
+            merge([Ok(Subscriptions { items, next: None })], size)?
+        }
+        (Some(id), None) => {
+            require_consumer(id)?;
+            query::subscriptions_of_application(state, environment, id, after, size)?
+        }
+        (None, Some(api)) => {
+            require_api(principal, environment, &api.id, &request.api)?
+                .require(Permission::Subscription, Action::Read)?;
+            query::subscriptions_of_api(state, environment, &api.id, after, size)?
+        }
+        (None, None) => match Readable::of(principal, environment, Permission::Subscription)? {
+            Readable {
+                apis: Visible::Only(apis),
+                applications: Visible::Only(applications),
+            } => {
+                let provided = apis
+                    .iter()
+                    .map(|id| query::subscriptions_of_api(state, environment, id, after, size));
+                let consumed = applications.iter().map(|id| {
+                    query::subscriptions_of_application(state, environment, id, after, size)
+                });
+                merge(provided.chain(consumed), size)?
+            }
+            // Only an administrator reads all applications.
+            _ => query::subscriptions(state, environment, after, size)?,
+        },
+    };
+    let mut names = Names::new(state, environment);
+    let subscriptions = found
+        .items
+        .iter()
+        .map(|stored| render::subscription(&mut names, stored));
+    Ok(ListSubscriptionsResponse {
+        revision,
+        subscriptions: subscriptions.collect::<Result<_, _>>()?,
+        next_page_token: page.next(found.next.as_deref()),
+    })
+}
+
+/// Returns the first `size` subscriptions of several pages, ordered by ID.
+fn merge(
+    pages: impl IntoIterator<Item = Result<Subscriptions, ReadError>>,
+    size: usize,
+) -> Result<Subscriptions, ReadError> {
+    let (mut first, mut has_more) = (BTreeMap::new(), false);
+    for page in pages {
+        let page = page?;
+        has_more |= page.next.is_some();
+        first.extend(
+            page.items
+                .into_iter()
+                .map(|stored| (stored.value.id.clone(), stored)),
+        );
+        while first.len() > size {
+            has_more = first.pop_last().is_some();
+        }
+    }
+    Ok(Subscriptions {
+        next: first.keys().next_back().filter(|_| has_more).cloned(),
+        items: first.into_values().collect(),
+    })
+}

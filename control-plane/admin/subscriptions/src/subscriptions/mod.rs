@@ -1,0 +1,32 @@
+//! Subscriptions of applications to plans, and their API keys.
+
+mod bulk;
+mod create;
+mod declare;
+mod keys;
+mod lifecycle;
+mod list;
+mod metadata;
+mod offer;
+mod propagate;
+mod render;
+mod rights;
+mod rotate;
+mod search;
+mod service;
+mod webhook;
+
+pub use self::{
+    declare::declare,
+    lifecycle::status_name,
+    offer::{Terms, is_offered, terms_not_accepted},
+    propagate::propagate_remaining,
+    render::plan_names,
+    rights::SubscriptionRules,
+    service::SubscriptionService,
+};
+pub(crate) use self::{
+    lifecycle::change,
+    propagate::propagate_application,
+    webhook::{restart, signing_secret, since_ms},
+};

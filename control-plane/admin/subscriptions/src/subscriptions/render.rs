@@ -1,0 +1,156 @@
+//! Converts stored subscriptions to API messages, with the names of their API, plan and
+//! application.
+
+use std::collections::BTreeMap;
+
+use serde_json::Value;
+use tidegate_control_admin_core::{
+    AdminError, api_key,
+    definition::{plan_id, text},
+    etag, lookup, mint,
+};
+use tidegate_proto::admin::v1::{
+    ApiKey, CreateSubscriptionResponse, PageRevision, Subscription,
+    SubscriptionStatus as WireStatus,
+};
+use tidegate_state::{
+    Applications, Collection as _, KeyRecord, Resource, StateReader, SubscriptionRecord,
+    SubscriptionStatus, query,
+};
+
+use super::webhook;
+
+/// Cache of the names that the subscriptions in one response refer to.
+pub(super) struct Names<'a> {
+    state: &'a dyn StateReader,
+    environment: &'a str,
+    apis: BTreeMap<String, ApiNames>,
+    applications: BTreeMap<String, String>,
+}
+
+#[derive(Default)]
+struct ApiNames {
+    name: String,
+    /// By plan ID.
+    plans: BTreeMap<String, String>,
+}
+
+impl<'a> Names<'a> {
+    pub(crate) fn new(state: &'a dyn StateReader, environment: &'a str) -> Self {
+        Self {
+            state,
+            environment,
+            apis: BTreeMap::new(),
+            applications: BTreeMap::new(),
+        }
+    }
+
+    fn look_up(&mut self, record: &SubscriptionRecord) -> Result<(), AdminError> {
+        if !self.apis.contains_key(&record.api_id) {
+            let names = match query::api(self.state, self.environment, &record.api_id)? {
+                None => ApiNames::default(),
+                Some(api) => ApiNames {
+                    plans: plan_names(&lookup::type_and_plans(&api.value)?),
+                    name: api.value.name,
+                },
+            };
+            self.apis.insert(record.api_id.clone(), names);
+        }
+        let id = &record.application_id;
+        if !self.applications.contains_key(id) {
+            let found = Applications.get(self.state, self.environment, id)?;
+            let name = found.map(|found| found.value.name);
+            self.applications
+                .insert(id.clone(), name.unwrap_or_default());
+        }
+        Ok(())
+    }
+}
+
+pub fn plan_names(summary: &Value) -> BTreeMap<String, String> {
+    let plans = summary.get("plans").and_then(Value::as_array);
+    let named = plans.into_iter().flatten().filter_map(|plan| {
+        let name = text(plan, "name").unwrap_or_default();
+        Some((plan_id(plan)?.to_owned(), name.to_owned()))
+    });
+    named.collect()
+}
+
+pub(super) fn subscription(
+    names: &mut Names<'_>,
+    subscription: &Resource<SubscriptionRecord>,
+) -> Result<Subscription, AdminError> {
+    let record = &subscription.value;
+    names.look_up(record)?;
+    let api = names.apis.get(&record.api_id);
+    let plan = api.and_then(|api| api.plans.get(&record.plan_id));
+    let application = names.applications.get(&record.application_id);
+    Ok(Subscription {
+        id: record.id.clone(),
+        api_id: record.api_id.clone(),
+        plan_id: record.plan_id.clone(),
+        application_id: record.application_id.clone(),
+        status: status(record.status()).into(),
+        starting_ms: record.starting_ms.unwrap_or_default(),
+        ending_ms: record.ending_ms.unwrap_or_default(),
+        etag: etag::of_subscription(record),
+        created_ms: subscription.created_ms,
+        updated_ms: subscription.updated_ms,
+        metadata: record.metadata.clone().into_iter().collect(),
+        api_name: api.map(|api| api.name.clone()).unwrap_or_default(),
+        plan_name: plan.cloned().unwrap_or_default(),
+        application_name: application.cloned().unwrap_or_default(),
+        webhook: record.webhook.as_deref().map(webhook::render),
+        accepted_terms: record.accepted_terms.as_ref().map(|terms| PageRevision {
+            page_id: terms.page_id.clone(),
+            revision: terms.revision,
+        }),
+    })
+}
+
+/// Builds the response of a call that created `key`. The key is included only if the subscription
+/// has it. `seed` is the scoped idempotency key of the call.
+pub(super) fn with_key(
+    names: &mut Names<'_>,
+    subscription_id: &str,
+    key: &str,
+    seed: &str,
+) -> Result<(SubscriptionRecord, CreateSubscriptionResponse), AdminError> {
+    let (state, environment) = (names.state, names.environment);
+    let stored = lookup::subscription(state, environment, subscription_id)?;
+    let pepper = lookup::environment(state, environment)?
+        .value
+        .api_key_pepper;
+    let key_id = mint::resource_id("api-key", seed);
+    let found = stored.value.keys.iter().find(|found| found.id == key_id);
+    let found = found.filter(|found| found.hash == api_key::hash(&pepper, key));
+    let response = CreateSubscriptionResponse {
+        api_key: found.map(|_| key.to_owned()).unwrap_or_default(),
+        key: found.map(|found| self::key(subscription_id, found)),
+        subscription: Some(subscription(names, &stored)?),
+        ..CreateSubscriptionResponse::default()
+    };
+    Ok((stored.value, response))
+}
+
+pub(super) fn status(status: SubscriptionStatus) -> WireStatus {
+    match status {
+        SubscriptionStatus::Unspecified => WireStatus::Unspecified,
+        SubscriptionStatus::Pending => WireStatus::Pending,
+        SubscriptionStatus::Accepted => WireStatus::Accepted,
+        SubscriptionStatus::Rejected => WireStatus::Rejected,
+        SubscriptionStatus::Paused => WireStatus::Paused,
+        SubscriptionStatus::Closed => WireStatus::Closed,
+    }
+}
+
+pub(super) fn key(subscription_id: &str, key: &KeyRecord) -> ApiKey {
+    ApiKey {
+        id: key.id.clone(),
+        subscription_id: subscription_id.to_owned(),
+        created_ms: key.created_ms,
+        expires_ms: key.expires_ms.unwrap_or_default(),
+        revoked_ms: key.revoked_ms.unwrap_or_default(),
+        hint: key.hint.clone(),
+    }
+}

@@ -1,0 +1,112 @@
+//! Who may change a subscription.
+
+use tidegate_control_access::Target;
+use tidegate_control_admin_core::{
+    AdminError,
+    authorization::{Check, KindRules, require_subscribable},
+    definition::{find_plan, text},
+    lookup,
+};
+use tidegate_model::access::{Action, Permission};
+use tidegate_state::{Op, SubscriptionRecord, SubscriptionStatus, query};
+
+use super::offer::{Terms, is_offered, terms_not_accepted};
+
+/// The rules of the kind `Subscription`.
+pub struct SubscriptionRules(pub &'static dyn Terms);
+
+impl KindRules for SubscriptionRules {
+    fn authorize(&self, check: &mut Check<'_>, op: &Op) -> Result<(), AdminError> {
+        match op {
+            Op::PutSubscription(op) => put_subscription(check, self.0, &op.environment, &op.record),
+            _ => check.require_admin(),
+        }
+    }
+}
+
+/// The API's side decides everything. The application's side requests a subscription, manages
+/// its keys and webhook, and closes it.
+fn put_subscription(
+    check: &Check<'_>,
+    terms: &dyn Terms,
+    environment: &str,
+    record: &SubscriptionRecord,
+) -> Result<(), AdminError> {
+    let before =
+        query::subscription(check.state, environment, &record.id)?.map(|before| before.value);
+    let action = match &before {
+        None => Action::Create,
+        Some(before)
+            if before.status != record.status && record.status() == SubscriptionStatus::Closed =>
+        {
+            Action::Delete
+        }
+        Some(_) => Action::Update,
+    };
+    let provider = check.require(
+        &Target::api(environment, &record.api_id),
+        Permission::Subscription,
+        action,
+    );
+    let consumer = Target::application(environment, &record.application_id);
+    match before {
+        _ if provider.is_ok() => provider,
+        // Edges get the changed credentials of its application.
+        Some(before)
+            if (SubscriptionRecord {
+                object_hash: record.object_hash.clone(),
+                ..before.clone()
+            }) == *record =>
+        {
+            check.require(&consumer, Permission::Definition, Action::Update)
+        }
+        Some(before)
+            if keeps_terms(&before, record)
+                && (before.status == record.status || action == Action::Delete) =>
+        {
+            check.require(&consumer, Permission::Subscription, action)
+        }
+        None if is_request(check, terms, environment, record)? => {
+            check.require(&consumer, Permission::Subscription, action)
+        }
+        _ => provider,
+    }
+}
+
+/// Returns whether a new subscription is one that a consumer can make: to a plan that is offered to them, without
+/// metadata, which policies trust, and accepted only if the plan needs no approval. Fails if it lacks the plan's terms and conditions.
+fn is_request(
+    check: &Check<'_>,
+    terms: &dyn Terms,
+    environment: &str,
+    record: &SubscriptionRecord,
+) -> Result<bool, AdminError> {
+    let rewrites_api = |op: &Op| matches!(op, Op::PutApi(op) if op.record.id == record.api_id);
+    if check.ops.iter().any(rewrites_api) {
+        return Ok(false);
+    }
+    let api = lookup::api(check.state, environment, &record.api_id)?.value;
+    require_subscribable(check.principal, environment, &api, &record.api_id)?;
+    let mut plans = lookup::type_and_plans(&api)?;
+    let Some(plan) = find_plan(&mut plans, &record.plan_id) else {
+        return Ok(false);
+    };
+    let target = Target::api(environment, &record.api_id);
+    let is_manual =
+        text(plan, "validation").is_some_and(|mode| mode.eq_ignore_ascii_case("manual"));
+    if record.accepted_terms.is_none()
+        && let Some(terms) = terms.current(check.state, environment, &api.id, plan)?
+    {
+        return Err(terms_not_accepted(&terms));
+    }
+    Ok(is_offered(Some(check.principal), &target, plan)?
+        && record.metadata.is_empty()
+        && (!is_manual || record.status() == SubscriptionStatus::Pending))
+}
+
+fn keeps_terms(before: &SubscriptionRecord, after: &SubscriptionRecord) -> bool {
+    let is_closed = after.status() == SubscriptionStatus::Closed;
+    (&before.plan_id, before.starting_ms, &before.metadata)
+        == (&after.plan_id, after.starting_ms, &after.metadata)
+        && (is_closed || before.ending_ms == after.ending_ms)
+}

@@ -1,0 +1,35 @@
+//! The tasks that work while this node leads.
+
+use std::sync::Arc;
+
+use tidegate_control_admin_apis::rollouts;
+use tidegate_control_admin_core::Store;
+use tidegate_control_admin_governance::audit;
+use tidegate_control_admin_monitoring::{alerts, alerts::Evaluator, inbox, notifiers};
+use tidegate_control_admin_subscriptions::webhooks::{Leases, remove_closed_queues};
+use tidegate_telemetry::tasks::Tasks;
+
+use super::parts::AdminParts;
+
+/// Starts every one. Each waits by itself for the node to lead.
+pub(super) fn spawn(store: &Store, parts: &AdminParts, tasks: &Tasks) {
+    let (store, edges) = (|| store.clone(), || Arc::clone(&parts.edges));
+    let sources = alerts::Sources {
+        store: store(),
+        edges: edges(),
+        webhooks: parts.webhooks.clone(),
+        quotas: Arc::clone(&parts.quotas),
+        analytics: parts.analytics.clone(),
+    };
+    let leases = Leases::new(store(), edges(), parts.webhooks.clone());
+
+    tasks.spawn("webhook leases", leases.run());
+    tasks.spawn("queue removals", remove_closed_queues(store(), edges()));
+    tasks.spawn("rollouts", rollouts::Leader::new(store(), edges()).run());
+    tasks.spawn("alerts", Evaluator::new(sources).run());
+    tasks.spawn("inboxes", inbox::deliver(store()));
+    tasks.spawn("expiry notices", notifiers::announce_expiries(store()));
+    if let Some(export) = parts.audit_export.clone() {
+        tasks.spawn("audit export", audit::stream(store(), export));
+    }
+}

@@ -1,0 +1,270 @@
+//! Builds the services of the operator and portal APIs. A new service is added here.
+
+use std::sync::Arc;
+
+use tidegate_control_admin_apis::{
+    api_files::ApiFiles, apis::ApiService, assets::AssetService, environments::EnvironmentService,
+    isolation::RouteCache, policy_catalogue::CatalogService, rollouts::RolloutService,
+};
+use tidegate_control_admin_apply::service::FileService;
+use tidegate_control_admin_cluster::{
+    cluster::{ClusterService, Rotation},
+    debug::DebugService,
+    edges::EdgeService,
+    quotas::QuotaService,
+};
+use tidegate_control_admin_core::{Store, resource_calls::ResourceService, watch::WatchService};
+use tidegate_control_admin_governance::{
+    audit::AuditService, reviews::ReviewService, scores::ScoreService,
+};
+use tidegate_control_admin_identity::{
+    join,
+    login::LoginService,
+    members::MemberService,
+    tokens::TokenService,
+    users::{PasswordChecks, UserService},
+};
+use tidegate_control_admin_monitoring::{
+    alerts::AlertService,
+    analytics::AnalyticsService,
+    broadcasts::BroadcastService,
+    inbox::InboxService,
+    notifiers::{NotifierService, suspend_authored},
+};
+use tidegate_control_admin_portal::{
+    catalogue::{Admission, CatalogueService, PortalSettings},
+    consumer::ConsumerService,
+    media_service::MediaService,
+    pages::{PageService, PageTerms},
+};
+use tidegate_control_admin_subscriptions::{
+    applications::ApplicationService, subscriptions::SubscriptionService, webhooks::WebhookService,
+};
+use tidegate_control_score::Scorer;
+use tidegate_proto::{
+    admin::v1::{
+        alert_service_server::AlertServiceServer, analytics_service_server::AnalyticsServiceServer,
+        api_service_server::ApiServiceServer, application_service_server::ApplicationServiceServer,
+        asset_service_server::AssetServiceServer, audit_service_server::AuditServiceServer,
+        broadcast_service_server::BroadcastServiceServer,
+        catalog_service_server::CatalogServiceServer, cluster_service_server::ClusterServiceServer,
+        debug_service_server::DebugServiceServer, edge_service_server::EdgeServiceServer,
+        environment_service_server::EnvironmentServiceServer,
+        login_service_server::LoginServiceServer, media_service_server::MediaServiceServer,
+        member_service_server::MemberServiceServer, notifier_service_server::NotifierServiceServer,
+        page_service_server::PageServiceServer, quota_service_server::QuotaServiceServer,
+        resource_service_server::ResourceServiceServer, review_service_server::ReviewServiceServer,
+        rollout_service_server::RolloutServiceServer, score_service_server::ScoreServiceServer,
+        subscription_service_server::SubscriptionServiceServer,
+        token_service_server::TokenServiceServer, user_service_server::UserServiceServer,
+        watch_service_server::WatchServiceServer, webhook_service_server::WebhookServiceServer,
+    },
+    portal::v1::{
+        catalogue_service_server::CatalogueServiceServer,
+        consumer_service_server::ConsumerServiceServer, inbox_service_server::InboxServiceServer,
+    },
+};
+use tidegate_telemetry::tasks::Tasks;
+use tonic::service::{Routes, RoutesBuilder};
+
+use super::{leader_tasks, parts::AdminParts, write_rules::write_rules};
+
+/// Maximum size of an API message: several 4 MiB documents, or the response to them.
+const API_MESSAGE_BYTES_MAX: usize = 32 * 1024 * 1024;
+/// Its callers need no token.
+const CATALOGUE_REQUEST_BYTES_MAX: usize = 16 * 1024;
+
+/// Returns all services, to be mounted behind [`tidegate_control_auth::AuthLayer`]. Response
+/// streams run as tasks of `calls`, and the work of the leader and scoring as those of `tasks`.
+pub(crate) fn routes(parts: AdminParts, calls: &Tasks, tasks: &Tasks) -> Routes {
+    let (route_cache, scorer) = (Arc::<RouteCache>::default(), Scorer::default());
+    let rules = write_rules(&route_cache, &scorer, parts.audit);
+    let store = Store::new(
+        parts.consensus.clone(),
+        rules,
+        parts.audit,
+        parts.tracer.clone(),
+    );
+    leader_tasks::spawn(&store, &parts, tasks);
+    let analytics = AnalyticsService::new(
+        store.clone(),
+        parts.analytics.clone(),
+        Arc::clone(&parts.edges),
+    );
+    let subscriptions = SubscriptionService {
+        store: store.clone(),
+        mint: parts.mint(),
+        keys: parts.property_keys.clone(),
+        edges: Arc::clone(&parts.edges),
+        terms: &PageTerms,
+    };
+
+    let mut routes = RoutesBuilder::default();
+    let scores = ScoreService::new(store.clone(), scorer, tasks.clone());
+    routes
+        .add_service(ResourceServiceServer::new(ResourceService(store.clone())))
+        .add_service(WatchServiceServer::new(WatchService::new(
+            store.clone(),
+            calls.clone(),
+        )))
+        .add_service(ReviewServiceServer::new(ReviewService(store.clone())))
+        .add_service(AuditServiceServer::new(AuditService(store.clone())))
+        .add_service(
+            ScoreServiceServer::new(scores).max_decoding_message_size(API_MESSAGE_BYTES_MAX),
+        );
+    add_apis(&mut routes, &store, &parts, calls);
+    add_portal(&mut routes, &subscriptions, &analytics, &parts.portal);
+    add_subscriptions(&mut routes, subscriptions);
+    add_monitoring(&mut routes, &store, &parts, analytics);
+    add_cluster(&mut routes, &store, &parts, route_cache);
+    add_identity(&mut routes, store, parts);
+    routes.routes()
+}
+
+fn add_apis(routes: &mut RoutesBuilder, store: &Store, parts: &AdminParts, calls: &Tasks) {
+    let (store, edges) = (|| store.clone(), || Arc::clone(&parts.edges));
+    let files: Arc<dyn ApiFiles> = Arc::new(FileService {
+        store: store(),
+        edges: edges(),
+        keys: parts.property_keys.clone(),
+        domains: parts.restricted_domains.clone(),
+    });
+    let apis = Arc::new(ApiService {
+        store: store(),
+        edges: edges(),
+        files: Arc::clone(&files),
+        tasks: calls.clone(),
+    });
+    let assets = || AssetService::new(store(), edges());
+    let rollouts = RolloutService {
+        store: store(),
+        edges: edges(),
+        apis: Arc::clone(&apis),
+        assets: assets(),
+    };
+    let environments = EnvironmentService {
+        store: store(),
+        mint: parts.mint(),
+        files,
+    };
+    routes
+        .add_service(
+            ApiServiceServer::from_arc(apis)
+                .max_decoding_message_size(API_MESSAGE_BYTES_MAX)
+                .max_encoding_message_size(API_MESSAGE_BYTES_MAX),
+        )
+        .add_service(
+            AssetServiceServer::new(assets())
+                .max_decoding_message_size(API_MESSAGE_BYTES_MAX)
+                .max_encoding_message_size(API_MESSAGE_BYTES_MAX),
+        )
+        .add_service(RolloutServiceServer::new(rollouts))
+        .add_service(EnvironmentServiceServer::new(environments))
+        .add_service(CatalogServiceServer::new(CatalogService));
+}
+
+fn add_subscriptions(routes: &mut RoutesBuilder, subscriptions: SubscriptionService) {
+    routes
+        .add_service(ApplicationServiceServer::new(ApplicationService::new(
+            subscriptions.store.clone(),
+        )))
+        .add_service(WebhookServiceServer::new(WebhookService(
+            subscriptions.clone(),
+        )))
+        .add_service(SubscriptionServiceServer::new(subscriptions));
+}
+
+fn add_portal(
+    routes: &mut RoutesBuilder,
+    subscriptions: &SubscriptionService,
+    analytics: &AnalyticsService,
+    settings: &PortalSettings,
+) {
+    let store = || subscriptions.store.clone();
+    let admission = Arc::new(Admission::new(settings.rate_limit));
+    let media = MediaService(store(), Arc::clone(&admission));
+    let catalogue = CatalogueService::new(store(), settings, admission);
+    let consumer = ConsumerService::new(
+        subscriptions.clone(),
+        analytics.clone(),
+        Arc::clone(&settings.gateways),
+    );
+    routes
+        .add_service(
+            CatalogueServiceServer::new(catalogue)
+                .max_decoding_message_size(CATALOGUE_REQUEST_BYTES_MAX),
+        )
+        .add_service(
+            PageServiceServer::new(PageService(store()))
+                .max_decoding_message_size(API_MESSAGE_BYTES_MAX),
+        )
+        .add_service(MediaServiceServer::new(media))
+        .add_service(ConsumerServiceServer::new(consumer));
+}
+
+fn add_monitoring(
+    routes: &mut RoutesBuilder,
+    store: &Store,
+    parts: &AdminParts,
+    analytics: AnalyticsService,
+) {
+    let broadcasts = BroadcastService::new(store.clone(), parts.notifications.clone());
+    routes
+        .add_service(AnalyticsServiceServer::new(analytics))
+        .add_service(AlertServiceServer::new(AlertService(store.clone())))
+        .add_service(NotifierServiceServer::new(NotifierService(store.clone())))
+        .add_service(InboxServiceServer::new(InboxService(store.clone())))
+        .add_service(BroadcastServiceServer::new(broadcasts));
+}
+
+fn add_cluster(
+    routes: &mut RoutesBuilder,
+    store: &Store,
+    parts: &AdminParts,
+    route_cache: Arc<RouteCache>,
+) {
+    let (store, edges, signing) = (
+        || store.clone(),
+        || Arc::clone(&parts.edges),
+        || Arc::clone(&parts.signing),
+    );
+    let cluster = ClusterService {
+        store: store(),
+        peers: Arc::clone(&parts.peers),
+        edges: edges(),
+        signing: signing(),
+        rotation: Rotation::new(Arc::clone(&parts.keys), signing(), parts.tls.clone()),
+        analytics: parts.analytics.clone(),
+        routes: route_cache,
+        backup_lock: Arc::default(),
+    };
+    routes
+        .add_service(ClusterServiceServer::new(cluster))
+        .add_service(DebugServiceServer::new(DebugService::new(
+            store(),
+            edges(),
+            signing(),
+        )))
+        .add_service(EdgeServiceServer::new(EdgeService::new(store(), edges())))
+        .add_service(QuotaServiceServer::new(QuotaService::new(
+            store(),
+            Arc::clone(&parts.quotas),
+        )));
+}
+
+fn add_identity(routes: &mut RoutesBuilder, store: Store, parts: AdminParts) {
+    let tokens = TokenService::new(store.clone(), parts.mint(), parts.tls, parts.token_ttl_max);
+    let passwords = Arc::new(PasswordChecks::new(parts.login.rate_limit));
+    let login = LoginService::new(store.clone(), Arc::clone(&passwords), parts.login);
+    let users = UserService {
+        store: store.clone(),
+        passwords,
+        suspend_notifiers: suspend_authored,
+    };
+    routes
+        .add_service(LoginServiceServer::new(login))
+        .add_service(UserServiceServer::new(users))
+        .add_service(MemberServiceServer::new(MemberService(store)))
+        .add_service(TokenServiceServer::new(tokens))
+        .add_service(join::service(parts.join, parts.last_seen));
+}

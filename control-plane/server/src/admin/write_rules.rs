@@ -1,0 +1,52 @@
+//! The rules that every write passes.
+
+use std::sync::Arc;
+
+use tidegate_control_admin_apis::{
+    apis::messaging::ConsumerGroupScope,
+    isolation::{Owners, RouteCache, TeamIsolation, UsedIds},
+    rollouts::RolloutEnds,
+};
+use tidegate_control_admin_core::{
+    WriteRule,
+    audit_settings::AuditSettings,
+    write_rules::{Authorization, WriteRules},
+};
+use tidegate_control_admin_governance::{
+    audit::AuditRecords, reviews::RequiredReviews, scores::MinimumScore,
+};
+use tidegate_control_admin_identity::administrators::LastAdministrator;
+use tidegate_control_admin_monitoring::notifiers::{Notifications, NotifierSuspension};
+use tidegate_control_score::Scorer;
+
+use super::kinds::KINDS;
+
+/// Returns the rules in their order. Each sees the operations that the earlier ones have added.
+pub(super) fn write_rules(
+    routes: &Arc<RouteCache>,
+    scorer: &Scorer,
+    audit: AuditSettings,
+) -> WriteRules {
+    let rules: Vec<Box<dyn WriteRule>> = vec![
+        // What the caller asks for.
+        Box::new(Authorization),
+        Box::new(TeamIsolation(Arc::clone(routes))),
+        Box::new(LastAdministrator),
+        // What follows from it, and needs no right of the caller.
+        Box::new(Owners),
+        Box::new(ConsumerGroupScope),
+        Box::new(NotifierSuspension),
+        Box::new(RolloutEnds),
+        // The gates of deployments.
+        Box::new(RequiredReviews),
+        Box::new(MinimumScore(scorer.clone())),
+        // The records of all of it.
+        Box::new(UsedIds),
+        Box::new(AuditRecords(audit)),
+        Box::new(Notifications),
+    ];
+    WriteRules {
+        registry: KINDS,
+        rules,
+    }
+}
