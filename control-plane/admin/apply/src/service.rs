@@ -7,9 +7,7 @@ use tidegate_control_access::{Principal, Target};
 use tidegate_control_admin_apis::{
     api_files::ApiFiles, client_address, deployments::refresh_secret_rejections,
 };
-use tidegate_control_admin_core::{
-    AdminError, Call, IdempotentRequest, Store, document_text, environment,
-};
+use tidegate_control_admin_core::{AdminError, Call, Store, WriteCall, document_text, environment};
 use tidegate_control_admin_subscriptions::subscriptions::propagate_remaining;
 use tidegate_control_auth::{Requirement, keys::PropertyKeys};
 use tidegate_control_distribution::edges::EdgeDirectory;
@@ -45,9 +43,9 @@ impl ApiFiles for FileService {
         let digest = keys
             .digest(&environment, &body.encode_to_vec())
             .map_err(AdminError::from)?;
-        let idempotency = IdempotentRequest::new(&call, "Apply", &body.idempotency_key, &digest)?;
+        let call = WriteCall::new(call, "Apply", &body.idempotency_key, &digest)?;
         let key = keys.key(&environment).map_err(AdminError::from)?;
-        let (target, seed, dry_run) = (environment.clone(), idempotency.seed(), body.dry_run);
+        let (target, seed, dry_run) = (environment.clone(), call.seed(), body.dry_run);
         // Documents can be large, so parse them off the runtime's worker threads.
         let (domains, registry) = (self.domains.clone(), self.store.registry());
         let parsed = tokio::task::spawn_blocking(move || {
@@ -66,7 +64,7 @@ impl ApiFiles for FileService {
         };
         let committed = match dry_run {
             true => self.store.dry_run(&call, prepare).await?,
-            false => self.store.write_as(&call, &idempotency, prepare).await?,
+            false => self.store.write_as(&call, prepare).await?,
         };
         let written = committed.clone();
         let target = environment.clone();
@@ -91,15 +89,7 @@ impl ApiFiles for FileService {
         }
         if !dry_run {
             for id in apply::updated_applications(&response) {
-                propagate_remaining(
-                    &self.store,
-                    &call,
-                    &idempotency,
-                    &committed,
-                    &environment,
-                    id,
-                )
-                .await?;
+                propagate_remaining(&self.store, &call, &committed, &environment, id).await?;
             }
         }
         Ok(Response::new(response))
@@ -109,8 +99,7 @@ impl ApiFiles for FileService {
         &self,
         request: Request<ExportApiRequest>,
     ) -> Result<Response<ExportApiResponse>, Status> {
-        let call = Call::of(&request)?;
-        let body = request.into_inner();
+        let (call, body) = Call::accept(request)?;
         let environment = environment(&body.environment)?;
         let read = self
             .store

@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 use tidegate_model::{Kind, kind::AuditEvent};
 use tidegate_state::{StateReader, audit::AuditEntry};
 
-use crate::{AdminError, Call, IdempotentRequest, PreparedWrite, Store, audit_log::action_op};
+use crate::{AdminError, Call, PreparedWrite, Store, WriteCall, audit_log::action_op};
 
 /// Records an action that has changed something outside the replicated state, such as the members
 /// of the cluster. The action is done, so a failure is only logged.
@@ -41,7 +41,7 @@ pub async fn try_record(
     details: Value,
 ) -> Result<(), AdminError> {
     let (caller, settings) = (call.clone(), store.audit_settings());
-    let idempotency = IdempotentRequest::new(call, &entry.event, "", b"")?;
+    let call = &WriteCall::once(call.clone());
     let prepare = move |state: &dyn StateReader| {
         let ops = Vec::from_iter(action_op(
             state,
@@ -55,5 +55,5 @@ pub async fn try_record(
             ..PreparedWrite::default()
         })
     };
-    store.write(call, &idempotency, prepare).await.map(drop)
+    store.write(call, prepare).await.map(drop)
 }

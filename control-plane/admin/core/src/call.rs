@@ -1,4 +1,4 @@
-//! The caller and the deadline of a call, and the identity of a write.
+//! The caller and the deadline of a call.
 
 use std::{
     sync::Arc,
@@ -15,9 +15,6 @@ use super::{
     AdminError,
     authorization::{HasSubject, UserCall},
 };
-
-/// Maximum length of an idempotency key.
-const IDEMPOTENCY_KEY_BYTES_MAX: usize = 128;
 
 /// The names under which the first admin token and the control plane itself write.
 const BUILT_IN_ACTORS: [&str; 6] = [
@@ -103,6 +100,11 @@ impl Call {
         Ok(Self::login("", "", *deadline))
     }
 
+    /// Splits a request into its context and its message. Every handler that only reads starts with this.
+    pub fn accept<T: HasSubject>(request: Request<T>) -> Result<(Self, T), Status> {
+        Ok((Self::of(&request)?, request.into_inner()))
+    }
+
     /// Reads the extensions that the authentication layer added to the request.
     pub fn of<T: HasSubject>(request: &Request<T>) -> Result<Self, Status> {
         let extensions = request.extensions();
@@ -173,57 +175,5 @@ impl Call {
         let principal = self.identity.principal(state)?;
         call.check(state, &principal)?;
         Ok(principal)
-    }
-}
-
-/// Identifies a write so that it is executed once, however often it is retried.
-#[derive(Debug, Clone)]
-pub struct IdempotentRequest {
-    /// The idempotency key, scoped.
-    pub key: String,
-    /// Digest of the request content.
-    pub digest: [u8; 32],
-}
-
-impl IdempotentRequest {
-    /// Returns the seed for IDs and secrets that the write generates. It is equal only for the same
-    /// request.
-    pub fn seed(&self) -> String {
-        format!(
-            "{}/{}",
-            self.key,
-            blake3::Hash::from_bytes(self.digest).to_hex()
-        )
-    }
-}
-
-impl IdempotentRequest {
-    /// Scopes the client's key to its token and `method`, so that two clients using the same key do
-    /// not collide. An empty key is replaced by a random one. `content` is the request payload.
-    pub fn new(
-        call: &Call,
-        method: &str,
-        requested: &str,
-        content: &[u8],
-    ) -> Result<Self, AdminError> {
-        let digest = *blake3::hash(content).as_bytes();
-        if requested.is_empty() {
-            // Time-ordered keys keep idempotency records adjacent in storage as they are created
-            // and pruned.
-            return Ok(Self {
-                key: format!("auto/{}", uuid::Uuid::now_v7()),
-                digest,
-            });
-        }
-        if requested.len() > IDEMPOTENCY_KEY_BYTES_MAX || requested.chars().any(char::is_control) {
-            return Err(AdminError::field(
-                "idempotency_key",
-                "at most 128 bytes without control characters",
-            ));
-        }
-        Ok(Self {
-            key: format!("{method}/{}/{requested}", call.identity.token_id),
-            digest,
-        })
     }
 }

@@ -42,14 +42,16 @@ pub mod resource_calls;
 mod store;
 pub mod watch;
 pub mod write;
+mod write_call;
 mod write_queue;
 pub mod write_rules;
 
 pub use self::{
-    call::{Call, IdempotentRequest},
+    call::Call,
     error::AdminError,
     fields::{ENVIRONMENT_DEFAULT, bounded, bounded_name, environment},
     store::Store,
     write::{Committed, PreparedWrite},
+    write_call::WriteCall,
     write_rules::{PendingWrite, WriteRule},
 };

@@ -16,7 +16,7 @@ use tokio::{
 };
 
 use super::{
-    AdminError, Call, IdempotentRequest, deployment_spans::DeploymentSpans, write_queue::KeyedLock,
+    AdminError, Call, WriteCall, deployment_spans::DeploymentSpans, write_queue::KeyedLock,
 };
 use crate::{
     Committed, PreparedWrite, audit_settings::AuditSettings, registry::Registry, write::Notices,
@@ -211,33 +211,23 @@ impl Store {
     ///
     /// A repeated call returns its recorded outcome and response. It is not prepared again, because
     /// its own effect (such as a deleted API) or later writes could make it fail.
-    pub async fn write<F>(
-        &self,
-        call: &Call,
-        idempotency: &IdempotentRequest,
-        prepare: F,
-    ) -> Result<Committed, AdminError>
+    pub async fn write<F>(&self, call: &WriteCall, prepare: F) -> Result<Committed, AdminError>
     where
         F: Fn(&dyn StateReader) -> Result<PreparedWrite, AdminError> + Send + Sync + 'static,
     {
-        self.write_as(call, idempotency, move |state, _principal| prepare(state))
+        self.write_as(call, move |state, _principal| prepare(state))
             .await
     }
 
     /// Like [`Store::write`], but also passes the caller's rights.
-    pub async fn write_as<F>(
-        &self,
-        call: &Call,
-        idempotency: &IdempotentRequest,
-        prepare: F,
-    ) -> Result<Committed, AdminError>
+    pub async fn write_as<F>(&self, call: &WriteCall, prepare: F) -> Result<Committed, AdminError>
     where
         F: Fn(&dyn StateReader, &Principal<'_>) -> Result<PreparedWrite, AdminError>
             + Send
             + Sync
             + 'static,
     {
-        let (caller, shared) = (call.clone(), Arc::clone(&self.shared));
+        let (caller, shared) = (Call::clone(call), Arc::clone(&self.shared));
         let (sender, notices) = watch::channel(Notices::default());
         let prepare: Prepare = Arc::new(move |state: &dyn StateReader, txn: &Txn| {
             let principal = caller.authorize(state)?;
@@ -250,7 +240,7 @@ impl Store {
             )?);
             Ok(write)
         });
-        let committed = self.commit(call, idempotency, prepare).await?;
+        let committed = self.commit(call, prepare).await?;
         let notices = notices.borrow().clone();
         Ok(Committed {
             notices,
@@ -290,14 +280,13 @@ impl Store {
     /// once instead of for each handler.
     fn commit<'a>(
         &'a self,
-        call: &'a Call,
-        idempotency: &'a IdempotentRequest,
+        call: &'a WriteCall,
         prepare: Prepare,
     ) -> BoxFuture<'a, Result<Committed, AdminError>> {
         Box::pin(async move {
             let mut guard = None;
             for attempt in 0..ATTEMPTS_MAX {
-                let base_txn = Arc::new(transaction(call, idempotency, attempt));
+                let base_txn = Arc::new(transaction(call, attempt));
                 let outcome = match self.write_as_leader(call, &base_txn, &prepare).await? {
                     LeaderWrite::Attempted(outcome) => outcome,
                     LeaderWrite::NotWritten => {
@@ -524,10 +513,10 @@ fn attempt_outcome(reply: Reply) -> Result<AttemptOutcome, AdminError> {
 }
 
 /// Returns the transaction of one attempt, without operations or preconditions.
-fn transaction(call: &Call, idempotency: &IdempotentRequest, attempt: u32) -> Txn {
+fn transaction(call: &WriteCall, attempt: u32) -> Txn {
     Txn {
-        idempotency_key: attempt_key(&idempotency.key, attempt),
-        request_digest: Bytes::copy_from_slice(&idempotency.digest),
+        idempotency_key: attempt_key(&call.key, attempt),
+        request_digest: Bytes::copy_from_slice(&call.digest),
         actor: call.actor(),
         time_ms: now_ms(),
         ..Txn::default()

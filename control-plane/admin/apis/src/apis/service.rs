@@ -3,10 +3,9 @@
 
 use std::{sync::Arc, time::Duration};
 
-use prost::Message as _;
 use tidegate_control_access::Principal;
 use tidegate_control_admin_core::{
-    AdminError, Call, Committed, IdempotentRequest, Store,
+    AdminError, Call, Committed, Store, WriteCall,
     definition::{PlanStage, find_plan},
     document_text, environment, lookup, mint,
     render::notice,
@@ -107,8 +106,7 @@ impl ApiService {
     /// Deploys a draft.
     pub(crate) async fn deploy(
         &self,
-        call: &Call,
-        idempotency: &IdempotentRequest,
+        call: &WriteCall,
         body: DeployApiRequest,
         strategy: StrategyChoice,
     ) -> Result<Response<Deployment>, Status> {
@@ -118,15 +116,14 @@ impl ApiService {
         let prepare = move |state: &dyn StateReader| {
             deploy::deploy_draft(state, &target, &body, &annotation, &strategy)
         };
-        let committed = self.store.write(call, idempotency, prepare).await?;
+        let committed = self.store.write(call, prepare).await?;
         self.deployment_response(call, &committed, environment)
             .await
     }
 
     async fn set_started(
         &self,
-        call: Call,
-        idempotency: IdempotentRequest,
+        call: WriteCall,
         environment: String,
         api: String,
         started: bool,
@@ -134,7 +131,7 @@ impl ApiService {
         let (target, name) = (environment.clone(), api.clone());
         let prepare =
             move |state: &dyn StateReader| deploy::set_started(state, &target, &name, started);
-        let committed = self.store.write(&call, &idempotency, prepare).await?;
+        let committed = self.store.write(&call, prepare).await?;
         self.api_response(&call, &committed, environment, api).await
     }
 
@@ -144,15 +141,12 @@ impl ApiService {
         method: &str,
         next: PlanStage,
     ) -> Result<Response<Plan>, Status> {
-        let call = Call::of(&request)?;
-        let body = request.into_inner();
-        let idempotency =
-            IdempotentRequest::new(&call, method, &body.idempotency_key, &body.encode_to_vec())?;
+        let (call, body) = WriteCall::accept(request, method)?;
         let environment = environment(&body.environment)?;
         let (target, api, plan) = (environment.clone(), body.api.clone(), body.plan);
         let prepare =
             move |state: &dyn StateReader| plans::advance(state, &target, &api, &plan, next);
-        let committed = self.store.write(&call, &idempotency, prepare).await?;
+        let committed = self.store.write(&call, prepare).await?;
         self.plan_response(&call, &committed, environment, body.api)
             .await
     }
@@ -196,8 +190,7 @@ impl api_service_server::ApiService for ApiService {
     }
 
     async fn get_api(&self, request: Request<GetApiRequest>) -> Result<Response<Api>, Status> {
-        let call = Call::of(&request)?;
-        let body = request.into_inner();
+        let (call, body) = Call::accept(request)?;
         let environment = environment(&body.environment)?;
         let read = self
             .store
@@ -212,8 +205,7 @@ impl api_service_server::ApiService for ApiService {
         &self,
         request: Request<ListApisRequest>,
     ) -> Result<Response<ListApisResponse>, Status> {
-        let call = Call::of(&request)?;
-        let body = request.into_inner();
+        let (call, body) = Call::accept(request)?;
         let environment = environment(&body.environment)?;
         let read = self
             .store
@@ -227,8 +219,7 @@ impl api_service_server::ApiService for ApiService {
         &self,
         request: Request<SearchApisRequest>,
     ) -> Result<Response<SearchApisResponse>, Status> {
-        let call = Call::of(&request)?;
-        let body = request.into_inner();
+        let (call, body) = Call::accept(request)?;
         let environment = environment(&body.environment)?;
         let read = self
             .store
@@ -242,17 +233,10 @@ impl api_service_server::ApiService for ApiService {
         &self,
         request: Request<DeleteApiRequest>,
     ) -> Result<Response<DeleteApiResponse>, Status> {
-        let call = Call::of(&request)?;
-        let body = request.into_inner();
-        let idempotency = IdempotentRequest::new(
-            &call,
-            "DeleteApi",
-            &body.idempotency_key,
-            &body.encode_to_vec(),
-        )?;
+        let (call, body) = WriteCall::accept(request, "DeleteApi")?;
         let environment = environment(&body.environment)?;
         let prepare = move |state: &dyn StateReader| delete(state, &environment, &body);
-        self.store.write(&call, &idempotency, prepare).await?;
+        self.store.write(&call, prepare).await?;
         Ok(Response::new(DeleteApiResponse {}))
     }
 
@@ -260,27 +244,16 @@ impl api_service_server::ApiService for ApiService {
         &self,
         request: Request<DeployApiRequest>,
     ) -> Result<Response<Deployment>, Status> {
-        let call = Call::of(&request)?;
-        let body = request.into_inner();
-        let idempotency = IdempotentRequest::new(
-            &call,
-            "DeployApi",
-            &body.idempotency_key,
-            &body.encode_to_vec(),
-        )?;
+        let (call, body) = WriteCall::accept(request, "DeployApi")?;
         let strategy = StrategyChoice::default_unless(body.skip_rollout);
-        self.deploy(&call, &idempotency, body, strategy).await
+        self.deploy(&call, body, strategy).await
     }
 
     async fn rollback_api(
         &self,
         request: Request<RollbackApiRequest>,
     ) -> Result<Response<Deployment>, Status> {
-        let call = Call::of(&request)?;
-        let body = request.into_inner();
-        let content = body.encode_to_vec();
-        let idempotency =
-            IdempotentRequest::new(&call, "RollbackApi", &body.idempotency_key, &content)?;
+        let (call, body) = WriteCall::accept(request, "RollbackApi")?;
         let environment = environment(&body.environment)?;
         let annotation = DeploymentAnnotation::parse(&body.label, &body.message)?;
         let target = environment.clone();
@@ -294,7 +267,7 @@ impl api_service_server::ApiService for ApiService {
                 &annotation,
             )
         };
-        let committed = self.store.write_as(&call, &idempotency, prepare).await?;
+        let committed = self.store.write_as(&call, prepare).await?;
         self.deployment_response(&call, &committed, environment)
             .await
     }
@@ -303,55 +276,34 @@ impl api_service_server::ApiService for ApiService {
         &self,
         request: Request<RestoreApiRequest>,
     ) -> Result<Response<Api>, Status> {
-        let call = Call::of(&request)?;
-        let body = request.into_inner();
-        let content = body.encode_to_vec();
-        let idempotency =
-            IdempotentRequest::new(&call, "RestoreApi", &body.idempotency_key, &content)?;
+        let (call, body) = WriteCall::accept(request, "RestoreApi")?;
         let environment = environment(&body.environment)?;
         let target = environment.clone();
         let prepare = move |state: &dyn StateReader, principal: &Principal<'_>| {
             rollback::restore(state, principal, &target, &body.api, body.number)
         };
-        let committed = self.store.write_as(&call, &idempotency, prepare).await?;
+        let committed = self.store.write_as(&call, prepare).await?;
         let api = committed.response_text();
         self.api_response(&call, &committed, environment, api).await
     }
 
     async fn start_api(&self, request: Request<StartApiRequest>) -> Result<Response<Api>, Status> {
-        let call = Call::of(&request)?;
-        let body = request.into_inner();
-        let idempotency = IdempotentRequest::new(
-            &call,
-            "StartApi",
-            &body.idempotency_key,
-            &body.encode_to_vec(),
-        )?;
+        let (call, body) = WriteCall::accept(request, "StartApi")?;
         let environment = environment(&body.environment)?;
-        self.set_started(call, idempotency, environment, body.api, true)
-            .await
+        self.set_started(call, environment, body.api, true).await
     }
 
     async fn stop_api(&self, request: Request<StopApiRequest>) -> Result<Response<Api>, Status> {
-        let call = Call::of(&request)?;
-        let body = request.into_inner();
-        let idempotency = IdempotentRequest::new(
-            &call,
-            "StopApi",
-            &body.idempotency_key,
-            &body.encode_to_vec(),
-        )?;
+        let (call, body) = WriteCall::accept(request, "StopApi")?;
         let environment = environment(&body.environment)?;
-        self.set_started(call, idempotency, environment, body.api, false)
-            .await
+        self.set_started(call, environment, body.api, false).await
     }
 
     async fn list_deployments(
         &self,
         request: Request<ListDeploymentsRequest>,
     ) -> Result<Response<ListDeploymentsResponse>, Status> {
-        let call = Call::of(&request)?;
-        let body = request.into_inner();
+        let (call, body) = Call::accept(request)?;
         let environment = environment(&body.environment)?;
         let work = move |state: &dyn StateReader, revision| {
             history::list(state, &environment, &body, revision)
@@ -365,7 +317,7 @@ impl api_service_server::ApiService for ApiService {
         &self,
         request: Request<ListRecentDeploymentsRequest>,
     ) -> Result<Response<ListRecentDeploymentsResponse>, Status> {
-        let (call, body) = (Call::of(&request)?, request.into_inner());
+        let (call, body) = Call::accept(request)?;
         let environment = environment(&body.environment)?;
         let read = self
             .store
@@ -383,8 +335,7 @@ impl api_service_server::ApiService for ApiService {
         &self,
         request: Request<CompareApiRequest>,
     ) -> Result<Response<CompareApiResponse>, Status> {
-        let call = Call::of(&request)?;
-        let body = request.into_inner();
+        let (call, body) = Call::accept(request)?;
         let environment = environment(&body.environment)?;
         let work = move |state: &dyn StateReader| history::compare(state, &environment, &body);
         Ok(Response::new(self.store.read(&call, work).await?))
@@ -430,22 +381,15 @@ impl api_service_server::ApiService for ApiService {
     }
 
     async fn put_plan(&self, request: Request<PutPlanRequest>) -> Result<Response<Plan>, Status> {
-        let call = Call::of(&request)?;
-        let body = request.into_inner();
-        let idempotency = IdempotentRequest::new(
-            &call,
-            "PutPlan",
-            &body.idempotency_key,
-            &body.encode_to_vec(),
-        )?;
+        let (call, body) = WriteCall::accept(request, "PutPlan")?;
         let environment = environment(&body.environment)?;
         let given = parse_value("plan", &document_text::plan(&body)?);
         let given = given.map_err(|violation| AdminError::Invalid(vec![violation]))?;
-        let new_id = mint::resource_id("plan", &idempotency.seed());
+        let new_id = mint::resource_id("plan", &call.seed());
         let (target, api, plan) = (environment.clone(), body.api.clone(), body.plan);
         let prepare =
             move |state: &dyn StateReader| plans::put(state, &target, &api, &plan, &given, &new_id);
-        let committed = self.store.write(&call, &idempotency, prepare).await?;
+        let committed = self.store.write(&call, prepare).await?;
         self.plan_response(&call, &committed, environment, body.api)
             .await
     }
@@ -454,19 +398,12 @@ impl api_service_server::ApiService for ApiService {
         &self,
         request: Request<PlanRequest>,
     ) -> Result<Response<DeletePlanResponse>, Status> {
-        let call = Call::of(&request)?;
-        let body = request.into_inner();
-        let idempotency = IdempotentRequest::new(
-            &call,
-            "DeletePlan",
-            &body.idempotency_key,
-            &body.encode_to_vec(),
-        )?;
+        let (call, body) = WriteCall::accept(request, "DeletePlan")?;
         let environment = environment(&body.environment)?;
         let prepare = move |state: &dyn StateReader| {
             plans::delete(state, &environment, &body.api, &body.plan)
         };
-        self.store.write(&call, &idempotency, prepare).await?;
+        self.store.write(&call, prepare).await?;
         Ok(Response::new(DeletePlanResponse {}))
     }
 }

@@ -2,9 +2,8 @@
 
 use std::sync::Arc;
 
-use prost::Message as _;
 use tidegate_control_admin_core::{
-    AdminError, Call, Committed, IdempotentRequest, PreparedWrite, Store,
+    AdminError, Call, Committed, PreparedWrite, Store, WriteCall,
     asset_kinds::{kind_of, stored_kind},
     authorization, await_propagation, environment,
     paging::Page,
@@ -40,8 +39,7 @@ impl AssetService {
     /// Deploys the draft, in waves if there is a strategy.
     pub(crate) async fn deploy(
         &self,
-        call: &Call,
-        idempotency: &IdempotentRequest,
+        call: &WriteCall,
         body: DeployAssetRequest,
         strategy: Option<RolloutStrategy>,
     ) -> Result<Deployment, AdminError> {
@@ -63,7 +61,7 @@ impl AssetService {
                 strategy.as_ref(),
             )
         };
-        let committed = self.store.write(call, idempotency, prepare).await?;
+        let committed = self.store.write(call, prepare).await?;
         self.wait_for_edges(&target, &committed).await;
         let number = committed.numbers.first().copied().unwrap_or_default();
         let work = move |state: &dyn StateReader| {
@@ -99,8 +97,7 @@ impl asset_service_server::AssetService for AssetService {
         &self,
         request: Request<GetAssetRequest>,
     ) -> Result<Response<Asset>, Status> {
-        let call = Call::of(&request)?;
-        let body = request.into_inner();
+        let (call, body) = Call::accept(request)?;
         let asset_ref = ResourceRef::parse(
             &body.environment,
             Assets(kind_of(body.kind())?),
@@ -118,8 +115,7 @@ impl asset_service_server::AssetService for AssetService {
         &self,
         request: Request<ListAssetsRequest>,
     ) -> Result<Response<ListAssetsResponse>, Status> {
-        let call = Call::of(&request)?;
-        let body = request.into_inner();
+        let (call, body) = Call::accept(request)?;
         let environment = environment(&body.environment)?;
         let kind = kind_of(body.kind())?;
         let list = ["assets", &environment, kind.as_str()];
@@ -150,17 +146,13 @@ impl asset_service_server::AssetService for AssetService {
         &self,
         request: Request<DeleteAssetRequest>,
     ) -> Result<Response<DeleteAssetResponse>, Status> {
-        let call = Call::of(&request)?;
-        let body = request.into_inner();
-        let content = body.encode_to_vec();
-        let idempotency =
-            IdempotentRequest::new(&call, "DeleteAsset", &body.idempotency_key, &content)?;
+        let (call, body) = WriteCall::accept(request, "DeleteAsset")?;
         let asset_ref = ResourceRef::parse(
             &body.environment,
             Assets(kind_of(body.kind())?),
             &body.asset,
         )?;
-        let committed = calls::delete(&self.store, &call, &idempotency, asset_ref.clone()).await?;
+        let committed = calls::delete(&self.store, &call, asset_ref.clone()).await?;
         self.wait_for_edges(&asset_ref, &committed).await;
         Ok(Response::new(DeleteAssetResponse {}))
     }
@@ -169,8 +161,7 @@ impl asset_service_server::AssetService for AssetService {
         &self,
         request: Request<ExportAssetRequest>,
     ) -> Result<Response<ExportApiResponse>, Status> {
-        let call = Call::of(&request)?;
-        let body = request.into_inner();
+        let (call, body) = Call::accept(request)?;
         let asset_ref = ResourceRef::parse(
             &body.environment,
             Assets(kind_of(body.kind())?),
@@ -184,25 +175,15 @@ impl asset_service_server::AssetService for AssetService {
         &self,
         request: Request<DeployAssetRequest>,
     ) -> Result<Response<Deployment>, Status> {
-        let call = Call::of(&request)?;
-        let body = request.into_inner();
-        let content = body.encode_to_vec();
-        let idempotency =
-            IdempotentRequest::new(&call, "DeployAsset", &body.idempotency_key, &content)?;
-        Ok(Response::new(
-            self.deploy(&call, &idempotency, body, None).await?,
-        ))
+        let (call, body) = WriteCall::accept(request, "DeployAsset")?;
+        Ok(Response::new(self.deploy(&call, body, None).await?))
     }
 
     async fn undeploy_asset(
         &self,
         request: Request<UndeployAssetRequest>,
     ) -> Result<Response<Asset>, Status> {
-        let call = Call::of(&request)?;
-        let body = request.into_inner();
-        let content = body.encode_to_vec();
-        let idempotency =
-            IdempotentRequest::new(&call, "UndeployAsset", &body.idempotency_key, &content)?;
+        let (call, body) = WriteCall::accept(request, "UndeployAsset")?;
         let asset_ref = ResourceRef::parse(
             &body.environment,
             Assets(kind_of(body.kind())?),
@@ -224,7 +205,7 @@ impl asset_service_server::AssetService for AssetService {
             }
             Ok(write)
         };
-        let committed = self.store.write(&call, &idempotency, prepare).await?;
+        let committed = self.store.write(&call, prepare).await?;
         self.wait_for_edges(&target, &committed).await;
         let caller = call.identity.clone();
         let work =
@@ -237,8 +218,7 @@ impl asset_service_server::AssetService for AssetService {
         &self,
         request: Request<ListAssetDeploymentsRequest>,
     ) -> Result<Response<ListDeploymentsResponse>, Status> {
-        let call = Call::of(&request)?;
-        let body = request.into_inner();
+        let (call, body) = Call::accept(request)?;
         let asset_ref = ResourceRef::parse(
             &body.environment,
             Assets(kind_of(body.kind())?),

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use tidegate_control_admin_core::{
-    AdminError, Call, IdempotentRequest, Store, environment_settings::EnvironmentSettings,
+    AdminError, Call, Store, WriteCall, environment_settings::EnvironmentSettings,
     mint::SecretDeriver,
 };
 use tidegate_proto::admin::v1::{
@@ -31,14 +31,15 @@ impl environment_service_server::EnvironmentService for EnvironmentService {
         &self,
         request: Request<CreateEnvironmentRequest>,
     ) -> Result<Response<Environment>, Status> {
-        let call = Call::of(&request)?;
-        let CreateEnvironmentRequest {
-            id,
-            idempotency_key,
-        } = request.into_inner();
-        let idempotency =
-            IdempotentRequest::new(&call, "CreateEnvironment", &idempotency_key, id.as_bytes())?;
-        let pepper = self.mint.secret("pepper", &idempotency.seed());
+        let (
+            call,
+            CreateEnvironmentRequest {
+                id,
+                idempotency_key,
+            },
+        ) = Call::accept(request)?;
+        let call = WriteCall::new(call, "CreateEnvironment", &idempotency_key, id.as_bytes())?;
+        let pepper = self.mint.secret("pepper", &call.seed());
         let pepper = Bytes::from(pepper.map_err(AdminError::from)?);
         let created = Environment {
             id: id.clone(),
@@ -46,7 +47,7 @@ impl environment_service_server::EnvironmentService for EnvironmentService {
             minimum_score: 0,
         };
         let prepare = move |state: &dyn StateReader| create::prepare(state, &id, pepper.clone());
-        self.store.write(&call, &idempotency, prepare).await?;
+        self.store.write(&call, prepare).await?;
         Ok(Response::new(created))
     }
 

@@ -3,9 +3,7 @@
 use std::{collections::HashMap, sync::Arc, time::Duration};
 
 use futures::{StreamExt as _, stream};
-use tidegate_control_admin_core::{
-    AdminError, Call, IdempotentRequest, PreparedWrite, Store, paging,
-};
+use tidegate_control_admin_core::{AdminError, Call, PreparedWrite, Store, WriteCall, paging};
 use tidegate_control_distribution::{
     edges::EdgeDirectory,
     rollouts::{Change, Controller, Figures, Rollout, Status, UNLISTED_WAIT},
@@ -229,6 +227,6 @@ async fn commit(
     call: &Call,
     prepare: impl Fn(&dyn StateReader) -> Result<PreparedWrite, AdminError> + Send + Sync + 'static,
 ) -> Result<(), AdminError> {
-    let idempotency = IdempotentRequest::new(call, "", "", &[])?;
-    store.write(call, &idempotency, prepare).await.map(drop)
+    let call = &WriteCall::once(call.clone());
+    store.write(call, prepare).await.map(drop)
 }

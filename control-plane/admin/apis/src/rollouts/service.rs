@@ -2,9 +2,8 @@
 
 use std::sync::Arc;
 
-use prost::Message as _;
 use tidegate_control_admin_core::{
-    AdminError, Call, IdempotentRequest, PreparedWrite, Store,
+    AdminError, Call, PreparedWrite, Store, WriteCall,
     asset_kinds::{kind_of, stored_kind},
     authorization, environment, lookup,
     render::notice as render_notice,
@@ -49,9 +48,7 @@ impl RolloutService {
         method: &str,
         next: fn(&Rollout, &str) -> Rollout,
     ) -> Result<Response<proto::Rollout>, Status> {
-        let (call, body) = (Call::of(&request)?, request.into_inner());
-        let idempotency =
-            IdempotentRequest::new(&call, method, &body.idempotency_key, &body.encode_to_vec())?;
+        let (call, body) = WriteCall::accept(request, method)?;
         let environment = environment(&body.environment)?;
         let (target, asked) = (environment.clone(), body.clone());
         let actor = call.actor();
@@ -79,7 +76,7 @@ impl RolloutService {
             }
             Ok(Change::new(state, &target, &named.subject, &stored, &next)?.into())
         };
-        let committed = self.store.write(&call, &idempotency, prepare).await?;
+        let committed = self.store.write(&call, prepare).await?;
         let work = move |state: &dyn StateReader| {
             let (named, observed) = find(state, &environment, &body)?;
             Ok(render::summary(&named, &observed.stored))
@@ -133,9 +130,7 @@ impl rollout_service_server::RolloutService for RolloutService {
         &self,
         request: Request<StartRolloutRequest>,
     ) -> Result<Response<Deployment>, Status> {
-        let (call, body) = (Call::of(&request)?, request.into_inner());
-        let (key, content) = (&body.idempotency_key, body.encode_to_vec());
-        let idempotency = IdempotentRequest::new(&call, "StartRollout", key, &content)?;
+        let (call, body) = WriteCall::accept(request, "StartRollout")?;
         let environment = environment(&body.environment)?;
         let asset = kind_of(body.asset_kind()).ok();
         let StartRolloutRequest {
@@ -158,9 +153,7 @@ impl rollout_service_server::RolloutService for RolloutService {
                 force,
                 ..DeployAssetRequest::default()
             };
-            self.assets
-                .deploy(&call, &idempotency, deploy, Some(strategy))
-                .await?
+            self.assets.deploy(&call, deploy, Some(strategy)).await?
         } else {
             let deploy = DeployApiRequest {
                 environment: environment.clone(),
@@ -172,12 +165,7 @@ impl rollout_service_server::RolloutService for RolloutService {
                 ..DeployApiRequest::default()
             };
             self.apis
-                .deploy(
-                    &call,
-                    &idempotency,
-                    deploy,
-                    StrategyChoice::Requested(strategy),
-                )
+                .deploy(&call, deploy, StrategyChoice::Requested(strategy))
                 .await?
                 .into_inner()
         };
@@ -205,7 +193,7 @@ impl rollout_service_server::RolloutService for RolloutService {
         &self,
         request: Request<RolloutRequest>,
     ) -> Result<Response<proto::Rollout>, Status> {
-        let (call, body) = (Call::of(&request)?, request.into_inner());
+        let (call, body) = Call::accept(request)?;
         let details = self.details(&call, body);
         let details = timeout_at(call.deadline.at(), details).await;
         Ok(Response::new(details.unwrap_or(Err(AdminError::Deadline))?))
@@ -215,7 +203,7 @@ impl rollout_service_server::RolloutService for RolloutService {
         &self,
         request: Request<ListRolloutsRequest>,
     ) -> Result<Response<ListRolloutsResponse>, Status> {
-        let (call, body) = (Call::of(&request)?, request.into_inner());
+        let (call, body) = Call::accept(request)?;
         let environment = environment(&body.environment)?;
         let read = self
             .store

@@ -1,6 +1,6 @@
 //! Raises the feature level once every member is upgraded.
 
-use tidegate_control_admin_core::{AdminError, Call, IdempotentRequest, PreparedWrite};
+use tidegate_control_admin_core::{AdminError, Call, PreparedWrite, WriteCall};
 use tidegate_proto::admin::v1::RaiseFeatureLevelResponse;
 use tidegate_state::{ResourceKind, op::SetFeatureLevel, query};
 
@@ -39,8 +39,7 @@ impl ClusterService {
                 after: before,
             });
         }
-        let idempotency =
-            IdempotentRequest::new(call, "RaiseFeatureLevel", "", &after.to_be_bytes())?;
+        let call = &WriteCall::new(call.clone(), "RaiseFeatureLevel", "", &after.to_be_bytes())?;
         let prepare = move |state: &dyn tidegate_state::StateReader| {
             let mut write = PreparedWrite::default();
             let revision = query::cluster(state)?.map_or(0, |cluster| cluster.revision);
@@ -50,7 +49,7 @@ impl ClusterService {
             }
             Ok(write)
         };
-        self.store.write(call, &idempotency, prepare).await?;
+        self.store.write(call, prepare).await?;
         Ok(RaiseFeatureLevelResponse { before, after })
     }
 }

@@ -4,7 +4,7 @@
 use std::time::Duration;
 
 use tidegate_consensus::{Member as Peer, MemberChange};
-use tidegate_control_admin_core::{AdminError, Call, IdempotentRequest, PreparedWrite};
+use tidegate_control_admin_core::{AdminError, Call, PreparedWrite, WriteCall};
 use tidegate_control_peers::{AddressScope, PeerStatus};
 use tidegate_proto::{
     admin::v1::{Member, MembersResponse},
@@ -70,8 +70,8 @@ impl ClusterService {
             write.ops.push(PutNode { record }.into());
             Ok(write)
         };
-        let idempotency = IdempotentRequest::new(call, "AddMember", "", &[])?;
-        self.store.write(call, &idempotency, prepare).await?;
+        let call = &WriteCall::once(call.clone());
+        self.store.write(call, prepare).await?;
         Ok(())
     }
 

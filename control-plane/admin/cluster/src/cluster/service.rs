@@ -5,7 +5,7 @@ use std::sync::Arc;
 use prost::Message as _;
 use tidegate_control_admin_apis::isolation::RouteCache;
 use tidegate_control_admin_core::{
-    AdminError, Call, IdempotentRequest, Store, audit_actions::record_action,
+    AdminError, Call, Store, WriteCall, audit_actions::record_action,
 };
 use tidegate_control_analytics::Analytics;
 use tidegate_control_auth::keys::SigningKeys;
@@ -107,10 +107,10 @@ impl cluster_service_server::ClusterService for ClusterService {
     ) -> Result<Response<RotateAuthorityResponse>, Status> {
         let call = Call::of(&request)?;
         let key = request.into_inner().idempotency_key;
-        let idempotency = IdempotentRequest::new(&call, "RotateAuthority", &key, b"")?;
+        let call = WriteCall::new(call, "RotateAuthority", &key, b"")?;
         let rotation = self.rotation.clone();
         let prepare = move |state: &dyn StateReader| rotation.authority(state);
-        let committed = self.store.write(&call, &idempotency, prepare).await?;
+        let committed = self.store.write(&call, prepare).await?;
         let work = |state: &dyn StateReader| Ok(query::authorities(state)?);
         let authorities = self.store.read_after(&call, &committed, work).await?;
         let previous = authorities.iter().rev().nth(1);
@@ -131,15 +131,17 @@ impl cluster_service_server::ClusterService for ClusterService {
         &self,
         request: Request<PrepareSigningKeyRequest>,
     ) -> Result<Response<PrepareSigningKeyResponse>, Status> {
-        let call = Call::of(&request)?;
-        let PrepareSigningKeyRequest {
-            idempotency_key: key,
-            is_compromised,
-        } = request.into_inner();
-        let idempotency = IdempotentRequest::new(&call, "PrepareSigningKey", &key, b"")?;
+        let (
+            call,
+            PrepareSigningKeyRequest {
+                idempotency_key: key,
+                is_compromised,
+            },
+        ) = Call::accept(request)?;
+        let call = WriteCall::new(call, "PrepareSigningKey", &key, b"")?;
         let rotation = self.rotation.clone();
         let prepare = move |state: &dyn StateReader| rotation.signing_key(state);
-        let committed = self.store.write(&call, &idempotency, prepare).await?;
+        let committed = self.store.write(&call, prepare).await?;
         let (rotation, public_key) = (self.rotation.clone(), committed.response.clone());
         let work =
             move |state: &dyn StateReader| rotation.next_keyset(state, &public_key, is_compromised);
@@ -154,15 +156,11 @@ impl cluster_service_server::ClusterService for ClusterService {
         &self,
         request: Request<RotateSigningKeyRequest>,
     ) -> Result<Response<RotateSigningKeyResponse>, Status> {
-        let call = Call::of(&request)?;
-        let body = request.into_inner();
-        let content = body.encode_to_vec();
-        let idempotency =
-            IdempotentRequest::new(&call, "RotateSigningKey", &body.idempotency_key, &content)?;
+        let (call, body) = WriteCall::accept(request, "RotateSigningKey")?;
         let signed = SignedKeyset::decode(&body.signed_keyset)
             .map_err(|error| AdminError::field("signed_keyset", &error.to_string()))?;
         let prepare = move |state: &dyn StateReader| Rotation::keyset(state, &signed);
-        let committed = self.store.write(&call, &idempotency, prepare).await?;
+        let committed = self.store.write(&call, prepare).await?;
         let response = RotateSigningKeyResponse::decode(committed.response.clone())
             .map_err(|error| AdminError::Internal(error.to_string()))?;
         tracing::info!(key_id = response.key_id, "rotated the view signing key");
@@ -209,8 +207,7 @@ impl cluster_service_server::ClusterService for ClusterService {
         &self,
         request: Request<ReplaceMemberRequest>,
     ) -> Result<Response<MembersResponse>, Status> {
-        let call = Call::of(&request)?;
-        let ReplaceMemberRequest { node_id, with_node } = request.into_inner();
+        let (call, ReplaceMemberRequest { node_id, with_node }) = Call::accept(request)?;
         let replaced = self.replace(&call, node_id, with_node).await?;
         self.record(
             &call,

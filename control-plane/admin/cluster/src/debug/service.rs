@@ -153,13 +153,15 @@ impl debug_service_server::DebugService for DebugService {
         &self,
         request: Request<DebugApiRequest>,
     ) -> Result<Response<DebugApiResponse>, Status> {
-        let call = Call::of(&request)?;
-        let DebugApiRequest {
-            environment: target,
-            api,
-            edge,
-            request,
-        } = request.into_inner();
+        let (
+            call,
+            DebugApiRequest {
+                environment: target,
+                api,
+                edge,
+                request,
+            },
+        ) = Call::accept(request)?;
         let environment = environment(&target)?;
         let request = request::validate(request.unwrap_or_default())?;
         let target = environment.clone();

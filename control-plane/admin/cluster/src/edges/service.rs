@@ -10,7 +10,7 @@ use prost::Message as _;
 use serde_json::Value;
 use tidegate_control_access::{Principal, Target};
 use tidegate_control_admin_core::{
-    AdminError, Call, IdempotentRequest, PreparedWrite, Store,
+    AdminError, Call, PreparedWrite, Store, WriteCall,
     authorization::{Check, KindRules, visibility::sees_edges},
     environment, lookup,
 };
@@ -143,16 +143,10 @@ impl edge_service_server::EdgeService for EdgeService {
         &self,
         request: Request<RevokeEdgeRequest>,
     ) -> Result<Response<RevokeEdgeResponse>, Status> {
-        let call = Call::of(&request)?;
-        let body = request.into_inner();
-        let content = body.encode_to_vec();
-        let idempotency =
-            IdempotentRequest::new(&call, "RevokeEdge", &body.idempotency_key, &content)?;
-        let written = self
-            .store
-            .write_as(&call, &idempotency, move |state, principal| {
-                revocation(state, principal, &body.id)
-            });
+        let (call, body) = WriteCall::accept(request, "RevokeEdge")?;
+        let written = self.store.write_as(&call, move |state, principal| {
+            revocation(state, principal, &body.id)
+        });
         let committed = written.await?;
         let response = RevokeEdgeResponse::decode(committed.response)
             .map_err(|error| AdminError::Internal(error.to_string()))?;

@@ -81,8 +81,7 @@ impl quota_service_server::QuotaService for QuotaService {
         &self,
         request: Request<ListQuotasRequest>,
     ) -> Result<Response<ListQuotasResponse>, Status> {
-        let call = Call::of(&request)?;
-        let request = request.into_inner();
+        let (call, request) = Call::accept(request)?;
         let request = ListQuotasRequest {
             environment: self.environment(&call, &request.environment).await?,
             ..request
@@ -102,8 +101,7 @@ impl quota_service_server::QuotaService for QuotaService {
         &self,
         request: Request<GetQuotaRequest>,
     ) -> Result<Response<Quota>, Status> {
-        let call = Call::of(&request)?;
-        let request = request.into_inner();
+        let (call, request) = Call::accept(request)?;
         let key = request.key.clone();
         let request = GetQuotaRequest {
             environment: self.environment(&call, &request.environment).await?,
@@ -117,8 +115,7 @@ impl quota_service_server::QuotaService for QuotaService {
         &self,
         request: Request<ResetQuotaRequest>,
     ) -> Result<Response<ResetQuotaResponse>, Status> {
-        let call = Call::of(&request)?;
-        let ResetQuotaRequest { environment, key } = request.into_inner();
+        let (call, ResetQuotaRequest { environment, key }) = Call::accept(request)?;
         let environment = self.environment(&call, &environment).await?;
         let request = GetQuotaRequest {
             environment: environment.clone(),

@@ -3,7 +3,7 @@
 use tidegate_state::{Resource, StateReader};
 
 use crate::{
-    AdminError, Call, Committed, IdempotentRequest, PreparedWrite, Store, resource,
+    AdminError, Call, Committed, PreparedWrite, Store, WriteCall, resource,
     resource::{Record, ResourceRef, ResourceType},
 };
 
@@ -41,8 +41,7 @@ pub async fn get_after<K: ResourceType, T: Send + 'static>(
 /// Deletes one resource. A retry with the same idempotency key succeeds again.
 pub async fn delete<K: ResourceType>(
     store: &Store,
-    call: &Call,
-    intent: &IdempotentRequest,
+    call: &WriteCall,
     named: ResourceRef<K>,
 ) -> Result<Committed, AdminError> {
     let decide = move |state: &dyn StateReader| {
@@ -56,5 +55,5 @@ pub async fn delete<K: ResourceType>(
         )?;
         Ok(decision)
     };
-    store.write(call, intent, decide).await
+    store.write(call, decide).await
 }

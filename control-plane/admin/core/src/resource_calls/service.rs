@@ -1,6 +1,5 @@
 //! The `ResourceService` handlers, for every plain kind.
 
-use prost::Message as _;
 use serde_json::Value;
 use tidegate_control_access::Principal;
 use tidegate_proto::admin::v1::{
@@ -11,7 +10,7 @@ use tidegate_state::{Collection as _, DocumentRecord, Resource, StateReader};
 use tonic::{Request, Response, Status};
 
 use crate::{
-    AdminError, Call, IdempotentRequest, PreparedWrite, Store, environment, lookup,
+    AdminError, Call, PreparedWrite, Store, WriteCall, environment, lookup,
     lookup::existing,
     paging::Page,
     registry::Registry,
@@ -35,7 +34,7 @@ impl resource_service_server::ResourceService for ResourceService {
         &self,
         request: Request<GetResourceRequest>,
     ) -> Result<Response<proto::Resource>, Status> {
-        let (call, body) = (Call::of(&request)?, request.into_inner());
+        let (call, body) = Call::accept(request)?;
         let named = resource_ref(
             self.0.registry(),
             &body.environment,
@@ -56,7 +55,7 @@ impl resource_service_server::ResourceService for ResourceService {
         &self,
         request: Request<ListResourcesRequest>,
     ) -> Result<Response<ListResourcesResponse>, Status> {
-        let (call, body) = (Call::of(&request)?, request.into_inner());
+        let (call, body) = Call::accept(request)?;
         let (kind, environment) = (
             kind(self.0.registry(), &body.kind)?,
             environment(&body.environment)?,
@@ -107,13 +106,7 @@ impl resource_service_server::ResourceService for ResourceService {
         &self,
         request: Request<DeleteResourceRequest>,
     ) -> Result<Response<DeleteResourceResponse>, Status> {
-        let (call, body) = (Call::of(&request)?, request.into_inner());
-        let idempotency = IdempotentRequest::new(
-            &call,
-            "DeleteResource",
-            &body.idempotency_key,
-            &body.encode_to_vec(),
-        )?;
+        let (call, body) = WriteCall::accept(request, "DeleteResource")?;
         let named = resource_ref(
             self.0.registry(),
             &body.environment,
@@ -138,7 +131,7 @@ impl resource_service_server::ResourceService for ResourceService {
             )?;
             Ok(write)
         };
-        self.0.write_as(&call, &idempotency, prepare).await?;
+        self.0.write_as(&call, prepare).await?;
         Ok(Response::new(DeleteResourceResponse {}))
     }
 }

@@ -47,8 +47,7 @@ impl watch_service_server::WatchService for WatchService {
         &self,
         request: Request<WatchRequest>,
     ) -> Result<Response<Self::WatchStream>, Status> {
-        let call = Call::of(&request)?;
-        let body = request.into_inner();
+        let (call, body) = Call::accept(request)?;
         let registry = self.store.registry();
         let filter = Filter {
             environment: environment(&body.environment)?,

@@ -8,7 +8,7 @@ use futures::future::BoxFuture;
 use serde_json::{Value, json};
 use tidegate_control_access::{decode, encode};
 use tidegate_control_admin_core::{
-    AdminError, Call, IdempotentRequest, PreparedWrite, Store, resource::check_level,
+    AdminError, Call, PreparedWrite, Store, WriteCall, resource::check_level,
 };
 use tidegate_model::Kind;
 use tidegate_state::{
@@ -96,9 +96,7 @@ async fn send_batch(store: &Store, export: &AuditExport) -> Result<usize, AdminE
             ..PreparedWrite::default()
         })
     };
-    store
-        .write(&call, &IdempotentRequest::new(&call, "", "", b"")?, prepare)
-        .await?;
+    store.write(&WriteCall::once(call), prepare).await?;
     Ok(records.len())
 }
 

@@ -34,7 +34,7 @@ impl audit_service_server::AuditService for AuditService {
         &self,
         request: Request<ListAuditRecordsRequest>,
     ) -> Result<Response<ListAuditRecordsResponse>, Status> {
-        let (call, body) = (Call::of(&request)?, request.into_inner());
+        let (call, body) = Call::accept(request)?;
         if body.events.len() > EVENTS_MAX {
             return Err(AdminError::field("events", &format!("at most {EVENTS_MAX}")).into());
         }
@@ -52,7 +52,7 @@ impl audit_service_server::AuditService for AuditService {
         &self,
         request: Request<VerifyAuditLogRequest>,
     ) -> Result<Response<VerifyAuditLogResponse>, Status> {
-        let (call, body) = (Call::of(&request)?, request.into_inner());
+        let (call, body) = Call::accept(request)?;
         let anchor = (!body.anchor.is_empty())
             .then(|| body.anchor.parse::<Anchor>())
             .transpose();

@@ -1,13 +1,12 @@
 //! The `ReviewService` handlers.
 
-use prost::Message as _;
 use tidegate_control_access::{AccessError, Principal};
 use tidegate_control_admin_apis::{
     review_state,
     review_state::{REVIEWS, Review, State, require_reviewer},
 };
 use tidegate_control_admin_core::{
-    AdminError, Call, IdempotentRequest, PreparedWrite, Store, bounded, environment,
+    AdminError, Call, PreparedWrite, Store, WriteCall, bounded, environment,
     environment_settings::EnvironmentSettings, etag, lookup,
 };
 use tidegate_proto::admin::v1::{
@@ -29,13 +28,7 @@ impl ReviewService {
         request: Request<ReviewRequest>,
         next: State,
     ) -> Result<Response<proto::Review>, Status> {
-        let (call, body) = (Call::of(&request)?, request.into_inner());
-        let idempotency = IdempotentRequest::new(
-            &call,
-            next.name(),
-            &body.idempotency_key,
-            &body.encode_to_vec(),
-        )?;
+        let (call, body) = WriteCall::accept(request, next.name())?;
         bounded("message", &body.message, 0, MESSAGE_CHARS_MAX)?;
         let environment = environment(&body.environment)?;
         let (target, actor) = (environment.clone(), call.actor());
@@ -45,7 +38,7 @@ impl ReviewService {
             }
             prepare(state, &target, &body, &actor, next)
         };
-        let committed = self.0.write_as(&call, &idempotency, prepare).await?;
+        let committed = self.0.write_as(&call, prepare).await?;
         let api = committed.response_text();
         let work = move |state: &dyn StateReader| render(state, &environment, &api);
         Ok(Response::new(
@@ -60,7 +53,7 @@ impl review_service_server::ReviewService for ReviewService {
         &self,
         request: Request<GetReviewRequest>,
     ) -> Result<Response<proto::Review>, Status> {
-        let (call, body) = (Call::of(&request)?, request.into_inner());
+        let (call, body) = Call::accept(request)?;
         let environment = environment(&body.environment)?;
         let work = move |state: &dyn StateReader| render(state, &environment, &body.api);
         Ok(Response::new(self.0.read(&call, work).await?))

@@ -94,7 +94,7 @@ impl score_service_server::ScoreService for ScoreService {
         &self,
         request: Request<GetScoreRequest>,
     ) -> Result<Response<ScoreReport>, Status> {
-        let (call, body) = (Call::of(&request)?, request.into_inner());
+        let (call, body) = Call::accept(request)?;
         let rules =
             |state: &dyn StateReader, environment: &str| Ok(Rules::read(state, environment)?);
         let report = self.report(&call, environment(&body.environment)?, body.api, rules);
@@ -105,7 +105,7 @@ impl score_service_server::ScoreService for ScoreService {
         &self,
         request: Request<ListScoresRequest>,
     ) -> Result<Response<ListScoresResponse>, Status> {
-        let (call, body) = (Call::of(&request)?, request.into_inner());
+        let (call, body) = Call::accept(request)?;
         let environment = environment(&body.environment)?;
         let read = self
             .store
@@ -141,7 +141,7 @@ impl score_service_server::ScoreService for ScoreService {
         &self,
         request: Request<TryRulesetRequest>,
     ) -> Result<Response<TryRulesetResponse>, Status> {
-        let (call, body) = (Call::of(&request)?, request.into_inner());
+        let (call, body) = Call::accept(request)?;
         let environment = environment(&body.environment)?;
         if !body.api.is_empty() {
             let api = body.api.clone();

@@ -5,7 +5,7 @@ use std::{net::IpAddr, num::NonZeroU32, sync::Arc};
 use prost::Message as _;
 use tidegate_control_access::User;
 use tidegate_control_admin_core::{
-    AdminError, Call, IdempotentRequest, PreparedWrite, Store,
+    AdminError, Call, PreparedWrite, Store, WriteCall,
     client_network::{client_address, client_network},
 };
 use tidegate_control_auth::{AuthError, Deadline, RateLimit, Token, random_hex};
@@ -106,10 +106,10 @@ impl LoginService {
     {
         let token = Token::derive(&random_hex::<32>()?);
         let (call, secret) = (Call::login(user, token.id(), deadline), token.reveal());
-        let idempotency = IdempotentRequest::new(&call, "Login", "", b"")?;
+        let call = WriteCall::once(call);
         let committed = self
             .store
-            .write(&call, &idempotency, move |state| prepare(state, &token))
+            .write(&call, move |state| prepare(state, &token))
             .await?;
         // The client's next call checks the token on this node.
         self.store
@@ -220,15 +220,10 @@ impl login_service_server::LoginService for LoginService {
         &self,
         request: Request<LogoutRequest>,
     ) -> Result<Response<LogoutResponse>, Status> {
-        let call = Call::of(&request)?;
-        let (idempotency, token_id) = (
-            IdempotentRequest::new(&call, "Logout", "", b"")?,
-            call.identity.token_id.clone(),
-        );
+        let call = WriteCall::once(Call::of(&request)?);
+        let token_id = call.identity.token_id.clone();
         self.store
-            .write(&call, &idempotency, move |state| {
-                session::end(state, &token_id)
-            })
+            .write(&call, move |state| session::end(state, &token_id))
             .await?;
         Ok(Response::new(LogoutResponse {}))
     }

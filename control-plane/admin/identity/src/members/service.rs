@@ -2,9 +2,7 @@
 
 use prost::Message as _;
 use tidegate_control_access::{Member, Membership, Principal, Target};
-use tidegate_control_admin_core::{
-    AdminError, Call, Committed, IdempotentRequest, Store, paging::Page,
-};
+use tidegate_control_admin_core::{AdminError, Call, Committed, Store, WriteCall, paging::Page};
 use tidegate_control_auth::Role;
 use tidegate_model::access::{Action, PRIMARY_OWNER, Permission, Scope};
 use tidegate_proto::admin::v1::{
@@ -27,7 +25,7 @@ impl member_service_server::MemberService for MemberService {
         &self,
         request: Request<ListMembersRequest>,
     ) -> Result<Response<ListMembersResponse>, Status> {
-        let (call, body) = (Call::of(&request)?, request.into_inner());
+        let (call, body) = Call::accept(request)?;
         let read = self.0.read_as(&call, move |state, principal, revision| {
             let listed = match body.target {
                 Some(_) => in_target(state, principal, &body)?,
@@ -42,7 +40,7 @@ impl member_service_server::MemberService for MemberService {
         &self,
         request: Request<GetPermissionsRequest>,
     ) -> Result<Response<Permissions>, Status> {
-        let (call, body) = (Call::of(&request)?, request.into_inner());
+        let (call, body) = Call::accept(request)?;
         let is_viewer = call.identity.role == Role::Viewer;
         let read = self.0.read_as(&call, move |state, principal, _revision| {
             let target = names::target(state, principal, body.target.as_ref())?;
@@ -69,18 +67,10 @@ impl member_service_server::MemberService for MemberService {
         &self,
         request: Request<PutMemberRequest>,
     ) -> Result<Response<proto::Membership>, Status> {
-        let (call, body) = (Call::of(&request)?, request.into_inner());
-        let idempotency = IdempotentRequest::new(
-            &call,
-            "PutMember",
-            &body.idempotency_key,
-            &body.encode_to_vec(),
-        )?;
-        let written = self
-            .0
-            .write_as(&call, &idempotency, move |state, principal| {
-                changes::put(state, principal, &body)
-            });
+        let (call, body) = WriteCall::accept(request, "PutMember")?;
+        let written = self.0.write_as(&call, move |state, principal| {
+            changes::put(state, principal, &body)
+        });
         Ok(membership_response(written.await?)?)
     }
 
@@ -88,15 +78,9 @@ impl member_service_server::MemberService for MemberService {
         &self,
         request: Request<RemoveMemberRequest>,
     ) -> Result<Response<RemoveMemberResponse>, Status> {
-        let (call, body) = (Call::of(&request)?, request.into_inner());
-        let idempotency = IdempotentRequest::new(
-            &call,
-            "RemoveMember",
-            &body.idempotency_key,
-            &body.encode_to_vec(),
-        )?;
+        let (call, body) = WriteCall::accept(request, "RemoveMember")?;
         self.0
-            .write_as(&call, &idempotency, move |state, principal| {
+            .write_as(&call, move |state, principal| {
                 changes::remove(state, principal, &body)
             })
             .await?;
@@ -107,18 +91,10 @@ impl member_service_server::MemberService for MemberService {
         &self,
         request: Request<TransferOwnershipRequest>,
     ) -> Result<Response<proto::Membership>, Status> {
-        let (call, body) = (Call::of(&request)?, request.into_inner());
-        let idempotency = IdempotentRequest::new(
-            &call,
-            "TransferOwnership",
-            &body.idempotency_key,
-            &body.encode_to_vec(),
-        )?;
-        let written = self
-            .0
-            .write_as(&call, &idempotency, move |state, principal| {
-                changes::transfer(state, principal, &body)
-            });
+        let (call, body) = WriteCall::accept(request, "TransferOwnership")?;
+        let written = self.0.write_as(&call, move |state, principal| {
+            changes::transfer(state, principal, &body)
+        });
         Ok(membership_response(written.await?)?)
     }
 }

@@ -3,11 +3,9 @@
 use std::time::Duration;
 
 use bytes::Bytes;
-use prost::Message as _;
 use tidegate_control_access::Principal;
 use tidegate_control_admin_core::{
-    AdminError, Call, IdempotentRequest, PreparedWrite, Store, environment, lookup,
-    mint::SecretDeriver,
+    AdminError, Call, PreparedWrite, Store, WriteCall, environment, lookup, mint::SecretDeriver,
 };
 use tidegate_control_auth::{Role, Token, tls::Tls};
 use tidegate_proto::admin::v1::{
@@ -134,11 +132,7 @@ impl token_service_server::TokenService for TokenService {
         &self,
         request: Request<CreateTokenRequest>,
     ) -> Result<Response<CreateTokenResponse>, Status> {
-        let call = Call::of(&request)?;
-        let mut body = request.into_inner();
-        let content = body.encode_to_vec();
-        let idempotency =
-            IdempotentRequest::new(&call, "CreateToken", &body.idempotency_key, &content)?;
+        let (call, mut body) = WriteCall::accept(request, "CreateToken")?;
         if body.user.is_empty() && body.role() == WireRole::Unspecified {
             call.identity
                 .user()
@@ -148,7 +142,7 @@ impl token_service_server::TokenService for TokenService {
         let role = check(&body)?;
         let secret = self
             .mint
-            .secret("token", &idempotency.seed())
+            .secret("token", &call.seed())
             .map_err(AdminError::from)?;
         let token = Token::derive(&secret);
         let environment = match role {
@@ -165,12 +159,10 @@ impl token_service_server::TokenService for TokenService {
         )?;
         let record = record_of(body, role, &token, environment);
         let (id, caller, ttl_max) = (record.id.clone(), call.identity.clone(), self.ttl_max);
-        let written = self
-            .store
-            .write_as(&call, &idempotency, move |state, principal| {
-                let limited = lifetime::limited(state, &caller, &record, ttl_max)?;
-                prepare_token(state, principal, &limited)
-            });
+        let written = self.store.write_as(&call, move |state, principal| {
+            let limited = lifetime::limited(state, &caller, &record, ttl_max)?;
+            prepare_token(state, principal, &limited)
+        });
         let committed = written.await?;
         let work = move |state: &dyn StateReader| {
             let stored = query::token(state, &id)?;
@@ -205,11 +197,7 @@ impl token_service_server::TokenService for TokenService {
         &self,
         request: Request<RevokeTokenRequest>,
     ) -> Result<Response<RevokeTokenResponse>, Status> {
-        let call = Call::of(&request)?;
-        let body = request.into_inner();
-        let content = body.encode_to_vec();
-        let idempotency =
-            IdempotentRequest::new(&call, "RevokeToken", &body.idempotency_key, &content)?;
+        let (call, body) = WriteCall::accept(request, "RevokeToken")?;
         let prepare = move |state: &dyn StateReader| {
             let id = body.id.clone();
             let is_valid_id = !id.is_empty() && !id.chars().any(char::is_control);
@@ -225,7 +213,7 @@ impl token_service_server::TokenService for TokenService {
             write.ops.push(DeleteToken { id }.into());
             Ok(write)
         };
-        self.store.write(&call, &idempotency, prepare).await?;
+        self.store.write(&call, prepare).await?;
         Ok(Response::new(RevokeTokenResponse {}))
     }
 }

@@ -4,9 +4,7 @@ use std::sync::Arc;
 
 use prost::Message as _;
 use tidegate_control_access::{Principal, Target, USERS, User};
-use tidegate_control_admin_core::{
-    AdminError, Call, Committed, IdempotentRequest, Store, paging::Page,
-};
+use tidegate_control_admin_core::{AdminError, Call, Committed, Store, WriteCall, paging::Page};
 use tidegate_model::access::{Action, Permission};
 use tidegate_proto::admin::v1::{
     self as proto, CreateUserRequest, DeleteUserRequest, DeleteUserResponse, GetUserRequest,
@@ -47,11 +45,11 @@ impl user_service_server::UserService for UserService {
         &self,
         request: Request<CreateUserRequest>,
     ) -> Result<Response<proto::User>, Status> {
-        let (call, mut body) = (Call::of(&request)?, request.into_inner());
+        let (call, mut body) = Call::accept(request)?;
         // The digest of a request is stored, and is too fast a hash for a password.
         let password = std::mem::take(&mut body.password);
-        let idempotency = IdempotentRequest::new(
-            &call,
+        let call = WriteCall::new(
+            call,
             "CreateUser",
             &body.idempotency_key,
             &body.encode_to_vec(),
@@ -71,7 +69,7 @@ impl user_service_server::UserService for UserService {
         };
         let prepare =
             move |state: &dyn StateReader| accounts::create(state, &user, hash.as_deref());
-        let committed = self.store.write(&call, &idempotency, prepare).await?;
+        let committed = self.store.write(&call, prepare).await?;
         self.user_response(&call, &committed, name).await
     }
 
@@ -79,7 +77,7 @@ impl user_service_server::UserService for UserService {
         &self,
         request: Request<GetUserRequest>,
     ) -> Result<Response<proto::User>, Status> {
-        let (call, body) = (Call::of(&request)?, request.into_inner());
+        let (call, body) = Call::accept(request)?;
         let name = named_or_caller(&call, &body.user)?;
         let read = self
             .store
@@ -94,7 +92,7 @@ impl user_service_server::UserService for UserService {
         &self,
         request: Request<ListUsersRequest>,
     ) -> Result<Response<ListUsersResponse>, Status> {
-        let (call, body) = (Call::of(&request)?, request.into_inner());
+        let (call, body) = Call::accept(request)?;
         let page = Page::parse(body.page_size, &body.page_token, &["users"])?;
         let work = move |state: &dyn StateReader, revision| {
             let found = USERS.list(state, "", page.after_id()?.as_deref(), page.size)?;
@@ -117,19 +115,11 @@ impl user_service_server::UserService for UserService {
         &self,
         request: Request<UpdateUserRequest>,
     ) -> Result<Response<proto::User>, Status> {
-        let (call, body) = (Call::of(&request)?, request.into_inner());
-        let idempotency = IdempotentRequest::new(
-            &call,
-            "UpdateUser",
-            &body.idempotency_key,
-            &body.encode_to_vec(),
-        )?;
+        let (call, body) = WriteCall::accept(request, "UpdateUser")?;
         let name = body.user.clone();
         let committed = self
             .store
-            .write(&call, &idempotency, move |state| {
-                accounts::update(state, &body)
-            })
+            .write(&call, move |state| accounts::update(state, &body))
             .await?;
         self.user_response(&call, &committed, name).await
     }
@@ -138,10 +128,9 @@ impl user_service_server::UserService for UserService {
         &self,
         request: Request<SetPasswordRequest>,
     ) -> Result<Response<SetPasswordResponse>, Status> {
-        let (call, body) = (Call::of(&request)?, request.into_inner());
+        let (call, body) = Call::accept(request)?;
         let name = named_or_caller(&call, &body.user)?;
-        let idempotency =
-            IdempotentRequest::new(&call, "SetPassword", &body.idempotency_key, name.as_bytes())?;
+        let call = WriteCall::new(call, "SetPassword", &body.idempotency_key, name.as_bytes())?;
         let is_own = call.identity.user() == Some(&name);
         // The hashes come last, so that a caller without the right cannot keep them busy.
         let user = name.clone();
@@ -160,19 +149,17 @@ impl user_service_server::UserService for UserService {
         };
         let hash = self.passwords.hash(body.password).await?;
         let token_id = call.identity.token_id.clone();
-        let written = self
-            .store
-            .write_as(&call, &idempotency, move |state, principal| {
-                require_self_or(principal, &name, Action::Update)?;
-                // Checked here, so that a retry gets its recorded outcome although the password has changed.
-                if is_own && (verified.is_none() || verified != stored_hash(state, &name)?) {
-                    return Err(AdminError::field(
-                        "current_password",
-                        "your current password",
-                    ));
-                }
-                accounts::set_password(state, &name, &hash, &token_id, !is_own && !body.keep_tokens)
-            });
+        let written = self.store.write_as(&call, move |state, principal| {
+            require_self_or(principal, &name, Action::Update)?;
+            // Checked here, so that a retry gets its recorded outcome although the password has changed.
+            if is_own && (verified.is_none() || verified != stored_hash(state, &name)?) {
+                return Err(AdminError::field(
+                    "current_password",
+                    "your current password",
+                ));
+            }
+            accounts::set_password(state, &name, &hash, &token_id, !is_own && !body.keep_tokens)
+        });
         let revoked_tokens = written.await?.response_text().parse().unwrap_or_default();
         Ok(Response::new(SetPasswordResponse { revoked_tokens }))
     }
@@ -181,17 +168,11 @@ impl user_service_server::UserService for UserService {
         &self,
         request: Request<OffboardUserRequest>,
     ) -> Result<Response<OffboardUserResponse>, Status> {
-        let (call, body) = (Call::of(&request)?, request.into_inner());
-        let idempotency = IdempotentRequest::new(
-            &call,
-            "OffboardUser",
-            &body.idempotency_key,
-            &body.encode_to_vec(),
-        )?;
+        let (call, body) = WriteCall::accept(request, "OffboardUser")?;
         let suspend = self.suspend_notifiers;
-        let written = self.store.write(&call, &idempotency, move |state| {
-            offboard::prepare(state, &body, suspend)
-        });
+        let written = self
+            .store
+            .write(&call, move |state| offboard::prepare(state, &body, suspend));
         let response = OffboardUserResponse::decode(written.await?.response);
         Ok(Response::new(response.map_err(|error| {
             AdminError::Internal(error.to_string())
@@ -202,17 +183,9 @@ impl user_service_server::UserService for UserService {
         &self,
         request: Request<DeleteUserRequest>,
     ) -> Result<Response<DeleteUserResponse>, Status> {
-        let (call, body) = (Call::of(&request)?, request.into_inner());
-        let idempotency = IdempotentRequest::new(
-            &call,
-            "DeleteUser",
-            &body.idempotency_key,
-            &body.encode_to_vec(),
-        )?;
+        let (call, body) = WriteCall::accept(request, "DeleteUser")?;
         self.store
-            .write(&call, &idempotency, move |state| {
-                accounts::delete(state, &body.user)
-            })
+            .write(&call, move |state| accounts::delete(state, &body.user))
             .await?;
         Ok(Response::new(DeleteUserResponse {}))
     }

@@ -9,7 +9,7 @@ use std::{
 use futures::{StreamExt as _, future::join_all, stream};
 use rand::seq::SliceRandom as _;
 use tidegate_analytics::{INTERVAL_MS, interval_start};
-use tidegate_control_admin_core::{AdminError, Call, IdempotentRequest, Store, paging};
+use tidegate_control_admin_core::{AdminError, Call, Store, WriteCall, paging};
 use tidegate_control_admin_subscriptions::webhooks::WebhookStatus;
 use tidegate_control_analytics::Analytics;
 use tidegate_control_distribution::edges::EdgeDirectory;
@@ -190,8 +190,8 @@ impl Evaluator {
         let (id, owned) = (environment.id.clone(), stored.clone());
         let prepare = move |state: &dyn StateReader| write::prepare(state, &id, &owned, &change);
         let written = async {
-            let idempotency = IdempotentRequest::new(&call, "", "", &[])?;
-            self.sources.store.write(&call, &idempotency, prepare).await
+            let call = WriteCall::once(call);
+            self.sources.store.write(&call, prepare).await
         };
         if let Err(error) = written.await {
             tracing::warn!(

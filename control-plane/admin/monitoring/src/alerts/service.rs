@@ -1,10 +1,9 @@
 //! The `AlertService` handlers.
 
-use prost::Message as _;
 use tidegate_control_access::{Principal, Target};
 use tidegate_control_admin_core::{
-    AdminError, Call, IdempotentRequest, PreparedWrite, Store, authorization::require_api,
-    environment, lookup, paging::Page, resource::check_level,
+    AdminError, Call, PreparedWrite, Store, WriteCall, authorization::require_api, environment,
+    lookup, paging::Page, resource::check_level,
 };
 use tidegate_model::access::Action;
 use tidegate_proto::admin::v1::{
@@ -34,7 +33,7 @@ impl alert_service_server::AlertService for AlertService {
         &self,
         request: Request<ListAlertsRequest>,
     ) -> Result<Response<ListAlertsResponse>, Status> {
-        let (call, body) = (Call::of(&request)?, request.into_inner());
+        let (call, body) = Call::accept(request)?;
         let environment = environment(&body.environment)?;
         let list = ["alerts", &environment, &body.api];
         let page = Page::parse(body.page_size, &body.page_token, &list)?;
@@ -67,13 +66,7 @@ impl alert_service_server::AlertService for AlertService {
         &self,
         request: Request<MuteAlertRequest>,
     ) -> Result<Response<AlertStatus>, Status> {
-        let (call, body) = (Call::of(&request)?, request.into_inner());
-        let idempotency = IdempotentRequest::new(
-            &call,
-            "MuteAlert",
-            &body.idempotency_key,
-            &body.encode_to_vec(),
-        )?;
+        let (call, body) = WriteCall::accept(request, "MuteAlert")?;
         let environment = environment(&body.environment)?;
         if body.seconds > MUTE_SECONDS_MAX {
             return Err(AdminError::field("seconds", "at most 30 days").into());
@@ -96,7 +89,7 @@ impl alert_service_server::AlertService for AlertService {
                 ..PreparedWrite::default()
             })
         };
-        let committed = self.0.write_as(&call, &idempotency, prepare).await?;
+        let committed = self.0.write_as(&call, prepare).await?;
         let caller = call.identity.clone();
         let work = move |state: &dyn StateReader| {
             render(
@@ -114,7 +107,7 @@ impl alert_service_server::AlertService for AlertService {
         &self,
         request: Request<ListAlertEventsRequest>,
     ) -> Result<Response<ListAlertEventsResponse>, Status> {
-        let (call, body) = (Call::of(&request)?, request.into_inner());
+        let (call, body) = Call::accept(request)?;
         let environment = environment(&body.environment)?;
         let list = ["alert events", &environment, &body.alert];
         let page = Page::parse(body.page_size, &body.page_token, &list)?;

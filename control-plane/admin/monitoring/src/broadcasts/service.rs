@@ -3,7 +3,7 @@
 use std::{collections::BTreeMap, mem, num::NonZeroU32, sync::Arc};
 
 use prost::Message as _;
-use tidegate_control_admin_core::{AdminError, Call, IdempotentRequest, Store};
+use tidegate_control_admin_core::{AdminError, Call, Store, WriteCall};
 use tidegate_control_auth::RateLimit;
 use tidegate_control_notify::Settings;
 use tidegate_proto::admin::v1::{BroadcastRequest, BroadcastResponse, broadcast_service_server};
@@ -38,7 +38,7 @@ impl BroadcastService {
         origin: Origin,
         request: BroadcastRequest,
     ) -> Result<u32, AdminError> {
-        let idempotency = idempotency(call, request.clone())?;
+        let call = &write_call(call, request.clone())?;
         let (caller, settings, is_dry_run) =
             (call.clone(), Arc::clone(&self.settings), request.dry_run);
         let read = move |state: &dyn StateReader| {
@@ -60,11 +60,11 @@ impl BroadcastService {
             Arc::clone(&broadcast),
         );
         let prepare = move |state: &dyn StateReader| shared.prepare(state, &caller, audit);
-        let committed = self.store.write(call, &idempotency, prepare).await?;
+        let committed = self.store.write(call, prepare).await?;
         if let Destination::Webhook(target) = &broadcast.destination {
             let id = format!(
                 "msg_{}",
-                &blake3::hash(idempotency.seed().as_bytes()).to_hex()[..32]
+                &blake3::hash(call.seed().as_bytes()).to_hex()[..32]
             );
             let posted = target.post(&self.settings.networks, &id, event).await;
             posted
@@ -78,14 +78,16 @@ impl BroadcastService {
     }
 }
 
-fn idempotency(
-    call: &Call,
-    mut request: BroadcastRequest,
-) -> Result<IdempotentRequest, AdminError> {
+fn write_call(call: &Call, mut request: BroadcastRequest) -> Result<WriteCall, AdminError> {
     // The encoding of a map has no fixed order.
     let headers = BTreeMap::from_iter(mem::take(&mut request.headers));
     let content = [request.encode_to_vec(), format!("{headers:?}").into_bytes()].concat();
-    IdempotentRequest::new(call, "SendBroadcast", &request.idempotency_key, &content)
+    WriteCall::new(
+        call.clone(),
+        "SendBroadcast",
+        &request.idempotency_key,
+        &content,
+    )
 }
 
 #[tonic::async_trait]

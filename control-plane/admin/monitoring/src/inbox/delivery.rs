@@ -6,7 +6,7 @@
 use std::{collections::BTreeMap, mem, time::Duration};
 
 use tidegate_control_access::{User, decode};
-use tidegate_control_admin_core::{AdminError, Call, IdempotentRequest, PreparedWrite, Store};
+use tidegate_control_admin_core::{AdminError, Call, PreparedWrite, Store, WriteCall};
 use tidegate_model::notifier::EventType;
 use tidegate_state::{Collection as _, StateReader};
 use tokio::time::sleep;
@@ -178,8 +178,8 @@ async fn write(
         }
         Ok(write)
     };
-    let idempotency = IdempotentRequest::new(&call, "", "", &[])?;
-    store.write(&call, &idempotency, prepare).await.map(drop)
+    let call = WriteCall::once(call);
+    store.write(&call, prepare).await.map(drop)
 }
 
 /// Adds the notifications that an inbox lacks, and deletes its oldest ones to make room.

@@ -1,8 +1,7 @@
 //! The `InboxService` handlers. A caller who is not a user has an empty inbox.
 
-use prost::Message as _;
 use tidegate_control_access::decode;
-use tidegate_control_admin_core::{AdminError, Call, IdempotentRequest, PreparedWrite, Store};
+use tidegate_control_admin_core::{AdminError, Call, PreparedWrite, Store, WriteCall};
 use tidegate_proto::portal::v1::{
     self as proto, ListNotificationsRequest, ListNotificationsResponse, NotificationsRequest,
     NotificationsResponse, inbox_service_server,
@@ -75,9 +74,7 @@ impl InboxService {
         method: &str,
         change: fn(&str, &DocumentRecord, &Notification) -> Option<Op>,
     ) -> Result<Response<NotificationsResponse>, Status> {
-        let (call, body) = (Call::of(&request)?, request.into_inner());
-        let idempotency =
-            IdempotentRequest::new(&call, method, &body.idempotency_key, &body.encode_to_vec())?;
+        let (call, body) = WriteCall::accept(request, method)?;
         if body.ids.len() > NOTIFICATIONS_MAX {
             return Err(
                 AdminError::field("ids", &format!("at most {NOTIFICATIONS_MAX} IDs")).into(),
@@ -103,7 +100,7 @@ impl InboxService {
             }
             Ok(write)
         };
-        self.0.write(&call, &idempotency, prepare).await?;
+        self.0.write(&call, prepare).await?;
         Ok(Response::new(NotificationsResponse {}))
     }
 }

@@ -6,9 +6,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use tidegate_control_access::{decode, encode};
-use tidegate_control_admin_core::{
-    AdminError, Call, IdempotentRequest, PreparedWrite, Store, paging,
-};
+use tidegate_control_admin_core::{AdminError, Call, PreparedWrite, Store, WriteCall, paging};
 use tidegate_model::{
     Kind,
     notifier::{Event, EventType},
@@ -83,9 +81,9 @@ async fn scan(store: &Store, scanned: &mut u32) -> Result<(), AdminError> {
             *scanned = scanned.saturating_add(u32::try_from(count).unwrap_or(PAGE));
             if let Some(ids) = due {
                 let (call, own) = (Call::internal(ACTOR, WRITE_TIMEOUT), environment.clone());
-                let idempotency = IdempotentRequest::new(&call, "", "", &[])?;
+                let call = WriteCall::once(call);
                 let prepare = move |state: &dyn StateReader| prepare(state, &own, &ids);
-                store.write(&call, &idempotency, prepare).await?;
+                store.write(&call, prepare).await?;
             }
             after = next;
             if after.is_none() {

@@ -1,9 +1,8 @@
 //! The `NotifierService` handlers.
 
-use prost::Message as _;
 use tidegate_control_access::Principal;
 use tidegate_control_admin_core::{
-    AdminError, Call, IdempotentRequest, PreparedWrite, Store, environment,
+    AdminError, Call, PreparedWrite, Store, WriteCall, environment,
     paging::Page,
     resource,
     resource::{
@@ -33,7 +32,7 @@ impl notifier_service_server::NotifierService for NotifierService {
         &self,
         request: Request<GetNotifierRequest>,
     ) -> Result<Response<Notifier>, Status> {
-        let (call, body) = (Call::of(&request)?, request.into_inner());
+        let (call, body) = Call::accept(request)?;
         let named = ResourceRef::parse(&body.environment, KIND, &body.notifier)?;
         let read = self.0.read_as(&call, move |state, principal, _revision| {
             Ok(find_readable(state, principal, &named)?.1)
@@ -45,7 +44,7 @@ impl notifier_service_server::NotifierService for NotifierService {
         &self,
         request: Request<ListNotifiersRequest>,
     ) -> Result<Response<ListNotifiersResponse>, Status> {
-        let (call, body) = (Call::of(&request)?, request.into_inner());
+        let (call, body) = Call::accept(request)?;
         let environment = environment(&body.environment)?;
         let page = Page::parse(
             body.page_size,
@@ -73,13 +72,7 @@ impl notifier_service_server::NotifierService for NotifierService {
         &self,
         request: Request<DeleteNotifierRequest>,
     ) -> Result<Response<DeleteNotifierResponse>, Status> {
-        let (call, body) = (Call::of(&request)?, request.into_inner());
-        let idempotency = IdempotentRequest::new(
-            &call,
-            "DeleteNotifier",
-            &body.idempotency_key,
-            &body.encode_to_vec(),
-        )?;
+        let (call, body) = WriteCall::accept(request, "DeleteNotifier")?;
         let named = ResourceRef::parse(&body.environment, KIND, &body.notifier)?;
         let prepare = move |state: &dyn StateReader, principal: &Principal<'_>| {
             let ((stored, _), mut write) = (
@@ -89,7 +82,7 @@ impl notifier_service_server::NotifierService for NotifierService {
             resource::delete(state, &mut write, &named.environment, KIND, &stored)?;
             Ok(write)
         };
-        self.0.write_as(&call, &idempotency, prepare).await?;
+        self.0.write_as(&call, prepare).await?;
         Ok(Response::new(DeleteNotifierResponse {}))
     }
 }

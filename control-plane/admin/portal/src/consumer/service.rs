@@ -126,7 +126,7 @@ impl consumer_service_server::ConsumerService for ConsumerService {
         &self,
         request: Request<ListApplicationsRequest>,
     ) -> Reply<ListApplicationsResponse> {
-        let (call, body) = (Call::of(&request)?, request.into_inner());
+        let (call, body) = Call::accept(request)?;
         let read = self.read(&call, body, |own, body, revision| {
             let list = ["applications", own.visitor.environment];
             own.list(
@@ -224,7 +224,7 @@ impl consumer_service_server::ConsumerService for ConsumerService {
     }
 
     async fn get_connection(&self, request: Request<GetSubscriptionRequest>) -> Reply<Connection> {
-        let (call, body) = (Call::of(&request)?, request.into_inner());
+        let (call, body) = Call::accept(request)?;
         let gateways = Arc::clone(&self.gateways);
         let read = self.read(&call, body, move |own, body, _| {
             own.connection(&body.id, &gateways)

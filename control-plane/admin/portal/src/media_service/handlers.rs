@@ -2,10 +2,9 @@
 
 use std::sync::Arc;
 
-use prost::Message as _;
 use tidegate_control_access::{Principal, Target, decode};
 use tidegate_control_admin_core::{
-    AdminError, Call, IdempotentRequest, PreparedWrite, Store, authorization::require_api,
+    AdminError, Call, PreparedWrite, Store, WriteCall, authorization::require_api,
     client_network::client_network, environment, lookup, paging,
 };
 use tidegate_control_auth::Identity;
@@ -47,9 +46,7 @@ impl media_service_server::MediaService for MediaService {
         &self,
         request: Request<UploadMediaRequest>,
     ) -> Result<Response<proto::Media>, Status> {
-        let (call, body) = (Call::of(&request)?, request.into_inner());
-        let (key, content) = (&body.idempotency_key, body.encode_to_vec());
-        let idempotency = IdempotentRequest::new(&call, "UploadMedia", key, &content)?;
+        let (call, body) = WriteCall::accept(request, "UploadMedia")?;
         let environment = environment(&body.environment)?;
         let target = environment.clone();
         let prepare = move |state: &dyn StateReader, principal: &Principal<'_>| {
@@ -66,7 +63,7 @@ impl media_service_server::MediaService for MediaService {
             write.response = media.id().into();
             Ok(write)
         };
-        let committed = self.0.write_as(&call, &idempotency, prepare).await?;
+        let committed = self.0.write_as(&call, prepare).await?;
         let id = committed.response_text();
         let read = self.0.read_after(&call, &committed, move |state| {
             let stored = MEDIA.get(state, &environment, &id)?;
@@ -85,7 +82,7 @@ impl media_service_server::MediaService for MediaService {
         &self,
         request: Request<ListMediaRequest>,
     ) -> Result<Response<ListMediaResponse>, Status> {
-        let (call, body) = (Call::of(&request)?, request.into_inner());
+        let (call, body) = Call::accept(request)?;
         let read = self.0.read_as(&call, move |state, principal, revision| {
             list(state, principal, &body, revision)
         });
@@ -136,9 +133,7 @@ impl media_service_server::MediaService for MediaService {
         &self,
         request: Request<DeleteMediaRequest>,
     ) -> Result<Response<DeleteMediaResponse>, Status> {
-        let (call, body) = (Call::of(&request)?, request.into_inner());
-        let (key, content) = (&body.idempotency_key, body.encode_to_vec());
-        let idempotency = IdempotentRequest::new(&call, "DeleteMedia", key, &content)?;
+        let (call, body) = WriteCall::accept(request, "DeleteMedia")?;
         let environment = environment(&body.environment)?;
         let prepare = move |state: &dyn StateReader, principal: &Principal<'_>| {
             let api = authorize(state, principal, &environment, &body.api, Action::Delete)?;
@@ -152,7 +147,7 @@ impl media_service_server::MediaService for MediaService {
                 ..PreparedWrite::default()
             })
         };
-        self.0.write_as(&call, &idempotency, prepare).await?;
+        self.0.write_as(&call, prepare).await?;
         Ok(Response::new(DeleteMediaResponse {}))
     }
 }

@@ -1,11 +1,9 @@
 //! The `PageService` handlers.
 
-use prost::Message as _;
 use serde_json::{Map, Value, json};
 use tidegate_control_access::{Principal, decode};
 use tidegate_control_admin_core::{
-    AdminError, Call, IdempotentRequest, Store, authorization::require_api, environment, lookup,
-    mint,
+    AdminError, Call, Store, WriteCall, authorization::require_api, environment, lookup, mint,
 };
 use tidegate_model::{Violation, access::Action, page::Page};
 use tidegate_proto::admin::v1::{
@@ -35,7 +33,7 @@ impl page_service_server::PageService for PageService {
         &self,
         request: Request<ListPageTreeRequest>,
     ) -> Result<Response<ListPageTreeResponse>, Status> {
-        let (call, body) = (Call::of(&request)?, request.into_inner());
+        let (call, body) = Call::accept(request)?;
         let environment = environment(&body.environment)?;
         let read = self.0.read_as(&call, move |state, principal, _revision| {
             let api_id = api_id(state, principal, &environment, &body.api)?;
@@ -60,7 +58,7 @@ impl page_service_server::PageService for PageService {
         &self,
         request: Request<GetPageDocumentRequest>,
     ) -> Result<Response<PageDocument>, Status> {
-        let (call, body) = (Call::of(&request)?, request.into_inner());
+        let (call, body) = Call::accept(request)?;
         let environment = environment(&body.environment)?;
         let read = self.0.read_as(
             &call,
@@ -81,23 +79,17 @@ impl page_service_server::PageService for PageService {
         &self,
         request: Request<CreatePageRequest>,
     ) -> Result<Response<PageDocument>, Status> {
-        let (call, body) = (Call::of(&request)?, request.into_inner());
-        let idempotency = IdempotentRequest::new(
-            &call,
-            "CreatePage",
-            &body.idempotency_key,
-            &body.encode_to_vec(),
-        )?;
+        let (call, body) = WriteCall::accept(request, "CreatePage")?;
         let (environment, page) = (
             environment(&body.environment)?,
             object("document", &body.document)?,
         );
-        let id = mint::resource_id("page", &idempotency.seed());
+        let id = mint::resource_id("page", &call.seed());
         let (target, new_id) = (environment.clone(), id.clone());
         let prepare = move |state: &dyn StateReader, principal: &Principal<'_>| {
             edit::create(state, principal, &target, &new_id, page.clone().into())
         };
-        let committed = self.0.write_as(&call, &idempotency, prepare).await?;
+        let committed = self.0.write_as(&call, prepare).await?;
         let read = self.0.read_after(&call, &committed, move |state| {
             document(state, &environment, &id, 0)
         });
@@ -108,13 +100,7 @@ impl page_service_server::PageService for PageService {
         &self,
         request: Request<UpdatePageRequest>,
     ) -> Result<Response<PageDocument>, Status> {
-        let (call, body) = (Call::of(&request)?, request.into_inner());
-        let idempotency = IdempotentRequest::new(
-            &call,
-            "UpdatePage",
-            &body.idempotency_key,
-            &body.encode_to_vec(),
-        )?;
+        let (call, body) = WriteCall::accept(request, "UpdatePage")?;
         let environment = environment(&body.environment)?;
         let change = Change {
             fields: object("fields", &body.fields)?,
@@ -126,7 +112,7 @@ impl page_service_server::PageService for PageService {
         let prepare = move |state: &dyn StateReader, principal: &Principal<'_>| {
             edit::update(state, principal, &target, &change)
         };
-        let committed = self.0.write_as(&call, &idempotency, prepare).await?;
+        let committed = self.0.write_as(&call, prepare).await?;
         let id = committed.response_text();
         let read = self.0.read_after(&call, &committed, move |state| {
             document(state, &environment, &id, 0)
@@ -138,7 +124,7 @@ impl page_service_server::PageService for PageService {
         &self,
         request: Request<PreviewPageRequest>,
     ) -> Result<Response<PreviewPageResponse>, Status> {
-        let (call, body) = (Call::of(&request)?, request.into_inner());
+        let (call, body) = Call::accept(request)?;
         let environment = environment(&body.environment)?;
         let read = self.0.read_as(&call, move |state, principal, _revision| {
             let document = object("document", &body.document)?.into();
@@ -160,7 +146,7 @@ impl page_service_server::PageService for PageService {
         &self,
         request: Request<GetSubscriptionRequest>,
     ) -> Result<Response<AcceptedTerms>, Status> {
-        let (call, body) = (Call::of(&request)?, request.into_inner());
+        let (call, body) = Call::accept(request)?;
         let environment = environment(&body.environment)?;
         let read = self.0.read_as(&call, move |state, _principal, _revision| {
             accepted_terms(

@@ -1,9 +1,8 @@
 //! The gRPC service of applications.
 
-use prost::Message as _;
 use tidegate_control_access::Principal;
 use tidegate_control_admin_core::{
-    AdminError, Call, IdempotentRequest, Store,
+    AdminError, Call, Store, WriteCall,
     authorization::visibility,
     environment, lookup, mint, paging,
     paging::Page,
@@ -47,14 +46,10 @@ impl application_service_server::ApplicationService for ApplicationService {
         &self,
         request: Request<CreateApplicationRequest>,
     ) -> Result<Response<Application>, Status> {
-        let call = Call::of(&request)?;
-        let body = request.into_inner();
-        let content = body.encode_to_vec();
-        let idempotency =
-            IdempotentRequest::new(&call, "CreateApplication", &body.idempotency_key, &content)?;
+        let (call, body) = WriteCall::accept(request, "CreateApplication")?;
         let environment = environment(&body.environment)?;
         let record = ApplicationRecord {
-            id: mint::resource_id("application", &idempotency.seed()),
+            id: mint::resource_id("application", &call.seed()),
             name: body.name,
             description: body.description,
             client_id: body.client_id,
@@ -66,7 +61,7 @@ impl application_service_server::ApplicationService for ApplicationService {
             resource::create(state, &environment, ApplicationType, &record)
         };
         let store = self.store.inline();
-        let committed = store.write(&call, &idempotency, prepare).await?;
+        let committed = store.write(&call, prepare).await?;
         let created = calls::get_after(&store, &call, &committed, named, RENDER).await?;
         Ok(Response::new(created))
     }
@@ -75,8 +70,7 @@ impl application_service_server::ApplicationService for ApplicationService {
         &self,
         request: Request<GetApplicationRequest>,
     ) -> Result<Response<Application>, Status> {
-        let call = Call::of(&request)?;
-        let body = request.into_inner();
+        let (call, body) = Call::accept(request)?;
         let named = ResourceRef::parse(&body.environment, ApplicationType, &body.application)?;
         let found = calls::get(&self.store.inline(), &call, named, RENDER).await?;
         Ok(Response::new(found))
@@ -86,8 +80,7 @@ impl application_service_server::ApplicationService for ApplicationService {
         &self,
         request: Request<ListApplicationsRequest>,
     ) -> Result<Response<ListApplicationsResponse>, Status> {
-        let call = Call::of(&request)?;
-        let body = request.into_inner();
+        let (call, body) = Call::accept(request)?;
         let environment = environment(&body.environment)?;
         let page = Page::parse(
             body.page_size,
@@ -119,8 +112,7 @@ impl application_service_server::ApplicationService for ApplicationService {
         &self,
         request: Request<SearchApplicationsRequest>,
     ) -> Result<Response<SearchApplicationsResponse>, Status> {
-        let call = Call::of(&request)?;
-        let body = request.into_inner();
+        let (call, body) = Call::accept(request)?;
         let environment = environment(&body.environment)?;
         let read = self
             .store
@@ -134,11 +126,7 @@ impl application_service_server::ApplicationService for ApplicationService {
         &self,
         request: Request<UpdateApplicationRequest>,
     ) -> Result<Response<Application>, Status> {
-        let call = Call::of(&request)?;
-        let body = request.into_inner();
-        let content = body.encode_to_vec();
-        let idempotency =
-            IdempotentRequest::new(&call, "UpdateApplication", &body.idempotency_key, &content)?;
+        let (call, body) = WriteCall::accept(request, "UpdateApplication")?;
         let environment = environment(&body.environment)?;
         let store = match affects_edges(&self.store.consensus().state(), &environment, &body) {
             // Its subscriptions are updated too, and there may be many.
@@ -151,7 +139,7 @@ impl application_service_server::ApplicationService for ApplicationService {
                 updated(stored, &body)
             })
         };
-        let committed = store.write(&call, &idempotency, prepare).await?;
+        let committed = store.write(&call, prepare).await?;
         let (target, id) = (environment.clone(), committed.response_text());
         let work = move |state: &dyn StateReader| {
             let stored = lookup::application(state, &target, &id)?;
@@ -163,7 +151,7 @@ impl application_service_server::ApplicationService for ApplicationService {
         let (application, is_subscribed) = inline_store.read_after(&call, &committed, work).await?;
         if is_subscribed {
             let (store, id) = (&self.store, &application.id);
-            propagate_remaining(store, &call, &idempotency, &committed, &environment, id).await?;
+            propagate_remaining(store, &call, &committed, &environment, id).await?;
         }
         Ok(Response::new(application))
     }
@@ -172,13 +160,9 @@ impl application_service_server::ApplicationService for ApplicationService {
         &self,
         request: Request<DeleteApplicationRequest>,
     ) -> Result<Response<DeleteApplicationResponse>, Status> {
-        let call = Call::of(&request)?;
-        let body = request.into_inner();
-        let content = body.encode_to_vec();
-        let idempotency =
-            IdempotentRequest::new(&call, "DeleteApplication", &body.idempotency_key, &content)?;
+        let (call, body) = WriteCall::accept(request, "DeleteApplication")?;
         let named = ResourceRef::parse(&body.environment, ApplicationType, &body.application)?;
-        calls::delete(&self.store.inline(), &call, &idempotency, named).await?;
+        calls::delete(&self.store.inline(), &call, named).await?;
         Ok(Response::new(DeleteApplicationResponse {}))
     }
 }

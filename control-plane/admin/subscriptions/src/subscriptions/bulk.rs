@@ -3,7 +3,7 @@
 use std::{collections::BTreeMap, sync::Arc};
 
 use prost::Message as _;
-use tidegate_control_admin_core::{AdminError, Call, IdempotentRequest, environment};
+use tidegate_control_admin_core::{AdminError, Call, WriteCall, environment};
 use tidegate_proto::admin::v1::{
     CreateSubscriptionRequest, CreateSubscriptionResponse, CreateSubscriptionsRequest,
 };
@@ -45,9 +45,9 @@ impl SubscriptionService {
         // A hash map is encoded in any order, so the digest needs the sorted pairs.
         let content = [body.encode_to_vec(), format!("{metadata:?}").into_bytes()].concat();
         let key = &body.idempotency_key;
-        let idempotency = IdempotentRequest::new(call, "CreateSubscriptions", key, &content)?;
+        let call = &WriteCall::new(call.clone(), "CreateSubscriptions", key, &content)?;
 
-        let seed = idempotency.seed();
+        let seed = call.seed();
         let new_key = self.mint.secrets("api-key", &seed)?;
         let requests = body.subscriptions.into_iter().zip(metadata).zip(webhooks);
         let mut signing_secrets = Vec::new();
@@ -78,7 +78,7 @@ impl SubscriptionService {
         };
         let terms = self.terms;
         let prepare = move |state: &dyn StateReader| create(state, &target, &shared, origin, terms);
-        let committed = self.store.write(call, &idempotency, prepare).await?;
+        let committed = self.store.write(call, prepare).await?;
         let existing = existing(&committed)?;
         let work = move |state: &dyn StateReader| {
             let mut names = Names::new(state, &environment);

@@ -1,8 +1,6 @@
 //! Propagates an application's credentials to its subscriptions, through which edges receive them.
 
-use tidegate_control_admin_core::{
-    AdminError, Call, Committed, IdempotentRequest, PreparedWrite, Store,
-};
+use tidegate_control_admin_core::{AdminError, Committed, PreparedWrite, Store, WriteCall};
 use tidegate_state::{
     ApplicationRecord, Applications, Collection as _, ResourceKind, StateReader, SubscriptionStatus,
 };
@@ -39,15 +37,12 @@ pub(crate) fn propagate_application(
 /// derived from those of that change, so a repeated call resumes where the first one stopped.
 pub async fn propagate_remaining(
     store: &Store,
-    call: &Call,
-    idempotency: &IdempotentRequest,
+    call: &WriteCall,
     committed: &Committed,
     environment: &str,
     application_id: &str,
 ) -> Result<(), AdminError> {
     let mut last = committed.clone();
-    // Hashed for a fixed length, however long the names are.
-    let key_hash = blake3::hash(format!("{}/{application_id}", idempotency.key).as_bytes());
     for round in 1_u32.. {
         let (environment, id) = (environment.to_owned(), application_id.to_owned());
         let prepare = move |state: &dyn StateReader| next_batch(state, &environment, &id);
@@ -56,11 +51,9 @@ pub async fn propagate_remaining(
         if remaining.ops.is_empty() {
             break;
         }
-        let idempotency = IdempotentRequest {
-            key: format!("follow/{key_hash}/{round}"),
-            digest: idempotency.digest,
-        };
-        last = store.write(call, &idempotency, prepare).await?;
+        last = store
+            .write(&call.follow_up(application_id, round), prepare)
+            .await?;
     }
     Ok(())
 }

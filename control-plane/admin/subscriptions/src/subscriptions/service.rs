@@ -5,7 +5,7 @@ use std::{collections::BTreeMap, slice, sync::Arc};
 use prost::Message as _;
 use tidegate_control_access::{Principal, Target};
 use tidegate_control_admin_core::{
-    AdminError, Call, Committed, IdempotentRequest, Store, await_propagation, environment, lookup,
+    AdminError, Call, Committed, Store, WriteCall, await_propagation, environment, lookup,
     mint::SecretDeriver, paging::Page,
 };
 use tidegate_control_auth::keys::PropertyKeys;
@@ -138,14 +138,13 @@ impl SubscriptionService {
     /// Builds the response that reveals a new key, but only if the stored subscription has it.
     async fn key_response(
         &self,
-        call: &Call,
+        call: &WriteCall,
         committed: &Committed,
         environment: String,
         id: String,
-        generated: (String, &IdempotentRequest),
+        key: String,
     ) -> Result<Response<CreateSubscriptionResponse>, Status> {
-        let (key, idempotency) = generated;
-        let (target, seed) = (environment.clone(), idempotency.seed());
+        let (target, seed) = (environment.clone(), call.seed());
         let work = move |state: &dyn StateReader| {
             render::with_key(&mut Names::new(state, &target), &id, &key, &seed)
         };
@@ -161,15 +160,12 @@ impl SubscriptionService {
         method: &str,
         transition: Transition,
     ) -> Result<Response<Subscription>, Status> {
-        let call = Call::of(&request)?;
-        let body = request.into_inner();
-        let idempotency =
-            IdempotentRequest::new(&call, method, &body.idempotency_key, &body.encode_to_vec())?;
+        let (call, body) = WriteCall::accept(request, method)?;
         let environment = environment(&body.environment)?;
         let (target, id) = (environment.clone(), body.id.clone());
         let prepare =
             move |state: &dyn StateReader| lifecycle::transition(state, &target, &id, transition);
-        let committed = self.store.write(&call, &idempotency, prepare).await?;
+        let committed = self.store.write(&call, prepare).await?;
         let (_, message) = self
             .read_result(&call, &committed, environment, body.id)
             .await?;
@@ -178,8 +174,7 @@ impl SubscriptionService {
 
     async fn invalidate_key(
         &self,
-        call: Call,
-        idempotency: IdempotentRequest,
+        call: WriteCall,
         environment: String,
         key: String,
         invalidation: KeyInvalidation,
@@ -188,7 +183,7 @@ impl SubscriptionService {
         let prepare = move |state: &dyn StateReader| {
             rotate::invalidate_key(state, &target, &key, invalidation)
         };
-        let committed = self.store.write(&call, &idempotency, prepare).await?;
+        let committed = self.store.write(&call, prepare).await?;
         let key_id = committed.response_text();
         let (target, invalidated) = (environment.clone(), key_id.clone());
         let holder = move |state: &dyn StateReader| {
@@ -203,13 +198,9 @@ impl SubscriptionService {
         Ok(Response::new(render::key(&stored.id, found)))
     }
 
-    fn new_key(
-        &self,
-        provided: &str,
-        idempotency: &IdempotentRequest,
-    ) -> Result<String, AdminError> {
+    fn new_key(&self, provided: &str, call: &WriteCall) -> Result<String, AdminError> {
         if provided.is_empty() {
-            return Ok(self.mint.secret("api-key", &idempotency.seed())?);
+            return Ok(self.mint.secret("api-key", &call.seed())?);
         }
         keys::check_custom(provided)?;
         Ok(provided.to_owned())
@@ -222,8 +213,7 @@ impl subscription_service_server::SubscriptionService for SubscriptionService {
         &self,
         request: Request<CreateSubscriptionRequest>,
     ) -> Result<Response<CreateSubscriptionResponse>, Status> {
-        let call = Call::of(&request)?;
-        let mut body = request.into_inner();
+        let (call, mut body) = Call::accept(request)?;
         let metadata: BTreeMap<String, String> = body.metadata.drain().collect();
         check_metadata(&metadata)?;
         let environment = environment(&body.environment)?;
@@ -231,10 +221,9 @@ impl subscription_service_server::SubscriptionService for SubscriptionService {
             Submitted::take(&mut body.consumer_configuration, &self.keys, &environment)?;
         // A hash map encodes in arbitrary order, so hash the sorted pairs.
         let content = [body.encode_to_vec(), format!("{metadata:?}").into_bytes()].concat();
-        let idempotency =
-            IdempotentRequest::new(&call, "CreateSubscription", &body.idempotency_key, &content)?;
-        let key = self.new_key(&body.api_key, &idempotency)?;
-        let (seed, location) = (idempotency.seed(), String::new());
+        let call = WriteCall::new(call, "CreateSubscription", &body.idempotency_key, &content)?;
+        let key = self.new_key(&body.api_key, &call)?;
+        let (seed, location) = (call.seed(), String::new());
         let mut new = NewSubscription::new(body, metadata, key.clone(), seed, location);
         let signing_secret = self.add_webhook(&environment, &mut new, submitted)?;
         self.add_start_positions(&call, &environment, slice::from_mut(&mut new))
@@ -244,9 +233,9 @@ impl subscription_service_server::SubscriptionService for SubscriptionService {
         let prepare = move |state: &dyn StateReader| {
             create::create(state, &target, slice::from_ref(&new), Origin::New, terms)
         };
-        let committed = self.store.write(&call, &idempotency, prepare).await?;
+        let committed = self.store.write(&call, prepare).await?;
         let mut response = self
-            .key_response(&call, &committed, environment, id, (key, &idempotency))
+            .key_response(&call, &committed, environment, id, key)
             .await?;
         response.get_mut().signing_secret = signing_secret;
         Ok(response)
@@ -265,8 +254,7 @@ impl subscription_service_server::SubscriptionService for SubscriptionService {
         &self,
         request: Request<GetSubscriptionRequest>,
     ) -> Result<Response<Subscription>, Status> {
-        let call = Call::of(&request)?;
-        let body = request.into_inner();
+        let (call, body) = Call::accept(request)?;
         let environment = environment(&body.environment)?;
         let work = move |state: &dyn StateReader| {
             let stored = lookup::subscription(state, &environment, &body.id)?;
@@ -279,8 +267,7 @@ impl subscription_service_server::SubscriptionService for SubscriptionService {
         &self,
         request: Request<ListSubscriptionsRequest>,
     ) -> Result<Response<ListSubscriptionsResponse>, Status> {
-        let call = Call::of(&request)?;
-        let body = request.into_inner();
+        let (call, body) = Call::accept(request)?;
         let environment = environment(&body.environment)?;
         let list = ["subscriptions", &environment, &body.api, &body.application];
         let page = Page::parse(body.page_size, &body.page_token, &list)?;
@@ -296,8 +283,7 @@ impl subscription_service_server::SubscriptionService for SubscriptionService {
         &self,
         request: Request<SearchSubscriptionsRequest>,
     ) -> Result<Response<SearchSubscriptionsResponse>, Status> {
-        let call = Call::of(&request)?;
-        let body = request.into_inner();
+        let (call, body) = Call::accept(request)?;
         let environment = environment(&body.environment)?;
         let work = move |state: &dyn StateReader, revision| {
             search::search(state, &environment, &body, revision)
@@ -311,13 +297,9 @@ impl subscription_service_server::SubscriptionService for SubscriptionService {
         &self,
         request: Request<AcceptSubscriptionRequest>,
     ) -> Result<Response<CreateSubscriptionResponse>, Status> {
-        let call = Call::of(&request)?;
-        let body = request.into_inner();
-        let content = body.encode_to_vec();
-        let idempotency =
-            IdempotentRequest::new(&call, "AcceptSubscription", &body.idempotency_key, &content)?;
+        let (call, body) = WriteCall::accept(request, "AcceptSubscription")?;
         let environment = environment(&body.environment)?;
-        let key = self.new_key(&body.api_key, &idempotency)?;
+        let key = self.new_key(&body.api_key, &call)?;
         let (target, id) = (environment.clone(), body.id.clone());
         let period = Period {
             starting_ms: body.starting_ms,
@@ -326,7 +308,7 @@ impl subscription_service_server::SubscriptionService for SubscriptionService {
         let first = FirstKey {
             key: key.clone(),
             is_custom: !body.api_key.is_empty(),
-            seed: idempotency.seed(),
+            seed: call.seed(),
         };
         let wanted = id.clone();
         let api_of_webhook = move |state: &dyn StateReader, environment: &str| {
@@ -343,8 +325,8 @@ impl subscription_service_server::SubscriptionService for SubscriptionService {
         let prepare = move |state: &dyn StateReader| {
             lifecycle::accept(state, &target, &id, period, &first, &start)
         };
-        let committed = self.store.write(&call, &idempotency, prepare).await?;
-        self.key_response(&call, &committed, environment, body.id, (key, &idempotency))
+        let committed = self.store.write(&call, prepare).await?;
+        self.key_response(&call, &committed, environment, body.id, key)
             .await
     }
 
@@ -384,8 +366,7 @@ impl subscription_service_server::SubscriptionService for SubscriptionService {
         &self,
         request: Request<UpdateSubscriptionRequest>,
     ) -> Result<Response<Subscription>, Status> {
-        let call = Call::of(&request)?;
-        let mut body = request.into_inner();
+        let (call, mut body) = Call::accept(request)?;
         let metadata = body.metadata.take();
         let metadata = metadata.map(|provided| provided.entries.into_iter().collect());
         metadata.as_ref().map_or(Ok(()), check_metadata)?;
@@ -393,8 +374,7 @@ impl subscription_service_server::SubscriptionService for SubscriptionService {
         let submitted =
             Submitted::take(&mut body.consumer_configuration, &self.keys, &environment)?;
         let content = [body.encode_to_vec(), format!("{metadata:?}").into_bytes()].concat();
-        let idempotency =
-            IdempotentRequest::new(&call, "UpdateSubscription", &body.idempotency_key, &content)?;
+        let call = WriteCall::new(call, "UpdateSubscription", &body.idempotency_key, &content)?;
         let keys = self.keys.clone();
         let (target, id) = (environment.clone(), body.id.clone());
         let period = Period {
@@ -413,7 +393,7 @@ impl subscription_service_server::SubscriptionService for SubscriptionService {
                 period.set(record)
             })
         };
-        let committed = self.store.write(&call, &idempotency, prepare).await?;
+        let committed = self.store.write(&call, prepare).await?;
         let (_, message) = self.read_result(&call, &committed, environment, id).await?;
         Ok(Response::new(message))
     }
@@ -422,11 +402,10 @@ impl subscription_service_server::SubscriptionService for SubscriptionService {
         &self,
         request: Request<TransferSubscriptionRequest>,
     ) -> Result<Response<Subscription>, Status> {
-        let call = Call::of(&request)?;
-        let body = request.into_inner();
+        let (call, body) = Call::accept(request)?;
         let content = body.encode_to_vec();
         let key = &body.idempotency_key;
-        let idempotency = IdempotentRequest::new(&call, "TransferSubscription", key, &content)?;
+        let call = WriteCall::new(call, "TransferSubscription", key, &content)?;
         let environment = environment(&body.environment)?;
         let (target, id) = (environment.clone(), body.id.clone());
         let terms = self.terms;
@@ -436,7 +415,7 @@ impl subscription_service_server::SubscriptionService for SubscriptionService {
                 Ok(principal.may(&api, Permission::Subscription, Action::Create)?)
             })
         };
-        let committed = self.store.write_as(&call, &idempotency, prepare).await?;
+        let committed = self.store.write_as(&call, prepare).await?;
         let (_, message) = self.read_result(&call, &committed, environment, id).await?;
         Ok(Response::new(message))
     }
@@ -445,8 +424,7 @@ impl subscription_service_server::SubscriptionService for SubscriptionService {
         &self,
         request: Request<ListKeysRequest>,
     ) -> Result<Response<ListKeysResponse>, Status> {
-        let call = Call::of(&request)?;
-        let body = request.into_inner();
+        let (call, body) = Call::accept(request)?;
         let environment = environment(&body.environment)?;
         let work = move |state: &dyn StateReader, revision| {
             let stored = lookup::subscription(state, &environment, &body.subscription)?.value;
@@ -466,64 +444,34 @@ impl subscription_service_server::SubscriptionService for SubscriptionService {
         &self,
         request: Request<RenewKeyRequest>,
     ) -> Result<Response<CreateSubscriptionResponse>, Status> {
-        let call = Call::of(&request)?;
-        let body = request.into_inner();
-        let content = body.encode_to_vec();
-        let idempotency =
-            IdempotentRequest::new(&call, "RenewKey", &body.idempotency_key, &content)?;
+        let (call, body) = WriteCall::accept(request, "RenewKey")?;
         let environment = environment(&body.environment)?;
-        let key = self.new_key(&body.api_key, &idempotency)?;
+        let key = self.new_key(&body.api_key, &call)?;
         let (target, id) = (environment.clone(), body.subscription.clone());
-        let (generated, seed) = (key.clone(), idempotency.seed());
+        let (generated, seed) = (key.clone(), call.seed());
         let prepare = move |state: &dyn StateReader| {
             rotate::renew_key(state, &target, &id, &generated, &seed)
         };
-        let committed = self.store.write(&call, &idempotency, prepare).await?;
-        self.key_response(
-            &call,
-            &committed,
-            environment,
-            body.subscription,
-            (key, &idempotency),
-        )
-        .await
+        let committed = self.store.write(&call, prepare).await?;
+        self.key_response(&call, &committed, environment, body.subscription, key)
+            .await
     }
 
     async fn revoke_key(
         &self,
         request: Request<KeyActionRequest>,
     ) -> Result<Response<ApiKey>, Status> {
-        let call = Call::of(&request)?;
-        let body = request.into_inner();
-        let idempotency = IdempotentRequest::new(
-            &call,
-            "RevokeKey",
-            &body.idempotency_key,
-            &body.encode_to_vec(),
-        )?;
+        let (call, body) = WriteCall::accept(request, "RevokeKey")?;
         let environment = environment(&body.environment)?;
-        self.invalidate_key(
-            call,
-            idempotency,
-            environment,
-            body.key,
-            KeyInvalidation::Revoked,
-        )
-        .await
+        self.invalidate_key(call, environment, body.key, KeyInvalidation::Revoked)
+            .await
     }
 
     async fn expire_key(
         &self,
         request: Request<ExpireKeyRequest>,
     ) -> Result<Response<ApiKey>, Status> {
-        let call = Call::of(&request)?;
-        let body = request.into_inner();
-        let idempotency = IdempotentRequest::new(
-            &call,
-            "ExpireKey",
-            &body.idempotency_key,
-            &body.encode_to_vec(),
-        )?;
+        let (call, body) = WriteCall::accept(request, "ExpireKey")?;
         let environment = environment(&body.environment)?;
         if body.expires_ms == 0 {
             return Err(
@@ -532,7 +480,6 @@ impl subscription_service_server::SubscriptionService for SubscriptionService {
         }
         self.invalidate_key(
             call,
-            idempotency,
             environment,
             body.key,
             KeyInvalidation::ExpiresAt(body.expires_ms),

@@ -10,7 +10,7 @@ use futures::future::join_all;
 use rand::seq::IteratorRandom as _;
 use tidegate_consensus::AppliedBatch;
 use tidegate_control_admin_core::{
-    AdminError, Call, IdempotentRequest, PreparedWrite, Store, entitlement::Entitlement, paging,
+    AdminError, Call, PreparedWrite, Store, WriteCall, entitlement::Entitlement, paging,
 };
 use tidegate_control_distribution::edges::EdgeDirectory;
 use tidegate_proto::{
@@ -253,11 +253,8 @@ impl Leases {
             }
             Ok(all)
         };
-        let idempotency = IdempotentRequest::new(&call, "", "", &[])?;
-        self.store
-            .write(&call, &idempotency, prepare)
-            .await
-            .map(drop)
+        let call = WriteCall::once(call);
+        self.store.write(&call, prepare).await.map(drop)
     }
 }
 

@@ -1,8 +1,7 @@
 //! The `WebhookService` handlers.
 
-use prost::Message as _;
 use tidegate_control_admin_core::{
-    AdminError, Call, IdempotentRequest, environment, lookup, resource::check_level,
+    AdminError, Call, WriteCall, environment, lookup, resource::check_level,
 };
 use tidegate_control_distribution::edges::QueryError;
 use tidegate_model::api::KAFKA;
@@ -36,8 +35,7 @@ impl WebhookService {
     /// Edits the webhook of an open subscription. `edit` also gets the subscription as it is stored.
     async fn edit(
         &self,
-        call: &Call,
-        idempotency: &IdempotentRequest,
+        call: &WriteCall,
         environment: String,
         id: String,
         edit: impl Fn(
@@ -63,7 +61,7 @@ impl WebhookService {
                 )
             })
         };
-        let committed = self.0.store.write(call, idempotency, prepare).await?;
+        let committed = self.0.store.write(call, prepare).await?;
         let (_, subscription) = self
             .0
             .read_result(call, &committed, environment, id)
@@ -78,12 +76,9 @@ impl WebhookService {
         (method, level): (&'static str, u32),
         edit: fn(&mut WebhookRecord) -> Result<(), AdminError>,
     ) -> Result<Response<Subscription>, Status> {
-        let (call, body) = (Call::of(&request)?, request.into_inner());
-        let idempotency =
-            IdempotentRequest::new(&call, method, &body.idempotency_key, &body.encode_to_vec())?;
+        let (call, body) = WriteCall::accept(request, method)?;
         self.edit(
             &call,
-            &idempotency,
             environment(&body.environment)?,
             body.id,
             move |state, _, webhook| {
@@ -167,18 +162,11 @@ impl webhook_service_server::WebhookService for WebhookService {
         &self,
         request: Request<ReplayWebhookRequest>,
     ) -> Result<Response<Subscription>, Status> {
-        let (call, body) = (Call::of(&request)?, request.into_inner());
-        let idempotency = IdempotentRequest::new(
-            &call,
-            "ReplayWebhook",
-            &body.idempotency_key,
-            &body.encode_to_vec(),
-        )?;
+        let (call, body) = WriteCall::accept(request, "ReplayWebhook")?;
         let environment = environment(&body.environment)?;
         let (target, from_ms) = (environment.clone(), body.from_ms);
         self.edit(
             &call,
-            &idempotency,
             environment,
             body.id,
             move |state, record, webhook| {
@@ -206,33 +194,21 @@ impl webhook_service_server::WebhookService for WebhookService {
         &self,
         request: Request<RotateSigningSecretRequest>,
     ) -> Result<Response<RotateSigningSecretResponse>, Status> {
-        let (call, body) = (Call::of(&request)?, request.into_inner());
-        let idempotency = IdempotentRequest::new(
-            &call,
-            "RotateSigningSecret",
-            &body.idempotency_key,
-            &body.encode_to_vec(),
-        )?;
+        let (call, body) = WriteCall::accept(request, "RotateSigningSecret")?;
         let environment = environment(&body.environment)?;
         let overlap = body.overlap_seconds.unwrap_or(DAY_SECONDS);
         if overlap > OVERLAP_SECONDS_MAX {
             return Err(AdminError::field("overlap_seconds", "at most 30 days").into());
         }
-        let signing_secret = signing_secret(&self.0.mint, &idempotency.seed())?;
+        let signing_secret = signing_secret(&self.0.mint, &call.seed())?;
         let (key, secret) = (
             self.0.keys.key(&environment).map_err(AdminError::from)?,
             signing_secret.clone(),
         );
-        self.edit(
-            &call,
-            &idempotency,
-            environment,
-            body.id,
-            move |_, record, webhook| {
-                let sealed = Credential::SubscriptionSecret(&record.id).seal(&key, &secret)?;
-                rotate(&mut webhook.secrets, sealed, now_ms(), overlap)
-            },
-        )
+        self.edit(&call, environment, body.id, move |_, record, webhook| {
+            let sealed = Credential::SubscriptionSecret(&record.id).seal(&key, &secret)?;
+            rotate(&mut webhook.secrets, sealed, now_ms(), overlap)
+        })
         .await?;
         Ok(Response::new(RotateSigningSecretResponse {
             signing_secret,
@@ -243,7 +219,7 @@ impl webhook_service_server::WebhookService for WebhookService {
         &self,
         request: Request<GetSubscriptionRequest>,
     ) -> Result<Response<ListDeliveriesResponse>, Status> {
-        let (call, body) = (Call::of(&request)?, request.into_inner());
+        let (call, body) = Call::accept(request)?;
         let (environment, id) = (environment(&body.environment)?, body.id.clone());
         let read = move |state: &dyn StateReader| {
             lookup::subscription(state, &environment, &id)?
