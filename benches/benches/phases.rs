@@ -25,7 +25,7 @@ use serde_json::{Value, json};
 use tidegate_benches::section;
 use tidegate_edge_core::{
     clock::SystemAmbient,
-    compile::{NodeInfo, ServerIds},
+    node::{NodeInfo, ServerIds},
 };
 use tidegate_edge_http::{
     Gateway, GatewayParts, GatewaySettings, LiveConfig,

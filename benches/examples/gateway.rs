@@ -12,7 +12,7 @@ use tidegate_edge_analytics::{Outbox, OutboxSettings};
 use tidegate_edge_core::{
     analytics::Collector,
     clock::now_ms,
-    compile::{NodeInfo, ServerIds},
+    node::{NodeInfo, ServerIds},
 };
 use tidegate_edge_http::{
     Gateway, GatewayParts, GatewaySettings, LiveConfig, compile::compile, metrics::Metrics,

@@ -19,7 +19,7 @@ use tonic_health::pb::{
     HealthCheckRequest, health_check_response::ServingStatus, health_client::HealthClient,
 };
 
-use crate::{args::Global, dev::default_data_dir, failure::Failure, private_file};
+use crate::{args::Global, failure::Failure, private_file};
 
 /// A channel that adds the bearer token to every call.
 pub(crate) type Cluster = InterceptedService<Channel, Bearer>;
@@ -398,6 +398,15 @@ pub(crate) fn home() -> Result<PathBuf, Failure> {
 
 fn read(path: &Path) -> Result<String, Failure> {
     Ok(tidegate_input::read_text(path)?)
+}
+
+/// Returns the default data directory of `tidegate dev`.
+pub(crate) fn default_data_dir() -> Result<PathBuf, Failure> {
+    let base = match std::env::var_os("XDG_DATA_HOME") {
+        Some(folder) => PathBuf::from(folder),
+        None => home()?.join(".local").join("share"),
+    };
+    Ok(base.join("tidegate").join("dev"))
 }
 
 #[cfg(test)]

@@ -4,7 +4,6 @@
 mod args;
 mod commands;
 mod connection;
-mod dev;
 mod failure;
 mod field_aliases;
 mod output;

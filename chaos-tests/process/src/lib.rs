@@ -18,6 +18,7 @@ pub mod interposer;
 pub mod network;
 pub mod process;
 pub mod report;
+pub mod runner;
 pub mod sandbox;
 pub mod scenarios;
 pub mod timeline;

@@ -17,7 +17,7 @@ use tidegate_chaos::{
     report::{HEADER, Report, Row},
     sandbox,
     scenarios::{SCENARIOS, Scenario, by_name},
-    world,
+    runner,
 };
 
 /// CPUs needed per run (a cluster and its clients). With fewer, runs fail from overload.
@@ -195,7 +195,7 @@ fn inside(arguments: &Arguments) -> anyhow::Result<bool> {
     let _ = rustls::crypto::aws_lc_rs::default_provider().install_default();
     let scenario = by_name(&arguments.scenario).context("unknown scenario")?;
     let dir = run_dir(scenario)?;
-    let report = world::run(scenario, &dir, sandbox::is_verbose());
+    let report = runner::run(scenario, &dir, sandbox::is_verbose());
     fs::write(report_file(&dir), serde_json::to_vec(&report)?)?;
     Ok(true)
 }

@@ -1,15 +1,13 @@
-//! One run: a cluster under load, the faults of one scenario, and the result.
+//! A cluster under load, as a scenario acts on it.
 
-use std::{fs, path::Path, sync::Arc, thread, time::Duration};
+use std::{sync::Arc, thread, time::Duration};
 
 use nix::sys::signal::Signal;
 
 use crate::{
     cluster::{Cluster, last_lines},
-    report::Report,
-    scenarios::Scenario,
     timeline::Timeline,
-    workload::{Totals, Workload},
+    workload::Workload,
 };
 
 /// The environment in which a scenario runs.
@@ -23,51 +21,6 @@ pub struct World {
     pub timeline: Arc<Timeline>,
 }
 
-/// Runs a scenario in an empty directory.
-#[must_use]
-pub fn run(scenario: &Scenario, dir: &Path, is_verbose: bool) -> Report {
-    let timeline = Arc::new(Timeline::start(is_verbose));
-    let totals = run_scenario(scenario, dir, &timeline).unwrap_or_else(|error| {
-        timeline.violation(format!("{error:#}"));
-        Totals::default()
-    });
-    let summary = timeline.summary();
-    // Saved for later inspection.
-    let _ = fs::write(dir.join("story.txt"), summary.lines.join("\n"));
-    Report::new(totals, summary)
-}
-
-fn run_scenario(
-    scenario: &Scenario,
-    dir: &Path,
-    timeline: &Arc<Timeline>,
-) -> anyhow::Result<Totals> {
-    let cluster = Cluster::start(dir, scenario.spec, Arc::clone(timeline))?;
-    timeline.note("the cluster is ready");
-    let targets = cluster.edges.iter().map(|edge| edge.target.clone());
-    let workload = Workload::start(
-        cluster.access()?,
-        Arc::clone(timeline),
-        targets.collect(),
-        cluster.upstream.address(),
-    )?;
-    let mut world = World {
-        workload,
-        cluster,
-        timeline: Arc::clone(timeline),
-    };
-    world.workload.await_writes(20)?;
-    (scenario.run)(&mut world)?;
-    world.recover()?;
-    timeline.note("all faults are cleared");
-    let World {
-        workload, cluster, ..
-    } = world;
-    let totals = workload.finish();
-    drop(cluster);
-    totals
-}
-
 impl World {
     /// Lets the workload run for `seconds`.
     pub fn sleep_secs(&self, seconds: u64) {
@@ -75,7 +28,7 @@ impl World {
     }
 
     /// Clears all faults and restarts stopped processes. An unexpected exit is a violation.
-    fn recover(&mut self) -> anyhow::Result<()> {
+    pub(crate) fn recover(&mut self) -> anyhow::Result<()> {
         let cluster = &mut self.cluster;
         cluster.network.heal()?;
         let edges = cluster.edges.iter_mut().map(|edge| &mut edge.process);

@@ -7,9 +7,8 @@ use parking_lot::Mutex;
 use tidegate_proto::sync::v1::{EdgeMessage, edge_message};
 use tidegate_sync::{
     edge::Position,
-    node::{
-        Delta, Effect, Input, NodeSession, ObjectChange, PublishedView, SessionParams, check_hello,
-    },
+    node::{Delta, Effect, Input, NodeSession, PublishedView, SessionParams, check_hello},
+    object_change::ObjectChange,
 };
 use tidegate_view::{EMPTY_ROOT, FORMAT, Manifest, SignedManifest, Signer, ViewTree, object_hash};
 

@@ -7,9 +7,8 @@ use bytes::Bytes;
 use tidegate_proto::sync::v1::{EdgeMessage, edge_message};
 use tidegate_sync::{
     edge::Preparation,
-    node::{
-        Delta, ObjectChange, PublishedView, RequestedObject, SessionParams, ValidHello, check_hello,
-    },
+    node::{Delta, PublishedView, RequestedObject, SessionParams, ValidHello, check_hello},
+    object_change::ObjectChange,
     version_cache::{Version, VersionCache},
 };
 use tidegate_view::{Hash, SignedKeyset};

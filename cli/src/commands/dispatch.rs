@@ -4,13 +4,12 @@ use clap::CommandFactory as _;
 
 use super::{
     alerts, analytics, apis, applications, apply, assets, audit, categories, cluster, completion,
-    debug, deployments, documentation, edges, edit, environments, explain, export, import, kafka,
-    keys, lint, login, media, members, notifications, plans, portal, quotas, resources, reviews,
-    roles, rollouts, score, subscriptions, tokens, user_groups, users, watch,
+    debug, deployments, dev, documentation, edges, edit, environments, explain, export, import,
+    kafka, keys, lint, login, media, members, notifications, plans, portal, quotas, resources,
+    reviews, roles, rollouts, score, subscriptions, tokens, user_groups, users, watch,
 };
 use crate::{
     args::{Cli, Command, Global},
-    dev,
     failure::Failure,
     output,
 };

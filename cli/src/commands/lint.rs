@@ -4,10 +4,11 @@ use serde_json::{Value, json};
 use tidegate_check::Checked;
 use tidegate_model::{
     Api, Asset, Notice, Violation,
+    declared_kinds::DECLARED_KINDS,
     deployed_part::{deployed_part, map_to_draft},
     document::{
-        ApiDocument, AssetDocument, DECLARED_KINDS, Manifest, SourceDocument, parse_source,
-        resolve_references, unsupported,
+        ApiDocument, AssetDocument, Manifest, SourceDocument, parse_source, resolve_references,
+        unsupported,
     },
 };
 

@@ -13,6 +13,7 @@ pub(crate) mod completion;
 mod dashboards;
 mod debug;
 mod deployments;
+mod dev;
 mod dispatch;
 mod documentation;
 mod edges;

@@ -5,7 +5,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use tidegate_model::page::PAGE_SOURCE_BYTES_MAX;
+use tidegate_model::limits::PAGE_SOURCE_BYTES_MAX;
 use tidegate_proto::admin::v1::SourceDocument;
 
 use crate::{args::FilesArgs, failure::Failure};

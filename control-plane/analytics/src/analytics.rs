@@ -1,20 +1,33 @@
 //! The analytics of a cluster, as one node sees them.
 
-use std::sync::{
-    Arc,
-    atomic::{AtomicBool, AtomicU64, Ordering},
+use std::{
+    collections::BTreeSet,
+    ops,
+    sync::{
+        Arc,
+        atomic::{AtomicBool, AtomicU64, Ordering},
+    },
 };
 
+use futures::future::join_all;
+use tidegate_analytics::INTERVAL_MS;
 use tidegate_control_peers::{NodeContext, Peers};
 use tidegate_proto::{
     admin::v1::QueryAnalyticsResponse,
-    analytics::v1::{Cell, EdgeBatch, LogPage, LogQuery, RollupQuery},
+    analytics::v1::{
+        Cell, Dimension, EdgeBatch, LogPage, LogQuery, RollupQuery, StoreStatus, Table,
+    },
 };
-use tidegate_telemetry::tasks::Tasks;
+use tidegate_telemetry::{clock::now_ms, tasks::Tasks};
 
 use crate::{
     Backend, OpenSearch, Partial, ReportQuery, Settings, SettingsError, Sqlite, Store, StoreError,
-    coverage::Data, handoff::Handoff, peer::PeerStore, reader::Reader, retention::Retention,
+    coverage::{Data, Deleted},
+    handoff::Handoff,
+    peer::PeerStore,
+    range::Range,
+    report::Reader,
+    retention::Retention,
 };
 
 /// Free space that the embedded store leaves above the node's reserve, for Raft snapshots and
@@ -208,5 +221,126 @@ impl Analytics {
         });
         let own = (self.node.node_id, Arc::clone(&self.store));
         [own].into_iter().chain(others).collect()
+    }
+}
+
+/// An edge is silent if it has reported nothing for this long. It reports every interval.
+const SILENT_MS: u64 = 3 * INTERVAL_MS;
+
+impl Analytics {
+    /// Returns the status of each node's store, without evictions of what has expired since. A node that does not respond is
+    /// left out.
+    pub async fn statuses(&self) -> Vec<(u64, StoreStatus)> {
+        let stores = self.stores();
+        let statuses = join_all(stores.iter().map(|(_, store)| store.status())).await;
+        let (rollups_ms, logs_ms) = (self.expired_ms(Data::Rollups), self.expired_ms(Data::Logs));
+        let current = stores
+            .iter()
+            .zip(statuses)
+            .filter_map(|((node, _), status)| {
+                let mut status = status.ok()?;
+                for (evicted_ms, expired_ms) in [
+                    (&mut status.rollups_evicted_ms, rollups_ms),
+                    (&mut status.logs_evicted_ms, logs_ms),
+                ] {
+                    *evicted_ms = Some(*evicted_ms)
+                        .filter(|time_ms| *time_ms > expired_ms)
+                        .unwrap_or(0);
+                }
+                Some((*node, status))
+            });
+        current.collect()
+    }
+
+    /// Returns the edges of `environments` that have reported shortly before `end_ms`.
+    ///
+    /// # Errors
+    /// When no store responds.
+    pub async fn reporting_edges(
+        &self,
+        environments: Vec<String>,
+        end_ms: u64,
+    ) -> Result<BTreeSet<String>, StoreError> {
+        let Ok(range) = Range::new(
+            (end_ms.saturating_sub(SILENT_MS), end_ms),
+            None,
+            INTERVAL_MS,
+            now_ms(),
+        ) else {
+            return Ok(BTreeSet::new());
+        };
+        let query = RollupQuery {
+            table: Table::Report.into(),
+            environments,
+            from_ms: range.from_ms,
+            to_ms: range.to_ms,
+            group_by: Dimension::Edge.into(),
+            ..RollupQuery::default()
+        };
+        Ok(self
+            .aggregate(query)
+            .await?
+            .value
+            .into_iter()
+            .map(|cell| cell.key)
+            .collect())
+    }
+
+    /// Returns those of `nodes` that were removed from the cluster.
+    ///
+    /// # Errors
+    /// Fails if the state cannot be read.
+    pub fn removed_among(&self, nodes: &[u64]) -> Result<Vec<u64>, StoreError> {
+        let removed = self
+            .node
+            .removed_nodes()
+            .map_err(|error| StoreError::unavailable(&error))?;
+        Ok(removed
+            .into_iter()
+            .map(|(node, _)| node)
+            .filter(|node| nodes.contains(node))
+            .collect())
+    }
+
+    pub(crate) async fn deleted_before(&self, data: Data) -> Deleted {
+        let evicted = self
+            .statuses()
+            .await
+            .into_iter()
+            .map(|(_, status)| match data {
+                Data::Rollups => status.rollups_evicted_ms,
+                Data::Logs => status.logs_evicted_ms,
+            });
+        Deleted {
+            expired_ms: self.expired_ms(data),
+            evicted_ms: evicted.max().unwrap_or(0),
+        }
+    }
+
+    /// Adds to `missing` the removed nodes that would still store data of `range`.
+    pub(crate) fn with_removed(
+        &self,
+        missing: Vec<u64>,
+        data: Data,
+        range: ops::Range<u64>,
+    ) -> Result<Vec<u64>, StoreError> {
+        if !self.is_embedded() {
+            return Ok(missing);
+        }
+        let from_ms = range.start.max(self.expired_ms(data));
+        let mut removed = self
+            .node
+            .removed_nodes()
+            .map_err(|error| StoreError::unavailable(&error))?;
+        removed.retain(|(_, membership)| membership.end > from_ms && membership.start < range.end);
+        let all = BTreeSet::from_iter(removed.into_iter().map(|(node, _)| node).chain(missing));
+        Ok(all.into_iter().collect())
+    }
+
+    fn expired_ms(&self, data: Data) -> u64 {
+        match data {
+            Data::Rollups => self.retention.rollups_start_ms(now_ms()),
+            Data::Logs => self.retention.logs_start_ms(now_ms()),
+        }
     }
 }

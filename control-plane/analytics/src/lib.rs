@@ -17,8 +17,8 @@ mod handoff;
 mod ingest;
 mod opensearch;
 mod peer;
+mod peer_service;
 mod range;
-mod reader;
 mod report;
 mod retention;
 mod rows;
@@ -33,9 +33,8 @@ pub use self::{
     error::{InvalidQuery, SettingsError, StoreError},
     ingest::service as ingest_service,
     opensearch::{OpenSearch, OpenSearchSettings},
-    peer::service as peer_service,
-    reader::Partial,
-    report::ReportQuery,
+    peer_service::service as peer_service,
+    report::{Partial, ReportQuery},
     retention::Retention,
     settings::{Backend, Settings},
     sqlite::Sqlite,

@@ -5,20 +5,19 @@ use std::{sync::Arc, time::Duration};
 use tidegate_control_peers::Peers;
 use tidegate_proto::{
     analytics::v1::{
-        Cell, Cells, EdgeBatch, LogPage, LogQuery, PeerAggregateRequest, PeerSearchRequest,
-        PeerStatusRequest, PeerStoreRequest, PeerStoreResponse, RollupQuery, StoreStatus,
+        Cell, EdgeBatch, LogPage, LogQuery, PeerAggregateRequest, PeerSearchRequest,
+        PeerStatusRequest, PeerStoreRequest, RollupQuery, StoreStatus,
         peer_store_service_client::PeerStoreServiceClient,
-        peer_store_service_server::{PeerStoreService, PeerStoreServiceServer},
     },
     raft::v1::ClusterStamp,
 };
-use tonic::{Code, Request, Response, Status, transport::Channel};
+use tonic::{Code, Response, Status, transport::Channel};
 
-use crate::{Analytics, Store, StoreError, store::QUERY_TIMEOUT};
+use crate::{Store, StoreError, store::QUERY_TIMEOUT};
 
 /// Longer than a store takes to give up, so that an expensive query is told from a missing node.
 const TIMEOUT: Duration = QUERY_TIMEOUT.saturating_add(Duration::from_secs(1));
-const MESSAGE_BYTES_MAX: usize = 64 * 1024 * 1024;
+pub(crate) const MESSAGE_BYTES_MAX: usize = 64 * 1024 * 1024;
 
 /// The store of another member.
 #[derive(Debug)]
@@ -116,64 +115,5 @@ impl From<StoreError> for Status {
             StoreError::TooExpensive => Self::out_of_range(error.to_string()),
             StoreError::InvalidBatch(message) => Self::invalid_argument(message),
         }
-    }
-}
-
-/// Serves this node's store to the others.
-#[derive(Debug)]
-pub struct PeerEndpoint(Arc<Analytics>);
-
-/// Returns the service to mount on the port between nodes.
-pub fn service(analytics: Arc<Analytics>) -> PeerStoreServiceServer<PeerEndpoint> {
-    PeerStoreServiceServer::new(PeerEndpoint(analytics))
-        .max_decoding_message_size(MESSAGE_BYTES_MAX)
-}
-
-impl PeerEndpoint {
-    fn admit(&self, stamp: Option<ClusterStamp>) -> Result<&dyn Store, Status> {
-        let admitted = self.0.node.consensus.admit(&stamp.unwrap_or_default());
-        admitted.map_err(|status| Status::unavailable(status.message()))?;
-        Ok(&*self.0.store)
-    }
-}
-
-#[tonic::async_trait]
-impl PeerStoreService for PeerEndpoint {
-    async fn aggregate(
-        &self,
-        request: Request<PeerAggregateRequest>,
-    ) -> Result<Response<Cells>, Status> {
-        let PeerAggregateRequest { stamp, query } = request.into_inner();
-        let cells = self.admit(stamp)?.aggregate(query.unwrap_or_default());
-        Ok(Response::new(Cells {
-            cells: cells.await?,
-        }))
-    }
-
-    async fn search(
-        &self,
-        request: Request<PeerSearchRequest>,
-    ) -> Result<Response<LogPage>, Status> {
-        let PeerSearchRequest { stamp, query } = request.into_inner();
-        let page = self.admit(stamp)?.search(query.unwrap_or_default());
-        Ok(Response::new(page.await?))
-    }
-
-    async fn store(
-        &self,
-        request: Request<PeerStoreRequest>,
-    ) -> Result<Response<PeerStoreResponse>, Status> {
-        let PeerStoreRequest { stamp, batch } = request.into_inner();
-        self.admit(stamp)?.write(batch.unwrap_or_default()).await?;
-        Ok(Response::new(PeerStoreResponse {}))
-    }
-
-    async fn get_status(
-        &self,
-        request: Request<PeerStatusRequest>,
-    ) -> Result<Response<StoreStatus>, Status> {
-        Ok(Response::new(
-            self.admit(request.into_inner().stamp)?.status().await?,
-        ))
     }
 }

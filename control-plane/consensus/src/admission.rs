@@ -1,7 +1,7 @@
 //! Admission checks for log entries and stored state. A replica stops on an entry that it cannot
 //! apply, so every proposal passes through here.
 
-use tidegate_state::{Op, StateReader, TXN_BYTES_MAX, Txn, level, query};
+use tidegate_state::{Op, StateReader, TXN_BYTES_MAX, Txn, level, op, query};
 
 use crate::error::{Error, ProposeError};
 
@@ -50,7 +50,7 @@ pub(crate) fn check_state(state: &dyn StateReader) -> Result<(), Error> {
 fn required_level(op: &Op) -> u32 {
     match op {
         Op::SetFeatureLevel(set) => set.level,
-        other => level::required(other),
+        other => op::required(other),
     }
 }
 

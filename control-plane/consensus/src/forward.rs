@@ -14,9 +14,9 @@ use tokio::{
 use tonic::Request;
 
 use crate::{
+    attempt::{Attempt, with_deadline},
     leadership::Leadership,
     peers::{Peers, TrafficClass},
-    propose::{Attempt, with_deadline},
     status::{Status, unless_deposed},
 };
 

@@ -19,9 +19,9 @@ use tokio::{
 use tonic::Request;
 
 use crate::{
+    attempt::with_deadline,
     peers::{Peers, TrafficClass},
-    propose::with_deadline,
-    read_index::WAITING_MAX,
+    pending_reads::WAITING_MAX,
     state_machine::StateMachine,
     types::TypeConfig,
 };

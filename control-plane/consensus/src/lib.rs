@@ -17,6 +17,7 @@
 #![warn(missing_docs)]
 
 mod admission;
+mod attempt;
 mod check_quorum;
 mod disk_reserve;
 mod disk_watchdog;
@@ -32,6 +33,7 @@ mod node_registry;
 mod options;
 mod peer_liveness;
 mod peers;
+mod pending_reads;
 mod pipeline;
 mod propose;
 mod read_index;

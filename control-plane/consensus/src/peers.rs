@@ -25,9 +25,10 @@ use tower::{ServiceExt as _, util::BoxCloneSyncService};
 
 use crate::{
     error::Error,
-    node_registry::{self, EvictionReason, Incarnation, NodeRegistry, StampRejection},
+    node_registry,
+    node_registry::{EvictionReason, Incarnation, NodeRegistry, StampRejection},
     options::{Options, PeerTls},
-    read_index::PendingReads,
+    pending_reads::PendingReads,
     reverted_logs::RevertedLogs,
     state_machine::AppliedBatch,
 };

@@ -16,7 +16,7 @@ use tokio::{
     time::{Instant, sleep_until},
 };
 
-use crate::{read_index::PendingReads, types::TypeConfig};
+use crate::{pending_reads::PendingReads, types::TypeConfig};
 
 /// Maximum messages in flight to one follower. Entries that arrive while the window is full are
 /// batched.

@@ -1,6 +1,6 @@
 //! Commits a transaction from any node.
 
-use std::{future::Future, time::Duration};
+use std::time::Duration;
 
 use bytes::Bytes;
 use openraft::{
@@ -9,10 +9,11 @@ use openraft::{
     impls::ProgressResponder,
 };
 use tidegate_state::{Reply, Txn};
-use tokio::time::{Instant, sleep_until, timeout_at};
+use tokio::time::Instant;
 
 use crate::{
     admission::admit,
+    attempt::{Attempt, retry_delay, with_deadline},
     disk_reserve::DiskReserve,
     error::ProposeError,
     forward::{Forwarder, Leader},
@@ -22,29 +23,9 @@ use crate::{
     types::{Command, TypeConfig},
 };
 
-/// Delay before looking for the leader again.
-const RETRY_DELAY: Duration = Duration::from_millis(50);
-
 /// Timeout of the first attempt, so that a hung leader does not use up the whole deadline. Doubles
 /// with each attempt that times out, so that a slow log is not flooded with retries.
 const ATTEMPT_TIMEOUT: Duration = Duration::from_secs(2);
-
-/// Outcome of one attempt on one node.
-#[derive(Debug)]
-pub(crate) enum Attempt {
-    /// Committed and applied; the encoded reply.
-    Done(Bytes),
-    /// This node is not the leader; carries a leader hint.
-    NotLeader(Option<u64>),
-    /// May or may not have happened; a retry with the same idempotency key is safe.
-    Unknown(String),
-    /// The leader rejects this transaction permanently.
-    Rejected(String),
-    /// The leader's disk is nearly full.
-    DiskFull(String),
-    /// The node is stopping.
-    Stopped,
-}
 
 /// Proposes on this node, which may not be the leader or may hold a different leadership.
 pub(crate) async fn propose_local(
@@ -187,14 +168,4 @@ pub(crate) async fn under(
         Attempt::DiskFull(reason) => Err(ProposeError::DiskFull(reason)),
         Attempt::Stopped => Err(ProposeError::Shutdown),
     }
-}
-
-/// The output of `future`, or `None` once the deadline has passed.
-pub(crate) async fn with_deadline<F: Future>(deadline: Instant, future: F) -> Option<F::Output> {
-    timeout_at(deadline, future).await.ok()
-}
-
-/// Sleeps for the retry delay, but not past the deadline.
-pub(crate) async fn retry_delay(deadline: Instant) {
-    sleep_until(deadline.min(Instant::now() + RETRY_DELAY)).await;
 }

@@ -3,13 +3,7 @@
 //! Readers that arrive during a confirmation share the next one, so the cost does not grow with the
 //! number of readers.
 
-use std::{
-    sync::{
-        Arc,
-        atomic::{AtomicUsize, Ordering},
-    },
-    time::Duration,
-};
+use std::time::Duration;
 
 use openraft::{
     Raft, ReadPolicy,
@@ -23,16 +17,15 @@ use tokio::{
 use tonic::Request;
 
 use crate::{
+    attempt::{retry_delay, with_deadline},
     error::ReadError,
     peers::{Peers, TrafficClass},
-    propose::{retry_delay, with_deadline},
+    pending_reads::WAITING_MAX,
     state_machine::StateMachine,
     status::{Status, unless_deposed},
     types::TypeConfig,
 };
 
-/// Maximum readers waiting for one confirmation.
-pub(crate) const WAITING_MAX: usize = 16_384;
 /// Timeout of one confirmation, after which the leader is looked up again.
 const ROUND_TIMEOUT: Duration = Duration::from_secs(2);
 
@@ -48,31 +41,6 @@ pub(crate) enum ReadIndexOutcome {
     NotLeader(Option<u64>),
     /// No quorum responded.
     Failed(String),
-}
-
-/// Counts the reads that await leadership confirmation from a quorum. Clones share it.
-#[derive(Debug, Clone, Default)]
-pub(crate) struct PendingReads(Arc<AtomicUsize>);
-
-/// Counts as one pending read until dropped.
-#[derive(Debug)]
-pub(crate) struct PendingReadGuard(Arc<AtomicUsize>);
-
-impl PendingReads {
-    pub(crate) fn register(&self) -> PendingReadGuard {
-        self.0.fetch_add(1, Ordering::SeqCst);
-        PendingReadGuard(Arc::clone(&self.0))
-    }
-
-    pub(crate) fn has_pending(&self) -> bool {
-        self.0.load(Ordering::SeqCst) > 0
-    }
-}
-
-impl Drop for PendingReadGuard {
-    fn drop(&mut self) {
-        self.0.fetch_sub(1, Ordering::SeqCst);
-    }
 }
 
 /// Confirms on this node, if it leads.

@@ -14,8 +14,7 @@ use std::{
 use futures::{StreamExt as _, stream};
 use parking_lot::Mutex;
 use tidegate_proto::raft::v1::CompareStateRequest;
-use tidegate_state::{Hash, Txn, level, op::CheckState, query};
-use tidegate_storage::StateView;
+use tidegate_state::Hash;
 use tidegate_telemetry::tasks::blocking;
 use tokio::{
     sync::mpsc,
@@ -24,30 +23,19 @@ use tokio::{
 use tonic::Request;
 
 use crate::{
-    handle::Consensus,
     node_registry::EvictionReason,
     options::Member,
     peers::{Peers, TrafficClass},
+    state_machine::CheckRequest,
     status::Status,
 };
 
-/// Minimum applied entries between two checks.
-const ENTRIES_MIN: u64 = 1_000;
-/// Minimum time between two checks. The interval is also at least `COST_FACTOR` times the last
-/// check's duration, which caps the cost at 1 % of a core.
-const INTERVAL_MIN: Duration = Duration::from_secs(10);
-const COST_FACTOR: u32 = 100;
-/// How often the leader polls whether a check is due.
-const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// Number of digests retained for slower peers.
 const DIGESTS_MAX: usize = 4;
 /// Maximum time to wait for slower peers.
-const CHECK_TIMEOUT: Duration = Duration::from_secs(120);
+pub(crate) const CHECK_TIMEOUT: Duration = Duration::from_secs(120);
 /// Timeout of one request, and the delay before the next.
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(2);
-
-/// A log index and the state snapshot to hash.
-pub(crate) type CheckRequest = (u64, StateView);
 
 /// Digests of this node, by log index.
 #[derive(Debug, Clone, Default)]
@@ -169,52 +157,6 @@ async fn fetch_digest(peers: &Peers, member: &Member, index: u64) -> Option<(u64
     let response = tokio::time::timeout(RESPONSE_TIMEOUT, client.compare_state(request));
     let digest = response.await.ok()?.ok()?.into_inner().digest;
     Some((member.id, Hash::try_from(digest.as_ref()).ok()?))
-}
-
-/// Proposes a check whenever one is due, while this node leads.
-pub(crate) async fn schedule(consensus: Consensus) {
-    let (mut last_index, mut pause) = (0, INTERVAL_MIN);
-    let mut last = Instant::now();
-    loop {
-        sleep(POLL_INTERVAL).await;
-        let status = consensus.status();
-        let is_due =
-            status.applied.saturating_sub(last_index) >= ENTRIES_MIN && last.elapsed() >= pause;
-        if !status.is_leader || !is_due {
-            continue;
-        }
-        let started = Instant::now();
-        if let Some(index) = consensus.check_replicas().await {
-            // The leader's hashing time stands in for that of the other nodes.
-            while consensus.digest_at(index).is_none() && started.elapsed() < CHECK_TIMEOUT {
-                sleep(POLL_INTERVAL).await;
-            }
-            last_index = index;
-            pause = INTERVAL_MIN.max(started.elapsed().saturating_sub(POLL_INTERVAL) * COST_FACTOR);
-        }
-        last = Instant::now();
-    }
-}
-
-impl Consensus {
-    /// Makes all nodes compare their states now, and returns the log index of the check.
-    ///
-    /// Returns `None` if the cluster's feature level lacks this entry or the proposal failed.
-    pub async fn check_replicas(&self) -> Option<u64> {
-        let level = query::feature_level(&self.state()).ok()?;
-        if level < level::NODE_RECORDS {
-            return None;
-        }
-        let txn = Txn {
-            actor: "replica check".to_owned(),
-            ops: vec![CheckState {}.into()],
-            ..Txn::default()
-        };
-        match self.propose(txn, CHECK_TIMEOUT).await {
-            Ok(tidegate_state::Reply::Done { revision, .. }) => Some(revision),
-            _ => None,
-        }
-    }
 }
 
 #[cfg(test)]

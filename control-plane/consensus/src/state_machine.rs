@@ -13,7 +13,7 @@ use openraft::{
 };
 use tidegate_state::{Event, Op, Overlay, ReadAhead, Txn, apply};
 use tidegate_storage::{
-    Commit, Error as StorageError, RaftSnapshot, SnapshotStore, StateDb, abort_process,
+    Commit, Error as StorageError, RaftSnapshot, SnapshotStore, StateDb, StateView, abort_process,
 };
 use tidegate_telemetry::tasks::blocking;
 use tokio::{
@@ -25,7 +25,6 @@ use crate::{
     admission::check_state,
     disk_reserve::DiskReserve,
     error::{Error, corrupt},
-    replica_check::CheckRequest,
     types::{
         Entry, LogId, Outcome, SnapshotMeta, StoredMembership, TypeConfig, decode, encode, mark,
     },
@@ -348,3 +347,6 @@ impl RaftSnapshotBuilder<TypeConfig> for StateMachine {
         }
     }
 }
+
+/// A log index and the state snapshot to hash.
+pub(crate) type CheckRequest = (u64, StateView);

@@ -9,11 +9,11 @@ use tokio::{sync::watch, time::Instant};
 use tonic::{Code, Request};
 
 use crate::{
+    attempt::{retry_delay, with_deadline},
     error::Error,
     members::{Outcome, alive, successor},
     options::Member,
     peers::{Peers, TrafficClass},
-    propose::{retry_delay, with_deadline},
     state_machine::StateMachine,
     status::Status,
     types::TypeConfig,

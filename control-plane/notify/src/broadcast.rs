@@ -2,21 +2,16 @@
 
 use std::{collections::HashMap, time::Duration};
 
-use reqwest::header::{
-    CONNECTION, CONTENT_LENGTH, CONTENT_TYPE, HOST, HeaderMap, HeaderName, HeaderValue,
-    TRANSFER_ENCODING,
-};
+use reqwest::header::{CONTENT_TYPE, HeaderMap};
 use serde::de::IgnoredAny;
 use tidegate_model::{AllowedNetworks, Violation, notifier::Event};
 use tidegate_webhook::ID;
 use url::Url;
 
-use crate::{error::SendError, webhook};
+use crate::{error::SendError, template::header, webhook};
 
 const URL_BYTES_MAX: usize = 2048;
 const HEADERS_MAX: usize = 20;
-/// Name and value together.
-const HEADER_BYTES_MAX: usize = 4096;
 /// Shorter than the timeout of a REST call, so that the caller learns the cause.
 const TIMEOUT: Duration = Duration::from_secs(8);
 
@@ -104,22 +99,5 @@ impl WebhookTarget {
         posted
             .unwrap_or(Err(SendError::Timeout))
             .map_err(|error| WebhookError(error.summary()))
-    }
-}
-
-pub(crate) fn header(name: &str, value: &str) -> Result<(HeaderName, HeaderValue), Violation> {
-    let invalid = |expected: &str| {
-        let shown: String = name.chars().take(64).collect();
-        Violation::new("headers", format!("{shown:?}"), expected)
-    };
-    match (name.parse(), value.parse()) {
-        _ if name.len() + value.len() > HEADER_BYTES_MAX => Err(invalid(&format!(
-            "a header of at most {HEADER_BYTES_MAX} bytes"
-        ))),
-        (Ok(name), _) if [HOST, CONNECTION, CONTENT_LENGTH, TRANSFER_ENCODING].contains(&name) => {
-            Err(invalid("a header that the node does not set itself"))
-        }
-        (Ok(name), Ok(value)) => Ok((name, value)),
-        _ => Err(invalid("a valid header name, with a value on one line")),
     }
 }

@@ -10,6 +10,7 @@ mod error;
 pub mod outbox;
 mod queue;
 mod scheduler;
+mod settings;
 mod smtp;
 mod template;
 mod webhook;
@@ -17,7 +18,8 @@ mod webhook;
 pub use self::{
     broadcast::{WebhookError, WebhookTarget},
     email::is_address,
-    scheduler::{Settings, start},
+    scheduler::start,
+    settings::Settings,
     smtp::{InvalidSmtp, Smtp},
     template::check_templates,
 };

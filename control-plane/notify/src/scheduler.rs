@@ -4,23 +4,13 @@ use std::{collections::HashMap, sync::Arc, time::Duration};
 
 use tidegate_consensus::Consensus;
 use tidegate_control_auth::keys::PropertyKeys;
-use tidegate_model::AllowedNetworks;
 use tidegate_telemetry::tasks::Tasks;
 use tokio::task::{AbortHandle, JoinSet};
 
-use crate::{Smtp, outbox, queue::Sender};
+use crate::{outbox, queue::Sender, settings::Settings};
 
 /// An empty outbox costs one read at this interval.
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
-
-/// Where this node may send notifications.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Settings {
-    /// The mail server, if there is one.
-    pub smtp: Option<Smtp>,
-    /// The addresses of webhooks.
-    pub networks: AllowedNetworks,
-}
 
 /// Spawns the task that sends notifications.
 pub fn start(consensus: Consensus, keys: PropertyKeys, settings: Settings, tasks: &Tasks) {

@@ -4,7 +4,9 @@
 
 use std::collections::BTreeMap;
 
-use reqwest::header::HeaderMap;
+use reqwest::header::{
+    CONNECTION, CONTENT_LENGTH, HOST, HeaderMap, HeaderName, HeaderValue, TRANSFER_ENCODING,
+};
 use serde_json::{Value as Json, json};
 use tidegate_expression::{Ambient, Lookup, Scope, Segment, Value};
 use tidegate_freemarker::Template;
@@ -14,7 +16,7 @@ use tidegate_model::{
 };
 use url::Url;
 
-use crate::{broadcast::header, email};
+use crate::email;
 
 /// Maximum size of all results together.
 const BYTES_MAX: usize = 256 * 1024;
@@ -197,6 +199,26 @@ impl Ambient for Renderer {
 
     fn random(&self) -> u64 {
         0
+    }
+}
+
+/// Name and value together.
+const HEADER_BYTES_MAX: usize = 4096;
+
+pub(crate) fn header(name: &str, value: &str) -> Result<(HeaderName, HeaderValue), Violation> {
+    let invalid = |expected: &str| {
+        let shown: String = name.chars().take(64).collect();
+        Violation::new("headers", format!("{shown:?}"), expected)
+    };
+    match (name.parse(), value.parse()) {
+        _ if name.len() + value.len() > HEADER_BYTES_MAX => Err(invalid(&format!(
+            "a header of at most {HEADER_BYTES_MAX} bytes"
+        ))),
+        (Ok(name), _) if [HOST, CONNECTION, CONTENT_LENGTH, TRANSFER_ENCODING].contains(&name) => {
+            Err(invalid("a header that the node does not set itself"))
+        }
+        (Ok(name), Ok(value)) => Ok((name, value)),
+        _ => Err(invalid("a valid header name, with a value on one line")),
     }
 }
 

@@ -9,7 +9,7 @@ use tokio::sync::mpsc;
 /// Maximum number of queued grant batches per stream. Further ones are dropped and requested again.
 const QUEUE_MAX: usize = 64;
 /// Number of entries at which those of disconnected edges are dropped.
-const ENTRIES_MAX: usize = crate::stream::STREAMS_MAX + 4096;
+const ENTRIES_MAX: usize = STREAMS_MAX + 4096;
 
 /// Grant channels of this node's edges, by edge process ID.
 #[derive(Debug, Default)]
@@ -79,3 +79,6 @@ impl GrantSenders {
         edges.get(&edge).map(|sender| Arc::clone(&sender.name))
     }
 }
+
+/// Maximum concurrent streams per node, one per edge.
+pub(crate) const STREAMS_MAX: usize = 20_000;

@@ -10,14 +10,8 @@ use futures::future::join_all;
 use prost::Message as _;
 use tidegate_consensus::ProposeError;
 use tidegate_proto::raft::v1::HandOverQuotasRequest;
-use tidegate_quota::{
-    EdgeId,
-    owner::{AccountTotals, Handover},
-    shard::Shard,
-};
-use tidegate_state::{
-    QuotaAccount, QuotaHandover, QuotaMark, Reply, Txn, level, op::SetHighWaterMarks, query,
-};
+use tidegate_quota::shard::Shard;
+use tidegate_state::{QuotaMark, Reply, Txn, level, op::SetHighWaterMarks, query};
 use tidegate_telemetry::{clock::now_ms, tasks::blocking};
 use tokio::time::{Instant, timeout, timeout_at};
 
@@ -28,8 +22,6 @@ use crate::{Quotas, high_water::BATCH_MAX};
 const HANDOVER_TIMEOUT: Duration = Duration::from_millis(1500);
 /// If shards are still closed after this time, the leader's owner change has failed.
 const CLOSED_MAX: Duration = Duration::from_secs(2);
-/// Maximum number of accounts stored with a window. With more, only the exact sum is stored.
-const ACCOUNTS_MAX: usize = 4096;
 /// Size at which a log entry takes no further marks.
 const ENTRY_BYTES: usize = 512 * 1024;
 
@@ -149,57 +141,11 @@ fn entries(marks: Vec<QuotaMark>) -> Vec<Vec<QuotaMark>> {
     entries
 }
 
-/// Converts a handover for the replicated state; `None` if it has too many accounts.
-pub(crate) fn to_record(handover: &Handover, epoch: u64, key: &str) -> Option<QuotaHandover> {
-    let accounts = handover.accounts.iter().map(|totals| QuotaAccount {
-        edge: totals.edge.0,
-        number: totals.number,
-        granted: totals.granted,
-        used: totals.used,
-        returned: totals.returned,
-        overdrawn: totals.overdrawn,
-    });
-    (handover.accounts.len() <= ACCOUNTS_MAX).then(|| QuotaHandover {
-        epoch,
-        number: handover.number,
-        limit: handover.limit,
-        key: key.to_owned(),
-        accounts: accounts.collect(),
-    })
-}
-
-/// Reads a stored handover; `None` unless it is for the owner of `epoch`.
-pub(crate) fn from_record(record: &QuotaHandover, epoch: u64) -> Option<Handover> {
-    let accounts = record.accounts.iter().map(|account| AccountTotals {
-        edge: EdgeId(account.edge),
-        number: account.number,
-        granted: account.granted,
-        used: account.used,
-        returned: account.returned,
-        overdrawn: account.overdrawn,
-    });
-    (record.epoch.saturating_add(1) == epoch).then(|| Handover {
-        number: record.number,
-        limit: record.limit,
-        accounts: accounts.collect(),
-    })
-}
-
 #[cfg(test)]
 mod tests {
-    use super::*;
+    use tidegate_state::QuotaHandover;
 
-    #[test]
-    fn accounts_resume_only_in_next_epoch() {
-        let handover = Handover {
-            number: 7,
-            limit: 20,
-            accounts: Vec::new(),
-        };
-        let record = to_record(&handover, 4, "key").unwrap();
-        let read = [4, 5, 6].map(|epoch| from_record(&record, epoch));
-        assert_eq!(read, [None, Some(handover), None]);
-    }
+    use super::*;
 
     #[test]
     fn entries_are_bounded_by_count_and_size() {

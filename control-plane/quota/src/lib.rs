@@ -11,6 +11,7 @@
 mod clock;
 mod grant_senders;
 mod handover;
+mod handover_record;
 mod high_water;
 mod key_parts;
 mod listing;
@@ -21,6 +22,7 @@ mod peers;
 mod quotas;
 mod reset;
 mod shard_assignment;
+mod startup;
 mod stream;
 mod tenant;
 

@@ -15,7 +15,7 @@ use tidegate_quota::{
 use tidegate_state::{QuotaMark, QuotaOwnersRecord};
 use tidegate_telemetry::clock::now_ms;
 
-use crate::{clock::Clock, handover, ownership_lease::Confirmed};
+use crate::{clock::Clock, handover_record, ownership_lease::Confirmed};
 
 /// Maximum clock skew between two owners, in milliseconds. `shard_assignment` excludes nodes that
 /// are more than half of it from the leader.
@@ -196,7 +196,7 @@ impl ShardTable {
             let (Some(counter), Some(record)) = (counter_of(&row.counter), &row.handover) else {
                 continue;
             };
-            if let Some(handover) = handover::from_record(record, epoch) {
+            if let Some(handover) = handover_record::from_record(record, epoch) {
                 state.resume(counter, row.window, &handover, now_ms);
             }
             if !record.key.is_empty() {
@@ -230,7 +230,7 @@ impl ShardTable {
             };
             for (mark, handover) in state.hand_over(self.clock.now_ms()) {
                 marks.push(QuotaMark {
-                    handover: handover::to_record(&handover, epoch, keys.get(mark.counter)),
+                    handover: handover_record::to_record(&handover, epoch, keys.get(mark.counter)),
                     ..row(&mark)
                 });
             }

@@ -9,7 +9,6 @@ use tidegate_consensus::Consensus;
 use tidegate_control_peers::{NodeContext, Peers};
 use tidegate_quota::{EdgeId, Grant};
 use tidegate_state::QuotaOwnersRecord;
-use tidegate_telemetry::tasks::Tasks;
 use tokio::{
     sync::{mpsc, watch},
     time::Instant,
@@ -17,17 +16,10 @@ use tokio::{
 use tokio_util::sync::CancellationToken;
 
 use crate::{
-    clock::Clock,
     grant_senders::GrantSenders,
-    high_water::MarkWriter,
     owned_shards::{Outcome, Reservation, ShardTable},
-    ownership,
     ownership_lease::OwnershipLease,
-    shard_assignment,
 };
-
-/// Maximum number of marks waiting to be written. Further ones are dropped and requested again.
-const RESERVATIONS_MAX: usize = 65_536;
 
 /// Quota state of this node. There is one per process, and its record of granted tokens is lost
 /// with it.
@@ -63,36 +55,6 @@ pub struct Activity {
 }
 
 impl Quotas {
-    /// Starts following shard ownership, and assigning owners while this node is the leader.
-    pub fn start(context: Arc<NodeContext>, peers: Arc<Peers>, tasks: &Tasks) -> Arc<Self> {
-        let clock = Clock::start();
-        let consensus = context.consensus.clone();
-        let (reservations, queue) = mpsc::channel(RESERVATIONS_MAX);
-        let (publish, owners) = watch::channel(Arc::default());
-        let quotas = Arc::new(Self {
-            owned_shards: ShardTable::new(clock),
-            grant_senders: GrantSenders::default(),
-            ownership_lease: OwnershipLease::start(consensus.clone(), clock, tasks),
-            reservations,
-            mark_writer: tokio::sync::Mutex::default(),
-            closed: parking_lot::Mutex::default(),
-            owners,
-            context,
-            peers,
-            boot_id: rand::random_range(1..=u64::MAX),
-            reports: AtomicU64::new(0),
-            marks_written: AtomicU64::new(0),
-        });
-        let mark_writer_task = MarkWriter::new(consensus, Arc::clone(&quotas));
-        tasks.spawn("quota marks", mark_writer_task.write(queue));
-        tasks.spawn(
-            "quota ownership",
-            ownership::follow(Arc::clone(&quotas), publish),
-        );
-        tasks.spawn("quota owners", shard_assignment::run(Arc::clone(&quotas)));
-        quotas
-    }
-
     /// Returns the owner activity of this node.
     pub fn activity(&self) -> Activity {
         Activity {

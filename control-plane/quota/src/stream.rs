@@ -22,10 +22,11 @@ use tokio_stream::{Stream, wrappers::ReceiverStream};
 use tokio_util::sync::CancellationToken;
 use tonic::{Request, Response, Status, Streaming};
 
-use crate::{Quotas, owned_shards::Outcome, ownership_lease::Confirmed, tenant::Tenant};
+use crate::{
+    Quotas, grant_senders::STREAMS_MAX, owned_shards::Outcome, ownership_lease::Confirmed,
+    tenant::Tenant,
+};
 
-/// Maximum concurrent streams per node, one per edge.
-pub(crate) const STREAMS_MAX: usize = 20_000;
 /// Maximum reports or grants per message.
 const BATCH_MAX: usize = 1000;
 /// Maximum message size. 1,000 reports with keys take 400 KB.

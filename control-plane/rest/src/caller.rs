@@ -31,7 +31,7 @@ use tonic::{
 };
 use tower::util::BoxCloneSyncService;
 
-use crate::{browser::session_token, input::invalid_field};
+use crate::{cookies::session_token, input::invalid_field};
 
 /// The gRPC services behind their authentication layer, called in process.
 pub type AdminApi = BoxCloneSyncService<Request<Body>, Response<Body>, Infallible>;

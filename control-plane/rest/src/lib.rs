@@ -15,6 +15,7 @@
 mod browser;
 mod caller;
 mod console;
+mod cookies;
 mod definition;
 mod input;
 mod media_files;
@@ -22,6 +23,7 @@ mod openapi;
 mod operation;
 mod ownership;
 mod page;
+mod paths;
 mod portal;
 mod response;
 mod router;

@@ -19,8 +19,9 @@ use tonic::Code;
 use crate::{
     caller::{AdminApi, client, client_of},
     input::invalid_field,
-    response::{self, internal},
-    router::{BASE_V1, ORGANIZATION},
+    paths::{BASE_V1, ORGANIZATION},
+    response,
+    response::internal,
 };
 
 /// The content never changes, but a deleted file should leave caches within a day.

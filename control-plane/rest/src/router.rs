@@ -17,19 +17,17 @@ use tower_http::cors::{AllowOrigin, CorsLayer};
 use crate::{
     browser,
     caller::{AdminApi, Caller, IDEMPOTENCY_KEY},
+    cookies,
     input::{discard, invalid_field},
     media_files::media_files,
     openapi,
     operation::{Operation, PathValues},
+    paths::{BASE_V1, ORGANIZATION},
     response, routes,
 };
 
 /// Base paths of the environments.
 const BASES: [&str; 2] = ["/management/v2", "/management/v2/organizations/{orgId}"];
-/// Base path of the operations that Gravitee has only in its management API v1.
-pub(crate) const BASE_V1: &str = "/management/organizations/{orgId}";
-/// The only organisation.
-pub(crate) const ORGANIZATION: &str = "DEFAULT";
 /// Maximum number of allowed origins.
 const ORIGINS_MAX: usize = 100;
 
@@ -140,7 +138,7 @@ pub(crate) fn protect(router: Router, origins: Option<&Origins>) -> Router {
             }
         }
     }));
-    router.layer(middleware::from_fn(browser::adapt_response))
+    router.layer(middleware::from_fn(cookies::adapt_response))
 }
 
 pub(crate) fn allow_origins(router: Router, origins: Option<&Origins>) -> Router {

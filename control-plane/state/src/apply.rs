@@ -4,8 +4,9 @@ use crate::{
     Event, Precondition, ReadError, Reply, ResourceKind, StateReader, Txn, Write,
     bounds::Bounds,
     event_log, idempotency, key, level, op,
-    rejection::{OpError, Rejection, code},
-    txn_overlay::{TxnOverlay, decode_stored},
+    query::decode_stored,
+    rejection::{ApplyError, OpError, Rejection, code},
+    txn_overlay::TxnOverlay,
 };
 
 /// Result of applying a transaction. Commit `writes` together with the applied index.
@@ -17,22 +18,6 @@ pub struct Applied {
     pub reply: Reply,
     /// The resulting events, in order; empty unless the reply is a first `Done`.
     pub events: Vec<Event>,
-}
-
-/// A fatal error that stops the replica. Never sent to a proposer.
-#[derive(Debug, thiserror::Error)]
-pub enum ApplyError {
-    /// The state cannot be read.
-    #[error("cannot read the state")]
-    Read(#[from] ReadError),
-    /// The transaction, or the level it sets, is of a newer release.
-    #[error("needs feature level {needed}, this release has {supported}")]
-    LevelTooNew {
-        /// Level needed.
-        needed: u32,
-        /// Level of this release.
-        supported: u32,
-    },
 }
 
 /// Maximum operations per transaction, and likewise preconditions.
@@ -125,7 +110,7 @@ fn attempt<'a>(
     let mut overlay = TxnOverlay::new(reader, index, txn, bounds);
     for (position, op) in txn.ops.iter().enumerate() {
         let outcome =
-            level::check_cluster(overlay.state(), op).and_then(|()| op::run(&mut overlay, op));
+            op::check_cluster(overlay.state(), op).and_then(|()| op::run(&mut overlay, op));
         match outcome {
             Ok(()) => {}
             Err(OpError::Fatal(error)) => return Err(error),

@@ -41,3 +41,7 @@ impl Bounds {
         quota_mark_retention_ms: QUOTA_MARK_RETENTION_MS,
     };
 }
+
+/// Maximum total slashes in the listener claims that one transaction adds. Each costs a lookup of
+/// the prefix before it, during which nothing else is applied.
+pub const TXN_CLAIM_SLASHES_MAX: usize = 50_000;

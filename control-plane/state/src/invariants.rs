@@ -165,7 +165,7 @@ fn check_environment(
         .scan(Table::Deployment, &prefix, None, usize::MAX)
         .unwrap()
     {
-        let stored = crate::txn_overlay::decode_stored(Table::Deployment, &bytes).unwrap();
+        let stored = query::decode_stored(Table::Deployment, &bytes).unwrap();
         let deployment: DeploymentRecord = prost::Message::decode(stored.value).unwrap();
         rebuild.refer(&deployment.object_hash);
         rebuild.refer(&deployment.document_hash);

@@ -4,11 +4,7 @@
 //! by [`SetFeatureLevel`](crate::op::SetFeatureLevel) once all are upgraded; until then newer operations are rejected
 //! everywhere alike. A transaction that demands more than the release has is fatal: skipping it would diverge.
 
-use crate::{
-    ApplyError, AssetSharing, Op, StateReader, code,
-    query::{self},
-    rejection::{OpError, reject},
-};
+use crate::ApplyError;
 
 /// The highest feature level of this release.
 ///
@@ -87,75 +83,6 @@ pub const WEBHOOK_POSITIONS: u32 = 6;
 /// Level from which deployments of message APIs state the scope of their consumer groups.
 pub const GROUP_SCOPES: u32 = 6;
 
-/// Returns the level that introduced an operation or the fields that it uses.
-pub fn required(op: &Op) -> u32 {
-    match op {
-        Op::PutSubscription(op)
-            if op
-                .record
-                .webhook
-                .as_ref()
-                .is_some_and(|webhook| webhook.has_newer_fields()) =>
-        {
-            WEBHOOK_POSITIONS
-        }
-        Op::PutSubscription(op) if op.record.webhook.is_some() => WEBHOOKS,
-        Op::PutSubscription(op) if op.record.accepted_terms.is_some() => TERMS,
-        Op::PutSubscription(op) if op.record.keys.iter().any(|key| !key.scram.is_empty()) => {
-            SCRAM_KEYS
-        }
-        Op::PutApi(op)
-            if !op.record.removed_closed_plans.is_empty()
-                || !op.record.rolled_back_plan_ids.is_empty() =>
-        {
-            CLOSED_PLANS
-        }
-        Op::PutToken(op) if !op.record.user.is_empty() => USERS,
-        Op::PutAsset(op) if op.record.sharing() != AssetSharing::Unspecified => OWNERSHIP,
-        Op::DeleteEnvironment(_) => ENVIRONMENT_DELETION,
-        Op::AppendAudit(op) if op.is_charged_to_actor => OWNERSHIP,
-        Op::AppendAudit(_) => AUDIT,
-        Op::PutFallback(_) => FALLBACKS,
-        Op::Deploy(op) if op.is_candidate => ROLLOUTS,
-        Op::DeployAsset(op) if op.is_candidate => ASSET_ROLLOUTS,
-        Op::PutWaves(op) if op.asset_kind != 0 => ASSET_ROLLOUTS,
-        Op::EndRollout(op) if op.asset_kind != 0 => ASSET_ROLLOUTS,
-        Op::PutWaves(_) | Op::EndRollout(_) => ROLLOUTS,
-        Op::PutApi(_)
-        | Op::DeleteApi(_)
-        | Op::Deploy(_)
-        | Op::SetApiState(_)
-        | Op::PutApplication(_)
-        | Op::DeleteApplication(_)
-        | Op::PutSubscription(_)
-        | Op::PutToken(_)
-        | Op::DeleteToken(_)
-        | Op::PutEnvironment(_)
-        | Op::PutKeyset(_)
-        | Op::PutCluster(_)
-        | Op::RegisterView(_)
-        | Op::UnregisterView(_)
-        | Op::PublishView(_)
-        | Op::RecordRejection(_)
-        | Op::SetFeatureLevel(_)
-        | Op::PutAsset(_)
-        | Op::DeleteAsset(_)
-        | Op::DeployAsset(_)
-        | Op::WithdrawAsset(_)
-        | Op::PutDynamicValues(_)
-        | Op::Join(_)
-        | Op::RevokeIdentity(_)
-        | Op::PutAuthority(_)
-        | Op::PutSigningKey(_) => 1,
-        Op::PutNode(_) | Op::CheckState(_) => NODE_RECORDS,
-        Op::SeeIdentities(_) | Op::ForgetIdentities(_) => SEEN_IDENTITIES,
-        Op::PutQuotaOwners(_) | Op::MarkQuotas(_) => QUOTAS,
-        Op::SetHighWaterMarks(_) => EXACT_QUOTA_MARKS,
-        Op::PutDocument(op) => op.level.max(DOCUMENTS),
-        Op::DeleteDocument(_) => DOCUMENTS,
-    }
-}
-
 /// Stops the replica when the transaction is of a newer release.
 pub(crate) fn check_release(min_level: u32) -> Result<(), ApplyError> {
     if min_level > SUPPORTED {
@@ -163,21 +90,6 @@ pub(crate) fn check_release(min_level: u32) -> Result<(), ApplyError> {
             needed: min_level,
             supported: SUPPORTED,
         });
-    }
-    Ok(())
-}
-
-/// Rejects an operation that not all members understand yet.
-pub(crate) fn check_cluster(reader: &dyn StateReader, op: &Op) -> Result<(), OpError> {
-    let needed = required(op);
-    // Every cluster has level 1: no need to read it for the operations that are as old as the format.
-    if needed <= 1 {
-        return Ok(());
-    }
-    let level = query::feature_level(reader)?;
-    if needed > level {
-        let message = format!("needs feature level {needed}, the cluster has {level}");
-        return Err(reject(code::FEATURE_LEVEL, "", message));
     }
     Ok(())
 }

@@ -32,37 +32,41 @@ mod read_ahead;
 pub mod record;
 mod rejection;
 mod reply;
+mod resource_kind;
 mod stored_message;
 mod table;
 mod txn;
 mod txn_overlay;
 
-pub use apply::{Applied, ApplyError, apply};
+pub use apply::{Applied, apply};
 pub use bounds::{
     DEPLOYMENTS_PER_API_MAX, EVENTS_MAX, IDEMPOTENCY_RECORDS_MAX, QUOTA_MARKS_PER_TENANT_MAX,
-    REJECTIONS_PER_DEPLOYMENT_MAX, VIEWS_PER_ENVIRONMENT_MAX,
+    REJECTIONS_PER_DEPLOYMENT_MAX, TXN_CLAIM_SLASHES_MAX, VIEWS_PER_ENVIRONMENT_MAX,
 };
 pub use collection::{Applications, Collection, Documents, NamedRecord};
 pub use digest::{Digest, Hash, digest};
 pub use event::{Event, LiveChange, PublishedView};
+pub use idempotency::recall as recorded_reply;
 pub use memory::MemoryState;
-pub use op::{DocumentRecord, Op};
+pub use op::Op;
 pub use overlay::Overlay;
 pub use query::{Page, Resource};
 pub use quota::{QuotaAccount, QuotaHandover, QuotaMark, QuotaOwner, QuotaOwnersRecord};
 pub use read_ahead::ReadAhead;
 pub use record::{
     ApiRecord, ApplicationRecord, AssetKind, AssetRecord, AssetSharing, AuthorityRecord,
-    ClusterRecord, DeploymentRecord, DynamicValuesRecord, EdgeRejection, EnvironmentRecord,
-    IdentityRecord, KeyRecord, KeysetRecord, LiveRecord, ManifestRecord, NodeRecord, Role,
-    RolloutSubject, SigningKeyRecord, SigningSecretRecord, Stored, SubscriptionRecord,
-    SubscriptionStatus, TagSet, TermsRecord, TokenRecord, ViewRecord, WebhookRecord,
+    ClusterRecord, DeploymentRecord, DocumentRecord, DynamicValuesRecord, EdgeRejection,
+    EnvironmentRecord, IdentityRecord, KeyRecord, KeysetRecord, LiveRecord, ManifestRecord,
+    NodeRecord, Role, RolloutSubject, SigningKeyRecord, SigningSecretRecord, Stored,
+    SubscriptionRecord, SubscriptionStatus, TagSet, TermsRecord, TokenRecord, ViewRecord,
+    WebhookRecord,
 };
-pub use rejection::code;
+pub use rejection::{ApplyError, code};
 pub use reply::Reply;
+pub use resource_kind::ResourceKind;
 pub use stored_message::display_message;
 pub use table::{ReadError, StateReader, Table, Write};
-pub use txn::{DecodeError, Precondition, ResourceKind, TXN_BYTES_MAX, TXN_CLAIM_SLASHES_MAX, Txn};
+pub use txn::{DecodeError, Precondition, TXN_BYTES_MAX, Txn};
 
 #[cfg(test)]
 mod identity_tests;

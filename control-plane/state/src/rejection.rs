@@ -1,6 +1,6 @@
 //! Rejection codes and shared validation of operations.
 
-use crate::{ApplyError, ReadError};
+use crate::ReadError;
 
 /// Codes of [`Reply::Rejected`](crate::Reply::Rejected). Stable: clients and logs match on them.
 pub mod code {
@@ -110,4 +110,20 @@ pub(crate) fn check_hash(field: &str, hash: &[u8]) -> Result<(), OpError> {
         return Err(reject(code::INVALID, field, "expected 32 bytes"));
     }
     Ok(())
+}
+
+/// A fatal error that stops the replica. Never sent to a proposer.
+#[derive(Debug, thiserror::Error)]
+pub enum ApplyError {
+    /// The state cannot be read.
+    #[error("cannot read the state")]
+    Read(#[from] ReadError),
+    /// The transaction, or the level it sets, is of a newer release.
+    #[error("needs feature level {needed}, this release has {supported}")]
+    LevelTooNew {
+        /// Level needed.
+        needed: u32,
+        /// Level of this release.
+        supported: u32,
+    },
 }

@@ -12,7 +12,7 @@ use crate::{
     bounds::Bounds,
     code, key,
     key::Index,
-    query::{self, Record},
+    query::{self, Record, decode_stored},
     rejection::{OpError, reject},
 };
 
@@ -244,16 +244,4 @@ impl<'a> TxnOverlay<'a> {
         let value = (count > 0).then(|| Bytes::copy_from_slice(&count.to_be_bytes()));
         self.write(Table::Object, key::object_count(hash), value);
     }
-}
-
-/// Decodes the envelope of a resource.
-pub(crate) fn decode_stored(table: Table, bytes: &Bytes) -> Result<Stored, ReadError> {
-    Stored::decode(bytes.clone()).map_err(|error| ReadError::corrupt(table, error.to_string()))
-}
-
-/// Reads a stored hash.
-pub(crate) fn stored_hash(table: Table, bytes: &[u8]) -> Result<Hash, ReadError> {
-    bytes
-        .try_into()
-        .map_err(|_wrong_length| ReadError::corrupt(table, "a hash is not 32 bytes"))
 }

@@ -7,13 +7,8 @@ use http::{HeaderName, header::COOKIE};
 use tidegate_model::api::Api;
 use tidegate_policy::ExchangeRequest;
 
-use crate::{
-    plan::{ApiKeyLocation, CompiledPlan, Security},
-    spans::ApiTracing,
-};
+use crate::plan::{ApiKeyLocation, CompiledPlan, Security};
 
-/// The replacement that the semantic conventions prescribe.
-const REDACTED_IN_SPANS: &str = "REDACTED";
 const REDACTED_IN_LOGS: &str = "*****";
 
 /// Parts of the names of headers, parameters and attributes whose values are credentials.
@@ -30,7 +25,7 @@ const SENSITIVE: [&str; 10] = [
     "token",
 ];
 /// Shorter values would match everywhere. Under a sensitive name they are still redacted.
-const VALUE_BYTES_MIN: usize = 6;
+pub(crate) const VALUE_BYTES_MIN: usize = 6;
 /// Logs have payloads, in which the value of a cookie such as `theme=default` is no credential.
 const LOGGED_COOKIE_BYTES_MIN: usize = 16;
 /// Bounds the work for a request with hundreds of cookies. Its other headers come first.
@@ -75,10 +70,10 @@ impl fmt::Debug for ApiCredentials {
 
 /// Redacts values by their name, and wherever a policy has copied a value that had such a name.
 pub struct Redactor {
-    api: Arc<ApiCredentials>,
-    values: RefCell<Vec<String>>,
-    replacement: &'static str,
-    cookie_bytes_min: usize,
+    pub(crate) api: Arc<ApiCredentials>,
+    pub(crate) values: RefCell<Vec<String>>,
+    pub(crate) replacement: &'static str,
+    pub(crate) cookie_bytes_min: usize,
 }
 
 impl Redactor {
@@ -91,17 +86,6 @@ impl Redactor {
             replacement: REDACTED_IN_LOGS,
             cookie_bytes_min: LOGGED_COOKIE_BYTES_MIN,
         }
-    }
-
-    /// Returns a redactor for the spans of a request, before its plan removes its credentials.
-    #[must_use]
-    pub fn of(request: &ExchangeRequest, tracing: &ApiTracing) -> Self {
-        Self {
-            replacement: REDACTED_IN_SPANS,
-            cookie_bytes_min: VALUE_BYTES_MIN,
-            ..Self::for_logs(&tracing.credentials)
-        }
-        .with_request(request)
     }
 
     /// Learns the credentials of a request.

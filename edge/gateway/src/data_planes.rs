@@ -5,8 +5,8 @@ use std::{io, sync::Arc, time::Duration};
 
 use tidegate_edge_core::{
     access_log::{AccessLog, AccessLogWriter, RecordExport},
-    compile::NodeInfo,
     data_plane::{BoundListener, DataPlane, Listeners, StartContext, StartError},
+    node::NodeInfo,
     outbound::ServiceSettings,
     watch::{EndpointWatcher, WatchSource},
 };

@@ -5,6 +5,7 @@ mod addresses;
 mod analytics;
 mod cache;
 mod cache_retry;
+mod certificate_expiry;
 mod certificates;
 mod config;
 mod data_planes;
@@ -32,8 +33,8 @@ use anyhow::Context as _;
 use clap::Parser as _;
 
 use self::{
-    config::{Config, RawConfig},
-    secrets::{SecretRuntime, SettingSecrets},
+    config::{Config, RawConfig, SettingSecrets},
+    secrets::SecretRuntime,
 };
 
 #[global_allocator]

@@ -13,7 +13,7 @@ use arc_swap::{ArcSwap, ArcSwapOption};
 use tidegate_sync::edge::{Alarm, Position};
 use tokio_util::sync::CancellationToken;
 
-use crate::{analytics::RolloutCounters, certificates::Expiry};
+use crate::{analytics::RolloutCounters, certificate_expiry::Expiry};
 
 /// One API of the active configuration, for display.
 #[derive(Debug, Clone, serde::Serialize)]

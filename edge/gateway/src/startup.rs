@@ -11,7 +11,7 @@ use std::{
 use anyhow::Context as _;
 use prometheus_client::registry::Registry;
 use tidegate_edge_core::{
-    compile::{NodeInfo, ServerIds},
+    node::{NodeInfo, ServerIds},
     outbound::ServiceSettings,
 };
 use tidegate_model::TagSelector;
@@ -38,14 +38,16 @@ use crate::{
     cache_retry,
     config::{Config, JoinSource},
     data_planes::{DataPlanes, RunningPlanes},
-    export, mark_stable,
-    membership::{self, Membership},
+    export, mark_stable, membership,
+    membership::Membership,
     node_state::NodeState,
     query_handlers::QueryHandlers,
     quota::{RateLimiting, SharedCounters},
-    relay::{self, Relay, Reports},
-    secrets::{SecretMetrics, Secrets, recompile_on_change},
-    sync_client::{Local, Sources, SyncClient},
+    relay,
+    relay::{Relay, Reports},
+    secrets::{SecretMetrics, Secrets},
+    sync_client,
+    sync_client::{Local, Sources, SyncClient, recompile_on_change},
     technical, wiring,
 };
 
@@ -131,7 +133,7 @@ pub(crate) fn run(config: &Config, secrets: &Secrets) -> anyhow::Result<()> {
     let tasks = Tasks::new();
     {
         let _entered = runtime.enter();
-        let membership = membership::run(member, sender, Arc::clone(&local));
+        let membership = sync_client::renew_certificate(member, sender, Arc::clone(&local));
         tasks.spawn("membership", membership);
         tasks.spawn("sync client", client.run());
         if let Some((relay, listener)) = relaying {

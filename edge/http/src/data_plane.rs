@@ -4,17 +4,18 @@ use std::sync::Arc;
 
 use prometheus_client::registry::Registry;
 use tidegate_edge_core::{
-    compile::{NodeInfo, ObjectRejection},
+    compile::ObjectRejection,
     data_plane::{
         BoundListener, DataPlane, ListenerSettings, Listeners, StagedConfig, StartContext,
         StartError,
     },
+    node::NodeInfo,
     tls::{ListenerTls, TlsProfile},
     watch::WatchSource,
 };
 use tidegate_edge_transport::{
-    bind::{Balancers, ListenAddresses, Workers, start_workers},
-    server::Limits,
+    bind::{ListenAddresses, Workers, start_workers},
+    server::{Balancers, Limits},
 };
 use tidegate_model::ConfigSnapshot;
 use tokio_util::sync::CancellationToken;

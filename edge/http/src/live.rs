@@ -4,8 +4,9 @@ use std::{any::Any, fmt::Debug, sync::Arc};
 
 use arc_swap::ArcSwapOption;
 use tidegate_edge_core::{
-    discovery::DiscoveredGroup, endpoint::CompiledGroup, health::CheckedEndpoint,
-    watch::WatchSource,
+    discovery::DiscoveredGroup,
+    endpoint::CompiledGroup,
+    watch::{CheckedEndpoint, WatchSource},
 };
 use tokio::sync::watch;
 

@@ -9,17 +9,17 @@
 mod client;
 #[cfg(test)]
 mod client_tests;
+mod config;
 mod connection;
 mod consumer;
 mod error;
 pub mod login;
-mod metadata;
 mod partition;
-mod producer;
 mod retry;
 
 pub use self::{
-    client::{Client, ClientConfig},
+    client::Client,
+    config::ClientConfig,
     consumer::{Commits, Consumed, Consumer, ConsumerOptions, LagProbe, Receipt, Topics},
     error::ClientError,
     partition::{Cursor, Partition},

@@ -5,7 +5,10 @@ use std::sync::Arc;
 use tidegate_kafka_codec::Text;
 use tidegate_kafka_rewrite as rewrite;
 
-use crate::{naming::HostPatterns, ports::Ports, routes::KafkaApi};
+use crate::{
+    naming::HostPatterns,
+    routes::{KafkaApi, Ports},
+};
 
 /// Advertised addresses and metadata of the cluster behind an API.
 #[derive(Debug)]

@@ -5,8 +5,9 @@ use std::{net::SocketAddr, sync::Arc};
 use prometheus_client::registry::Registry;
 use serde_json::json;
 use tidegate_edge_core::{
-    compile::{NodeInfo, ObjectRejection},
+    compile::ObjectRejection,
     data_plane::{BoundListener, DataPlane, Listeners, StagedConfig, StartContext, StartError},
+    node::NodeInfo,
     tls::TlsProfile,
 };
 use tidegate_edge_transport::trusted_proxies::TrustedProxies;

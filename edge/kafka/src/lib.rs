@@ -6,22 +6,22 @@
 //! one broker connection: Kafka's ordering, fetch sessions and throttling depend on it.
 #![warn(missing_docs)]
 
+mod accepted;
 mod advertised_brokers;
 mod applications;
 mod authentication;
+mod close_reason;
 mod cluster;
 mod connection_limit;
 mod data_plane;
 mod fingerprint;
 mod frames;
+mod limits;
 mod listen;
-mod live;
 mod memory_budget;
 mod metrics;
 mod naming;
 mod peer;
-mod port_claims;
-mod ports;
 mod record;
 mod routes;
 mod session;
@@ -34,11 +34,10 @@ mod usage;
 
 pub use self::{
     data_plane::{KafkaDataPlane, KafkaSettings},
-    listen::{KafkaEdge, KafkaLimits, KafkaListen, KafkaParts, StartError},
-    live::KafkaLive,
+    limits::KafkaLimits,
+    listen::{KafkaEdge, KafkaListen, KafkaParts, StartError},
     metrics::KafkaMetrics,
     naming::{HostPatterns, NamingError},
-    ports::PlainPorts,
-    routes::{AdvertisedListeners, KafkaApi, KafkaRoutes, compile},
+    routes::{AdvertisedListeners, KafkaApi, KafkaLive, KafkaRoutes, PlainPorts, compile},
     sessions::{KafkaSession, KafkaSessions},
 };

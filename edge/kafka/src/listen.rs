@@ -17,7 +17,7 @@ use std::{
 use arc_swap::ArcSwap;
 use rustls::ServerConfig;
 use tidegate_edge_core::{
-    access_log::AccessLog, analytics::Collector, compile::NodeInfo, outbound::ServiceSettings,
+    access_log::AccessLog, analytics::Collector, node::NodeInfo, outbound::ServiceSettings,
 };
 use tidegate_edge_transport::{
     io::{configure_long_lived, listen},
@@ -29,7 +29,7 @@ use tidegate_edge_transport::{
 use tidegate_kafka_codec::Text;
 use tokio::{
     net::TcpListener,
-    sync::{OwnedSemaphorePermit, Semaphore, mpsc},
+    sync::{Semaphore, mpsc},
     task::LocalSet,
 };
 use tokio_util::{
@@ -38,14 +38,14 @@ use tokio_util::{
 };
 
 use crate::{
+    accepted::{AcceptedConnection, Ingress, LoadGuard},
     authentication::Worker,
     cluster::{BrokerDiscovery, Cluster, DiscoveryRequest, refresh_loop},
     connection_limit::ConnectionLimit,
-    live::KafkaLive,
+    limits::KafkaLimits,
     memory_budget::MemoryBudget,
     metrics::{KafkaMetrics, RejectReason},
-    ports::{OpenedPort, PlainPorts, PortTarget, Ports},
-    routes::AdvertisedListeners,
+    routes::{AdvertisedListeners, KafkaLive, OpenedPort, PlainPorts, Ports},
     session::{Server, SharedBudgets, serve},
     sessions::KafkaSessions,
     splice::SPLICE_PIPES_MAX,
@@ -61,59 +61,6 @@ const PORT_RETRY_INTERVAL: Duration = Duration::from_secs(1);
 const ACCEPT_QUEUE_MAX: usize = 256;
 /// Capacity of the queue of newly bound ports.
 const OPENED_MAX: usize = 1024;
-
-/// Limits and timeouts of Kafka connections.
-#[derive(Debug, Clone)]
-pub struct KafkaLimits {
-    /// Timeout for a client's handshake and authentication.
-    pub authentication_timeout: Duration,
-    /// Time after which a client must re-authenticate, in addition to its token's expiry.
-    pub session_lifetime: Option<Duration>,
-    /// Maximum size of a request, in bytes.
-    pub request_bytes_max: usize,
-    /// Memory budget for requests larger than 1 MiB, of which one API may use half; further
-    /// requests wait.
-    pub large_requests_bytes_max: usize,
-    /// The same for responses, until clients have read them.
-    pub large_responses_bytes_max: usize,
-    /// Base timeout for a client to finish sending a request or reading a response. Progress
-    /// extends it up to four times.
-    pub frame_timeout: Duration,
-    /// Timeout for a broker's response, in addition to the request's own timeout.
-    pub response_timeout: Duration,
-    /// Time without a request or response after which a connection is closed.
-    pub idle_timeout: Duration,
-    /// Maximum number of open connections; one API may use half of them.
-    pub connections_max: usize,
-    /// Time for which a connection keeps its old configuration after a deployment.
-    pub config_grace_period: Duration,
-    /// Time for in-flight requests to finish when a connection must close.
-    pub close_grace_period: Duration,
-    /// Time for connections to close on shutdown.
-    pub drain_timeout: Duration,
-}
-
-impl Default for KafkaLimits {
-    fn default() -> Self {
-        Self {
-            authentication_timeout: Duration::from_secs(10),
-            session_lifetime: None,
-            // The default limit of Kafka brokers.
-            request_bytes_max: 100 * 1024 * 1024,
-            large_requests_bytes_max: 1024 * 1024 * 1024,
-            large_responses_bytes_max: 1024 * 1024 * 1024,
-            frame_timeout: Duration::from_secs(30),
-            response_timeout: Duration::from_secs(35),
-            // Longer than most clients, which close after nine minutes, and shorter than brokers, whose close would look like a
-            // failure.
-            idle_timeout: Duration::from_secs(570),
-            connections_max: 32 * 1024,
-            config_grace_period: Duration::ZERO,
-            close_grace_period: Duration::from_secs(10),
-            drain_timeout: Duration::from_secs(30),
-        }
-    }
-}
 
 /// The TLS listener, shared by all APIs.
 #[derive(Debug)]
@@ -179,35 +126,6 @@ pub struct KafkaEdge {
     plain: PlainPorts,
     stop: CancellationToken,
     threads: Vec<JoinHandle<bool>>,
-}
-
-/// The listener on which a connection arrived.
-#[derive(Debug, Clone)]
-pub(crate) enum Ingress {
-    /// The TLS listener.
-    Tls,
-    /// A plaintext port of one API or broker.
-    Plain(PortTarget),
-}
-
-/// An accepted connection on its way to a worker.
-#[derive(Debug)]
-pub(crate) struct AcceptedConnection {
-    pub(crate) stream: std::net::TcpStream,
-    pub(crate) remote: SocketAddr,
-    pub(crate) ingress: Ingress,
-    /// Held for the lifetime of the connection.
-    _guards: (OwnedSemaphorePermit, LoadGuard),
-}
-
-/// Guard that counts a connection towards its worker's load.
-#[derive(Debug)]
-struct LoadGuard(Arc<AtomicUsize>);
-
-impl Drop for LoadGuard {
-    fn drop(&mut self) {
-        self.0.fetch_sub(1, Ordering::Relaxed);
-    }
 }
 
 /// Dispatches connections to workers.

@@ -22,7 +22,7 @@ use tidegate_telemetry::names;
 
 use crate::{
     applications::{Applications, SessionGuard},
-    session::CloseReason,
+    close_reason::CloseReason,
     sessions::KafkaSession,
     usage::{TopicUsage, Usage},
 };

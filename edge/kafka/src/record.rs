@@ -15,7 +15,7 @@ use tidegate_edge_core::access_log::AccessRecord;
 use tidegate_kafka_codec::{ApiKey, Meaning, Struct, Text, Value};
 use uuid::Uuid;
 
-use crate::{routes::KafkaApi, session::CloseReason, sessions::KafkaSession};
+use crate::{close_reason::CloseReason, routes::KafkaApi, sessions::KafkaSession};
 
 /// Error key of a request that a policy has denied.
 pub(crate) const REQUEST_DENIED: &str = "KAFKA_REQUEST_DENIED";

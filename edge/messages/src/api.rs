@@ -5,10 +5,7 @@ use std::{
     time::Duration,
 };
 
-use tidegate_edge_core::{
-    compile::{ApiRejection, NodeInfo},
-    redactor::ApiCredentials,
-};
+use tidegate_edge_core::{compile::ApiRejection, node::NodeInfo, redactor::ApiCredentials};
 use tidegate_expression::Scope;
 use tidegate_model::{
     ApiObject,

@@ -4,7 +4,10 @@ use http::StatusCode;
 use tidegate_expression::Text;
 use tidegate_policy::Failure;
 
-use crate::endpoint::{EndpointError, Position};
+use crate::{
+    endpoint::{EndpointError, Position},
+    error_response::failure,
+};
 
 const CONNECTION_FAILED: &str = "FAILURE_ENDPOINT_CONNECTION_FAILED";
 
@@ -21,10 +24,6 @@ pub(crate) fn describe(failure: &Failure) -> String {
         detail,
     ];
     parts.into_iter().flatten().collect::<Vec<_>>().join(": ")
-}
-
-pub(crate) fn failure(status: StatusCode, key: &'static str, message: &str) -> Box<Failure> {
-    Box::new(Failure::new(status).with_key(key).with_message(message))
 }
 
 pub(crate) fn unauthorized() -> Box<Failure> {

@@ -14,6 +14,7 @@ mod api;
 mod brokers;
 mod endpoint;
 mod entrypoint;
+mod error_response;
 mod failures;
 mod headers;
 mod observe;
@@ -21,6 +22,8 @@ mod pipeline;
 mod request;
 mod webhook;
 mod worker;
+
+pub use failures::is_endpoint_failure;
 
 pub use self::{
     api::MessageApi,
@@ -35,4 +38,3 @@ pub use self::{
     },
     worker::{MessageWorker, WorkerParts},
 };
-pub use failures::is_endpoint_failure;

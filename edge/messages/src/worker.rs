@@ -3,13 +3,12 @@
 use std::{cell::RefCell, collections::HashMap, rc::Rc, sync::Arc};
 
 use tidegate_edge_core::{access_log::AccessLog, analytics::Recorder};
-use tidegate_policy::{Exchange, Failure, Services};
+use tidegate_policy::Services;
 use tokio_util::task::TaskTracker;
 
 use crate::{
-    MessageApi, MessageMetrics, MessageRequest, MessageResponse,
+    MessageApi, MessageMetrics,
     endpoint::{Connector, Endpoint},
-    entrypoint,
 };
 
 /// Dependencies of a [`MessageWorker`].
@@ -49,21 +48,6 @@ impl MessageWorker {
         })
     }
 
-    /// Serves a request at the entrypoint that its exchange names. For `http-post` its content must be buffered.
-    /// `is_served` tells which APIs still exist.
-    ///
-    /// # Errors
-    /// The request, or its one message, has failed before a response began.
-    pub async fn serve(
-        self: &Rc<Self>,
-        request: MessageRequest,
-        exchange: &mut Exchange,
-        is_served: impl Fn(&str) -> bool,
-    ) -> Result<MessageResponse, Box<Failure>> {
-        self.register(&request.api, &exchange.api.id, is_served);
-        entrypoint::serve(self, request, exchange).await
-    }
-
     /// Runs a task that a draining worker waits for.
     pub fn spawn(&self, task: impl Future<Output = ()> + 'static) {
         self.tasks.spawn_local(task);
@@ -95,7 +79,7 @@ impl MessageWorker {
                 dropped.await;
                 worker.connectors.borrow_mut().remove(&id);
             });
-            Arc::clone(&endpoint.broker).connector(self)
+            Arc::clone(&endpoint.broker).connector(&self.parts.services, &self.tasks)
         });
         Rc::clone(connector)
     }

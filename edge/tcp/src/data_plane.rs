@@ -4,11 +4,12 @@ use std::sync::Arc;
 
 use prometheus_client::registry::Registry;
 use tidegate_edge_core::{
-    compile::{NodeInfo, ObjectRejection},
+    compile::ObjectRejection,
     data_plane::{
         BoundListener, DataPlane, ListenerSettings, Listeners, StagedConfig, StartContext,
         StartError,
     },
+    node::NodeInfo,
     tls::TlsProfile,
     watch::WatchSource,
 };

@@ -1,16 +1,15 @@
 //! The static and discovered endpoints of a TCP API.
 
-use std::{any::Any, sync::Arc};
+use std::sync::Arc;
 
 use rustls_pki_types::ServerName;
 use tidegate_edge_core::{
-    compile::{DeployValues, NodeInfo},
-    discovery::{DiscoveredGroup, Discovery, EndpointFactory, GroupSpec, Instance},
+    compile::DeployValues,
+    discovery::{Discovery, EndpointFactory, GroupSpec, Instance},
     endpoint::{
         BalancedEndpoint as _, BuildError, CompiledGroup, Member, algorithm, first_violation,
     },
-    health::CheckedEndpoint,
-    watch::WatchSource,
+    node::NodeInfo,
 };
 use tidegate_edge_transport::upstream::{ClientTls, tls_options};
 use tidegate_model::{
@@ -20,8 +19,7 @@ use tidegate_model::{
 
 use crate::{
     endpoint::TcpEndpoint,
-    live::LiveTcpConfig,
-    routes::{Problem, Routes, first},
+    problem::{Problem, first},
     target::{Connector, Target},
 };
 
@@ -70,30 +68,6 @@ pub(crate) fn compile(
 
 fn problem(error: &BuildError) -> Problem {
     (error.path().to_owned(), error.to_string())
-}
-
-impl WatchSource for LiveTcpConfig {
-    fn active_config(&self) -> Option<Arc<dyn Any + Send + Sync>> {
-        Some(Arc::<Routes>::clone(&self.load()))
-    }
-
-    fn discovered(&self) -> Vec<DiscoveredGroup> {
-        let routes = self.load();
-        let apis = routes.apis();
-        apis.filter_map(|api| DiscoveredGroup::of(api.id.as_str(), &api.group))
-            .collect()
-    }
-
-    fn checked(&self) -> Vec<CheckedEndpoint> {
-        let routes = self.load();
-        let apis = routes.apis();
-        apis.flat_map(|api| CheckedEndpoint::of(api.id.as_str(), &api.group))
-            .collect()
-    }
-
-    fn has_analytics(&self, api: &str) -> bool {
-        self.load().api(api).is_some_and(|api| api.has_analytics)
-    }
 }
 
 /// Builds TCP endpoints from discovered instances.

@@ -13,6 +13,7 @@ mod listen;
 mod live;
 mod metrics;
 mod pipe;
+mod problem;
 mod record;
 mod routes;
 mod target;

@@ -1,8 +1,12 @@
 //! The active TCP configuration.
 
-use std::sync::Arc;
+use std::{any::Any, sync::Arc};
 
 use arc_swap::{ArcSwap, Guard};
+use tidegate_edge_core::{
+    discovery::DiscoveredGroup,
+    watch::{CheckedEndpoint, WatchSource},
+};
 
 use crate::routes::Routes;
 
@@ -33,5 +37,29 @@ impl LiveTcpConfig {
     #[must_use]
     pub fn load(&self) -> Guard<Arc<Routes>> {
         self.0.load()
+    }
+}
+
+impl WatchSource for LiveTcpConfig {
+    fn active_config(&self) -> Option<Arc<dyn Any + Send + Sync>> {
+        Some(Arc::<Routes>::clone(&self.load()))
+    }
+
+    fn discovered(&self) -> Vec<DiscoveredGroup> {
+        let routes = self.load();
+        let apis = routes.apis();
+        apis.filter_map(|api| DiscoveredGroup::of(api.id.as_str(), &api.group))
+            .collect()
+    }
+
+    fn checked(&self) -> Vec<CheckedEndpoint> {
+        let routes = self.load();
+        let apis = routes.apis();
+        apis.flat_map(|api| CheckedEndpoint::of(api.id.as_str(), &api.group))
+            .collect()
+    }
+
+    fn has_analytics(&self, api: &str) -> bool {
+        self.load().api(api).is_some_and(|api| api.has_analytics)
     }
 }

@@ -6,17 +6,19 @@ use std::{
 };
 
 use ahash::RandomState;
-use tidegate_edge_core::compile::{
-    ApiRejection, DeployValues, NodeInfo, ObjectRejection, catch_panic, has_same_values,
+use tidegate_edge_core::{
+    compile::{ApiRejection, DeployValues, ObjectRejection, catch_panic, has_same_values},
+    node::NodeInfo,
 };
 use tidegate_model::{
-    ApiId, ApiObject, ConfigSnapshot, ObjectKind, SharedObjects, Violation,
+    ApiId, ApiObject, ConfigSnapshot, ObjectKind, SharedObjects,
     api::{Api, ApiKind, Listener, PlanMode, TcpListener},
 };
 use tokio_util::sync::CancellationToken;
 
 use crate::{
     group::{self, Group},
+    problem::{Problem, first},
     target::Target,
 };
 
@@ -133,9 +135,6 @@ pub fn compile(
     }
     (routes, rejected)
 }
-
-/// A path in a definition, and an error message.
-pub(crate) type Problem = (String, String);
 
 /// A host name of an API, the servers it is bound to, and its path in the definition.
 struct HostClaim {
@@ -275,22 +274,6 @@ impl HostBinding {
             || servers.is_empty()
             || servers.iter().any(|id| self.servers.contains(id))
     }
-}
-
-pub(crate) fn first(violations: Vec<Violation>) -> Problem {
-    let first = violations.into_iter().next();
-    first.map_or_else(
-        || (String::new(), "invalid definition".to_owned()),
-        |violation| {
-            let Violation {
-                path,
-                value,
-                expected,
-                ..
-            } = violation;
-            (path, format!("found {value}, expected {expected}"))
-        },
-    )
 }
 
 fn rejection(id: &ApiId, code: &'static str, path: String, message: String) -> ObjectRejection {

@@ -4,8 +4,8 @@ use std::{io, sync::Arc, time::Duration};
 
 use rustls_pki_types::ServerName;
 use tidegate_edge_core::{
-    compile::NodeInfo,
     endpoint::{BuildError, proxy_options, time_limit},
+    node::NodeInfo,
 };
 use tidegate_edge_transport::{
     io::configure_long_lived,

@@ -17,7 +17,7 @@ use std::{
     time::Duration,
 };
 
-use tidegate_edge_core::compile::{NodeInfo, ServerIds};
+use tidegate_edge_core::node::{NodeInfo, ServerIds};
 use tidegate_edge_http::{
     Gateway, GatewayParts, GatewaySettings, LiveConfig, compile::compile, metrics::Metrics,
 };

@@ -19,9 +19,8 @@ use tokio_util::sync::CancellationToken;
 use crate::{
     io::BACKLOG,
     runtime::runtime,
-    server::{Handler, Limits, Listeners, run},
+    server::{Balancers, Handler, Limits, Listeners, run},
     tls::ClientVerifier,
-    trusted_proxies::TrustedProxies,
 };
 
 /// How long past the drain deadline a thread may take to exit.
@@ -41,15 +40,6 @@ pub struct ListenAddresses {
     pub client_verifier: Option<Arc<ArcSwap<ClientVerifier>>>,
     /// Load balancers in front of the edge.
     pub balancers: Balancers,
-}
-
-/// Load balancers that send a PROXY protocol header, by listener.
-#[derive(Clone, Debug, Default)]
-pub struct Balancers {
-    /// For the plaintext listener.
-    pub http: Option<TrustedProxies>,
-    /// For the TLS listener.
-    pub https: Option<TrustedProxies>,
 }
 
 /// Where the workers listen.

@@ -8,6 +8,7 @@
 
 mod budget;
 mod builtin;
+mod call;
 mod document;
 mod files;
 mod finding;
@@ -17,6 +18,7 @@ mod js_regex;
 mod lint;
 mod message;
 mod path;
+pub(crate) mod pointer;
 mod ruleset;
 mod schema;
 mod script;

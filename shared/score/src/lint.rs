@@ -5,10 +5,11 @@ use std::{panic, sync::Arc, thread, time::Duration};
 use indexmap::IndexSet;
 
 use crate::{
-    Files, Finding, Ruleset, Severity,
-    budget::{self, Budget},
+    Files, Finding, Ruleset, Severity, budget,
+    budget::Budget,
+    call::{Call, Violation},
     document::{Document, Inventory, IssueKind},
-    functions::{Call, Violation, collation_key},
+    functions::collation_key,
     message::Variables,
     path::Occurrences,
     ruleset::{Action, Function, Rule, Target},

@@ -2,7 +2,7 @@
 
 use std::borrow::Cow;
 
-use crate::{document::pointer, value::Value};
+use crate::{pointer, value::Value};
 
 const MESSAGE_BYTES_MAX: usize = 4096;
 

@@ -1,9 +1,12 @@
 //! Project lints that the compiler does not check. Each returns a list of violations.
 
+mod cycle_exceptions;
 mod dependencies;
 mod dependency_rules;
 mod features;
 mod files;
+mod module_graph;
+mod modules;
 mod monitoring;
 mod policies;
 mod run;

@@ -5,7 +5,7 @@ use std::{fs, path::Path, process::Command};
 use anyhow::{Context as _, bail};
 
 use super::{
-    dependencies, features, files, monitoring, policies, third_party, unused_dependencies,
+    dependencies, features, files, modules, monitoring, policies, third_party, unused_dependencies,
     vocabulary,
 };
 
@@ -14,6 +14,7 @@ pub(crate) fn run(root: &Path) -> anyhow::Result<()> {
     let sources = files::tracked(root, &["*.rs"])?;
     let documents = files::tracked(root, &["*.md", "*.proto"])?;
     let mut violations = files::check(root, &sources)?;
+    violations.extend(modules::check(root, &sources)?);
     let members = metadata(root, &["--no-deps"])?;
     violations.extend(dependencies::check(&members)?);
     let workspace = feature_tree(root, &["--workspace", "--exclude", "tidegate-fuzz"])?;

@@ -10,9 +10,10 @@ use tidegate_sync::{
     keyset_to_wire,
     limits::KEYSET_CHAIN_MAX,
     node::{
-        Delta, Effect, Input, NodeSession, ObjectChange, PublishedView, RequestedObject,
-        SessionParams, ValidHello, check_hello,
+        Delta, Effect, Input, NodeSession, PublishedView, RequestedObject, SessionParams,
+        ValidHello, check_hello,
     },
+    object_change::ObjectChange,
 };
 use tidegate_view::{Hash, SignedKeyset};
 use tokio::{

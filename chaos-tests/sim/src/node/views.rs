@@ -13,7 +13,10 @@ use tidegate_control_distribution::views::{
     trees::{LiveObject, TrackedView, Unpublished, ViewTrees},
 };
 use tidegate_state::{Event, ResourceKind, Txn, ViewRecord, op::PublishView, query};
-use tidegate_sync::node::{Delta, ObjectChange, PublishedView, RequestedObject};
+use tidegate_sync::{
+    node::{Delta, PublishedView, RequestedObject},
+    object_change::ObjectChange,
+};
 use tidegate_view::{EMPTY_ROOT, FORMAT, Hash, Manifest, SignedManifest, Signer as _, ViewTree};
 use tokio::{
     sync::{

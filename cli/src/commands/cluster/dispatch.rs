@@ -12,8 +12,9 @@ use tidegate_proto::admin::v1::{
 use super::{backup, formatting, older_nodes, rotate};
 use crate::{
     args::{BackupCommand, ClusterCommand, Format, Global, RotateCommand},
-    connection::{self, Cluster},
-    dev,
+    commands::dev,
+    connection,
+    connection::Cluster,
     failure::Failure,
     output,
 };

@@ -9,7 +9,8 @@ use std::{
 use serde_json::{Map, Value};
 use tidegate_model::{
     Violation,
-    page::{DEPTH_MAX, PAGE_BYTES_MAX, PageType, is_language, parse_description},
+    limits::PAGE_BYTES_MAX,
+    page::{DEPTH_MAX, PageType, is_language, parse_description},
     parse_value, text,
 };
 use tidegate_pages::front_matter;

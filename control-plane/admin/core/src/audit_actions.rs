@@ -1,7 +1,7 @@
 //! Records actions that change nothing in the replicated state.
 
 use serde_json::{Value, json};
-use tidegate_model::{Kind, kind::AuditEvent};
+use tidegate_model::{Kind, audit_event::AuditEvent};
 use tidegate_state::{StateReader, audit::AuditEntry};
 
 use crate::{AdminError, Call, PreparedWrite, Store, WriteCall, audit_log::action_op};

@@ -465,7 +465,7 @@ fn prepare_attempt(
 ) -> impl FnOnce(&dyn StateReader) -> Result<Preparation, AdminError> + Send + use<> {
     let (base_txn, prepare) = (Arc::clone(base_txn), Arc::clone(prepare));
     let restricted = call.is_restricted().then(|| call.clone());
-    move |state| match query::recorded_reply(state, &base_txn)? {
+    move |state| match tidegate_state::recorded_reply(state, &base_txn)? {
         None => Ok(Preparation::Propose(prepare(state, &base_txn)?)),
         Some(reply) => {
             // The response is read from today's state, which the caller may no longer see.

@@ -3,6 +3,7 @@
 mod membership;
 mod node;
 mod open;
+mod replica_check;
 mod requests;
 #[cfg(test)]
 mod tests;

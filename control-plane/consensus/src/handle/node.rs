@@ -8,6 +8,7 @@ use tidegate_storage::{SnapshotStore, StateDb};
 use tidegate_telemetry::tasks::Tasks;
 use tokio::sync::{Semaphore, broadcast, mpsc, watch};
 
+use super::replica_check::schedule;
 use crate::{
     disk_reserve::DiskReserve,
     forward::Forwarder,
@@ -15,7 +16,7 @@ use crate::{
     options::PeerTls,
     peers::{MESSAGE_BYTES_MAX, Peers},
     read_index::Waiter,
-    replica_check::{self, Digests},
+    replica_check::Digests,
     service::RaftEndpoint,
     state_machine::{AppliedBatch, StateMachine},
     status::Status,
@@ -61,7 +62,7 @@ impl fmt::Debug for Consensus {
 impl Consensus {
     /// Schedules periodic state comparisons between all nodes.
     pub fn schedule_checks(&self, tasks: &Tasks) {
-        tasks.spawn("replica checks", replica_check::schedule(self.clone()));
+        tasks.spawn("replica checks", schedule(self.clone()));
     }
 
     /// Returns this node's state digest at a check index.

@@ -23,7 +23,7 @@ use crate::{
     options::Options,
     peer_liveness,
     peers::{self, Connect, Peers, TlsConnect},
-    read_index,
+    pending_reads, read_index,
     replica_check::{self, Digests},
     state_machine::StateMachine,
     status::Status,
@@ -148,7 +148,7 @@ impl Consensus {
             let raft = raft.clone();
             move || Status::from_metrics(&raft.metrics().borrow_watched(), 0)
         };
-        let (readers, waiting) = mpsc::channel(read_index::WAITING_MAX);
+        let (readers, waiting) = mpsc::channel(pending_reads::WAITING_MAX);
         let serving = read_index::serve(
             raft.clone(),
             peers.clone(),
@@ -157,7 +157,7 @@ impl Consensus {
             waiting,
         );
         tasks.spawn("read index", serving);
-        let (writers, waiting) = mpsc::channel(read_index::WAITING_MAX);
+        let (writers, waiting) = mpsc::channel(pending_reads::WAITING_MAX);
         let serving = leadership::serve(raft.clone(), peers.clone(), waiting);
         tasks.spawn("leadership", serving);
         let forwarder = Forwarder::new(peers.clone(), status.clone(), &tasks);

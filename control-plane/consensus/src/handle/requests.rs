@@ -10,9 +10,10 @@ use tokio::{sync::oneshot, time::Instant};
 
 use super::node::{Consensus, Shared};
 use crate::{
+    attempt::with_deadline,
     error::{ProposeError, ReadError},
     leadership::Leadership,
-    propose::{self, with_deadline},
+    propose,
 };
 
 impl Consensus {

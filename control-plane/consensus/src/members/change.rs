@@ -20,10 +20,10 @@ use super::{
     wire::to_wire,
 };
 use crate::{
+    attempt::{retry_delay, with_deadline},
     error::MembershipChangeError,
     options::Member,
     peers::{Peers, TrafficClass},
-    propose::{retry_delay, with_deadline},
     state_machine::StateMachine,
     status::Status,
     types::{PeerNode, TypeConfig},

@@ -14,7 +14,8 @@ use tidegate_proto::sync::v1::{
 };
 use tidegate_sync::{
     limits::dead_after_ms,
-    node::{Delta, Effect, Input, NodeSession, ObjectChange},
+    node::{Delta, Effect, Input, NodeSession},
+    object_change::ObjectChange,
 };
 use tidegate_telemetry::clock::now_ms;
 use tidegate_view::Hash;

@@ -7,7 +7,10 @@ use std::{
 
 use parking_lot::Mutex;
 use tidegate_state::{ReadError, StateReader, query};
-use tidegate_sync::node::{Delta, ObjectChange, PublishedView, RequestedObject, delta_changes};
+use tidegate_sync::{
+    node::{Delta, PublishedView, RequestedObject, delta_changes},
+    object_change::ObjectChange,
+};
 use tidegate_view::{Hash, TreeChange, ViewTree};
 use tokio::{sync::SetOnce, task::spawn_blocking};
 

@@ -7,7 +7,10 @@ use tidegate_consensus::Consensus;
 use tidegate_control_auth::keys::SigningKeys;
 use tidegate_state::LiveChange;
 use tidegate_storage::StateDb;
-use tidegate_sync::node::{Delta, ObjectChange, PublishedView, RequestedObject};
+use tidegate_sync::{
+    node::{Delta, PublishedView, RequestedObject},
+    object_change::ObjectChange,
+};
 use tidegate_telemetry::tasks::Tasks;
 use tidegate_tracer::Tracer;
 use tidegate_view::{EMPTY_ROOT, Hash, ViewTree};

@@ -12,8 +12,7 @@ use tonic::{Status, body::Body};
 use tonic_web::GrpcWebLayer;
 use tower::{Layer as _, ServiceExt as _};
 
-use super::session_token;
-use crate::{caller::AdminApi, input::discard};
+use crate::{caller::AdminApi, cookies::session_token, input::discard};
 
 /// Its responses have session tokens, which scripts must not get.
 const LOGIN_SERVICE: &str = "/tidegate.admin.v1.LoginService/";

@@ -13,12 +13,10 @@ use tidegate_proto::admin::v1::{
 use tidegate_wire::problem::Problem;
 use url::form_urlencoded;
 
-use super::{
-    cookies,
-    routes::{Rejection, set_session},
-};
+use super::routes::{Rejection, set_session};
 use crate::{
     caller::{AdminApi, client},
+    cookies,
     input::invalid_field,
     response::internal,
 };

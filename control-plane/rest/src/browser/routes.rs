@@ -18,9 +18,10 @@ use tidegate_proto::admin::v1::{
 use tidegate_wire::problem::Problem;
 use tonic::Code;
 
-use super::{cookies, grpc_web, oidc};
+use super::{grpc_web, oidc};
 use crate::{
     caller::{AdminApi, client},
+    cookies,
     input::{self, RequestPart, discard, invalid_field},
     response::{self, ApiResponse as _, Entity, Found},
     timestamp::Timestamp,

@@ -12,8 +12,8 @@ use crate::{
     input::{Input, Nothing, RequestPart},
     operation::Operation,
     page::{Page, Paging},
+    paths::ORGANIZATION,
     response::Found,
-    router::ORGANIZATION,
     timestamp::Timestamp,
 };
 

@@ -5,7 +5,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use tidegate_import::{Imported, Options};
-use tidegate_model::{OPENAPI_BYTES_MAX, OpenapiImport, page};
+use tidegate_model::{OPENAPI_BYTES_MAX, OpenapiImport, limits, page};
 use tidegate_proto::admin::v1::{ApplyRequest, Spelling};
 use tidegate_wire::{problem::Problem, status::violations_status};
 use tokio::sync::Semaphore;
@@ -59,7 +59,7 @@ struct ApiExport {
 }
 
 impl RequestPart for ApiExport {
-    const BYTES_MAX: usize = page::PAGE_SOURCE_BYTES_MAX;
+    const BYTES_MAX: usize = limits::PAGE_SOURCE_BYTES_MAX;
 }
 
 async fn import(

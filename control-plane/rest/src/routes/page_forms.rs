@@ -5,7 +5,10 @@ use std::collections::BTreeMap;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
-use tidegate_model::page::{PAGE_SOURCE_BYTES_MAX, Page, access_from_gravitee, to_gravitee};
+use tidegate_model::{
+    limits::PAGE_SOURCE_BYTES_MAX,
+    page::{Page, access_from_gravitee, to_gravitee},
+};
 use tidegate_proto::admin::v1::{PageDocument, PageRevision};
 use tidegate_wire::problem::Problem;
 

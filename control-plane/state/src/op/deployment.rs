@@ -5,13 +5,14 @@ use bytes::Bytes;
 use crate::{
     ApiRecord, DeploymentRecord, LiveRecord, ReadError, ResourceKind, Table,
     bounds::PRUNE_BATCH,
-    code,
-    key::{self, Index},
+    code, key,
+    key::Index,
     op::{api, asset, fallback, feed, live, rollout},
     query,
+    query::stored_hash,
     record::TagSet,
     rejection::{OpError, reject},
-    txn_overlay::{TxnOverlay, stored_hash},
+    txn_overlay::TxnOverlay,
 };
 
 /// Longest label, in bytes: 32 characters of any script.

@@ -1,12 +1,11 @@
 //! Documents: the resources of every kind that has no replicated rules of its own.
 
-use bytes::Bytes;
-
 use crate::{
     Collection as _, Documents, code,
     collection::write::{self, Rules},
     level,
     op::ownership,
+    record::DocumentRecord,
     rejection::{OpError, check_id, reject},
     txn_overlay::TxnOverlay,
 };
@@ -14,28 +13,6 @@ use crate::{
 /// Maximum number of secondary keys of one document. Each costs a read and a write while the log is
 /// applied.
 const KEYS_MAX: usize = 1024;
-
-/// A resource of a [`Documents`] collection. The proposer derives ID, name and keys from the
-/// content.
-#[derive(Clone, PartialEq, Eq, prost::Message)]
-pub struct DocumentRecord {
-    /// ID, unique in its kind.
-    #[prost(string, tag = "1")]
-    pub id: String,
-    /// Name, unique in its kind.
-    #[prost(string, tag = "2")]
-    pub name: String,
-    /// Secondary keys, each unique in its kind.
-    #[prost(string, repeated, tag = "3")]
-    pub keys: Vec<String>,
-    /// The content. The rules never parse it, so a kind can gain fields without a new feature level.
-    #[prost(bytes = "bytes", tag = "4")]
-    pub document: Bytes,
-    /// [Keys](crate::key::resource) of other resources. Each must exist, and the
-    /// document is deleted with any of them.
-    #[prost(bytes = "bytes", repeated, tag = "5")]
-    pub owners: Vec<Bytes>,
-}
 
 /// Creates or replaces a document.
 #[derive(Clone, PartialEq, Eq, prost::Message)]

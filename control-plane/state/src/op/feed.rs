@@ -9,6 +9,7 @@ use crate::{
     DynamicValuesRecord, LiveRecord, ReadError, ResourceKind, Table, code,
     key::{self, Index},
     op::live,
+    query,
     rejection::{OpError, check_id, reject},
     txn_overlay::TxnOverlay,
 };
@@ -163,7 +164,7 @@ fn view_scope(
 fn release(overlay: &mut TxnOverlay<'_>, hash: Option<&Bytes>) -> Result<(), ReadError> {
     match hash.filter(|hash| !hash.is_empty()) {
         Some(hash) => {
-            let hash = crate::txn_overlay::stored_hash(Table::Resource, hash)?;
+            let hash = query::stored_hash(Table::Resource, hash)?;
             overlay.release(&hash)
         }
         None => Ok(()),

@@ -5,8 +5,9 @@ use bytes::Bytes;
 use crate::{
     LiveChange, LiveRecord, ReadError, ResourceKind, Table, key,
     op::{feed::PROPERTIES, subscription},
+    query::stored_hash,
     record::TagSet,
-    txn_overlay::{TxnOverlay, stored_hash},
+    txn_overlay::TxnOverlay,
 };
 
 /// Object kind of an API.

@@ -11,9 +11,10 @@ use crate::{
     key::Index,
     op::{api, asset, deployment, fallback, live},
     query,
+    query::stored_hash,
     record::{AssetKind, AssetRecord, RolloutSubject},
     rejection::{OpError, check_text, reject},
-    txn_overlay::{TxnOverlay, stored_hash},
+    txn_overlay::TxnOverlay,
 };
 
 /// Publishes the waves of an API's candidate.

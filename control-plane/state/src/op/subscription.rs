@@ -6,12 +6,13 @@ use crate::{
     ApplicationRecord, LiveRecord, ReadError, ResourceKind, SubscriptionRecord, SubscriptionStatus,
     Table,
     bounds::SCAN_PAGE,
-    code,
-    key::{self, Index},
+    code, key,
+    key::Index,
     op::{api, live},
     query,
+    query::stored_hash,
     rejection::{OpError, check_id, reject},
-    txn_overlay::{TxnOverlay, stored_hash},
+    txn_overlay::TxnOverlay,
 };
 
 /// Keys of one subscription, revoked and expired ones included.

@@ -3,10 +3,11 @@
 use bytes::Bytes;
 
 use crate::{
-    ResourceKind, Role, Table, TokenRecord, code,
-    key::{self, Index},
+    ResourceKind, Role, Table, TokenRecord, code, key,
+    key::Index,
+    query::stored_hash,
     rejection::{NAME_BYTES_MAX, OpError, check_hash, check_id, check_text, reject},
-    txn_overlay::{TxnOverlay, stored_hash},
+    txn_overlay::TxnOverlay,
 };
 
 /// Writes a token. Its secret is unique.

@@ -6,8 +6,9 @@ use crate::{
     ManifestRecord, PublishedView, ReadError, ResourceKind, StateReader, Table, ViewRecord,
     bounds::VIEWS_PER_ENVIRONMENT_MAX,
     code, key, query,
+    query::stored_hash,
     rejection::{OpError, check_hash, check_text, reject},
-    txn_overlay::{TxnOverlay, stored_hash},
+    txn_overlay::TxnOverlay,
 };
 
 /// Longest view ID, in bytes: 64 tags of 64 characters and the environment.

@@ -10,7 +10,6 @@ mod quota;
 mod read;
 mod record;
 
-pub use crate::idempotency::recall as recorded_reply;
 pub use asset::{feed, feeds, users_of_asset};
 pub use catalog::{
     api, api_by_name, api_names, api_of_plan, apis, claims_revision, claims_with_prefix,
@@ -31,5 +30,5 @@ pub use publication::{
 pub(crate) use quota::quota_mark;
 pub use quota::{quota_marks, quota_owners};
 pub use read::{Resource, resource, resources};
-pub(crate) use read::{decode_resource, index_entries};
+pub(crate) use read::{decode_resource, decode_stored, index_entries, stored_hash};
 pub use record::Record;

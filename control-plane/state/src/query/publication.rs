@@ -2,11 +2,15 @@
 
 use bytes::Bytes;
 
-use super::{PAGE_MAX, Page, Resource, page::page_of, read::decode_resource, resource, resources};
+use super::{
+    PAGE_MAX, Page, Resource,
+    page::page_of,
+    read::{decode_resource, stored_hash},
+    resource, resources,
+};
 use crate::{
     ClusterRecord, DeploymentRecord, Hash, KeysetRecord, LiveRecord, ManifestRecord, NodeRecord,
     ReadError, StateReader, Table, ViewRecord, key, record::RolloutSubject,
-    txn_overlay::stored_hash,
 };
 
 /// One object that views are made of.

@@ -1,6 +1,7 @@
 //! Reads of one resource, of all resources of a kind, and of index entries.
 
 use bytes::Bytes;
+use prost::Message as _;
 
 use super::{
     catalog::subscription,
@@ -8,9 +9,8 @@ use super::{
     record::Record,
 };
 use crate::{
-    ReadError, StateReader, SubscriptionRecord, Table,
-    key::{self, Index},
-    txn_overlay::decode_stored,
+    ReadError, StateReader, SubscriptionRecord, Table, digest::Hash, key, key::Index,
+    record::Stored,
 };
 
 /// A record with its envelope.
@@ -122,4 +122,16 @@ pub(crate) fn decode_resource<T: Record>(
         actor: stored.actor,
         value,
     })
+}
+
+/// Decodes the envelope of a resource.
+pub(crate) fn decode_stored(table: Table, bytes: &Bytes) -> Result<Stored, ReadError> {
+    Stored::decode(bytes.clone()).map_err(|error| ReadError::corrupt(table, error.to_string()))
+}
+
+/// Reads a stored hash.
+pub(crate) fn stored_hash(table: Table, bytes: &[u8]) -> Result<Hash, ReadError> {
+    bytes
+        .try_into()
+        .map_err(|_wrong_length| ReadError::corrupt(table, "a hash is not 32 bytes"))
 }

@@ -4,6 +4,7 @@
 mod api;
 mod asset;
 mod cluster;
+mod document;
 mod identity;
 mod rollout_subject;
 mod stored;
@@ -14,6 +15,7 @@ mod webhook;
 pub use api::{ApiRecord, DeploymentRecord, EdgeRejection};
 pub use asset::{AssetKind, AssetRecord, AssetSharing, DynamicValuesRecord};
 pub use cluster::{ClusterRecord, EnvironmentRecord, NodeRecord};
+pub use document::DocumentRecord;
 pub use identity::{
     AuthorityRecord, IdentityRecord, KeysetRecord, Role, SigningKeyRecord, TokenRecord,
 };

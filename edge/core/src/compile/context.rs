@@ -7,7 +7,7 @@ use tidegate_model::{Api, ApiObject, api::PlanMode};
 use tidegate_policy::ApiInfo;
 
 use super::{
-    ApiRejection, NodeInfo, Shared,
+    ApiRejection, Shared,
     flows::{FlowContext, compile_flows},
     metadata::{deploy_scope, info_with_resources, stale_properties},
     plans::{compile_plans, compile_push_plans, is_served},
@@ -16,6 +16,7 @@ use super::{
 };
 use crate::{
     flow::{FlowMode, Flows},
+    node::NodeInfo,
     plan::{CompiledPlan, PushPlan},
     trace::Recorder,
 };

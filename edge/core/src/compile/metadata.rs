@@ -7,13 +7,12 @@ use tidegate_model::{ApiObject, api::Api};
 use tidegate_policy::ApiInfo;
 
 use super::{
-    node::NodeInfo,
     rejection::ApiRejection,
     scope::DeployScope,
     shared::{Shared, overlaid},
     targets::targets,
 };
-use crate::clock::SystemAmbient;
+use crate::{clock::SystemAmbient, node::NodeInfo};
 
 /// Organisation of every API until organisations are configured.
 const DEFAULT_ORGANIZATION: &str = "DEFAULT";

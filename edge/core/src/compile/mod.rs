@@ -6,7 +6,6 @@ mod dictionaries;
 mod files;
 mod flows;
 mod metadata;
-mod node;
 mod plans;
 mod properties;
 mod rejection;
@@ -18,7 +17,6 @@ mod targets;
 pub use self::{
     context::ApiContext,
     flows::flow_mode,
-    node::{NodeInfo, SERVER_IDS, ServerIds},
     plans::AccessConfig,
     rejection::{ApiRejection, ObjectRejection, catch_panic, rejection},
     scope::{DeployValues, are_same, has_same_values},

@@ -16,12 +16,12 @@ use tidegate_policy::{ApiInfo, PlanInfo};
 use super::{
     ApiContext,
     flows::{FlowContext, compile_flows, condition},
-    node::NodeInfo,
     rejection::{ApiRejection, rejection},
     shared::{Shared, overlaid},
 };
 use crate::{
     flow::FlowMode,
+    node::NodeInfo,
     plan::{ApiKeyLocation, CompiledPlan, PushPlan, Security, SecurityChain},
     traffic::Traffic,
 };

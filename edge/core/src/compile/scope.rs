@@ -10,12 +10,11 @@ use tidegate_policy::{ApiInfo, Chain, CompileContext, NodeInfo as PolicyNode, Ph
 use super::{
     files::NodeFiles,
     metadata::{deploy_scope, stale_properties},
-    node::NodeInfo,
     plans::{AccessConfig, compile_access_config},
     rejection::ApiRejection,
     shared::{ApiGroups, Shared},
 };
-use crate::clock::SystemAmbient;
+use crate::{clock::SystemAmbient, node::NodeInfo};
 
 /// Dictionaries and fetched properties, for expressions that are evaluated when APIs of other protocols are deployed.
 #[derive(Debug)]

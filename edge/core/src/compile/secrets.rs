@@ -5,10 +5,8 @@ use tidegate_expression::{Scope, Template};
 use tidegate_model::api::{Api, Endpoint, NATIVE_KAFKA};
 use tidegate_policies::secrets::is_store_or_proxy_field;
 
-use super::{
-    node::NodeInfo,
-    rejection::{ApiRejection, rejection},
-};
+use super::rejection::{ApiRejection, rejection};
+use crate::node::NodeInfo;
 
 /// Replaces each such field that refers to a secret by its value. Endpoints of other tenants are left as they are.
 pub(super) fn evaluate_stores_and_proxies(

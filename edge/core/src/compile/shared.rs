@@ -32,12 +32,11 @@ use super::{
     files::NodeFiles,
     flows::{FlowContext, compile_flows, flow_mode},
     metadata::{deploy_scope, stale_properties},
-    node::NodeInfo,
     properties,
     rejection::{ApiRejection, ObjectRejection},
     secrets::evaluate_stores_and_proxies,
 };
-use crate::{flow::Flows, trace::Recorder};
+use crate::{flow::Flows, node::NodeInfo, trace::Recorder};
 
 /// The shared objects, ready for compiling APIs.
 #[derive(Debug, Clone, Default)]

@@ -4,9 +4,7 @@ use std::{error::Error, fmt::Debug, net::SocketAddr};
 
 use tidegate_edge_transport::trusted_proxies::TrustedProxies;
 
-use crate::{
-    access_log::AccessLog, compile::NodeInfo, outbound::ServiceSettings, tls::ListenerTls,
-};
+use crate::{access_log::AccessLog, node::NodeInfo, outbound::ServiceSettings, tls::ListenerTls};
 
 /// The running listeners of one data plane, with their connections.
 pub trait Listeners: Debug {

@@ -6,10 +6,7 @@ use prometheus_client::registry::Registry;
 use tidegate_model::ConfigSnapshot;
 
 use super::{Listeners, StartContext, StartError};
-use crate::{
-    compile::{NodeInfo, ObjectRejection},
-    watch::WatchSource,
-};
+use crate::{compile::ObjectRejection, node::NodeInfo, watch::WatchSource};
 
 /// Serves the APIs of one protocol. It owns its active configuration and its metrics.
 ///

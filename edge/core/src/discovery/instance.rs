@@ -1,6 +1,6 @@
 //! One discovered endpoint.
 
-use super::report::InstanceReport;
+use super::status::InstanceReport;
 
 /// Maximum discovered endpoints per group; the rest are omitted with a warning. A definition has
 /// the same limit.

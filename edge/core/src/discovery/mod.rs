@@ -18,10 +18,10 @@ mod groups;
 mod instance;
 mod kubernetes;
 mod provider;
-mod report;
 mod run;
 mod source;
 mod state;
+mod status;
 #[cfg(test)]
 mod tests;
 
@@ -29,8 +29,7 @@ pub use self::{
     factory::EndpointFactory,
     groups::DiscoveredGroup,
     instance::{INSTANCES_MAX, Instance},
-    kubernetes::TokenRule,
-    report::{DiscoveryMetrics, DiscoveryReport, InstanceReport, report},
     state::{ActiveEndpoints, Change, Discovery, DiscoveryStatus, GroupSpec},
+    status::{DiscoveryReport, InstanceReport},
 };
 pub(crate) use self::{run::run, source::Source, state::DiscoveryHandle};

@@ -13,12 +13,17 @@ use tidegate_model::{
 
 use super::{
     api_client::{ApiClient, InvalidUrl},
-    consul::{self, Consul, ConsulSource},
+    consul,
+    consul::{Consul, ConsulSource},
     dns::{Dns, DnsSource},
-    kubernetes::{self, Kubernetes, KubernetesSource, TokenRule},
+    kubernetes,
+    kubernetes::{Kubernetes, KubernetesSource},
     provider::Provider,
 };
-use crate::endpoint::{BuildError, deploy_text, invalid};
+use crate::{
+    endpoint::{BuildError, deploy_text, invalid},
+    token_rule::TokenRule,
+};
 
 /// Where name servers listen.
 const DNS_PORT: u16 = 53;

@@ -15,12 +15,13 @@ use tidegate_expression::Scope;
 use tidegate_model::api::{DiscoveryConfiguration, Service};
 
 use super::{
-    EndpointFactory, INSTANCES_MAX, Instance, Source, TokenRule, provider::DiscoveryError,
-    report::DiscoveryReport, source,
+    EndpointFactory, INSTANCES_MAX, Instance, Source, provider::DiscoveryError, source,
+    status::DiscoveryReport,
 };
 use crate::{
     balance::Algorithm,
     endpoint::{BalancedEndpoint, BuildError, Member, Tiers},
+    token_rule::TokenRule,
 };
 
 /// Longest name of an endpoint in bytes: names become labels of metrics.

@@ -7,7 +7,7 @@ use tidegate_expression::{Scope, Template};
 use tidegate_model::api::{HttpProxy, LoadBalancer, ProxyKind};
 
 use super::error::{BuildError, invalid};
-use crate::{balance::Algorithm, compile::NodeInfo};
+use crate::{balance::Algorithm, node::NodeInfo};
 
 /// Stands in for "no timeout": longer than any client waits, yet it eventually closes forgotten
 /// idle connections.

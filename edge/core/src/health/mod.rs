@@ -2,7 +2,6 @@
 
 mod check;
 mod probe;
-mod report;
 mod scope;
 mod status;
 #[cfg(test)]
@@ -11,6 +10,5 @@ mod tests;
 pub use self::{
     check::CheckTemplate,
     probe::{HealthCheck, ProbeFuture},
-    report::{CheckedEndpoint, EndpointReport, HealthMetrics, report},
     status::{EndpointHealth, HealthStatus},
 };

@@ -57,9 +57,9 @@ pub struct EndpointHealth {
     /// Equal results in a row since the status changed.
     streak: AtomicU32,
     /// Time of the last status change, in Unix milliseconds; 0 before the first check.
-    pub(super) since_ms: AtomicU64,
+    pub(crate) since_ms: AtomicU64,
     /// Error message of the last failed check.
-    pub(super) last_error: Mutex<String>,
+    pub(crate) last_error: Mutex<String>,
 }
 
 impl EndpointHealth {

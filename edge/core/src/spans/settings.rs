@@ -4,8 +4,12 @@ use std::sync::Arc;
 
 use serde_json::Value;
 use tidegate_model::api::Api;
+use tidegate_policy::ExchangeRequest;
 
-use crate::{plan::CompiledPlan, redactor::ApiCredentials};
+use crate::{
+    plan::CompiledPlan,
+    redactor::{ApiCredentials, Redactor, VALUE_BYTES_MIN},
+};
 
 /// How the requests of an API are traced.
 #[derive(Clone)]
@@ -39,5 +43,21 @@ impl std::fmt::Debug for ApiTracing {
             .debug_struct("ApiTracing")
             .field("is_verbose", &self.is_verbose)
             .finish_non_exhaustive()
+    }
+}
+
+/// The replacement that the semantic conventions prescribe.
+const REDACTED_IN_SPANS: &str = "REDACTED";
+
+impl Redactor {
+    /// Returns a redactor for the spans of a request, before its plan removes its credentials.
+    #[must_use]
+    pub fn of(request: &ExchangeRequest, tracing: &ApiTracing) -> Self {
+        Self {
+            replacement: REDACTED_IN_SPANS,
+            cookie_bytes_min: VALUE_BYTES_MIN,
+            ..Self::for_logs(&tracing.credentials)
+        }
+        .with_request(request)
     }
 }

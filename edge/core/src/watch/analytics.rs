@@ -2,12 +2,12 @@
 
 use std::{sync::Arc, time::Duration};
 
-use super::WatchSource;
+use super::{WatchSource, health_report::CheckedEndpoint};
 use crate::{
     access_log::AccessRecord,
     analytics::{Dimensions, RecordKind, Recorder},
     clock::now_ms,
-    health::{CheckedEndpoint, HealthStatus},
+    health::HealthStatus,
     outcome::Outcome,
 };
 

@@ -5,7 +5,14 @@
 //! for new endpoints and groups and cancelling them for removed ones.
 
 mod analytics;
+pub mod discovery_report;
+pub mod health_report;
 mod thread;
 mod watched;
 
-pub use self::{thread::EndpointWatcher, watched::WatchSource};
+pub use self::{
+    discovery_report::DiscoveryMetrics,
+    health_report::{CheckedEndpoint, EndpointReport, HealthMetrics},
+    thread::EndpointWatcher,
+    watched::WatchSource,
+};

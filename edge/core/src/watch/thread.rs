@@ -16,12 +16,13 @@ use tidegate_edge_transport::{runtime::BLOCKING_THREADS_MAX, upstream::UpstreamP
 use tokio::task::AbortHandle;
 use tokio_util::sync::CancellationToken;
 
-use super::{analytics::CheckRecorder, watched::WatchSource};
+use super::{analytics::CheckRecorder, health_report::CheckedEndpoint, watched::WatchSource};
 use crate::{
     analytics::{Collector, Recorder},
     clock::now_ms,
-    discovery::{self, DiscoveredGroup, DiscoveryHandle},
-    health::{CheckedEndpoint, EndpointHealth},
+    discovery,
+    discovery::{DiscoveredGroup, DiscoveryHandle},
+    health::EndpointHealth,
 };
 
 /// Poll interval for configuration changes.

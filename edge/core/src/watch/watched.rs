@@ -2,7 +2,8 @@
 
 use std::{any::Any, fmt::Debug, sync::Arc};
 
-use crate::{discovery::DiscoveredGroup, health::CheckedEndpoint};
+use super::health_report::CheckedEndpoint;
+use crate::discovery::DiscoveredGroup;
 
 /// A live configuration with endpoints that are discovered or health-checked.
 pub trait WatchSource: Debug + Send + Sync {

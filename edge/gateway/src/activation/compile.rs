@@ -2,7 +2,7 @@
 
 use std::{sync::Arc, time::Duration};
 
-use tidegate_edge_core::compile::NodeInfo;
+use tidegate_edge_core::node::NodeInfo;
 use tidegate_model::{ConfigSnapshot, Epoch, ObjectKind, Revision, SECRET_PENDING, SharedObjects};
 use tidegate_sync::{edge::ObjectRejection, waves::EdgeLabels};
 use tidegate_view::VerifiedView;

@@ -3,9 +3,7 @@
 use std::collections::HashSet;
 
 use tidegate_edge_core::{
-    compile::{NodeInfo, ObjectRejection},
-    data_plane::StagedConfig,
-    plan::pinned_certificates,
+    compile::ObjectRejection, data_plane::StagedConfig, node::NodeInfo, plan::pinned_certificates,
 };
 use tidegate_model::{ConfigSnapshot, ObjectKind};
 use tidegate_sync::edge;

@@ -7,10 +7,7 @@ use std::{
     time::{Duration, SystemTime},
 };
 
-use tidegate_edge_core::{
-    compile::{ApiRejection, NodeInfo},
-    data_plane::DataPlane,
-};
+use tidegate_edge_core::{compile::ApiRejection, data_plane::DataPlane, node::NodeInfo};
 use tidegate_model::{ApiId, ApiObject, SECRET_PENDING, Secret, SubscriptionObject, TagSelector};
 use tidegate_secret::ApiSecrets;
 use tidegate_sync::edge::{ObjectRejection, Position};

@@ -13,7 +13,7 @@ use std::io::{self, Read};
 
 use bytes::Bytes;
 use prost::Message as _;
-use tidegate_sync::node::ObjectChange;
+use tidegate_sync::object_change::ObjectChange;
 use tidegate_view::SignedManifest;
 
 use super::{

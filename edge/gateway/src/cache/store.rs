@@ -9,7 +9,7 @@ use std::{
 use aws_lc_rs::rand::{SecureRandom as _, SystemRandom};
 use tidegate_sync::{
     edge::{MinRevisions, Position, Preparation},
-    node::ObjectChange,
+    object_change::ObjectChange,
 };
 use tidegate_view::{EMPTY_ROOT, Hash, RootPin, SignedKeyset};
 

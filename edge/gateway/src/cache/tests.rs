@@ -14,7 +14,7 @@ use tempfile::TempDir;
 use tidegate_sync::{
     edge::{AlarmCode, MinRevisions, Position, Preparation},
     limits::FEATURE_LEVEL,
-    node::ObjectChange,
+    object_change::ObjectChange,
 };
 use tidegate_view::{
     EMPTY_ROOT, FORMAT, FileSigner, Keyset, Manifest, OnlineKey, PublicKey, RootPin, SignedKeyset,

@@ -6,8 +6,8 @@ use rustls::{crypto::aws_lc_rs::default_provider, sign::CertifiedKey};
 use rustls_pki_types::{CertificateDer, PrivateKeyDer, pem::PemObject as _};
 use zeroize::Zeroizing;
 
-use super::{Expiry, error::CertificateError};
-use crate::secrets::SettingSecrets;
+use super::error::CertificateError;
+use crate::{certificate_expiry::Expiry, config::SettingSecrets};
 
 /// Maximum number of certificates in a directory; all of them are read every second.
 pub(super) const DIRECTORY_MAX: usize = 256;

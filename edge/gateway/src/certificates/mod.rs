@@ -2,8 +2,7 @@
 //! that renewal needs no restart.
 
 mod error;
-mod expiry;
 mod key_pair;
 mod reload;
 
-pub(crate) use self::{error::CertificateError, expiry::Expiry, reload::Certificates};
+pub(crate) use self::{error::CertificateError, reload::Certificates};

@@ -13,14 +13,13 @@ use tidegate_edge_core::{
 use tidegate_edge_transport::tls::{CertificateResolver, PinnedCertificates};
 
 use super::{
-    Expiry,
     error::CertificateError,
     key_pair::{KeyPair, PemFile},
 };
 use crate::{
-    config::{ClientAuth, Tls},
+    certificate_expiry::Expiry,
+    config::{ClientAuth, SettingSecrets, Tls},
     node_state::NodeState,
-    secrets::SettingSecrets,
 };
 
 /// Interval at which the files are polled; they are small.

@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use tidegate_edge_core::discovery::TokenRule;
+use tidegate_edge_core::token_rule::TokenRule;
 
 use super::{
     error::{ConfigError, invalid},

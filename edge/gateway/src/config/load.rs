@@ -26,11 +26,11 @@ use super::{
     file_access::{store_dirs, token_rule},
     listen::listen,
     raw::RawConfig,
+    secrets::SettingSecrets,
     settings::{
         Config, Control, CounterStore, Counters, HttpLimits, Identity, JoinSource, OpenTelemetry,
     },
 };
-use crate::secrets::SettingSecrets;
 
 pub(super) const DATA_DIR: &str = "tidegate-edge";
 /// Default drain timeout. Anything longer than the default upstream request timeout would delay

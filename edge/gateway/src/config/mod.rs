@@ -8,6 +8,7 @@ mod kafka;
 mod listen;
 mod load;
 mod raw;
+mod secrets;
 mod settings;
 #[cfg(test)]
 mod tests;
@@ -18,5 +19,6 @@ pub(crate) use self::{
     listen::{ClientAuth, Server, Tls},
     load::{CONTROL_MAX, is_control_url, log_format, merge},
     raw::RawConfig,
+    secrets::SettingSecrets,
     settings::{Config, CounterStore, Counters, JoinSource},
 };

@@ -4,17 +4,19 @@ use std::{collections::BTreeMap, path::PathBuf, sync::Arc, time::Duration};
 
 use tidegate_edge_core::{
     access_log::{AccessLogTarget, SampleRate},
-    discovery::TokenRule,
     outbound::OutboundSettings,
     plan::ApiKeyLocation,
+    token_rule::TokenRule,
 };
 use tidegate_edge_http::forwarded_headers::Forwarding;
 use tidegate_edge_transport::trusted_proxies::TrustedProxies;
 use tidegate_identity::{JoinBundle, PeerKind};
 use tidegate_model::{AllowedNetworks, Secret};
 
-use super::{analytics::AnalyticsSettings, error::ConfigError, listen::Listen, load::read};
-use crate::secrets::SettingSecrets;
+use super::{
+    analytics::AnalyticsSettings, error::ConfigError, listen::Listen, load::read,
+    secrets::SettingSecrets,
+};
 
 /// Validated settings.
 #[derive(Debug, Clone)]

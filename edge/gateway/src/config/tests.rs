@@ -46,7 +46,7 @@ fn defaults_match_the_contract() {
 
 #[test]
 fn secret_providers_or_a_list_restrict_discovery_tokens() {
-    use tidegate_edge_core::discovery::TokenRule;
+    use tidegate_edge_core::token_rule::TokenRule;
     let rule = |urls: Option<&str>, providers| {
         let settings = RawConfig {
             discovery_token_urls: urls.map(str::to_owned),

@@ -4,7 +4,6 @@
 //! expired one can still be renewed for some days with the key alone. None of this affects traffic.
 
 mod credentials;
-mod renewal;
 mod rpc;
 mod state;
 mod store;
@@ -13,7 +12,7 @@ mod tests;
 
 pub(crate) use self::{
     credentials::{ConnectError, Credentials, KeepaliveTimeouts},
-    renewal::{CLOCK_CHECK_INTERVAL, run},
-    state::Membership,
+    rpc::{AuthMethod, CallError},
+    state::{Membership, Secrets},
     store::StoreError,
 };

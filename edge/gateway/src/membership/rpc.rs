@@ -15,7 +15,7 @@ const TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Error obtaining a certificate.
 #[derive(Debug, thiserror::Error)]
-pub(super) enum CallError {
+pub(crate) enum CallError {
     /// The connection failed; retryable.
     #[error("cannot connect")]
     Transport(#[from] tonic::transport::Error),
@@ -50,7 +50,7 @@ impl From<Status> for CallError {
 
 /// How an edge authenticates its certificate request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum AuthMethod {
+pub(crate) enum AuthMethod {
     /// With its current certificate and key.
     Certificate,
     /// With the join token of its bundle.
@@ -60,7 +60,7 @@ pub(super) enum AuthMethod {
 impl Membership {
     /// Requests a certificate from the node at `url`. No state changes until
     /// [`Membership::install`].
-    pub(super) async fn request_certificate(
+    pub(crate) async fn request_certificate(
         &self,
         url: &str,
         auth: AuthMethod,
@@ -89,7 +89,7 @@ impl Membership {
     }
 
     /// Switches to new credentials and persists them.
-    pub(super) fn install(&mut self, credentials: &Credentials) -> Result<(), super::StoreError> {
+    pub(crate) fn install(&mut self, credentials: &Credentials) -> Result<(), super::StoreError> {
         self.secrets = Some(Secrets {
             pepper: credentials.api_key_pepper.clone(),
             property_key: credentials.property_key.clone(),

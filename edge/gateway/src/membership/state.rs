@@ -17,12 +17,12 @@ use super::{
 /// Membership state of an edge that has joined or is about to join.
 pub(crate) struct Membership {
     pub(super) store: store::Store,
-    pub(super) stored: StoredMembership,
+    pub(crate) stored: StoredMembership,
     pub(super) key: KeyPair,
     /// Join token that has not been used yet.
-    pub(super) token: Option<String>,
+    pub(crate) token: Option<String>,
     /// Secrets received with the last certificate, until they are stored.
-    pub(super) secrets: Option<Secrets>,
+    pub(crate) secrets: Option<Secrets>,
 }
 
 /// Environment secrets, which are not part of any view. A relayed edge gets them with its
@@ -101,7 +101,7 @@ impl Membership {
     }
 
     /// The certificate with its key; `None` before there is one.
-    pub(super) fn credentials(&self) -> Option<Credentials> {
+    pub(crate) fn credentials(&self) -> Option<Credentials> {
         let certificate = self.stored.certificate()?;
         let key = self.key.serialize_pem();
         let identity = Identity::from_pem(&self.stored.chain, &key);

@@ -3,8 +3,12 @@
 use std::collections::HashMap;
 
 use tidegate_edge_core::{
-    discovery::{self, DiscoveryReport, DiscoveryStatus},
-    health::{self, EndpointReport as HealthReport, HealthStatus},
+    discovery,
+    discovery::{DiscoveryReport, DiscoveryStatus},
+    health,
+    health::HealthStatus,
+    watch,
+    watch::{EndpointReport as HealthReport, discovery_report},
 };
 use tidegate_proto::report::v1::{DiscoveredGroup, EndpointHealth, EndpointReport};
 use tidegate_sync::limits::shorten;
@@ -20,12 +24,14 @@ const ADDRESSES_MAX: usize = 20;
 /// Builds the report, with unhealthy entries first.
 pub(super) fn report(data_plane: &DataPlanes, state: &NodeState) -> EndpointReport {
     let configs = data_plane.watched();
-    let endpoints = configs.iter().flat_map(|config| health::report(&**config));
+    let endpoints = configs
+        .iter()
+        .flat_map(|config| tidegate_edge_core::watch::health_report::report(&**config));
     let mut endpoints: Vec<HealthReport> = endpoints.collect();
     endpoints.sort_by_key(|endpoint| endpoint.status == HealthStatus::Up);
     let groups = configs
         .iter()
-        .flat_map(|config| discovery::report(&**config));
+        .flat_map(|config| discovery_report::report(&**config));
     let mut groups: Vec<DiscoveryReport> = groups.collect();
     groups.sort_by_key(|group| group.status == DiscoveryStatus::Current);
     let omitted = [endpoints.len(), groups.len()].map(|count| count.saturating_sub(ENTRIES_MAX));

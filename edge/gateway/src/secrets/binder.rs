@@ -10,7 +10,10 @@ use std::{
     time::Duration,
 };
 
-use tidegate_edge_core::compile::{ApiRejection, NodeInfo, ObjectRejection};
+use tidegate_edge_core::{
+    compile::{ApiRejection, ObjectRejection},
+    node::NodeInfo,
+};
 use tidegate_edge_secrets::{Requester, Subscription, ValueError};
 use tidegate_model::{
     ApiObject, ConfigSnapshot, ObjectKind, SECRET_PENDING, SECRET_UNAVAILABLE,

@@ -3,14 +3,10 @@
 mod binder;
 mod metrics;
 mod references;
-mod rotation;
 mod runtime;
-mod settings;
 
 pub(crate) use self::{
     binder::{Binder, KeptVersions},
     metrics::SecretMetrics,
-    rotation::recompile_on_change,
     runtime::{SecretRuntime, Secrets},
-    settings::SettingSecrets,
 };

@@ -7,7 +7,7 @@ use std::{
 };
 
 use serde_json::{Map, Value};
-use tidegate_edge_core::compile::NodeInfo;
+use tidegate_edge_core::node::NodeInfo;
 use tidegate_model::{
     Violation,
     api::{Api, NATIVE_KAFKA},

@@ -69,7 +69,7 @@ impl Drop for SecretRuntime {
 
 impl Secrets {
     /// Blocks until the pending reads of `subscriptions` have ended, for at most `limit`.
-    pub(super) fn wait<'a>(
+    pub(crate) fn wait<'a>(
         &self,
         subscriptions: impl IntoIterator<Item = &'a Subscription>,
         limit: Duration,

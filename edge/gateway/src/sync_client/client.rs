@@ -20,6 +20,7 @@ use tokio::{
 };
 
 use super::{
+    certificate_renewal::CLOCK_CHECK_INTERVAL,
     connect::{Stream, open},
     local::{Local, activate, blocking, next_relayed_report, prepare},
     sources::{Sources, backoff},
@@ -27,8 +28,8 @@ use super::{
 use crate::{
     activation::Rejections,
     cache::Part,
-    certificates::Expiry,
-    membership::{CLOCK_CHECK_INTERVAL, Credentials},
+    certificate_expiry::Expiry,
+    membership::Credentials,
     relay::{Relay, Reports},
 };
 

@@ -3,9 +3,14 @@
 //!
 //! Losing every node does not affect traffic: the active configuration stays.
 
+mod certificate_renewal;
 mod client;
 mod connect;
 mod local;
+mod secret_rotation;
 mod sources;
 
-pub(crate) use self::{client::SyncClient, local::Local, sources::Sources};
+pub(crate) use self::{
+    certificate_renewal::run as renew_certificate, client::SyncClient, local::Local,
+    secret_rotation::recompile_on_change, sources::Sources,
+};

@@ -11,7 +11,7 @@ use prometheus_client::{
     metrics::MetricType,
     registry::Registry,
 };
-use tidegate_edge_core::{discovery::DiscoveryMetrics, health::HealthMetrics};
+use tidegate_edge_core::watch::{DiscoveryMetrics, HealthMetrics};
 use tidegate_sync::edge::AlarmCode;
 use tidegate_telemetry::names;
 

@@ -7,7 +7,7 @@ use http::{Method, Request, Response, StatusCode, header};
 use http_body_util::Full;
 use hyper::body::Incoming;
 use serde_json::json;
-use tidegate_edge_core::{discovery, health};
+use tidegate_edge_core::{discovery, health, watch, watch::discovery_report};
 
 use super::metrics;
 use crate::{data_planes::DataPlanes, node_state::NodeState};
@@ -111,7 +111,8 @@ fn node(context: &TechnicalContext) -> serde_json::Value {
 /// Returns the health of the endpoints that have health checks.
 fn endpoints(context: &TechnicalContext) -> serde_json::Value {
     let configs = context.planes.watched().into_iter();
-    let reports = configs.flat_map(|config| health::report(&*config));
+    let reports =
+        configs.flat_map(|config| tidegate_edge_core::watch::health_report::report(&*config));
     let items = reports.map(|report| {
         json!({
             "api": report.api,
@@ -128,7 +129,7 @@ fn endpoints(context: &TechnicalContext) -> serde_json::Value {
 /// Returns the groups that use service discovery, and their discovered endpoints.
 fn groups(context: &TechnicalContext) -> serde_json::Value {
     let configs = context.planes.watched().into_iter();
-    let reports = configs.flat_map(|config| discovery::report(&*config));
+    let reports = configs.flat_map(|config| discovery_report::report(&*config));
     let groups = reports.map(|report| {
         let endpoints = report.instances.iter().map(|instance| {
             json!({

@@ -3,8 +3,9 @@
 use std::sync::Arc;
 
 use tidegate_edge_core::{
-    compile::{ApiContext, ApiRejection, NodeInfo, Shared, flow_mode, rejection},
+    compile::{ApiContext, ApiRejection, Shared, flow_mode, rejection},
     flow::Flows,
+    node::NodeInfo,
     plan::{CompiledPlan, PushPlan, SecurityChain},
     redactor::ApiCredentials,
     spans::ApiTracing,

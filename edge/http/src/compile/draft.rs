@@ -3,7 +3,8 @@
 use std::sync::Arc;
 
 use tidegate_edge_core::{
-    compile::{ApiRejection, NodeInfo, catch_panic},
+    compile::{ApiRejection, catch_panic},
+    node::NodeInfo,
     trace::Recorder,
 };
 use tidegate_model::{ApiObject, SubscriptionObject};

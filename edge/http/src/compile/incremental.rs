@@ -7,7 +7,8 @@ use std::{
 
 use aws_lc_rs::digest;
 use tidegate_edge_core::{
-    compile::{Inputs, NodeInfo, ObjectRejection, Overlay, Shared},
+    compile::{Inputs, ObjectRejection, Overlay, Shared},
+    node::NodeInfo,
     plan::{ApiKeyHasher, ApiSubscriptions, by_api},
 };
 use tidegate_model::{ApiObject, ConfigSnapshot, ObjectKind, SubscriptionObject};

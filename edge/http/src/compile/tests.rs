@@ -3,7 +3,10 @@
 use std::sync::Arc;
 
 use serde_json::{Value, json};
-use tidegate_edge_core::compile::{ApiRejection, NodeInfo, ServerIds, catch_panic};
+use tidegate_edge_core::{
+    compile::{ApiRejection, catch_panic},
+    node::{NodeInfo, ServerIds},
+};
 use tidegate_model::{
     ApiId, ApiObject, ApplicationId, ConfigSnapshot, Epoch, KeyObject, PlanId, Revision, Secret,
     SubscriptionId, SubscriptionObject, TagSelector,

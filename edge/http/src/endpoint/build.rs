@@ -4,13 +4,13 @@ use std::sync::Arc;
 
 use http::{HeaderName, HeaderValue, Uri};
 use tidegate_edge_core::{
-    compile::NodeInfo,
     discovery::{Discovery, GroupSpec},
     endpoint::{
         BalancedEndpoint as _, BuildError, CompiledGroup, algorithm, deploy_text, first_violation,
         invalid, proxy_options, time_limit,
     },
     health::CheckTemplate,
+    node::NodeInfo,
     traffic::Traffic,
 };
 use tidegate_edge_transport::upstream::{

@@ -6,8 +6,8 @@ use rand::{SeedableRng as _, rngs::SmallRng};
 use serde_json::{Value, json};
 use tidegate_edge_core::{
     clock::SystemAmbient,
-    compile::{NodeInfo, ServerIds},
     discovery::{Discovery, INSTANCES_MAX, Instance},
+    node::{NodeInfo, ServerIds},
 };
 use tidegate_edge_transport::upstream::AddressRule;
 use tidegate_expression::{Ambient, Lookup, Scope, Segment};

@@ -6,7 +6,7 @@ use rand::{SeedableRng as _, rngs::SmallRng};
 use serde_json::{Value, json};
 use tidegate_edge_core::{
     clock::SystemAmbient,
-    compile::{NodeInfo, ServerIds},
+    node::{NodeInfo, ServerIds},
 };
 use tidegate_edge_transport::upstream::{AddressRule, UpstreamVersion};
 use tidegate_expression::{Ambient, Lookup, Scope, Segment};

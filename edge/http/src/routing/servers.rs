@@ -1,6 +1,6 @@
 //! One router per server of the edge, for listeners that are bound to some of them only.
 
-use tidegate_edge_core::compile::SERVER_IDS;
+use tidegate_edge_core::node::SERVER_IDS;
 
 use super::{Duplicate, Router, RouterBuilder};
 

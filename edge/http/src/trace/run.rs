@@ -11,8 +11,9 @@ use bytes::Bytes;
 use http::{HeaderValue, Request, Uri, header::CONTENT_LENGTH};
 use tidegate_edge_core::{
     access_log::LoggedMessage,
-    compile::{ApiRejection, NodeInfo, SERVER_IDS},
+    compile::ApiRejection,
     discovery::DiscoveredGroup,
+    node::{NodeInfo, SERVER_IDS},
     outbound::ServiceSettings,
     plan::{ApiKeyLocation, Security},
     trace::{Change, Recorder},

@@ -20,8 +20,8 @@ use tidegate_edge_http::{
 };
 use tidegate_edge_testkit::definition::{add_header, api, flow, object, snapshot};
 use tidegate_edge_transport::{
-    bind::{Balancers, ListenAddresses},
-    server::Limits,
+    bind::ListenAddresses,
+    server::{Balancers, Limits},
     trusted_proxies::TrustedProxies,
 };
 

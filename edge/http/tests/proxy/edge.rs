@@ -12,10 +12,8 @@ use prometheus_client::{encoding::text::encode, registry::Registry};
 use serde_json::Value;
 use tidegate_edge_core::{
     access_log::{AccessLog, AccessLogTarget, AccessLogWriter},
-    compile::{NodeInfo, ServerIds},
-    discovery::DiscoveryMetrics,
-    health::HealthMetrics,
-    watch::EndpointWatcher,
+    node::{NodeInfo, ServerIds},
+    watch::{DiscoveryMetrics, EndpointWatcher, HealthMetrics},
 };
 use tidegate_edge_http::{
     Gateway, GatewayParts, GatewaySettings, LiveConfig,

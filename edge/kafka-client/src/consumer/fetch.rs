@@ -24,10 +24,9 @@ use super::{
 };
 use crate::{
     ClientError, Partition,
-    client::REQUEST_TIMEOUT,
+    client::{FRESH, REQUEST_TIMEOUT},
     connection::Address,
     error::check,
-    metadata::FRESH,
     partition::{Offsets, TopicTag, by_topic},
     retry::backoff,
 };

@@ -12,9 +12,8 @@ use tidegate_model::api::IsolationLevel;
 use super::Topics;
 use crate::{
     Client, ClientError, Partition,
-    client::REQUEST_TIMEOUT,
+    client::{FRESH, REQUEST_TIMEOUT},
     error::check,
-    metadata::FRESH,
     partition::{Offsets, by_topic, write_cursor, write_tags},
 };
 

@@ -6,7 +6,7 @@ use tidegate_kafka_codec::typed::{ResponseError, messages::TopicName};
 use tidegate_model::api::{IsolationLevel, OffsetReset};
 use tidegate_pattern::Pattern;
 
-use crate::{Client, ClientError, Cursor, Partition, metadata::USUAL_AGE, partition::topic_name};
+use crate::{Client, ClientError, Cursor, Partition, client::USUAL_AGE, partition::topic_name};
 
 /// The settings of one consumer.
 #[derive(Debug)]

@@ -11,7 +11,7 @@ use super::{
 };
 use crate::{
     Client, ClientError, Cursor, Partition,
-    metadata::FRESH,
+    client::FRESH,
     partition::{Offsets, TopicTag},
 };
 

@@ -9,13 +9,13 @@ use tidegate_policy::{KafkaClient, KafkaConnection};
 use tokio::time::{Instant, timeout_at};
 
 use super::{
-    CloseReason,
     connection_rate::wait_for_permit,
     server::{ClientConnection, Server},
 };
 use crate::{
     advertised_brokers::AdvertisedBrokers,
     authentication::{Access, AuthStep, AuthenticatedClient, Authentication},
+    close_reason::CloseReason,
     cluster::{ClientInfo, LazyConnection},
     frames::Outbox,
     peer::Peer,

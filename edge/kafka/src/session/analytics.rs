@@ -7,8 +7,8 @@ use tidegate_edge_core::{
 };
 use tidegate_model::api::NATIVE_KAFKA;
 
-use super::{close_reason::CloseReason, server::Server};
-use crate::{routes::KafkaApi, sessions::KafkaSession};
+use super::server::Server;
+use crate::{close_reason::CloseReason, routes::KafkaApi, sessions::KafkaSession};
 
 impl Server {
     /// `close_reason` is present if the connection has closed without reaching a broker.

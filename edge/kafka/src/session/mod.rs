@@ -6,14 +6,10 @@
 
 mod admission;
 mod analytics;
-mod close_reason;
 mod connection_rate;
 mod pump;
 mod routing;
 mod server;
 mod spans;
 
-pub(crate) use self::{
-    close_reason::CloseReason,
-    server::{Server, SharedBudgets, serve},
-};
+pub(crate) use self::server::{Server, SharedBudgets, serve};

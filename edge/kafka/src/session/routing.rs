@@ -17,8 +17,8 @@ use uuid::Uuid;
 
 use super::server::Server;
 use crate::{
+    accepted::Ingress,
     advertised_brokers::{AdvertisedBrokers, ListenerKind},
-    listen::Ingress,
     metrics::RejectReason,
     peer::Peer,
 };

@@ -4,8 +4,7 @@ use std::{net::SocketAddr, time::SystemTime};
 
 use tidegate_tracer::{KeyValue, Span, SpanContext, SpanKind, Tracer, text};
 
-use super::CloseReason;
-use crate::{routes::KafkaApi, sessions::KafkaSession};
+use crate::{close_reason::CloseReason, routes::KafkaApi, sessions::KafkaSession};
 
 /// The span of a setup that is in progress; empty if the API is not traced.
 #[derive(Debug)]

@@ -7,7 +7,7 @@ use rustls::ServerConfig;
 use serde_json::{Value, json};
 use tidegate_edge_core::{
     access_log::{AccessLog, AccessLogTarget, AccessLogWriter},
-    compile::{NodeInfo, ServerIds},
+    node::{NodeInfo, ServerIds},
     outbound::ServiceSettings,
 };
 use tidegate_edge_kafka::{

@@ -13,19 +13,17 @@ use futures::{
     future::LocalBoxFuture,
     stream::{self, LocalBoxStream},
 };
-use tidegate_model::Messaging;
-
 use tidegate_expression::Text;
-use tidegate_model::api::Qos;
-use tidegate_policy::{Attributes, Message};
+use tidegate_model::{Messaging, api::Qos};
+use tidegate_policy::{Attributes, Message, Services};
+use tokio_util::task::TaskTracker;
 
 use super::BrokerReceipt;
-use crate::MessageWorker;
 
 /// The settings of one broker, with its address and credentials evaluated. All workers share it.
 pub(crate) trait Broker: Debug + Send + Sync {
     /// Creates its client for one worker.
-    fn connector(self: Arc<Self>, worker: &MessageWorker) -> Rc<dyn Connector>;
+    fn connector(self: Arc<Self>, services: &Services, tasks: &TaskTracker) -> Rc<dyn Connector>;
 
     /// Whether its messages have IDs at this level, from which a client can resume.
     fn has_positions(&self, _qos: Qos) -> bool {

@@ -4,15 +4,16 @@ use std::sync::Arc;
 
 use http::StatusCode;
 use tidegate_edge_core::{
-    compile::{ApiRejection, NodeInfo},
+    compile::ApiRejection,
     endpoint::{Tiers, algorithm},
+    node::NodeInfo,
 };
 use tidegate_expression::{Needs, Scope, Text};
 use tidegate_model::api::EndpointGroup;
 use tidegate_policy::{Exchange, Failure};
 
 use super::{Endpoint, Operation, topics::Topics};
-use crate::failures::failure;
+use crate::error_response::failure;
 
 /// All endpoints of an API that are for this edge. The first group is the default.
 #[derive(Debug)]

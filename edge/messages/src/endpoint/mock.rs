@@ -10,7 +10,8 @@ use futures::{
 };
 use tidegate_expression::{Ambient, Text, Value};
 use tidegate_model::api::{MockOptions, Qos};
-use tidegate_policy::{Attributes, Message, MessageHeaders};
+use tidegate_policy::{Attributes, Message, MessageHeaders, Services};
+use tokio_util::task::TaskTracker;
 
 use super::{
     BrokerEvent, BrokerReceipt, Connector, Delivery, EndpointError, Published, SubscribeRequest,
@@ -18,7 +19,6 @@ use super::{
     connector::{Broker, started},
     topics::TopicRules,
 };
-use crate::MessageWorker;
 
 pub(super) static TOPICS: TopicRules = TopicRules {
     attributes: [&[], &[]],
@@ -57,10 +57,10 @@ impl Mock {
 }
 
 impl Broker for Mock {
-    fn connector(self: Arc<Self>, worker: &MessageWorker) -> Rc<dyn Connector> {
+    fn connector(self: Arc<Self>, services: &Services, _tasks: &TaskTracker) -> Rc<dyn Connector> {
         Rc::new(MockConnector {
             mock: self,
-            ambient: Arc::clone(&worker.parts.services.ambient),
+            ambient: Arc::clone(&services.ambient),
         })
     }
 

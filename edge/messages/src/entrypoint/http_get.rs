@@ -19,7 +19,8 @@ use super::{
 use crate::{
     CloseReason, MessageRequest, MessageResponse, MessageWorker,
     endpoint::SubscriberKind,
-    failures::{failure, unauthorized},
+    error_response::failure,
+    failures::unauthorized,
     pipeline::{Event, Events, Receipt, SubscribeOptions, subscribe},
 };
 

@@ -8,7 +8,7 @@ use tidegate_edge_core::access_log::CREDENTIAL_HEADERS;
 use tidegate_policy::{Exchange, Failure, Message};
 
 use crate::{
-    MessageRequest, MessageResponse, MessageWorker, failures::failure, headers::TOMBSTONE,
+    MessageRequest, MessageResponse, MessageWorker, error_response::failure, headers::TOMBSTONE,
     pipeline::Publisher,
 };
 

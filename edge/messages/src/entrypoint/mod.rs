@@ -10,5 +10,5 @@ mod sse_event;
 mod websocket;
 mod websocket_frames;
 
-pub(crate) use select::{Entrypoints, serve};
+pub(crate) use select::Entrypoints;
 pub use sse::reconnect_later;

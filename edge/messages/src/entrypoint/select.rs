@@ -140,3 +140,20 @@ pub(crate) async fn serve(
         }
     }
 }
+
+impl MessageWorker {
+    /// Serves a request at the entrypoint that its exchange names. For `http-post` its content must be buffered.
+    /// `is_served` tells which APIs still exist.
+    ///
+    /// # Errors
+    /// The request, or its one message, has failed before a response began.
+    pub async fn serve(
+        self: &Rc<Self>,
+        request: MessageRequest,
+        exchange: &mut Exchange,
+        is_served: impl Fn(&str) -> bool,
+    ) -> Result<MessageResponse, Box<Failure>> {
+        self.register(&request.api, &exchange.api.id, is_served);
+        serve(self, request, exchange).await
+    }
+}

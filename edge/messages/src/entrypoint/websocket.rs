@@ -31,7 +31,8 @@ use super::websocket_frames::{CLOSE_TIMEOUT, Publishing, Receiver, Socket, close
 use crate::{
     CloseReason, MessageRequest, MessageResponse, MessageWorker, StreamFailure,
     endpoint::{Operation, SubscriberKind},
-    failures::{failure, unauthorized},
+    error_response::failure,
+    failures::unauthorized,
     pipeline::{Event, Events, Publisher, Receipt, SubscribeOptions, subscribe},
 };
 

@@ -22,7 +22,8 @@ use crate::{
         BrokerEvent, Delivery, EndpointError, Operation, Position, Route, SubscribeRequest,
         SubscriberKind, Subscription,
     },
-    failures::{failure, name_position},
+    error_response::failure,
+    failures::name_position,
     observe::{DropReason, Ledger, State, Subscriber},
 };
 

@@ -1,8 +1,9 @@
 //! The publisher's settings of webhooks, compiled.
 
 use tidegate_edge_core::{
-    compile::{ApiRejection, NodeInfo, rejection},
+    compile::{ApiRejection, rejection},
     endpoint::proxy_options,
+    node::NodeInfo,
 };
 use tidegate_edge_transport::upstream::ProxyOptions;
 use tidegate_model::api::{Api, WEBHOOK, WebhookOptions};

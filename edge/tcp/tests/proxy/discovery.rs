@@ -4,8 +4,7 @@ use std::{net::SocketAddr, time::Instant};
 
 use serde_json::{Value, json};
 use tidegate_edge_core::{
-    discovery::{DiscoveryStatus, report},
-    health::{self, HealthStatus},
+    discovery::DiscoveryStatus, health::HealthStatus, watch::discovery_report::report,
 };
 use tokio::{
     io::{AsyncReadExt as _, AsyncWriteExt as _},
@@ -124,7 +123,7 @@ async fn endpoints_of_a_catalog_are_checked() {
     definition["endpointGroups"][0]["services"]["healthCheck"] = every_second();
     let rig = Rig::start(vec![definition]);
     let is_down = || {
-        let checked = health::report(&*rig.live);
+        let checked = tidegate_edge_core::watch::health_report::report(&*rig.live);
         let mut checked = checked.iter();
         checked.any(|found| found.endpoint == "db-1" && found.status == HealthStatus::Down)
     };

@@ -3,7 +3,10 @@
 use std::net::SocketAddr;
 
 use serde_json::{Value, json};
-use tidegate_edge_core::health::{EndpointReport, HealthStatus, report};
+use tidegate_edge_core::{
+    health::HealthStatus,
+    watch::{EndpointReport, health_report::report},
+};
 use tokio::{io::AsyncReadExt as _, time::timeout};
 
 use crate::{

@@ -24,7 +24,7 @@ use serde_json::{Value, json};
 use tidegate_edge_analytics::testing::Received;
 use tidegate_edge_core::{
     access_log::{AccessLog, AccessLogTarget, AccessLogWriter},
-    compile::{NodeInfo, ServerIds},
+    node::{NodeInfo, ServerIds},
     watch::EndpointWatcher,
 };
 use tidegate_edge_tcp::{

@@ -25,9 +25,9 @@ use super::{
     http2,
 };
 use crate::{
-    bind::Balancers,
     io::Io,
-    proxy_protocol::{self, HeaderError, ProxiedAddresses},
+    proxy_protocol,
+    proxy_protocol::{HeaderError, ProxiedAddresses},
     timers,
     tls::{ClientVerifier, TlsInfo},
     trusted_proxies::TrustedProxies,
@@ -269,4 +269,13 @@ impl<H: Handler> Drop for ConnectionPermit<H> {
         self.0.connections.set(self.0.connections.get() - 1);
         self.0.handler.connection_changed(false);
     }
+}
+
+/// Load balancers that send a PROXY protocol header, by listener.
+#[derive(Clone, Debug, Default)]
+pub struct Balancers {
+    /// For the plaintext listener.
+    pub http: Option<TrustedProxies>,
+    /// For the TLS listener.
+    pub https: Option<TrustedProxies>,
 }

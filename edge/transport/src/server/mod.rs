@@ -23,6 +23,7 @@ mod websocket;
 
 pub(crate) use self::accept::{Listeners, run};
 pub use self::{
+    accept::Balancers,
     connection::ClientBody,
     handler::{ConnectionInfo, Handler, Reply},
     limits::{Http2Limits, Limits},

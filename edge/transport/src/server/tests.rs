@@ -14,9 +14,8 @@ use tokio::{
 use tokio_rustls::TlsConnector;
 use tokio_util::sync::CancellationToken;
 
-use super::{ConnectionInfo, Handler, Limits, Listeners, Rejection, Reply, run};
+use super::{ConnectionInfo, Handler, Limits, Listeners, Rejection, Reply, accept::Balancers, run};
 use crate::{
-    bind::Balancers,
     body::Body,
     message::{Request, Response},
     runtime::runtime,

@@ -13,11 +13,8 @@ use x509_parser::{certificate::X509Certificate, prelude::FromDer as _};
 
 use crate::{
     NODE_HOST, Peer, RELAY_HOST, Request,
-    certificate::{TAGS_OID, tags_der},
+    certificate::{BACKDATE, TAGS_OID, tags_der},
 };
-
-/// How far certificates are backdated, to tolerate clock skew.
-pub const BACKDATE: Duration = Duration::minutes(5);
 
 /// Why a certificate cannot be issued.
 #[derive(Debug, thiserror::Error)]

@@ -2,14 +2,14 @@
 
 use base64::{Engine as _, engine::general_purpose::STANDARD};
 use rustls_pki_types::CertificateDer;
-use time::OffsetDateTime;
+use time::{Duration, OffsetDateTime};
 use x509_parser::{
     asn1_rs::{FromDer as _, Oid, ToDer as _, Utf8String},
     certificate::X509Certificate,
     extensions::GeneralName,
 };
 
-use crate::{BACKDATE, InvalidName, Peer};
+use crate::{InvalidName, Peer};
 
 /// Extension with the comma-separated sharding tags that an edge may claim. The arc 2.25 needs no
 /// registration (ITU-T X.667).
@@ -125,3 +125,6 @@ pub fn certificate_pem(certificate: &CertificateDer<'_>) -> String {
     pem.push_str("\n-----END CERTIFICATE-----\n");
     pem
 }
+
+/// How far certificates are backdated, to tolerate clock skew.
+pub const BACKDATE: Duration = Duration::minutes(5);

@@ -14,8 +14,8 @@ mod request;
 #[cfg(test)]
 mod tests;
 
-pub use authority::{Authority, AuthorityError, BACKDATE, Grant, Successor, first_authority};
+pub use authority::{Authority, AuthorityError, Grant, Successor, first_authority};
 pub use bundle::{InvalidBundle, JoinBundle};
-pub use certificate::{Certificate, InvalidCertificate, certificate_pem};
+pub use certificate::{BACKDATE, Certificate, InvalidCertificate, certificate_pem};
 pub use name::{InvalidName, NODE_HOST, Peer, PeerKind, RELAY_HOST, is_edge_name};
 pub use request::{InvalidRequest, Request, request};

@@ -12,6 +12,7 @@ pub mod edge;
 mod entitlement;
 pub mod limits;
 pub mod node;
+pub mod object_change;
 pub mod selection;
 mod timers;
 pub mod version_cache;

@@ -12,7 +12,8 @@ use tidegate_view::{
 
 use crate::{
     keyset_to_wire,
-    node::{Delta, ObjectChange, PublishedView, RequestedObject, delta_changes},
+    node::{Delta, PublishedView, RequestedObject, delta_changes},
+    object_change::ObjectChange,
 };
 
 /// Number of versions that a delta can start from; edges further behind compare trees. Versions

@@ -2,9 +2,9 @@
 
 use bytes::Bytes;
 use tidegate_proto::sync::v1 as proto;
-use tidegate_view::{Hash, KeysetSignature, SignedDebugRequest, SignedKeyset, SignedManifest};
-
-use crate::edge::Position;
+use tidegate_view::{
+    Hash, KeysetSignature, Position, SignedDebugRequest, SignedKeyset, SignedManifest,
+};
 
 /// Puts a manifest into a message.
 #[must_use]

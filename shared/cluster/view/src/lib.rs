@@ -51,10 +51,10 @@ pub use signature::{
     BACKUP_CONTEXT, DEBUG_REQUEST_CONTEXT, FileSigner, KEYSET_CONTEXT, MANIFEST_CONTEXT, SignError,
     Signer, key_id_of,
 };
-pub use staged::{OBJECT_BYTES_MAX, StagedView, VIEW_BYTES_MAX, VIEW_OBJECTS_MAX, VerifiedView};
+pub use staged::{OBJECT_BYTES_MAX, StagedView, VIEW_BYTES_MAX, VerifiedView};
 pub use tree::{Child, Leaf, LeafRef, ViewTree};
 pub use trust::TrustedKeyset;
-pub use walk::{DiffWalk, Difference, WALK_WANTS_MAX, WalkError};
+pub use walk::{DiffWalk, Difference, VIEW_OBJECTS_MAX, WALK_WANTS_MAX, WalkError};
 
 #[cfg(test)]
 mod property_tests;

@@ -2,12 +2,13 @@
 
 use bytes::Bytes;
 
-use crate::{DiffWalk, Hash, VerifiedManifest, VerifyError, ViewTree, check_object_key};
+use crate::{
+    DiffWalk, Hash, VerifiedManifest, VerifyError, ViewTree, check_object_key,
+    walk::VIEW_OBJECTS_MAX,
+};
 
 /// Largest object, in bytes: a definition of 4 MiB with room for its canonical form.
 pub const OBJECT_BYTES_MAX: usize = 8 * 1024 * 1024;
-/// Maximum objects in a view.
-pub const VIEW_OBJECTS_MAX: u64 = 4 * 1024 * 1024;
 /// Maximum bytes of a view.
 pub const VIEW_BYTES_MAX: u64 = 16 * 1024 * 1024 * 1024;
 

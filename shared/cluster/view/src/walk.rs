@@ -9,7 +9,6 @@ use std::collections::BTreeMap;
 use crate::{
     Child, EMPTY_ROOT, Hash, LeafRef, ObjectKeyError, ViewTree, check_object_key,
     hash::{DEPTH_MAX, inner_hash, leaf_hash, path_of, starts_with},
-    staged::VIEW_OBJECTS_MAX,
 };
 
 /// Maximum paths that [`DiffWalk::wants`] returns at once.
@@ -185,3 +184,6 @@ fn hash_of(child: &Child) -> Hash {
         Child::Leaf(leaf) => leaf_hash(&leaf.kind, &leaf.id, &leaf.object_hash),
     }
 }
+
+/// Maximum objects in a view.
+pub const VIEW_OBJECTS_MAX: u64 = 4 * 1024 * 1024;

@@ -2,32 +2,16 @@
 
 use serde_json::Value;
 use tidegate_model::{
-    Notice, OPENAPI_BYTES_MAX, OpenapiImport, Violation,
+    OPENAPI_BYTES_MAX, Violation,
     document::{SOURCE_BYTES_MAX, SourceOptions, parse_values},
     import_openapi, page, text,
 };
 
-use crate::{asyncapi, wsdl};
-
-/// Options of an import.
-#[derive(Clone, Debug, Default)]
-pub struct Options {
-    /// The options of the definition. For AsyncAPI, the target is a broker, and there always are flows.
-    pub definition: OpenapiImport,
-    /// Whether the API gets a page. By default it does, except from OpenAPI.
-    pub with_documentation: Option<bool>,
-}
-
-/// The result of an import.
-#[derive(Debug)]
-pub struct Imported {
-    /// The API definition.
-    pub definition: Value,
-    /// The manifest of its page.
-    pub page: Option<Value>,
-    /// What was left out, or remains to be done.
-    pub notices: Vec<Notice>,
-}
+use crate::{
+    asyncapi,
+    imported::{Imported, Options},
+    wsdl,
+};
 
 const ASYNCAPI: SourceOptions = SourceOptions {
     bytes_max: OPENAPI_BYTES_MAX,
@@ -104,19 +88,4 @@ fn check_size(imported: Imported) -> Result<Imported, Vec<Violation>> {
         format!("a definition of {bytes} bytes"),
         expected,
     )])
-}
-
-impl Imported {
-    pub(crate) fn new(
-        definition: Value,
-        page: Option<Result<Value, Notice>>,
-        mut notices: Vec<Notice>,
-    ) -> Self {
-        let page = page.and_then(|page| page.map_err(|notice| notices.push(notice)).ok());
-        Self {
-            definition,
-            page,
-            notices,
-        }
-    }
 }

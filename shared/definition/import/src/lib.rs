@@ -6,9 +6,11 @@
 
 mod asyncapi;
 mod import;
+mod imported;
 mod page;
 #[cfg(test)]
 mod tests;
 mod wsdl;
 
-pub use import::{Imported, Options, import};
+pub use import::import;
+pub use imported::{Imported, Options};

@@ -43,3 +43,9 @@ pub(crate) const STEPS: usize = 200;
 pub(crate) const TEMPLATE_KEYS: usize = 200;
 /// Media types of an error key, headers of a template.
 pub(crate) const TEMPLATE_ITEMS: usize = 100;
+
+/// Maximum size of a page's content in bytes, together with its translations.
+pub const PAGE_BYTES_MAX: usize = 4 * 1024 * 1024;
+
+/// Maximum size of a file that has only pages. Their content grows by indentation or escaping.
+pub const PAGE_SOURCE_BYTES_MAX: usize = 3 * PAGE_BYTES_MAX;

@@ -1,7 +1,5 @@
 //! One cause of a validation error.
 
-use crate::explain::list;
-
 /// An invalid field.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Cause {
@@ -43,5 +41,29 @@ impl Problem {
             Self::Choice(choices) => Some(choices.clone()),
             Self::Missing(_) | Self::Other(_) => None,
         }
+    }
+}
+
+/// Maximum number of alternatives listed in a message.
+const LISTED_MAX: usize = 24;
+
+/// Formats `a, b or c`. Null is omitted if there are alternatives: schemas use it to mark a field
+/// as optional.
+pub(crate) fn list(all: &[String]) -> String {
+    let is_null = |item: &str| matches!(item, "null" | "\"null\"" | "type \"null\"");
+    let mut items: Vec<&str> = Vec::new();
+    for item in all.iter().filter(|item| !is_null(item)) {
+        if items.len() == LISTED_MAX {
+            items.push("others");
+            break;
+        }
+        if !items.contains(&item.as_str()) {
+            items.push(item);
+        }
+    }
+    match items.split_last() {
+        None => all.first().cloned().unwrap_or_default(),
+        Some((only, [])) => (*only).to_owned(),
+        Some((last, others)) => format!("{} or {last}", others.join(", ")),
     }
 }

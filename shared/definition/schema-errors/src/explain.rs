@@ -7,9 +7,6 @@ use crate::{
     keyword,
 };
 
-/// Maximum number of alternatives listed in a message.
-const LISTED_MAX: usize = 24;
-
 /// Whether the error is that of an `anyOf` or `oneOf`, whose own message names only the keyword.
 #[must_use]
 pub fn is_union(error: &ValidationError<'_>) -> bool {
@@ -114,25 +111,4 @@ fn eliminate(
     };
     let pointer = pointer.clone();
     Some(Cause { pointer, problem })
-}
-
-/// Formats `a, b or c`. Null is omitted if there are alternatives: schemas use it to mark a field
-/// as optional.
-pub(crate) fn list(all: &[String]) -> String {
-    let is_null = |item: &str| matches!(item, "null" | "\"null\"" | "type \"null\"");
-    let mut items: Vec<&str> = Vec::new();
-    for item in all.iter().filter(|item| !is_null(item)) {
-        if items.len() == LISTED_MAX {
-            items.push("others");
-            break;
-        }
-        if !items.contains(&item.as_str()) {
-            items.push(item);
-        }
-    }
-    match items.split_last() {
-        None => all.first().cloned().unwrap_or_default(),
-        Some((only, [])) => (*only).to_owned(),
-        Some((last, others)) => format!("{} or {last}", others.join(", ")),
-    }
 }

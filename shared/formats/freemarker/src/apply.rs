@@ -2,13 +2,17 @@
 
 use tidegate_expression::{Value, parse_json};
 
-use crate::RenderError;
-use crate::builtins::Builtin;
-use crate::evaluate::{Evaluator, Loop, equal, size, type_error};
-use crate::expression::parse_expression;
-use crate::objects::{Special, downcast, items, object, scalar};
-use crate::search::{Search, flags_position};
-use crate::tree::Expression;
+use crate::{
+    RenderError,
+    builtins::Builtin,
+    equality::equal,
+    evaluate::{Evaluator, Loop, size},
+    expression::parse_expression,
+    objects::{Special, downcast, items, object, scalar},
+    search::{Search, flags_position},
+    tree::Expression,
+    type_error::type_error,
+};
 
 /// Cost of compiling a regular expression while rendering, in equivalent bytes of text.
 const COMPILE_BYTES: usize = 256 * 400;

@@ -10,11 +10,13 @@ use tidegate_expression::{
 use crate::{
     RenderError,
     date::{Date, DateKind},
+    equality::{equal, order},
     formats::Formats,
-    number::{arithmetic, decimal, integer},
+    number::{Operator, arithmetic, decimal, integer},
     objects::{Special, downcast, items, object, scalar},
-    sequences::{extent, slice},
-    tree::{Expression, Operator, RangeEnd},
+    sequences::{RangeEnd, extent, slice},
+    tree::Expression,
+    type_error::type_error,
 };
 
 /// Maximum nesting depth of a value that a template builds; dropping it recurses as deep.
@@ -394,38 +396,6 @@ fn member(value: &Value, step: &Segment) -> Result<Value, RenderError> {
         (Value::Object(object), Segment::Key(key)) => Ok(object.property(key.as_str()).into()),
         (value, _) => Err(type_error("a member", value)),
     }
-}
-
-pub(crate) fn equal(left: &Value, right: &Value) -> Result<bool, RenderError> {
-    match (scalar(left), scalar(right)) {
-        (Value::Text(left), Value::Text(right)) => Ok(left == right),
-        (Value::Bool(left), Value::Bool(right)) => Ok(left == right),
-        _ => order(left, right).map(Ordering::is_eq),
-    }
-}
-
-/// Compares two numbers or two dates.
-fn order(left: &Value, right: &Value) -> Result<Ordering, RenderError> {
-    let instant = |value| downcast::<Date>(value).map(|date| date.epoch_ms);
-    match (
-        decimal(left).zip(decimal(right)),
-        instant(left).zip(instant(right)),
-    ) {
-        (Some((left, right)), _) => Ok(left.cmp(&right)),
-        (_, Some((left, right))) => Ok(left.cmp(&right)),
-        _ => Err(RenderError::Type(format!(
-            "cannot compare {} with {}",
-            left.type_name(),
-            right.type_name()
-        ))),
-    }
-}
-
-pub(crate) fn type_error(operation: impl std::fmt::Display, found: &Value) -> RenderError {
-    RenderError::Type(format!(
-        "{operation} is not supported for a {}",
-        found.type_name()
-    ))
 }
 
 /// Estimates the shallow size of a value in bytes.

@@ -4,12 +4,14 @@ use std::sync::LazyLock;
 
 use tidegate_expression::{Text, Value};
 
-use crate::RenderError;
-use crate::date::{Date, DateKind};
-use crate::evaluate::type_error;
-use crate::number::decimal;
-use crate::number_format::NumberFormat;
-use crate::objects::{downcast, scalar};
+use crate::{
+    RenderError,
+    date::{Date, DateKind},
+    number::decimal,
+    number_format::NumberFormat,
+    objects::{downcast, scalar},
+    type_error::type_error,
+};
 
 /// FreeMarker's default without grouping, which would break JSON.
 static DEFAULT: LazyLock<NumberFormat> =

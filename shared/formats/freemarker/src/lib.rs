@@ -11,7 +11,7 @@
 mod apply;
 mod builtins;
 mod date;
-mod directives;
+mod equality;
 mod error;
 mod evaluate;
 mod expression;
@@ -26,14 +26,12 @@ mod parser;
 mod render;
 mod search;
 mod sequences;
-mod signatures;
 mod strings;
 mod template;
 #[cfg(test)]
 mod tests;
-mod tokens;
 mod tree;
-mod whitespace;
+mod type_error;
 
 pub use error::{RenderError, SyntaxError};
 pub use template::Template;

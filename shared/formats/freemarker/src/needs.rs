@@ -2,8 +2,7 @@
 
 use tidegate_expression::{EvalCost, Needs};
 
-use crate::signatures;
-use crate::tree::Expression;
+use crate::{builtins, tree::Expression};
 
 /// Finds a body in `request.content` or `response['jsonContent']`; a computed name could be one.
 pub(crate) fn needs_of(expression: &Expression) -> Needs {
@@ -22,7 +21,7 @@ pub(crate) fn needs_of(expression: &Expression) -> Needs {
             };
         }
         if let Expression::Builtin(_, builtin, arguments) = part
-            && signatures::may_backtrack(builtin.name, arguments)
+            && builtins::may_backtrack(builtin.name, arguments)
         {
             needs.cost = EvalCost::Superlinear;
         }

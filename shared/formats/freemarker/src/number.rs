@@ -5,10 +5,11 @@ use std::any::Any;
 use bigdecimal::{BigDecimal, RoundingMode, ToPrimitive as _, Zero as _};
 use tidegate_expression::{Object, Text, Value};
 
-use crate::RenderError;
-use crate::evaluate::type_error;
-use crate::objects::{downcast, object};
-use crate::tree::Operator;
+use crate::{
+    RenderError,
+    objects::{downcast, object},
+    type_error::type_error,
+};
 
 /// Maximum number of digits of a number, and of its exponent's value.
 const DIGITS_MAX: u64 = 400;
@@ -125,4 +126,21 @@ fn letters(number: &BigDecimal, is_upper: bool) -> Option<Value> {
         rest = (rest - 1) / 26;
     }
     Some(letters.into())
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Operator {
+    Or,
+    And,
+    Equal,
+    NotEqual,
+    Less,
+    LessOrEqual,
+    Greater,
+    GreaterOrEqual,
+    Plus,
+    Minus,
+    Times,
+    Divide,
+    Remainder,
 }

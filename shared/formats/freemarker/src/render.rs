@@ -4,9 +4,11 @@ use tidegate_expression::{Scope, Text, Value, limits::TEXT_BYTES_MAX};
 
 use crate::{
     RenderError,
-    evaluate::{Evaluator, Loop, equal, type_error},
+    equality::equal,
+    evaluate::{Evaluator, Loop},
     objects,
     tree::{Branch, List, Node},
+    type_error::type_error,
 };
 
 /// Control flow after rendering a node.

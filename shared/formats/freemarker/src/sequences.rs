@@ -1,16 +1,17 @@
 //! Built-ins of sequences that search, sort and cut, and slicing.
 
 use bigdecimal::BigDecimal;
-use tidegate_expression::Value;
-use tidegate_expression::limits::ITEMS_MAX;
+use tidegate_expression::{Value, limits::ITEMS_MAX};
 
-use crate::RenderError;
-use crate::date::Date;
-use crate::evaluate::{equal, type_error};
-use crate::number::{decimal, integer};
-use crate::objects::{self, downcast, scalar};
-use crate::strings::offset;
-use crate::tree::RangeEnd;
+use crate::{
+    RenderError,
+    date::Date,
+    equality::equal,
+    number::{decimal, integer},
+    objects::{self, downcast, scalar},
+    strings::offset,
+    type_error::type_error,
+};
 
 /// Applies the built-in `name`, if it is one of these.
 pub(crate) fn builtin(
@@ -186,4 +187,12 @@ pub(crate) fn slice(
         }
         _ => Err(type_error("this slice", value)),
     }
+}
+
+/// The meaning of the second operand of a range: `a..b`, `a..<b` or `a..*b`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum RangeEnd {
+    Inclusive,
+    Exclusive,
+    Length,
 }

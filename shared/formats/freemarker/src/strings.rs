@@ -1,12 +1,8 @@
 //! Built-ins of strings that trim, pad and find literally. Positions count Unicode characters.
 
-use tidegate_expression::Value;
-use tidegate_expression::limits::TEXT_BYTES_MAX;
+use tidegate_expression::{Value, limits::TEXT_BYTES_MAX};
 
-use crate::RenderError;
-use crate::evaluate::type_error;
-use crate::number::integer;
-use crate::objects::scalar;
+use crate::{RenderError, number::integer, objects::scalar, type_error::type_error};
 
 /// Applies the built-in `name`, if it is one of these.
 pub(crate) fn builtin(

@@ -6,8 +6,8 @@ use crate::{
     error::{RenderError, SyntaxError},
     limits::STEPS_MAX,
     needs::needs_of,
-    parser, render,
-    tree::{self, Expression, Node},
+    parser, render, tree,
+    tree::{Expression, Node},
 };
 
 /// A compiled template.

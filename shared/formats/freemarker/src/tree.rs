@@ -2,9 +2,9 @@
 
 use tidegate_expression::{Text, Value};
 
-use crate::SyntaxError;
-use crate::builtins::Builtin;
-use crate::formats::Setting;
+use crate::{
+    SyntaxError, builtins::Builtin, formats::Setting, number::Operator, sequences::RangeEnd,
+};
 
 /// One part of a template.
 #[derive(Debug)]
@@ -81,31 +81,6 @@ pub(crate) enum Expression {
     Not(Box<Expression>),
     Negative(Box<Expression>),
     Binary(Operator, Box<Expression>, Box<Expression>),
-}
-
-/// The meaning of the second operand of a range: `a..b`, `a..<b` or `a..*b`.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum RangeEnd {
-    Inclusive,
-    Exclusive,
-    Length,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Operator {
-    Or,
-    And,
-    Equal,
-    NotEqual,
-    Less,
-    LessOrEqual,
-    Greater,
-    GreaterOrEqual,
-    Plus,
-    Minus,
-    Times,
-    Divide,
-    Remainder,
 }
 
 impl Expression {

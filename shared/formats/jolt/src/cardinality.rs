@@ -4,11 +4,13 @@ use std::borrow::Cow;
 
 use serde_json::Value;
 
-use crate::error::{CompileError, TransformError};
-use crate::key::{Key, alternatives};
-use crate::limits::Budget;
-use crate::transformation::kind;
-use crate::walk::{KeyMatch, Level, WalkContext};
+use crate::{
+    error::{CompileError, TransformError},
+    json_type::kind,
+    key::{Key, alternatives},
+    limits::Budget,
+    walk::{KeyMatch, Level, WalkContext},
+};
 
 /// A compiled `cardinality`.
 #[derive(Debug)]

@@ -2,11 +2,13 @@
 
 use serde_json::{Map, Value};
 
-use crate::error::{CompileError, TransformError};
-use crate::key::alternatives;
-use crate::limits::{Budget, INDEX_MAX};
-use crate::path::unescaped;
-use crate::transformation::kind;
+use crate::{
+    error::{CompileError, TransformError},
+    json_type::kind,
+    key::alternatives,
+    limits::{Budget, INDEX_MAX},
+    path::unescaped,
+};
 
 /// A compiled `default`.
 #[derive(Debug)]

@@ -9,6 +9,7 @@
 mod cardinality;
 mod default;
 mod error;
+mod json_type;
 mod key;
 pub mod limits;
 mod modify;

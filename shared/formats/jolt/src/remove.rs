@@ -4,11 +4,13 @@ use std::borrow::Cow;
 
 use serde_json::Value;
 
-use crate::error::{CompileError, TransformError};
-use crate::key::{Key, alternatives};
-use crate::limits::Budget;
-use crate::transformation::kind;
-use crate::walk::{Level, WalkContext};
+use crate::{
+    error::{CompileError, TransformError},
+    json_type::kind,
+    key::{Key, alternatives},
+    limits::Budget,
+    walk::{Level, WalkContext},
+};
 
 /// A compiled `remove`.
 #[derive(Debug)]

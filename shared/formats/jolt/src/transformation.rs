@@ -2,16 +2,17 @@
 
 use serde_json::Value;
 
-use crate::cardinality::Cardinality;
-use crate::default::Default;
-use crate::error::{CompileError, TransformError};
-use crate::limits::{
-    Budget, DEPTH_MAX, KEYS_MAX, OPERATIONS_MAX, SPEC_DEPTH_MAX, WORK_MAX, check_depth,
+use crate::{
+    cardinality::Cardinality,
+    default::Default,
+    error::{CompileError, TransformError},
+    json_type::kind,
+    limits::{Budget, DEPTH_MAX, KEYS_MAX, OPERATIONS_MAX, SPEC_DEPTH_MAX, WORK_MAX, check_depth},
+    modify::{Mode, Modify},
+    remove::Remove,
+    shift::Shift,
+    sort::sort,
 };
-use crate::modify::{Mode, Modify};
-use crate::remove::Remove;
-use crate::shift::Shift;
-use crate::sort::sort;
 
 /// A compiled specification.
 #[derive(Debug)]
@@ -163,17 +164,5 @@ fn check_size(spec: &Value, path: &str) -> Result<(), CompileError> {
             format!("at most {KEYS_MAX}"),
         )),
         Some(_) => Ok(()),
-    }
-}
-
-/// Names the type of a value in error messages.
-pub(crate) fn kind(value: &Value) -> &'static str {
-    match value {
-        Value::Null => "null",
-        Value::Bool(_) => "a boolean",
-        Value::Number(_) => "a number",
-        Value::String(_) => "a text",
-        Value::Array(_) => "a list",
-        Value::Object(_) => "an object",
     }
 }

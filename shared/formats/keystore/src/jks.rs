@@ -12,10 +12,8 @@ use aws_lc_rs::{
 };
 use rustls_pki_types::CertificateDer;
 
-use super::{
-    StoreError,
-    store::{Content, Entry, Key},
-};
+use super::StoreError;
+use crate::entry::{Content, Entry, Key};
 
 const MAGIC: u32 = 0xFEED_FEED;
 const VERSION: u32 = 2;

@@ -5,6 +5,7 @@
 
 #![warn(missing_docs)]
 
+mod entry;
 mod error;
 mod identity;
 mod jks;

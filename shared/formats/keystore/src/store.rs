@@ -3,35 +3,15 @@
 use p12_keystore::{KeyStore as Pkcs12, KeyStoreEntry, Pkcs12ImportPolicy};
 use rustls_pki_types::CertificateDer;
 
-use crate::error::StoreError;
-use crate::identity::Identity;
-use crate::jks;
+use crate::{
+    entry::{Content, Entry, Key},
+    error::StoreError,
+    identity::Identity,
+    jks,
+};
 
 /// Keys with their chains, and certificates marked as trusted.
 const LINKED: Pkcs12ImportPolicy = Pkcs12ImportPolicy::Relaxed;
-
-/// An entry of an opened store.
-pub(crate) struct Entry {
-    pub(crate) alias: String,
-    pub(crate) content: Content,
-}
-
-pub(crate) enum Content {
-    Certificate(CertificateDer<'static>),
-    Key {
-        /// Leaf first.
-        chain: Vec<CertificateDer<'static>>,
-        key: Key,
-    },
-}
-
-/// A private key as the store holds it.
-pub(crate) enum Key {
-    /// PKCS#8.
-    Plain(Vec<u8>),
-    /// Encrypted with its own password.
-    Encrypted(Vec<u8>),
-}
 
 /// The passwords and alias used to read a store.
 #[derive(Debug, Clone, Copy, Default)]

@@ -8,6 +8,7 @@ use crate::{
     Complex, Field, Message, Operation, SoapVersion, Type, Wsdl, WsdlError,
     error::shortened,
     schema::{Globals, Reader},
+    service::WSDL_BYTES_MAX,
     xml::{self, local, namespace},
 };
 
@@ -305,4 +306,27 @@ fn documentation<'d>(node: Node<'d, 'd>) -> String {
     let text = &text[..text.floor_char_boundary(TEXT_BYTES_MAX)];
     let lines: Vec<_> = text.trim().lines().map(str::trim).collect();
     lines.join("\n")
+}
+
+impl Wsdl {
+    /// Reads a document of at most [`WSDL_BYTES_MAX`].
+    ///
+    /// # Errors
+    /// It is not well-formed, has a document type declaration, needs another document, refers to something that it
+    /// does not define, has no SOAP operation, or exceeds a limit.
+    pub fn parse(text: &str) -> Result<Self, WsdlError> {
+        if text.len() > WSDL_BYTES_MAX {
+            let expected = format!("at most {WSDL_BYTES_MAX} bytes");
+            let found = format!("{} bytes", text.len());
+            return Err(WsdlError::at_byte(text, 0, found, &expected));
+        }
+        let mut text = text.trim_start_matches('\u{feff}').to_owned();
+        // Pasted text may have blank lines before the declaration. Renaming that keeps all positions.
+        let blank = text.len() - text.trim_start().len();
+        if blank > 0 && text[blank..].starts_with("<?xml ") {
+            text.replace_range(blank..blank + "<?xml".len(), "<?xm_");
+        }
+        let document = xml::parse(&text)?;
+        read(document.root_element())
+    }
 }

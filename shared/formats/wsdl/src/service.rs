@@ -1,6 +1,6 @@
 //! A parsed document: its operations, each with the method and path that call it.
 
-use crate::{Complex, Enumeration, Scalar, Type, WsdlError, definitions, xml};
+use crate::{Complex, Enumeration, Scalar, Type};
 
 /// Maximum size of a document in bytes. It must fit into a definition.
 pub const WSDL_BYTES_MAX: usize = 2 * 1024 * 1024;
@@ -88,27 +88,6 @@ impl SoapVersion {
 }
 
 impl Wsdl {
-    /// Reads a document of at most [`WSDL_BYTES_MAX`].
-    ///
-    /// # Errors
-    /// It is not well-formed, has a document type declaration, needs another document, refers to something that it
-    /// does not define, has no SOAP operation, or exceeds a limit.
-    pub fn parse(text: &str) -> Result<Self, WsdlError> {
-        if text.len() > WSDL_BYTES_MAX {
-            let expected = format!("at most {WSDL_BYTES_MAX} bytes");
-            let found = format!("{} bytes", text.len());
-            return Err(WsdlError::at_byte(text, 0, found, &expected));
-        }
-        let mut text = text.trim_start_matches('\u{feff}').to_owned();
-        // Pasted text may have blank lines before the declaration. Renaming that keeps all positions.
-        let blank = text.len() - text.trim_start().len();
-        if blank > 0 && text[blank..].starts_with("<?xml ") {
-            text.replace_range(blank..blank + "<?xml".len(), "<?xm_");
-        }
-        let document = xml::parse(&text)?;
-        definitions::read(document.root_element())
-    }
-
     /// Returns the JSON type of a simple type.
     #[must_use]
     pub fn scalar(&self, content: Type) -> Option<Scalar> {

@@ -38,3 +38,5 @@ pub enum TransformError {
     #[error("limit reached: {0}")]
     Limit(&'static str),
 }
+
+pub(crate) type TransformResult<T> = Result<T, TransformError>;

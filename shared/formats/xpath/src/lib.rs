@@ -7,7 +7,6 @@
 #![warn(missing_docs)]
 
 mod ast;
-mod call;
 mod error;
 mod evaluate;
 mod functions;

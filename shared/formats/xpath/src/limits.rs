@@ -1,10 +1,11 @@
 //! Limits of an evaluation or transformation, and the counter that enforces them.
 
-use std::cell::Cell;
-use std::time::{Duration, Instant};
+use std::{
+    cell::Cell,
+    time::{Duration, Instant},
+};
 
-use crate::error::TransformError;
-use crate::evaluate::TransformResult;
+use crate::error::{TransformError, TransformResult};
 
 /// Number of steps between clock checks.
 const STEPS_PER_CLOCK_CHECK: u64 = 4096;

@@ -2,16 +2,18 @@
 
 use std::collections::HashSet;
 
-use crate::DocumentError;
-use crate::events::{Events, Item, Start};
-use crate::keys::IdentityChecker;
-use crate::limits::{DEPTH_MAX, IDENTITIES_MAX};
-use crate::name::{Name, XSI};
-use crate::program::{Leaf, StateSet};
-use crate::schema::{
-    Complex, Constraint, Content, ElementId, Process, Schema, Type, TypeId, Wildcard,
+use crate::{
+    DocumentError,
+    events::{Events, Item, Start},
+    keys::IdentityChecker,
+    limits::{DEPTH_MAX, IDENTITIES_MAX},
+    name::{Name, XSI},
+    schema,
+    schema::{
+        Complex, Constraint, Content, ElementId, IdValue, Leaf, Process, Schema, StateSet, Type,
+        TypeId, Wildcard, normalized,
+    },
 };
-use crate::simple::{IdValue, normalized};
 
 /// Checks a document.
 pub(crate) fn check(schema: &Schema, document: &str) -> Result<(), DocumentError> {
@@ -76,7 +78,7 @@ enum State<'s> {
     Lax,
     Empty,
     Simple(TypeId),
-    Ordered(&'s crate::program::Program, StateSet),
+    Ordered(&'s schema::Program, StateSet),
     Unordered(&'s [(ElementId, bool)], Vec<bool>, bool),
 }
 

@@ -1,17 +1,20 @@
 //! Streaming validation of identity constraints (XML Schema Part 1 §3.11.4).
 
-use std::collections::HashMap;
-use std::mem::{Discriminant, discriminant};
+use std::{
+    collections::HashMap,
+    mem::{Discriminant, discriminant},
+};
 
-use crate::builtin::{Builtin, Ordered};
-use crate::decimal::Decimal;
-use crate::events::Start;
-use crate::identity::{Identity, Path, Rule};
-use crate::instant::Instant;
-use crate::limits::IDENTITIES_MAX;
-use crate::name::Name;
-use crate::schema::{Element, Schema, TypeId};
-use crate::simple::{Variety, normalized};
+use crate::{
+    builtin::{Builtin, Ordered},
+    decimal::Decimal,
+    events::Start,
+    identity::{Identity, Path, Rule},
+    instant::Instant,
+    limits::IDENTITIES_MAX,
+    name::Name,
+    schema::{Element, Schema, TypeId, Variety, normalized},
+};
 
 /// Maximum number of name comparisons per document.
 const COMPARISONS_MAX: usize = 20_000_000;

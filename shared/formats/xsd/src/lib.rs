@@ -27,9 +27,7 @@ mod keys;
 mod limits;
 mod name;
 mod pattern;
-mod program;
 mod schema;
-mod simple;
 #[cfg(test)]
 mod tests;
 mod tree;

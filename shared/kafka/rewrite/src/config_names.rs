@@ -3,10 +3,12 @@
 //! Brokers act on such values with their own permissions, so the values are mapped and authorised
 //! like the names in a request.
 
+use std::borrow::Cow;
+
 use tidegate_kafka_codec::{ApiKey, Struct, Text, Value, typed::ResponseError};
 use tidegate_policy::{KafkaOperation, KafkaResource};
 
-use crate::{inbound::text, names::Names};
+use crate::names::Names;
 
 /// The topic to which brokers write the records that a share group rejects (KIP-1191). In Kafka 4.4 no other setting holds a
 /// whole name.
@@ -109,4 +111,12 @@ fn entry(config: &Struct) -> Option<(&str, Text)> {
 fn elements<'a>(parent: &'a mut Struct, field: &str) -> impl Iterator<Item = &'a mut Struct> {
     let list = parent.get_mut(field).and_then(Value::as_list_mut);
     list.into_iter().flatten().filter_map(Value::as_struct_mut)
+}
+
+/// Returns a mapped name, reusing the original if it is unchanged.
+pub(crate) fn text(name: &Text, translated: Cow<'_, str>) -> Text {
+    match translated {
+        Cow::Borrowed(_) => name.clone(),
+        Cow::Owned(translated) => Text::from_string(translated),
+    }
 }

@@ -8,7 +8,8 @@ use tidegate_policy::KafkaResource;
 
 use crate::{
     Cluster,
-    inbound::{text, without_arrays},
+    config_names::text,
+    inbound::without_arrays,
     names::Names,
     records::{DecompressionBudget, RecordSteps},
     rejections::{Rejections, ResultArray},

@@ -10,7 +10,9 @@ use tidegate_kafka_codec::{
 use tidegate_policy::{KafkaOperation, KafkaResource};
 
 use crate::{
-    Cluster, config_names, exceptions, membership,
+    Cluster, config_names,
+    config_names::text,
+    exceptions, membership,
     names::Names,
     naming::{NameContext, has_names},
     permissions::{OnDenial, Rule, authorization_error},
@@ -241,14 +243,6 @@ impl Inbound<'_> {
                 Ok(())
             }
         }
-    }
-}
-
-/// Returns a mapped name, reusing the original if it is unchanged.
-pub(crate) fn text(name: &Text, translated: Cow<'_, str>) -> Text {
-    match translated {
-        Cow::Borrowed(_) => name.clone(),
-        Cow::Owned(translated) => Text::from_string(translated),
     }
 }
 

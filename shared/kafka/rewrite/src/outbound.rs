@@ -7,9 +7,9 @@ use tidegate_kafka_codec::{Field, Layout, Meaning, Shape, Struct, Text, Value};
 use tidegate_policy::{KafkaOperation, KafkaResource};
 
 use crate::{
-    Cluster, config_names, error_text,
-    inbound::text,
-    membership,
+    Cluster, config_names,
+    config_names::text,
+    error_text, membership,
     names::Names,
     naming::{NAMES, NameContext, is_consumer_protocol, mentions_any},
     permissions::Rule,

@@ -6,7 +6,7 @@ use bytes::Bytes;
 use tidegate_kafka_codec::{ApiKey, Direction, Frame, ReadError, Struct, layout};
 use tidegate_policy::KafkaRecords;
 
-use crate::{naming::NameContext, sessions::ShareSession};
+use crate::naming::NameContext;
 
 /// The action for a request.
 #[derive(Debug)]
@@ -123,4 +123,20 @@ pub struct MalformedResponse {
     pub version: i16,
     /// The decoding error.
     pub error: ReadError,
+}
+
+/// Key of a share session, which has no ID: a group member has one per broker.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct ShareSession {
+    group: Box<str>,
+    member: Box<str>,
+}
+
+impl ShareSession {
+    pub(crate) fn of(request: &Struct) -> Option<Self> {
+        Some(Self {
+            group: request.text("GroupId")?.into(),
+            member: request.text("MemberId")?.into(),
+        })
+    }
 }

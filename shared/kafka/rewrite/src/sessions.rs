@@ -10,7 +10,7 @@
 use bytes::Bytes;
 use tidegate_kafka_codec::{ApiKey, ReadError, Struct, Value, peek_response, typed::ResponseError};
 
-use crate::{PendingRequest, rejections::Rejections};
+use crate::{PendingRequest, pending_request::ShareSession, rejections::Rejections};
 
 /// The latest sessions started on one connection.
 #[derive(Debug, Default)]
@@ -18,22 +18,6 @@ pub(crate) struct Sessions {
     /// The ID of the fetch session; 0 is none.
     fetch: i64,
     share: Option<ShareSession>,
-}
-
-/// Key of a share session, which has no ID: a group member has one per broker.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct ShareSession {
-    group: Box<str>,
-    member: Box<str>,
-}
-
-impl ShareSession {
-    fn of(request: &Struct) -> Option<Self> {
-        Some(Self {
-            group: request.text("GroupId")?.into(),
-            member: request.text("MemberId")?.into(),
-        })
-    }
 }
 
 impl Sessions {

@@ -1,16 +1,12 @@
 //! The thread that exports all signals of a process.
 
 use std::{
-    error::Error,
-    io,
     sync::{Arc, OnceLock},
     thread,
     time::Duration,
 };
 
-use http::HeaderName;
 use opentelemetry::KeyValue;
-
 use opentelemetry_sdk::{Resource, resource::TelemetryResourceDetector};
 use prometheus_client::registry::Registry;
 use tidegate_tracer::Tracer;
@@ -26,6 +22,7 @@ use crate::{
     logs,
     metrics::{MetricsExport, MetricsSource},
     spans,
+    start_error::StartError,
 };
 
 /// The process that exports, as its resource describes it unless the settings say otherwise.
@@ -37,26 +34,6 @@ pub struct Service<'a> {
     pub instance: &'a str,
     /// Its region; may be empty.
     pub region: &'a str,
-}
-
-/// Why the export cannot start. A collector that is down is no reason.
-#[derive(Debug, thiserror::Error)]
-pub enum StartError {
-    /// A client cannot be built, for example from an invalid certificate.
-    #[error("opentelemetry: cannot build the OTLP client")]
-    Client(#[source] Box<dyn Error + Send + Sync>),
-    /// A header refers to a secret in a program without providers.
-    #[error("opentelemetry.headers.{0}: only edges read secret:// references")]
-    Secret(HeaderName),
-    /// The thread cannot be started.
-    #[error("cannot start the thread of the OTLP export")]
-    Thread(#[from] io::Error),
-}
-
-impl StartError {
-    pub(crate) fn client(error: impl Error + Send + Sync + 'static) -> Self {
-        Self::Client(Box::new(error))
-    }
 }
 
 /// The running export. Dropping it exports what is queued, and blocks for at most the export timeout.

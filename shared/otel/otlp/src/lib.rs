@@ -8,6 +8,7 @@
 mod batches;
 mod client;
 mod config;
+mod config_error;
 mod connection;
 mod counts;
 mod exporter;
@@ -15,12 +16,15 @@ mod logs;
 mod metrics;
 mod settings;
 mod spans;
+mod start_error;
 mod variables;
 
-pub use config::{Config, ConfigError};
+pub use config::Config;
+pub use config_error::ConfigError;
 pub use connection::HeaderResolver;
 use counts::ExportCounts;
 pub use counts::ExportMetrics;
-pub use exporter::{Exporter, Service, StartError};
+pub use exporter::{Exporter, Service};
 pub use logs::{LogEntry, LogSink};
 pub use settings::{Settings, SignalSettings};
+pub use start_error::StartError;

@@ -4,18 +4,16 @@
 //! HTTP response, goes to a [`SlowLane`], which has its own services because the worker's cannot
 //! leave its thread.
 
-use std::fmt;
-use std::pin::pin;
-use std::rc::Rc;
+use std::{fmt, pin::pin, rc::Rc};
 
-use futures::channel::oneshot;
-use futures::future::{Either, select};
+use futures::{
+    channel::oneshot,
+    future::{Either, select},
+};
 use http::StatusCode;
 use tidegate_expression::{EvalCost, Needs};
 
-use crate::kind::BoxFuture;
-use crate::outcome::Failure;
-use crate::services::{Overloaded, Services};
+use crate::{future::BoxFuture, outcome::Failure, services::Services};
 
 /// Maximum size of input that a worker processes inline, in bytes.
 const SMALL_BYTES_MAX: usize = 64 * 1024;
@@ -179,6 +177,11 @@ pub(crate) async fn run_in_lane<T: Send + 'static, F: Future<Output = T> + 'stat
     }))?;
     value.await.map_err(|_dropped| OffloadError::Failed)
 }
+
+/// Too much background work is running.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("too many background tasks")]
+pub struct Overloaded;
 
 #[cfg(test)]
 mod tests {

@@ -7,8 +7,9 @@
 use schemars::JsonSchema;
 use serde::de::DeserializeOwned;
 use serde_json::{Number, Value};
+use thiserror::Error;
+use tidegate_expression::{CompileError, Condition, Template};
 
-use crate::kind::ConfigError;
 use crate::schema::{resolved, schema_of};
 
 /// Deserializes a configuration, coercing scalars as [`coerce_scalars`] does.
@@ -113,6 +114,58 @@ fn whole(number: &Number) -> Option<Value> {
     let written = number.as_f64().filter(|_| number.is_f64())?;
     let whole = format!("{written:.0}").parse::<i64>().ok();
     whole.filter(|_| written.fract() == 0.0).map(Value::from)
+}
+
+/// A configuration that a policy cannot work with.
+#[derive(Clone, Debug, Error, PartialEq, Eq)]
+#[error("{path}: found {value}, expected {expected}")]
+pub struct ConfigError {
+    /// Path in the configuration, such as `addHeaders[0].value`; empty for the root.
+    pub path: String,
+    /// The value found.
+    pub value: String,
+    /// The value expected.
+    pub expected: String,
+}
+
+impl ConfigError {
+    /// Creates an error for the field at `path`.
+    #[must_use]
+    pub fn new(
+        path: impl Into<String>,
+        value: impl Into<String>,
+        expected: impl Into<String>,
+    ) -> Self {
+        Self {
+            path: path.into(),
+            value: value.into(),
+            expected: expected.into(),
+        }
+    }
+
+    fn expression(path: impl Into<String>, error: &CompileError) -> Self {
+        Self {
+            path: path.into(),
+            value: format!("{} at position {}", error.found, error.position),
+            expected: error.expected.clone(),
+        }
+    }
+
+    /// Compiles the template in the field at `path`.
+    ///
+    /// # Errors
+    /// Fails with the field's path and the position in the text.
+    pub fn template(path: impl Into<String>, source: &str) -> Result<Template, Self> {
+        Template::compile(source).map_err(|error| Self::expression(path, &error))
+    }
+
+    /// Compiles the condition in the field at `path`.
+    ///
+    /// # Errors
+    /// Fails with the field's path and the position in the text.
+    pub fn condition(path: impl Into<String>, source: &str) -> Result<Condition, Self> {
+        Condition::compile(source).map_err(|error| Self::expression(path, &error))
+    }
 }
 
 #[cfg(test)]

@@ -1,15 +1,10 @@
 //! Interceptors around the endpoint call, and reporting hooks that policies attach to an exchange.
 
-use std::borrow::Cow;
-use std::fmt;
-use std::sync::Arc;
+use std::{borrow::Cow, fmt, sync::Arc};
 
 use tidegate_expression::{Text, Value};
 
-use crate::exchange::Exchange;
-use crate::kind::BoxFuture;
-use crate::outcome::Failure;
-use crate::services::Services;
+use crate::{exchange::Exchange, future::BoxFuture, outcome::Failure, services::Services};
 
 /// Wraps the invoker, and may respond instead of it, retry it or observe it.
 ///

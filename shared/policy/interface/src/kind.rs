@@ -1,27 +1,22 @@
 //! The trait that a policy implements, and its form with the configuration type erased.
 
-use std::fmt;
-use std::future::Future;
-use std::io;
-use std::pin::Pin;
-use std::sync::Arc;
+use std::{fmt, future::Future, io, sync::Arc};
 
 use schemars::JsonSchema;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
-use thiserror::Error;
-use tidegate_expression::{CompileError, Condition, Needs, Template};
+use tidegate_expression::Needs;
 
-use crate::configuration::read_configuration;
-use crate::exchange::Exchange;
-use crate::kafka::KafkaPolicy;
-use crate::outcome::{Failure, Outcome};
-use crate::phase::Phase;
-use crate::schema::schema_of;
-use crate::services::Services;
-
-/// A boxed future on the worker that serves the exchange; it never moves to another thread.
-pub type BoxFuture<'a, T> = Pin<Box<dyn Future<Output = T> + 'a>>;
+use crate::{
+    configuration::{ConfigError, read_configuration},
+    exchange::Exchange,
+    future::BoxFuture,
+    kafka::KafkaPolicy,
+    outcome::{Failure, Outcome},
+    phase::Phase,
+    schema::schema_of,
+    services::Services,
+};
 
 /// Result of starting a step of an [`AsyncPolicy`]. Only a step that must wait allocates.
 pub enum Progress<'a> {
@@ -217,58 +212,6 @@ pub trait AsyncPolicy: Send + Sync {
         _services: &'a Services,
     ) -> Progress<'a> {
         Progress::CONTINUE
-    }
-}
-
-/// A configuration that a policy cannot work with.
-#[derive(Clone, Debug, Error, PartialEq, Eq)]
-#[error("{path}: found {value}, expected {expected}")]
-pub struct ConfigError {
-    /// Path in the configuration, such as `addHeaders[0].value`; empty for the root.
-    pub path: String,
-    /// The value found.
-    pub value: String,
-    /// The value expected.
-    pub expected: String,
-}
-
-impl ConfigError {
-    /// Creates an error for the field at `path`.
-    #[must_use]
-    pub fn new(
-        path: impl Into<String>,
-        value: impl Into<String>,
-        expected: impl Into<String>,
-    ) -> Self {
-        Self {
-            path: path.into(),
-            value: value.into(),
-            expected: expected.into(),
-        }
-    }
-
-    fn expression(path: impl Into<String>, error: &CompileError) -> Self {
-        Self {
-            path: path.into(),
-            value: format!("{} at position {}", error.found, error.position),
-            expected: error.expected.clone(),
-        }
-    }
-
-    /// Compiles the template in the field at `path`.
-    ///
-    /// # Errors
-    /// Fails with the field's path and the position in the text.
-    pub fn template(path: impl Into<String>, source: &str) -> Result<Template, Self> {
-        Template::compile(source).map_err(|error| Self::expression(path, &error))
-    }
-
-    /// Compiles the condition in the field at `path`.
-    ///
-    /// # Errors
-    /// Fails with the field's path and the position in the text.
-    pub fn condition(path: impl Into<String>, source: &str) -> Result<Condition, Self> {
-        Condition::compile(source).map_err(|error| Self::expression(path, &error))
     }
 }
 

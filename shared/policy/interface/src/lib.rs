@@ -9,6 +9,7 @@ mod chain;
 mod compute;
 mod configuration;
 mod exchange;
+mod future;
 mod info;
 mod interceptor;
 mod kafka;
@@ -25,14 +26,15 @@ mod services;
 mod testing;
 
 pub use chain::{Chain, CompiledStep, StepTracer};
-pub use compute::{Compute, CostEstimate, Job, LaneTask, OffloadError, SlowLane};
-pub use configuration::{coerce_scalars, read_configuration};
+pub use compute::{Compute, CostEstimate, Job, LaneTask, OffloadError, Overloaded, SlowLane};
+pub use configuration::{ConfigError, coerce_scalars, read_configuration};
 pub use exchange::{
     Attributes, BodyLimit, Content, ErrorInfo, Exchange, ExchangeRequest, ExchangeResponse,
     FailedConditions, FieldKind, FieldLine, Headers, Invoker, MockResponse, PathParameter, Query,
     QueryParameter, RequestPath, Responder, TlsInfo, alternative_interpretations,
     are_lookalike_names, escape_query, is_unusual_name,
 };
+pub use future::BoxFuture;
 pub use info::{ApiInfo, NodeInfo, PlanInfo, SubscriptionInfo};
 pub use interceptor::{Interceptor, Invocation, LogMask, Reporter, Reporting};
 pub use kafka::{
@@ -41,8 +43,8 @@ pub use kafka::{
     KafkaResource, KafkaStep, KafkaVerdict,
 };
 pub use kind::{
-    AsyncPolicy, BoxFuture, CompileContext, Compiled, CompiledPolicy, ConfigError, Files,
-    InlinePolicy, PolicyKind, Progress, RegisteredPolicy,
+    AsyncPolicy, CompileContext, Compiled, CompiledPolicy, Files, InlinePolicy, PolicyKind,
+    Progress, RegisteredPolicy,
 };
 pub use limiter::{
     DEBT_WINDOWS_MAX, Decision, LimitRequest, Limiter, LocalLimiter, Mode, OwnerBackoff,
@@ -57,5 +59,5 @@ pub use resource::{
     Resource, ResourceError, Resources,
 };
 pub use schema::{resolved, schema_of};
-pub use services::{Overloaded, Services, Tasks};
+pub use services::{Services, Tasks};
 pub use tidegate_expression::Needs;

@@ -1,14 +1,11 @@
 //! Calls that policies and resources make to other systems.
 
-use std::fmt;
-use std::net::IpAddr;
-use std::sync::Arc;
-use std::time::Duration;
+use std::{fmt, net::IpAddr, sync::Arc, time::Duration};
 
 use bytes::Bytes;
 use thiserror::Error;
 
-use crate::kind::BoxFuture;
+use crate::future::BoxFuture;
 
 /// An HTTP client with connection pooling.
 pub trait HttpClient: fmt::Debug {

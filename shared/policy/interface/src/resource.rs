@@ -2,17 +2,13 @@
 //!
 //! The traits are the contract; implementations live in the edge, where connections are.
 
-use std::collections::BTreeMap;
-use std::fmt;
-use std::sync::Arc;
-use std::time::Duration;
+use std::{collections::BTreeMap, fmt, sync::Arc, time::Duration};
 
 use bytes::Bytes;
 use thiserror::Error;
 use tidegate_expression::Value;
 
-use crate::kind::BoxFuture;
-use crate::services::Services;
+use crate::{future::BoxFuture, services::Services};
 
 /// The enabled resources of one API by name.
 #[derive(Clone, Debug, Default)]

@@ -1,18 +1,16 @@
 //! The services that policies may use besides the exchange.
 
-use std::collections::BTreeMap;
-use std::fmt;
-use std::rc::Rc;
-use std::sync::Arc;
-use std::time::Duration;
+use std::{collections::BTreeMap, fmt, rc::Rc, sync::Arc, time::Duration};
 
 use tidegate_expression::Ambient;
 
-use crate::chain::StepTracer;
-use crate::compute::{Compute, Job, SlowLane};
-use crate::kind::BoxFuture;
-use crate::limiter::{Limiter, LocalLimiter};
-use crate::outbound::{CallError, HttpClient, NameResolver, OutboundCall};
+use crate::{
+    chain::StepTracer,
+    compute::{Compute, Job, Overloaded, SlowLane},
+    future::BoxFuture,
+    limiter::{Limiter, LocalLimiter},
+    outbound::{CallError, HttpClient, NameResolver, OutboundCall},
+};
 
 /// Capabilities available to policies. Each worker has its own; simulations substitute theirs.
 #[derive(Clone, Debug)]
@@ -70,11 +68,6 @@ pub trait Tasks: fmt::Debug {
     /// Rejects the task if too many are running.
     fn spawn(&self, task: BoxFuture<'static, ()>) -> Result<(), Overloaded>;
 }
-
-/// Too much background work is running.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("too many background tasks")]
-pub struct Overloaded;
 
 #[derive(Debug)]
 struct Isolated;

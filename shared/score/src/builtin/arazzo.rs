@@ -5,9 +5,10 @@ use std::fmt::Display;
 use ahash::AHashSet;
 
 use crate::{
-    functions::Call,
+    call::Call,
     js_regex::JsRegex,
-    schema::{self, standard},
+    schema,
+    schema::standard,
     value::{Segment, Value},
 };
 

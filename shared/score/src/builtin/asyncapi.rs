@@ -6,11 +6,9 @@ use ahash::AHashSet;
 
 use super::openapi::{has_scope, is_requirement};
 use crate::{
-    functions::Call,
-    schema::{
-        self, SchemaError,
-        standard::{self, Subject},
-    },
+    call::Call,
+    schema,
+    schema::{SchemaError, standard, standard::Subject},
     value::Value,
 };
 

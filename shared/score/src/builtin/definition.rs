@@ -1,6 +1,6 @@
 //! The checks of `tidegate:definition` that core functions cannot express.
 
-use crate::{functions::Call, value::Value};
+use crate::{call::Call, value::Value};
 
 /// A shared policy group may hold a limit. Its steps are not in the export.
 const LIMITS: [&str; 5] = [

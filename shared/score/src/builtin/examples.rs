@@ -5,7 +5,7 @@ use std::sync::Arc;
 use indexmap::IndexMap;
 
 use crate::{
-    functions::Call,
+    call::Call,
     schema::{Dialect, Reading},
     value::{Segment, Str, Value},
 };

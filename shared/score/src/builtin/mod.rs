@@ -8,5 +8,4 @@ mod openapi;
 mod registry;
 mod servers;
 
-pub(crate) use openapi::typed_enum;
 pub(crate) use registry::{function, ruleset};

@@ -7,9 +7,7 @@ use indexmap::{IndexMap, IndexSet};
 use regex::Regex;
 
 use crate::{
-    functions::{Call, report_unreferenced},
-    message::print_value,
-    schema::{self, standard},
+    call::Call, functions::report_unreferenced, message::print_value, schema, schema::standard,
     value::Value,
 };
 
@@ -259,32 +257,6 @@ fn declared_parameters(
 pub(super) fn no_siblings(reference: &Value, call: &mut Call<'_>) {
     for (key, _) in reference.members().filter(|(key, _)| *key != "$ref") {
         call.report(&[&key], format!("{key} is ignored beside $ref"));
-    }
-}
-
-pub(crate) fn typed_enum(schema: &Value, call: &mut Call<'_>) {
-    let types: Option<Vec<_>> = match schema.get("type") {
-        Some(Value::Array(types)) => types.iter().map(Value::as_str).collect(),
-        single => single.and_then(Value::as_str).map(|name| vec![name]),
-    };
-    let Some(mut types) = types else { return };
-    if (schema.is_true("nullable") && call.has_format("oas30"))
-        || (schema.is_true("x-nullable") && call.has_format("oas2"))
-    {
-        types.push("null");
-    }
-    for (index, value) in schema.items_of("enum").iter().enumerate() {
-        let is_integer = matches!(value, Value::Number(number) if number.fract() == 0.0);
-        if !(types.contains(&value.type_name()) || (is_integer && types.contains(&"integer"))) {
-            call.report(
-                &[&"enum", &index],
-                format!(
-                    "{} is not of type {}",
-                    print_value(value),
-                    types.join(" or ")
-                ),
-            );
-        }
     }
 }
 

@@ -2,7 +2,7 @@
 
 use super::{arazzo, asyncapi, definition, examples, openapi, servers};
 use crate::{
-    functions::{Call, Native},
+    call::{Call, Native},
     value::Value,
 };
 

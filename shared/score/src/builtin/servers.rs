@@ -3,7 +3,7 @@
 use indexmap::IndexSet;
 use url::Url;
 
-use crate::{functions::Call, value::Value};
+use crate::{call::Call, value::Value};
 
 /// Of all combinations of the variables' values.
 const URLS_MAX: usize = 1_000;

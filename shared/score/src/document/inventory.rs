@@ -5,10 +5,11 @@ use std::collections::VecDeque;
 use ahash::{AHashMap, AHashSet};
 use percent_encoding::percent_decode_str;
 
-use super::{Document, pointer, resolve};
+use super::{Document, resolve};
 use crate::{
     Files, Finding, files,
     format::Formats,
+    pointer,
     value::{Segment, Value},
 };
 

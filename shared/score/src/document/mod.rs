@@ -3,7 +3,6 @@
 mod inventory;
 mod lines;
 mod loader;
-pub(crate) mod pointer;
 mod resolve;
 mod scalar;
 mod source;

@@ -2,8 +2,7 @@
 
 use unicode_normalization::{UnicodeNormalization as _, char::is_combining_mark};
 
-use super::Call;
-use crate::{message::print_value, value::Value};
+use crate::{call::Call, message::print_value, value::Value};
 
 /// In the order of Unicode's default collation. They come before digits and letters.
 const PUNCTUATION: &str = "\t\n\r _-,;:!?.'\"()[]{}@*/\\&#%`^+<=>|~$";

@@ -1,15 +1,15 @@
 //! The core functions of Spectral. Each ignores input of a type that it does not check.
 
 use super::{
-    Call, Native,
     alphabetical::alphabetical,
     options::{OptionError, Options, invalid},
+    typed_enum,
 };
 use crate::{
-    builtin,
-    document::pointer,
+    call::{Call, Native},
     js_regex::JsRegex,
     message::print_value,
+    pointer,
     schema::{Dialect, RuleSchema},
     value::Value,
 };
@@ -38,7 +38,7 @@ pub(crate) fn compile(name: &str, options: &Value) -> Option<Compiled> {
         "schema" => schema(options),
         "xor" | "or" => alternatives(options, name == "xor"),
         "unreferencedReusableObject" => unreferenced(options),
-        "typedEnum" => Ok(on_value(builtin::typed_enum)),
+        "typedEnum" => Ok(on_value(typed_enum::typed_enum)),
         _ => return None,
     })
 }

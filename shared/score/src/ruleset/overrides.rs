@@ -10,7 +10,7 @@ use super::{
     load::{Loader, ParserOptions, parser_options},
     rule::{Change, Scope},
 };
-use crate::{Severity, document::pointer, files};
+use crate::{Severity, files, pointer};
 
 #[derive(Clone, Debug)]
 pub(super) struct Override {

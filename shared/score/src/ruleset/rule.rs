@@ -8,11 +8,7 @@ use super::{
     field::Field,
 };
 use crate::{
-    Severity, builtin,
-    format::Formats,
-    functions::{self, Native},
-    path::JsonPath,
-    script::Script,
+    Severity, builtin, call::Native, format::Formats, functions, path::JsonPath, script::Script,
     value::Value,
 };
 

@@ -11,7 +11,7 @@ use super::{
     order::{Route, route},
     validator::Validator,
 };
-use crate::{budget::Budget, document::pointer, value::Value};
+use crate::{budget::Budget, pointer, value::Value};
 
 #[derive(Clone, Debug)]
 pub(crate) struct SchemaError {

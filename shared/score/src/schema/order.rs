@@ -3,7 +3,7 @@
 use jsonschema::ValidationError;
 use serde_json::Value as Json;
 
-use crate::{document::pointer, value::Value};
+use crate::{pointer, value::Value};
 
 const KEYWORDS: &str = "type $dynamicRef $ref const enum not anyOf oneOf allOf then else \
     maximum minimum exclusiveMaximum exclusiveMinimum multipleOf maxLength minLength pattern format \

@@ -5,7 +5,7 @@ use std::fmt::Display;
 use indexmap::IndexMap;
 
 use super::SchemaError;
-use crate::functions::Call;
+use crate::call::Call;
 
 /// The errors of one value, and the groups of the values in it.
 #[derive(Default)]

@@ -5,7 +5,7 @@ use std::sync::OnceLock;
 use serde_json::{Value as Json, json};
 
 use super::{Dialect, SchemaError, validator::Validator};
-use crate::{document::Document, functions::Call, value::Value};
+use crate::{call::Call, document::Document, value::Value};
 
 macro_rules! schemas {
     ($($format:literal $file:literal),*) => {

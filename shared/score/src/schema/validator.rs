@@ -14,7 +14,7 @@ use super::{
     prepare::prepare,
     report, without_redundant,
 };
-use crate::{budget::Budget, functions::Call, value::Value};
+use crate::{budget::Budget, call::Call, value::Value};
 
 const ERRORS_MAX: usize = 10_000;
 const CACHED_VALIDATORS_MAX: usize = 1_000;

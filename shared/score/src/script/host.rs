@@ -6,9 +6,11 @@ use rquickjs::{Ctx, Exception, Function, Object, Result, function::Opt};
 
 use super::convert::{self, Converter};
 use crate::{
-    budget::{self, Budget},
+    budget,
+    budget::Budget,
+    call::{Call, Native},
     document::Inventory,
-    functions::{self, Call, Native},
+    functions,
     schema::ValidatorCache,
     value::{Segment, Value},
 };

@@ -13,8 +13,8 @@ use super::{
 };
 use crate::{
     NoFiles, budget,
+    call::Call,
     document::{Document, Inventory},
-    functions::Call,
     ruleset::Rule,
     value::Value,
 };

@@ -10,7 +10,8 @@ use tidegate_control_admin_core::{
 };
 use tidegate_model::{
     Violation,
-    document::{DECLARED_KINDS, Manifest, PlainDocument, PlainKind, SourceDocument},
+    declared_kinds::DECLARED_KINDS,
+    document::{Manifest, PlainDocument, PlainKind, SourceDocument},
     page::PAGE,
 };
 use tidegate_proto::admin::v1::{ApplyMode, ApplyResult, apply_result::Outcome};

@@ -9,8 +9,9 @@ use tidegate_control_admin_core::{AdminError, definition::text};
 use tidegate_control_admin_portal::{media, media::Media, pages};
 use tidegate_model::{
     document::{DocumentFormat, SOURCE_BYTES_MAX},
+    limits::PAGE_SOURCE_BYTES_MAX,
     media::linked_hashes,
-    page::{PAGE_SOURCE_BYTES_MAX, Page, STORED_MARK, TemplateMode, to_gravitee},
+    page::{Page, STORED_MARK, TemplateMode, to_gravitee},
 };
 use tidegate_state::StateReader;
 

@@ -7,7 +7,7 @@ use bytes::Bytes;
 use tidegate_backup::{Chunker, Index, SignedIndex, chunk_id};
 use tidegate_control_admin_core::{AdminError, Call, audit_actions};
 use tidegate_control_auth::keys::keysets;
-use tidegate_model::kind::AuditEvent;
+use tidegate_model::audit_event::AuditEvent;
 use tidegate_proto::admin::v1::{BackupIndex, BackupPart, backup_part::Kind};
 use tidegate_state::{ReadError, query};
 use tidegate_storage::StateView;

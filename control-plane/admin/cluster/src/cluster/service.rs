@@ -11,10 +11,7 @@ use tidegate_control_analytics::Analytics;
 use tidegate_control_auth::keys::SigningKeys;
 use tidegate_control_distribution::edges::EdgeDirectory;
 use tidegate_control_peers::Peers;
-use tidegate_model::{
-    Kind,
-    kind::{AuditEvent, Verb},
-};
+use tidegate_model::{Kind, audit_event::AuditEvent, kind::Verb};
 use tidegate_proto::admin::v1::{
     AddMemberRequest, BackupPart, BackupRequest, ClusterStatus, DiagnoseRequest, Diagnosis,
     GetStatusRequest, Member, MemberRequest, MembersResponse, PrepareSigningKeyRequest,

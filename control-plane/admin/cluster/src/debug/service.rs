@@ -8,11 +8,7 @@ use serde_json::json;
 use tidegate_control_admin_core::{AdminError, Call, Store, audit_actions, environment};
 use tidegate_control_auth::keys::SigningKeys;
 use tidegate_control_distribution::edges::{EdgeDirectory, QueryError};
-use tidegate_model::{
-    Kind, Violation,
-    kind::{AuditEvent, Verb},
-    tags::TagSelector,
-};
+use tidegate_model::{Kind, Violation, audit_event::AuditEvent, kind::Verb, tags::TagSelector};
 use tidegate_proto::{
     admin::v1::{DebugApiRequest, DebugApiResponse, debug_service_server},
     raft::v1::PeerEdge,

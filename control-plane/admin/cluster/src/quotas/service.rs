@@ -6,10 +6,7 @@ use tidegate_control_admin_core::{
     AdminError, Call, Store, audit_actions::record_action, environment, lookup,
 };
 use tidegate_control_quota::{GetError, Quotas};
-use tidegate_model::{
-    Kind,
-    kind::{AuditEvent, Verb},
-};
+use tidegate_model::{Kind, audit_event::AuditEvent, kind::Verb};
 use tidegate_proto::admin::v1::{
     GetQuotaRequest, ListQuotasRequest, ListQuotasResponse, Quota, ResetQuotaRequest,
     ResetQuotaResponse, quota_service_server,

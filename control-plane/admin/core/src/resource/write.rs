@@ -1,7 +1,7 @@
 //! Prepares the writes that create, replace and delete the resources of a kind.
 
 use tidegate_state::{
-    Collection as _, Documents, NamedRecord as _, Resource, StateReader, level, query,
+    Collection as _, Documents, NamedRecord as _, Resource, StateReader, op, query,
 };
 
 use super::{Record, ResourceRef, ResourceType};
@@ -60,7 +60,7 @@ pub fn put<K: ResourceType>(
     check_level(
         state,
         &format!("the kind {}", kind.name()),
-        level::required(&op),
+        op::required(&op),
     )?;
     let revision = stored.map_or(0, |stored| stored.revision);
     let precondition = collection.precondition(environment, record.id(), revision);

@@ -24,10 +24,7 @@ use tidegate_control_admin_monitoring::{
 use tidegate_control_admin_portal::{media::Media, pages};
 use tidegate_control_distribution::rollouts::Rollout;
 use tidegate_control_notify::outbox::read_notifier;
-use tidegate_model::{
-    Kind,
-    kind::{AuditEvent, Verb},
-};
+use tidegate_model::{Kind, audit_event::AuditEvent, kind::Verb};
 use tidegate_state::{
     Applications, AssetKind, AssetRecord, Collection as _, DocumentRecord, Documents, Op,
     RolloutSubject, StateReader, SubscriptionRecord, TokenRecord, audit::AuditEntry, level,

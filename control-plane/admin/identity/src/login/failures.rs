@@ -6,10 +6,7 @@ use serde_json::json;
 use tidegate_control_access::User;
 use tidegate_control_admin_core::{AdminError, Call, Store, audit_actions, audit_log};
 use tidegate_control_auth::{Deadline, RateLimit};
-use tidegate_model::{
-    Kind,
-    kind::{AuditEvent, Verb},
-};
+use tidegate_model::{Kind, audit_event::AuditEvent, kind::Verb};
 use tidegate_state::{StateReader, audit::AuditEntry};
 
 use crate::accounts;

@@ -9,7 +9,7 @@ use tidegate_control_admin_core::{
 };
 use tidegate_control_notify::{Settings, WebhookTarget, is_address, outbox};
 use tidegate_model::{
-    kind::AuditEvent,
+    audit_event::AuditEvent,
     notifier::{Event, EventType, Named},
 };
 use tidegate_proto::admin::v1::{BroadcastChannel, BroadcastRequest};

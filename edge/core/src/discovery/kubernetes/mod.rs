@@ -9,5 +9,4 @@ mod token;
 mod transport;
 
 pub(crate) use self::provider::KubernetesSource;
-pub use self::token::TokenRule;
 pub(super) use self::{provider::Kubernetes, transport::RESPONSE_TIMEOUT};

@@ -2,8 +2,8 @@ use k8s_openapi::api::discovery::v1::EndpointSlice;
 use serde_json::{Value, json};
 use tidegate_model::api::{DiscoverySource, KUBERNETES_DISCOVERY, Service};
 
-use super::{TokenRule, slices::Slices, token::bearer};
-use crate::discovery::Instance;
+use super::{slices::Slices, token::bearer};
+use crate::{discovery::Instance, token_rule::TokenRule};
 
 fn slice(name: &str, endpoints: &Value, ports: &Value) -> EndpointSlice {
     let object = json!({"metadata": {"name": name, "resourceVersion": "5"},

@@ -1,37 +1,13 @@
 //! Token files. The author of a definition chooses both the file and the server that receives it.
 
-use std::{io, sync::Arc};
+use std::io;
 
 use http::HeaderValue;
-use tidegate_model::api::KubernetesDiscovery;
 
 use crate::discovery::provider::DiscoveryError;
 
 /// Largest token.
 const TOKEN_BYTES_MAX: usize = 64 * 1024;
-
-/// The servers to which Kubernetes discovery may send a token file.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub enum TokenRule {
-    /// Any server.
-    #[default]
-    Any,
-    /// The API server of the edge's own cluster, verified by the pod's CA, and the servers with these URLs.
-    Listed(Arc<[String]>),
-}
-
-impl TokenRule {
-    /// Whether the source sends no token, or sends it to a server that may have it.
-    pub(in crate::discovery) fn allows(&self, source: &KubernetesDiscovery) -> bool {
-        let is_url = |url: &String| url.trim_end_matches('/') == source.url.trim_end_matches('/');
-        match self {
-            Self::Any => true,
-            Self::Listed(urls) => {
-                source.token_file.is_none() || source.is_own_cluster() || urls.iter().any(is_url)
-            }
-        }
-    }
-}
 
 /// Reads the token for one request: Kubernetes replaces it before it expires.
 pub(super) fn bearer(file: &str) -> Result<HeaderValue, DiscoveryError> {

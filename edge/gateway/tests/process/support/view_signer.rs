@@ -3,7 +3,10 @@
 use std::{collections::BTreeMap, sync::Arc};
 
 use bytes::Bytes;
-use tidegate_sync::node::{Delta, ObjectChange, PublishedView, RequestedObject};
+use tidegate_sync::{
+    node::{Delta, PublishedView, RequestedObject},
+    object_change::ObjectChange,
+};
 use tidegate_view::{
     EMPTY_ROOT, FORMAT, FileSigner, Hash, Keyset, Manifest, OnlineKey, PublicKey, SignedKeyset,
     SignedManifest, Signer, TreeChange, ViewTree, diff, object_hash,

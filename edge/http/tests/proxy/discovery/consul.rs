@@ -39,7 +39,7 @@ fn follows(catalog: &dyn Catalog) {
     catalog.register("web-1", one.address, &meta);
     wait_for(&edge, &endpoints_metric("consul", 2));
     traffic.stop();
-    let report = tidegate_edge_core::discovery::report(&*edge.live);
+    let report = tidegate_edge_core::watch::discovery_report::report(&*edge.live);
     let weights: Vec<(&str, u32)> = report[0]
         .instances
         .iter()
@@ -72,7 +72,7 @@ fn outage_keeps_endpoints_and_recovers() {
     let traffic = Traffic::start(edge.address);
     catalog.set_down(true);
     wait_for(&edge, &current_metric("consul", 0));
-    let report = &tidegate_edge_core::discovery::report(&*edge.live)[0];
+    let report = &tidegate_edge_core::watch::discovery_report::report(&*edge.live)[0];
     assert_eq!(report.cause, "the source responded with status 500");
     wait_for(&edge, &endpoints_metric("consul", 1));
     catalog.register("web-2", two.address, &json!({}));
@@ -116,7 +116,7 @@ fn rejected_token_reports_cause() {
     let configuration = json!({"url": catalog.url(), "service": SERVICE, "acl": "wrong"});
     let edge = Edge::serving(vec![discovered("consul-service-discovery", &configuration)]);
     let cause = || {
-        tidegate_edge_core::discovery::report(&*edge.live)[0]
+        tidegate_edge_core::watch::discovery_report::report(&*edge.live)[0]
             .cause
             .clone()
     };

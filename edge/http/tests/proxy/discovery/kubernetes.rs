@@ -14,10 +14,7 @@ use rcgen::{BasicConstraints, CertificateParams, CertifiedIssuer, IsCa, KeyPair}
 use rustls::ServerConfig;
 use rustls_pki_types::PrivateKeyDer;
 use serde_json::{Value, json};
-use tidegate_edge_core::{
-    compile::NodeInfo,
-    discovery::{TokenRule, report},
-};
+use tidegate_edge_core::{node::NodeInfo, token_rule::TokenRule, watch::discovery_report::report};
 use tidegate_edge_http::compile::compile;
 use tidegate_edge_testkit::definition::{object, snapshot};
 

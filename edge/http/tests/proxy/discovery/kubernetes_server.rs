@@ -2,7 +2,7 @@
 //! traffic.
 
 use serde_json::{Value, json};
-use tidegate_edge_core::discovery::report;
+use tidegate_edge_core::watch::discovery_report::report;
 use tidegate_testkit::{Kubernetes, TEST_TIMEOUT, eventually};
 
 use super::support::discovered;

@@ -6,7 +6,7 @@ use tidegate_policy::{KafkaMeasure, KafkaRate};
 use tokio::time::Instant;
 
 use super::run::Pump;
-use crate::{session::CloseReason, throttle::Throttle};
+use crate::{close_reason::CloseReason, throttle::Throttle};
 
 impl Pump<'_> {
     /// Whether [`Pump::charge`] would wait. If so, buffered data should be flushed first.

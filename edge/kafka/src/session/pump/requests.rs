@@ -20,10 +20,10 @@ use super::{
 };
 use crate::{
     authentication::{AuthStep, AuthenticatedClient, Authentication},
+    close_reason::CloseReason,
     cluster::{ClientInfo, resolve_topic_ids},
     frames::{FrameReader, Outbox, frame_timeout},
     memory_budget::LARGE_FRAME_BYTES,
-    session::CloseReason,
     streams::{Sink, Source},
 };
 

@@ -14,9 +14,9 @@ use super::{
     spans,
 };
 use crate::{
+    close_reason::CloseReason,
     frames::{FrameReader, Outbox},
     memory_budget::{LARGE_FRAME_BYTES, Reservation},
-    session::CloseReason,
     streams::{Sink, Source},
 };
 

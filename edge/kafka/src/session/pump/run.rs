@@ -28,11 +28,11 @@ use super::{
 use crate::{
     advertised_brokers::AdvertisedBrokers,
     authentication::{AuthenticatedClient, Authentication, Entitlement},
+    close_reason::CloseReason,
     cluster::BrokerConnection,
     metrics::KafkaCells,
     record::{Connection, Denials, is_administrative, names},
     session::{
-        CloseReason,
         admission::Admitted,
         server::{CLOSE_TIMEOUT, ClientConnection, Server},
     },

@@ -7,11 +7,9 @@ use tidegate_tracer::{KeyValue, Span, SpanKind, count, text};
 
 use super::run::Pump;
 use crate::{
+    close_reason::CloseReason,
     record::{REQUEST_DENIED, names},
-    session::{
-        CloseReason,
-        spans::{connection_attributes, record_close, session_attributes},
-    },
+    session::spans::{connection_attributes, record_close, session_attributes},
 };
 
 impl Pump<'_> {

@@ -16,8 +16,8 @@ use tokio::{
 
 use super::{in_flight::InFlight, run::Pump};
 use crate::{
+    close_reason::CloseReason,
     frames::{FrameReader, LENGTH_BYTES, frame_timeout},
-    session::CloseReason,
     splice::SplicePipe,
     streams::{Sink, Source},
 };

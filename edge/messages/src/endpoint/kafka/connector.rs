@@ -18,18 +18,15 @@ use tidegate_model::api::{
     GroupScope, IsolationLevel, KafkaOptions, OffsetReset, Qos, bootstrap_servers, jaas_credentials,
 };
 use tidegate_pattern::Pattern;
-use tidegate_policy::{Attributes, Message};
+use tidegate_policy::{Attributes, Message, Services};
 use tokio_util::task::TaskTracker;
 
 use super::reader::{self, Format};
-use crate::{
-    MessageWorker,
-    endpoint::{
-        Connector, EndpointError, Published, SubscribeRequest, SubscriberKind, Subscription,
-        connector::Broker,
-        server::DeployScope,
-        topics::{TopicRules, attribute, attribute_names},
-    },
+use crate::endpoint::{
+    Connector, EndpointError, Published, SubscribeRequest, SubscriberKind, Subscription,
+    connector::Broker,
+    server::DeployScope,
+    topics::{TopicRules, attribute, attribute_names},
 };
 
 pub(in crate::endpoint) static TOPICS: TopicRules = TopicRules {
@@ -233,13 +230,12 @@ fn compile_login(options: &KafkaOptions, scope: &DeployScope<'_>) -> Result<Logi
 }
 
 impl Broker for Cluster {
-    fn connector(self: Arc<Self>, worker: &MessageWorker) -> Rc<dyn Connector> {
-        let services = &worker.parts.services;
+    fn connector(self: Arc<Self>, services: &Services, tasks: &TaskTracker) -> Rc<dyn Connector> {
         Rc::new(KafkaConnector {
             client: Client::new(Arc::clone(&self.config), services.clone()),
             cluster: self,
             ambient: Arc::clone(&services.ambient),
-            tasks: worker.tasks.clone(),
+            tasks: tasks.clone(),
         })
     }
 

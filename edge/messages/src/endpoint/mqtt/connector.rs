@@ -10,7 +10,7 @@ use rumqttc::{
 use tidegate_edge_core::compile::ApiRejection;
 use tidegate_expression::{Ambient, Text};
 use tidegate_model::api::{BrokerServer, MqttOptions, Qos};
-use tidegate_policy::{Attributes, Message};
+use tidegate_policy::{Attributes, Message, Services};
 use tokio::sync::oneshot;
 use tokio_util::{
     io::InspectReader,
@@ -22,7 +22,6 @@ use super::{
     subscriber::Subscriber,
 };
 use crate::{
-    MessageWorker,
     endpoint::{
         Connector, EndpointError, Published, SubscribeRequest, SubscriberKind, Subscription,
         connector::{Broker, READ_BYTES_MAX},
@@ -193,12 +192,12 @@ fn check_topic(topic: &str) -> Result<&str, EndpointError> {
 }
 
 impl Broker for Mqtt {
-    fn connector(self: Arc<Self>, worker: &MessageWorker) -> Rc<dyn Connector> {
+    fn connector(self: Arc<Self>, services: &Services, tasks: &TaskTracker) -> Rc<dyn Connector> {
         Rc::new(MqttConnector {
             mqtt: self,
             publisher: SharedConnection::new(),
-            ambient: Arc::clone(&worker.parts.services.ambient),
-            tasks: worker.tasks.clone(),
+            ambient: Arc::clone(&services.ambient),
+            tasks: tasks.clone(),
         })
     }
 

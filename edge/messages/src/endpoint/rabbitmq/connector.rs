@@ -12,7 +12,7 @@ use lapin::{
 use tidegate_edge_core::compile::ApiRejection;
 use tidegate_expression::{Ambient, Text};
 use tidegate_model::api::{BrokerServer, Qos, RabbitMqOptions};
-use tidegate_policy::{Attributes, Message};
+use tidegate_policy::{Attributes, Message, Services};
 use tokio::time::timeout;
 use tokio_util::task::TaskTracker;
 
@@ -23,14 +23,11 @@ use super::{
     publisher::Publishers,
     queue,
 };
-use crate::{
-    MessageWorker,
-    endpoint::{
-        Connector, EndpointError, Published, SubscribeRequest, Subscription,
-        connector::Broker,
-        server::{DeployScope, Server, SharedConnection},
-        topics::{TopicRules, attribute_names},
-    },
+use crate::endpoint::{
+    Connector, EndpointError, Published, SubscribeRequest, Subscription,
+    connector::Broker,
+    server::{DeployScope, Server, SharedConnection},
+    topics::{TopicRules, attribute_names},
 };
 
 pub(in crate::endpoint) static TOPICS: TopicRules = TopicRules {
@@ -161,14 +158,14 @@ impl RabbitMq {
 }
 
 impl Broker for RabbitMq {
-    fn connector(self: Arc<Self>, worker: &MessageWorker) -> Rc<dyn Connector> {
+    fn connector(self: Arc<Self>, services: &Services, tasks: &TaskTracker) -> Rc<dyn Connector> {
         Rc::new(RabbitConnector {
             rabbit: self,
             subscribers: SharedConnection::new(),
             publishers: SharedConnection::new(),
             channels: Publishers::default(),
-            ambient: Arc::clone(&worker.parts.services.ambient),
-            tasks: worker.tasks.clone(),
+            ambient: Arc::clone(&services.ambient),
+            tasks: tasks.clone(),
         })
     }
 }

@@ -7,7 +7,7 @@ use futures::{FutureExt as _, future::LocalBoxFuture};
 use tidegate_edge_core::compile::{ApiRejection, rejection};
 use tidegate_expression::{Ambient, Text};
 use tidegate_model::api::{BrokerServer, SslOptions};
-use tidegate_policy::{Attributes, Message};
+use tidegate_policy::{Attributes, Message, Services};
 use tokio::sync::Mutex;
 use tokio_util::task::TaskTracker;
 use url::Url;
@@ -16,15 +16,12 @@ use super::{
     convert,
     receiver::{Link, OpenSession, consume, is_topic},
 };
-use crate::{
-    MessageWorker,
-    endpoint::{
-        Connector, EndpointError, Published, SubscribeRequest, Subscription,
-        connector::Broker,
-        delivery_channel::delivery_channel,
-        server::{DeployScope, Server, SharedConnection},
-        topics::TopicRules,
-    },
+use crate::endpoint::{
+    Connector, EndpointError, Published, SubscribeRequest, Subscription,
+    connector::Broker,
+    delivery_channel::delivery_channel,
+    server::{DeployScope, Server, SharedConnection},
+    topics::TopicRules,
 };
 
 pub(in crate::endpoint) static TOPICS: TopicRules = TopicRules {
@@ -144,12 +141,12 @@ fn address(topic: &str) -> Result<String, EndpointError> {
 }
 
 impl Broker for Solace {
-    fn connector(self: Arc<Self>, worker: &MessageWorker) -> Rc<dyn Connector> {
+    fn connector(self: Arc<Self>, services: &Services, tasks: &TaskTracker) -> Rc<dyn Connector> {
         Rc::new(SolaceConnector {
             solace: self,
             publisher: SharedConnection::new(),
-            ambient: Arc::clone(&worker.parts.services.ambient),
-            tasks: worker.tasks.clone(),
+            ambient: Arc::clone(&services.ambient),
+            tasks: tasks.clone(),
         })
     }
 }

@@ -9,7 +9,7 @@ use tidegate_view::{
 };
 
 use super::{Alarm, MinRevisions, Position};
-use crate::node::ObjectChange;
+use crate::object_change::ObjectChange;
 
 /// Metadata that an edge reports about itself.
 #[derive(Debug, Clone, Default)]

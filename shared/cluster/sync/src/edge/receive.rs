@@ -8,7 +8,7 @@ use tidegate_view::{
 };
 
 use super::{Alarm, AlarmCode};
-use crate::{limits::OBJECT_BYTES_MAX, node::ObjectChange};
+use crate::{limits::OBJECT_BYTES_MAX, object_change::ObjectChange};
 
 /// A delta being received.
 #[derive(Debug)]

@@ -4,22 +4,14 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use prost::Message as _;
-use tidegate_proto::sync::v1::{Change, Changes};
+use tidegate_proto::sync::v1::Changes;
 use tidegate_view::{Hash, TreeChange, ViewTree, diff};
 
 use super::PublishedView;
-use crate::limits::{CHUNK_BYTES, DELTA_BYTES_MAX};
-
-/// One object put into a view, or removed from it when `object` is absent.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct ObjectChange {
-    /// Object kind, such as `api`.
-    pub kind: String,
-    /// Object ID.
-    pub id: String,
-    /// The bytes whose hash is in the tree.
-    pub object: Option<Bytes>,
-}
+use crate::{
+    limits::{CHUNK_BYTES, DELTA_BYTES_MAX},
+    object_change::ObjectChange,
+};
 
 /// All changes from one root to a published version, as encoded chunks.
 #[derive(Debug)]
@@ -89,16 +81,6 @@ impl Delta {
         open.last = true;
         delta.chunks.push(open.encode_to_vec().into());
         delta
-    }
-}
-
-impl ObjectChange {
-    pub(crate) fn into_wire(self) -> Change {
-        Change {
-            kind: self.kind,
-            id: self.id,
-            object: self.object,
-        }
     }
 }
 

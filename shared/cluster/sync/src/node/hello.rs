@@ -1,12 +1,9 @@
 //! Validation of an edge's `Hello`.
 
 use tidegate_proto::sync::v1::Hello;
-use tidegate_view::Hash;
+use tidegate_view::{Hash, Position};
 
-use crate::{
-    edge::Position,
-    limits::{EDGE_ID_CHARS_MAX, FEATURE_LEVEL_WRITTEN, MAP_ENTRIES_MAX, TAGS_MAX, shorten},
-};
+use crate::limits::{EDGE_ID_CHARS_MAX, FEATURE_LEVEL_WRITTEN, MAP_ENTRIES_MAX, TAGS_MAX, shorten};
 
 /// Longest tag, boot ID, version, region or environment ID an edge may send.
 const FIELD_CHARS_MAX: usize = 128;

@@ -20,15 +20,12 @@ mod reply;
 mod report;
 mod session;
 
-pub use delta::{Delta, ObjectChange, delta_changes};
+pub use delta::{Delta, delta_changes};
 pub use hello::{HelloError, ValidHello, check_hello};
 pub use offer::RequestedObject;
 pub use report::{RejectedObject, Report};
 pub use session::{CloseReason, Effect, Input, NodeSession, SessionParams};
-
-use tidegate_view::{SignedManifest, ViewTree};
-
-use crate::edge::Position;
+use tidegate_view::{Position, SignedManifest, ViewTree};
 
 /// One published version of a view: the signed manifest and its tree.
 #[derive(Debug, Clone)]

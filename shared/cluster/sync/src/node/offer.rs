@@ -9,11 +9,14 @@ use tidegate_proto::sync::v1::{
 use tidegate_view::{Child, Hash};
 
 use super::{
-    ObjectChange, PublishedView,
+    PublishedView,
     reply::send,
     session::{CloseReason, Credit, Effect},
 };
-use crate::limits::{CHUNK_BYTES, NODES_PER_MESSAGE, PATH_NIBBLES_MAX, WANT_ITEMS_MAX};
+use crate::{
+    limits::{CHUNK_BYTES, NODES_PER_MESSAGE, PATH_NIBBLES_MAX, WANT_ITEMS_MAX},
+    object_change::ObjectChange,
+};
 
 /// An object that an edge requested, as listed in the offered tree.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -1,11 +1,10 @@
 //! Constructors of a node's messages, and of reports from an edge's messages.
 
 use tidegate_proto::sync::v1::{Activate, NodeMessage, node_message};
-use tidegate_view::Hash;
+use tidegate_view::{Hash, Position};
 
 use super::{CloseReason, Effect, RejectedObject, Report};
 use crate::{
-    edge::Position,
     limits::{NACK_ITEMS_MAX, shorten},
     wire::position_from_wire,
 };

@@ -1,9 +1,7 @@
 //! The status that an edge reports to a node on its stream.
 
 use tidegate_proto::sync::v1::ExpiringCertificate;
-use tidegate_view::Hash;
-
-use crate::edge::Position;
+use tidegate_view::{Hash, Position};
 
 /// A status report from an edge.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -6,16 +6,16 @@ use tidegate_proto::sync::v1::{
     Accept, Answer, Ask, EdgeMessage, ExpiringCertificate, NodeBeat, NodeMessage, Offer,
     SignedKeyset, Source, Update, Want, edge_message, node_message,
 };
-use tidegate_view::{EMPTY_ROOT, Hash};
+use tidegate_view::{EMPTY_ROOT, Hash, Position};
 
 use super::{
-    Delta, ObjectChange, PublishedView, Report,
+    Delta, PublishedView, Report,
     offer::{Offering, RequestedObject},
     reply::{activate, nacked, send},
 };
 use crate::{
-    edge::Position,
     limits::{CREDIT_BYTES, MAP_ENTRIES_MAX, TRANSFER_STALL_MS, shorten},
+    object_change::ObjectChange,
     timers::HeartbeatTimer,
     wire::{manifest_to_wire, position_from_wire, position_to_wire},
 };

@@ -14,11 +14,11 @@ use tidegate_view::{
 };
 
 use crate::{
-    edge::{self, AlarmCode, Boot, EdgeInfo, EdgeSession, MinRevisions, ObjectRejection, Position},
-    keyset_to_wire,
-    node::{
-        self, Delta, NodeSession, ObjectChange, PublishedView, Report, SessionParams, check_hello,
-    },
+    edge,
+    edge::{AlarmCode, Boot, EdgeInfo, EdgeSession, MinRevisions, ObjectRejection, Position},
+    keyset_to_wire, node,
+    node::{Delta, NodeSession, PublishedView, Report, SessionParams, check_hello},
+    object_change::ObjectChange,
 };
 
 pub(super) const VIEW: &str = "DEFAULT/";

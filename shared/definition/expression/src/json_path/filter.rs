@@ -4,12 +4,12 @@ use std::cmp::Ordering;
 
 use tidegate_pattern::Pattern;
 
-use super::evaluate::{Document, walk};
-use super::function::Function;
-use super::path::{Step, are_linear};
-use crate::error::EvalErrorKind;
-use crate::program::compare;
-use crate::value::Value;
+use super::{
+    evaluate::{Document, walk},
+    function::Function,
+    path::{Step, are_linear},
+};
+use crate::{error::EvalErrorKind, methods::compare, value::Value};
 
 /// Cost of one backtracking regex match, in value reads.
 const BACKTRACKING_READS: usize = 1000;

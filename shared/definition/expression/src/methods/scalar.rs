@@ -2,11 +2,12 @@
 
 use std::cmp::Ordering;
 
-use super::arguments::any;
-use super::entry::{Entry, ValueResult, entry};
-use crate::error::EvalErrorKind;
-use crate::program::compare;
-use crate::value::Value;
+use super::{
+    arguments::any,
+    entry::{Entry, ValueResult, entry},
+    ordering::compare,
+};
+use crate::{error::EvalErrorKind, value::Value};
 
 pub(super) const METHODS: &[Entry<Value>] = &[
     entry("booleanValue", 0..=0, |this, _args| match this {

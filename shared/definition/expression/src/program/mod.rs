@@ -17,5 +17,4 @@ pub(crate) mod tests;
 
 pub(crate) use compiled::Program;
 pub(crate) use evaluate::Evaluator;
-pub(crate) use operators::compare;
 pub use secrets::SecretUse;

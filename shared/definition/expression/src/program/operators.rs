@@ -2,11 +2,13 @@
 
 use std::cmp::Ordering;
 
-use crate::error::EvalErrorKind;
-use crate::limits::TEXT_BYTES_MAX;
-use crate::methods::{ValueResult, decimals, repeat};
-use crate::syntax::BinaryOp;
-use crate::value::Value;
+use crate::{
+    error::EvalErrorKind,
+    limits::TEXT_BYTES_MAX,
+    methods::{ValueResult, compare, decimals, repeat},
+    syntax::BinaryOp,
+    value::Value,
+};
 
 /// Applies an operator that evaluates both sides.
 pub(super) fn apply(op: BinaryOp, left: &Value, right: &Value) -> ValueResult {
@@ -51,29 +53,6 @@ fn apply_decimal(op: BinaryOp, left: &Value, right: &Value) -> Option<ValueResul
         BinaryOp::Equal => Some(Ok(decimals::compare(left, right)?.is_eq().into())),
         BinaryOp::NotEqual => Some(Ok(decimals::compare(left, right)?.is_ne().into())),
         _ => None,
-    }
-}
-
-/// Compares two numbers, two strings or two booleans. Null sorts first.
-pub(crate) fn compare(left: &Value, right: &Value) -> Result<Ordering, EvalErrorKind> {
-    let type_error = || EvalErrorKind::WrongType {
-        operation: "comparison".to_owned(),
-        found: format!("{} and {}", left.type_name(), right.type_name()),
-    };
-    match (left, right) {
-        (Value::Null, Value::Null) => Ok(Ordering::Equal),
-        (Value::Null, _) => Ok(Ordering::Less),
-        (_, Value::Null) => Ok(Ordering::Greater),
-        (Value::Integer(left), Value::Integer(right)) => Ok(left.cmp(right)),
-        (Value::Text(left), Value::Text(right)) => Ok(left.cmp(right)),
-        (Value::Bool(left), Value::Bool(right)) => Ok(left.cmp(right)),
-        (Value::Integer(_) | Value::Float(_), Value::Integer(_) | Value::Float(_)) => left
-            .to_f64()
-            .zip(right.to_f64())
-            .map(|(left, right)| left.total_cmp(&right))
-            .ok_or_else(type_error),
-        (Value::Object(one), Value::Object(other)) => one.compare(&**other).ok_or_else(type_error),
-        _ => decimals::compare(left, right).ok_or_else(type_error),
     }
 }
 

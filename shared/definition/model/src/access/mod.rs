@@ -4,7 +4,6 @@ mod built_in;
 mod kinds;
 mod manifests;
 mod name;
-mod permission;
 mod role;
 
 pub use self::{
@@ -18,6 +17,6 @@ pub use self::{
         UserSpec,
     },
     name::{MEMBER_NAME_BYTES_MAX, ROLE_NAME_BYTES_MAX, check_access_name},
-    permission::{Action, Grant, Permission, Permissions, Scope},
     role::Role,
 };
+pub use crate::permission::{Action, Grant, Permission, Permissions, Scope};

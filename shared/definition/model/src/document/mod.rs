@@ -25,7 +25,7 @@ pub use formats::{entry_key, export, export_application, export_asset};
 pub use managed::{clear_manager, managed_by, set_manager};
 pub(crate) use parse::parse_single;
 pub use parse::{parse_source, parse_value, parse_values, unsupported};
-pub use plain::{DECLARED_KINDS, Manifest, PlainDocument, PlainKind, export_manifest};
+pub use plain::{Manifest, PlainDocument, PlainKind, export_manifest};
 pub use resource::{ResourceDocument, resolve_references};
 pub use source::{DEPTH_MAX, SOURCE_BYTES_MAX, SourceOptions, reindent};
 pub use subscription::{ObjectName, SubscriptionDocument};

@@ -7,10 +7,7 @@ use super::{
     source::{self, SourceOptions},
     types::SourceDocument,
 };
-use crate::{
-    page::{PAGE, PAGE_SOURCE_BYTES_MAX},
-    violation::Violation,
-};
+use crate::{limits::PAGE_SOURCE_BYTES_MAX, violation::Violation};
 
 /// Returns the violation for a recognised but unsupported document.
 #[must_use]
@@ -107,7 +104,8 @@ fn large_pages(content: &[u8]) -> Option<Vec<source::Located>> {
     };
     let documents = source::parse(content, options).ok()?;
     let is_page = |one: &source::Located| {
-        one.value["kind"] == PAGE.manifest_kind() && one.value["apiVersion"] == "tidegate/v1"
+        one.value["kind"] == crate::Kind::Page.manifest_kind()
+            && one.value["apiVersion"] == "tidegate/v1"
     };
     let export = match &documents[..] {
         [only] => Some(only.value.get("spec").unwrap_or(&only.value)),

@@ -37,14 +37,6 @@ pub struct PlainKind {
     pub validate: fn(&Value) -> Vec<Violation>,
 }
 
-/// The kinds whose manifests are validated like those of plain kinds, but describe something that is stored in another
-/// form.
-pub const DECLARED_KINDS: [&PlainKind; 3] = [
-    &crate::access::USER_MANIFEST,
-    &crate::access::MEMBERS,
-    &crate::media::MEDIA_MANIFEST,
-];
-
 /// A valid resource of a plain kind.
 #[derive(Clone, Debug, PartialEq)]
 pub struct PlainDocument {

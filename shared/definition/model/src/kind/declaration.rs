@@ -2,7 +2,7 @@
 
 use strum::Display;
 
-use crate::access::Permission;
+use crate::permission::Permission;
 
 /// How a kind is stored, written in manifests, guarded and audited.
 #[derive(Clone, Copy, Debug)]

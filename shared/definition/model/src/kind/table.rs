@@ -10,7 +10,7 @@ use super::{
     Storage::{Document, GlobalDocument, Record},
     Verb as V,
 };
-use crate::access::Permission as P;
+use crate::permission::Permission as P;
 
 /// A kind of object. Its name in kebab case is part of stored keys, commands, watch events and audit records.
 #[derive(

@@ -2,8 +2,8 @@
 
 use serde_json::{Value, json};
 
-use super::{PAGE, PAGE_BYTES_MAX, PageType};
-use crate::{Notice, text};
+use super::{PAGE, PageType};
+use crate::{Notice, limits::PAGE_BYTES_MAX, text};
 
 /// Returns the manifest that keeps the source of an imported definition as its page.
 ///

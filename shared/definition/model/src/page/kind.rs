@@ -3,10 +3,10 @@
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use super::PAGE_BYTES_MAX;
 use crate::{
     Violation,
     document::{SourceOptions, parse_single},
+    limits::PAGE_BYTES_MAX,
     read::Label,
 };
 

@@ -14,6 +14,6 @@ pub use self::{
     import::{documentation, not_kept},
     kind::{PageType, parse_description},
     metadata::{Metadata, metadata},
-    read::{DEPTH_MAX, PAGE, PAGE_BYTES_MAX, PAGE_SOURCE_BYTES_MAX, TEXT_BYTES_MAX, is_language},
+    read::{DEPTH_MAX, PAGE, TEXT_BYTES_MAX, is_language},
     spec::{Access, Attachment, Page, TemplateMode, Translation, Visibility, free_name},
 };

@@ -8,16 +8,14 @@ use super::{Access, Attachment, Page, PageType, TemplateMode, Translation, Visib
 use crate::{
     Kind, Violation,
     document::PlainKind,
-    limits, media,
+    limits,
+    limits::PAGE_BYTES_MAX,
+    media,
     read::{JsonCursor, Label, ViolationCollector},
 };
 
-/// Maximum size of a page's content in bytes, together with its translations.
-pub const PAGE_BYTES_MAX: usize = 4 * 1024 * 1024;
 /// Maximum size of Markdown or AsciiDoc in one language, in bytes.
 pub const TEXT_BYTES_MAX: usize = 1024 * 1024;
-/// Maximum size of a file that has only pages. Their content grows by indentation or escaping.
-pub const PAGE_SOURCE_BYTES_MAX: usize = 3 * PAGE_BYTES_MAX;
 /// Maximum number of folders above a page.
 pub const DEPTH_MAX: usize = 8;
 /// Maximum number of attachments, options, translations, groups and roles, each.

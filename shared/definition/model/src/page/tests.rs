@@ -1,7 +1,10 @@
 use serde_json::json;
 
 use super::*;
-use crate::document::{SOURCE_BYTES_MAX, SourceDocument, export_manifest, parse_source};
+use crate::{
+    document::{SOURCE_BYTES_MAX, SourceDocument, export_manifest, parse_source},
+    limits::PAGE_BYTES_MAX,
+};
 
 fn problems(kind: &str, content: &str) -> String {
     let found = (PAGE.validate)(&json!({"api": "a", "type": kind, "content": content}));

@@ -4,14 +4,15 @@ use std::borrow::Cow;
 
 use serde_json::Value;
 
-use super::apply::Walk;
-use super::argument::Expression;
-use crate::error::{CompileError, TransformError};
-use crate::key::{Key, alternatives};
-use crate::limits::{Budget, INDEX_MAX};
-use crate::path::Step;
-use crate::transformation::kind;
-use crate::walk::{KeyMatch, Level};
+use super::{apply::Walk, argument::Expression};
+use crate::{
+    error::{CompileError, TransformError},
+    json_type::kind,
+    key::{Key, alternatives},
+    limits::{Budget, INDEX_MAX},
+    path::Step,
+    walk::{KeyMatch, Level},
+};
 
 /// Which values are computed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

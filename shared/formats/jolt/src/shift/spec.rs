@@ -6,12 +6,14 @@ use indexmap::IndexMap;
 use serde_json::Value;
 
 use super::apply::{Levels, Walk};
-use crate::error::{CompileError, TransformError};
-use crate::key::{Key, alternatives};
-use crate::limits::Budget;
-use crate::path::{Element, parse_path};
-use crate::transformation::kind;
-use crate::walk::KeyMatch;
+use crate::{
+    error::{CompileError, TransformError},
+    json_type::kind,
+    key::{Key, alternatives},
+    limits::Budget,
+    path::{Element, parse_path},
+    walk::KeyMatch,
+};
 
 /// A compiled `shift`.
 #[derive(Debug)]

@@ -1,11 +1,12 @@
 //! Attributes of complex types.
 
-use super::compiler::{ANY_SIMPLE_TYPE, Compiler};
-use super::elements::constraint;
-use crate::SchemaError;
-use crate::name::Name;
-use crate::schema::{Attribute, AttributeUse, Namespaces, Process, Wildcard};
-use crate::tree::Node;
+use super::{compiler::Compiler, elements::constraint};
+use crate::{
+    SchemaError,
+    name::Name,
+    schema::{ANY_SIMPLE_TYPE, Attribute, AttributeUse, Namespaces, Process, Wildcard},
+    tree::Node,
+};
 
 /// Attributes as a type or group declares them.
 #[derive(Clone, Debug, Default)]

@@ -1,23 +1,19 @@
 //! Collects the top-level components of a schema and resolves references between them.
 
-use std::collections::HashMap;
-use std::sync::Arc;
+use std::{collections::HashMap, sync::Arc};
 
 use super::identities;
-use crate::SchemaError;
-use crate::builtin::{BUILTIN_LISTS, BUILTINS};
-use crate::limits::SCHEMA_BYTES_MAX;
-use crate::name::{Name, Namespace, XML, XSD};
-use crate::program::Particle;
-use crate::schema::{
-    Attribute, Complex, Content, Element, ElementId, Namespaces, Process, Schema, Type, TypeId,
-    Wildcard,
+use crate::{
+    SchemaError,
+    builtin::{BUILTIN_LISTS, BUILTINS},
+    limits::SCHEMA_BYTES_MAX,
+    name::{Name, Namespace, XML, XSD},
+    schema::{
+        ANY_SIMPLE_TYPE, Attribute, Complex, Content, Element, ElementId, Facets, Namespaces,
+        Particle, Process, Schema, Simple, Type, TypeId, Variety, Wildcard,
+    },
+    tree::Node,
 };
-use crate::simple::{Facets, Simple, Variety};
-use crate::tree::Node;
-
-/// The first type of every schema.
-pub(crate) const ANY_SIMPLE_TYPE: TypeId = TypeId(0);
 
 /// Maximum number of particles and attributes after group expansion.
 const PARTS_MAX: usize = 100_000;

@@ -1,11 +1,11 @@
 //! Complex types.
 
-use super::attributes::Declared;
-use super::compiler::Compiler;
-use crate::SchemaError;
-use crate::program::{Occurs, Particle, Term};
-use crate::schema::{AttributeUse, Complex, Content, Type, TypeId};
-use crate::tree::Node;
+use super::{attributes::Declared, compiler::Compiler};
+use crate::{
+    SchemaError,
+    schema::{AttributeUse, Complex, Content, Occurs, Particle, Term, Type, TypeId},
+    tree::Node,
+};
 
 const ONCE: Occurs = Occurs {
     min: 1,

@@ -1,12 +1,12 @@
 //! Elements and their order.
 
-use super::compiler::Compiler;
-use super::identities::is_identity;
-use crate::SchemaError;
-use crate::name::Name;
-use crate::program::{Occurs, Particle, Program, Term};
-use crate::schema::{Constraint, Content, Element, ElementId};
-use crate::tree::Node;
+use super::{compiler::Compiler, identities::is_identity};
+use crate::{
+    SchemaError,
+    name::Name,
+    schema::{Constraint, Content, Element, ElementId, Occurs, Particle, Program, Term},
+    tree::Node,
+};
 
 impl<'n> Compiler<'n> {
     /// Compiles a particle, expanding groups.

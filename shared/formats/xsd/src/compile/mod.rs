@@ -7,4 +7,4 @@ mod elements;
 mod identities;
 mod simple;
 
-pub(crate) use compiler::{ANY_SIMPLE_TYPE, compile};
+pub(crate) use compiler::compile;

@@ -1,11 +1,13 @@
 //! Simple types.
 
-use super::compiler::{ANY_SIMPLE_TYPE, Compiler};
-use crate::builtin::WhiteSpace;
-use crate::schema::{Content, Type, TypeId};
-use crate::simple::{Bound, Facets, Simple, Variety};
-use crate::tree::Node;
-use crate::{SchemaError, pattern};
+use super::compiler::Compiler;
+use crate::{
+    SchemaError,
+    builtin::WhiteSpace,
+    pattern,
+    schema::{ANY_SIMPLE_TYPE, Bound, Content, Facets, Simple, Type, TypeId, Variety},
+    tree::Node,
+};
 
 impl<'n> Compiler<'n> {
     /// Compiles a `simpleType`.

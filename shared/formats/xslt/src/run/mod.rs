@@ -11,4 +11,3 @@ mod sort;
 mod transform;
 
 pub use transform::Output;
-pub(crate) use transform::transform;

@@ -1,14 +1,20 @@
 //! Runs a transformation on a thread with a large stack.
 
-use std::cell::{Cell, RefCell};
-use std::rc::Rc;
+use std::{
+    cell::{Cell, RefCell},
+    rc::Rc,
+};
 
-use tidegate_xpath::tree::{Name, NodeRef};
-use tidegate_xpath::{Limits, TransformError, WorkBudget, tree};
+use tidegate_xpath::{
+    Limits, TransformError, WorkBudget, tree,
+    tree::{Name, NodeRef},
+};
 
-use super::builder::Builder;
-use super::output;
-use super::runner::{Runner, TransformResult};
+use super::{
+    builder::Builder,
+    output,
+    runner::{Runner, TransformResult},
+};
 use crate::stylesheet::Stylesheet;
 
 /// Stack size for nested templates. It is reserved, not committed.
@@ -74,4 +80,20 @@ fn run(
     runner.apply(&[root], "", &[], &mut out, 0)?;
     let result = out.finish();
     output::write(&result, &stylesheet.output, limits.bytes)
+}
+
+impl Stylesheet {
+    /// Transforms a document. `parameters` override the stylesheet's parameters of the same name;
+    /// unknown ones are ignored.
+    ///
+    /// # Errors
+    /// The document is not well-formed XML, the stylesheet fails on it, or a limit is reached.
+    pub fn transform(
+        &self,
+        document: &str,
+        parameters: &[(String, String)],
+        limits: &Limits,
+    ) -> Result<Output, TransformError> {
+        transform(self, document, parameters, limits)
+    }
 }

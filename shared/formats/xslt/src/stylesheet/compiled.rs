@@ -2,15 +2,17 @@
 
 use std::collections::BTreeMap;
 
-use tidegate_xpath::number::DecimalSymbols;
-use tidegate_xpath::tree::{Name, Str};
-use tidegate_xpath::{CompileError, Expr, Limits, TransformError};
+use tidegate_xpath::{
+    CompileError, Expr,
+    number::DecimalSymbols,
+    tree::{Name, Str},
+};
 
-use super::body::{Binding, Body};
-use super::pattern::Pattern;
-use super::top;
-use crate::run;
-use crate::run::Output;
+use super::{
+    body::{Binding, Body},
+    pattern::Pattern,
+    top,
+};
 
 /// A compiled stylesheet.
 #[derive(Debug)]
@@ -35,20 +37,6 @@ impl Stylesheet {
     /// names.
     pub fn compile(text: &str) -> Result<Self, CompileError> {
         top::compile(text)
-    }
-
-    /// Transforms a document. `parameters` override the stylesheet's parameters of the same name;
-    /// unknown ones are ignored.
-    ///
-    /// # Errors
-    /// The document is not well-formed XML, the stylesheet fails on it, or a limit is reached.
-    pub fn transform(
-        &self,
-        document: &str,
-        parameters: &[(String, String)],
-        limits: &Limits,
-    ) -> Result<Output, TransformError> {
-        run::transform(self, document, parameters, limits)
     }
 
     /// The names of the parameters it takes.

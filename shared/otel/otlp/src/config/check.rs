@@ -5,8 +5,8 @@ use std::{collections::BTreeMap, num::NonZeroU32};
 use http::uri::Authority;
 use tidegate_tracer::{Propagation, Propagator, Sampling};
 
-use super::{ConfigError, SignalConfig, Tls};
-use crate::Settings;
+use super::{SignalConfig, Tls};
+use crate::{Settings, config_error::ConfigError};
 
 /// What to export, and where.
 #[derive(Clone, Debug, PartialEq)]

@@ -5,8 +5,7 @@ use std::{fmt, path::PathBuf, time::Duration};
 use http::{HeaderName, HeaderValue, Uri};
 use tidegate_tracer::QueueLimits;
 
-use super::ConfigError;
-use crate::{Settings, SignalSettings};
+use crate::{Settings, SignalSettings, config_error::ConfigError};
 
 /// Eight times the default of the specification, which an edge fills in a few milliseconds.
 const QUEUE_SIZE: usize = 16_384;

@@ -1,16 +1,18 @@
 //! One compiled step with its condition.
 
-use std::fmt::Debug;
-use std::sync::Arc;
+use std::{fmt::Debug, sync::Arc};
 
 use tidegate_expression::{Condition, EvalCost, Needs};
 
-use crate::compute::{CostEstimate, run_in_lane};
-use crate::exchange::Exchange;
-use crate::kind::{BoxFuture, CompiledPolicy};
-use crate::outcome::Outcome;
-use crate::phase::Phase;
-use crate::services::Services;
+use crate::{
+    compute::{CostEstimate, run_in_lane},
+    exchange::Exchange,
+    future::BoxFuture,
+    kind::CompiledPolicy,
+    outcome::Outcome,
+    phase::Phase,
+    services::Services,
+};
 
 /// One step of a flow, ready to run.
 #[derive(Clone, Debug)]

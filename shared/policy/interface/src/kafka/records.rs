@@ -1,12 +1,10 @@
 //! Single records.
 
-use std::fmt;
-use std::sync::Arc;
+use std::{fmt, sync::Arc};
 
 use bytes::Bytes;
 
-use crate::kind::BoxFuture;
-use crate::services::Services;
+use crate::{future::BoxFuture, services::Services};
 
 /// A record in transit, with the client's name for its topic. Its bytes are slices of the original
 /// batch.

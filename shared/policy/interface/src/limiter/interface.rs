@@ -1,13 +1,14 @@
 //! The rate limiter interface: requests and decisions.
 
-use std::fmt;
-use std::time::Duration;
+use std::{fmt, time::Duration};
 
-use tidegate_quota::edge::DEGRADED_PAUSE_MS;
-use tidegate_quota::mode::{Mode, Unreachable};
+use tidegate_quota::{
+    edge::DEGRADED_PAUSE_MS,
+    mode::{Mode, Unreachable},
+};
 
 use super::window::Window;
-use crate::kind::BoxFuture;
+use crate::future::BoxFuture;
 
 /// Counts against limits. One per node: its workers share the counters.
 pub trait Limiter: Send + Sync + fmt::Debug {

@@ -2,13 +2,15 @@
 
 use std::cmp::Ordering;
 
-use super::super::arguments::{any, list};
-use super::super::entry::ValueResult;
-use super::super::list::{check_pairs, index, item};
-use super::member::{Static, pure};
-use crate::error::EvalErrorKind;
-use crate::program::compare;
-use crate::value::Value;
+use super::{
+    super::{
+        arguments::{any, list},
+        entry::ValueResult,
+        list::{check_pairs, index, item},
+    },
+    member::{Static, pure},
+};
+use crate::{error::EvalErrorKind, methods::ordering::compare, value::Value};
 
 pub(super) const STATICS: &[Static] = &[
     pure("Collections", "binarySearch", 2..=2, |args| {

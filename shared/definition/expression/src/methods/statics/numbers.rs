@@ -2,13 +2,19 @@
 
 use bigdecimal::num_bigint::BigInt;
 
-use super::super::arguments::{any, float, integer, text};
-use super::super::entry::ValueResult;
-use super::math::{exact, pick};
-use super::member::{Static, constant, pure};
-use crate::error::{EvalErrorKind, truncate};
-use crate::program::compare;
-use crate::value::Value;
+use super::{
+    super::{
+        arguments::{any, float, integer, text},
+        entry::ValueResult,
+    },
+    math::{exact, pick},
+    member::{Static, constant, pure},
+};
+use crate::{
+    error::{EvalErrorKind, truncate},
+    methods::ordering::compare,
+    value::Value,
+};
 
 pub(super) const STATICS: &[Static] = &[
     pure("Integer", "parseInt", 1..=2, |args| {

@@ -1,0 +1,7 @@
+//! What the paths of routes start with.
+
+/// Base path of the operations that Gravitee has only in its management API v1.
+pub(crate) const BASE_V1: &str = "/management/organizations/{orgId}";
+
+/// The only organisation.
+pub(crate) const ORGANIZATION: &str = "DEFAULT";

@@ -1,0 +1,202 @@
+//! Certificate lifecycle: joins, renews, and recovers after the certificate has expired.
+
+use std::{sync::Arc, time::Duration};
+
+use tidegate_sync::edge::{Alarm, AlarmCode};
+use time::OffsetDateTime;
+use tokio::{sync::watch, time::sleep};
+
+use crate::{
+    membership::{AuthMethod, CallError, Credentials, Membership, Secrets},
+    node_state::NodeState,
+    sync_client::Local,
+};
+
+/// Initial backoff between attempts; doubles until a certificate is obtained that is not yet due
+/// for renewal.
+const BACKOFF_MIN: Duration = Duration::from_millis(500);
+/// Maximum backoff.
+const BACKOFF_MAX: Duration = Duration::from_secs(60);
+
+/// Maximum interval between clock checks: a suspend or a clock change does not wake the timer.
+pub(crate) const CLOCK_CHECK_INTERVAL: Duration = Duration::from_secs(10);
+
+/// Keeps the certificate valid until dropped, publishing each new one to `credentials`.
+pub(crate) async fn run(
+    mut member: Membership,
+    credentials: watch::Sender<Option<Arc<Credentials>>>,
+    local: Arc<Local>,
+) {
+    let mut backoff = BACKOFF_MIN;
+    // Without the secrets the edge would reject valid API keys, and a relay cannot supply them.
+    let mut lacks_secrets = !local.has_secrets();
+    if !lacks_secrets {
+        publish(&mut member, &credentials, &local).await;
+    }
+    loop {
+        if !lacks_secrets {
+            await_renewal(&member, &local.state).await;
+        }
+        if obtain_certificate(&mut member, &local.state).await {
+            lacks_secrets = false;
+            publish(&mut member, &credentials, &local).await;
+            // With a wrong clock every new certificate is immediately due, so keep backing off.
+            if !is_due(&member) {
+                backoff = BACKOFF_MIN;
+            }
+        }
+        sleep(backoff.mul_f64(rand::random_range(0.5..=1.0))).await;
+        backoff = (backoff * 2).min(BACKOFF_MAX);
+    }
+}
+
+/// Waits until the certificate is due for renewal, or a node rejects it.
+async fn await_renewal(member: &Membership, state: &NodeState) {
+    let Some(certificate) = member.stored.certificate() else {
+        return;
+    };
+    let left = certificate.renewal() - OffsetDateTime::now_utc();
+    // Jitter, so that thousands of edges that joined together do not renew together.
+    let jitter = left.max(time::Duration::ZERO) * rand::random_range(0.0..=0.05_f64);
+    loop {
+        let now = OffsetDateTime::now_utc();
+        if certificate.is_due(now) || certificate.is_due(now + jitter) {
+            return;
+        }
+        let left = Duration::try_from(certificate.renewal() - now - jitter).unwrap_or_default();
+        sleep(left.min(CLOCK_CHECK_INTERVAL)).await;
+        if state.take_identity_rejected() {
+            return;
+        }
+    }
+}
+
+fn is_due(member: &Membership) -> bool {
+    let certificate = member.stored.certificate();
+    certificate.is_some_and(|certificate| certificate.is_due(OffsetDateTime::now_utc()))
+}
+
+async fn publish(
+    member: &mut Membership,
+    credentials: &watch::Sender<Option<Arc<Credentials>>>,
+    local: &Arc<Local>,
+) {
+    if let Some(Secrets {
+        pepper,
+        property_key,
+    }) = member.secrets.take()
+    {
+        // Stored first: the certificate leads to a view that needs them.
+        local.store_pepper(pepper).await;
+        local.store_property_key(property_key).await;
+    }
+    if let Some(new) = member.credentials() {
+        local
+            .state
+            .set_certificate_expiry(new.not_after().unix_timestamp());
+        credentials.send_replace(Some(Arc::new(new)));
+    }
+}
+
+/// Tries all nodes, first with the current certificate and then with the join token. Returns true
+/// if a certificate was issued.
+async fn obtain_certificate(member: &mut Membership, state: &NodeState) -> bool {
+    let mut methods = Vec::new();
+    methods.extend(
+        member
+            .stored
+            .has_joined()
+            .then_some(AuthMethod::Certificate),
+    );
+    methods.extend(member.token.is_some().then_some(AuthMethod::Token));
+    let mut reason = String::new();
+    for auth in methods {
+        match request_from_any_node(member, auth).await {
+            Ok(()) => return true,
+            // No node rejected the certificate, so do not spend the token.
+            Err(
+                error @ (CallError::Transport(_) | CallError::Timeout | CallError::Unavailable(_)),
+            ) => {
+                let error = &error as &dyn std::error::Error;
+                tracing::warn!(error, "no certificate from the control plane");
+                let certificate = member.stored.certificate();
+                let diagnosis = certificate.and_then(|certificate| {
+                    diagnose_validity(
+                        certificate.not_before,
+                        certificate.not_after,
+                        OffsetDateTime::now_utc(),
+                    )
+                });
+                if let Some(detail) = diagnosis {
+                    state.raise(&Alarm::new(AlarmCode::Identity, detail));
+                }
+                return false;
+            }
+            // Keep the first error: why the certificate was rejected matters more than why an old
+            // token was.
+            Err(error) if reason.is_empty() => reason = error.to_string(),
+            Err(_also_rejected) => {}
+        }
+    }
+    state.raise(&Alarm::new(AlarmCode::Identity, reason));
+    false
+}
+
+/// Returns a diagnosis if the certificate is outside its validity period.
+fn diagnose_validity(
+    not_before: OffsetDateTime,
+    not_after: OffsetDateTime,
+    now: OffsetDateTime,
+) -> Option<&'static str> {
+    if now < not_before {
+        return Some(
+            "the certificate is not valid yet according to this machine's clock: set the clock (NTP)",
+        );
+    }
+    (not_after < now).then_some(
+        "the certificate has expired and no node has renewed it: check this machine's clock \
+         and its connection to the nodes",
+    )
+}
+
+async fn request_from_any_node(member: &mut Membership, auth: AuthMethod) -> Result<(), CallError> {
+    let mut last = CallError::NoCredentials;
+    let urls = member.stored.nodes();
+    let start = rand::random_range(0..urls.len().max(1));
+    for url in urls.iter().cycle().skip(start).take(urls.len()) {
+        match member.request_certificate(url, auth).await {
+            Ok(credentials) => {
+                if let Err(error) = member.install(&credentials) {
+                    // The certificate is used anyway; a restart will renew it again.
+                    let error = &error as &dyn std::error::Error;
+                    tracing::error!(error, "cannot store the new certificate");
+                }
+                let end = member
+                    .stored
+                    .certificate()
+                    .map(|certificate| certificate.not_after);
+                tracing::info!(url, ?auth, ?end, "certificate obtained");
+                return Ok(());
+            }
+            Err(error @ CallError::Rejected(_)) => return Err(error),
+            Err(error) => last = error,
+        }
+    }
+    Err(last)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn reports_wrong_clock() {
+        let now = OffsetDateTime::UNIX_EPOCH + time::Duration::days(20_000);
+        let day = time::Duration::DAY;
+        let diagnosis = |from, to| diagnose_validity(now + from, now + to, now).unwrap_or_default();
+        assert_eq!(diagnosis(-day, day), "");
+        for (from, to) in [(day, 2 * day), (-2 * day, -day)] {
+            assert!(diagnosis(from, to).contains("this machine's clock"));
+        }
+    }
+}

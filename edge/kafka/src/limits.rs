@@ -1,0 +1,56 @@
+//! The limits of the Kafka server.
+
+use std::time::Duration;
+
+/// Limits and timeouts of Kafka connections.
+#[derive(Debug, Clone)]
+pub struct KafkaLimits {
+    /// Timeout for a client's handshake and authentication.
+    pub authentication_timeout: Duration,
+    /// Time after which a client must re-authenticate, in addition to its token's expiry.
+    pub session_lifetime: Option<Duration>,
+    /// Maximum size of a request, in bytes.
+    pub request_bytes_max: usize,
+    /// Memory budget for requests larger than 1 MiB, of which one API may use half; further
+    /// requests wait.
+    pub large_requests_bytes_max: usize,
+    /// The same for responses, until clients have read them.
+    pub large_responses_bytes_max: usize,
+    /// Base timeout for a client to finish sending a request or reading a response. Progress
+    /// extends it up to four times.
+    pub frame_timeout: Duration,
+    /// Timeout for a broker's response, in addition to the request's own timeout.
+    pub response_timeout: Duration,
+    /// Time without a request or response after which a connection is closed.
+    pub idle_timeout: Duration,
+    /// Maximum number of open connections; one API may use half of them.
+    pub connections_max: usize,
+    /// Time for which a connection keeps its old configuration after a deployment.
+    pub config_grace_period: Duration,
+    /// Time for in-flight requests to finish when a connection must close.
+    pub close_grace_period: Duration,
+    /// Time for connections to close on shutdown.
+    pub drain_timeout: Duration,
+}
+
+impl Default for KafkaLimits {
+    fn default() -> Self {
+        Self {
+            authentication_timeout: Duration::from_secs(10),
+            session_lifetime: None,
+            // The default limit of Kafka brokers.
+            request_bytes_max: 100 * 1024 * 1024,
+            large_requests_bytes_max: 1024 * 1024 * 1024,
+            large_responses_bytes_max: 1024 * 1024 * 1024,
+            frame_timeout: Duration::from_secs(30),
+            response_timeout: Duration::from_secs(35),
+            // Longer than most clients, which close after nine minutes, and shorter than brokers, whose close would look like a
+            // failure.
+            idle_timeout: Duration::from_secs(570),
+            connections_max: 32 * 1024,
+            config_grace_period: Duration::ZERO,
+            close_grace_period: Duration::from_secs(10),
+            drain_timeout: Duration::from_secs(30),
+        }
+    }
+}

@@ -1,0 +1,13 @@
+//! Which API a connection reaches: the compiled routes, their ports, and the version that is active.
+
+mod live;
+mod port_claims;
+mod ports;
+mod table;
+
+pub(crate) use self::ports::{OpenedPort, PortTarget, Ports};
+pub use self::{
+    live::KafkaLive,
+    ports::PlainPorts,
+    table::{AdvertisedListeners, KafkaApi, KafkaRoutes, compile},
+};

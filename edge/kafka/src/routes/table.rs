@@ -1,0 +1,422 @@
+//! Compiles a configuration into the routes from connections to APIs.
+
+use std::{
+    collections::{BTreeMap, HashMap},
+    net::SocketAddr,
+    sync::Arc,
+};
+
+use ahash::RandomState;
+use serde_json::Value as Json;
+use tidegate_edge_core::{
+    compile::{
+        AccessConfig, ApiRejection, DeployValues, ObjectRejection, are_same, catch_panic,
+        has_same_values,
+    },
+    node::NodeInfo,
+    plan::{ApiSubscriptions, by_api},
+    spans::ApiTracing,
+};
+use tidegate_model::{
+    ApiId, ApiObject, ConfigSnapshot, ObjectKind, SharedObjects, SubscriptionObject,
+    api::{Api, ApiKind, KafkaListener, Listener, NATIVE_KAFKA},
+};
+
+use super::{live::KafkaLive, port_claims::PortClaims};
+use crate::{
+    authentication::{Access, ApiKeys},
+    cluster::Cluster,
+    fingerprint::ConfigFingerprints,
+    naming::{HostPatterns, ParsedName},
+    steps::Steps,
+};
+
+/// How clients reach the native APIs of an edge.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct AdvertisedListeners {
+    /// Server ID by which the `servers` of a listener refer to this edge's Kafka server.
+    pub id: String,
+    /// Host name patterns of APIs and brokers for TLS clients.
+    pub naming: HostPatterns,
+    /// Whether there is a TLS listener, so that an API can be served without its own port.
+    pub has_tls: bool,
+    /// Address for plaintext clients. The port is the default for APIs whose listener has none; 0
+    /// assigns free ports to every API.
+    pub plain: Option<SocketAddr>,
+}
+
+impl AdvertisedListeners {
+    /// Returns the plain-text port of APIs that name none; `None` if there are no such ports or the system chooses them.
+    pub(crate) fn fixed_plain_port(&self) -> Option<u16> {
+        self.plain
+            .map(|plain| plain.port())
+            .filter(|port| *port > 0)
+    }
+}
+
+/// The native APIs of one configuration. Immutable; shared by all connections.
+#[derive(Debug, Default)]
+pub struct KafkaRoutes {
+    apis: BTreeMap<String, Arc<KafkaApi>>,
+    /// By the host of the definition.
+    hosts: HashMap<Box<str>, Arc<KafkaApi>, RandomState>,
+    /// The clusters of versions that were rejected for their ports, so that the next compilation knows their brokers.
+    rejected: HashMap<ApiId, Arc<Cluster>, RandomState>,
+    shared: SharedObjects,
+}
+
+/// A native Kafka API as connections use it.
+#[derive(Clone, Debug)]
+pub struct KafkaApi {
+    /// ID of the API.
+    pub id: ApiId,
+    /// Its name.
+    pub name: Arc<str>,
+    /// The host in its definition.
+    pub(crate) host: Box<str>,
+    /// The advertised port.
+    pub(crate) port: Option<u16>,
+    /// Hash of everything that policy decisions depend on; connections with another fingerprint
+    /// must reconnect.
+    pub(crate) fingerprint: u64,
+    /// Whether its connections are written to the access log.
+    pub(crate) is_logged: bool,
+    /// Whether it opts in to tracing.
+    pub(crate) is_traced: bool,
+    /// Its plans and API metadata.
+    access_config: Arc<AccessConfig>,
+    /// Its accepted subscriptions.
+    subscriptions: Arc<ApiSubscriptions>,
+    /// The access rules.
+    pub(crate) access: Arc<Access>,
+    /// Its policies.
+    pub(crate) steps: Arc<Steps>,
+    /// The upstream cluster.
+    pub(crate) cluster: Arc<Cluster>,
+    /// Its plans as JSON, for comparison with other versions.
+    plans: Arc<Json>,
+    /// The object that it was compiled from.
+    object: Arc<ApiObject>,
+}
+
+impl KafkaApi {
+    /// Returns true if clients admitted by `other` under `plan` would authenticate with the same
+    /// credentials and reach the same brokers at the same advertised addresses.
+    pub(crate) fn admits_like(&self, other: &Self, plan: &str) -> bool {
+        let has_same_security = || self.security(plan) == other.security(plan);
+        Arc::ptr_eq(&self.cluster, &other.cluster)
+            && self.host == other.host
+            && self.port == other.port
+            && (self.fingerprint == other.fingerprint || has_same_security())
+    }
+
+    /// Whether it needs the same ports as the other version.
+    fn has_ports_of(&self, other: &Self) -> bool {
+        self.port == other.port && Arc::ptr_eq(&self.cluster, &other.cluster)
+    }
+
+    /// Returns the security configuration of a plan.
+    fn security(&self, plan: &str) -> Option<&Json> {
+        let mut plans = self.plans.as_array()?.iter();
+        let plan = plans.find(|one| one.get("id").and_then(Json::as_str) == Some(plan))?;
+        plan.get("security")
+    }
+}
+
+impl KafkaRoutes {
+    /// Resolves an SNI name to an API and broker, ignoring case and a trailing dot.
+    #[must_use]
+    pub fn find(&self, naming: &HostPatterns, name: &str) -> Option<(&Arc<KafkaApi>, Option<i32>)> {
+        let name = name.strip_suffix('.').unwrap_or(name).to_ascii_lowercase();
+        let mut parsed = naming.parse(&name);
+        parsed.find_map(|ParsedName { host, node }| Some((self.hosts.get(host)?, node)))
+    }
+
+    /// The API of an ID.
+    #[must_use]
+    pub fn api(&self, id: &str) -> Option<&Arc<KafkaApi>> {
+        self.apis.get(id)
+    }
+
+    pub(crate) fn apis(&self) -> impl Iterator<Item = &Arc<KafkaApi>> {
+        self.apis.values()
+    }
+}
+
+/// Compiles the native APIs of a configuration. An invalid API is rejected individually, and its
+/// version in `live` keeps serving.
+///
+/// Skipped without a rejection: stopped APIs, APIs for other servers, and APIs without a plan for
+/// this edge's tags.
+///
+/// If APIs have different plaintext ports, blocks for up to two seconds to discover the brokers of
+/// new clusters.
+#[must_use]
+pub fn compile(
+    snapshot: &ConfigSnapshot,
+    live: &KafkaLive,
+    node: &NodeInfo,
+    advertised: &AdvertisedListeners,
+) -> (KafkaRoutes, Vec<ObjectRejection>) {
+    let previous = live.load_full();
+    let mut routes = KafkaRoutes {
+        shared: snapshot.shared.clone(),
+        ..KafkaRoutes::default()
+    };
+    let mut rejected = Vec::new();
+    let keys = Arc::new(ApiKeys::new(snapshot.api_key_pepper.expose()));
+    let mut apis = compile_each(snapshot, &previous, node, advertised, &keys, &mut rejected);
+    if apis.is_empty() {
+        return (routes, rejected);
+    }
+    let existing = |api: &KafkaApi| previous.api(api.id.as_str());
+    let keeps_ports =
+        |api: &KafkaApi| existing(api).is_some_and(|existing| api.has_ports_of(existing));
+    // On a name or port conflict the current holder wins; after a restart, the API deployed first.
+    apis.sort_by_key(|api| {
+        (
+            !keeps_ports(api),
+            existing(api).is_none(),
+            api.object.deployed_ms,
+        )
+    });
+    let mut ports = PortClaims::discover(&apis, advertised, live);
+    let mut subscribed = by_api(&snapshot.subscriptions);
+    let mut claimed = ClaimedNames::default();
+    for mut api in apis {
+        let (id, existing) = (api.id.clone(), existing(&api));
+        let mut conflict = |field: &str, message| {
+            let path = format!("listeners[0].{field}");
+            rejected.push(rejection(&id, "path-conflict", path, message));
+        };
+        // A running API is not stopped when its cluster gets a broker whose port is taken.
+        if let Some(message) = ports.conflict(&api).filter(|_| !keeps_ports(&api)) {
+            conflict("port", message);
+            routes.rejected.insert(id.clone(), api.cluster);
+            let Some(existing) = existing else { continue };
+            api = KafkaApi::clone(existing);
+        }
+        let sources = subscribed.remove(id.as_str()).unwrap_or_default();
+        api.subscriptions = subscriptions(sources, &api.subscriptions);
+        let (access_config, subscriptions) = (
+            Arc::clone(&api.access_config),
+            Arc::clone(&api.subscriptions),
+        );
+        let before = existing.map(|existing| &*existing.access);
+        let is_delegated = api.cluster.login().is_delegated();
+        let access = Access::new(access_config, subscriptions, &keys, before, is_delegated);
+        api.access = Arc::new(access);
+        let api = Arc::new(api);
+        match routes.add(&api, advertised, &mut claimed) {
+            Ok(()) => ports.claim(&api),
+            Err(message) => conflict("host", message),
+        }
+    }
+    (routes, rejected)
+}
+
+/// Compiles each native API separately. An invalid one is added to `rejected` and replaced by its
+/// version in `previous`.
+fn compile_each(
+    snapshot: &ConfigSnapshot,
+    previous: &KafkaRoutes,
+    node: &NodeInfo,
+    advertised: &AdvertisedListeners,
+    keys: &Arc<ApiKeys>,
+    rejected: &mut Vec<ObjectRejection>,
+) -> Vec<KafkaApi> {
+    let started = snapshot.apis.iter().filter(|object| object.started);
+    let native = started.filter(|object| object.definition.has_listener("kafka"));
+    let native: Vec<&Arc<ApiObject>> = native.collect();
+    if native.is_empty() {
+        return Vec::new();
+    }
+    let is_shared_unchanged = has_same_values(&previous.shared, &snapshot.shared)
+        && are_same(&previous.shared.groups, &snapshot.shared.groups);
+    let values = DeployValues::with_groups(snapshot);
+    let inputs = CompileInputs {
+        node,
+        front: advertised,
+        values: &values,
+        keys,
+    };
+    let fingerprints = ConfigFingerprints::new(&snapshot.shared);
+    let compile = |object: &Arc<ApiObject>| {
+        let existing = previous.api(object.id.as_str());
+        let secrets = snapshot.shared.secrets.get(object.id.as_str());
+        let unchanged = existing.filter(|existing| {
+            let compiled_with = existing.access_config.info.secrets.as_ref();
+            is_shared_unchanged
+                && Arc::ptr_eq(&existing.object, object)
+                && compiled_with.map(Arc::as_ptr) == secrets.map(Arc::as_ptr)
+        });
+        if let Some(existing) = unchanged {
+            return Some(KafkaApi::clone(existing));
+        }
+        let clusters = existing.map(|existing| &existing.cluster).into_iter();
+        let clusters: Vec<_> = clusters.chain(previous.rejected.get(&object.id)).collect();
+        // Unchanged secrets keep their address, and open connections reserve the address of their own.
+        let version = secrets.map_or(0, |secrets| Arc::as_ptr(secrets).addr() as u64);
+        let fingerprint = fingerprints.of(object) ^ version;
+        let compiled = catch_panic(|| compile_api(object, &clusters, &inputs, fingerprint));
+        compiled.unwrap_or_else(|ApiRejection { path, message }| {
+            rejected.push(rejection(&object.id, "invalid-definition", path, message));
+            existing.map(|existing| KafkaApi::clone(existing))
+        })
+    };
+    native.into_iter().filter_map(compile).collect()
+}
+
+/// Builds the subscription index. Invalid subscriptions are reported by the HTTP compiler.
+fn subscriptions(
+    sources: Vec<Arc<SubscriptionObject>>,
+    existing: &Arc<ApiSubscriptions>,
+) -> Arc<ApiSubscriptions> {
+    if existing.is_built_from(&sources) {
+        return Arc::clone(existing);
+    }
+    Arc::new(ApiSubscriptions::new(sources).0)
+}
+
+/// Inputs shared by the compilation of all APIs of one configuration.
+struct CompileInputs<'a> {
+    node: &'a NodeInfo,
+    front: &'a AdvertisedListeners,
+    values: &'a DeployValues,
+    keys: &'a Arc<ApiKeys>,
+}
+
+fn compile_api(
+    object: &Arc<ApiObject>,
+    existing: &[&Arc<Cluster>],
+    inputs: &CompileInputs<'_>,
+    fingerprint: u64,
+) -> Result<Option<KafkaApi>, ApiRejection> {
+    let CompileInputs {
+        node,
+        front: advertised,
+        values,
+        keys,
+    } = *inputs;
+    let definition = object.definition.parse();
+    let api = Api::from_canonical(&definition)?;
+    let Some(listener) = listener(&api).filter(|listener| {
+        let servers = &listener.servers;
+        let is_here = servers.is_empty() || servers.contains(&advertised.id);
+        api.kind == ApiKind::Native && is_here
+    }) else {
+        return Ok(None);
+    };
+    let (host, port) = (listener.host.as_str().into(), listener.port);
+    values.with_resolved(object, api, node, |api| {
+        let Some(access_config) = values.access_config(object, api, node)?.map(Arc::new) else {
+            return Ok(None);
+        };
+        let cluster = cluster(object, api, existing, node, values)?;
+        let is_delegated = cluster.login().is_delegated();
+        let access = Access::new(
+            Arc::clone(&access_config),
+            Arc::default(),
+            keys,
+            None,
+            is_delegated,
+        );
+        Ok(Some(KafkaApi {
+            id: object.id.clone(),
+            name: api.name.as_str().into(),
+            host,
+            port,
+            fingerprint,
+            is_logged: api.analytics.enabled,
+            is_traced: ApiTracing::of(api, &[]).is_some(),
+            access: Arc::new(access),
+            access_config,
+            subscriptions: Arc::default(),
+            steps: Arc::new(Steps::compile(object, api, values)?),
+            cluster,
+            plans: Arc::new(definition["plans"].clone()),
+            object: Arc::clone(object),
+        }))
+    })
+}
+
+fn listener(api: &Api) -> Option<&KafkaListener> {
+    api.listeners.iter().find_map(|listener| match listener {
+        Listener::Kafka(kafka) => Some(kafka),
+        _ => None,
+    })
+}
+
+/// The cluster behind the only endpoint.
+fn cluster(
+    object: &ApiObject,
+    api: &Api,
+    existing: &[&Arc<Cluster>],
+    node: &NodeInfo,
+    values: &DeployValues,
+) -> Result<Arc<Cluster>, ApiRejection> {
+    let invalid = |path: &str, message: String| ApiRejection {
+        path: path.to_owned(),
+        message,
+    };
+    let path = "endpointGroups[0].endpoints[0]";
+    let found = api.endpoint_groups.first();
+    let found = found.and_then(|group| Some((group, group.endpoints.first()?)));
+    let (group, endpoint) =
+        found.ok_or_else(|| invalid(path, "expected an endpoint".to_owned()))?;
+    if endpoint.kind != NATIVE_KAFKA {
+        let message = format!("found {}, expected {NATIVE_KAFKA}", endpoint.kind);
+        return Err(invalid(&format!("{path}.type"), message));
+    }
+    let configuration = endpoint.kafka_configuration(group)?;
+    values.with_scope(object, api, node, |scope| {
+        Cluster::compile(configuration, path, scope, existing)
+    })
+}
+
+/// Exclusive names claimed by the APIs so far.
+#[derive(Default)]
+struct ClaimedNames {
+    /// Hosts whose broker names collide with another API's bootstrap name.
+    broker_like_hosts: HashMap<String, ApiId, RandomState>,
+}
+
+impl KafkaRoutes {
+    /// Registers an API's names, or reports the API that already has them.
+    fn add(
+        &mut self,
+        api: &Arc<KafkaApi>,
+        advertised: &AdvertisedListeners,
+        claimed: &mut ClaimedNames,
+    ) -> Result<(), String> {
+        let belongs =
+            |what: &str, holder: &ApiId| Err(format!("{what} belongs to API {}", holder.as_str()));
+        let bootstrap = advertised.naming.bootstrap(&api.host);
+        if let Some((holder, _)) = self.find(&advertised.naming, &bootstrap) {
+            return belongs(&bootstrap, &holder.id);
+        }
+        if let Some(holder) = claimed.broker_like_hosts.get(&*api.host) {
+            return belongs(&format!("the name of a broker of {bootstrap}"), holder);
+        }
+        let parsed = advertised.naming.parse(&bootstrap);
+        for parsed in parsed.filter(|parsed| parsed.node.is_some()) {
+            claimed
+                .broker_like_hosts
+                .insert(parsed.host.to_owned(), api.id.clone());
+        }
+        self.hosts.insert(api.host.clone(), Arc::clone(api));
+        self.apis
+            .insert(api.id.as_str().to_owned(), Arc::clone(api));
+        Ok(())
+    }
+}
+
+fn rejection(id: &ApiId, code: &'static str, path: String, message: String) -> ObjectRejection {
+    ObjectRejection {
+        kind: ObjectKind::Api,
+        id: id.as_str().to_owned(),
+        code,
+        path,
+        message,
+    }
+}
