@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use tidegate_progress::Progress;
+use tidegate_input::Progress;
 use tidegate_proto::admin::v1::{
     CreateSubscriptionResponse as Created, CreateSubscriptionsRequest,
 };

@@ -10,7 +10,6 @@ use std::{
 };
 
 use futures::future::join_all;
-use tidegate_analytics::INTERVAL_MS;
 use tidegate_control_peers::{NodeContext, Peers};
 use tidegate_proto::{
     admin::v1::QueryAnalyticsResponse,
@@ -19,6 +18,7 @@ use tidegate_proto::{
     },
 };
 use tidegate_telemetry::{clock::now_ms, tasks::Tasks};
+use tidegate_wire::analytics::INTERVAL_MS;
 
 use crate::{
     Backend, OpenSearch, Partial, ReportQuery, Settings, SettingsError, Sqlite, Store, StoreError,

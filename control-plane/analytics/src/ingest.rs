@@ -4,7 +4,6 @@ use std::{sync::Arc, time::Duration};
 
 use futures::{StreamExt as _, stream::FuturesOrdered};
 use prost::Message as _;
-use tidegate_analytics::{BATCH_BYTES_MAX, RELAYED_HEADER};
 use tidegate_control_auth::{EdgeAccess, EdgeIdentity};
 use tidegate_proto::analytics::v1::{
     Ack, Batch, EdgeBatch, IngestResponse, Welcome,
@@ -12,6 +11,7 @@ use tidegate_proto::analytics::v1::{
     ingest_service_server::{IngestService, IngestServiceServer},
 };
 use tidegate_telemetry::tasks::Tasks;
+use tidegate_wire::analytics::{BATCH_BYTES_MAX, RELAYED_HEADER};
 use tokio::{
     sync::{Semaphore, mpsc},
     time::timeout,

@@ -1,6 +1,6 @@
 //! Time ranges and buckets of queries.
 
-use tidegate_analytics::INTERVAL_MS;
+use tidegate_wire::analytics::INTERVAL_MS;
 use time::OffsetDateTime;
 
 use crate::{

@@ -3,11 +3,11 @@
 use std::collections::BTreeMap;
 
 use prost::Message as _;
-use tidegate_analytics::{DIMENSION_BYTES_MAX, RECORD_BYTES_MAX, measures};
 use tidegate_proto::analytics::v1::{
     Batch, Dimension, EdgeBatch, LogRecord, Measures, Rollup, Table,
 };
 use tidegate_telemetry::{clock::now_ms, tasks};
+use tidegate_wire::analytics::{DIMENSION_BYTES_MAX, RECORD_BYTES_MAX, measures};
 
 use crate::{
     Retention, StoreError,

@@ -1,7 +1,7 @@
 //! The tables that rollups are split into, and which of them serves a query.
 
-use tidegate_analytics::INTERVAL_MS;
 use tidegate_proto::analytics::v1::{Dimension, Filter, Table};
+use tidegate_wire::analytics::INTERVAL_MS;
 
 use crate::InvalidQuery;
 

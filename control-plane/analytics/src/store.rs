@@ -2,10 +2,10 @@
 
 use std::{collections::BTreeMap, fmt::Debug, time::Duration};
 
-use tidegate_analytics::measures;
 use tidegate_proto::analytics::v1::{
     Cell, EdgeBatch, LogPage, LogQuery, LogRecord, Measures, RollupQuery, StoreStatus,
 };
+use tidegate_wire::analytics::measures;
 
 use crate::StoreError;
 

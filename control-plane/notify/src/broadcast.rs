@@ -4,8 +4,9 @@ use std::{collections::HashMap, time::Duration};
 
 use reqwest::header::{CONTENT_TYPE, HeaderMap};
 use serde::de::IgnoredAny;
-use tidegate_model::{AllowedNetworks, Violation, notifier::Event};
-use tidegate_webhook::ID;
+use tidegate_model::{Violation, notifier::Event};
+use tidegate_net::AllowedNetworks;
+use tidegate_sealing::webhook::ID;
 use url::Url;
 
 use crate::{error::SendError, template::header, webhook};

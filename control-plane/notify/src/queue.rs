@@ -5,9 +5,10 @@ use std::{collections::BTreeMap, slice, sync::Arc, time::Duration};
 use tidegate_consensus::Consensus;
 use tidegate_control_auth::keys::PropertyKeys;
 use tidegate_model::notifier::{Channel, Event, Notifier, Webhook};
+use tidegate_net::Backoff;
+use tidegate_sealing::webhook::{Credential, SigningSecret};
 use tidegate_state::{Collection as _, Op, Precondition, Txn};
 use tidegate_telemetry::clock::now_ms;
-use tidegate_webhook::{Credential, SigningSecret};
 use tokio::time::{sleep, timeout};
 
 use crate::{
@@ -20,8 +21,8 @@ use crate::{
 
 const SEND_TIMEOUT: Duration = Duration::from_secs(20);
 const CONSENSUS_TIMEOUT: Duration = Duration::from_secs(10);
-const BACKOFF_MIN: Duration = Duration::from_secs(1);
-const BACKOFF_MAX: Duration = Duration::from_secs(60);
+/// The delays between the attempts of one queue.
+const BACKOFF: Backoff = Backoff::new(Duration::from_secs(1), Duration::from_secs(60));
 /// Older notifications are discarded.
 const AGE_MS_MAX: u64 = 24 * 60 * 60 * 1000;
 /// The batches that a failing notifier keeps.
@@ -66,7 +67,7 @@ impl Sender {
     }
 
     async fn send_all(&self, queue: &str) -> Result<(), OutboxError> {
-        let mut backoff = BACKOFF_MIN;
+        let mut backoff = BACKOFF;
         loop {
             // A new or a deposed leader must not send what another has already deleted.
             self.consensus.read_index(CONSENSUS_TIMEOUT).await?;
@@ -83,7 +84,7 @@ impl Sender {
             let Some(error) = self.send_batch(&mut batch, &mut ops).await? else {
                 ops.push(BATCHES.delete_op("", &batch.id));
                 self.write(unchanged, ops).await;
-                backoff = BACKOFF_MIN;
+                backoff.reset();
                 continue;
             };
             batch.error = error.summary();
@@ -104,8 +105,7 @@ impl Sender {
                 self.write(unchanged, ops).await;
             }
             self.discard_excess(queue, &batch.notifier).await?;
-            sleep(backoff).await;
-            backoff = (backoff * 2).min(BACKOFF_MAX);
+            sleep(backoff.next_delay()).await;
         }
     }
 

@@ -1,6 +1,6 @@
 //! Where notifications may be sent.
 
-use tidegate_model::AllowedNetworks;
+use tidegate_net::AllowedNetworks;
 
 use crate::smtp::Smtp;
 

@@ -3,9 +3,10 @@
 use std::net::{IpAddr, SocketAddr};
 
 use reqwest::{RequestBuilder, header::CONTENT_TYPE, redirect::Policy};
-use tidegate_model::{AllowedNetworks, notifier::Event};
+use tidegate_model::notifier::Event;
+use tidegate_net::{AddressRule, AllowedNetworks, ForbiddenAddress, Trust, http_client};
+use tidegate_sealing::webhook::{ID, SIGNATURE, SigningSecret, TIMESTAMP, sign};
 use tidegate_telemetry::clock::now_ms;
-use tidegate_webhook::{ID, SIGNATURE, SigningSecret, TIMESTAMP, sign};
 use url::{Host, Url};
 
 use crate::{error::SendError, template::Rendered};
@@ -61,7 +62,9 @@ pub(crate) async fn request(
     event: &Event,
     scope: &'static str,
 ) -> Result<RequestBuilder, SendError> {
-    Ok(client(url, &allowed(resolve(url).await?, networks)?)
+    let allowed = AddressRule::Public(networks.clone()).filter(resolve(url).await?);
+    let allowed = allowed.map_err(|ForbiddenAddress(address)| SendError::Forbidden(address))?;
+    Ok(client(url, &allowed)
         .map_err(SendError::Http)?
         .post(url.clone())
         .header("X-Gravitee-Event", <&str>::from(event.event))
@@ -81,18 +84,14 @@ pub(crate) async fn execute(request: RequestBuilder) -> Result<(), SendError> {
 
 /// Returns a client that connects to `addresses` only: a second lookup could give others.
 fn client(url: &Url, addresses: &[SocketAddr]) -> reqwest::Result<reqwest::Client> {
-    let builder = reqwest::Client::builder()
+    let trust = match url.scheme() {
+        "http" => Trust::Only(Vec::new()),
+        _ => Trust::System(Vec::new()),
+    };
+    http_client(trust)
         .user_agent("tidegate")
-        .redirect(Policy::none())
-        .no_proxy()
-        .resolve_to_addrs(url.host_str().unwrap_or_default(), addresses);
-    // A minimal container has no system certificates to load.
-    if url.scheme() == "http" {
-        builder.tls_certs_only([])
-    } else {
-        builder
-    }
-    .build()
+        .resolve_to_addrs(url.host_str().unwrap_or_default(), addresses)
+        .build()
 }
 
 async fn resolve(url: &Url) -> Result<Vec<SocketAddr>, SendError> {
@@ -108,17 +107,4 @@ async fn resolve(url: &Url) -> Result<Vec<SocketAddr>, SendError> {
         }
     };
     Ok(vec![SocketAddr::new(address, port)])
-}
-
-fn allowed(
-    addresses: Vec<SocketAddr>,
-    networks: &AllowedNetworks,
-) -> Result<Vec<SocketAddr>, SendError> {
-    let (allowed, forbidden): (Vec<_>, Vec<_>) = addresses
-        .into_iter()
-        .partition(|address| networks.allows(address.ip()));
-    match forbidden.first() {
-        Some(address) if allowed.is_empty() => Err(SendError::Forbidden(address.ip())),
-        _ => Ok(allowed),
-    }
 }

@@ -5,6 +5,7 @@ use std::{pin::Pin, time::Duration};
 use http::StatusCode;
 use openidconnect::{AsyncHttpClient, HttpRequest, HttpResponse};
 use reqwest::{Certificate, redirect::Policy};
+use tidegate_net::{Trust, http_client};
 use url::Url;
 
 use crate::{
@@ -36,22 +37,16 @@ pub(crate) struct HttpClient {
 
 impl HttpClient {
     pub(crate) fn new(issuer: &Url, authorities: Option<&str>) -> Result<Self, SettingsError> {
-        // Without a provider reqwest panics. This fails if the process already has one.
-        let _ = rustls::crypto::aws_lc_rs::default_provider().install_default();
         let certificates = authorities.map(parse_certificates).transpose()?;
         let certificates = certificates.unwrap_or_default();
         let allows_loopback_http = is_loopback_http(issuer);
-        let builder = reqwest::Client::builder()
-            .user_agent("tidegate")
-            // A redirect would take the code and the client secret to an address that the provider does not advertise.
-            .redirect(Policy::none())
-            .no_proxy()
-            .timeout(REQUEST_TIMEOUT);
-        // A system without CA certificates must not fail plain HTTP.
-        let builder = match allows_loopback_http {
-            true => builder.tls_certs_only(certificates),
-            false => builder.tls_certs_merge(certificates),
+        let trust = match allows_loopback_http {
+            true => Trust::Only(certificates),
+            false => Trust::System(certificates),
         };
+        let builder = http_client(trust)
+            .user_agent("tidegate")
+            .timeout(REQUEST_TIMEOUT);
         let client = builder
             .build()
             .map_err(|error| SettingsError::new("authorities", with_sources(&error)))?;

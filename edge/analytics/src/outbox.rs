@@ -1,9 +1,9 @@
 //! From the collector to the stream: flushes, buffers and numbers the batches of one process.
 
-use tidegate_analytics::{INTERVAL_MS, histogram, interval_start};
 use tidegate_edge_core::analytics::{Collector, CollectorSettings, Rollup};
 use tidegate_proto::analytics::v1::{Batch, Losses};
 use tidegate_telemetry::masking::masker;
+use tidegate_wire::analytics::{INTERVAL_MS, histogram, interval_start};
 
 use crate::{
     AnalyticsMetrics,

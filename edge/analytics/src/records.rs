@@ -1,12 +1,11 @@
 //! Masks, bounds and encodes log records.
 //!
-//! The limits add up to less than [`tidegate_analytics::RECORD_BYTES_MAX`].
+//! The limits add up to less than [`tidegate_wire::analytics::RECORD_BYTES_MAX`].
 
 use std::{sync::Arc, time::Duration};
 
 use bytes::Bytes;
 use prost::Message as _;
-use tidegate_analytics::DIMENSION_BYTES_MAX;
 use tidegate_edge_core::{
     access_log::{AccessRecord, LoggedMessage},
     analytics::{Record, RecordKind},
@@ -14,6 +13,7 @@ use tidegate_edge_core::{
 };
 use tidegate_proto::analytics::v1::{LogRecord, LogType, LoggedContent, LoggedHeader};
 use tidegate_secret::Masker;
+use tidegate_wire::analytics::DIMENSION_BYTES_MAX;
 
 /// Limit of a path, a URL, an error message and the value of an attribute.
 const TEXT_BYTES_MAX: usize = 2048;

@@ -1,9 +1,9 @@
 //! Merges the counts of all threads into rollups.
 
 use ahash::HashMap;
-use tidegate_analytics::{DIMENSION_BYTES_MAX, measures};
 use tidegate_edge_core::analytics::{Dimensions, Rollup as ThreadRollup};
 use tidegate_proto::analytics::v1::{Measures, Rollup};
+use tidegate_wire::analytics::{DIMENSION_BYTES_MAX, measures};
 
 use crate::records::{Sanitiser, truncated};
 

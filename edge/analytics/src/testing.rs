@@ -1,9 +1,9 @@
 //! What a node would receive, for the tests of data planes.
 
 use prost::Message as _;
-use tidegate_analytics::measures;
 use tidegate_edge_core::{analytics::Collector, clock::now_ms};
 use tidegate_proto::analytics::v1::{LogRecord, Losses, Measures, Rollup};
+use tidegate_wire::analytics::measures;
 
 use crate::{Outbox, OutboxSettings, batch::add_losses};
 

@@ -2,7 +2,6 @@ use std::{sync::Arc, time::Duration};
 
 use prometheus_client::{encoding::text::encode, registry::Registry};
 use prost::Message as _;
-use tidegate_analytics::{BATCH_BYTES_MAX, RECORD_BYTES_MAX, histogram, measures};
 use tidegate_edge_core::{
     access_log::{AccessRecord, ExchangeLog, LoggedMessage},
     analytics::{Counted, Dimensions, OTHER, Record, Recorder},
@@ -10,6 +9,7 @@ use tidegate_edge_core::{
 };
 use tidegate_proto::analytics::v1::{Batch, LogRecord, Losses, Measures, Rollup};
 use tidegate_secret::Fingerprint;
+use tidegate_wire::analytics::{BATCH_BYTES_MAX, RECORD_BYTES_MAX, histogram, measures};
 
 use crate::{Outbox, OutboxSettings, batch::add_losses, records::Sanitiser, rollups::ROLLUPS_MAX};
 

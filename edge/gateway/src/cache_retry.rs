@@ -2,28 +2,27 @@
 
 use std::{sync::Arc, time::Duration};
 
+use tidegate_net::Backoff;
 use tokio::time::sleep;
 
 use crate::{cache::CacheWriter, sync_client::Local};
 
-const BACKOFF_MIN: Duration = Duration::from_secs(1);
-/// A retry may write the whole view, so a disk that stays full is not tried every second.
-const BACKOFF_MAX: Duration = Duration::from_secs(30);
+/// The delays between attempts, and the first also between checks.
+const BACKOFF: Backoff = Backoff::new(Duration::from_secs(1), Duration::from_secs(30));
 
 /// Retries pending writes with exponential backoff until it is dropped.
 pub(crate) async fn run(local: Arc<Local>) {
-    let mut backoff = BACKOFF_MIN;
+    let mut backoff = BACKOFF;
     loop {
-        sleep(backoff).await;
+        sleep(backoff.next_delay()).await;
         if local.state.is_cache_stale() {
             let local = Arc::clone(&local);
             // After a panic the writes are still pending, and the next round retries them.
             let _ = tokio::task::spawn_blocking(move || retry(&local)).await;
         }
-        backoff = match local.state.is_cache_stale() {
-            true => BACKOFF_MAX.min(backoff * 2),
-            false => BACKOFF_MIN,
-        };
+        if !local.state.is_cache_stale() {
+            backoff.reset();
+        }
     }
 }
 

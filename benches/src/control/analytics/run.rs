@@ -8,12 +8,12 @@ use std::{
 use anyhow::{Context as _, ensure};
 use futures::{StreamExt as _, future::try_join_all, stream};
 use prost::Message as _;
-use tidegate_analytics::{INTERVAL_MS, interval_start};
 use tidegate_proto::{
     admin::v1::analytics_service_client::AnalyticsServiceClient,
     analytics::v1::{LogRecord, ingest_service_client::IngestServiceClient},
 };
 use tidegate_testkit::OpenSearch;
+use tidegate_wire::analytics::{INTERVAL_MS, interval_start};
 use tokio::runtime::Runtime;
 use tonic::transport::Channel;
 

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use prost::Message as _;
 use rand::{Rng as _, SeedableRng as _, rngs::StdRng, seq::IndexedRandom as _};
-use tidegate_analytics::{INTERVAL_MS, measures};
 use tidegate_proto::analytics::v1::{Batch, LogRecord, LogType, Measures, Rollup};
+use tidegate_wire::analytics::{INTERVAL_MS, measures};
 
 pub(super) const APIS: usize = 100;
 const APPLICATIONS: usize = 500;

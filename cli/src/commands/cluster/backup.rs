@@ -7,7 +7,7 @@ use std::{
 
 use serde_json::json;
 use tidegate_backup::{BackupFile, BackupWriter, Index, SignedIndex, find_chunk, records};
-use tidegate_progress::Progress;
+use tidegate_input::Progress;
 use tidegate_proto::admin::v1::{BackupIndex, BackupRequest, backup_part::Kind};
 
 use super::{dispatch::Client, formatting::size};

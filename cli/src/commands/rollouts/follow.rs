@@ -2,7 +2,7 @@
 
 use std::{cmp::Ordering, time::Duration};
 
-use tidegate_progress::Progress;
+use tidegate_input::Progress;
 use tidegate_proto::admin::v1::{
     AssetKind, Rollout, RolloutRequest, RolloutState, rollout_service_client::RolloutServiceClient,
 };

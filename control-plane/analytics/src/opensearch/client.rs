@@ -4,6 +4,7 @@ use std::{fmt, time::Duration};
 
 use reqwest::{Method, header::CONTENT_TYPE, redirect::Policy};
 use serde_json::Value;
+use tidegate_net::{Trust, http_client};
 
 use super::OpenSearchSettings;
 use crate::{SettingsError, StoreError};
@@ -26,19 +27,14 @@ impl fmt::Debug for Client {
 
 impl Client {
     pub(super) fn new(settings: &OpenSearchSettings) -> Result<Self, SettingsError> {
-        // Without a provider reqwest panics. This fails if the process already has one.
-        let _ = rustls::crypto::aws_lc_rs::default_provider().install_default();
-        let builder = reqwest::Client::builder()
+        let trust = match settings.url.scheme() {
+            "http" => Trust::Only(Vec::new()),
+            _ => Trust::System(settings.certificates()?),
+        };
+        let builder = http_client(trust)
             .user_agent("tidegate")
-            .redirect(Policy::none())
-            .no_proxy()
             .connect_timeout(CONNECT_TIMEOUT)
             .timeout(REQUEST_TIMEOUT);
-        // A system without CA certificates must not fail plain HTTP.
-        let builder = match settings.url.scheme() {
-            "http" => builder.tls_certs_only([]),
-            _ => builder.tls_certs_merge(settings.certificates()?),
-        };
         let http = builder.build().map_err(|error| SettingsError {
             setting: "analytics-ca-file",
             reason: error.to_string(),

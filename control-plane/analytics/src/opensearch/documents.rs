@@ -6,8 +6,8 @@ use prost_reflect::{
     DescriptorPool, DeserializeOptions, DynamicMessage, MessageDescriptor, SerializeOptions,
 };
 use serde_json::{Value, json};
-use tidegate_analytics::measures::{self, SUM_NAMES};
 use tidegate_proto::analytics::v1::{Dimension, LogRecord, Measures};
+use tidegate_wire::analytics::{measures, measures::SUM_NAMES};
 
 use super::indices::Kind;
 use crate::{

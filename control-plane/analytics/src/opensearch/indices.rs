@@ -1,7 +1,7 @@
 //! The names and templates of the indices.
 
 use serde_json::{Map, Value, json};
-use tidegate_analytics::measures::SUM_NAMES;
+use tidegate_wire::analytics::measures::SUM_NAMES;
 
 use crate::{
     range,

@@ -1,11 +1,8 @@
 //! Search requests and their responses. Values are compared exactly, and never parsed as a query.
 
 use serde_json::{Map, Value, json};
-use tidegate_analytics::{
-    histogram::BINS,
-    measures::{self, SUM_NAMES},
-};
 use tidegate_proto::analytics::v1::{Cell, Dimension, LogQuery, Measures, RollupQuery};
+use tidegate_wire::analytics::{histogram::BINS, measures, measures::SUM_NAMES};
 
 use crate::{
     condition::{self, Condition},

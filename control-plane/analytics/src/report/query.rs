@@ -2,7 +2,6 @@
 
 use std::{cmp::Reverse, collections::BTreeMap};
 
-use tidegate_analytics::measures;
 use tidegate_proto::{
     admin::v1::{
         Latency, QueryAnalyticsRequest, QueryAnalyticsResponse, Statistics, StatisticsBucket,
@@ -10,6 +9,7 @@ use tidegate_proto::{
     },
     analytics::v1::{Cell, Dimension, Filter, Losses, Measures, RollupQuery, Table},
 };
+use tidegate_wire::analytics::measures;
 
 use super::reader::Reader;
 use crate::{InvalidQuery, StoreError, range::Range, schema};

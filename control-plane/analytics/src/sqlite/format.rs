@@ -1,7 +1,7 @@
 //! The versions of the files' format.
 
 use rusqlite::Connection;
-use tidegate_analytics::measures::SUM_NAMES;
+use tidegate_wire::analytics::measures::SUM_NAMES;
 
 /// The `user_version` of a file. A file is created in the first, and upgraded when it is next written once the feature level
 /// of the cluster rules out a downgrade.

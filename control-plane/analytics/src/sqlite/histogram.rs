@@ -2,8 +2,8 @@
 
 use prost::encoding::{decode_varint, encode_varint};
 use rusqlite::{Connection, functions::FunctionFlags};
-use tidegate_analytics::measures;
 use tidegate_proto::analytics::v1::Measures;
+use tidegate_wire::analytics::measures;
 
 pub(super) fn encode(measures: &Measures) -> Vec<u8> {
     let mut blob = Vec::with_capacity(measures.latency_bins.len() * 4);

@@ -7,9 +7,9 @@ use std::{
 };
 
 use rusqlite::{Connection, Row, params_from_iter, types::ValueRef};
-use tidegate_analytics::measures::{self, SUM_NAMES};
 use tidegate_proto::analytics::v1::{Cell, Dimension, Measures, RollupQuery};
 use tidegate_telemetry::clock::now_ms;
+use tidegate_wire::analytics::{measures, measures::SUM_NAMES};
 
 use super::{
     connection,

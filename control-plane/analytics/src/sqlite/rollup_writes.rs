@@ -3,8 +3,8 @@
 use std::{collections::BTreeMap, path::Path};
 
 use rusqlite::{Connection, ToSql};
-use tidegate_analytics::measures::{self, SUM_NAMES};
 use tidegate_proto::analytics::v1::Measures;
+use tidegate_wire::analytics::{measures, measures::SUM_NAMES};
 
 use super::{
     batches, connection, format::Format, histogram, rollup_files::RollupFile,

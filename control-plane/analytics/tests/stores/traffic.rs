@@ -4,11 +4,11 @@ use std::time::Duration;
 
 use prost::Message as _;
 use rand::{Rng as _, SeedableRng as _, rngs::StdRng};
-use tidegate_analytics::{interval_start, measures};
 use tidegate_control_analytics::Retention;
 use tidegate_proto::analytics::v1::{
     Batch, EdgeBatch, LogQuery, LogRecord, LogType, LoggedContent, Measures, Rollup,
 };
+use tidegate_wire::analytics::{interval_start, measures};
 
 pub(crate) const MINUTE_MS: u64 = 60_000;
 pub(crate) const HOUR_MS: u64 = 60 * MINUTE_MS;

@@ -16,7 +16,8 @@ use http_body_util::{BodyExt as _, Full, Limited};
 use hyper::client::conn::http1;
 use hyper_util::rt::TokioIo;
 use rustls::{ClientConfig, pki_types::ServerName};
-use tidegate_model::{asset::DynamicValueSource, is_link_local};
+use tidegate_model::asset::DynamicValueSource;
+use tidegate_net::AddressRule;
 use tokio::{
     io::{AsyncRead, AsyncWrite},
     net::{TcpStream, lookup_host},
@@ -140,12 +141,22 @@ impl Fetcher {
         .await
     }
 
+    fn address_rule(&self) -> AddressRule {
+        if self.egress.allows_link_local {
+            AddressRule::Any
+        } else {
+            AddressRule::NotLinkLocal
+        }
+    }
+
     /// Connects through the proxy. It resolves names itself, so only literal addresses can be
     /// checked here.
     async fn connect_by_proxy(&self, host: &str, port: u16) -> Result<TcpStream, FetchError> {
         let proxy = self.egress.proxy.as_ref().ok_or(FetchError::NoProxy)?;
-        let is_forbidden = host.parse().is_ok_and(is_link_local);
-        if is_forbidden && !self.egress.allows_link_local {
+        if host
+            .parse()
+            .is_ok_and(|address| !self.address_rule().allows(address))
+        {
             return Err(FetchError::Forbidden);
         }
         let connected = proxy.connect(host, port).await;
@@ -163,7 +174,7 @@ impl Fetcher {
         };
         let mut failure = FetchError::Resolve;
         for address in addresses {
-            if !self.egress.allows_link_local && is_link_local(address.ip()) {
+            if !self.address_rule().allows(address.ip()) {
                 failure = FetchError::Forbidden;
                 continue;
             }

@@ -2,9 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
-use tidegate_analytics::outcomes;
 use tidegate_model::rollout::Strategy;
 use tidegate_proto::report::v1::{OutcomeCounts, RolloutCounts};
+use tidegate_wire::analytics::outcomes;
 
 use super::{RolloutEdge, significance::Share};
 

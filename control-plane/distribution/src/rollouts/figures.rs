@@ -3,12 +3,12 @@
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
-use tidegate_analytics::measures;
 use tidegate_model::Kind;
 use tidegate_proto::analytics::v1::Measures;
 use tidegate_state::{
     Collection as _, Documents, Op, ReadError, RolloutSubject, StateReader, Table, level,
 };
+use tidegate_wire::analytics::measures;
 
 use super::{Rollout, RolloutEdge, record::owned_document};
 

@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use tidegate_analytics::measures;
 use tidegate_model::rollout::Strategy;
 use tidegate_proto::analytics::v1::Measures;
+use tidegate_wire::analytics::measures;
 
 use super::{RolloutEdge, comparison::Comparison};
 

@@ -4,13 +4,13 @@ use std::{collections::BTreeSet, time::Duration};
 
 use rand::{Rng as _, SeedableRng as _, rngs::StdRng};
 use serde_json::{Value, json};
-use tidegate_analytics::measures;
 use tidegate_model::rollout::Strategy;
 use tidegate_proto::{
     analytics::v1::Measures,
     report::v1::{ApiOutcomes, OutcomeCounts, RolloutCounts},
 };
 use tidegate_sync::waves::EdgeLabels;
+use tidegate_wire::analytics::measures;
 use tokio::time::Instant;
 
 use super::{Controller, Presence, Rollout, RolloutEdge, Status, sample};

@@ -2,7 +2,7 @@
 
 use tidegate_control_notify::{Settings, Smtp};
 use tidegate_input::read_text;
-use tidegate_model::InvalidNetwork;
+use tidegate_net::InvalidNetwork;
 
 use super::{error::ConfigError, raw::RawConfig};
 

@@ -8,7 +8,7 @@ use std::{
 use anyhow::{Context as _, ensure};
 use tidegate_backup::{BackupFile, Index, find_chunk, records};
 use tidegate_consensus::{Refill, init_from_state};
-use tidegate_progress::Progress;
+use tidegate_input::Progress;
 use tidegate_storage::StateDb;
 use tidegate_view::RootPin;
 

@@ -2,9 +2,10 @@
 
 use std::{collections::BTreeMap, rc::Rc, sync::Arc};
 
-use tidegate_edge_transport::upstream::{AddressRule, ProxyOptions, UpstreamPools};
+use tidegate_edge_transport::upstream::{ProxyOptions, UpstreamPools};
 use tidegate_expression::Ambient;
 use tidegate_model::Secret;
+use tidegate_net::AddressRule;
 use tidegate_policy::{Compute, Limiter, LocalLimiter, Services};
 use tidegate_tracer::Tracer;
 

@@ -3,9 +3,9 @@
 
 use std::collections::HashMap;
 
-use tidegate_analytics::outcomes;
 use tidegate_edge_core::analytics::Requests;
 use tidegate_proto::report::v1::OutcomeCounts;
+use tidegate_wire::analytics::outcomes;
 
 const PERIOD_MS: u64 = 60_000;
 

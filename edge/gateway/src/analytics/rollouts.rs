@@ -7,7 +7,6 @@ use std::{
     time::Instant,
 };
 
-use tidegate_analytics::measures;
 use tidegate_edge_analytics::measures_of;
 use tidegate_edge_core::analytics::{Requests, Rollup};
 use tidegate_model::ObjectKind;
@@ -18,6 +17,7 @@ use tidegate_proto::{
 };
 use tidegate_sync::{selection::Rollout, waves::Subject};
 use tidegate_telemetry::masking::masker;
+use tidegate_wire::analytics::measures;
 
 use super::recent::{RecentOutcomes, add_outcomes};
 

@@ -2,12 +2,13 @@
 
 use std::{cell::RefCell, sync::Arc, time::Duration};
 
-use tidegate_analytics::BATCH_BYTES_MAX;
 use tidegate_edge_analytics::Outbox;
+use tidegate_net::Backoff;
 use tidegate_proto::analytics::v1::{
     Batch, IngestResponse, Welcome, ingest_response::Kind,
     ingest_service_client::IngestServiceClient,
 };
+use tidegate_wire::analytics::BATCH_BYTES_MAX;
 use tokio::{
     sync::{Notify, mpsc, watch},
     time::{Instant, sleep, sleep_until, timeout},
@@ -56,11 +57,21 @@ pub(super) struct Sender {
 }
 
 /// The failed attempts since the last acknowledgement.
-#[derive(Debug, Default)]
+#[derive(Debug)]
 struct Outage {
-    attempts: u32,
+    backoff: Backoff,
     since: Option<Instant>,
     is_logged: bool,
+}
+
+impl Default for Outage {
+    fn default() -> Self {
+        Self {
+            backoff: Backoff::new(BACKOFF_MIN, BACKOFF_MAX).with_jitter(0.5, 1.0),
+            since: None,
+            is_logged: false,
+        }
+    }
 }
 
 impl Outage {
@@ -74,13 +85,10 @@ impl Outage {
         } else {
             tracing::debug!(url, %status, "cannot send analytics");
         }
-        let delay = BACKOFF_MIN * 2_u32.pow(self.attempts.min(16));
-        self.attempts = self.attempts.saturating_add(1);
-        let delay = delay.min(match is_unsupported {
-            true => UNSUPPORTED_BACKOFF_MAX,
-            false => BACKOFF_MAX,
-        });
-        delay.mul_f64(rand::random_range(0.5..=1.0))
+        match is_unsupported {
+            true => self.backoff.next_delay_up_to(UNSUPPORTED_BACKOFF_MAX),
+            false => self.backoff.next_delay(),
+        }
     }
 
     fn end(&mut self) {

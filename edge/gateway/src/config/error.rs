@@ -42,7 +42,7 @@ pub(crate) enum ConfigError {
     #[error("invalid Kafka host name pattern")]
     KafkaNames(#[from] NamingError),
     #[error("--webhook-allowed-networks")]
-    WebhookNetworks(#[from] tidegate_model::InvalidNetwork),
+    WebhookNetworks(#[from] tidegate_net::InvalidNetwork),
     #[error("--join")]
     Join(#[from] InvalidBundle),
     #[error(transparent)]

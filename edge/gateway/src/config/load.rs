@@ -14,10 +14,11 @@ use tidegate_edge_core::{
     plan::ApiKeyLocation,
 };
 use tidegate_edge_http::forwarded_headers::Forwarding;
-use tidegate_edge_transport::upstream::{AddressRule, ProxyOptions};
+use tidegate_edge_transport::upstream::ProxyOptions;
 use tidegate_identity::is_edge_name;
 use tidegate_input::{parse_settings, read_text};
 use tidegate_model::{Secret, TagSelector};
+use tidegate_net::AddressRule;
 use tidegate_telemetry::LogFormat;
 
 use super::{

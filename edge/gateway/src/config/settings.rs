@@ -11,7 +11,8 @@ use tidegate_edge_core::{
 use tidegate_edge_http::forwarded_headers::Forwarding;
 use tidegate_edge_transport::trusted_proxies::TrustedProxies;
 use tidegate_identity::{JoinBundle, PeerKind};
-use tidegate_model::{AllowedNetworks, Secret};
+use tidegate_model::Secret;
+use tidegate_net::AllowedNetworks;
 
 use super::{
     analytics::AnalyticsSettings, error::ConfigError, listen::Listen, load::read,

@@ -2,6 +2,7 @@
 
 use std::{sync::Arc, time::Duration};
 
+use tidegate_net::Backoff;
 use tidegate_proto::quota::v1::{
     self as wire, EdgeMessage, Hello, NodeMessage, Reports, edge_message, node_message,
     quota_service_client::QuotaServiceClient,
@@ -24,8 +25,9 @@ const KEEPALIVE: KeepaliveTimeouts = KeepaliveTimeouts {
 };
 /// Timeout for the response headers of the call.
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(2);
-/// Minimum and maximum reconnect backoff.
-const BACKOFF_BOUNDS: (Duration, Duration) = (Duration::from_millis(100), Duration::from_secs(5));
+/// The delays between connections.
+const BACKOFF: Backoff =
+    Backoff::new(Duration::from_millis(100), Duration::from_secs(5)).with_jitter(0.5, 1.0);
 /// Capacity of the outbound queue. Overflow is dropped: the next report repeats everything.
 const OUTBOX_MESSAGES: usize = 64;
 /// Maximum number of reports per message.
@@ -54,7 +56,7 @@ pub(super) struct OwnerStream {
 impl OwnerStream {
     /// Keeps the stream connected until the sender of `reports` is dropped.
     pub(super) async fn run(mut self, mut reports: mpsc::Receiver<Reports>) {
-        let (mut backoff, backoff_max) = BACKOFF_BOUNDS;
+        let mut backoff = BACKOFF;
         let urls = self.urls.clone();
         for url in urls.iter().cycle() {
             let Some(credentials) = self.credentials().await else {
@@ -62,7 +64,7 @@ impl OwnerStream {
             };
             match self.open(url, &credentials).await {
                 Ok((outbox, inbound)) => {
-                    backoff = BACKOFF_BOUNDS.0;
+                    backoff.reset();
                     tracing::debug!(url, "connected to a counter owner");
                     // Reports queued before the connection are stale.
                     while reports.try_recv().is_ok() {}
@@ -89,8 +91,7 @@ impl OwnerStream {
             if reports.is_closed() {
                 return;
             }
-            sleep(backoff.mul_f64(rand::random_range(0.5..=1.0))).await;
-            backoff = (backoff * 2).min(backoff_max);
+            sleep(backoff.next_delay()).await;
         }
     }
 

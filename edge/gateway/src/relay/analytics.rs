@@ -14,13 +14,13 @@ use futures::{
     future::ready,
     stream::{self, BoxStream},
 };
-use tidegate_analytics::{BATCH_BYTES_MAX, RELAYED_HEADER};
 use tidegate_proto::analytics::v1::{
     Batch, IngestResponse,
     ingest_response::Kind,
     ingest_service_client::IngestServiceClient,
     ingest_service_server::{IngestService, IngestServiceServer},
 };
+use tidegate_wire::analytics::{BATCH_BYTES_MAX, RELAYED_HEADER};
 use tokio::{
     sync::{Semaphore, oneshot, watch},
     time::timeout,

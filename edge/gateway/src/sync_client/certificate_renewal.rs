@@ -2,6 +2,7 @@
 
 use std::{sync::Arc, time::Duration};
 
+use tidegate_net::Backoff;
 use tidegate_sync::edge::{Alarm, AlarmCode};
 use time::OffsetDateTime;
 use tokio::{sync::watch, time::sleep};
@@ -12,11 +13,9 @@ use crate::{
     sync_client::Local,
 };
 
-/// Initial backoff between attempts; doubles until a certificate is obtained that is not yet due
-/// for renewal.
-const BACKOFF_MIN: Duration = Duration::from_millis(500);
-/// Maximum backoff.
-const BACKOFF_MAX: Duration = Duration::from_secs(60);
+/// It grows until a certificate is obtained that is not yet due for renewal.
+const BACKOFF: Backoff =
+    Backoff::new(Duration::from_millis(500), Duration::from_secs(60)).with_jitter(0.5, 1.0);
 
 /// Maximum interval between clock checks: a suspend or a clock change does not wake the timer.
 pub(crate) const CLOCK_CHECK_INTERVAL: Duration = Duration::from_secs(10);
@@ -27,7 +26,7 @@ pub(crate) async fn run(
     credentials: watch::Sender<Option<Arc<Credentials>>>,
     local: Arc<Local>,
 ) {
-    let mut backoff = BACKOFF_MIN;
+    let mut backoff = BACKOFF;
     // Without the secrets the edge would reject valid API keys, and a relay cannot supply them.
     let mut lacks_secrets = !local.has_secrets();
     if !lacks_secrets {
@@ -42,11 +41,10 @@ pub(crate) async fn run(
             publish(&mut member, &credentials, &local).await;
             // With a wrong clock every new certificate is immediately due, so keep backing off.
             if !is_due(&member) {
-                backoff = BACKOFF_MIN;
+                backoff.reset();
             }
         }
-        sleep(backoff.mul_f64(rand::random_range(0.5..=1.0))).await;
-        backoff = (backoff * 2).min(BACKOFF_MAX);
+        sleep(backoff.next_delay()).await;
     }
 }
 

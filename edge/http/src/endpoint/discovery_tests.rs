@@ -9,9 +9,9 @@ use tidegate_edge_core::{
     discovery::{Discovery, INSTANCES_MAX, Instance},
     node::{NodeInfo, ServerIds},
 };
-use tidegate_edge_transport::upstream::AddressRule;
 use tidegate_expression::{Ambient, Lookup, Scope, Segment};
 use tidegate_model::{Api, TagSelector};
+use tidegate_net::AddressRule;
 
 use super::HttpEndpointFactory;
 use crate::endpoint::{Endpoints, build};

@@ -7,7 +7,8 @@ use http::Uri;
 use percent_encoding::{AsciiSet, utf8_percent_encode};
 use rand::RngCore;
 use tidegate_edge_core::endpoint::{BalancedEndpoint as _, CompiledGroup};
-use tidegate_edge_transport::upstream::{AddressRule, TargetPath, UpstreamTarget, retarget};
+use tidegate_edge_transport::upstream::{TargetPath, UpstreamTarget, retarget};
+use tidegate_net::AddressRule;
 
 use super::{blueprint::HttpEndpointFactory, compiled::CompiledEndpoint};
 

@@ -8,9 +8,10 @@ use tidegate_edge_core::{
     clock::SystemAmbient,
     node::{NodeInfo, ServerIds},
 };
-use tidegate_edge_transport::upstream::{AddressRule, UpstreamVersion};
+use tidegate_edge_transport::upstream::UpstreamVersion;
 use tidegate_expression::{Ambient, Lookup, Scope, Segment};
 use tidegate_model::{Api, TagSelector};
+use tidegate_net::AddressRule;
 
 use super::{Endpoints, build};
 

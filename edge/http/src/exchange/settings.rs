@@ -5,7 +5,7 @@ use std::{sync::Arc, time::Duration};
 use tidegate_edge_core::{access_log::AccessLog, node::NodeInfo, outbound::ServiceSettings};
 use tidegate_edge_messages::Webhooks;
 use tidegate_edge_transport::trusted_proxies::TrustedProxies;
-use tidegate_model::AllowedNetworks;
+use tidegate_net::AllowedNetworks;
 
 use crate::{LiveConfig, forwarded_headers::Forwarding, metrics::WorkerMetrics};
 

@@ -12,6 +12,7 @@ use tidegate_kafka_codec::{
     ApiKey, Direction, ReadError, RequestHead, Struct, Text, Value, layout, request, response_body,
 };
 use tidegate_model::ApiId;
+use tidegate_net::Backoff;
 use tidegate_policy::Services;
 use tokio::task::JoinSet;
 
@@ -23,10 +24,8 @@ use super::{
 
 /// Refresh interval for a healthy cluster.
 const REFRESH_INTERVAL: Duration = Duration::from_secs(60);
-/// Minimum time between refreshes, however many clients request one.
-const BACKOFF_MIN: Duration = Duration::from_millis(100);
-/// Maximum backoff for an unreachable cluster.
-const BACKOFF_MAX: Duration = Duration::from_secs(2);
+/// The first delay is also the least time between two refreshes.
+const BACKOFF: Backoff = Backoff::new(Duration::from_millis(100), Duration::from_secs(2));
 /// Maximum number of concurrent `ApiVersions` requests.
 const CONCURRENT_REQUESTS_MAX: usize = 16;
 /// Kafka client ID of the edge.
@@ -53,11 +52,11 @@ pub(super) enum RefreshError {
 
 /// Refreshes a cluster's metadata periodically and on request.
 pub(crate) async fn refresh_loop(cluster: Arc<Cluster>, api: ApiId, services: Services) {
-    let mut backoff = BACKOFF_MIN;
+    let (mut backoff, mut had_failed) = (BACKOFF, false);
     loop {
         let result = refresh(&cluster, &services).await;
         cluster.refreshes.send_modify(|count| *count += 1);
-        let had_failed = backoff > BACKOFF_MIN;
+
         match &result {
             Ok(()) if had_failed => {
                 tracing::info!(
@@ -71,12 +70,11 @@ pub(crate) async fn refresh_loop(cluster: Arc<Cluster>, api: ApiId, services: Se
             Ok(()) | Err(_) => {}
         }
         let is_healthy = result.is_ok();
-        backoff = if is_healthy {
-            BACKOFF_MIN
-        } else {
-            (backoff * 2).min(BACKOFF_MAX)
-        };
-        tokio::time::sleep(backoff).await;
+        had_failed = !is_healthy;
+        if is_healthy {
+            backoff.reset();
+        }
+        tokio::time::sleep(backoff.next_delay()).await;
         if is_healthy {
             let requested = cluster.refresh_requested.notified();
             let _ = tokio::time::timeout(REFRESH_INTERVAL, requested).await;

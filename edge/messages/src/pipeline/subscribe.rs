@@ -9,6 +9,7 @@ use futures::{
 use http::StatusCode;
 use tidegate_expression::Text;
 use tidegate_model::api::{Qos, incompatible_qos};
+use tidegate_net::Backoff;
 use tidegate_policy::{Attributes, Exchange, Failure, Message, Outcome as StepOutcome};
 
 use super::{
@@ -29,8 +30,9 @@ use crate::{
 
 /// Maximum number of subscriptions per worker. Those whose clients have left count until their brokers know.
 const SUBSCRIPTIONS_MAX: usize = 32 * 1024;
-/// The pause before the first attempt to reopen a subscription; it doubles up to 16 times that.
-const RECONNECT_BACKOFF: Duration = Duration::from_millis(500);
+/// The delays before a subscription is opened again.
+const BACKOFF: Backoff =
+    Backoff::new(Duration::from_millis(500), Duration::from_secs(8)).with_jitter(1.0, 1.5);
 
 /// The messages for a client, after their steps. It ends after its first error.
 pub(crate) type Events = LocalBoxStream<'static, Result<Event, Box<Failure>>>;
@@ -213,9 +215,9 @@ impl Source {
             0
         };
         let mut result = Err(error.into());
-        for attempt in 0..attempts {
-            let jittered = RECONNECT_BACKOFF.mul_f32(rand::random_range(1.0..1.5));
-            tokio::time::sleep(jittered * (1 << attempt.min(4))).await;
+        let mut backoff = BACKOFF;
+        for _ in 0..attempts {
+            tokio::time::sleep(backoff.next_delay()).await;
             result = self.open(None).await;
             if result.is_ok() {
                 break;

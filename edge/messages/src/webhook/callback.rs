@@ -11,12 +11,14 @@ use governor::{DefaultDirectRateLimiter, Quota, RateLimiter, clock::Clock as _};
 use http::{HeaderMap, HeaderName, HeaderValue, StatusCode, header::AUTHORIZATION};
 use tidegate_edge_core::clock::now_ms;
 use tidegate_edge_transport::upstream::{TlsOptions, UpstreamPools, tls_options};
-use tidegate_model::{
-    AllowedNetworks,
-    webhook::{CallbackAuth, ConsumerConfiguration, DeliveryRate, RetryPolicy, WebhookObject},
+use tidegate_model::webhook::{
+    CallbackAuth, ConsumerConfiguration, DeliveryRate, RetryPolicy, WebhookObject,
 };
-use tidegate_sealing::SealingKey;
-use tidegate_webhook::{Credential, ID, SIGNATURE, SigningSecret, TIMESTAMP, sign};
+use tidegate_net::AllowedNetworks;
+use tidegate_sealing::{
+    SealingKey,
+    webhook::{Credential, ID, SIGNATURE, SigningSecret, TIMESTAMP, sign},
+};
 use tokio::sync::Mutex;
 
 use super::{

@@ -8,11 +8,10 @@ use http_body::Body as _;
 use tidegate_edge_transport::{
     body::Body,
     message::{RequestParts, Response},
-    upstream::{
-        AddressRule, TargetOptions, TlsOptions, UpstreamError, UpstreamPools, UpstreamTarget,
-    },
+    upstream::{TargetOptions, TlsOptions, UpstreamError, UpstreamPools, UpstreamTarget},
 };
-use tidegate_model::{AllowedNetworks, api::Qos};
+use tidegate_model::api::Qos;
+use tidegate_net::{AddressRule, AllowedNetworks};
 use tokio::time::{Instant, timeout_at};
 use url::{Position, Url};
 

@@ -10,10 +10,11 @@ use futures::{FutureExt as _, StreamExt as _, stream::FuturesOrdered};
 use tidegate_edge_core::redactor::Redactor;
 use tidegate_edge_transport::upstream::UpstreamPools;
 use tidegate_model::{
-    AllowedNetworks, SubscriptionObject,
+    SubscriptionObject,
     api::{FailureClass, Qos, WebhookOptions},
     webhook::WebhookObject,
 };
+use tidegate_net::AllowedNetworks;
 use tidegate_policy::{Exchange, Failure};
 use tidegate_sealing::SealingKey;
 use tidegate_tracer::Tracer;
@@ -21,9 +22,9 @@ use tokio_util::sync::CancellationToken;
 
 use super::{
     DeliveryState, WebhookEntrypoint,
-    backoff::Backoff,
     callback::Callback,
     delivery::{Deliverer, Undelivered},
+    retries::Retries,
 };
 use crate::{
     MessageApi, MessageRequest, MessageWorker,
@@ -145,7 +146,7 @@ impl MessageWorker {
             Some(Err(cause)) => return Undelivered::failed(cause, None),
             None => return Undelivered::Stopped,
         };
-        let (options, mut backoff) = (&entrypoint.options, Backoff::default());
+        let (options, mut retries) = (&entrypoint.options, Retries::default());
         loop {
             let open = async {
                 let PushRequest {
@@ -176,16 +177,16 @@ impl MessageWorker {
                 Some(Ok((events, deliverer))) => {
                     task.state.connected(webhook.lease.epoch);
                     let since = Instant::now();
-                    let interruption = deliverer.pump(events, &mut backoff).await;
+                    let interruption = deliverer.pump(events, &mut retries).await;
                     if since.elapsed() > STABLE_TIME {
-                        backoff = Backoff::default();
+                        retries = Retries::default();
                     }
                     interruption
                 }
             };
             match interruption {
                 Interruption::Undelivered(undelivered) => return undelivered,
-                Interruption::Failure(failure) if backoff.retries(&failure) => {
+                Interruption::Failure(failure) if retries.allow(&failure) => {
                     task.report_outage(&describe(&failure))
                 }
                 Interruption::Failure(failure) => {
@@ -195,13 +196,13 @@ impl MessageWorker {
                     );
                 }
             }
-            task.stop.run_until_cancelled(backoff.wait()).await;
+            task.stop.run_until_cancelled(retries.wait()).await;
         }
     }
 
     /// Compiles the callback off the worker, because a subscriber's key store may take long to open.
     async fn compile(&self, task: &PushTask) -> Result<Callback, String> {
-        let mut backoff = Backoff::default();
+        let mut retries = Retries::default();
         loop {
             let (subscription, api, key, networks) = (
                 Arc::clone(&task.subscription),
@@ -225,7 +226,7 @@ impl MessageWorker {
             };
             match self.parts.services.compute(compile).await {
                 Ok(compiled) => return compiled,
-                Err(_overloaded) => backoff.wait().await,
+                Err(_overloaded) => retries.wait().await,
             }
         }
     }
@@ -233,7 +234,7 @@ impl MessageWorker {
 
 impl Deliverer<'_> {
     /// Delivers some messages at once. No more are started while the oldest is that many behind.
-    async fn pump(&self, mut events: Events, backoff: &mut Backoff) -> Interruption {
+    async fn pump(&self, mut events: Events, retries: &mut Retries) -> Interruption {
         let (mut deliveries, mut interruption) = (FuturesOrdered::new(), None);
         let (mut stopped, mut has_more) = (std::pin::pin!(self.task.stop.cancelled()), true);
         loop {
@@ -256,7 +257,7 @@ impl Deliverer<'_> {
                 biased;
                 () = &mut stopped, if interruption.is_none() => interruption = Some(STOPPED),
                 Some(result) = deliveries.next() => match result {
-                    Ok(()) => *backoff = Backoff::default(),
+                    Ok(()) => *retries = Retries::default(),
                     // The other requests in flight are completed.
                     Err(Undelivered::Stopped) => interruption = Some(STOPPED),
                     Err(undelivered) => return Interruption::Undelivered(undelivered),

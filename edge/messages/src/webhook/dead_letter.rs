@@ -6,9 +6,9 @@ use tidegate_policy::{Attributes, Message};
 
 use super::{
     Attempt,
-    backoff::Backoff,
     delivery::{Deliverer, Undelivered},
     headers::{metadata, webhook_id},
+    retries::Retries,
 };
 use crate::{
     endpoint::Position,
@@ -82,7 +82,7 @@ impl Deliverer<'_> {
             .set_platform("request.endpoint", format!("{endpoint}:"));
         exchange.message = Some(message);
         let publish = async {
-            let mut backoff = Backoff::default();
+            let mut retries = Retries::default();
             while let Err(failure) =
                 publish_unprocessed(self.worker, &self.task.api, &mut exchange).await
             {
@@ -95,7 +95,7 @@ impl Deliverer<'_> {
                     return Err(Undelivered::failed(cause, self.blocking(position)));
                 }
                 self.task.report_outage(&cause);
-                backoff.wait().await;
+                retries.wait().await;
             }
             self.task.state.set_outage(String::new());
             Ok(())

@@ -4,7 +4,6 @@
 //! one request. `state` is what the control plane can query.
 
 mod analytics;
-mod backoff;
 mod callback;
 mod client;
 mod consume;
@@ -14,6 +13,7 @@ mod entrypoint;
 mod headers;
 mod oauth;
 mod outcome;
+mod retries;
 mod spans;
 mod state;
 

@@ -2,6 +2,7 @@
 
 use std::{sync::Arc, time::Duration};
 
+use tidegate_net::Backoff;
 use tidegate_secret::SecretData;
 use tokio::time::Instant;
 
@@ -28,7 +29,7 @@ pub(super) struct Schedule {
     /// When to make the next call.
     pub(super) next_call: Instant,
     poll_interval: Duration,
-    retry_delay: Duration,
+    backoff: Backoff,
     missing_since: Option<Instant>,
     /// When the provider was last unavailable.
     outage_at: Option<Instant>,
@@ -42,7 +43,7 @@ impl Schedule {
             lease: None,
             next_call: Instant::now(),
             poll_interval,
-            retry_delay: RETRY_MIN,
+            backoff: Backoff::new(RETRY_MIN, RETRY_MAX),
             missing_since: None,
             outage_at: None,
         }
@@ -105,7 +106,8 @@ impl Schedule {
             confirmed_at: started,
             expires_at: lease.and_then(|lease| started.checked_add(lease)),
         });
-        (self.error, self.retry_delay) = (None, RETRY_MIN);
+        self.error = None;
+        self.backoff.reset();
         let delay = lease.map_or(self.poll_interval, |lease| lease * 2 / 3);
         self.next_call = started + jittered(delay.max(RETRY_MIN.min(self.poll_interval)));
     }
@@ -121,10 +123,10 @@ impl Schedule {
         let now = Instant::now();
         let half_of_lease = self.expires_at().map(|end| RETRY_MIN.max((end - now) / 2));
         let delay = self
-            .retry_delay
+            .backoff
+            .next_delay()
             .min(half_of_lease.unwrap_or(self.poll_interval));
         self.next_call = now + jittered(delay);
-        self.retry_delay = RETRY_MAX.min(self.retry_delay * 2);
     }
 
     /// Returns whether the last value stays in use despite `error`.

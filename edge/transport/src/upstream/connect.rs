@@ -1,17 +1,19 @@
 //! Opens connections to a target: name lookup, TCP, TLS, within the target's connect timeout.
 
-use std::io;
-use std::net::{IpAddr, SocketAddr};
-use std::time::Duration;
+use std::{
+    io,
+    net::{IpAddr, SocketAddr},
+    time::Duration,
+};
 
-use futures::StreamExt as _;
-use futures::stream::FuturesUnordered;
+use futures::{StreamExt as _, stream::FuturesUnordered};
+use tidegate_net::AddressRule;
 use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
 
-use super::proxy::tunnel;
-use super::resolve::Resolver;
-use super::{AddressRule, TargetOptions, TimeoutPhase, UpstreamError, UpstreamTarget};
+use super::{
+    TargetOptions, TimeoutPhase, UpstreamError, UpstreamTarget, proxy::tunnel, resolve::Resolver,
+};
 use crate::io::Io;
 
 /// Maximum addresses tried for one connection.

@@ -1,7 +1,8 @@
 //! Why a request got no response from an upstream.
 
-use crate::body::BodyError;
-use crate::h1::HeadError;
+use tidegate_net::ForbiddenAddress;
+
+use crate::{body::BodyError, h1::HeadError};
 
 /// A request that got no response. What a client sees of it is decided elsewhere.
 #[derive(Debug, thiserror::Error)]
@@ -86,5 +87,11 @@ impl UpstreamError {
     /// Whether this is a timeout (504), as opposed to another failure (502).
     pub fn is_timeout(&self) -> bool {
         matches!(self, UpstreamError::Timeout(_))
+    }
+}
+
+impl From<ForbiddenAddress> for UpstreamError {
+    fn from(ForbiddenAddress(address): ForbiddenAddress) -> Self {
+        Self::Forbidden(address)
     }
 }

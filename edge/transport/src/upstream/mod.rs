@@ -2,7 +2,6 @@
 //!
 //! Nothing here selects an endpoint: the caller supplies the target.
 
-mod address_rule;
 mod client;
 mod connect;
 mod error;
@@ -23,7 +22,6 @@ mod uri;
 mod uri_tests;
 
 pub use self::{
-    address_rule::AddressRule,
     client::UpstreamPools,
     error::{TimeoutPhase, UpstreamError},
     http1::UpstreamBody,

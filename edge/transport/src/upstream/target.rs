@@ -12,9 +12,9 @@ use std::{
 use http::{HeaderValue, Uri};
 use parking_lot::Mutex;
 use rustls_pki_types::ServerName;
+use tidegate_net::AddressRule;
 
 use super::{
-    address_rule::AddressRule,
     limit::ConnectionLimit,
     proxy::ProxyOptions,
     renewal::ClientTls,

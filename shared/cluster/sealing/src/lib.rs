@@ -11,6 +11,7 @@
 
 mod error;
 mod key;
+pub mod webhook;
 
 pub use error::{OpenError, SealError};
 pub use key::{KEY_BYTES, PropertyRef, SealingKey, is_sealed};

@@ -5,6 +5,7 @@
 
 #![warn(missing_docs)]
 
+pub mod analytics;
 pub mod console;
 pub mod problem;
 pub mod status;

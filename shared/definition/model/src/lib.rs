@@ -6,7 +6,6 @@
 #![warn(missing_docs)]
 
 pub mod access;
-mod address;
 pub mod alert;
 pub mod api;
 pub mod asset;
@@ -24,7 +23,6 @@ mod id;
 pub mod kind;
 pub mod limits;
 pub mod media;
-mod networks;
 pub mod notifier;
 mod openapi;
 pub mod page;
@@ -44,7 +42,6 @@ pub mod validate;
 mod violation;
 pub mod webhook;
 
-pub use address::is_link_local;
 pub use api::Api;
 pub use asset::{Asset, AssetKind};
 pub use config_snapshot::{
@@ -64,7 +61,6 @@ pub use id::{
     IdError, KeyId, NameError, PlanId, Revision, SubscriptionId, check_name,
 };
 pub use kind::Kind;
-pub use networks::{AllowedNetworks, InvalidNetwork};
 pub use openapi::{OPENAPI_BYTES_MAX, OpenapiImport, import_openapi, openapi, parse_openapi};
 pub use schedule::{Schedule, ScheduleError};
 pub use secret::Secret;

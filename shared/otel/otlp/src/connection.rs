@@ -3,7 +3,7 @@
 use std::{fmt, sync::Arc};
 
 use http::{HeaderMap, HeaderName, HeaderValue};
-
+use tidegate_net::{Trust, http_client};
 use tidegate_secret::SecretRef;
 use tonic::{
     metadata::MetadataMap,
@@ -84,16 +84,12 @@ fn channel(config: &SignalConfig, tls: &Tls) -> Result<Channel, tonic::transport
 }
 
 fn client(config: &SignalConfig, tls: &Tls) -> reqwest::Result<reqwest::Client> {
-    // Another host must not get the headers.
-    let mut builder = reqwest::Client::builder()
-        .redirect(reqwest::redirect::Policy::none())
-        .no_proxy();
-    if let Some(pem) = &tls.authorities {
-        builder = builder.tls_certs_only(reqwest::Certificate::from_pem_bundle(pem.as_bytes())?);
-    } else if config.url.scheme_str() == Some("http") {
-        // A minimal container has no system certificates to load.
-        builder = builder.tls_certs_only([]);
-    }
+    let trust = match &tls.authorities {
+        Some(pem) => Trust::Only(reqwest::Certificate::from_pem_bundle(pem.as_bytes())?),
+        None if config.url.scheme_str() == Some("http") => Trust::Only(Vec::new()),
+        None => Trust::System(Vec::new()),
+    };
+    let mut builder = http_client(trust);
     if let Some((chain, key)) = &tls.identity {
         builder = builder.identity(reqwest::Identity::from_pem(
             format!("{chain}\n{key}").as_bytes(),

@@ -73,14 +73,12 @@ pub(super) const RULES: &[Rule] = &[
             "tidegate-state",
             "tidegate-sync",
             "tidegate-telemetry",
-            "tidegate-webhook",
         ],
         never: &["openraft", "rocksdb"],
     },
     Rule {
         name: "tidegate-control-admin-monitoring",
         workspace: &[
-            "tidegate-analytics",
             "tidegate-control-access",
             "tidegate-control-admin-apis",
             "tidegate-control-admin-core",
@@ -95,7 +93,7 @@ pub(super) const RULES: &[Rule] = &[
             "tidegate-sealing",
             "tidegate-state",
             "tidegate-telemetry",
-            "tidegate-webhook",
+            "tidegate-wire",
         ],
         never: &["openraft", "rocksdb"],
     },

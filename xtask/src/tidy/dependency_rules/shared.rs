@@ -103,11 +103,6 @@ pub(super) const RULES: &[Rule] = &[
         never: PURE,
     },
     leaf("tidegate-quota", PURE),
-    Rule {
-        name: "tidegate-webhook",
-        workspace: &["tidegate-sealing"],
-        never: PURE,
-    },
     leaf("tidegate-sealing", PURE),
     Rule {
         name: "tidegate-check",
@@ -121,11 +116,6 @@ pub(super) const RULES: &[Rule] = &[
             "tidegate-sealing",
         ],
         never: PURE,
-    },
-    Rule {
-        name: "tidegate-analytics",
-        workspace: &["tidegate-proto"],
-        never: RUNTIME,
     },
     Rule {
         name: "tidegate-view",
@@ -153,12 +143,13 @@ pub(super) const RULES: &[Rule] = &[
         workspace: &["tidegate-secret"],
         never: &["tonic"],
     },
-    leaf("tidegate-progress", RUNTIME),
+    leaf("tidegate-net", &["tonic"]),
     leaf("tidegate-tracer", &["tonic"]),
     Rule {
         name: "tidegate-otlp",
         workspace: &[
             "tidegate-input",
+            "tidegate-net",
             "tidegate-secret",
             "tidegate-telemetry",
             "tidegate-tracer",

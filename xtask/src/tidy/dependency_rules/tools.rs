@@ -13,7 +13,6 @@ pub(super) const RULES: &[Rule] = &[
             "tidegate-model",
             "tidegate-pages",
             "tidegate-policies",
-            "tidegate-progress",
             "tidegate-proto",
             "tidegate-score",
             "tidegate-sealing",
@@ -27,13 +26,13 @@ pub(super) const RULES: &[Rule] = &[
     Rule {
         name: "tidegate-benches",
         workspace: &[
-            "tidegate-analytics",
             "tidegate-identity",
             "tidegate-kafka-codec",
             "tidegate-proto",
             "tidegate-sync",
             "tidegate-testkit",
             "tidegate-view",
+            "tidegate-wire",
         ],
         never: &["openraft", "rocksdb"],
     },

@@ -8,7 +8,6 @@ use std::{
 
 use futures::{StreamExt as _, future::join_all, stream};
 use rand::seq::SliceRandom as _;
-use tidegate_analytics::{INTERVAL_MS, interval_start};
 use tidegate_control_admin_core::{AdminError, Call, Store, WriteCall, paging};
 use tidegate_control_admin_subscriptions::webhooks::WebhookStatus;
 use tidegate_control_analytics::Analytics;
@@ -17,6 +16,7 @@ use tidegate_control_quota::Quotas;
 use tidegate_model::alert::Condition;
 use tidegate_state::{IdentityRecord, StateReader, query};
 use tidegate_telemetry::clock::now_ms;
+use tidegate_wire::analytics::{INTERVAL_MS, interval_start};
 use tokio::{
     sync::Semaphore,
     time::{Instant, sleep, timeout, timeout_at},

@@ -2,11 +2,11 @@
 
 use std::time::Duration;
 
-use tidegate_analytics::INTERVAL_MS;
 use tidegate_model::{
     alert::{Alert, Condition},
     notifier::EventType,
 };
+use tidegate_wire::analytics::INTERVAL_MS;
 
 use super::conditions::Verdict;
 use crate::stored_alerts::{State, Status, Timer, scope};

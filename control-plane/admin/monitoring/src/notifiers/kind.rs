@@ -22,11 +22,13 @@ use tidegate_model::{
     document::PlainKind,
     notifier::{Channel, EventType, NOTIFIER, Notifier},
 };
-use tidegate_sealing::{SealingKey, is_sealed};
+use tidegate_sealing::{
+    SealingKey, is_sealed,
+    webhook::{Credential, SigningSecret},
+};
 use tidegate_state::{
     Collection as _, DocumentRecord, ReadError, ResourceKind, StateReader, key, level,
 };
-use tidegate_webhook::{Credential, SigningSecret};
 
 use super::rights::may_read;
 use crate::stored_alerts;

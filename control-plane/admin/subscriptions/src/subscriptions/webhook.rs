@@ -10,9 +10,11 @@ use tidegate_model::{
     webhook::{ConsumerConfiguration, Lease, SealedSecret, WebhookObject, masked, unmasked},
 };
 use tidegate_proto::admin::v1::{ConsumerStatus, Webhook};
-use tidegate_sealing::SealingKey;
+use tidegate_sealing::{
+    SealingKey,
+    webhook::{Credential, SigningSecret},
+};
 use tidegate_state::{SigningSecretRecord, StateReader, SubscriptionRecord, WebhookRecord, level};
-use tidegate_webhook::{Credential, SigningSecret};
 
 const FIELD: &str = "consumer_configuration";
 const BYTES_MAX: usize = 256 * 1024;

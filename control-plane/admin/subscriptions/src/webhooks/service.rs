@@ -13,9 +13,9 @@ use tidegate_proto::{
     },
     sync::v1::{DeliveriesAsk, answer, ask},
 };
+use tidegate_sealing::webhook::Credential;
 use tidegate_state::{SigningSecretRecord, StateReader, SubscriptionRecord, WebhookRecord, level};
 use tidegate_telemetry::clock::now_ms;
-use tidegate_webhook::Credential;
 use tonic::{Request, Response, Status};
 
 use crate::subscriptions::{

@@ -13,8 +13,7 @@ use tidegate_model::{
     webhook::{Lease, WebhookObject},
 };
 use tidegate_proto::analytics::v1::{LogRecord, LogType};
-use tidegate_sealing::SealingKey;
-use tidegate_webhook::Credential;
+use tidegate_sealing::{SealingKey, webhook::Credential};
 
 use super::fixture::{serving, settings, until};
 use crate::{

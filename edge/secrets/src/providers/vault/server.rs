@@ -6,6 +6,7 @@ use std::{
 };
 
 use reqwest::{Certificate, Identity, Url, redirect};
+use tidegate_net::{Trust, http_client};
 
 use super::{client::Client, credential};
 use crate::{
@@ -51,20 +52,12 @@ impl Server {
     }
 
     fn http(&self, identity: Option<Identity>) -> Result<reqwest::Client, String> {
-        // Without a provider reqwest panics. This fails if the process already has one.
-        let _ = rustls::crypto::aws_lc_rs::default_provider().install_default();
-        let mut builder = reqwest::Client::builder()
-            .tls_backend_rustls()
-            .no_proxy()
-            // A redirect would take the token, or the credentials of a login, to an address that no setting names.
-            .redirect(redirect::Policy::none())
-            .timeout(self.timeout);
-        if let Some(file) = &self.ca_file {
-            builder = builder.tls_certs_only(authorities(file)?);
-        } else if !self.is_tls() {
-            // A system without CA certificates must not fail plain HTTP.
-            builder = builder.tls_certs_only([]);
-        }
+        let trust = match &self.ca_file {
+            Some(file) => Trust::Only(authorities(file)?),
+            None if self.is_tls() => Trust::System(Vec::new()),
+            None => Trust::Only(Vec::new()),
+        };
+        let mut builder = http_client(trust).timeout(self.timeout);
         if let Some(identity) = identity {
             builder = builder.identity(identity);
         }

@@ -8,7 +8,6 @@ use std::{
 };
 
 use futures::{StreamExt as _, lock::Mutex, stream};
-use tidegate_analytics::{INTERVAL_MS, measures};
 use tidegate_control_admin_core::{AdminError, entitlement::Entitlement, lookup};
 use tidegate_control_admin_subscriptions::subscriptions::plan_names;
 use tidegate_control_quota::KeyParts;
@@ -19,6 +18,7 @@ use tidegate_proto::{
     sync::v1::{EndpointsAsk, answer, ask},
 };
 use tidegate_state::{Applications, Collection as _, StateReader, query};
+use tidegate_wire::analytics::{INTERVAL_MS, measures};
 use tokio::{
     sync::{OnceCell, Semaphore},
     time::Instant,

@@ -2,9 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use tidegate_analytics::{INTERVAL_MS, measures};
 use tidegate_model::alert::Condition;
 use tidegate_proto::analytics::v1::Measures;
+use tidegate_wire::analytics::{INTERVAL_MS, measures};
 
 use super::{
     edges::Serving,

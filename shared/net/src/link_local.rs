@@ -7,8 +7,7 @@ const METADATA_V6: [u16; 8] = [0xfd00, 0xec2, 0, 0, 0, 0, 0, 0x254];
 
 /// Returns `true` for addresses at which clouds serve instance credentials: 169.254.0.0/16,
 /// fe80::/10 and fd00:ec2::254, in any notation.
-#[must_use]
-pub fn is_link_local(address: IpAddr) -> bool {
+pub(crate) fn is_link_local(address: IpAddr) -> bool {
     // IPv4-mapped and IPv4-compatible IPv6 addresses reach the same host.
     match address.to_canonical() {
         IpAddr::V4(address) => address.is_link_local(),

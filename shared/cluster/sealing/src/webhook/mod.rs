@@ -1,7 +1,5 @@
 //! What the senders of webhooks share: signatures by Standard Webhooks 1.0.0, and the sealing of credentials.
 
-#![warn(missing_docs)]
-
 mod sealed;
 mod signature;
 

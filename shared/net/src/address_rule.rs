@@ -1,10 +1,8 @@
 //! Which addresses a target may be connected to.
 
-use std::net::SocketAddr;
+use std::net::{IpAddr, SocketAddr};
 
-use tidegate_model::{AllowedNetworks, is_link_local};
-
-use super::UpstreamError;
+use crate::{AllowedNetworks, link_local::is_link_local};
 
 /// Which addresses a target may be connected to. Checked on what a name resolves to, right before the
 /// connection: a check of the name alone would miss names that point there.
@@ -20,20 +18,34 @@ pub enum AddressRule {
     Public(AllowedNetworks),
 }
 
+/// The first address of a name that has no allowed one.
+#[derive(Clone, Copy, Debug, thiserror::Error)]
+#[error("the address {0} is not allowed")]
+pub struct ForbiddenAddress(pub IpAddr);
+
 impl AddressRule {
+    /// Returns whether `address` may be called.
+    #[must_use]
+    pub fn allows(&self, address: IpAddr) -> bool {
+        match self {
+            Self::Any => true,
+            Self::NotLinkLocal => !is_link_local(address),
+            Self::Public(networks) => networks.allows(address),
+        }
+    }
+
     /// Keeps the addresses that may be called.
-    pub(super) fn filter(
+    ///
+    /// # Errors
+    /// Fails if it removes all of them.
+    pub fn filter(
         &self,
         mut addresses: Vec<SocketAddr>,
-    ) -> Result<Vec<SocketAddr>, UpstreamError> {
+    ) -> Result<Vec<SocketAddr>, ForbiddenAddress> {
         let first = addresses.first().map(SocketAddr::ip);
-        addresses.retain(|address| match self {
-            Self::Any => true,
-            Self::NotLinkLocal => !is_link_local(address.ip()),
-            Self::Public(networks) => networks.allows(address.ip()),
-        });
+        addresses.retain(|address| self.allows(address.ip()));
         match first {
-            Some(first) if addresses.is_empty() => Err(UpstreamError::Forbidden(first)),
+            Some(first) if addresses.is_empty() => Err(ForbiddenAddress(first)),
             _ => Ok(addresses),
         }
     }

@@ -2,7 +2,7 @@
 
 use tidegate_proto::analytics::v1::Measures;
 
-use crate::histogram;
+use super::histogram;
 
 /// The names of the plain sums, in the order of [`sums`].
 pub const SUM_NAMES: [&str; 18] = [

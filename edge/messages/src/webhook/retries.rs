@@ -3,26 +3,37 @@
 use std::time::Duration;
 
 use http::StatusCode;
+use tidegate_net::Backoff;
 use tidegate_policy::Failure;
 
 use crate::is_endpoint_failure;
 
-const FIRST: Duration = Duration::from_millis(500);
-const LONGEST: Duration = Duration::from_secs(15);
+/// The delays between attempts.
+const BACKOFF: Backoff =
+    Backoff::new(Duration::from_millis(500), Duration::from_secs(15)).with_jitter(0.8, 1.2);
 /// The retries of an error that is no outage, which take over a minute.
 const ERROR_RETRIES_MAX: u32 = 9;
 
 /// The failures since the last progress.
-#[derive(Debug, Default)]
-pub(super) struct Backoff {
-    pause: Duration,
+#[derive(Debug)]
+pub(super) struct Retries {
+    backoff: Backoff,
     errors: u32,
 }
 
-impl Backoff {
+impl Default for Retries {
+    fn default() -> Self {
+        Self {
+            backoff: BACKOFF,
+            errors: 0,
+        }
+    }
+}
+
+impl Retries {
     /// Whether to try again. An outage always is. A missing topic or permission, a limit or a failed call of a step
     /// may pass, but needs a person if it does not.
-    pub(super) fn retries(&mut self, failure: &Failure) -> bool {
+    pub(super) fn allow(&mut self, failure: &Failure) -> bool {
         if is_endpoint_failure(failure) {
             self.errors = 0;
             return true;
@@ -39,8 +50,7 @@ impl Backoff {
 
     /// Waits twice as long as before, up to a maximum, with jitter.
     pub(super) async fn wait(&mut self) {
-        self.pause = (self.pause * 2).clamp(FIRST, LONGEST);
-        tokio::time::sleep(self.pause.mul_f32(rand::random_range(0.8..1.2))).await;
+        tokio::time::sleep(self.backoff.next_delay()).await;
     }
 }
 
@@ -52,8 +62,8 @@ mod tests {
     #[test]
     fn only_an_outage_is_retried_without_a_limit() {
         let retries = |error: EndpointError| {
-            let (failure, mut backoff) = (Box::<Failure>::from(error), Backoff::default());
-            (0..100).take_while(|_| backoff.retries(&failure)).count()
+            let (failure, mut retries) = (Box::<Failure>::from(error), Retries::default());
+            (0..100).take_while(|_| retries.allow(&failure)).count()
         };
         assert_eq!(retries(EndpointError::Unreachable(String::new())), 100);
         assert_eq!(retries(EndpointError::Rejected(String::new())), 9);

@@ -1,6 +1,6 @@
 //! Binds a sealed credential to its resource, so that a copy does not open elsewhere.
 
-use tidegate_sealing::{OpenError, PropertyRef, SealError, SealingKey};
+use crate::{OpenError, PropertyRef, SealError, SealingKey};
 
 /// A credential, with the ID of the resource that has it.
 #[derive(Clone, Copy, Debug)]

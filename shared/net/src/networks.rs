@@ -50,8 +50,7 @@ pub struct InvalidNetwork(String);
 
 impl AllowedNetworks {
     /// Whether a connection to `address` is allowed.
-    #[must_use]
-    pub fn allows(&self, address: IpAddr) -> bool {
+    pub(crate) fn allows(&self, address: IpAddr) -> bool {
         let address = address.to_canonical();
         is_public(address) || self.0.iter().any(|network| network.contains(&address))
     }

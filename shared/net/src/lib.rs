@@ -1,0 +1,17 @@
+//! What every outgoing connection shares: when it is tried again, which addresses it may reach, and the set-up of an HTTP
+//! client for calls outside the request path.
+
+#![warn(missing_docs)]
+
+mod address_rule;
+mod backoff;
+mod http_client;
+mod link_local;
+mod networks;
+
+pub use self::{
+    address_rule::{AddressRule, ForbiddenAddress},
+    backoff::Backoff,
+    http_client::{Trust, http_client},
+    networks::{AllowedNetworks, InvalidNetwork},
+};
