@@ -24,7 +24,7 @@ use http::{Method, uri::PathAndQuery};
 use serde_json::{Value, json};
 use tidegate_benches::section;
 use tidegate_edge_core::{
-    clock::SystemAmbient,
+    clock::SystemTimeAndRandom,
     node::{NodeInfo, ServerIds},
 };
 use tidegate_edge_http::{
@@ -333,7 +333,7 @@ fn exchange() -> Exchange {
         sharding_tags: Vec::new(),
         zone: None,
     };
-    let services = Services::isolated(Arc::new(SystemAmbient));
+    let services = Services::isolated(Arc::new(SystemTimeAndRandom));
     let api = Arc::clone(&served.apis()[0].info);
     Exchange::new(info, api, Arc::new(node), &services)
 }

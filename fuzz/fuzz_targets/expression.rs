@@ -5,12 +5,12 @@
 #![no_main]
 
 use libfuzzer_sys::fuzz_target;
-use tidegate_expression::{Ambient, Condition, Lookup, Scope, Segment, Template, ValueMap};
+use tidegate_expression::{Condition, Lookup, Scope, Segment, Template, TimeAndRandom, ValueMap};
 
 #[derive(Debug)]
 struct Fixed;
 
-impl Ambient for Fixed {
+impl TimeAndRandom for Fixed {
     fn now_ms(&self) -> u64 {
         1_700_000_000_000
     }
@@ -38,7 +38,7 @@ impl Scope for Sample {
         }
     }
 
-    fn ambient(&self) -> &dyn Ambient {
+    fn time_and_random(&self) -> &dyn TimeAndRandom {
         &Fixed
     }
 }

@@ -5,14 +5,14 @@
 #![no_main]
 
 use libfuzzer_sys::fuzz_target;
-use tidegate_expression::{Ambient, Lookup, Scope, Segment, ValueMap};
+use tidegate_expression::{Lookup, Scope, Segment, TimeAndRandom, ValueMap};
 use tidegate_freemarker::Template;
 
 /// A few variables, a fixed time and fixed randomness.
 #[derive(Debug)]
 struct FixedScope;
 
-impl Ambient for FixedScope {
+impl TimeAndRandom for FixedScope {
     fn now_ms(&self) -> u64 {
         1_700_000_000_000
     }
@@ -36,7 +36,7 @@ impl Scope for FixedScope {
         }
     }
 
-    fn ambient(&self) -> &dyn Ambient {
+    fn time_and_random(&self) -> &dyn TimeAndRandom {
         self
     }
 }

@@ -46,7 +46,7 @@ fn messages<M: prost::Message + Default>(mut data: &[u8]) -> impl Iterator<Item 
 }
 
 fn edge() -> EdgeSession {
-    let boot = edge::Boot {
+    let boot = edge::StartupState {
         info: edge::EdgeInfo::default(),
         pin: RootPin([7; 32]),
         trust: None,

@@ -16,19 +16,21 @@
     reason = "times and indices are small"
 )]
 
-use std::hint::black_box;
-use std::num::NonZeroU32;
-use std::sync::atomic::{AtomicU64, Ordering};
-use std::thread;
-use std::time::Instant;
+use std::{
+    hint::black_box,
+    num::NonZeroU32,
+    sync::atomic::{AtomicU64, Ordering},
+    thread,
+    time::Instant,
+};
 
 use governor::{Quota, RateLimiter};
-use tidegate_policy::{LimitRequest, Limiter, LocalLimiter, Take, Window};
-use tidegate_quota::edge::{
-    AcquireAttempt, Bounds, FastPathResult, LeasedTokens, LimitSpec, QuotaDecision,
+use tidegate_policy::{LimitCheck, LimitRequest, Limiter, LocalLimiter, Window};
+use tidegate_quota::{
+    CounterHasher, Grant, TenantId,
+    edge::{AcquireAttempt, Bounds, FastPathResult, LeasedTokens, LimitSpec, QuotaDecision},
+    mode::{Mode, Unreachable},
 };
-use tidegate_quota::mode::{Mode, Unreachable};
-use tidegate_quota::{CounterHasher, Grant, TenantId};
 
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
@@ -219,7 +221,7 @@ fn main() {
             mode: Mode::Local,
             unreachable: Unreachable::Closed,
         });
-        assert!(matches!(taken, Take::Decided(decision) if decision.is_allowed));
+        assert!(matches!(taken, LimitCheck::Decided(decision) if decision.is_allowed));
     };
     let theirs = |key: &String| assert!(governor.check_key(key).is_ok());
     let mut key = Key::new();

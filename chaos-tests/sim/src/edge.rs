@@ -7,7 +7,8 @@ use bytes::Bytes;
 use parking_lot::{Mutex, MutexGuard};
 use tidegate_proto::sync::v1::{self, EdgeBeat, EdgeMessage, edge_message};
 use tidegate_sync::edge::{
-    Boot, CloseReason, EdgeInfo, EdgeSession, Effect, Input, MinRevisions, Position, Preparation,
+    CloseReason, EdgeInfo, EdgeSession, Effect, Input, MinRevisions, Position, Preparation,
+    StartupState,
 };
 use tidegate_view::{SignedKeyset, TrustedKeyset, VerifiedView};
 use tokio::time::{Instant, sleep, sleep_until, timeout};
@@ -141,7 +142,7 @@ impl Edge {
         *self.serving() = serving;
         let profile = EdgeProfile::of(self.address);
         EdgeSession::new(
-            Boot {
+            StartupState {
                 info: EdgeInfo {
                     edge_id: profile.id,
                     region: profile.region.to_owned(),

@@ -66,10 +66,10 @@ pub(crate) enum TrafficClass {
 /// The other nodes, by address.
 #[derive(Debug, Clone)]
 pub(crate) struct Peers {
-    shared: Arc<Shared>,
+    shared: Arc<PeersState>,
 }
 
-struct Shared {
+struct PeersState {
     cluster_id: String,
     node_id: u64,
     incarnation: Incarnation,
@@ -83,7 +83,7 @@ struct Shared {
     reverted_logs: RevertedLogs,
 }
 
-impl fmt::Debug for Shared {
+impl fmt::Debug for PeersState {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         formatter
             .debug_struct("Shared")
@@ -100,7 +100,7 @@ impl Peers {
             .iter()
             .map(|peer| (peer.id, peer.raft_address.clone()));
         Self {
-            shared: Arc::new(Shared {
+            shared: Arc::new(PeersState {
                 cluster_id: options.cluster_id.clone(),
                 node_id: options.node_id,
                 incarnation: options.incarnation,

@@ -8,7 +8,7 @@ use reqwest::header::{
     CONNECTION, CONTENT_LENGTH, HOST, HeaderMap, HeaderName, HeaderValue, TRANSFER_ENCODING,
 };
 use serde_json::{Value as Json, json};
-use tidegate_expression::{Ambient, Lookup, Scope, Segment, Value};
+use tidegate_expression::{Lookup, Scope, Segment, TimeAndRandom, Value};
 use tidegate_freemarker::Template;
 use tidegate_model::{
     Violation,
@@ -182,13 +182,13 @@ impl Scope for Renderer {
             })
     }
 
-    fn ambient(&self) -> &dyn Ambient {
+    fn time_and_random(&self) -> &dyn TimeAndRandom {
         self
     }
 }
 
 /// Every attempt sends the same body.
-impl Ambient for Renderer {
+impl TimeAndRandom for Renderer {
     fn now_ms(&self) -> u64 {
         self.now_ms
     }

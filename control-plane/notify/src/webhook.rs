@@ -2,7 +2,7 @@
 
 use std::net::{IpAddr, SocketAddr};
 
-use reqwest::{RequestBuilder, header::CONTENT_TYPE, redirect::Policy};
+use reqwest::{RequestBuilder, header::CONTENT_TYPE};
 use tidegate_model::notifier::Event;
 use tidegate_net::{AddressRule, AllowedNetworks, ForbiddenAddress, Trust, http_client};
 use tidegate_sealing::webhook::{ID, SIGNATURE, SigningSecret, TIMESTAMP, sign};

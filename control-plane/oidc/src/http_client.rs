@@ -4,7 +4,7 @@ use std::{pin::Pin, time::Duration};
 
 use http::StatusCode;
 use openidconnect::{AsyncHttpClient, HttpRequest, HttpResponse};
-use reqwest::{Certificate, redirect::Policy};
+use reqwest::Certificate;
 use tidegate_net::{Trust, http_client};
 use url::Url;
 

@@ -22,7 +22,7 @@ mod media_files;
 mod openapi;
 mod operation;
 mod ownership;
-mod page;
+mod paging;
 mod paths;
 mod portal;
 mod response;

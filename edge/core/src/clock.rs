@@ -6,15 +6,15 @@ use std::{
 };
 
 use rand::RngCore as _;
-use tidegate_expression::Ambient;
+use tidegate_expression::TimeAndRandom;
 
 /// The system's clocks and a thread-local generator.
 #[derive(Debug, Clone, Copy, Default)]
-pub struct SystemAmbient;
+pub struct SystemTimeAndRandom;
 
 static STARTED: OnceLock<Instant> = OnceLock::new();
 
-impl Ambient for SystemAmbient {
+impl TimeAndRandom for SystemTimeAndRandom {
     fn now_ms(&self) -> u64 {
         now_ms()
     }

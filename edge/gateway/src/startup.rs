@@ -32,7 +32,7 @@ use crate::{
     addresses::{Endpoints, announce},
     analytics::{Analytics, AnalyticsThread},
     cache::{
-        Boot, Cache, CacheWriter, Part,
+        Cache, CacheWriter, CachedState, Part,
         disk::{FileSystem, replace},
     },
     cache_retry,
@@ -161,7 +161,7 @@ fn prepare_process(config: &Config, planes: &DataPlanes) -> anyhow::Result<Runti
 fn activation(
     node: &NodeInfo,
     member: &Membership,
-    boot: &Boot,
+    boot: &CachedState,
     planes: &DataPlanes,
     secrets: &Secrets,
     exporter: Option<&Exporter>,
@@ -252,7 +252,7 @@ impl RelayPort {
 fn relay_port(
     config: &Config,
     runtime: &Runtime,
-    boot: &Boot,
+    boot: &CachedState,
     drain: CancellationToken,
 ) -> anyhow::Result<Option<RelayPort>> {
     let Some(address) = config.listen.relay else {
@@ -432,7 +432,7 @@ fn control_runtime() -> io::Result<Runtime> {
 
 /// Compiles and activates the cached view, if it is servable.
 fn activate_cached(
-    boot: &Boot,
+    boot: &CachedState,
     activation: &Activation,
     state: &NodeState,
     cache: &mut CacheWriter,
@@ -460,7 +460,7 @@ fn session(
     config: &Config,
     member: &Membership,
     endpoints: &Endpoints,
-    boot: Boot,
+    boot: CachedState,
     rejections: Vec<edge::ObjectRejection>,
 ) -> EdgeSession {
     let boot_id = uuid::Uuid::new_v4();
@@ -474,7 +474,7 @@ fn session(
         addresses: endpoints.by_name(),
         trusts_all_clients: config.forwarding.trusted.is_none(),
     };
-    let boot = edge::Boot {
+    let boot = edge::StartupState {
         info,
         pin: member.pin(),
         trust: boot.trust,

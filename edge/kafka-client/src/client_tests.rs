@@ -4,7 +4,7 @@ use std::{sync::Arc, time::Duration};
 
 use bytes::Buf as _;
 use futures::FutureExt as _;
-use tidegate_expression::{Ambient, Lookup, Scope, Segment};
+use tidegate_expression::{Lookup, Scope, Segment, TimeAndRandom};
 use tidegate_kafka_codec::{
     records::Compression,
     typed::{
@@ -28,7 +28,7 @@ use crate::{
 #[derive(Debug)]
 struct Nothing;
 
-impl Ambient for Nothing {
+impl TimeAndRandom for Nothing {
     fn now_ms(&self) -> u64 {
         0
     }
@@ -44,7 +44,7 @@ impl Scope for Nothing {
     fn lookup(&self, _variable: &str, _path: &[Segment]) -> Lookup {
         Lookup::Undefined
     }
-    fn ambient(&self) -> &dyn Ambient {
+    fn time_and_random(&self) -> &dyn TimeAndRandom {
         self
     }
 }

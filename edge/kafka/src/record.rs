@@ -12,7 +12,7 @@ use std::{
 use ahash::RandomState;
 use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
 use tidegate_edge_core::access_log::AccessRecord;
-use tidegate_kafka_codec::{ApiKey, Meaning, Struct, Text, Value};
+use tidegate_kafka_codec::{ApiKey, FieldRole, Struct, Text, Value};
 use uuid::Uuid;
 
 use crate::{close_reason::CloseReason, routes::KafkaApi, sessions::KafkaSession};
@@ -158,8 +158,10 @@ pub(crate) fn names<'a>(
 fn collect(body: &Struct, topic: &dyn Fn([u8; 16]) -> Option<Text>, names: &mut Vec<String>) {
     for (field, value) in body.iter() {
         let is_name = matches!(
-            field.meaning,
-            Some(Meaning::Topic | Meaning::Group | Meaning::Transaction | Meaning::Resource)
+            field.role,
+            Some(
+                FieldRole::Topic | FieldRole::Group | FieldRole::Transaction | FieldRole::Resource
+            )
         );
         let elements = value.as_list().unwrap_or(std::slice::from_ref(value));
         for element in elements {
@@ -168,7 +170,7 @@ fn collect(body: &Struct, topic: &dyn Fn([u8; 16]) -> Option<Text>, names: &mut 
                 Value::Text(text) if is_name => {
                     names.push(text.chars().take(NAME_CHARS_MAX).collect());
                 }
-                Value::Uuid(_) if field.meaning == Some(Meaning::TopicId) => {
+                Value::Uuid(_) if field.role == Some(FieldRole::TopicId) => {
                     names.extend(element.as_id().map(|id| match topic(id) {
                         Some(name) => name.to_string(),
                         // As Kafka's tools write it.

@@ -10,7 +10,7 @@ use std::{
 use ahash::RandomState;
 use parking_lot::Mutex;
 use tidegate_kafka_codec::{
-    Meaning, Struct, Value,
+    FieldRole, Struct, Value,
     records::{Chunk, chunks},
 };
 
@@ -156,10 +156,10 @@ impl Produced {
 
     /// Hashes the name or ID of a topic.
     fn hash(&self, topic: &Struct) -> u64 {
-        match topic.by_meaning(Meaning::Topic) {
+        match topic.by_role(FieldRole::Topic) {
             Some(Value::Text(name)) => self.0.hasher().hash_one(name.as_bytes()),
             _ => {
-                let id = topic.by_meaning(Meaning::TopicId).and_then(Value::as_id);
+                let id = topic.by_role(FieldRole::TopicId).and_then(Value::as_id);
                 self.0.hasher().hash_one(id.unwrap_or_default())
             }
         }

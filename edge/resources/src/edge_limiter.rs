@@ -1,10 +1,14 @@
 //! Edge-local rate limiter, and its monotonic clock.
 
-use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
-use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
+use std::{
+    sync::{
+        Arc,
+        atomic::{AtomicU64, Ordering},
+    },
+    time::{Duration, Instant, SystemTime, UNIX_EPOCH},
+};
 
-use tidegate_policy::{Decision, LimitRequest, Limiter, LocalLimiter, Take};
+use tidegate_policy::{Decision, LimitCheck, LimitRequest, Limiter, LocalLimiter};
 
 /// Tolerated difference between the two clocks, which are not read at the same instant.
 const JITTER_MS: u64 = 100;
@@ -112,12 +116,12 @@ impl EdgeLimiter {
 }
 
 impl Limiter for EdgeLimiter {
-    fn take(&self, request: &LimitRequest<'_>) -> Take {
-        Take::Decided(self.take_now(request))
+    fn take(&self, request: &LimitRequest<'_>) -> LimitCheck {
+        LimitCheck::Decided(self.take_now(request))
     }
 
-    fn charge(&self, request: &LimitRequest<'_>) -> Take<Duration> {
-        Take::Decided(self.charge_now(request))
+    fn charge(&self, request: &LimitRequest<'_>) -> LimitCheck<Duration> {
+        LimitCheck::Decided(self.charge_now(request))
     }
 }
 

@@ -1,15 +1,12 @@
 //! `auth-provider-http-resource`: authenticates users against an HTTP service.
 
-use std::collections::BTreeMap;
-use std::sync::Arc;
+use std::{collections::BTreeMap, sync::Arc};
 
-use base64::Engine as _;
-use base64::engine::general_purpose::STANDARD;
+use base64::{Engine as _, engine::general_purpose::STANDARD};
 use bytes::Bytes;
-use http::header::AUTHORIZATION;
-use http::{HeaderName, HeaderValue, Method, Request, Response, Uri};
+use http::{HeaderName, HeaderValue, Method, Request, Response, Uri, header::AUTHORIZATION};
 use tidegate_expression::{
-    Ambient, Condition, Lookup, Scope, Segment, Template, Text, Value, ValueMap,
+    Condition, Lookup, Scope, Segment, Template, Text, TimeAndRandom, Value, ValueMap,
 };
 use tidegate_policies::resources::{CallMethod, HttpUsersConfig};
 use tidegate_policy::{
@@ -111,7 +108,7 @@ impl AuthenticationProvider for HttpUsers {
                 user: user.into(),
                 password: password.into(),
                 response: None,
-                ambient: Arc::clone(&services.ambient),
+                time_and_random: Arc::clone(&services.time_and_random),
             };
             let call = OutboundCall {
                 request: self.request(&scope)?,
@@ -150,7 +147,7 @@ struct AuthScope {
     user: Text,
     password: Text,
     response: Option<Value>,
-    ambient: Arc<dyn Ambient>,
+    time_and_random: Arc<dyn TimeAndRandom>,
 }
 
 impl Scope for AuthScope {
@@ -163,8 +160,8 @@ impl Scope for AuthScope {
         }
     }
 
-    fn ambient(&self) -> &dyn Ambient {
-        &*self.ambient
+    fn time_and_random(&self) -> &dyn TimeAndRandom {
+        &*self.time_and_random
     }
 }
 

@@ -1,12 +1,15 @@
 //! `cache`: values in the memory of this edge.
 
-use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
-use std::time::Duration;
+use std::{
+    sync::{
+        Arc,
+        atomic::{AtomicU64, Ordering},
+    },
+    time::Duration,
+};
 
 use bytes::Bytes;
-use quick_cache::Weighter;
-use quick_cache::sync::Cache as Entries;
+use quick_cache::{Weighter, sync::Cache as Entries};
 use tidegate_policies::resources::CacheConfig;
 use tidegate_policy::{BoxFuture, Cache, ResourceError, Services};
 
@@ -111,7 +114,7 @@ impl Cache for MemoryCache {
         key: &'a str,
         services: &'a Services,
     ) -> BoxFuture<'a, Result<Option<Bytes>, ResourceError>> {
-        let found = self.find(key, services.ambient.now_ms());
+        let found = self.find(key, services.time_and_random.now_ms());
         Box::pin(std::future::ready(Ok(found)))
     }
 
@@ -122,7 +125,7 @@ impl Cache for MemoryCache {
         time_to_live: Option<Duration>,
         services: &'a Services,
     ) -> BoxFuture<'a, Result<(), ResourceError>> {
-        self.store(key, value, time_to_live, services.ambient.now_ms());
+        self.store(key, value, time_to_live, services.time_and_random.now_ms());
         Box::pin(std::future::ready(Ok(())))
     }
 

@@ -3,21 +3,21 @@
 //! Requests that arrive while a batch is in flight form the next one. Each batch is one script
 //! call, so that reading, comparing and incrementing are atomic.
 
-use std::fmt;
-use std::sync::Arc;
-use std::time::Duration;
+use std::{fmt, sync::Arc, time::Duration};
 
-use redis::aio::MultiplexedConnection;
-use redis::{AsyncConnectionConfig, ErrorKind, RedisError, ServerErrorKind};
-use tidegate_policy::{
-    DEBT_WINDOWS_MAX, Decision, LimitRequest, Limiter, Mode, OwnerBackoff, RateLimitStatus, Take,
-    UNCOUNTED_PAUSE, Unreachable,
+use redis::{
+    AsyncConnectionConfig, ErrorKind, RedisError, ServerErrorKind, aio::MultiplexedConnection,
 };
-use tokio::sync::{mpsc, oneshot};
-use tokio::time::{sleep, timeout};
+use tidegate_policy::{
+    DEBT_WINDOWS_MAX, Decision, LimitCheck, LimitRequest, Limiter, Mode, OwnerBackoff,
+    RateLimitStatus, UNCOUNTED_PAUSE, Unreachable,
+};
+use tokio::{
+    sync::{mpsc, oneshot},
+    time::{sleep, timeout},
+};
 
-use crate::redis_servers::Servers;
-use crate::{EdgeLimiter, MonotonicClock};
+use crate::{EdgeLimiter, MonotonicClock, redis_servers::Servers};
 
 /// Timeout for connecting and for any response; no request waits for it.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
@@ -227,7 +227,7 @@ impl RedisLimiter {
 }
 
 impl Limiter for RedisLimiter {
-    fn take(&self, request: &LimitRequest<'_>) -> Take {
+    fn take(&self, request: &LimitRequest<'_>) -> LimitCheck {
         if request.mode == Mode::Local {
             return self.local.take(request);
         }
@@ -235,10 +235,10 @@ impl Limiter for RedisLimiter {
         let otherwise = self.fallback(request);
         let sent_ms = self.clock.now_ms();
         let Some(counted) = self.submit(request, false) else {
-            return Take::Decided(otherwise);
+            return LimitCheck::Decided(otherwise);
         };
         let clock = self.clock.clone();
-        Take::Waiting(Box::pin(async move {
+        LimitCheck::Waiting(Box::pin(async move {
             counted.await.map_or(otherwise, |counted| Decision {
                 is_allowed: counted.is_allowed,
                 status: Some(RateLimitStatus {
@@ -249,7 +249,7 @@ impl Limiter for RedisLimiter {
         }))
     }
 
-    fn charge(&self, request: &LimitRequest<'_>) -> Take<Duration> {
+    fn charge(&self, request: &LimitRequest<'_>) -> LimitCheck<Duration> {
         if request.mode == Mode::Local {
             return self.local.charge(request);
         }
@@ -259,10 +259,10 @@ impl Limiter for RedisLimiter {
             Unreachable::LastLease { .. } => self.local.charge_now(request),
         };
         let Some(counted) = self.submit(request, true) else {
-            return Take::Decided(otherwise);
+            return LimitCheck::Decided(otherwise);
         };
         let length_ms = request.window.length_ms(request.now_ms);
-        Take::Waiting(Box::pin(async move {
+        LimitCheck::Waiting(Box::pin(async move {
             counted.await.map_or(otherwise, |counted| {
                 // Wait until the last window that the charge fills begins.
                 Duration::from_millis(counted.left_ms.saturating_sub(length_ms))
@@ -454,8 +454,10 @@ fn complete_batch(batch: &mut Vec<CountRequest>, values: &[u64]) {
 mod tests {
     use std::io;
 
-    use tokio::io::{AsyncBufReadExt as _, AsyncWriteExt as _, BufReader};
-    use tokio::net::TcpListener;
+    use tokio::{
+        io::{AsyncBufReadExt as _, AsyncWriteExt as _, BufReader},
+        net::TcpListener,
+    };
 
     use super::*;
 

@@ -7,23 +7,28 @@
     reason = "a test fails by panicking"
 )]
 
-use std::io;
-use std::net::{Ipv4Addr, Shutdown, TcpListener, TcpStream};
-use std::process::Command;
-use std::rc::Rc;
-use std::sync::atomic::{AtomicU16, Ordering};
-use std::sync::{Arc, Mutex, mpsc};
-use std::thread;
-use std::time::Duration;
+use std::{
+    io,
+    net::{Ipv4Addr, Shutdown, TcpListener, TcpStream},
+    process::Command,
+    rc::Rc,
+    sync::{
+        Arc, Mutex,
+        atomic::{AtomicU16, Ordering},
+        mpsc,
+    },
+    thread,
+    time::Duration,
+};
 
 use bytes::Bytes;
 use serde_json::{Value, json};
 use tidegate_edge_resources::{EdgeLimiter, RedisLimiter, build};
-use tidegate_expression::{Ambient, Lookup, Scope, Segment};
+use tidegate_expression::{Lookup, Scope, Segment, TimeAndRandom};
 use tidegate_model::api::Resource;
 use tidegate_policy::{
-    BoxFuture, CallError, Decision, HttpClient, LaneTask, LimitRequest, Limiter as _, Mode,
-    OutboundCall, Overloaded, ResourceError, Resources, Services, SlowLane, Take, Unreachable,
+    BoxFuture, CallError, Decision, HttpClient, LaneTask, LimitCheck, LimitRequest, Limiter as _,
+    Mode, OutboundCall, Overloaded, ResourceError, Resources, Services, SlowLane, Unreachable,
     Window,
 };
 use tidegate_testkit::Server;
@@ -31,7 +36,7 @@ use tidegate_testkit::Server;
 #[derive(Debug)]
 struct Clock;
 
-impl Ambient for Clock {
+impl TimeAndRandom for Clock {
     fn now_ms(&self) -> u64 {
         0
     }
@@ -67,7 +72,7 @@ impl Scope for EmptyScope {
         Lookup::Undefined
     }
 
-    fn ambient(&self) -> &dyn Ambient {
+    fn time_and_random(&self) -> &dyn TimeAndRandom {
         &self.0
     }
 }
@@ -209,8 +214,8 @@ fn local_limiter() -> EdgeLimiter {
 
 async fn decided(limiter: &RedisLimiter, request: &LimitRequest<'_>) -> Decision {
     match limiter.take(request) {
-        Take::Decided(decision) => decision,
-        Take::Waiting(decision) => decision.await,
+        LimitCheck::Decided(decision) => decision,
+        LimitCheck::Waiting(decision) => decision.await,
     }
 }
 
@@ -269,7 +274,7 @@ fn edges_keep_a_limit_together_in_redis() {
                     let lost = limit(1, 60_000, unreachable);
                     // The first may find out.
                     decided(&edges[0], &lost).await;
-                    let Take::Decided(decision) = edges[0].take(&lost) else {
+                    let LimitCheck::Decided(decision) = edges[0].take(&lost) else {
                         panic!("requests do not wait for an unreachable Redis");
                     };
                     assert_eq!(decision.is_allowed, is_allowed, "{unreachable:?}");

@@ -1,14 +1,15 @@
 //! Forwards interim responses, such as `103 Early Hints` (RFC 8297), from an endpoint to the
 //! client.
 
-use std::cell::RefCell;
-use std::rc::Rc;
+use std::{cell::RefCell, rc::Rc};
 
 use http::{HeaderName, StatusCode, Version, header::LINK};
 use tidegate_policy::Headers;
 
-use crate::expectation::Expectation;
-use crate::h1::{Wire, interim_head};
+use crate::{
+    expectation::Expectation,
+    h1::{Http1Stream, interim_head},
+};
 
 /// The request mode that browsers send (Fetch Metadata Request Headers).
 static SEC_FETCH_MODE: HeaderName = HeaderName::from_static("sec-fetch-mode");
@@ -47,7 +48,7 @@ impl InterimResponses {
 
     /// Appends the buffered responses to the connection's output.
     #[inline]
-    pub(crate) fn move_to(&self, wire: &Wire) {
+    pub(crate) fn move_to(&self, wire: &Http1Stream) {
         if let Some(heads) = &self.heads
             && !heads.borrow().is_empty()
         {

@@ -11,7 +11,7 @@ use tidegate_proto::admin::v1::{
 };
 use tonic::{Code, Status};
 
-use super::shared::Shared;
+use super::shared::WorkloadState;
 use crate::access::{Client, Node};
 
 const NAME: &str = "Numbered";
@@ -78,7 +78,7 @@ async fn etag(client: &mut Client) -> Result<String, Status> {
 }
 
 /// Deploys while clients write.
-pub(super) async fn run(shared: &Shared, upstream: &str) {
+pub(super) async fn run(shared: &WorkloadState, upstream: &str) {
     let mut client = shared.access.client();
     while shared.is_writing() {
         match shared.deployments.next(&mut client, upstream).await {

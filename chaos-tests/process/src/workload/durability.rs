@@ -16,7 +16,7 @@ use tidegate_proto::admin::v1::{
 };
 use tonic::Status;
 
-use super::shared::Shared;
+use super::shared::WorkloadState;
 use crate::access::{Client, Node};
 
 /// Names and IDs of acknowledged creates.
@@ -27,7 +27,7 @@ pub(super) struct Acknowledged {
 }
 
 /// Creates `count` applications without pausing.
-pub(super) async fn burst(shared: &Shared, count: u64) {
+pub(super) async fn burst(shared: &WorkloadState, count: u64) {
     let mut client = shared.access.client();
     for _ in 0..count {
         let next = shared.durability.next.fetch_add(1, Ordering::Relaxed);
@@ -35,7 +35,7 @@ pub(super) async fn burst(shared: &Shared, count: u64) {
     }
 }
 
-async fn create_and_record(shared: &Shared, client: &mut Client, name: &str) {
+async fn create_and_record(shared: &WorkloadState, client: &mut Client, name: &str) {
     match create(client, name).await {
         Ok(created) => {
             shared.acknowledged();
@@ -46,7 +46,7 @@ async fn create_and_record(shared: &Shared, client: &mut Client, name: &str) {
 }
 
 /// Creates applications in a loop, occasionally repeating the last call.
-pub(super) async fn run(shared: &Shared) {
+pub(super) async fn run(shared: &WorkloadState) {
     let mut client = shared.access.client();
     while shared.is_writing() {
         let next = shared.durability.next.fetch_add(1, Ordering::Relaxed);
@@ -76,7 +76,7 @@ async fn create(client: &mut Client, name: &str) -> Result<Application, Status> 
 }
 
 impl Acknowledged {
-    fn record(&self, shared: &Shared, name: &str, id: &str) {
+    fn record(&self, shared: &WorkloadState, name: &str, id: &str) {
         let mut created = self.created.lock().unwrap_or_else(PoisonError::into_inner);
         let first = created
             .entry(name.to_owned())

@@ -11,7 +11,7 @@ use tidegate_sim::check::history::Operation;
 use tidegate_wire::status::conflict_of;
 use tonic::{Response, Status};
 
-use super::shared::Shared;
+use super::shared::WorkloadState;
 use crate::access::{Client, Node};
 
 /// Kept small so that clients conflict.
@@ -40,7 +40,7 @@ pub(super) async fn create(client: &mut Client) -> Result<(), Status> {
 }
 
 /// Runs one register client.
-pub(super) async fn run(shared: &Shared) {
+pub(super) async fn run(shared: &WorkloadState) {
     let mut client = shared.access.client();
     let mut seen: Option<Application> = None;
     while shared.is_writing() {
@@ -58,7 +58,7 @@ pub(super) async fn run(shared: &Shared) {
     }
 }
 
-async fn write(shared: &Shared, client: &mut Client, name: &str, value: u64) {
+async fn write(shared: &WorkloadState, client: &mut Client, name: &str, value: u64) {
     let call = shared.history.call(name, Operation::Write(value));
     match update(client, name, value, "").await {
         Ok(_) => {
@@ -73,7 +73,7 @@ async fn write(shared: &Shared, client: &mut Client, name: &str, value: u64) {
 }
 
 /// Compares and swaps against the version last read.
-async fn swap(shared: &Shared, client: &mut Client, last_read: &Application, value: u64) {
+async fn swap(shared: &WorkloadState, client: &mut Client, last_read: &Application, value: u64) {
     let swap = |done| Operation::Swap {
         expected: value_of(last_read),
         value,
@@ -116,7 +116,7 @@ async fn update(
     client.call_with_retry(update).await
 }
 
-async fn read(shared: &Shared, client: &mut Client, name: &str) -> Option<Application> {
+async fn read(shared: &WorkloadState, client: &mut Client, name: &str) -> Option<Application> {
     let call = shared.history.call(name, Operation::Read(None));
     match client.call_any(get(name)).await {
         Ok(found) => {
@@ -134,7 +134,7 @@ async fn read(shared: &Shared, client: &mut Client, name: &str) -> Option<Applic
 
 /// Reads every register from one node to complete the history.
 pub(super) async fn read_all_at(
-    shared: &Shared,
+    shared: &WorkloadState,
     client: &mut Client,
     node: SocketAddr,
 ) -> Result<(), Status> {

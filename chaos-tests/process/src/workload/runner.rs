@@ -18,7 +18,7 @@ use tokio::runtime::{Builder, Runtime};
 
 use super::{
     deployments, durability, registers,
-    shared::{BURST_CLIENTS, Shared, Writes},
+    shared::{BURST_CLIENTS, WorkloadState, Writes},
     traffic::{self, Target},
 };
 use crate::{access::Access, timeline::Timeline};
@@ -49,7 +49,7 @@ pub struct Totals {
 /// A running client workload.
 #[derive(Debug)]
 pub struct Workload {
-    shared: Arc<Shared>,
+    shared: Arc<WorkloadState>,
     runtime: Runtime,
     upstream: String,
     targets: Vec<Target>,
@@ -70,7 +70,7 @@ impl Workload {
             newest: Instant::now(),
             longest_pause: Duration::ZERO,
         };
-        let shared = Arc::new(Shared {
+        let shared = Arc::new(WorkloadState {
             access,
             timeline,
             history: History::default(),
@@ -134,7 +134,7 @@ impl Workload {
         join(&mut self.writers)
     }
 
-    fn spawn(&mut self, client: impl AsyncFnOnce(&Shared) + Send + 'static) {
+    fn spawn(&mut self, client: impl AsyncFnOnce(&WorkloadState) + Send + 'static) {
         let shared = Arc::clone(&self.shared);
         let thread = thread::spawn(move || match runtime() {
             Ok(runtime) => runtime.block_on(client(&shared)),

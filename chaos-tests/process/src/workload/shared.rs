@@ -24,7 +24,7 @@ const CALL_INTERVAL: Duration = Duration::from_millis(15);
 
 /// State shared by all clients of a run.
 #[derive(Debug)]
-pub(super) struct Shared {
+pub(super) struct WorkloadState {
     pub(super) access: Access,
     pub(super) timeline: Arc<Timeline>,
     pub(super) history: History,
@@ -48,7 +48,7 @@ pub(super) struct Writes {
     pub(super) longest_pause: Duration,
 }
 
-impl Shared {
+impl WorkloadState {
     /// Returns true while control-plane clients should run.
     pub(super) fn is_writing(&self) -> bool {
         self.is_writing.load(Ordering::Relaxed)

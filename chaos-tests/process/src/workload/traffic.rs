@@ -15,7 +15,7 @@ use tidegate_testkit::http::{self, Response};
 
 use super::{
     deployments::{HEADERS, PATH},
-    shared::Shared,
+    shared::WorkloadState,
 };
 
 /// Interval between requests across all edges: short enough to see every deployment, long enough to
@@ -34,7 +34,7 @@ pub struct Target {
 }
 
 /// Sends requests to one of `edges` edges until the run is done.
-pub(super) fn run(shared: &Shared, target: &Target, edges: u32) {
+pub(super) fn run(shared: &WorkloadState, target: &Target, edges: u32) {
     let (pause, mut newest) = (PAUSE * edges, 0);
     while !shared.is_done() {
         let outages = target.outages.load(Ordering::SeqCst);

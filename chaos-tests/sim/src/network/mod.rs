@@ -8,6 +8,6 @@ mod stream;
 
 pub use self::{
     links::{Address, Conditions, Delivery, EDGES, Network},
-    rpc::{Endpoints, Wire, raft_address},
+    rpc::{Endpoints, NodeNetwork, raft_address},
     stream::{Duplex, pipe},
 };

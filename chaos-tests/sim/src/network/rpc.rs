@@ -53,7 +53,7 @@ impl Endpoints {
 
 /// The network as one node sees it.
 #[derive(Debug, Clone)]
-pub struct Wire {
+pub struct NodeNetwork {
     /// The node.
     pub from: Address,
     /// The links.
@@ -68,7 +68,7 @@ pub fn raft_address(node: Address) -> String {
     format!("node-{node}:7401")
 }
 
-impl Connect for Wire {
+impl Connect for NodeNetwork {
     fn connect(&self, address: &str) -> Result<Transport, Error> {
         let node = address
             .strip_prefix("node-")
@@ -84,7 +84,7 @@ impl Connect for Wire {
     }
 }
 
-impl Wire {
+impl NodeNetwork {
     async fn exchange(
         &self,
         to: Address,

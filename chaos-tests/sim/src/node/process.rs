@@ -9,7 +9,7 @@ use tokio::time::sleep;
 use super::{directory::Directory, disk, views::Views};
 use crate::{
     injected_bug::InjectedBug,
-    network::{Address, Wire, raft_address},
+    network::{Address, NodeNetwork, raft_address},
     rollouts::leader,
     scheduler::Host,
     world::World,
@@ -82,7 +82,7 @@ impl Node {
         host.run(write_log(world.clone(), writer));
         let io = NodeIo {
             storage,
-            connect: Arc::new(Wire {
+            connect: Arc::new(NodeNetwork {
                 from: id,
                 network: world.network.clone(),
                 endpoints: world.endpoints.clone(),

@@ -7,7 +7,7 @@ use bytes::Bytes;
 use futures::future::BoxFuture;
 use tidegate_consensus::{Consensus, ProposeError};
 use tidegate_control_access::Principal;
-use tidegate_state::{Reply, ResourceKind, StateReader, Txn, query};
+use tidegate_state::{Reply, ResourceKind, StateReader, Txn};
 use tidegate_telemetry::clock::now_ms;
 use tidegate_tracer::Tracer;
 use tokio::{
@@ -38,13 +38,13 @@ type Prepare =
 #[derive(Clone)]
 pub struct Store {
     consensus: Consensus,
-    shared: Arc<Shared>,
+    shared: Arc<StoreState>,
     /// Whether reads run inline instead of on a blocking thread.
     is_inline: bool,
 }
 
 /// State shared by all calls of a node.
-struct Shared {
+struct StoreState {
     write_locks: KeyedLock,
     reads: Arc<Semaphore>,
     tracer: Option<Tracer>,
@@ -66,7 +66,7 @@ impl Store {
         audit: AuditSettings,
         tracer: Option<Tracer>,
     ) -> Self {
-        let shared = Shared {
+        let shared = StoreState {
             write_locks: KeyedLock::default(),
             reads: Arc::new(Semaphore::new(READS_MAX)),
             tracer,

@@ -2,7 +2,7 @@
 
 use std::{fmt, time::Duration};
 
-use reqwest::{Method, header::CONTENT_TYPE, redirect::Policy};
+use reqwest::{Method, header::CONTENT_TYPE};
 use serde_json::Value;
 use tidegate_net::{Trust, http_client};
 

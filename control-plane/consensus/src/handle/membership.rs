@@ -11,7 +11,7 @@ use tidegate_proto::raft::v1::{ClusterStamp, DismissRequest};
 use tokio::time::Instant;
 use tonic::Request;
 
-use super::node::{Consensus, Shared};
+use super::node::{Consensus, NodeState};
 use crate::{
     error::{Error, MembershipChangeError},
     members::{self, MemberChange},
@@ -81,7 +81,7 @@ impl Consensus {
     /// Fails if there is no leader, or no voter takes over in time.
     pub fn transfer_leader(&self, to: Option<u64>) -> BoxFuture<'_, Result<(), Error>> {
         Box::pin(async move {
-            let Shared {
+            let NodeState {
                 raft,
                 peers,
                 status,
@@ -103,7 +103,7 @@ impl Consensus {
         timeout: Duration,
     ) -> BoxFuture<'a, Result<(), MembershipChangeError>> {
         Box::pin(async move {
-            let Shared {
+            let NodeState {
                 raft, peers, tasks, ..
             } = &*self.shared;
             let deadline = Instant::now() + timeout;
@@ -116,7 +116,7 @@ impl Consensus {
     /// # Errors
     /// Fails if the node does not respond in time.
     pub async fn notify_removed(&self, node: &Member) -> Result<(), Error> {
-        let Shared { peers, .. } = &*self.shared;
+        let NodeState { peers, .. } = &*self.shared;
         let mut client = peers.client(TrafficClass::Request, node.id, &node.raft_address)?;
         let mut request = Request::new(DismissRequest {
             stamp: peers.stamp_for(node.id),

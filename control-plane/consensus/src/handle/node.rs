@@ -29,10 +29,10 @@ const STOP_TIMEOUT: Duration = Duration::from_secs(5);
 /// Handle to this node's Raft instance. Clones share it.
 #[derive(Clone)]
 pub struct Consensus {
-    pub(super) shared: Arc<Shared>,
+    pub(super) shared: Arc<NodeState>,
 }
 
-pub(super) struct Shared {
+pub(super) struct NodeState {
     pub(super) raft: Raft<TypeConfig, StateMachine>,
     pub(super) state: StateDb,
     pub(super) snapshots: SnapshotStore,
@@ -112,7 +112,7 @@ impl Consensus {
     /// Returns the peer service, to be served on the Raft port over mutual TLS.
     #[must_use]
     pub fn raft_service(&self) -> RaftServiceServer<RaftEndpoint> {
-        let Shared {
+        let NodeState {
             raft,
             peers,
             snapshots,

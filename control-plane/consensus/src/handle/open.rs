@@ -8,7 +8,7 @@ use tidegate_storage::{LogLimits, Storage};
 use tidegate_telemetry::tasks::Tasks;
 use tokio::sync::{Semaphore, broadcast, mpsc, watch};
 
-use super::node::{Consensus, Shared};
+use super::node::{Consensus, NodeState};
 use crate::{
     admission,
     check_quorum::QuorumTracker,
@@ -166,7 +166,7 @@ impl Consensus {
         tasks.spawn("replica check", comparing);
         let incoming = Arc::new(Semaphore::new(1));
         tasks.spawn("disk space", Arc::clone(&reserve).watch());
-        let shared = Shared {
+        let shared = NodeState {
             raft,
             state,
             snapshots,

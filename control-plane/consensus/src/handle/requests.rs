@@ -8,7 +8,7 @@ use futures::future::BoxFuture;
 use tidegate_state::{Reply, Txn};
 use tokio::{sync::oneshot, time::Instant};
 
-use super::node::{Consensus, Shared};
+use super::node::{Consensus, NodeState};
 use crate::{
     attempt::with_deadline,
     error::{ProposeError, ReadError},
@@ -34,7 +34,7 @@ impl Consensus {
                 txn.idempotency_key = uuid::Uuid::new_v4().to_string();
             }
             let deadline = Instant::now() + timeout;
-            let Shared {
+            let NodeState {
                 raft,
                 forwarder,
                 reserve,
@@ -80,7 +80,7 @@ impl Consensus {
         timeout: Duration,
     ) -> BoxFuture<'a, Result<Option<Reply>, ProposeError>> {
         Box::pin(async move {
-            let Shared {
+            let NodeState {
                 raft,
                 forwarder,
                 reserve,

@@ -30,7 +30,7 @@ use tokio::{
 use tonic::Status;
 
 use super::{
-    service::{Shared, SyncParts},
+    service::{SyncParts, SyncState},
     view_limit::PER_EDGE_MAX,
 };
 use crate::views::LatestView;
@@ -132,7 +132,7 @@ pub(super) struct Admitted {
 ///
 /// An edge that is rejected for its own settings is listed with the reason.
 pub(super) async fn admit(
-    shared: &Shared,
+    shared: &SyncState,
     identity: &EdgeIdentity,
     hello: Hello,
 ) -> Result<Admitted, AdmissionError> {
@@ -166,7 +166,7 @@ pub(super) async fn admit(
 }
 
 async fn try_admit(
-    shared: &Shared,
+    shared: &SyncState,
     identity: &EdgeIdentity,
     hello: Hello,
 ) -> Result<Admitted, AdmissionError> {
@@ -259,7 +259,7 @@ fn verify_hello(hello: ValidHello, identity: &EdgeIdentity) -> Result<ValidHello
 
 /// Waits for a permit if the edge needs a full view. All other transfers are small.
 pub(super) async fn acquire_transfer_permit(
-    shared: &Shared,
+    shared: &SyncState,
     params: &SessionParams,
 ) -> Result<Option<OwnedSemaphorePermit>, AdmissionError> {
     let newest = params.newest.as_ref();

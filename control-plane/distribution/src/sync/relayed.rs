@@ -15,7 +15,7 @@ use tokio::sync::mpsc;
 use super::{
     admission::{self, AdmissionError},
     queries::PendingQueries,
-    service::Shared,
+    service::SyncState,
 };
 
 /// Maximum number of edges per relay.
@@ -36,7 +36,7 @@ pub(super) struct RelayedEdges<'a> {
 /// The relay itself.
 #[derive(Clone)]
 struct Relay<'a> {
-    shared: &'a Shared,
+    shared: &'a SyncState,
     identity: &'a EdgeIdentity,
     view_id: String,
     /// A separate queue, not the relay's outbox: one task drives both that stream and these edges,
@@ -46,7 +46,7 @@ struct Relay<'a> {
 
 impl<'a> RelayedEdges<'a> {
     /// Creates the state for a relay without edges.
-    pub(super) fn new(shared: &'a Shared, identity: &'a EdgeIdentity, view_id: &str) -> Self {
+    pub(super) fn new(shared: &'a SyncState, identity: &'a EdgeIdentity, view_id: &str) -> Self {
         let (sender, replies) = mpsc::channel(REPLIES_MAX);
         Self {
             relay: Relay {

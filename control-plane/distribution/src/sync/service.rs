@@ -67,7 +67,7 @@ impl Default for Settings {
     }
 }
 
-pub(super) struct Shared {
+pub(super) struct SyncState {
     pub(super) parts: SyncParts,
     pub(super) recorder: RejectionRecorder,
     pub(super) view_limiter: ViewLimiter,
@@ -83,7 +83,7 @@ pub fn service(parts: SyncParts, tasks: &Tasks) -> SyncServer {
     let retirement = retirement::run(parts.consensus.clone(), views, edges);
     tasks.spawn("views retire", retirement);
     let streams = Arc::new(Semaphore::new(parts.streams_max));
-    let shared = Arc::new(Shared {
+    let shared = Arc::new(SyncState {
         parts,
         recorder,
         view_limiter: ViewLimiter::default(),
@@ -95,7 +95,7 @@ pub fn service(parts: SyncParts, tasks: &Tasks) -> SyncServer {
 }
 
 /// Starts serving a stream.
-fn open(shared: &Arc<Shared>, request: Request<Inbound>) -> Result<Outbound, Status> {
+fn open(shared: &Arc<SyncState>, request: Request<Inbound>) -> Result<Outbound, Status> {
     // It is missing only if the service is mounted without the authenticating layer.
     let identity = request.extensions().get::<EdgeIdentity>().cloned();
     let identity = identity.ok_or_else(|| Status::unauthenticated("no identity"))?;

@@ -32,7 +32,7 @@ use super::{
     queries::PendingQueries,
     rejections::EdgeRejections,
     relayed::RelayedEdges,
-    service::Shared,
+    service::SyncState,
 };
 use crate::{
     edges::{ConnectionGuard, EdgeQuery},
@@ -46,7 +46,7 @@ pub(super) type Outbox = mpsc::Sender<Result<NodeMessage, Status>>;
 
 /// Serves one stream until it closes.
 pub(super) async fn serve(
-    shared: &Shared,
+    shared: &SyncState,
     identity: EdgeIdentity,
     mut inbound: Inbound,
     outbox: Outbox,
@@ -89,7 +89,7 @@ pub(super) async fn serve(
 }
 
 async fn admit(
-    shared: &Shared,
+    shared: &SyncState,
     identity: &EdgeIdentity,
     hello: Hello,
 ) -> Result<(Admitted, Option<OwnedSemaphorePermit>), AdmissionError> {
@@ -130,7 +130,7 @@ enum Event {
 }
 
 struct Driver<'a> {
-    shared: &'a Shared,
+    shared: &'a SyncState,
     session: NodeSession,
     newest: LatestView,
     view_id: String,
@@ -160,7 +160,7 @@ struct Link {
 
 impl<'a> Driver<'a> {
     fn open(
-        shared: &'a Shared,
+        shared: &'a SyncState,
         admitted: Admitted,
         transfer_permit: Option<OwnedSemaphorePermit>,
         outbox: Outbox,
@@ -420,7 +420,7 @@ async fn reply_to(relayed: Option<&mut RelayedEdges<'_>>) -> NodeMessage {
 
 /// Resolves when the edge loses access or its stream is replaced.
 async fn closed(
-    shared: &Shared,
+    shared: &SyncState,
     identity: &EdgeIdentity,
     replaced: impl Future<Output = Status>,
 ) -> Status {
@@ -431,7 +431,7 @@ async fn closed(
 }
 
 /// Builds the input that asks the edge to switch nodes.
-fn drain(shared: &Shared) -> Input {
+fn drain(shared: &SyncState) -> Input {
     let deadline_ms = shared.parts.settings.drain.as_millis();
     Input::Drain {
         addresses: admission::other_nodes(shared.parts.consensus.status()),

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use crate::{
     input::RequestPart,
     operation::Operation,
-    page::Paging,
+    paging::Paging,
     response::{Entity, Found},
 };
 

@@ -17,7 +17,7 @@ use crate::{
     input::{Input, Nothing, RequestPart, parse_document},
     operation::Operation,
     ownership::{reset_derived_fields, shown_fields},
-    page::{Page, Paging},
+    paging::{Page, Paging},
     response::{Created, Entity, Export, Found, Manifest, NoContent, internal},
     timestamp::Timestamp,
 };

@@ -14,7 +14,7 @@ use crate::{
     caller::Caller,
     input::{Input, Nothing, RequestPart},
     operation::Operation,
-    page::{Page, Paging},
+    paging::{Page, Paging},
     response::{Created, Entity, Found, NoContent},
     timestamp::Timestamp,
 };

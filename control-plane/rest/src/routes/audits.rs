@@ -11,7 +11,7 @@ use crate::{
     caller::Caller,
     input::{Input, Nothing, RequestPart},
     operation::Operation,
-    page::{Page, Paging},
+    paging::{Page, Paging},
     paths::ORGANIZATION,
     response::Found,
     timestamp::Timestamp,

@@ -18,7 +18,7 @@ use crate::{
     caller::Caller,
     input::{Input, Nothing, RequestPart, invalid_field, parse_document},
     operation::Operation,
-    page::{Page, Paging},
+    paging::{Page, Paging},
     response::{Entity, Found},
     upload::Upload,
 };

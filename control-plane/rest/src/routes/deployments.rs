@@ -16,7 +16,7 @@ use crate::{
     caller::Caller,
     input::{Input, Nothing, Presence, RequestPart, invalid_field, parse_document},
     operation::Operation,
-    page::{Page, Paging},
+    paging::{Page, Paging},
     response::{Accepted, Entity, Export, Found, NoContent},
     timestamp::Timestamp,
 };

@@ -17,7 +17,7 @@ use crate::{
     caller::Caller,
     input::{Input, Nothing, Presence, RequestPart},
     operation::Operation,
-    page::{Page, Paging},
+    paging::{Page, Paging},
     response::{Entity, Found},
     timestamp::Timestamp,
 };

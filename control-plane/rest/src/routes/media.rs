@@ -16,7 +16,7 @@ use crate::{
     caller::Caller,
     input::{Input, Nothing, RequestPart, parse_document},
     operation::Operation,
-    page::{Page, Paging},
+    paging::{Page, Paging},
     response::{Created, Entity, Found, NoContent, Text},
     timestamp::Timestamp,
     upload::Upload,

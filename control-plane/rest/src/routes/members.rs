@@ -15,7 +15,7 @@ use crate::{
     input::{Input, Nothing, RequestPart},
     operation::Operation,
     ownership::display_name,
-    page::{Page, Paging},
+    paging::{Page, Paging},
     response::{Created, Entity, Found, NoContent},
 };
 

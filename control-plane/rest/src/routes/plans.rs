@@ -14,7 +14,7 @@ use crate::{
     definition::{Fields, ManagementDocument, NewPlanDefinition, PlanDefinition, text},
     input::{Input, Nothing, RequestPart},
     operation::Operation,
-    page::{Page, Paging},
+    paging::{Page, Paging},
     response::{Created, Entity, Found, NoContent},
 };
 

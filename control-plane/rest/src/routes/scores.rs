@@ -13,7 +13,7 @@ use crate::{
     caller::Caller,
     input::{Input, Nothing},
     operation::Operation,
-    page::{Page, Paging},
+    paging::{Page, Paging},
     response::{Accepted, Entity, Found},
     timestamp::Timestamp,
 };

@@ -24,7 +24,7 @@ use crate::{
     caller::Caller,
     input::{Input, Nothing, Presence, RequestPart},
     operation::Operation,
-    page::{Page, Paging},
+    paging::{Page, Paging},
     response::{Created, Entity, Found},
     timestamp::Timestamp,
 };

@@ -1,6 +1,6 @@
 //! Queries for assets and dynamic values.
 
-use super::{Page, Resource, page::page_of, resource};
+use super::{Page, Resource, paging::page_of, resource};
 use crate::{
     DynamicValuesRecord, ReadError, StateReader, Table,
     key::{self, Index},

@@ -1,6 +1,6 @@
 //! Queries for identities, CAs and signing keys.
 
-use super::{PAGE_MAX, Page, Resource, resource, resources};
+use super::{PAGE_MAX, Page, Resource, read::resources, resource};
 use crate::{AuthorityRecord, IdentityRecord, ReadError, SigningKeyRecord, StateReader};
 
 /// Reads an identity: `edge/<name>` or `node/<number>`.

@@ -4,9 +4,9 @@ use bytes::Bytes;
 
 use super::{
     PAGE_MAX, Page, Resource,
-    page::page_of,
-    read::{decode_resource, stored_hash},
-    resource, resources,
+    paging::page_of,
+    read::{decode_resource, resources, stored_hash},
+    resource,
 };
 use crate::{
     ClusterRecord, DeploymentRecord, Hash, KeysetRecord, LiveRecord, ManifestRecord, NodeRecord,

@@ -4,9 +4,9 @@ use bytes::Bytes;
 use prost::Message as _;
 
 use super::{
-    catalog::subscription,
-    page::{Page, page_of, text},
+    paging::{Page, page_of, text},
     record::Record,
+    resources::subscription,
 };
 use crate::{
     ReadError, StateReader, SubscriptionRecord, Table, digest::Hash, key, key::Index,

@@ -8,13 +8,13 @@ use std::{
 
 use bytes::Bytes;
 
-use super::{LogStats, store::Shared};
+use super::{LogStats, store::LogStoreState};
 use crate::{Error, LogPosition};
 
 /// A handle that reads the log; clones read independently.
 #[derive(Clone)]
 pub struct LogReader {
-    pub(super) shared: Arc<Shared>,
+    pub(super) shared: Arc<LogStoreState>,
 }
 
 impl fmt::Debug for LogReader {

@@ -28,7 +28,7 @@ use crate::{Error, LogPosition};
 pub type Completion = Box<dyn FnOnce() + Send>;
 
 /// State shared by the owner, the readers and the writer thread.
-pub(super) struct Shared {
+pub(super) struct LogStoreState {
     pub(super) backend: Box<dyn LogBackend>,
     pub(super) tail: RwLock<Tail>,
     pub(super) vote: RwLock<Option<Bytes>>,
@@ -39,7 +39,7 @@ pub(super) struct Shared {
     pub(super) write_seq: AtomicU64,
 }
 
-impl Shared {
+impl LogStoreState {
     pub(super) fn stats(&self) -> LogStats {
         LogStats {
             syncs: self.syncs.load(Ordering::Relaxed),
@@ -52,7 +52,7 @@ impl Shared {
 ///
 /// Dropping it flushes the queue and stops the writer thread.
 pub struct LogStore {
-    pub(super) shared: Arc<Shared>,
+    pub(super) shared: Arc<LogStoreState>,
     /// Committed log ID to write with the next append.
     committed: Option<Bytes>,
     queue: Option<SyncSender<Command>>,
@@ -90,7 +90,7 @@ impl LogStore {
     ) -> Result<(Self, LogWriter), Error> {
         let content = backend.content()?;
         let tail = Tail::recovered(content.purged, content.entries, limits.cache_bytes_max);
-        let shared = Arc::new(Shared {
+        let shared = Arc::new(LogStoreState {
             backend,
             tail: RwLock::new(tail),
             vote: RwLock::new(content.vote),

@@ -13,7 +13,7 @@ use std::{
 
 use bytes::Bytes;
 
-use super::{Completion, backend::LogChange, store::Shared};
+use super::{Completion, backend::LogChange, store::LogStoreState};
 use crate::{Error, LogPosition, durable};
 
 /// Maximum number of commands in one batch; the rest waits for the next fsync.
@@ -84,7 +84,7 @@ impl Command {
 
 /// The half of the log that writes. A node runs it on a thread of its own, a simulation step by step.
 pub struct LogWriter {
-    shared: Arc<Shared>,
+    shared: Arc<LogStoreState>,
     commands: Receiver<Command>,
 }
 
@@ -95,7 +95,7 @@ impl fmt::Debug for LogWriter {
 }
 
 impl LogWriter {
-    pub(super) fn new(shared: Arc<Shared>, commands: Receiver<Command>) -> Self {
+    pub(super) fn new(shared: Arc<LogStoreState>, commands: Receiver<Command>) -> Self {
         Self { shared, commands }
     }
 

@@ -32,9 +32,9 @@ pub struct CollectorSettings {
 
 /// The analytics of one edge. Clones share them.
 #[derive(Clone)]
-pub struct Collector(pub(super) Arc<Shared>);
+pub struct Collector(pub(super) Arc<CollectorState>);
 
-pub(super) struct Shared {
+pub(super) struct CollectorState {
     pub(super) settings: CollectorSettings,
     pub(super) ordinary: Budget,
     pub(super) errors: Budget,
@@ -102,7 +102,7 @@ impl Collector {
     #[must_use]
     pub fn new(settings: CollectorSettings) -> Self {
         let budget = || Budget::new(settings.records_per_second);
-        Self(Arc::new(Shared {
+        Self(Arc::new(CollectorState {
             settings,
             ordinary: budget(),
             errors: budget(),

@@ -7,7 +7,7 @@ use tidegate_model::{Api, ApiObject, api::PlanMode};
 use tidegate_policy::ApiInfo;
 
 use super::{
-    ApiRejection, Shared,
+    ApiRejection, SharedResources,
     flows::{FlowContext, compile_flows},
     metadata::{deploy_scope, info_with_resources, stale_properties},
     plans::{compile_plans, compile_push_plans, is_served},
@@ -39,7 +39,7 @@ impl<'a> ApiContext<'a> {
         object: &'a ApiObject,
         api: &'a Api,
         node: &'a NodeInfo,
-        shared: &'a Shared,
+        shared: &'a SharedResources,
         trace: Option<&'a Arc<Recorder>>,
     ) -> Self {
         Self {

@@ -9,10 +9,10 @@ use tidegate_policy::ApiInfo;
 use super::{
     rejection::ApiRejection,
     scope::DeployScope,
-    shared::{Shared, overlaid},
+    shared::{SharedResources, overlaid},
     targets::targets,
 };
-use crate::{clock::SystemAmbient, node::NodeInfo};
+use crate::{clock::SystemTimeAndRandom, node::NodeInfo};
 
 /// Organisation of every API until organisations are configured.
 const DEFAULT_ORGANIZATION: &str = "DEFAULT";
@@ -22,12 +22,12 @@ pub(super) fn deploy_scope(
     api: &Api,
     stale: &[Text],
     node: &NodeInfo,
-    shared: &Shared,
+    shared: &SharedResources,
 ) -> DeployScope {
     DeployScope {
         api: overlaid(&Arc::new(base_info(object, api)), stale, shared),
         node: node.for_policies(),
-        ambient: SystemAmbient,
+        time_and_random: SystemTimeAndRandom,
     }
 }
 

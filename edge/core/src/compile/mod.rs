@@ -20,5 +20,5 @@ pub use self::{
     plans::AccessConfig,
     rejection::{ApiRejection, ObjectRejection, catch_panic, rejection},
     scope::{DeployValues, are_same, has_same_values},
-    shared::{Inputs, Overlay, Shared},
+    shared::{Inputs, Overlay, SharedResources},
 };

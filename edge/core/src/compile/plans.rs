@@ -17,7 +17,7 @@ use super::{
     ApiContext,
     flows::{FlowContext, compile_flows, condition},
     rejection::{ApiRejection, rejection},
-    shared::{Shared, overlaid},
+    shared::{SharedResources, overlaid},
 };
 use crate::{
     flow::FlowMode,
@@ -41,7 +41,7 @@ pub(super) fn compile_access_config(
     object: &ApiObject,
     api: &Api,
     node: &NodeInfo,
-    shared: &Shared,
+    shared: &SharedResources,
 ) -> Result<Option<AccessConfig>, ApiRejection> {
     let ctx = ApiContext::new(object, api, node, shared, None);
     if !ctx.has_served_plan() {

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use tidegate_expression::{Ambient, Lookup, Scope, Segment, ValueMap};
+use tidegate_expression::{Lookup, Scope, Segment, TimeAndRandom, ValueMap};
 use tidegate_model::{Api, ApiObject, ConfigSnapshot, SharedObjects, api::Step};
 use tidegate_policies::compile_steps;
 use tidegate_policy::{ApiInfo, Chain, CompileContext, NodeInfo as PolicyNode, Phase};
@@ -12,26 +12,26 @@ use super::{
     metadata::{deploy_scope, stale_properties},
     plans::{AccessConfig, compile_access_config},
     rejection::ApiRejection,
-    shared::{ApiGroups, Shared},
+    shared::{ApiGroups, SharedResources},
 };
-use crate::{clock::SystemAmbient, node::NodeInfo};
+use crate::{clock::SystemTimeAndRandom, node::NodeInfo};
 
 /// Dictionaries and fetched properties, for expressions that are evaluated when APIs of other protocols are deployed.
 #[derive(Debug)]
-pub struct DeployValues(Shared);
+pub struct DeployValues(SharedResources);
 
 impl DeployValues {
     /// Reads the values of a configuration.
     #[must_use]
     pub fn of(snapshot: &ConfigSnapshot) -> Self {
-        Self(Shared::values_of(snapshot))
+        Self(SharedResources::values_of(snapshot))
     }
 
     /// Also reads the shared policy groups that steps may refer to. Invalid groups are reported
     /// once, where HTTP APIs are compiled.
     #[must_use]
     pub fn with_groups(snapshot: &ConfigSnapshot) -> Self {
-        Self(Shared::groups_and_values_of(snapshot))
+        Self(SharedResources::groups_and_values_of(snapshot))
     }
 
     /// Compiles the steps of one phase of a flow at `path`.
@@ -59,7 +59,7 @@ impl DeployValues {
         compile_steps(steps, &path, &ctx, &groups).map_err(ApiRejection::from)
     }
 
-    /// See [`Shared::with_resolved`].
+    /// See [`SharedResources::with_resolved`].
     ///
     /// # Errors
     /// A property cannot be decrypted, a secret cannot be evaluated, or `compile` fails.
@@ -117,7 +117,7 @@ pub fn are_same<T>(one: &[Arc<T>], other: &[Arc<T>]) -> bool {
 pub(super) struct DeployScope {
     pub(super) api: Arc<ApiInfo>,
     pub(super) node: Arc<PolicyNode>,
-    pub(super) ambient: SystemAmbient,
+    pub(super) time_and_random: SystemTimeAndRandom,
 }
 
 impl Scope for DeployScope {
@@ -137,8 +137,8 @@ impl Scope for DeployScope {
         }
     }
 
-    fn ambient(&self) -> &dyn Ambient {
-        &self.ambient
+    fn time_and_random(&self) -> &dyn TimeAndRandom {
+        &self.time_and_random
     }
 }
 

@@ -40,7 +40,7 @@ use crate::{flow::Flows, node::NodeInfo, trace::Recorder};
 
 /// The shared objects, ready for compiling APIs.
 #[derive(Debug, Clone, Default)]
-pub struct Shared {
+pub struct SharedResources {
     groups: HashMap<String, Arc<ParsedGroup>, RandomState>,
     dictionaries: Dictionaries,
     properties: HashMap<String, Arc<PropertiesObject>, RandomState>,
@@ -80,7 +80,7 @@ pub struct Overlay {
     secrets: Option<Arc<ApiSecrets>>,
 }
 
-impl Shared {
+impl SharedResources {
     /// Reads the shared objects of `snapshot`, reusing unchanged ones.
     pub fn read(
         snapshot: &ConfigSnapshot,
@@ -275,7 +275,11 @@ impl Overlay {
 }
 
 /// Returns an API's metadata as its endpoints see it at build time.
-pub(super) fn overlaid(info: &Arc<ApiInfo>, stale: &[Text], shared: &Shared) -> Arc<ApiInfo> {
+pub(super) fn overlaid(
+    info: &Arc<ApiInfo>,
+    stale: &[Text],
+    shared: &SharedResources,
+) -> Arc<ApiInfo> {
     shared.overlay_of(info.id.as_str()).apply(info, stale)
 }
 
@@ -299,7 +303,7 @@ fn merged(defined: &ValueMap, stale: &[Text], fetched: &BTreeMap<String, String>
 #[derive(Debug)]
 pub(super) struct ApiGroups<'a> {
     pub(super) references: &'a BTreeMap<String, String>,
-    pub(super) shared: &'a Shared,
+    pub(super) shared: &'a SharedResources,
 }
 
 impl PolicyGroups for ApiGroups<'_> {
@@ -375,7 +379,7 @@ fn try_group(
 /// Compiles the organisation's flows that are for this edge.
 fn read_platform(
     snapshot: &ConfigSnapshot,
-    previous: Option<&Shared>,
+    previous: Option<&SharedResources>,
     node: &NodeInfo,
     rejected: &mut Vec<ObjectRejection>,
 ) -> Arc<Platform> {

@@ -2,7 +2,6 @@
 
 use std::{cell::Cell, rc::Rc, sync::Arc, time::Duration};
 
-use rand::Rng as _;
 use tidegate_edge_transport::upstream::UpstreamPools;
 use tidegate_net::Backoff;
 use tokio::time::Instant;

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use serde_json::json;
-use tidegate_expression::{Ambient, Lookup, Scope, Segment};
+use tidegate_expression::{Lookup, Scope, Segment, TimeAndRandom};
 use tidegate_model::api::Service;
 
 use super::{
@@ -11,19 +11,19 @@ use super::{
 };
 use crate::{
     balance::Algorithm,
-    clock::SystemAmbient,
+    clock::SystemTimeAndRandom,
     endpoint::{BalancedEndpoint, BuildError, CompiledGroup},
     health::EndpointHealth,
 };
 
-struct NoVariables(SystemAmbient);
+struct NoVariables(SystemTimeAndRandom);
 
 impl Scope for NoVariables {
     fn lookup(&self, _variable: &str, _path: &[Segment]) -> Lookup {
         Lookup::Undefined
     }
 
-    fn ambient(&self) -> &dyn Ambient {
+    fn time_and_random(&self) -> &dyn TimeAndRandom {
         &self.0
     }
 }
@@ -68,7 +68,7 @@ fn group(name: &str) -> CompiledGroup<NameOnly> {
         primaries: Vec::new(),
         secondaries: vec![(Arc::new(NamedEndpoint("fixed".into())), 1)],
     };
-    let scope = NoVariables(SystemAmbient);
+    let scope = NoVariables(SystemTimeAndRandom);
     let discovery = Discovery::compile(&service, "", &scope, |_| Ok(NameOnly), plan, None);
     CompiledGroup::discovered("g", discovery.unwrap())
 }

@@ -2,7 +2,7 @@
 
 use std::{iter, sync::Arc};
 
-use tidegate_expression::Needs;
+use tidegate_expression::Requirements;
 use tidegate_policy::{Exchange, Outcome, PathParameter, Phase, Services};
 
 use super::{
@@ -34,7 +34,7 @@ pub struct Flows {
     flows: Arc<[CompiledFlow]>,
     mode: FlowMode,
     observer: Option<Arc<dyn FlowObserver>>,
-    selector_needs: Needs,
+    selector_needs: Requirements,
     has_parameters: bool,
 }
 
@@ -43,8 +43,9 @@ impl Flows {
     #[must_use]
     pub fn new(flows: Vec<CompiledFlow>, mode: FlowMode) -> Self {
         let conditions = flows.iter().filter_map(|flow| flow.condition.as_ref());
-        let selector_needs =
-            conditions.fold(Needs::NONE, |needs, condition| needs | condition.needs());
+        let selector_needs = conditions.fold(Requirements::NONE, |needs, condition| {
+            needs | condition.needs()
+        });
         let has_parameters = flows
             .iter()
             .filter_map(|flow| flow.http.as_ref())
@@ -86,7 +87,7 @@ impl Flows {
 
     /// Returns which bodies flow selection reads.
     #[must_use]
-    pub fn selector_needs(&self) -> Needs {
+    pub fn selector_needs(&self) -> Requirements {
         self.selector_needs
     }
 
@@ -195,9 +196,9 @@ impl Flows {
 
     /// Bodies that a flow reads, on the request and on the response.
     #[must_use]
-    pub fn needs(&self, position: usize) -> Needs {
+    pub fn needs(&self, position: usize) -> Requirements {
         let flow = self.flows.get(position);
-        flow.map_or(Needs::NONE, |flow| {
+        flow.map_or(Requirements::NONE, |flow| {
             flow.request.needs() | flow.response.needs()
         })
     }

@@ -4,12 +4,12 @@ use std::borrow::Cow;
 
 use http::{HeaderMap, StatusCode};
 use tidegate_expression::{
-    Ambient, Lookup, Scope, Segment, Text, Value, ValueMap, parse_json, parse_xml,
+    Lookup, Scope, Segment, Text, TimeAndRandom, Value, ValueMap, parse_json, parse_xml,
 };
 
-use crate::clock::SystemAmbient;
+use crate::clock::SystemTimeAndRandom;
 
-static AMBIENT: SystemAmbient = SystemAmbient;
+static TIME_AND_RANDOM: SystemTimeAndRandom = SystemTimeAndRandom;
 
 /// The response to a check.
 #[derive(Debug)]
@@ -34,8 +34,8 @@ impl Scope for CheckScope<'_> {
         }
     }
 
-    fn ambient(&self) -> &dyn Ambient {
-        &AMBIENT
+    fn time_and_random(&self) -> &dyn TimeAndRandom {
+        &TIME_AND_RANDOM
     }
 }
 

@@ -3,7 +3,7 @@
 use std::{collections::BTreeMap, rc::Rc, sync::Arc};
 
 use tidegate_edge_transport::upstream::{ProxyOptions, UpstreamPools};
-use tidegate_expression::Ambient;
+use tidegate_expression::TimeAndRandom;
 use tidegate_model::Secret;
 use tidegate_net::AddressRule;
 use tidegate_policy::{Compute, Limiter, LocalLimiter, Services};
@@ -12,7 +12,7 @@ use tidegate_tracer::Tracer;
 use super::{
     ComputeThreads, background::BackgroundTasks, client::PooledClient, names::SharedResolver,
 };
-use crate::{analytics::Collector, clock::SystemAmbient};
+use crate::{analytics::Collector, clock::SystemTimeAndRandom};
 
 /// Settings of the policy services. Clones share the limiter and the compute threads.
 #[derive(Debug, Clone)]
@@ -57,7 +57,7 @@ impl ServiceSettings {
             limiter: Arc::clone(&self.limiter),
             compute: Arc::clone(&self.compute),
             scripts: Arc::clone(&self.scripts),
-            ..services(Arc::new(SystemAmbient), pools, &self.outbound)
+            ..services(Arc::new(SystemTimeAndRandom), pools, &self.outbound)
         }
     }
 }
@@ -83,7 +83,7 @@ impl Default for OutboundSettings {
 
 /// Builds the services of one worker, sharing its endpoints' connection pools.
 pub(crate) fn services(
-    ambient: Arc<dyn Ambient>,
+    time_and_random: Arc<dyn TimeAndRandom>,
     pools: &UpstreamPools,
     settings: &OutboundSettings,
 ) -> Services {
@@ -91,6 +91,6 @@ pub(crate) fn services(
         http: Rc::new(PooledClient::new(pools.clone(), settings.clone())),
         names: Rc::new(SharedResolver(Rc::clone(pools.resolver()))),
         tasks: Rc::new(BackgroundTasks::default()),
-        ..Services::isolated(ambient)
+        ..Services::isolated(time_and_random)
     }
 }

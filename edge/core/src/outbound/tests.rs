@@ -13,7 +13,7 @@ use tidegate_edge_transport::upstream::UpstreamPools;
 use tidegate_policy::{CallError, CallOptions, OutboundCall, Services};
 
 use super::{OutboundSettings, background::TASKS_MAX, redirect::next_request, settings::services};
-use crate::clock::SystemAmbient;
+use crate::clock::SystemTimeAndRandom;
 
 fn run(work: impl AsyncFnOnce(Services)) {
     let runtime = tokio::runtime::Builder::new_current_thread()
@@ -23,7 +23,7 @@ fn run(work: impl AsyncFnOnce(Services)) {
     runtime.block_on(async {
         let pools = UpstreamPools::new(1);
         let settings = OutboundSettings::default();
-        work(services(Arc::new(SystemAmbient), &pools, &settings)).await;
+        work(services(Arc::new(SystemTimeAndRandom), &pools, &settings)).await;
     });
 }
 

@@ -4,23 +4,24 @@ use std::{collections::BTreeMap, sync::Arc};
 
 use bytes::Bytes;
 use http::{HeaderName, StatusCode};
-use tidegate_expression::{Needs, Text, Value};
+use tidegate_expression::{Requirements, Text, Value};
 use tidegate_policies::{
-    access::jwt::{JwtVerifier, Token, Verification},
-    access::mtls,
-    access::oauth2::OAuth2Verifier,
+    access::{
+        jwt::{JwtVerifier, Token, Verification},
+        mtls,
+        oauth2::OAuth2Verifier,
+    },
     bearer_token,
 };
 use tidegate_policy::{
     Exchange, Failure, Introspection, OffloadError, ResourceError, Services, SubscriptionInfo,
 };
 
-use crate::trace::Recorder;
-
 use super::{
     API_KEY_INVALID, ApiKeyHasher, ApiKeyLocation, ApiSubscriptions, CompiledPlan, KeyHash,
     PLAN_RESOLUTION_FAILURE, PLAN_UNRESOLVABLE, Security,
 };
+use crate::trace::Recorder;
 
 /// Application of clients that did not identify themselves.
 pub(crate) const ANONYMOUS_APPLICATION: &str = "1";
@@ -45,7 +46,7 @@ const UNVERIFIED_TOKEN: &str = "jwt";
 #[derive(Debug)]
 pub struct SecurityChain {
     plans: Box<[CompiledPlan]>,
-    needs: Needs,
+    needs: Requirements,
     /// Records why plans are skipped; `None` unless the request is traced.
     recorder: Option<Arc<Recorder>>,
 }
@@ -90,9 +91,9 @@ impl SecurityChain {
     #[must_use]
     pub fn new(mut plans: Vec<CompiledPlan>) -> Self {
         plans.sort_by_key(|plan| plan.security.order());
-        let needs = plans.iter().fold(Needs::NONE, |needs, plan| {
+        let needs = plans.iter().fold(Requirements::NONE, |needs, plan| {
             let rule = plan.selection_rule.as_ref();
-            needs | plan.security.needs() | rule.map_or(Needs::NONE, |rule| rule.needs())
+            needs | plan.security.needs() | rule.map_or(Requirements::NONE, |rule| rule.needs())
         });
         Self {
             plans: plans.into(),
@@ -114,7 +115,7 @@ impl SecurityChain {
 
     /// Bodies that selection rules and checks read.
     #[must_use]
-    pub fn needs(&self) -> Needs {
+    pub fn needs(&self) -> Requirements {
         self.needs
     }
 

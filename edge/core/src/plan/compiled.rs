@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use tidegate_expression::{Condition, Needs};
+use tidegate_expression::{Condition, Requirements};
 use tidegate_policies::access::{jwt::JwtVerifier, oauth2::OAuth2Verifier};
 use tidegate_policy::PlanInfo;
 
@@ -80,9 +80,9 @@ impl Security {
     }
 
     /// Bodies that the check reads.
-    pub(super) fn needs(&self) -> Needs {
+    pub(super) fn needs(&self) -> Requirements {
         match self {
-            Security::KeyLess | Security::ApiKey(_) | Security::Mtls => Needs::NONE,
+            Security::KeyLess | Security::ApiKey(_) | Security::Mtls => Requirements::NONE,
             Security::Jwt(verifier) => verifier.needs(),
             Security::OAuth2(verifier) => verifier.needs(),
         }

@@ -17,7 +17,7 @@ use super::{
 
 /// State recovered from the cache at startup.
 #[derive(Debug)]
-pub(crate) struct Boot {
+pub(crate) struct CachedState {
     /// The trusted keyset, and its chain from the root pin.
     pub(crate) trust: Option<(TrustedKeyset, Vec<SignedKeyset>)>,
     /// Pepper of API-key hashes.
@@ -43,11 +43,11 @@ pub(crate) struct Boot {
 }
 
 impl Cache {
-    pub(super) fn boot(&mut self, pin: &RootPin) -> Boot {
+    pub(super) fn boot(&mut self, pin: &RootPin) -> CachedState {
         let mut alarms = Vec::new();
         let min_revisions = self.read_min_revisions(&mut alarms);
         let trust = self.read_secrets(pin, &min_revisions, &mut alarms);
-        let mut boot = Boot {
+        let mut boot = CachedState {
             trust: None,
             pepper: Secret::new(self.secrets.pepper.clone()),
             property_key: Secret::new(self.secrets.property_key.clone()),
@@ -159,7 +159,7 @@ impl Cache {
         &mut self,
         slots: Vec<(usize, LoadedSlot)>,
         min_revisions: &Option<MinRevisions>,
-        boot: &mut Boot,
+        boot: &mut CachedState,
     ) {
         let servable = |slot: &LoadedSlot| {
             let manifest = slot.view.manifest();

@@ -24,7 +24,7 @@ mod tests;
 mod writer;
 
 pub(crate) use self::{
-    boot::Boot,
+    boot::CachedState,
     error::StoreError,
     probation::{Quarantine, Quarantined},
     store::Cache,

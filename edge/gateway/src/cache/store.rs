@@ -14,7 +14,7 @@ use tidegate_sync::{
 use tidegate_view::{EMPTY_ROOT, Hash, RootPin, SignedKeyset};
 
 use super::{
-    boot::Boot,
+    boot::CachedState,
     disk::{Disk, FileSystem, replace},
     error::{OpenError, StoreError},
     key_store::{KeyFile, KeyStore},
@@ -72,7 +72,7 @@ pub(super) struct CurrentSlot {
 
 impl Cache {
     /// Opens and verifies the cache under `data_dir`, creating the key and directory on first use.
-    pub(crate) fn open(data_dir: &Path, pin: &RootPin) -> Result<(Self, Boot), OpenError> {
+    pub(crate) fn open(data_dir: &Path, pin: &RootPin) -> Result<(Self, CachedState), OpenError> {
         let keys = KeyFile {
             path: data_dir.join("cache.key"),
             disk: &FileSystem,
@@ -85,7 +85,7 @@ impl Cache {
         pin: &RootPin,
         keys: &dyn KeyStore,
         disk: Arc<dyn Disk>,
-    ) -> Result<(Self, Boot), OpenError> {
+    ) -> Result<(Self, CachedState), OpenError> {
         let directory = data_dir.join("cache");
         fs::create_dir_all(&directory).map_err(|source| OpenError::Directory {
             path: directory.clone(),

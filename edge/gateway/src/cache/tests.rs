@@ -22,7 +22,7 @@ use tidegate_view::{
 };
 
 use super::{
-    boot::Boot,
+    boot::CachedState,
     disk::{Disk, DiskFile, FileSystem},
     error::{OpenError, StoreError},
     key_store::{KeyFile, KeyStoreError},
@@ -236,7 +236,11 @@ impl ViewSigner {
         }
     }
 
-    fn open(&self, directory: &Path, disk: Arc<dyn Disk>) -> Result<(Cache, Boot), OpenError> {
+    fn open(
+        &self,
+        directory: &Path,
+        disk: Arc<dyn Disk>,
+    ) -> Result<(Cache, CachedState), OpenError> {
         let keys = KeyFile {
             path: directory.join("cache.key"),
             disk: &FileSystem,
@@ -244,7 +248,7 @@ impl ViewSigner {
         Cache::open_with(directory, &self.pin, &keys, disk)
     }
 
-    fn boot(&self, directory: &Path) -> Boot {
+    fn boot(&self, directory: &Path) -> CachedState {
         self.open(directory, Arc::new(FileSystem)).unwrap().1
     }
 }
@@ -291,7 +295,7 @@ fn filled(count: u64) -> (ViewSigner, TempDir) {
     (view_signer, directory)
 }
 
-fn codes(boot: &Boot) -> Vec<AlarmCode> {
+fn codes(boot: &CachedState) -> Vec<AlarmCode> {
     boot.alarms.iter().map(|alarm| alarm.code).collect()
 }
 
@@ -465,7 +469,7 @@ fn crash_during_full_copy_boots_active_or_newer() {
 }
 
 /// Starts an edge on the cache and simulates a crash.
-fn crash(view_signer: &ViewSigner, directory: &Path) -> Boot {
+fn crash(view_signer: &ViewSigner, directory: &Path) -> CachedState {
     let (mut cache, boot) = view_signer.open(directory, Arc::new(FileSystem)).unwrap();
     cache.begin().unwrap();
     boot

@@ -96,7 +96,7 @@ impl StoredMembership {
     }
 
     /// Returns the node URLs, configured ones first.
-    pub(super) fn nodes(&self) -> Vec<String> {
+    pub(crate) fn nodes(&self) -> Vec<String> {
         let mut nodes = self.control.clone();
         for url in &self.learnt {
             if !nodes.contains(url) {
@@ -123,7 +123,7 @@ impl StoredMembership {
     }
 
     /// Parses this edge's certificate.
-    pub(super) fn certificate(&self) -> Option<Certificate> {
+    pub(crate) fn certificate(&self) -> Option<Certificate> {
         Certificate::read(self.chain_der().first()?).ok()
     }
 }

@@ -3,7 +3,8 @@
 use std::{pin::pin, sync::Arc, time::Duration};
 
 use tidegate_policy::{
-    Decision, LimitRequest, Limiter, Mode, RateLimitStatus, Take, UNCOUNTED_PAUSE, Unreachable,
+    Decision, LimitCheck, LimitRequest, Limiter, Mode, RateLimitStatus, UNCOUNTED_PAUSE,
+    Unreachable,
 };
 use tidegate_quota::{
     CounterId, TenantId,
@@ -33,7 +34,7 @@ impl SharedLimiter {
 
     /// Slow path for a request that the leased tokens cannot decide.
     #[cold]
-    fn take_slow(&self, request: &LimitRequest<'_>, counter: CounterId, now_ms: u64) -> Take {
+    fn take_slow(&self, request: &LimitRequest<'_>, counter: CounterId, now_ms: u64) -> LimitCheck {
         let counters = &self.0;
         let owners = counters.owners.load();
         let owners = match &**owners {
@@ -45,11 +46,11 @@ impl SharedLimiter {
                     .filter(|_| now_ms < STARTUP_GRACE_MS)
                 {
                     Some(permit) => self.wait_for_owners(request, permit),
-                    None => Take::Decided(counters.uncounted(false)),
+                    None => LimitCheck::Decided(counters.uncounted(false)),
                 };
             }
             Ownership::Unknown | Ownership::Unowned => {
-                return Take::Decided(counters.decide_locally(request));
+                return LimitCheck::Decided(counters.decide_locally(request));
             }
             Ownership::Shared(owners) => owners,
         };
@@ -66,7 +67,7 @@ impl SharedLimiter {
             .tokens
             .acquire(counter, &spec, request.weight, turn, now_ms);
         match (counters.decision(result, request), permit) {
-            (Some(decision), _) => Take::Decided(decision),
+            (Some(decision), _) => LimitCheck::Decided(decision),
             (None, Some((health, permit))) => {
                 counters.remember_key(counter, request.key);
                 counters.outcomes.count(Outcome::Waited);
@@ -80,18 +81,18 @@ impl SharedLimiter {
                     request: OwnedLimitRequest::new(request),
                     started_ms: now_ms,
                 };
-                Take::Waiting(Box::pin(pending.wait()))
+                LimitCheck::Waiting(Box::pin(pending.wait()))
             }
             // Only a request with a wait permit is told to wait.
-            (None, None) => Take::Decided(counters.uncounted(false)),
+            (None, None) => LimitCheck::Decided(counters.uncounted(false)),
         }
     }
 
     /// Waits for the first list of owners after startup.
-    fn wait_for_owners(&self, request: &LimitRequest<'_>, permit: WaitPermit) -> Take {
+    fn wait_for_owners(&self, request: &LimitRequest<'_>, permit: WaitPermit) -> LimitCheck {
         let limiter = Self(Arc::clone(&self.0));
         let owned = OwnedLimitRequest::new(request);
-        Take::Waiting(Box::pin(async move {
+        LimitCheck::Waiting(Box::pin(async move {
             let request = owned.request();
             let notified = pin!(
                 limiter
@@ -141,10 +142,10 @@ impl SharedLimiter {
 }
 
 impl Limiter for SharedLimiter {
-    fn take(&self, request: &LimitRequest<'_>) -> Take {
+    fn take(&self, request: &LimitRequest<'_>) -> LimitCheck {
         let counters = &self.0;
         if request.mode == Mode::Local {
-            return Take::Decided(counters.decide_locally(request));
+            return LimitCheck::Decided(counters.decide_locally(request));
         }
         let counter = counters.counter_id(request.key);
         let now_ms = counters.now_ms();
@@ -152,13 +153,17 @@ impl Limiter for SharedLimiter {
             .tokens
             .try_acquire(counter, request.limit, request.weight, now_ms);
         match taken {
-            edge::FastPathResult::Allowed(status) => Take::Decided(counters.counted(true, status)),
-            edge::FastPathResult::Denied(status) => Take::Decided(counters.counted(false, status)),
+            edge::FastPathResult::Allowed(status) => {
+                LimitCheck::Decided(counters.counted(true, status))
+            }
+            edge::FastPathResult::Denied(status) => {
+                LimitCheck::Decided(counters.counted(false, status))
+            }
             edge::FastPathResult::Undecided => self.take_slow(request, counter, now_ms),
         }
     }
 
-    fn charge(&self, request: &LimitRequest<'_>) -> Take<Duration> {
+    fn charge(&self, request: &LimitRequest<'_>) -> LimitCheck<Duration> {
         let counters = &self.0;
         let counter = counters.counter_id(request.key);
         let now_ms = counters.now_ms();
@@ -173,7 +178,7 @@ impl Limiter for SharedLimiter {
             false => self.charge_slow(request, counter, now_ms),
         };
         counters.outcomes.count(outcome(pause.is_zero()));
-        Take::Decided(pause)
+        LimitCheck::Decided(pause)
     }
 }
 

@@ -3,7 +3,9 @@
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
 use tidegate_edge_resources::EdgeLimiter;
-use tidegate_policy::{Decision, LimitRequest, Limiter as _, Mode, Take, Unreachable, Window};
+use tidegate_policy::{
+    Decision, LimitCheck, LimitRequest, Limiter as _, Mode, Unreachable, Window,
+};
 use tidegate_quota::{
     EdgeId,
     edge::WAIT_MS_MAX,
@@ -43,11 +45,11 @@ fn connected() -> Edge {
 }
 
 impl Edge {
-    fn take(&self, mode: Mode, unreachable: Unreachable) -> Take {
+    fn take(&self, mode: Mode, unreachable: Unreachable) -> LimitCheck {
         self.take_of("key", mode, unreachable)
     }
 
-    fn take_of(&self, key: &str, mode: Mode, unreachable: Unreachable) -> Take {
+    fn take_of(&self, key: &str, mode: Mode, unreachable: Unreachable) -> LimitCheck {
         self.limiter.take(&LimitRequest {
             key,
             tenant: "api",
@@ -102,10 +104,10 @@ impl Edge {
     }
 }
 
-async fn decided(take: Take) -> Decision {
+async fn decided(take: LimitCheck) -> Decision {
     match take {
-        Take::Decided(decision) => decision,
-        Take::Waiting(decision) => decision.await,
+        LimitCheck::Decided(decision) => decision,
+        LimitCheck::Waiting(decision) => decision.await,
     }
 }
 
@@ -170,7 +172,7 @@ async fn no_request_waits_for_unreachable_owner() {
         let edge = connected();
         edge.health.disconnected();
         for _ in 0..10 {
-            let Take::Decided(decision) = edge.take(Mode::Lease, unreachable) else {
+            let LimitCheck::Decided(decision) = edge.take(Mode::Lease, unreachable) else {
                 panic!("{unreachable:?} waits");
             };
             assert_eq!(decision.is_allowed, is_allowed, "{unreachable:?}");
@@ -184,11 +186,11 @@ async fn unresponsive_owner_delays_only_first_request() {
     let edge = connected();
     let begun = std::time::Instant::now();
     let first = edge.take(Mode::Lease, Unreachable::Closed);
-    assert!(matches!(first, Take::Waiting(_)));
+    assert!(matches!(first, LimitCheck::Waiting(_)));
     assert!(!decided(first).await.is_allowed);
     assert!(begun.elapsed() >= Duration::from_millis(WAIT_MS_MAX));
     let next = edge.take(Mode::Lease, Unreachable::Closed);
-    assert!(matches!(next, Take::Decided(_)));
+    assert!(matches!(next, LimitCheck::Decided(_)));
 }
 
 #[tokio::test]
@@ -198,13 +200,13 @@ async fn owner_responding_for_other_counters_is_healthy() {
     edge.health.record_response(edge.counters.now_ms() + 1);
     assert!(!decided(first).await.is_allowed);
     let next = edge.take(Mode::Lease, Unreachable::Closed);
-    assert!(matches!(next, Take::Waiting(_)));
+    assert!(matches!(next, LimitCheck::Waiting(_)));
 }
 
 #[tokio::test]
 async fn losing_owner_releases_waiters() {
     let edge = connected();
-    let Take::Waiting(first) = edge.take(Mode::Lease, Unreachable::Open) else {
+    let LimitCheck::Waiting(first) = edge.take(Mode::Lease, Unreachable::Open) else {
         panic!("it must ask");
     };
     edge.health.disconnected();
@@ -222,8 +224,8 @@ fn counts_locally_without_owners() {
         health: Arc::default(),
     };
     let allowed = (0..20).filter(|_| match edge.take(Mode::Lease, Unreachable::Open) {
-        Take::Decided(decision) => decision.is_allowed,
-        Take::Waiting(_) => panic!("there is no owner to wait for"),
+        LimitCheck::Decided(decision) => decision.is_allowed,
+        LimitCheck::Waiting(_) => panic!("there is no owner to wait for"),
     });
     assert_eq!(allowed.count(), 5);
 }
@@ -236,11 +238,11 @@ async fn fail_closed_limit_waits_for_first_owner_list() {
         counters,
         health: Arc::default(),
     };
-    let Take::Waiting(first) = edge.take(Mode::Lease, Unreachable::Closed) else {
+    let LimitCheck::Waiting(first) = edge.take(Mode::Lease, Unreachable::Closed) else {
         panic!("an edge that starts has not heard of owners");
     };
     assert!(!first.await.is_allowed, "no owner connected");
-    let Take::Waiting(second) = edge.take(Mode::Lease, Unreachable::Closed) else {
+    let LimitCheck::Waiting(second) = edge.take(Mode::Lease, Unreachable::Closed) else {
         panic!("an edge that starts has not heard of owners");
     };
     edge.counters.owners.store(Arc::new(Ownership::Unowned));

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use tidegate_edge_core::{
-    compile::{ApiContext, ApiRejection, Shared, flow_mode, rejection},
+    compile::{ApiContext, ApiRejection, SharedResources, flow_mode, rejection},
     flow::Flows,
     node::NodeInfo,
     plan::{CompiledPlan, PushPlan, SecurityChain},
@@ -122,7 +122,7 @@ pub(super) fn compile_api(
     object: &ApiObject,
     definition: &serde_json::Value,
     node: &NodeInfo,
-    shared: &Shared,
+    shared: &SharedResources,
     previous: Option<&CompiledApi>,
     trace: Option<&Arc<Recorder>>,
 ) -> Result<Option<CompiledApi>, ApiRejection> {
@@ -137,7 +137,7 @@ fn compile_decrypted(
     object: &ApiObject,
     api: &Api,
     node: &NodeInfo,
-    shared: &Shared,
+    shared: &SharedResources,
     previous: Option<&CompiledApi>,
     trace: Option<&Arc<Recorder>>,
 ) -> Result<Option<CompiledApi>, ApiRejection> {
@@ -209,7 +209,7 @@ fn compile_decrypted(
 pub(super) fn compile_unavailable(
     object: &ApiObject,
     node: &NodeInfo,
-    shared: &Shared,
+    shared: &SharedResources,
 ) -> Option<CompiledApi> {
     let api = Api {
         resources: Vec::new(),

@@ -7,7 +7,7 @@ use std::{
 
 use aws_lc_rs::digest;
 use tidegate_edge_core::{
-    compile::{Inputs, ObjectRejection, Overlay, Shared},
+    compile::{Inputs, ObjectRejection, Overlay, SharedResources},
     node::NodeInfo,
     plan::{ApiKeyHasher, ApiSubscriptions, by_api},
 };
@@ -62,7 +62,7 @@ pub fn compile(
     node: &NodeInfo,
 ) -> Compilation {
     let mut rejected = Vec::new();
-    let shared = Shared::read(
+    let shared = SharedResources::read(
         snapshot,
         previous.map(|previous| &previous.shared),
         node,
@@ -130,7 +130,7 @@ fn unavailable_api(
     object: &Arc<ApiObject>,
     previous: Option<&CompiledSnapshot>,
     node: &NodeInfo,
-    shared: &Shared,
+    shared: &SharedResources,
 ) -> Option<ServedApi> {
     let existing = previous.and_then(|previous| previous.find(object.id.as_str()));
     let is_same =
@@ -154,7 +154,7 @@ fn compile_object(
     object: &Arc<ApiObject>,
     existing: Option<&ServedApi>,
     node: &NodeInfo,
-    shared: &Shared,
+    shared: &SharedResources,
     rejected: &mut Vec<ObjectRejection>,
 ) -> Option<(Arc<CompiledApi>, Source)> {
     let current = existing.filter(|existing| {
@@ -209,7 +209,7 @@ fn compile_object(
 pub(super) fn api_info(
     api: &Arc<CompiledApi>,
     existing: Option<&ServedApi>,
-    shared: &Shared,
+    shared: &SharedResources,
 ) -> (Arc<ApiInfo>, Overlay) {
     let overlay = shared.overlay_of(api.id.as_str());
     match existing {

@@ -3,7 +3,7 @@
 use std::sync::{Arc, Weak};
 
 use tidegate_edge_core::{
-    compile::{Inputs, Overlay, Shared},
+    compile::{Inputs, Overlay, SharedResources},
     flow::Flows,
     plan::{ApiKeyHasher, ApiSubscriptions},
 };
@@ -30,7 +30,7 @@ pub struct CompiledSnapshot {
     pub(super) routes: Arc<Routes>,
     pub(super) hasher: Arc<ApiKeyHasher>,
     pub(super) pepper_digest: [u8; 32],
-    pub(crate) shared: Shared,
+    pub(crate) shared: SharedResources,
 }
 
 /// An API with the subscriptions to it.

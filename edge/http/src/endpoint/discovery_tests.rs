@@ -5,25 +5,25 @@ use std::sync::Arc;
 use rand::{SeedableRng as _, rngs::SmallRng};
 use serde_json::{Value, json};
 use tidegate_edge_core::{
-    clock::SystemAmbient,
+    clock::SystemTimeAndRandom,
     discovery::{Discovery, INSTANCES_MAX, Instance},
     node::{NodeInfo, ServerIds},
 };
-use tidegate_expression::{Ambient, Lookup, Scope, Segment};
+use tidegate_expression::{Lookup, Scope, Segment, TimeAndRandom};
 use tidegate_model::{Api, TagSelector};
 use tidegate_net::AddressRule;
 
 use super::HttpEndpointFactory;
 use crate::endpoint::{Endpoints, build};
 
-struct NoVariables(SystemAmbient);
+struct NoVariables(SystemTimeAndRandom);
 
 impl Scope for NoVariables {
     fn lookup(&self, _variable: &str, _path: &[Segment]) -> Lookup {
         Lookup::Undefined
     }
 
-    fn ambient(&self) -> &dyn Ambient {
+    fn time_and_random(&self) -> &dyn TimeAndRandom {
         &self.0
     }
 }
@@ -52,7 +52,7 @@ fn compiled(name: &str, shared: &Value, previous: Option<&Endpoints>) -> Result<
         servers: ServerIds::default(),
         keys: Default::default(),
     };
-    let scope = NoVariables(SystemAmbient);
+    let scope = NoVariables(SystemTimeAndRandom);
     build(&api.endpoint_groups, &node, &scope, 1, previous).map_err(|error| error.path().to_owned())
 }
 

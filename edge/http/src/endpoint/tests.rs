@@ -5,24 +5,24 @@ use std::borrow::Cow;
 use rand::{SeedableRng as _, rngs::SmallRng};
 use serde_json::{Value, json};
 use tidegate_edge_core::{
-    clock::SystemAmbient,
+    clock::SystemTimeAndRandom,
     node::{NodeInfo, ServerIds},
 };
 use tidegate_edge_transport::upstream::UpstreamVersion;
-use tidegate_expression::{Ambient, Lookup, Scope, Segment};
+use tidegate_expression::{Lookup, Scope, Segment, TimeAndRandom};
 use tidegate_model::{Api, TagSelector};
 use tidegate_net::AddressRule;
 
 use super::{Endpoints, build};
 
-struct NoVariables(SystemAmbient);
+struct NoVariables(SystemTimeAndRandom);
 
 impl Scope for NoVariables {
     fn lookup(&self, _variable: &str, _path: &[Segment]) -> Lookup {
         Lookup::Undefined
     }
 
-    fn ambient(&self) -> &dyn Ambient {
+    fn time_and_random(&self) -> &dyn TimeAndRandom {
         &self.0
     }
 }
@@ -50,7 +50,7 @@ fn endpoints(members: &Value, tenant: Option<&str>) -> Result<Endpoints, String>
     build(
         &api.endpoint_groups,
         &node,
-        &NoVariables(SystemAmbient),
+        &NoVariables(SystemTimeAndRandom),
         1,
         None,
     )

@@ -14,11 +14,11 @@ const NO_PARENT: u32 = u32::MAX;
 #[derive(Debug, Default)]
 pub(super) struct PathTable {
     text: Box<str>,
-    entries: Box<[Entry]>,
+    entries: Box<[RouteEntry]>,
 }
 
 #[derive(Debug, Clone, Copy)]
-struct Entry {
+struct RouteEntry {
     start: u32,
     end: u32,
     parent: u32,
@@ -31,7 +31,7 @@ impl PathTable {
     /// Acceptors beyond 4 GiB of text are left out; a configuration is far smaller than that.
     pub(super) fn of<'p>(paths: impl ExactSizeIterator<Item = (&'p str, u32)>) -> Self {
         let mut text = String::new();
-        let mut entries: Vec<Entry> = Vec::with_capacity(paths.len());
+        let mut entries: Vec<RouteEntry> = Vec::with_capacity(paths.len());
         for (path, target) in paths {
             let Ok(start) = u32::try_from(text.len()) else {
                 break;
@@ -41,7 +41,7 @@ impl PathTable {
             };
             let parent = nearest_prefix(&entries, &text, path);
             text.push_str(path);
-            entries.push(Entry {
+            entries.push(RouteEntry {
                 start,
                 end,
                 parent,
@@ -79,7 +79,7 @@ impl PathTable {
         self.entries.len()
     }
 
-    fn path(&self, entry: Entry) -> &[u8] {
+    fn path(&self, entry: RouteEntry) -> &[u8] {
         &self.text.as_bytes()[entry.start as usize..entry.end as usize]
     }
 }
@@ -120,7 +120,7 @@ impl<'p> LookupPath<'p> {
 }
 
 /// Index of the longest earlier path that `path` starts with: the last entry or one of its parents.
-fn nearest_prefix(entries: &[Entry], text: &str, path: &str) -> u32 {
+fn nearest_prefix(entries: &[RouteEntry], text: &str, path: &str) -> u32 {
     let Some(last) = entries.len().checked_sub(1) else {
         return NO_PARENT;
     };

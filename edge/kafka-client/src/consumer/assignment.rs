@@ -14,7 +14,7 @@ use super::{
 use crate::{Client, ClientError, Partition, partition::Offsets};
 
 #[derive(Debug)]
-pub(super) struct Shared {
+pub(super) struct AssignmentState {
     pub(super) client: Rc<Client>,
     pub(super) group: Group,
     pub(super) commits: Commits,
@@ -46,7 +46,7 @@ pub(super) struct Assignment {
     pub(super) failure: Option<ClientError>,
 }
 
-impl Shared {
+impl AssignmentState {
     pub(super) fn update(&self, change: impl FnOnce(&mut Assignment)) {
         change(&mut self.assignment.borrow_mut());
         self.changed.notify_one();
@@ -84,7 +84,7 @@ impl Assignment {
 /// Keeps a consumer in its group, until the consumer and all its receipts are dropped.
 #[derive(Debug)]
 pub(super) struct Handle {
-    pub(super) shared: Rc<Shared>,
+    pub(super) shared: Rc<AssignmentState>,
     pub(super) _close: DropGuard,
 }
 

@@ -18,7 +18,7 @@ use tokio::time::{Instant, sleep};
 
 use super::{
     Commits,
-    assignment::Shared,
+    assignment::AssignmentState,
     transactions::AbortedTransactions,
     validation::{after_out_of_range, moved_positions},
 };
@@ -68,7 +68,7 @@ pub(super) type Responses = Vec<(Request, Result<Fetched, ClientError>)>;
 
 /// Fetches from the leader of `requests`. After a failure it pauses and looks for their new leaders.
 pub(super) async fn fetch(
-    shared: Rc<Shared>,
+    shared: Rc<AssignmentState>,
     epoch: u64,
     leader: Option<Address>,
     mut requests: Vec<Request>,
@@ -99,7 +99,7 @@ pub(super) async fn fetch(
 
 /// Returns the leader, and new positions for the partitions that need one.
 async fn validate(
-    shared: &Shared,
+    shared: &AssignmentState,
     leader: Option<Address>,
     requests: &mut [Request],
 ) -> Result<(Address, Offsets), ClientError> {
@@ -129,7 +129,7 @@ fn reset(requests: Vec<Request>, moved: &Offsets) -> Responses {
 }
 
 async fn send(
-    shared: &Shared,
+    shared: &AssignmentState,
     leader: &Address,
     requests: &[Request],
 ) -> Result<Vec<(Partition, PartitionData)>, ClientError> {
@@ -171,7 +171,7 @@ async fn send(
 }
 
 async fn read(
-    shared: &Shared,
+    shared: &AssignmentState,
     requests: Vec<Request>,
     partitions: Vec<(Partition, PartitionData)>,
 ) -> Responses {
@@ -236,7 +236,7 @@ fn batches(request: &Request, data: &PartitionData) -> Result<Vec<(Batch, bool)>
 }
 
 async fn commit_ahead(
-    shared: &Shared,
+    shared: &AssignmentState,
     epoch: u64,
     responses: &Responses,
 ) -> Result<(), ClientError> {
@@ -259,7 +259,7 @@ async fn commit_ahead(
     shared.group.commit(&offsets).await
 }
 
-async fn back_off(shared: &Shared, responses: &Responses) {
+async fn back_off(shared: &AssignmentState, responses: &Responses) {
     let failed = || {
         responses
             .iter()

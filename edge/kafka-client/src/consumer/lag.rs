@@ -3,14 +3,14 @@
 use std::rc::Weak;
 
 use super::{
-    assignment::Shared,
+    assignment::AssignmentState,
     list_offsets::{Place, list_offsets},
     offset_tracker::OffsetTracker,
 };
 
 /// Reads the lag of a consumer, without keeping that in its group.
 #[derive(Debug)]
-pub struct LagProbe(pub(super) Weak<Shared>);
+pub struct LagProbe(pub(super) Weak<AssignmentState>);
 
 impl LagProbe {
     /// Whether a record is on its way to the client, or may be after a rebalance.

@@ -7,7 +7,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::{
     Commits, Topics,
-    assignment::{Shared, Tracker},
+    assignment::{AssignmentState, Tracker},
     group::SESSION_TIMEOUT_MS,
     offset_tracker::OffsetTracker,
     start::Start,
@@ -24,7 +24,7 @@ const COMMIT_DELAY: Duration = Duration::from_millis(200);
 const REVOKE_TIMEOUT: Duration = Duration::from_secs(3);
 
 pub(super) struct Membership {
-    pub(super) shared: Rc<Shared>,
+    pub(super) shared: Rc<AssignmentState>,
     pub(super) topics: Topics,
     pub(super) start: Start,
     /// Cancelled when the consumer and its receipts are dropped.

@@ -18,7 +18,7 @@ use tokio_util::{sync::CancellationToken, task::TaskTracker};
 
 use super::{
     ConsumerOptions, LagProbe, Receipt,
-    assignment::{Handle, Shared},
+    assignment::{AssignmentState, Handle},
     fetch::{Fetched, Request, Responses, fetch},
     group::Group,
     membership::{Membership, RECOVERY_TIME},
@@ -106,7 +106,7 @@ impl Consumer {
             Start::prepare(client, &options, &options.topics.partitions(client).await?).await
         };
         let start = retry(OPEN_RETRY, is_retriable, prepare).await?;
-        let shared = Rc::new(Shared {
+        let shared = Rc::new(AssignmentState {
             client: Rc::clone(client),
             group: Group::new(Rc::clone(client), options.group),
             commits: options.commits,

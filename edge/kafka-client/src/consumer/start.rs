@@ -6,7 +6,7 @@ use tidegate_model::api::{IsolationLevel, OffsetReset};
 
 use super::{
     Commits, ConsumerOptions,
-    assignment::Shared,
+    assignment::AssignmentState,
     list_offsets::{Place, list_offsets},
 };
 use crate::{
@@ -62,7 +62,7 @@ impl Start {
     /// Returns the offsets for an assignment, and those of them that the group has not committed.
     pub(super) async fn resolve(
         &self,
-        shared: &Shared,
+        shared: &AssignmentState,
         assigned: BTreeSet<Partition>,
     ) -> Result<(Offsets, Offsets), ClientError> {
         let unknown: Vec<_> = assigned

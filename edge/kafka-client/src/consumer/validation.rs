@@ -13,7 +13,7 @@ use tidegate_model::api::{IsolationLevel, OffsetReset};
 
 use super::{
     Commits,
-    assignment::Shared,
+    assignment::AssignmentState,
     fetch::Request,
     list_offsets::{Place, list_offsets},
 };
@@ -27,7 +27,7 @@ use crate::{
 
 /// Returns new positions for the partitions whose topic was created again, or whose log a new leader has truncated.
 pub(super) async fn moved_positions(
-    shared: &Shared,
+    shared: &AssignmentState,
     leader: &Address,
     requests: &[Request],
 ) -> Result<Offsets, ClientError> {
@@ -58,7 +58,7 @@ pub(super) async fn moved_positions(
 
 /// Returns where to continue from an offset that the leader does not have.
 pub(super) async fn after_out_of_range(
-    shared: &Shared,
+    shared: &AssignmentState,
     request: &Request,
 ) -> Result<i64, ClientError> {
     let (client, partitions) = (&*shared.client, std::slice::from_ref(&request.partition));
@@ -85,7 +85,7 @@ pub(super) async fn after_out_of_range(
     offset_of(Place::Latest(IsolationLevel::ReadUncommitted)).await
 }
 
-fn is_replaced(shared: &Shared, request: &Request) -> bool {
+fn is_replaced(shared: &AssignmentState, request: &Request) -> bool {
     TopicTag::differ(
         request.topic,
         shared.client.metadata.tag(&request.partition.topic),
@@ -97,7 +97,7 @@ fn restart(Request { partition, .. }: &Request) -> Partition {
     partition.clone()
 }
 
-fn require_reset(shared: &Shared, partition: &Partition) -> Result<(), ClientError> {
+fn require_reset(shared: &AssignmentState, partition: &Partition) -> Result<(), ClientError> {
     match shared.offset_reset {
         OffsetReset::None => Err(ClientError::NoOffset(partition.to_string().into())),
         OffsetReset::Earliest | OffsetReset::Latest => Ok(()),
@@ -106,7 +106,7 @@ fn require_reset(shared: &Shared, partition: &Partition) -> Result<(), ClientErr
 
 /// Returns where the epochs of some positions end in the leader's log; -1 where it does not know.
 async fn epoch_ends(
-    shared: &Shared,
+    shared: &AssignmentState,
     leader: &Address,
     requests: &BTreeMap<&Partition, &Request>,
 ) -> Result<Offsets, ClientError> {

@@ -88,7 +88,7 @@ impl BoundLogin {
                 .await
             }
             BoundCredentials::AwsMskIam(account) => {
-                let signed = account.sign(&self.host, services.ambient.now_ms())?;
+                let signed = account.sign(&self.host, services.time_and_random.now_ms())?;
                 log_in(
                     &Credentials::AwsMskIam { signed },
                     broker,

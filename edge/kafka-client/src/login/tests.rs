@@ -12,7 +12,7 @@ use std::{
 use base64::{Engine as _, engine::general_purpose::STANDARD};
 use bytes::Bytes;
 use tidegate_edge_core::compile::ApiRejection;
-use tidegate_expression::{Ambient, Lookup, Scope, Segment, Text, ValueMap};
+use tidegate_expression::{Lookup, Scope, Segment, Text, TimeAndRandom, ValueMap};
 use tidegate_model::{
     Secret,
     api::{KafkaSasl, PasswordMechanism, UnsupportedMechanism},
@@ -36,7 +36,7 @@ use super::{
 #[derive(Debug, Default)]
 struct Clock(AtomicU64);
 
-impl Ambient for Clock {
+impl TimeAndRandom for Clock {
     fn now_ms(&self) -> u64 {
         self.0.load(Ordering::Relaxed)
     }
@@ -62,7 +62,7 @@ impl Scope for Deployment {
         }
     }
 
-    fn ambient(&self) -> &dyn Ambient {
+    fn time_and_random(&self) -> &dyn TimeAndRandom {
         &self.0
     }
 }

@@ -126,7 +126,7 @@ impl TokenSource {
     /// # Errors
     /// No valid token is cached, and fetching one failed.
     pub(super) async fn token(&self, services: &Services) -> Result<String, TokenError> {
-        let now_ms = || services.ambient.now_ms();
+        let now_ms = || services.time_and_random.now_ms();
         let is_fresh = |issued: &IssuedToken| now_ms() < issued.renew_at_ms;
         let is_valid = |issued: &IssuedToken| now_ms() < issued.expires_ms;
         if let Some(token) = self.cached(is_fresh) {
@@ -151,7 +151,7 @@ impl TokenSource {
     }
 
     async fn renew(&self, services: &Services) -> Result<String, TokenError> {
-        let now_ms = || services.ambient.now_ms();
+        let now_ms = || services.time_and_random.now_ms();
         if now_ms() < self.retry_at_ms.load(Ordering::Relaxed) {
             return Err(TokenError::BackingOff);
         }
@@ -197,7 +197,7 @@ impl TokenRequest {
         }
         Ok(IssuedToken::read(
             response.body(),
-            services.ambient.now_ms(),
+            services.time_and_random.now_ms(),
         )?)
     }
 

@@ -229,7 +229,7 @@ impl Authentication {
         let Ok(request) = typed::read_request::<SaslHandshakeRequest>(head, frame) else {
             return rejected(AuthError::Protocol);
         };
-        let now_ms = worker.services.ambient.now_ms();
+        let now_ms = worker.services.time_and_random.now_ms();
         let is_too_soon =
             |identity: &Identity| now_ms < identity.since_ms.saturating_add(REAUTH_INTERVAL_MS_MIN);
         let error = if self.identity.as_ref().is_some_and(is_too_soon) {
@@ -276,7 +276,7 @@ impl Authentication {
         };
         match resolve(Some((mechanism, &proof)), &self.peer, access, worker).await {
             Ok(client) => {
-                let lifetime = client.lifetime_ms(worker.services.ambient.now_ms());
+                let lifetime = client.lifetime_ms(worker.services.time_and_random.now_ms());
                 self.admit(
                     mechanism,
                     client,

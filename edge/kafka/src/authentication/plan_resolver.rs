@@ -8,8 +8,8 @@ use tidegate_edge_transport::tls::ssl;
 use tidegate_expression::{Text, Value};
 use tidegate_policies::access::mtls;
 use tidegate_policy::{
-    Exchange, ExchangeRequest, Failure, KafkaConnection, LimitRequest, Mode, Take, Unreachable,
-    Window,
+    Exchange, ExchangeRequest, Failure, KafkaConnection, LimitCheck, LimitRequest, Mode,
+    Unreachable, Window,
 };
 use tidegate_sasl::Mechanism;
 
@@ -156,8 +156,8 @@ pub(super) async fn resolve(
         Some(SaslCredential::Keys(_) | SaslCredential::Token(_)) => worker.session_lifetime,
     };
     let until_ms = session_expiry(since_ms, exchange.token_expiry_ms, lifetime_max);
-    let ambient = Arc::clone(&worker.services.ambient);
-    let mut connection = KafkaConnection::new(exchange.api, exchange.node, ambient);
+    let time_and_random = Arc::clone(&worker.services.time_and_random);
+    let mut connection = KafkaConnection::new(exchange.api, exchange.node, time_and_random);
     connection.id.clone_from(&peer.id);
     connection.plan = exchange.plan;
     connection.subscription = exchange.subscription;
@@ -223,7 +223,7 @@ fn exchange(peer: &Peer, access: &Access, worker: &Worker) -> Exchange {
     request.scheme = "kafka";
     request.remote_address = peer.remote.ip().to_canonical();
     request.local_address = peer.local;
-    request.timestamp_ms = worker.services.ambient.now_ms();
+    request.timestamp_ms = worker.services.time_and_random.now_ms();
     request.tls.clone_from(&peer.tls);
     let (api, node) = (Arc::clone(access.api_info()), Arc::clone(&worker.node));
     Exchange::new(request, api, node, &worker.services)
@@ -327,7 +327,7 @@ fn distinguished_name(ssl: Option<&Value>) -> Option<Text> {
 /// client's address.
 pub(super) async fn failure_delay(peer: &Peer, worker: &Worker) -> Duration {
     let key = format!("kafka:failures:{}", peer.remote.ip().to_canonical());
-    let now_ms = worker.services.ambient.now_ms();
+    let now_ms = worker.services.time_and_random.now_ms();
     let taken = worker.services.limiter.take(&LimitRequest {
         key: &key,
         tenant: "kafka:failures",
@@ -339,8 +339,8 @@ pub(super) async fn failure_delay(peer: &Peer, worker: &Worker) -> Duration {
         unreachable: Unreachable::Open,
     });
     let decision = match taken {
-        Take::Decided(decision) => decision,
-        Take::Waiting(decision) => decision.await,
+        LimitCheck::Decided(decision) => decision,
+        LimitCheck::Waiting(decision) => decision.await,
     };
     match decision.status {
         Some(status) if !decision.is_allowed => FAILURE_DELAY.max(Duration::from_millis(

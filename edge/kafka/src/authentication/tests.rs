@@ -22,7 +22,7 @@ use tidegate_edge_core::{
     traffic::Traffic,
 };
 use tidegate_edge_kafka_client::login::{RoundTrip, SaltedPasswords, log_in};
-use tidegate_expression::Ambient;
+use tidegate_expression::TimeAndRandom;
 use tidegate_kafka_codec::{
     Frame, Text as KafkaText,
     typed::{
@@ -54,7 +54,7 @@ pub(super) const START_MS: u64 = 1_700_000_000_000;
 #[derive(Debug)]
 struct Clock(AtomicU64);
 
-impl Ambient for Clock {
+impl TimeAndRandom for Clock {
     fn now_ms(&self) -> u64 {
         self.0.load(Ordering::Relaxed)
     }

@@ -28,7 +28,7 @@ pub(super) async fn wait_for_permit(services: &Services, api: &str, rates: &[Kaf
 
 /// Tries to take a permit. Returns the time to wait if there is none.
 async fn retry_after(services: &Services, api: &str, rate: &KafkaRate) -> Option<Duration> {
-    let now_ms = services.ambient.now_ms();
+    let now_ms = services.time_and_random.now_ms();
     let taken = services.limiter.take(&rate.charge(api, 1, now_ms));
     let decision = taken.result().await;
     if decision.is_allowed {
@@ -44,7 +44,7 @@ async fn retry_after(services: &Services, api: &str, rate: &KafkaRate) -> Option
 mod tests {
     use std::sync::Arc;
 
-    use tidegate_expression::Ambient;
+    use tidegate_expression::TimeAndRandom;
     use tidegate_policy::{Mode, Unreachable};
     use tokio::{
         task::{JoinSet, LocalSet},
@@ -56,7 +56,7 @@ mod tests {
     #[derive(Debug)]
     struct Clock(Instant);
 
-    impl Ambient for Clock {
+    impl TimeAndRandom for Clock {
         fn now_ms(&self) -> u64 {
             u64::try_from(self.0.elapsed().as_millis()).unwrap()
         }

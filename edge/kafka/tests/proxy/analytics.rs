@@ -5,7 +5,7 @@ use tidegate_edge_analytics::testing::Received;
 use tidegate_kafka_codec::{ApiKey, Direction, Struct, Value, layout, response};
 
 use crate::{
-    broker::{Broker, Wire, element},
+    broker::{Broker, FrameStream, element},
     edge::{Edge, open_api},
     heartbeat,
     log::count_topics,
@@ -40,7 +40,7 @@ async fn a_connection_counts_once_and_its_traffic_while_it_is_open() {
         count_topics(parts);
         parts.settings.analytics = Some(received.collector());
     });
-    let mut client = Wire::connect(edge.port_of("orders")).await;
+    let mut client = FrameStream::connect(edge.port_of("orders")).await;
     let produce = request_frame(ApiKey::PRODUCE, 9, 1, |body| {
         body.set("Acks", Value::Int(0));
         set_records(body, ("TopicData", "PartitionData"), 3);
@@ -101,7 +101,7 @@ async fn a_rejected_connection_is_no_error_and_counts_only_with_analytics() {
     let collector = Some(received.collector());
     let edge = Edge::start_as(&apis, None, |parts| parts.settings.analytics = collector);
     for api in ["silent", "orders"] {
-        let mut client = Wire::connect(edge.port_of(api)).await;
+        let mut client = FrameStream::connect(edge.port_of(api)).await;
         client.send(&heartbeat(1)).await;
         while client.receive().await.is_some() {}
     }

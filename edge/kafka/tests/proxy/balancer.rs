@@ -4,7 +4,7 @@ use tidegate_kafka_codec::{ApiKey, response, response_body};
 use tokio::io::AsyncWriteExt as _;
 
 use crate::{
-    broker::{Broker, Wire, metadata},
+    broker::{Broker, FrameStream, metadata},
     edge::{Edge, LogFile, open_api},
     has, heartbeat, request_frame, until,
 };
@@ -17,7 +17,7 @@ async fn clients_behind_a_load_balancer_have_their_own_addresses() {
         parts.balancers = Some("127.0.0.1".parse().unwrap());
         parts.access_log = Some(log);
     });
-    let mut client = Wire::connect(edge.port_of("orders")).await;
+    let mut client = FrameStream::connect(edge.port_of("orders")).await;
     let header = b"PROXY TCP4 192.0.2.7 198.51.100.1 56324 9092\r\n";
     client.0.write_all(header).await.unwrap();
     client
@@ -34,7 +34,7 @@ async fn clients_behind_a_load_balancer_have_their_own_addresses() {
     let advertised = body.structs("Brokers").next().unwrap();
     assert_eq!(advertised.text("Host"), Some("198.51.100.1"));
 
-    let mut stranger = Wire::connect(edge.port_of("orders")).await;
+    let mut stranger = FrameStream::connect(edge.port_of("orders")).await;
     stranger.send(&heartbeat(1)).await;
     assert_eq!(stranger.receive().await, None);
     let rejected_metric = r#"tidegate_edge_kafka_refused_total{reason="no_proxy_header"} 1"#;
@@ -49,7 +49,7 @@ async fn proxy_header_is_accepted_only_from_trusted_balancers() {
     let edge = Edge::start_as(&[open_api("orders", broker.address)], None, |parts| {
         parts.balancers = Some("192.0.2.0/24".parse().unwrap());
     });
-    let mut client = Wire::connect(edge.port_of("orders")).await;
+    let mut client = FrameStream::connect(edge.port_of("orders")).await;
     client.send(&heartbeat(1)).await;
     let mut upstream = broker.accept().await;
     assert_eq!(upstream.receive().await.unwrap(), heartbeat(1));

@@ -22,7 +22,7 @@ use tokio::{
 pub(crate) struct Broker {
     pub(crate) address: SocketAddr,
     pub(crate) about: Arc<Mutex<BrokerMetadata>>,
-    connections: mpsc::UnboundedReceiver<Wire>,
+    connections: mpsc::UnboundedReceiver<FrameStream>,
 }
 
 /// Metadata that the broker reports.
@@ -34,9 +34,9 @@ pub(crate) struct BrokerMetadata {
 }
 
 /// One end of a connection, frame by frame.
-pub(crate) struct Wire(pub(crate) TcpStream);
+pub(crate) struct FrameStream(pub(crate) TcpStream);
 
-impl Wire {
+impl FrameStream {
     pub(crate) async fn connect(address: SocketAddr) -> Self {
         Self(TcpStream::connect(address).await.unwrap())
     }
@@ -58,7 +58,7 @@ impl Wire {
     }
 }
 
-/// See [`Wire::receive`].
+/// See [`FrameStream::receive`].
 pub(crate) async fn receive(from: &mut (impl AsyncRead + Unpin)) -> Option<Bytes> {
     let receiving = async {
         let length = match from.read_u32().await {
@@ -92,7 +92,7 @@ impl Broker {
         tokio::spawn(async move {
             while let Ok((stream, _)) = listener.accept().await {
                 tokio::spawn(serve_connection(
-                    Wire(stream),
+                    FrameStream(stream),
                     Arc::clone(&known),
                     sender.clone(),
                 ));
@@ -106,7 +106,7 @@ impl Broker {
     }
 
     /// The next connection that an edge made for a client.
-    pub(crate) async fn accept(&mut self) -> Wire {
+    pub(crate) async fn accept(&mut self) -> FrameStream {
         let next = tokio::time::timeout(TEST_TIMEOUT, self.connections.recv()).await;
         next.expect("a connection in time").unwrap()
     }
@@ -115,9 +115,9 @@ impl Broker {
 /// Serves the edge's metadata refresh. A connection that starts with anything else belongs to a
 /// client.
 async fn serve_connection(
-    mut wire: Wire,
+    mut wire: FrameStream,
     about: Arc<Mutex<BrokerMetadata>>,
-    clients: mpsc::UnboundedSender<Wire>,
+    clients: mpsc::UnboundedSender<FrameStream>,
 ) {
     let mut first = [0; 6];
     let Ok(6) = wire.0.peek(&mut first).await else {

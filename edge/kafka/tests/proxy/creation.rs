@@ -6,7 +6,7 @@ use tidegate_kafka_codec::{ApiKey, Value, response, response_body};
 use tidegate_testkit::TEST_TIMEOUT;
 
 use crate::{
-    broker::{Broker, Wire, element, metadata},
+    broker::{Broker, FrameStream, element, metadata},
     edge::{Edge, open_api},
     request_frame,
 };
@@ -25,7 +25,7 @@ async fn denies_auto_creation_without_permission() {
     ]}]});
     api["flows"] = json!([{"interact": [{"policy": "kafka-acl", "configuration": readers}]}]);
     let edge = Edge::start(&[api], None, KafkaLimits::default());
-    let mut client = Wire::connect(edge.port_of("orders")).await;
+    let mut client = FrameStream::connect(edge.port_of("orders")).await;
     let request = request_frame(ApiKey::METADATA, 9, 1, |body| {
         let mut topic = element(body, "Topics");
         topic.set("Name", Value::from("new".to_owned()));

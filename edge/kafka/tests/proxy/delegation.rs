@@ -8,7 +8,7 @@ use tidegate_edge_kafka::KafkaLimits;
 use tidegate_kafka_codec::{ApiKey, Direction, Frame, Struct, Value, layout, response};
 
 use crate::{
-    broker::{Broker, Wire},
+    broker::{Broker, FrameStream},
     edge::Edge,
     has, heartbeat,
     login::api,
@@ -19,11 +19,11 @@ use crate::{
 /// Error code for a wrong password.
 const FAILED: i64 = 58;
 
-async fn started(limits: KafkaLimits) -> (Broker, Edge, Wire) {
+async fn started(limits: KafkaLimits) -> (Broker, Edge, FrameStream) {
     let broker = Broker::start().await;
     let api = api(&broker, &json!({"type": "DELEGATE_TO_BROKER"}));
     let edge = Edge::start(&[api], None, limits);
-    let client = Wire::connect(edge.port_of("orders")).await;
+    let client = FrameStream::connect(edge.port_of("orders")).await;
     (broker, edge, client)
 }
 
@@ -48,7 +48,12 @@ fn auth_response(correlation: i32, error: i64) -> Frame {
 }
 
 /// Checks that a request reaches the broker, and its response the client, unchanged.
-async fn passes(client: &mut Wire, upstream: &mut Wire, request: &Bytes, reply: Frame) {
+async fn passes(
+    client: &mut FrameStream,
+    upstream: &mut FrameStream,
+    request: &Bytes,
+    reply: Frame,
+) {
     assert_eq!(&upstream.receive().await.unwrap(), request);
     let expected = reply.content();
     upstream.send_frame(reply).await;
@@ -116,7 +121,7 @@ async fn advertises_the_brokers_sasl_versions() {
     broker.about.lock().unwrap().newest = 0;
     let api = api(&broker, &json!({"type": "DELEGATE_TO_BROKER"}));
     let edge = Edge::start(&[api], None, KafkaLimits::default());
-    let mut client = Wire::connect(edge.port_of("orders")).await;
+    let mut client = FrameStream::connect(edge.port_of("orders")).await;
     let keys = [ApiKey::SASL_HANDSHAKE, ApiKey::SASL_AUTHENTICATE];
     assert_eq!(advertised(&mut client, &keys).await, [Some((0, 0)); 2]);
 }

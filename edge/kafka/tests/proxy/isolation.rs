@@ -8,7 +8,7 @@ use tidegate_kafka_codec::{
 };
 
 use crate::{
-    broker::{Broker, Wire, element, metadata},
+    broker::{Broker, FrameStream, element, metadata},
     edge::{Edge, open_api},
     request_frame,
 };
@@ -16,7 +16,7 @@ use crate::{
 const TOPIC: [u8; 16] = [7; 16];
 
 /// Responds to a metadata request with one topic that has the ID and `name`.
-async fn respond_metadata(upstream: &mut Wire, broker: &Broker, name: &str) {
+async fn respond_metadata(upstream: &mut FrameStream, broker: &Broker, name: &str) {
     let head = RequestHead::read(&upstream.receive().await.unwrap()).unwrap();
     assert_eq!(head.key, ApiKey::METADATA);
     let mut body = metadata(head.version, broker.address);
@@ -52,7 +52,7 @@ async fn topic_ids_resolve_per_cluster() {
     });
     let edge = Edge::start(&definitions, None, KafkaLimits::default());
 
-    let mut client = Wire::connect(edge.port_of("left")).await;
+    let mut client = FrameStream::connect(edge.port_of("left")).await;
     client
         .send(&request_frame(ApiKey::METADATA, 12, 1, |_| {}))
         .await;
@@ -63,7 +63,7 @@ async fn topic_ids_resolve_per_cluster() {
     assert_eq!(upstream.receive().await.unwrap(), fetch(2));
 
     // No client of the other API has looked it up yet, so the edge does.
-    let mut client = Wire::connect(edge.port_of("right")).await;
+    let mut client = FrameStream::connect(edge.port_of("right")).await;
     client
         .send(&request_frame(ApiKey::API_VERSIONS, 0, 1, |_| {}))
         .await;

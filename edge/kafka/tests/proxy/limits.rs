@@ -12,7 +12,7 @@ use tidegate_testkit::TEST_TIMEOUT;
 use tokio::io::AsyncWriteExt as _;
 
 use crate::{
-    broker::{Broker, Wire, element},
+    broker::{Broker, FrameStream, element},
     edge::{Edge, open_api},
     has, heartbeat,
     log::count_topics,
@@ -56,7 +56,7 @@ async fn burst(
     kind: &str,
     taken: u32,
 ) {
-    let client = Wire::connect(edge.port_of("orders")).await;
+    let client = FrameStream::connect(edge.port_of("orders")).await;
     let burst: Vec<u8> = requests.iter().flat_map(|one| framed(one)).collect();
     let (mut responses, mut sending) = client.0.into_split();
     let sending = tokio::spawn(async move {
@@ -118,7 +118,7 @@ async fn shutdown_does_not_wait_for_unadmitted_clients() {
         ..KafkaLimits::default()
     })
     .await;
-    let mut silent = Wire::connect(edge.port_of("orders")).await;
+    let mut silent = FrameStream::connect(edge.port_of("orders")).await;
     until(|| has(&edge, r#"tidegate_edge_kafka_connections{api="orders"} 1"#)).await;
     let draining = tokio::task::spawn_blocking(move || edge.edge.drain());
     assert!(draining.await.unwrap());
@@ -132,7 +132,7 @@ async fn the_first_request_is_held_to_the_limits_of_all_others() {
         ..KafkaLimits::default()
     })
     .await;
-    let mut slow = Wire::connect(edge.port_of("orders")).await;
+    let mut slow = FrameStream::connect(edge.port_of("orders")).await;
     let request = framed(&produce(9, 1, 1, 5_000_000));
     slow.0.write_all(&request[..1000]).await.unwrap();
     assert_eq!(slow.receive().await, None);
@@ -152,7 +152,7 @@ async fn an_api_that_has_half_of_all_connections_gets_no_more() {
     let edge = Edge::start(&apis, None, limits);
     let mut served = Vec::new();
     for number in 1..=2 {
-        let mut client = Wire::connect(edge.port_of("orders")).await;
+        let mut client = FrameStream::connect(edge.port_of("orders")).await;
         client.send(&heartbeat(number)).await;
         let mut upstream = broker.accept().await;
         upstream.receive().await.unwrap();
@@ -161,17 +161,17 @@ async fn an_api_that_has_half_of_all_connections_gets_no_more() {
         client.receive().await.unwrap();
         served.push((client, upstream));
     }
-    let mut late = Wire::connect(edge.port_of("orders")).await;
+    let mut late = FrameStream::connect(edge.port_of("orders")).await;
     assert_eq!(late.receive().await, None);
     until(|| has(&edge, &ended("connection_limit", 1))).await;
-    let mut client = Wire::connect(edge.port_of("stock")).await;
+    let mut client = FrameStream::connect(edge.port_of("stock")).await;
     client.send(&heartbeat(3)).await;
     assert_eq!(other.accept().await.receive().await.unwrap(), heartbeat(3));
 
     let (client, _upstream) = served.pop().unwrap();
     drop(client);
     until(|| has(&edge, &ended("complete", 1))).await;
-    let mut client = Wire::connect(edge.port_of("orders")).await;
+    let mut client = FrameStream::connect(edge.port_of("orders")).await;
     client.send(&heartbeat(4)).await;
     assert_eq!(broker.accept().await.receive().await.unwrap(), heartbeat(4));
 }
@@ -187,7 +187,7 @@ async fn waiting_for_memory_is_not_a_slow_frame() {
     let long = produce(9, 1, 1, 5_000_000);
     let mut slow = Vec::new();
     for _ in 0..2 {
-        let mut client = Wire::connect(edge.port_of("orders")).await;
+        let mut client = FrameStream::connect(edge.port_of("orders")).await;
         client
             .0
             .write_all(&framed(&long)[..1_500_000])
@@ -195,7 +195,7 @@ async fn waiting_for_memory_is_not_a_slow_frame() {
             .unwrap();
         slow.push(client);
     }
-    let mut client = Wire::connect(edge.port_of("orders")).await;
+    let mut client = FrameStream::connect(edge.port_of("orders")).await;
     let sent = long.clone();
     let sending = tokio::spawn(async move {
         client.send(&sent).await;
@@ -221,7 +221,7 @@ async fn stalled_readers_release_memory() {
     let long = fetched(1, 20_000_000);
     let mut lagging = Vec::new();
     for _ in 0..3 {
-        let mut client = Wire::connect(edge.port_of("orders")).await;
+        let mut client = FrameStream::connect(edge.port_of("orders")).await;
         client
             .send(&request_frame(ApiKey::FETCH, 11, 1, |_| {}))
             .await;
@@ -248,7 +248,7 @@ async fn slow_client_is_not_a_cluster_timeout() {
     const STANDSTILL: Duration = Duration::from_millis(400);
     let (mut broker, edge) = limited(KafkaLimits::default()).await;
     let long = framed(&fetched(2, 60_000_000));
-    let mut client = Wire::connect(edge.port_of("orders")).await;
+    let mut client = FrameStream::connect(edge.port_of("orders")).await;
     client.send(&heartbeat(1)).await;
     let mut upstream = broker.accept().await;
     upstream.receive().await.unwrap();
@@ -290,7 +290,7 @@ async fn slow_client_is_not_a_cluster_timeout() {
 
 /// Returns the newest `Fetch` version advertised at an address.
 async fn newest_fetch(address: std::net::SocketAddr) -> i64 {
-    let mut client = Wire::connect(address).await;
+    let mut client = FrameStream::connect(address).await;
     client
         .send(&request_frame(ApiKey::API_VERSIONS, 0, 1, |_| {}))
         .await;
@@ -315,7 +315,7 @@ async fn advertises_versions_per_broker() {
         KafkaLimits::default(),
     );
     let any = edge.port_of("orders");
-    let mut client = Wire::connect(any).await;
+    let mut client = FrameStream::connect(any).await;
     client
         .send(&request_frame(ApiKey::METADATA, 9, 1, |_| {}))
         .await;

@@ -8,7 +8,7 @@ use tidegate_kafka_codec::{ApiKey, Direction, Frame, Struct, Value, layout, resp
 use tidegate_model::Secret;
 
 use crate::{
-    broker::{Broker, Wire, element, metadata},
+    broker::{Broker, FrameStream, element, metadata},
     edge::{Edge, LogFile, open_api},
     has, heartbeat, produce, request_frame, response_frame, started, until,
 };
@@ -23,7 +23,7 @@ async fn denial_is_logged_once() {
     api["flows"] = json!([{"interact": [{"policy": "kafka-acl", "configuration": rights}]}]);
     let (log, file) = LogFile::start("denied.log");
     let edge = Edge::start_as(&[api], None, |parts| parts.access_log = Some(log));
-    let mut client = Wire::connect(edge.port_of("orders")).await;
+    let mut client = FrameStream::connect(edge.port_of("orders")).await;
     let mut upstream = None;
     for number in 1..=2 {
         let request = request_frame(ApiKey::DELETE_TOPICS, 5, number, |body| {
@@ -72,7 +72,7 @@ async fn api_with_analytics_disabled_is_not_logged() {
     api["analytics"] = json!({"enabled": false});
     let (log, file) = LogFile::start("silent.log");
     let edge = Edge::start_as(&[api], None, |parts| parts.access_log = Some(log));
-    let mut client = Wire::connect(edge.port_of("orders")).await;
+    let mut client = FrameStream::connect(edge.port_of("orders")).await;
     client.send(&heartbeat(1)).await;
     broker.accept().await.receive().await.unwrap();
     drop(client);
@@ -82,7 +82,7 @@ async fn api_with_analytics_disabled_is_not_logged() {
 #[tokio::test]
 async fn connections_and_bytes_are_counted_by_application() {
     let (mut broker, edge) = started().await;
-    let mut client = Wire::connect(edge.port_of("orders")).await;
+    let mut client = FrameStream::connect(edge.port_of("orders")).await;
     client.send(&heartbeat(1)).await;
     let mut upstream = broker.accept().await;
     upstream.receive().await.unwrap();
@@ -131,7 +131,7 @@ async fn counts_records_by_topic_when_enabled() {
     let mut broker = Broker::start().await;
     let apis = [open_api("orders", broker.address)];
     let edge = Edge::start_as(&apis, None, count_topics);
-    let mut client = Wire::connect(edge.port_of("orders")).await;
+    let mut client = FrameStream::connect(edge.port_of("orders")).await;
     client
         .send(&request_frame(ApiKey::METADATA, 12, 1, |_| {}))
         .await;
@@ -174,7 +174,7 @@ async fn nonexistent_topics_are_not_counted() {
     let mut broker = Broker::start().await;
     let apis = [open_api("orders", broker.address)];
     let edge = Edge::start_as(&apis, None, count_topics);
-    let mut client = Wire::connect(edge.port_of("orders")).await;
+    let mut client = FrameStream::connect(edge.port_of("orders")).await;
     client.send(&produce(9, 1, 1, 100)).await;
     let mut upstream = broker.accept().await;
     upstream.receive().await.unwrap();
@@ -203,7 +203,7 @@ async fn rejected_records_are_not_counted() {
     ]}]});
     api["flows"] = json!([{"interact": [{"policy": "kafka-acl", "configuration": rights}]}]);
     let edge = Edge::start_as(&[api], None, count_topics);
-    let mut client = Wire::connect(edge.port_of("orders")).await;
+    let mut client = FrameStream::connect(edge.port_of("orders")).await;
     let request = request_frame(ApiKey::PRODUCE, 9, 1, |body| {
         let topics = ["orders", "salaries"].map(|name| {
             let mut topic = element(body, "TopicData");

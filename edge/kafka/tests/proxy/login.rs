@@ -8,7 +8,7 @@ use tidegate_edge_kafka::KafkaLimits;
 use tidegate_kafka_codec::{ApiKey, Direction, RequestHead, Struct, Value, layout, response};
 
 use crate::{
-    broker::{Broker, Wire},
+    broker::{Broker, FrameStream},
     edge::{Edge, open_api},
     heartbeat, response_frame,
 };
@@ -26,7 +26,7 @@ pub(crate) fn api(broker: &Broker, mechanism: &serde_json::Value) -> serde_json:
 
 /// Accepts every login, with the given session lifetime. Returns the next other request, and
 /// whether a login preceded it.
-pub(crate) async fn next_request(upstream: &mut Wire, session: Duration) -> (Bytes, bool) {
+pub(crate) async fn next_request(upstream: &mut FrameStream, session: Duration) -> (Bytes, bool) {
     let mut has_logged_in = false;
     loop {
         let frame = upstream.receive().await.unwrap();
@@ -53,7 +53,7 @@ async fn reauthenticates_before_request_after_expiry() {
     let mut broker = Broker::start().await;
     let mechanism = json!({"type": "PLAIN", "username": "{#client.id}", "password": "hush"});
     let edge = Edge::start(&[api(&broker, &mechanism)], None, KafkaLimits::default());
-    let mut client = Wire::connect(edge.port_of("orders")).await;
+    let mut client = FrameStream::connect(edge.port_of("orders")).await;
     client.send(&heartbeat(1)).await;
     let mut upstream = broker.accept().await;
     assert_eq!(
@@ -81,7 +81,7 @@ async fn sasl_extensions_are_sent_beside_the_token() {
         {"extensionKey": "extension_identityPoolId", "extensionValue": "pool-{#client.id}"},
     ]});
     let edge = Edge::start(&[api(&broker, &mechanism)], None, KafkaLimits::default());
-    let mut client = Wire::connect(edge.port_of("orders")).await;
+    let mut client = FrameStream::connect(edge.port_of("orders")).await;
     client.send(&heartbeat(1)).await;
     let mut upstream = broker.accept().await;
     let handshake = RequestHead::read(&upstream.receive().await.unwrap()).unwrap();
@@ -101,7 +101,7 @@ async fn aws_msk_login_is_signed_per_client() {
     });
     let api = api(&broker, &mechanism);
     let edge = Edge::start(&[api], None, KafkaLimits::default());
-    let mut client = Wire::connect(edge.port_of("orders")).await;
+    let mut client = FrameStream::connect(edge.port_of("orders")).await;
     client.send(&heartbeat(1)).await;
 
     let mut upstream = broker.accept().await;

@@ -27,7 +27,7 @@ mod versions;
 
 use std::time::Duration;
 
-use broker::{Broker, Wire, element, metadata};
+use broker::{Broker, FrameStream, element, metadata};
 use bytes::Bytes;
 use edge::{Edge, open_api};
 use serde_json::json;
@@ -118,7 +118,7 @@ fn has(edge: &Edge, line: &str) -> Result<(), String> {
 #[tokio::test]
 async fn requests_and_responses_pass_byte_for_byte_and_in_order() {
     let (mut broker, edge) = started().await;
-    let mut client = Wire::connect(edge.port_of("orders")).await;
+    let mut client = FrameStream::connect(edge.port_of("orders")).await;
     let requests: Vec<Bytes> = (1..=20).map(heartbeat).collect();
     for request in &requests {
         client.send(request).await;
@@ -159,7 +159,7 @@ async fn requests_and_responses_pass_byte_for_byte_and_in_order() {
 #[tokio::test]
 async fn local_responses_keep_request_order() {
     let (mut broker, edge) = started().await;
-    let mut client = Wire::connect(edge.port_of("orders")).await;
+    let mut client = FrameStream::connect(edge.port_of("orders")).await;
     client.send(&heartbeat(1)).await;
     client
         .send(&request_frame(ApiKey::API_VERSIONS, 4, 2, |body| {
@@ -189,7 +189,7 @@ async fn local_responses_keep_request_order() {
 #[tokio::test]
 async fn acks_0_producer_may_close_immediately() {
     let (mut broker, edge) = started().await;
-    let mut client = Wire::connect(edge.port_of("orders")).await;
+    let mut client = FrameStream::connect(edge.port_of("orders")).await;
     let silent: Vec<Bytes> = (1..=50)
         .map(|number| produce(9, number, 0, 10_000))
         .collect();
@@ -207,7 +207,7 @@ async fn acks_0_producer_may_close_immediately() {
 #[tokio::test]
 async fn long_frames_pass_both_ways() {
     let (mut broker, edge) = started().await;
-    let mut client = Wire::connect(edge.port_of("orders")).await;
+    let mut client = FrameStream::connect(edge.port_of("orders")).await;
     let request = produce(9, 1, 1, 20_000_000);
     let sent = request.clone();
     let sending = tokio::spawn(async move {
@@ -251,7 +251,7 @@ async fn large_requests_share_memory_budget() {
     let edge = Edge::start(&[open_api("orders", broker.address)], None, limits);
     let long = produce(9, 1, 1, 5_000_000);
     // A stalled large request holds the budget; small ones still pass.
-    let mut slow = Wire::connect(edge.port_of("orders")).await;
+    let mut slow = FrameStream::connect(edge.port_of("orders")).await;
     slow.send(&heartbeat(1)).await;
     let mut slow_upstream = broker.accept().await;
     slow_upstream.receive().await.unwrap();
@@ -260,7 +260,7 @@ async fn large_requests_share_memory_budget() {
     tokio::io::AsyncWriteExt::write_all(&mut slow.0, beginning)
         .await
         .unwrap();
-    let mut other = Wire::connect(edge.port_of("orders")).await;
+    let mut other = FrameStream::connect(edge.port_of("orders")).await;
     other.send(&heartbeat(2)).await;
     let mut upstream = broker.accept().await;
     assert_eq!(upstream.receive().await.unwrap(), heartbeat(2));
@@ -280,7 +280,7 @@ async fn large_requests_share_memory_budget() {
 #[tokio::test]
 async fn advertises_edge_addresses_for_brokers() {
     let (mut broker, edge) = started().await;
-    let mut client = Wire::connect(edge.port_of("orders")).await;
+    let mut client = FrameStream::connect(edge.port_of("orders")).await;
     client
         .send(&request_frame(ApiKey::METADATA, 9, 1, |_| {}))
         .await;
@@ -296,7 +296,7 @@ async fn advertises_edge_addresses_for_brokers() {
     assert_eq!(advertised.text("Host"), Some("127.0.0.1"));
     let port = u16::try_from(advertised.int("Port").unwrap()).unwrap();
     assert_ne!(port, broker.address.port());
-    let mut client = Wire::connect(([127, 0, 0, 1], port).into()).await;
+    let mut client = FrameStream::connect(([127, 0, 0, 1], port).into()).await;
     client.send(&heartbeat(5)).await;
     assert_eq!(broker.accept().await.receive().await.unwrap(), heartbeat(5));
 }
@@ -314,7 +314,7 @@ async fn identifies_and_closes_other_protocols() {
         ),
     ];
     for (bytes, close_reason) in cases {
-        let mut client = Wire::connect(edge.port_of("orders")).await;
+        let mut client = FrameStream::connect(edge.port_of("orders")).await;
         tokio::io::AsyncWriteExt::write_all(&mut client.0, bytes)
             .await
             .unwrap();
@@ -335,7 +335,7 @@ async fn identifies_and_closes_other_protocols() {
 #[tokio::test]
 async fn undeploy_finishes_in_flight_requests() {
     let (mut broker, edge) = started().await;
-    let mut client = Wire::connect(edge.port_of("orders")).await;
+    let mut client = FrameStream::connect(edge.port_of("orders")).await;
     client.send(&heartbeat(1)).await;
     let mut upstream = broker.accept().await;
     upstream.receive().await.unwrap();
@@ -360,7 +360,7 @@ async fn undeploy_finishes_in_flight_requests() {
 #[tokio::test]
 async fn only_changed_rules_close_connections() {
     let (mut broker, edge) = started().await;
-    let mut client = Wire::connect(edge.port_of("orders")).await;
+    let mut client = FrameStream::connect(edge.port_of("orders")).await;
     client.send(&heartbeat(1)).await;
     let mut upstream = broker.accept().await;
     upstream.receive().await.unwrap();
@@ -385,14 +385,14 @@ async fn only_changed_rules_close_connections() {
 #[tokio::test]
 async fn broker_close_or_protocol_error_closes_connection() {
     let (mut broker, edge) = started().await;
-    let mut client = Wire::connect(edge.port_of("orders")).await;
+    let mut client = FrameStream::connect(edge.port_of("orders")).await;
     client.send(&heartbeat(1)).await;
     let mut upstream = broker.accept().await;
     upstream.receive().await.unwrap();
     drop(upstream);
     assert_eq!(client.receive().await, None);
     drop(client);
-    let mut client = Wire::connect(edge.port_of("orders")).await;
+    let mut client = FrameStream::connect(edge.port_of("orders")).await;
     client.send(&heartbeat(1)).await;
     let mut upstream = broker.accept().await;
     upstream.receive().await.unwrap();
@@ -401,7 +401,7 @@ async fn broker_close_or_protocol_error_closes_connection() {
         .await;
     assert_eq!(client.receive().await, None);
     drop(client);
-    let mut client = Wire::connect(edge.port_of("orders")).await;
+    let mut client = FrameStream::connect(edge.port_of("orders")).await;
     client.send(&heartbeat(1)).await;
     let mut upstream = broker.accept().await;
     upstream.receive().await.unwrap();
@@ -423,14 +423,14 @@ async fn discovers_cluster_that_starts_late() {
     place.bind(([127, 0, 0, 1], 0).into()).unwrap();
     let api = open_api("orders", place.local_addr().unwrap());
     let edge = Edge::start(&[api], None, KafkaLimits::default());
-    let mut early = Wire::connect(edge.port_of("orders")).await;
+    let mut early = FrameStream::connect(edge.port_of("orders")).await;
     early.send(&heartbeat(1)).await;
     assert_eq!(early.receive().await, None, "no error is invented");
     let line = r#"tidegate_edge_kafka_ended_total{api="orders",ending="cluster_unreachable"} 1"#;
     until(|| has(&edge, line)).await;
 
     // Most libraries send `ApiVersions` first. They wait for a cluster that is about to start.
-    let mut client = Wire::connect(edge.port_of("orders")).await;
+    let mut client = FrameStream::connect(edge.port_of("orders")).await;
     client
         .send(&request_frame(ApiKey::API_VERSIONS, 0, 2, |_| {}))
         .await;
@@ -450,13 +450,13 @@ async fn silent_client_times_out_before_and_after_authentication() {
     };
     let api = [open_api("orders", broker.address)];
     let edge = Edge::start(&api, None, limits(100, 600_000));
-    let mut silent = Wire::connect(edge.port_of("orders")).await;
+    let mut silent = FrameStream::connect(edge.port_of("orders")).await;
     assert_eq!(silent.receive().await, None);
     let line = r#"tidegate_edge_kafka_ended_total{api="orders",ending="authentication_timeout"} 1"#;
     until(|| has(&edge, line)).await;
 
     let edge = Edge::start(&api, None, limits(10_000, 100));
-    let mut idle = Wire::connect(edge.port_of("orders")).await;
+    let mut idle = FrameStream::connect(edge.port_of("orders")).await;
     idle.send(&produce(9, 1, 0, 10)).await;
     assert_eq!(idle.receive().await, None);
     drop(idle);
@@ -467,7 +467,7 @@ async fn silent_client_times_out_before_and_after_authentication() {
 #[tokio::test]
 async fn a_stop_lets_requests_in_flight_finish() {
     let (mut broker, edge) = started().await;
-    let mut client = Wire::connect(edge.port_of("orders")).await;
+    let mut client = FrameStream::connect(edge.port_of("orders")).await;
     client.send(&heartbeat(1)).await;
     let mut upstream = broker.accept().await;
     upstream.receive().await.unwrap();

@@ -7,7 +7,7 @@ use tidegate_kafka_codec::ApiKey;
 use tokio::io::{AsyncRead, AsyncWrite, AsyncWriteExt as _};
 
 use crate::{
-    broker::{Broker, Wire, receive},
+    broker::{Broker, FrameStream, receive},
     edge::{Edge, open_api},
     heartbeat,
     limits::framed,
@@ -50,7 +50,10 @@ fn resident_bytes() -> usize {
 }
 
 /// Fills the buffers and queues of a new connection in both directions. Returns the broker's end.
-async fn work(client: &mut (impl AsyncRead + AsyncWrite + Unpin), broker: &mut Broker) -> Wire {
+async fn work(
+    client: &mut (impl AsyncRead + AsyncWrite + Unpin),
+    broker: &mut Broker,
+) -> FrameStream {
     let mut requests = vec![
         produce(9, 0, 1, 100_000),
         request_frame(ApiKey::FETCH, 17, 1, |_| {}),
@@ -106,7 +109,7 @@ async fn connection_bytes(has_tls: bool) -> usize {
             let upstream = work(&mut client, &mut broker).await;
             (client.into_inner().0, upstream)
         } else {
-            let mut client = Wire::connect(edge.port_of(API)).await;
+            let mut client = FrameStream::connect(edge.port_of(API)).await;
             let upstream = work(&mut client.0, &mut broker).await;
             (client.0, upstream)
         };

@@ -10,7 +10,7 @@ use tidegate_model::{
 };
 
 use crate::{
-    broker::{Broker, Wire},
+    broker::{Broker, FrameStream},
     edge::{Edge, open_api},
     heartbeat, response_frame,
 };
@@ -60,7 +60,7 @@ fn shared(location: &str, word: &str) -> SharedObjects {
 }
 
 /// A client with its broker.
-struct Connected(Wire, Wire);
+struct Connected(FrameStream, FrameStream);
 
 impl Connected {
     async fn new(edge: &Edge, broker: &mut Broker) -> Self {
@@ -68,7 +68,7 @@ impl Connected {
     }
 
     async fn to(api: &str, edge: &Edge, broker: &mut Broker) -> Self {
-        let mut client = Wire::connect(edge.port_of(api)).await;
+        let mut client = FrameStream::connect(edge.port_of(api)).await;
         client.send(&heartbeat(1)).await;
         let mut upstream = broker.accept().await;
         upstream.receive().await.unwrap();

@@ -6,7 +6,7 @@ use tidegate_kafka_codec::{ApiKey, Direction, Struct, Value, layout, response, r
 use tokio::io::AsyncWriteExt as _;
 
 use crate::{
-    broker::{Broker, Wire, element},
+    broker::{Broker, FrameStream, element},
     edge::{Edge, open_api},
     limits::framed,
     produce, request_frame, response_frame,
@@ -48,7 +48,7 @@ async fn response_is_rewritten_if_it_has_a_name_or_a_message() {
         Some("No key in partition orders-0"),
     );
     for (version, (sent, expected)) in [(13, (None, None)), (13, messages), (9, (None, None))] {
-        let mut client = Wire::connect(edge.port_of("orders")).await;
+        let mut client = FrameStream::connect(edge.port_of("orders")).await;
         let acks = |body: &mut Struct| body.set("Acks", Value::Int(1));
         client
             .send(&request_frame(ApiKey::PRODUCE, version, 1, acks))
@@ -75,7 +75,7 @@ async fn requests_keep_their_order_wherever_the_client_pauses() {
         .collect();
     let frames: Vec<_> = requests.iter().map(|request| framed(request)).collect();
     for ahead in [0, 2, 4, 30] {
-        let mut client = Wire::connect(edge.port_of("orders")).await;
+        let mut client = FrameStream::connect(edge.port_of("orders")).await;
         client.0.write_all(&frames[0][..ahead]).await.unwrap();
         let mut upstream = None;
         for (number, index) in (0..).zip(0..frames.len()) {

@@ -9,7 +9,7 @@ use tidegate_kafka_codec::{ApiKey, RequestHead, response_body};
 use tokio::io::AsyncWriteExt as _;
 
 use crate::{
-    broker::{Broker, Wire},
+    broker::{Broker, FrameStream},
     edge::{Edge, open_api},
     produce, request_frame, response_frame,
     streaming::fetched,
@@ -17,7 +17,7 @@ use crate::{
 
 /// Sends one request on a new connection. Returns the throttle time of the response.
 async fn exchange(edge: &Edge, broker: &mut Broker, request: &Bytes, response: &[u8]) -> Duration {
-    let mut client = Wire::connect(edge.port_of("orders")).await;
+    let mut client = FrameStream::connect(edge.port_of("orders")).await;
     client.send(request).await;
     let mut upstream = broker.accept().await;
     upstream.receive().await.unwrap();

@@ -10,7 +10,7 @@ use tidegate_testkit::TEST_TIMEOUT;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 
 use crate::{
-    broker::{Broker, Wire, element},
+    broker::{Broker, FrameStream, element},
     edge::{Edge, open_api},
     has, heartbeat,
     limits::framed,
@@ -53,14 +53,19 @@ fn topic(version: i16, name: &str, records: &[usize]) -> Struct {
 }
 
 /// Sends bytes from the broker while the client reads `count` bytes.
-async fn pass(upstream: &mut Wire, payload: &[u8], client: &mut Wire, count: usize) -> Vec<u8> {
+async fn pass(
+    upstream: &mut FrameStream,
+    payload: &[u8],
+    client: &mut FrameStream,
+    count: usize,
+) -> Vec<u8> {
     let (sent, received) = tokio::join!(upstream.0.write_all(payload), next(client, count));
     sent.unwrap();
     received
 }
 
 /// The next bytes of a connection.
-async fn next(wire: &mut Wire, count: usize) -> Vec<u8> {
+async fn next(wire: &mut FrameStream, count: usize) -> Vec<u8> {
     let mut bytes = vec![0; count];
     let reading = wire.0.read_exact(&mut bytes);
     let read = tokio::time::timeout(TEST_TIMEOUT, reading).await;
@@ -71,7 +76,7 @@ async fn next(wire: &mut Wire, count: usize) -> Vec<u8> {
 #[tokio::test]
 async fn streams_response_and_continues() {
     let (mut broker, edge) = started().await;
-    let mut client = Wire::connect(edge.port_of("orders")).await;
+    let mut client = FrameStream::connect(edge.port_of("orders")).await;
     client.send(&fetch(1)).await;
     client.send(&heartbeat(2)).await;
     client.send(&fetch(3)).await;
@@ -105,7 +110,7 @@ async fn streams_response_and_continues() {
 #[tokio::test]
 async fn a_client_reads_the_first_partitions_before_the_last_ones_have_arrived() {
     let (mut broker, edge) = started().await;
-    let mut client = Wire::connect(edge.port_of("orders")).await;
+    let mut client = FrameStream::connect(edge.port_of("orders")).await;
     client.send(&fetch(1)).await;
     client.send(&heartbeat(2)).await;
     let mut upstream = broker.accept().await;
@@ -134,7 +139,7 @@ async fn streams_renamed_topic() {
     definition["flows"] =
         json!([{"interact": [{"policy": "kafka-topic-mapping", "configuration": names}]}]);
     let edge = Edge::start(&[definition], None, KafkaLimits::default());
-    let mut client = Wire::connect(edge.port_of("orders")).await;
+    let mut client = FrameStream::connect(edge.port_of("orders")).await;
     client
         .send(&request_frame(ApiKey::FETCH, VERSION, 1, |_| {}))
         .await;
@@ -154,7 +159,7 @@ async fn streams_renamed_topic() {
 #[tokio::test]
 async fn half_closed_client_gets_full_response() {
     let (mut broker, edge) = started().await;
-    let mut client = Wire::connect(edge.port_of("orders")).await;
+    let mut client = FrameStream::connect(edge.port_of("orders")).await;
     client.send(&fetch(1)).await;
     let mut upstream = broker.accept().await;
     upstream.receive().await.unwrap();
@@ -173,7 +178,7 @@ async fn half_closed_client_gets_full_response() {
 #[tokio::test]
 async fn broker_close_mid_response_closes_connection() {
     let (mut broker, edge) = started().await;
-    let mut client = Wire::connect(edge.port_of("orders")).await;
+    let mut client = FrameStream::connect(edge.port_of("orders")).await;
     client.send(&fetch(1)).await;
     let mut upstream = broker.accept().await;
     upstream.receive().await.unwrap();
@@ -191,7 +196,7 @@ async fn broker_close_mid_response_closes_connection() {
 #[tokio::test]
 async fn early_truncated_response_is_not_forwarded() {
     let (mut broker, edge) = started().await;
-    let mut client = Wire::connect(edge.port_of("orders")).await;
+    let mut client = FrameStream::connect(edge.port_of("orders")).await;
     client.send(&fetch(1)).await;
     let mut upstream = broker.accept().await;
     upstream.receive().await.unwrap();
@@ -205,7 +210,7 @@ async fn early_truncated_response_is_not_forwarded() {
 #[tokio::test]
 async fn response_survives_close_with_unread_requests() {
     let (mut broker, edge) = started().await;
-    let mut client = Wire::connect(edge.port_of("orders")).await;
+    let mut client = FrameStream::connect(edge.port_of("orders")).await;
     client.send(&fetch(1)).await;
     // More than are in flight at a time.
     let requests: Vec<u8> = (2..5000)
@@ -233,7 +238,7 @@ async fn streamed_response_carries_throttle_time() {
         "configuration": {"limit": {"value": 1, "unit": "KILOBYTES"}, "mode": "local"},
     }]}]);
     let edge = Edge::start(&[definition], None, KafkaLimits::default());
-    let mut client = Wire::connect(edge.port_of("orders")).await;
+    let mut client = FrameStream::connect(edge.port_of("orders")).await;
     client.send(&fetch(1)).await;
     let mut upstream = broker.accept().await;
     let request = upstream.receive().await.unwrap();

@@ -5,7 +5,7 @@ use tidegate_edge_kafka::KafkaLimits;
 use tidegate_kafka_codec::{ApiKey, response_body};
 
 use crate::{
-    broker::{Broker, Wire},
+    broker::{Broker, FrameStream},
     edge::{Edge, open_api},
     request_frame, started,
 };
@@ -14,7 +14,7 @@ use crate::{
 pub(crate) type Range = Option<(i64, i64)>;
 
 /// Returns the advertised version ranges of these requests.
-pub(crate) async fn advertised(client: &mut Wire, keys: &[ApiKey]) -> Vec<Range> {
+pub(crate) async fn advertised(client: &mut FrameStream, keys: &[ApiKey]) -> Vec<Range> {
     client
         .send(&request_frame(ApiKey::API_VERSIONS, 0, 10, |_| {}))
         .await;
@@ -31,7 +31,7 @@ pub(crate) async fn advertised(client: &mut Wire, keys: &[ApiKey]) -> Vec<Range>
 #[tokio::test]
 async fn advertises_versions_to_old_and_new_clients() {
     let (_broker, edge) = started().await;
-    let mut client = Wire::connect(edge.port_of("orders")).await;
+    let mut client = FrameStream::connect(edge.port_of("orders")).await;
     // A future version: nothing after the header can be parsed, and the response uses the oldest
     // layout.
     let mut future = request_frame(ApiKey::API_VERSIONS, 0, 9, |_| {}).to_vec();
@@ -77,7 +77,7 @@ async fn anonymous_clients_get_policy_filtered_versions() {
     ];
     let mut ranges = Vec::new();
     for api in ["open", "guarded"] {
-        let mut client = Wire::connect(edge.port_of(api)).await;
+        let mut client = FrameStream::connect(edge.port_of(api)).await;
         ranges.push(advertised(&mut client, &keys).await);
     }
     let [open, guarded] = &ranges[..] else {

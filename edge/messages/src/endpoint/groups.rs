@@ -8,7 +8,7 @@ use tidegate_edge_core::{
     endpoint::{Tiers, algorithm},
     node::NodeInfo,
 };
-use tidegate_expression::{Needs, Scope, Text};
+use tidegate_expression::{Requirements, Scope, Text};
 use tidegate_model::api::EndpointGroup;
 use tidegate_policy::{Exchange, Failure};
 
@@ -21,7 +21,7 @@ pub(crate) struct Endpoints {
     groups: Vec<(Box<str>, Tiers<Endpoint>)>,
     all: Vec<Arc<Endpoint>>,
     /// What evaluating topics may cost.
-    pub(crate) needs: Needs,
+    pub(crate) needs: Requirements,
 }
 
 /// An endpoint with the topics of one operation.
@@ -71,7 +71,7 @@ impl Endpoints {
         let needs = topics
             .flatten()
             .map(Topics::needs)
-            .fold(Needs::NONE, |all, one| all | one);
+            .fold(Requirements::NONE, |all, one| all | one);
         Ok(Self {
             groups: compiled,
             all,

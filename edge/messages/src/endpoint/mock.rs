@@ -8,7 +8,7 @@ use futures::{
     future::{LocalBoxFuture, ready},
     stream,
 };
-use tidegate_expression::{Ambient, Text, Value};
+use tidegate_expression::{Text, TimeAndRandom, Value};
 use tidegate_model::api::{MockOptions, Qos};
 use tidegate_policy::{Attributes, Message, MessageHeaders, Services};
 use tokio_util::task::TaskTracker;
@@ -38,7 +38,7 @@ pub(super) struct Mock {
 #[derive(Clone, Debug)]
 struct MockConnector {
     mock: Arc<Mock>,
-    ambient: Arc<dyn Ambient>,
+    time_and_random: Arc<dyn TimeAndRandom>,
 }
 
 impl Mock {
@@ -60,7 +60,7 @@ impl Broker for Mock {
     fn connector(self: Arc<Self>, services: &Services, _tasks: &TaskTracker) -> Rc<dyn Connector> {
         Rc::new(MockConnector {
             mock: self,
-            ambient: Arc::clone(&services.ambient),
+            time_and_random: Arc::clone(&services.time_and_random),
         })
     }
 
@@ -76,7 +76,7 @@ impl MockConnector {
         }
         let mut message = Box::new(Message::new(
             Some(self.mock.content.clone()),
-            &*self.ambient,
+            &*self.time_and_random,
         ));
         message.id = Some(number.to_string().into());
         message.headers.clone_from(&self.mock.headers);

@@ -3,7 +3,7 @@
 //! Only topics, keys and a few consumer settings can be set by attributes, never an address or a credential.
 
 use tidegate_edge_core::compile::{ApiRejection, rejection};
-use tidegate_expression::{Needs, Piece, Template, Text, Value};
+use tidegate_expression::{Piece, Requirements, Template, Text, Value};
 use tidegate_model::api::TextField;
 use tidegate_policy::{Attributes, Exchange};
 
@@ -82,10 +82,12 @@ impl Topics {
         })
     }
 
-    pub(super) fn needs(&self) -> Needs {
+    pub(super) fn needs(&self) -> Requirements {
         self.templates
             .iter()
-            .fold(Needs::NONE, |needs, template| needs | template.needs())
+            .fold(Requirements::NONE, |needs, template| {
+                needs | template.needs()
+            })
     }
 
     /// Returns the topics if none has an expression.

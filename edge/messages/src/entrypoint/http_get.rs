@@ -92,7 +92,7 @@ fn time_left(worker: &MessageWorker, exchange: &Exchange) -> Duration {
     let elapsed_ms = worker
         .parts
         .services
-        .ambient
+        .time_and_random
         .now_ms()
         .saturating_sub(exchange.request.timestamp_ms);
     let limit = worker

@@ -43,7 +43,7 @@ pub(super) async fn serve(
     let is_tombstone = is_tombstone(exchange, &content, takes_tombstones)?;
     let mut message = Message::new(
         (!is_tombstone).then_some(content),
-        &*worker.parts.services.ambient,
+        &*worker.parts.services.time_and_random,
     );
     if copies_headers {
         let is_omitted = |name| {

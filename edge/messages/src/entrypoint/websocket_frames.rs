@@ -108,7 +108,7 @@ impl<'a> Receiver<'a> {
             let is_tombstone = *takes_tombstones && is_text && content.is_empty();
             let message = Message::new(
                 (!is_tombstone).then_some(content),
-                &*self.worker.parts.services.ambient,
+                &*self.worker.parts.services.time_and_random,
             );
             if let Err(failure) = Box::pin(publisher.publish(message, exchange)).await {
                 self.ended_by.set_publishing(&failure);

@@ -18,7 +18,7 @@ use crate::provider::ReadError;
 
 /// One secret in the store.
 #[derive(Debug)]
-pub(super) struct Entry {
+pub(super) struct SecretEntry {
     pub(super) path: SecretPath,
     /// Each subscription holds a receiver.
     pub(super) state: watch::Sender<EntryState>,
@@ -50,7 +50,7 @@ pub(super) struct Value {
 /// Keeps a secret current for as long as it, or a clone, exists.
 #[derive(Clone, Debug)]
 pub struct Subscription {
-    entry: Arc<Entry>,
+    entry: Arc<SecretEntry>,
     state: watch::Receiver<EntryState>,
 }
 
@@ -101,7 +101,7 @@ pub struct SecretStatus {
     pub is_unlocked: bool,
 }
 
-impl Entry {
+impl SecretEntry {
     pub(super) fn new(path: SecretPath) -> Self {
         Self {
             path,

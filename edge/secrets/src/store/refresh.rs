@@ -9,7 +9,7 @@ use tokio::{
 };
 
 use super::{
-    entry::{Entry, EntryState},
+    entry::{EntryState, SecretEntry},
     schedule::Schedule,
     source::Source,
 };
@@ -17,14 +17,18 @@ use super::{
 /// Calls the provider of one secret, and publishes the results.
 #[derive(Debug)]
 pub(super) struct Refresher {
-    entry: Arc<Entry>,
+    entry: Arc<SecretEntry>,
     source: Arc<Source>,
     changes: watch::Sender<()>,
     schedule: Schedule,
 }
 
 impl Refresher {
-    pub(super) fn new(entry: Arc<Entry>, source: Arc<Source>, changes: watch::Sender<()>) -> Self {
+    pub(super) fn new(
+        entry: Arc<SecretEntry>,
+        source: Arc<Source>,
+        changes: watch::Sender<()>,
+    ) -> Self {
         Self {
             schedule: Schedule::new(source.poll_interval),
             entry,
@@ -120,7 +124,7 @@ impl Refresher {
 }
 
 /// Waits for a request that no read has served.
-async fn read_request(entry: &Entry) {
+async fn read_request(entry: &SecretEntry) {
     while !entry.state.borrow().is_pending() {
         entry.read_requested.notified().await;
     }

@@ -12,7 +12,7 @@ use tidegate_telemetry::tasks::Tasks;
 use tokio::{runtime::Handle, sync::watch, time::timeout};
 
 use super::{
-    entry::{Entry, SecretStatus, Subscription},
+    entry::{SecretEntry, SecretStatus, Subscription},
     refresh::Refresher,
     source::Source,
 };
@@ -31,7 +31,7 @@ pub(super) const UNUSED_TIMEOUT: Duration = Duration::from_secs(60);
 /// Time limit for revoking leases on shutdown.
 const STOP_TIMEOUT: Duration = Duration::from_secs(2);
 
-type Entries = Arc<Mutex<HashMap<SecretPath, Arc<Entry>>>>;
+type Entries = Arc<Mutex<HashMap<SecretPath, Arc<SecretEntry>>>>;
 
 /// Reads each secret once for all its subscribers, and keeps it current. No method but `stop` waits for a provider.
 #[derive(Debug)]
@@ -123,7 +123,7 @@ impl SecretStore {
         if entries.len() >= SECRETS_MAX {
             return Err(AccessError::Limit(SECRETS_MAX));
         }
-        let entry = Arc::new(Entry::new(path.clone()));
+        let entry = Arc::new(SecretEntry::new(path.clone()));
         let subscription = entry.subscribe();
         entries.insert(path, Arc::clone(&entry));
         let mut refresher =
@@ -176,7 +176,7 @@ impl SecretStore {
 }
 
 /// Returns after the entry has had no subscriber for [`UNUSED_TIMEOUT`] and is removed.
-async fn remove_when_unused(entry: &Entry, entries: &Entries, changes: &watch::Sender<()>) {
+async fn remove_when_unused(entry: &SecretEntry, entries: &Entries, changes: &watch::Sender<()>) {
     loop {
         tokio::time::sleep(UNUSED_TIMEOUT).await;
         // Under the lock, because subscribing takes it too.

@@ -18,9 +18,9 @@ mod pump;
 mod request;
 mod response;
 mod scan;
+mod stream;
 #[cfg(test)]
 mod tests;
-mod wire;
 
 pub(crate) use self::{
     bytes_class::{is_host, is_target},
@@ -36,7 +36,7 @@ pub(crate) use self::{
     request::RequestLines,
     response::{ResponseLines, has_no_body},
     scan::HeadScan,
-    wire::{Wire, start_batching, write_batch},
+    stream::{Http1Stream, start_batching, write_batch},
 };
 pub use self::{
     chunked::{ChunkDecoder, Decoded},

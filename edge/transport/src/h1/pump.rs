@@ -1,13 +1,13 @@
 //! Moves a body into a socket: the same loop for requests to upstreams and responses to clients.
 
-use std::pin::Pin;
-use std::task::{Context, Poll};
+use std::{
+    pin::Pin,
+    task::{Context, Poll},
+};
 
 use http_body::Body as _;
 
-use super::framing::LengthMismatch;
-use super::wire::has_batches;
-use super::{BodyEncoder, Wire, WriteBuffer};
+use super::{BodyEncoder, Http1Stream, WriteBuffer, framing::LengthMismatch, stream::has_batches};
 use crate::body::{Body, BodyError};
 
 /// Why a body could not be sent whole.
@@ -40,7 +40,7 @@ pub(crate) enum SmallMessage {
     /// It is written like any other.
     #[default]
     Write,
-    /// It stays queued for a batch ([`Wire::write_with_batch`]), if this thread batches writes.
+    /// It stays queued for a batch ([`Http1Stream::write_with_batch`]), if this thread batches writes.
     Queue,
 }
 
@@ -50,7 +50,7 @@ pub(crate) enum SmallMessage {
 pub(crate) fn poll_pump(
     body: &mut Body,
     encoder: &mut BodyEncoder,
-    wire: &Wire,
+    wire: &Http1Stream,
     small: SmallMessage,
     cx: &mut Context<'_>,
 ) -> Result<PumpStatus, PumpError> {

@@ -2,28 +2,34 @@
 //!
 //! Both live on one thread; borrows last for one poll step and never span a call into a body or handler.
 
-use std::cell::{Cell, RefCell};
-use std::io;
-use std::rc::Rc;
-use std::task::{Context, Poll};
-use std::time::Duration;
+use std::{
+    cell::{Cell, RefCell},
+    io,
+    rc::Rc,
+    task::{Context, Poll},
+    time::Duration,
+};
 
 use bytes::{Bytes, BytesMut};
 use http_body::{Frame, SizeHint};
 
-use super::Rejection;
-use super::half_close::{Awaiting, HalfClose};
-use crate::body::BodyError;
-use crate::expectation::Expectation;
-use crate::h1::{BodyDecoder, Decoded, Framing, MessageKind, ReadBuffer, RequestHead, Wire};
-use crate::io::Io;
-use crate::timers::Deadline;
+use super::{
+    Rejection,
+    half_close::{Awaiting, HalfClose},
+};
+use crate::{
+    body::BodyError,
+    expectation::Expectation,
+    h1::{BodyDecoder, Decoded, Framing, Http1Stream, MessageKind, ReadBuffer, RequestHead},
+    io::Io,
+    timers::Deadline,
+};
 
 /// Maximum bytes of pipelined requests read ahead during a response; the rest stay in the socket.
 const READ_AHEAD_BYTES_MAX: usize = 16 * 1024;
 
 pub(crate) struct ClientConnection {
-    pub(super) wire: Rc<Wire>,
+    pub(super) wire: Rc<Http1Stream>,
     pub(super) receive: RefCell<ReceiveState>,
     /// Counts messages, so that a body kept beyond its exchange cannot read the next message.
     message: Cell<u64>,
@@ -62,7 +68,7 @@ enum ContinueState {
 impl ClientConnection {
     pub(super) fn new(io: Io, body_timeout: Duration) -> ClientConnection {
         ClientConnection {
-            wire: Wire::new(io),
+            wire: Http1Stream::new(io),
             receive: RefCell::new(ReceiveState {
                 incoming: ReadBuffer::new(MessageKind::Requests),
                 decoder: BodyDecoder::Done,
@@ -227,7 +233,7 @@ impl ClientConnection {
 impl ReceiveState {
     fn poll_frame(
         &mut self,
-        wire: &Wire,
+        wire: &Http1Stream,
         timeout: Duration,
         cx: &mut Context<'_>,
     ) -> Poll<Result<Option<Frame<Bytes>>, BodyError>> {
@@ -272,7 +278,7 @@ impl ReceiveState {
         }
     }
 
-    fn poll_continuation(&mut self, wire: &Wire, cx: &mut Context<'_>) -> io::Result<()> {
+    fn poll_continuation(&mut self, wire: &Http1Stream, cx: &mut Context<'_>) -> io::Result<()> {
         if self.continuation == ContinueState::Due {
             if self
                 .expectation

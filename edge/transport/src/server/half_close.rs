@@ -3,14 +3,18 @@
 //! Both send a FIN, but only a closed socket responds to data with a reset. So the first byte of
 //! the response, which is the same for every status, is sent ahead as a probe.
 
-use std::pin::Pin;
-use std::task::{Context, Poll};
-use std::time::Duration;
+use std::{
+    pin::Pin,
+    task::{Context, Poll},
+    time::Duration,
+};
 
 use tokio::io::AsyncWrite as _;
 
-use crate::h1::Wire;
-use crate::timers::{Deadline, ticks, to_ticks};
+use crate::{
+    h1::Http1Stream,
+    timers::{Deadline, ticks, to_ticks},
+};
 
 /// The first byte of every status line.
 const PROBE: &[u8] = b"H";
@@ -62,7 +66,7 @@ impl HalfClose {
     /// Becomes ready when the client of request number `request` is considered disconnected.
     pub(super) fn poll_disconnected(
         &mut self,
-        wire: &Wire,
+        wire: &Http1Stream,
         request: u64,
         awaiting: Awaiting,
         cx: &mut Context<'_>,
@@ -79,7 +83,7 @@ impl HalfClose {
         self.next_check.poll_expired(cx)
     }
 
-    fn has_paused_too_long(&mut self, wire: &Wire) -> bool {
+    fn has_paused_too_long(&mut self, wire: &Http1Stream) -> bool {
         let written = wire.out.borrow().total_written();
         if written != self.progress.0 {
             self.progress = (written, ticks());
@@ -89,7 +93,7 @@ impl HalfClose {
 }
 
 /// Sends the probe, unless other bytes are on their way and serve as one.
-fn probe(wire: &Wire, cx: &mut Context<'_>) -> std::io::Result<()> {
+fn probe(wire: &Http1Stream, cx: &mut Context<'_>) -> std::io::Result<()> {
     let (mut out, mut io) = (wire.out.borrow_mut(), wire.io.borrow_mut());
     if out.is_flushed()
         && let Poll::Ready(written) = Pin::new(&mut *io).poll_write(cx, PROBE)?

@@ -25,7 +25,7 @@ use super::{
     resolve::Resolver,
 };
 use crate::{
-    h1::{MessageKind, ReadBuffer, Wire},
+    h1::{Http1Stream, MessageKind, ReadBuffer},
     io::Io,
     timers::{Deadline, ticks, to_ticks},
 };
@@ -42,7 +42,7 @@ const CONTENDED_IDLE_TIMEOUT: Duration = Duration::from_millis(200);
 
 /// One HTTP/1 connection with its buffers.
 pub(super) struct Connection {
-    pub(super) wire: Rc<Wire>,
+    pub(super) wire: Rc<Http1Stream>,
     pub(super) incoming: ReadBuffer,
     pub(super) deadline: Deadline,
     /// In ticks of the worker's clock.
@@ -187,7 +187,7 @@ impl Pool {
     /// Adds a new connection to the pool.
     pub(super) fn adopt(self: &Rc<Self>, io: Io, slot: ConnectionPermit) -> LeasedConnection {
         let connection = Box::new(Connection {
-            wire: Wire::new(io),
+            wire: Http1Stream::new(io),
             incoming: ReadBuffer::new(MessageKind::Responses),
             deadline: Deadline::new(),
             idle_since: ticks(),

@@ -3,7 +3,7 @@
 use crate::{
     Leaf, ViewTree,
     hash::DEPTH_MAX,
-    tree::{Entry, Slot},
+    tree::{Slot, TreeEntry},
 };
 
 /// One difference between two versions.
@@ -49,7 +49,7 @@ fn compare(old: &Slot, new: &Slot, depth: usize, changes: &mut Vec<TreeChange>) 
             id: id.into(),
         });
     }
-    let is_new = |entry: &&Entry| {
+    let is_new = |entry: &&TreeEntry| {
         old.find(depth, &entry.path)
             .is_none_or(|held| held.object_hash != entry.object_hash)
     };

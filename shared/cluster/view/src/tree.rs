@@ -89,7 +89,7 @@ impl ViewTree {
     /// that themselves.
     pub fn insert(&mut self, kind: &str, id: &str, object_hash: Hash, object_len: u64) {
         self.root
-            .insert(0, Entry::new(kind, id, object_hash, object_len, None));
+            .insert(0, TreeEntry::new(kind, id, object_hash, object_len, None));
     }
 
     /// Puts an object together with its bytes.
@@ -97,14 +97,14 @@ impl ViewTree {
         let hash = crate::object_hash(&content);
         let length = u64::try_from(content.len()).unwrap_or(u64::MAX);
         self.root
-            .insert(0, Entry::new(kind, id, hash, length, Some(content)));
+            .insert(0, TreeEntry::new(kind, id, hash, length, Some(content)));
     }
 
     /// Gives an object the content of the one of kind `source` with the same ID, if there is one.
     pub(crate) fn copy_object(&mut self, kind: &str, id: &str, source: &str) {
         if let Some(source) = self.entry(source, id) {
             let content = source.content.as_deref().cloned();
-            let copy = Entry::new(kind, id, source.object_hash, source.object_len, content);
+            let copy = TreeEntry::new(kind, id, source.object_hash, source.object_len, content);
             self.root.insert(0, copy);
         }
     }
@@ -118,7 +118,7 @@ impl ViewTree {
 
     /// Looks an object up.
     pub fn get(&self, kind: &str, id: &str) -> Option<Leaf> {
-        self.entry(kind, id).map(Entry::to_leaf)
+        self.entry(kind, id).map(TreeEntry::to_leaf)
     }
 
     /// Returns the bytes of an object, if the tree stores them.
@@ -128,7 +128,7 @@ impl ViewTree {
 
     /// Visits all objects, in the order of their paths.
     pub fn leaves(&self) -> impl Iterator<Item = Leaf> + '_ {
-        self.root.entries().map(Entry::to_leaf)
+        self.root.entries().map(TreeEntry::to_leaf)
     }
 
     /// Visits all objects with their bytes, in the order of their paths.
@@ -176,14 +176,14 @@ impl ViewTree {
                 stack: Vec::new(),
             },
         };
-        entries.map(Entry::to_leaf_ref)
+        entries.map(TreeEntry::to_leaf_ref)
     }
 
     pub(crate) fn root_slot(&self) -> &Slot {
         &self.root
     }
 
-    fn entry(&self, kind: &str, id: &str) -> Option<&Entry> {
+    fn entry(&self, kind: &str, id: &str) -> Option<&TreeEntry> {
         self.root.find(0, &path_of(kind, id))
     }
 
@@ -210,7 +210,7 @@ impl ViewTree {
 
 enum SlotAt<'a> {
     Empty,
-    Leaf(&'a Entry),
+    Leaf(&'a TreeEntry),
     Inner(&'a Branch),
 }
 
@@ -219,7 +219,7 @@ enum SlotAt<'a> {
 pub(crate) enum Slot {
     #[default]
     Empty,
-    Leaf(Arc<Entry>),
+    Leaf(Arc<TreeEntry>),
     Inner(Arc<Branch>),
 }
 
@@ -233,7 +233,7 @@ pub(crate) struct Branch {
 
 /// One object.
 #[derive(Debug)]
-pub(crate) struct Entry {
+pub(crate) struct TreeEntry {
     pub(crate) path: Hash,
     /// Kind, then ID: one allocation for both.
     names: Box<str>,
@@ -276,7 +276,7 @@ impl Slot {
         }
     }
 
-    pub(crate) fn find(&self, depth: usize, path: &Hash) -> Option<&Entry> {
+    pub(crate) fn find(&self, depth: usize, path: &Hash) -> Option<&TreeEntry> {
         let mut slot = self;
         let mut depth = depth;
         loop {
@@ -302,7 +302,7 @@ impl Slot {
         }
     }
 
-    fn insert(&mut self, depth: usize, entry: Entry) {
+    fn insert(&mut self, depth: usize, entry: TreeEntry) {
         match self {
             Slot::Empty => *self = Slot::Leaf(Arc::new(entry)),
             Slot::Leaf(present) if present.path == entry.path || depth >= DEPTH_MAX => {
@@ -395,15 +395,15 @@ impl Branch {
     }
 }
 
-impl Entry {
+impl TreeEntry {
     fn new(
         kind: &str,
         id: &str,
         object_hash: Hash,
         object_len: u64,
         content: Option<Bytes>,
-    ) -> Entry {
-        Entry {
+    ) -> TreeEntry {
+        TreeEntry {
             path: path_of(kind, id),
             names: [kind, id].concat().into(),
             kind_len: kind.len(),
@@ -443,7 +443,7 @@ impl Entry {
 
 /// Walks entries in the order of their paths.
 pub(crate) struct Entries<'a> {
-    single: Option<&'a Entry>,
+    single: Option<&'a TreeEntry>,
     stack: Vec<&'a Slot>,
 }
 
@@ -457,9 +457,9 @@ impl<'a> Entries<'a> {
 }
 
 impl<'a> Iterator for Entries<'a> {
-    type Item = &'a Entry;
+    type Item = &'a TreeEntry;
 
-    fn next(&mut self) -> Option<&'a Entry> {
+    fn next(&mut self) -> Option<&'a TreeEntry> {
         if let Some(entry) = self.single.take() {
             return Some(entry);
         }

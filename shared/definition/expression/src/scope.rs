@@ -95,7 +95,7 @@ impl Lookup {
 }
 
 /// Source of time and randomness, injected so that evaluation stays pure and can be simulated.
-pub trait Ambient: Send + Sync + std::fmt::Debug {
+pub trait TimeAndRandom: Send + Sync + std::fmt::Debug {
     /// Milliseconds since 1970-01-01T00:00:00Z.
     fn now_ms(&self) -> u64;
 
@@ -112,5 +112,5 @@ pub trait Scope {
     fn lookup(&self, variable: &str, path: &[Segment]) -> Lookup;
 
     /// Returns the source of time and randomness.
-    fn ambient(&self) -> &dyn Ambient;
+    fn time_and_random(&self) -> &dyn TimeAndRandom;
 }

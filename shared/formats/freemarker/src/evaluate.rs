@@ -152,7 +152,7 @@ impl<'s> Evaluator<'s> {
             Expression::Constant(value) => value.clone(),
             Expression::Now => object(Date {
                 kind: DateKind::DateTime,
-                epoch_ms: i64::try_from(self.scope.ambient().now_ms()).unwrap_or_default(),
+                epoch_ms: i64::try_from(self.scope.time_and_random().now_ms()).unwrap_or_default(),
             }),
             Expression::Lambda(..) => {
                 return Err(RenderError::Type("a lambda is not a value".to_owned()));

@@ -1,12 +1,12 @@
 //! Which bodies an expression reads, and how long its evaluation may take.
 
-use tidegate_expression::{EvalCost, Needs};
+use tidegate_expression::{EvalCost, Requirements};
 
 use crate::{builtins, tree::Expression};
 
 /// Finds a body in `request.content` or `response['jsonContent']`; a computed name could be one.
-pub(crate) fn needs_of(expression: &Expression) -> Needs {
-    let mut needs = Needs::NONE;
+pub(crate) fn needs_of(expression: &Expression) -> Requirements {
+    let mut needs = Requirements::NONE;
     let is_variable = |part: &Expression, expected: &str| matches!(part, Expression::Variable(name) if name.as_str() == expected);
     // Count uses of `request` and `response` other than member access: through an alias, any member
     // may be read.
@@ -39,7 +39,7 @@ pub(crate) fn needs_of(expression: &Expression) -> Needs {
             },
             _ => false,
         };
-        needs |= Needs {
+        needs |= Requirements {
             request_content: is_content && name.as_str() == "request",
             response_content: is_content && name.as_str() == "response",
             cost: match is_content {
@@ -50,7 +50,7 @@ pub(crate) fn needs_of(expression: &Expression) -> Needs {
     });
     let [request_content, response_content] = aliases.map(|(_, count)| count > 0);
     if request_content || response_content {
-        needs |= Needs {
+        needs |= Requirements {
             request_content,
             response_content,
             cost: EvalCost::Linear,

@@ -1,6 +1,6 @@
 //! The compiled template, the entry point of the crate.
 
-use tidegate_expression::{Needs, Scope};
+use tidegate_expression::{Requirements, Scope};
 
 use crate::{
     error::{RenderError, SyntaxError},
@@ -14,7 +14,7 @@ use crate::{
 #[derive(Debug)]
 pub struct Template {
     nodes: Vec<Node>,
-    needs: Needs,
+    needs: Requirements,
 }
 
 impl Template {
@@ -24,7 +24,7 @@ impl Template {
     /// The template has a syntax error or uses an unsupported feature.
     pub fn compile(source: &str) -> Result<Self, SyntaxError> {
         let nodes = parser::parse(source)?;
-        let mut needs = Needs::NONE;
+        let mut needs = Requirements::NONE;
         tree::each_expression(&nodes, &mut |expression| needs |= needs_of(expression));
         Ok(Self { nodes, needs })
     }
@@ -45,7 +45,7 @@ impl Template {
 
     /// Returns the bodies that the template reads.
     #[must_use]
-    pub fn needs(&self) -> Needs {
+    pub fn needs(&self) -> Requirements {
         self.needs
     }
 

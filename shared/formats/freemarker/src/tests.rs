@@ -3,18 +3,17 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
-use http::Method;
-use http::uri::PathAndQuery;
+use http::{Method, uri::PathAndQuery};
 use proptest::prelude::*;
-use tidegate_expression::{Ambient, ValueMap};
+use tidegate_expression::{TimeAndRandom, ValueMap};
 use tidegate_policy::{ApiInfo, Exchange, ExchangeRequest, NodeInfo, Services};
 
 use crate::{RenderError, Template};
 
 #[derive(Debug)]
-struct FixedAmbient;
+struct FixedTimeAndRandom;
 
-impl Ambient for FixedAmbient {
+impl TimeAndRandom for FixedTimeAndRandom {
     fn now_ms(&self) -> u64 {
         1_700_000_000_000
     }
@@ -57,7 +56,7 @@ fn exchange() -> Exchange {
         request,
         Arc::new(api),
         Arc::new(node),
-        &Services::isolated(Arc::new(FixedAmbient)),
+        &Services::isolated(Arc::new(FixedTimeAndRandom)),
     )
 }
 
@@ -388,7 +387,7 @@ fn aliases_need_body_and_backtracking_is_offloaded() {
     assert!(needs("${request.getContent()}").request_content);
     assert_eq!(
         needs("${request.path?matches('a+')?c}"),
-        tidegate_expression::Needs::NONE
+        tidegate_expression::Requirements::NONE
     );
     let backtracking = needs("${request.path?matches('(?=a)a')?c}");
     assert_eq!(

@@ -2,8 +2,7 @@
 
 use serde_json::Value;
 
-use crate::limits::SPEC_DEPTH_MAX;
-use crate::walk::WalkContext;
+use crate::{limits::SPEC_DEPTH_MAX, walk::WalkContext};
 
 /// `&(level,star)` and its short forms.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -100,10 +99,12 @@ impl Transpose {
     ) -> Option<&'v Value> {
         for element in &self.path {
             value = match (element.step(context)?, value) {
-                (Step::Key(key), Value::Object(fields)) => fields.get(&key)?,
+                (PathSegment::Key(key), Value::Object(fields)) => fields.get(&key)?,
                 // Names of array elements are their positions, as on the left side.
-                (Step::Key(key), Value::Array(items)) => items.get(key.parse::<usize>().ok()?)?,
-                (Step::Index(index), Value::Array(items)) => items.get(index)?,
+                (PathSegment::Key(key), Value::Array(items)) => {
+                    items.get(key.parse::<usize>().ok()?)?
+                }
+                (PathSegment::Index(index), Value::Array(items)) => items.get(index)?,
                 _ => return None,
             };
         }
@@ -131,22 +132,22 @@ pub(crate) enum Position {
 
 /// A path element with its references resolved.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Step {
+pub(crate) enum PathSegment {
     Key(String),
     Index(usize),
     Append,
 }
 
 impl Element {
-    pub(crate) fn step(&self, context: &dyn WalkContext) -> Option<Step> {
+    pub(crate) fn step(&self, context: &dyn WalkContext) -> Option<PathSegment> {
         Some(match self {
-            Self::Key(template) => Step::Key(template.text(context)?),
-            Self::Index(Position::Number(index)) => Step::Index(*index),
+            Self::Key(template) => PathSegment::Key(template.text(context)?),
+            Self::Index(Position::Number(index)) => PathSegment::Index(*index),
             Self::Index(Position::Computed(template)) => {
-                Step::Index(template.text(context)?.trim().parse().ok()?)
+                PathSegment::Index(template.text(context)?.trim().parse().ok()?)
             }
-            Self::Index(Position::Count(up)) => Step::Index(context.level(*up)?.count.get()),
-            Self::Append => Step::Append,
+            Self::Index(Position::Count(up)) => PathSegment::Index(context.level(*up)?.count.get()),
+            Self::Append => PathSegment::Append,
         })
     }
 }

@@ -3,7 +3,7 @@
 use rustls_pki_types::CertificateDer;
 
 /// An entry of an opened store.
-pub(crate) struct Entry {
+pub(crate) struct StoreEntry {
     pub(crate) alias: String,
     pub(crate) content: Content,
 }

@@ -13,7 +13,7 @@ use aws_lc_rs::{
 use rustls_pki_types::CertificateDer;
 
 use super::StoreError;
-use crate::entry::{Content, Entry, Key};
+use crate::entry::{Content, Key, StoreEntry};
 
 const MAGIC: u32 = 0xFEED_FEED;
 const VERSION: u32 = 2;
@@ -33,7 +33,7 @@ pub(super) fn is_jks(store: &[u8]) -> bool {
 }
 
 /// Reads all entries. Without a password, integrity is not verified, as in Java.
-pub(super) fn open(store: &[u8], password: Option<&str>) -> Result<Vec<Entry>, StoreError> {
+pub(super) fn open(store: &[u8], password: Option<&str>) -> Result<Vec<StoreEntry>, StoreError> {
     let content_length = store.len().checked_sub(SHA1_OUTPUT_LEN);
     let (content, digest) = store.split_at(content_length.ok_or(StoreError::Jks)?);
     if let Some(password) = password {
@@ -55,7 +55,7 @@ pub(super) fn open(store: &[u8], password: Option<&str>) -> Result<Vec<Entry>, S
     Ok(entries)
 }
 
-fn entry(reader: &mut Reader<'_>) -> Result<Entry, StoreError> {
+fn entry(reader: &mut Reader<'_>) -> Result<StoreEntry, StoreError> {
     let kind = reader.read_u32()?;
     let alias = String::from_utf8_lossy(reader.bytes_u16()?).into_owned();
     // Skip the creation time.
@@ -72,7 +72,7 @@ fn entry(reader: &mut Reader<'_>) -> Result<Entry, StoreError> {
         CERTIFICATE_ENTRY => Content::Certificate(certificate(reader)?),
         _ => return Err(StoreError::Jks),
     };
-    Ok(Entry { alias, content })
+    Ok(StoreEntry { alias, content })
 }
 
 fn certificate(reader: &mut Reader<'_>) -> Result<CertificateDer<'static>, StoreError> {

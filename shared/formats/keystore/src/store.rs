@@ -4,7 +4,7 @@ use p12_keystore::{KeyStore as Pkcs12, KeyStoreEntry, Pkcs12ImportPolicy};
 use rustls_pki_types::CertificateDer;
 
 use crate::{
-    entry::{Content, Entry, Key},
+    entry::{Content, Key, StoreEntry},
     error::StoreError,
     identity::Identity,
     jks,
@@ -45,7 +45,7 @@ pub fn trusted_certificates(
     Ok(certificates)
 }
 
-fn certificates(entries: Vec<Entry>, alias: Option<&str>) -> Vec<CertificateDer<'static>> {
+fn certificates(entries: Vec<StoreEntry>, alias: Option<&str>) -> Vec<CertificateDer<'static>> {
     let matching = entries
         .into_iter()
         .filter(|entry| matches_alias(entry, alias));
@@ -82,7 +82,7 @@ fn open(
     store: &[u8],
     password: Option<&str>,
     policy: Pkcs12ImportPolicy,
-) -> Result<Vec<Entry>, StoreError> {
+) -> Result<Vec<StoreEntry>, StoreError> {
     if jks::is_jks(store) {
         jks::open(store, password)
     } else {
@@ -94,7 +94,7 @@ fn open_pkcs12(
     store: &[u8],
     password: &str,
     policy: Pkcs12ImportPolicy,
-) -> Result<Vec<Entry>, StoreError> {
+) -> Result<Vec<StoreEntry>, StoreError> {
     let opened = Pkcs12::from_pkcs12(store, password, policy)
         .map_err(|error| StoreError::Pkcs12(error.to_string()))?;
     let der = |certificate: &p12_keystore::Certificate| {
@@ -109,7 +109,7 @@ fn open_pkcs12(
             },
             KeyStoreEntry::Secret(_) => return None,
         };
-        Some(Entry {
+        Some(StoreEntry {
             alias: alias.clone(),
             content,
         })
@@ -118,7 +118,7 @@ fn open_pkcs12(
 }
 
 /// Aliases are case-insensitive, as in Java.
-fn matches_alias(entry: &Entry, alias: Option<&str>) -> bool {
+fn matches_alias(entry: &StoreEntry, alias: Option<&str>) -> bool {
     alias.is_none_or(|alias| alias.is_empty() || entry.alias.eq_ignore_ascii_case(alias))
 }
 

@@ -3,7 +3,7 @@
 use std::{borrow::Cow, cell::Cell};
 
 use serde_json::{Map, Value as Json, json};
-use tidegate_expression::{Ambient, Lookup, Scope, Segment, Value};
+use tidegate_expression::{Lookup, Scope, Segment, TimeAndRandom, Value};
 use tidegate_freemarker::Template;
 use tidegate_model::page::{TEXT_BYTES_MAX, metadata};
 
@@ -189,12 +189,12 @@ impl Scope for PageScope<'_> {
         }
     }
 
-    fn ambient(&self) -> &dyn Ambient {
+    fn time_and_random(&self) -> &dyn TimeAndRandom {
         self.variables
     }
 }
 
-impl Ambient for Variables {
+impl TimeAndRandom for Variables {
     fn now_ms(&self) -> u64 {
         self.now_ms
     }

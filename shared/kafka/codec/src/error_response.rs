@@ -6,19 +6,19 @@
 
 use crate::{
     ApiKey, Direction, Text, layout,
-    schema::{Field, Layout, Meaning, Shape},
+    schema::{Field, FieldRole, Layout, Shape},
     typed::ResponseError,
     value::{Struct, Value},
 };
 
 /// Meanings of the fields that identify an item.
-const IDENTITY: &[Meaning] = &[
-    Meaning::Topic,
-    Meaning::TopicId,
-    Meaning::Partition,
-    Meaning::Group,
-    Meaning::Transaction,
-    Meaning::Resource,
+const IDENTITY: &[FieldRole] = &[
+    FieldRole::Topic,
+    FieldRole::TopicId,
+    FieldRole::Partition,
+    FieldRole::Group,
+    FieldRole::Transaction,
+    FieldRole::Resource,
 ];
 
 /// Builds the response that rejects a whole request: the code is set at the top level and on every
@@ -59,15 +59,15 @@ fn error_struct(item: RequestItem<'_>, layout: &'static Layout, code: i16) -> St
         _ => None,
     };
     for (field, value) in error_struct.iter_mut() {
-        match (&field.shape, field.meaning) {
-            (Shape::Int16, Some(Meaning::Error)) => *value = Value::Int(code.into()),
-            (Shape::Int32, Some(Meaning::Node | Meaning::Port)) => *value = Value::Int(-1),
-            (Shape::Int32, Some(Meaning::Partition))
+        match (&field.shape, field.role) {
+            (Shape::Int16, Some(FieldRole::Error)) => *value = Value::Int(code.into()),
+            (Shape::Int32, Some(FieldRole::Node | FieldRole::Port)) => *value = Value::Int(-1),
+            (Shape::Int32, Some(FieldRole::Partition))
                 if let RequestItem::Partition(partition) = item =>
             {
                 *value = Value::Int(partition.into());
             }
-            (Shape::Text, Some(Meaning::Message)) => {
+            (Shape::Text, Some(FieldRole::Message)) => {
                 if let Some(error_message) = error_message(code) {
                     *value = Value::Text(Text::from_static_str(error_message));
                 }
@@ -75,7 +75,7 @@ fn error_struct(item: RequestItem<'_>, layout: &'static Layout, code: i16) -> St
             (Shape::Text, _) if name.is_some() => {
                 *value = name.take().cloned().unwrap_or(Value::Null)
             }
-            (Shape::Structs(inner), _) if inner.mentions(Meaning::Error) => {
+            (Shape::Structs(inner), _) if inner.mentions(FieldRole::Error) => {
                 if let RequestItem::Struct(item) = item {
                     let elements = request_items(item, inner);
                     let error_items =
@@ -120,8 +120,8 @@ fn counterpart<'a>(item: &'a Struct, field: &Field) -> Option<&'a Value> {
     if field.shape.layout().is_some() {
         return None;
     }
-    let is_same = |other: &&Field| match field.meaning {
-        Some(meaning) if IDENTITY.contains(&meaning) => other.meaning == Some(meaning),
+    let is_same = |other: &&Field| match field.role {
+        Some(role) if IDENTITY.contains(&role) => other.role == Some(role),
         _ => other.name == field.name,
     };
     let has_same_shape = |other: &&Field| {
@@ -139,12 +139,12 @@ fn request_items<'a>(
     response_layout: &'static Layout,
 ) -> impl Iterator<Item = RequestItem<'a>> {
     let names = |field: &Field| {
-        IDENTITY.iter().any(|meaning| {
+        IDENTITY.iter().any(|role| {
             let is_named = match field.shape.layout() {
-                Some(inner) => inner.position_by_meaning(*meaning).is_some(),
-                None => field.meaning == Some(*meaning),
+                Some(inner) => inner.position_by_role(*role).is_some(),
+                None => field.role == Some(*role),
             };
-            is_named && response_layout.position_by_meaning(*meaning).is_some()
+            is_named && response_layout.position_by_role(*role).is_some()
         })
     };
     let arrays = || {

@@ -10,7 +10,7 @@ use crate::{
     frame::response_body_offset,
     layout,
     read::{ReadError, Reader},
-    schema::{Field, Layout, Meaning, Shape},
+    schema::{Field, FieldRole, Layout, Shape},
     write::Writer,
 };
 
@@ -50,7 +50,7 @@ impl FetchHead {
         let throttle_ms = first.int32()?;
         let others = [prefix.slice(..body), prefix.slice(first.at()..reader.at())];
         let topic = match &cursor.stack[..] {
-            [_, (topic, 1)] if topic.position_by_meaning(Meaning::Topic) == Some(0) => {
+            [_, (topic, 1)] if topic.position_by_role(FieldRole::Topic) == Some(0) => {
                 let name = reader.text(layout.is_flexible)?;
                 Some(name.ok_or(ReadError::UnexpectedNull)?)
             }
@@ -213,5 +213,5 @@ impl FetchCursor {
 
 fn has_addresses(field: &Field) -> bool {
     let inner = field.shape.layout();
-    inner.is_some_and(|inner| inner.mentions(Meaning::Host))
+    inner.is_some_and(|inner| inner.mentions(FieldRole::Host))
 }

@@ -4,7 +4,7 @@ use bytes::Bytes;
 
 use crate::{
     Text,
-    schema::{Field, Layout, Meaning},
+    schema::{Field, FieldRole, Layout},
 };
 
 /// One value of a message. Large values share the memory of their frame.
@@ -94,15 +94,14 @@ impl Struct {
 
     /// The value of the first field with a meaning.
     #[must_use]
-    pub fn by_meaning(&self, meaning: Meaning) -> Option<&Value> {
-        self.values.get(self.layout.position_by_meaning(meaning)?)
+    pub fn by_role(&self, role: FieldRole) -> Option<&Value> {
+        self.values.get(self.layout.position_by_role(role)?)
     }
 
     /// Returns the value of the first field with a meaning mutably.
     #[must_use]
-    pub fn by_meaning_mut(&mut self, meaning: Meaning) -> Option<&mut Value> {
-        self.values
-            .get_mut(self.layout.position_by_meaning(meaning)?)
+    pub fn by_role_mut(&mut self, role: FieldRole) -> Option<&mut Value> {
+        self.values.get_mut(self.layout.position_by_role(role)?)
     }
 
     /// Sets a field if this version has it.

@@ -2,7 +2,7 @@
 //! client's name of the topic.
 
 use tidegate_kafka_codec::{
-    ApiKey, Direction, Meaning, Struct, Text, Value, layout, typed::ResponseError,
+    ApiKey, Direction, FieldRole, Struct, Text, Value, layout, typed::ResponseError,
 };
 use tidegate_policy::KafkaResource;
 
@@ -81,7 +81,7 @@ impl RecordContext<'_> {
                 return true;
             }
             is_changed = true;
-            if let Some(client_name @ Value::Text(_)) = topic_key.by_meaning_mut(Meaning::Topic) {
+            if let Some(client_name @ Value::Text(_)) = topic_key.by_role_mut(FieldRole::Topic) {
                 *client_name = Value::Text(name);
             }
             rejections.reject_parts(topic_key, items, rejected);
@@ -114,11 +114,11 @@ impl RecordContext<'_> {
 
     /// Returns the client's name of a topic.
     fn name(&self, topic: &Struct) -> Option<Text> {
-        let name = match topic.by_meaning(Meaning::Topic) {
+        let name = match topic.by_role(FieldRole::Topic) {
             Some(Value::Text(name)) => name.clone(),
             _ => self
                 .cluster
-                .topic(topic.by_meaning(Meaning::TopicId)?.as_id()?)?,
+                .topic(topic.by_role(FieldRole::TopicId)?.as_id()?)?,
         };
         let client_name = self.names.to_client(KafkaResource::Topic, &name, None)?;
         Some(text(&name, client_name))

@@ -8,7 +8,7 @@ use std::{collections::HashSet, mem};
 
 use bytes::Bytes;
 use tidegate_kafka_codec::{
-    ApiKey, Direction, Meaning, ReadError, RequestHead, Struct, Value, layout, request,
+    ApiKey, Direction, FieldRole, ReadError, RequestHead, Struct, Value, layout, request,
     typed::ResponseError,
 };
 use tidegate_policy::{KafkaOperation, KafkaResource};
@@ -55,7 +55,7 @@ impl AutoCreation {
     /// permitted. Returns true if the request changed.
     pub(crate) fn restrict(&mut self, request: &mut Struct, names: &Names) -> bool {
         let existing = mem::take(&mut self.existing);
-        let is_harmless = |topic: &Struct| match topic.by_meaning(Meaning::Topic) {
+        let is_harmless = |topic: &Struct| match topic.by_role(FieldRole::Topic) {
             Some(Value::Text(name)) => may_create(name, names) || existing.contains(&**name),
             // A topic ID never creates a topic.
             _ => true,
@@ -83,7 +83,7 @@ impl AutoCreation {
         let topics = response.get_mut("Topics").and_then(Value::as_list_mut);
         let topics = topics.into_iter().flatten();
         for topic in topics.filter_map(Value::as_struct_mut) {
-            let Some(name) = topic.by_meaning(Meaning::Topic).and_then(Value::as_text) else {
+            let Some(name) = topic.by_role(FieldRole::Topic).and_then(Value::as_text) else {
                 continue;
             };
             let is_missing = topic.int("ErrorCode") == Some(missing.into());

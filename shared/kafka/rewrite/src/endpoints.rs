@@ -1,6 +1,6 @@
 //! Rewrites broker addresses. Node IDs are kept; only hosts and ports change.
 
-use tidegate_kafka_codec::{Layout, Meaning, Struct, Text, Value, typed::ResponseError};
+use tidegate_kafka_codec::{FieldRole, Layout, Struct, Text, Value, typed::ResponseError};
 
 use crate::Cluster;
 
@@ -16,7 +16,7 @@ pub(crate) fn rewrite_addresses(body: &mut Struct, cluster: &dyn Cluster) -> boo
             *value = Value::Text(Text::default());
             continue;
         }
-        let may_have = |layout: &Layout| layout.mentions(Meaning::Host);
+        let may_have = |layout: &Layout| layout.mentions(FieldRole::Host);
         if !field.shape.layout().is_some_and(may_have) {
             continue;
         }
@@ -36,15 +36,15 @@ pub(crate) fn rewrite_addresses(body: &mut Struct, cluster: &dyn Cluster) -> boo
 
 /// A host without a node is an application's own, such as that of a member of a streams group.
 fn is_endpoint(layout: &Layout) -> bool {
-    let has = |meaning| layout.position_by_meaning(meaning).is_some();
-    has(Meaning::Node) && has(Meaning::Host) && has(Meaning::Port)
+    let has = |role| layout.position_by_role(role).is_some();
+    has(FieldRole::Node) && has(FieldRole::Host) && has(FieldRole::Port)
 }
 
 fn rewrite_endpoint(endpoint: &mut Struct, cluster: &dyn Cluster) -> bool {
-    let number = |meaning| endpoint.by_meaning(meaning).and_then(Value::as_int);
-    let node = number(Meaning::Node).and_then(|node| i32::try_from(node).ok());
-    let port = number(Meaning::Port).and_then(|port| u16::try_from(port).ok());
-    let host = endpoint.by_meaning(Meaning::Host).and_then(Value::as_text);
+    let number = |role| endpoint.by_role(role).and_then(Value::as_int);
+    let node = number(FieldRole::Node).and_then(|node| i32::try_from(node).ok());
+    let port = number(FieldRole::Port).and_then(|port| u16::try_from(port).ok());
+    let host = endpoint.by_role(FieldRole::Host).and_then(Value::as_text);
     let (Some(node), Some(host)) = (node, host) else {
         return false;
     };
@@ -63,22 +63,22 @@ fn rewrite_endpoint(endpoint: &mut Struct, cluster: &dyn Cluster) -> bool {
         return true;
     }
     set(endpoint, Text::default(), -1);
-    let Some(error) = endpoint.by_meaning_mut(Meaning::Error) else {
+    let Some(error) = endpoint.by_role_mut(FieldRole::Error) else {
         return false;
     };
     *error = Value::Int(ResponseError::CoordinatorNotAvailable.code().into());
-    if let Some(node) = endpoint.by_meaning_mut(Meaning::Node) {
+    if let Some(node) = endpoint.by_role_mut(FieldRole::Node) {
         *node = Value::Int(-1);
     }
     true
 }
 
 fn set(endpoint: &mut Struct, host: Text, port: i64) {
-    for (meaning, value) in [
-        (Meaning::Host, Value::Text(host)),
-        (Meaning::Port, Value::Int(port)),
+    for (role, value) in [
+        (FieldRole::Host, Value::Text(host)),
+        (FieldRole::Port, Value::Int(port)),
     ] {
-        if let Some(slot) = endpoint.by_meaning_mut(meaning) {
+        if let Some(slot) = endpoint.by_role_mut(role) {
             *slot = value;
         }
     }

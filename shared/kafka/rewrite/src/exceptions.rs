@@ -1,6 +1,6 @@
 //! Requests whose effects go beyond the resources they name.
 
-use tidegate_kafka_codec::{ApiKey, Meaning, Struct, Value, typed::ResponseError};
+use tidegate_kafka_codec::{ApiKey, FieldRole, Struct, Value, typed::ResponseError};
 
 use crate::names::Names;
 
@@ -15,7 +15,7 @@ pub(crate) fn check(key: ApiKey, request: &Struct, names: &Names) -> Result<(), 
     let is_empty = |field: &str| request.structs(field).next().is_none();
     match key {
         ApiKey::INIT_PRODUCER_ID
-            if request.by_meaning(Meaning::Transaction) == Some(&Value::Null)
+            if request.by_role(FieldRole::Transaction) == Some(&Value::Null)
                 && !names.allows_producer_id() =>
         {
             Err(ResponseError::ClusterAuthorizationFailed)

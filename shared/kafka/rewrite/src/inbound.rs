@@ -4,7 +4,7 @@
 use std::borrow::Cow;
 
 use tidegate_kafka_codec::{
-    ApiKey, Direction, Field, Meaning, Shape, Struct, Text, Value, api_key::Disposition, layout,
+    ApiKey, Direction, Field, FieldRole, Shape, Struct, Text, Value, api_key::Disposition, layout,
     typed::ResponseError,
 };
 use tidegate_policy::{KafkaOperation, KafkaResource};
@@ -92,8 +92,8 @@ impl Inbound<'_> {
                         let renamed = self.names.to_broker(KafkaResource::Topic, name, None)?;
                         Some(text(name, renamed))
                     };
-                    let meaning = field.meaning;
-                    let renamed = meaning.and_then(|it| membership::rename(it, bytes, &rename));
+                    let role = field.role;
+                    let renamed = role.and_then(|it| membership::rename(it, bytes, &rename));
                     if let Some(renamed) = renamed {
                         *bytes = renamed;
                         self.is_changed = true;
@@ -118,7 +118,7 @@ impl Inbound<'_> {
                     let name = self.to_broker(resource, name)?;
                     renamed.extend(name.map(|name| (index, name)));
                 }
-                Value::Uuid(_) if field.meaning == Some(Meaning::TopicId) => {
+                Value::Uuid(_) if field.role == Some(FieldRole::TopicId) => {
                     if let Some(id) = value.as_id() {
                         self.authorize_topic_id(id)?;
                     }
@@ -203,7 +203,7 @@ impl Inbound<'_> {
     }
 
     fn translate(&mut self, element: &mut Struct) -> Result<(), ResponseError> {
-        if let Some(Value::Text(name)) = element.by_meaning_mut(Meaning::Topic)
+        if let Some(Value::Text(name)) = element.by_role_mut(FieldRole::Topic)
             && let Some(renamed) = self.to_broker(KafkaResource::Topic, name)?
         {
             *name = renamed;
@@ -249,7 +249,7 @@ impl Inbound<'_> {
 /// Returns true if a field is an array of names, or of structures with names.
 pub(crate) fn is_named(field: &Field) -> bool {
     match &field.shape {
-        Shape::Texts => field.meaning.is_some(),
+        Shape::Texts => field.role.is_some(),
         Shape::Structs(layout) => has_names(layout),
         _ => false,
     }

@@ -7,20 +7,20 @@
 
 use bytes::{Bytes, BytesMut};
 use tidegate_kafka_codec::{
-    Meaning, Struct, Text, Value,
+    FieldRole, Struct, Text, Value,
     schema::{Embedded, embedded},
 };
 
 /// Returns the bytes with mapped topic names; `None` if they are unchanged or not a subscription or
 /// assignment. Topics for which `rename` returns `None` are removed.
 pub(crate) fn rename(
-    meaning: Meaning,
+    role: FieldRole,
     bytes: &Bytes,
     rename: &dyn Fn(&Text) -> Option<Text>,
 ) -> Option<Bytes> {
-    let kind = match meaning {
-        Meaning::Subscription => Embedded::Subscription,
-        Meaning::Assignment => Embedded::Assignment,
+    let kind = match role {
+        FieldRole::Subscription => Embedded::Subscription,
+        FieldRole::Assignment => Embedded::Assignment,
         _ => return None,
     };
     let version = bytes.first_chunk::<2>()?;
@@ -44,7 +44,7 @@ pub(crate) fn rename(
 
 fn rename_one(topic: &mut Value, rename: &dyn Fn(&Text) -> Option<Text>) -> bool {
     let name = match topic {
-        Value::Struct(assigned) => Struct::by_meaning_mut(assigned, Meaning::Topic),
+        Value::Struct(assigned) => Struct::by_role_mut(assigned, FieldRole::Topic),
         name => Some(name),
     };
     let Some(Value::Text(name)) = name else {

@@ -1,17 +1,17 @@
 //! Determines which resource type a string field names. Most fields have a fixed type; some have it
 //! in a sibling field.
 
-use tidegate_kafka_codec::{ApiKey, Field, Layout, Meaning, Shape, Struct};
+use tidegate_kafka_codec::{ApiKey, Field, FieldRole, Layout, Shape, Struct};
 use tidegate_policy::KafkaResource;
 
 /// Fields that hold names.
-pub(crate) const NAMES: &[Meaning] = &[
-    Meaning::Topic,
-    Meaning::Group,
-    Meaning::Transaction,
-    Meaning::Resource,
-    Meaning::Subscription,
-    Meaning::Assignment,
+pub(crate) const NAMES: &[FieldRole] = &[
+    FieldRole::Topic,
+    FieldRole::Group,
+    FieldRole::Transaction,
+    FieldRole::Resource,
+    FieldRole::Subscription,
+    FieldRole::Assignment,
 ];
 
 /// Context for interpreting the names in a request and its response.
@@ -42,11 +42,11 @@ impl NameContext {
 
     /// Returns the resource type that a field names; `kind` is the sibling `ResourceType`.
     pub(crate) fn resource(&self, field: &Field, kind: Option<i64>) -> Option<KafkaResource> {
-        Some(match field.meaning? {
-            Meaning::Topic => KafkaResource::Topic,
-            Meaning::Group => KafkaResource::Group,
-            Meaning::Transaction => KafkaResource::TransactionalId,
-            Meaning::Resource => match self.key {
+        Some(match field.role? {
+            FieldRole::Topic => KafkaResource::Topic,
+            FieldRole::Group => KafkaResource::Group,
+            FieldRole::Transaction => KafkaResource::TransactionalId,
+            FieldRole::Resource => match self.key {
                 ApiKey::FIND_COORDINATOR => self.coordinator_key_type,
                 // Name patterns, which are forwarded only if names are not mapped.
                 ApiKey::DESCRIBE_ACLS | ApiKey::CREATE_ACLS | ApiKey::DELETE_ACLS => return None,
@@ -69,13 +69,13 @@ pub(crate) fn is_consumer_protocol(body: &Struct) -> Option<bool> {
 
 /// Whether a structure names anything, by its name or its ID, however deep.
 pub(crate) fn has_names(layout: &Layout) -> bool {
-    mentions_any(layout, NAMES) || layout.mentions(Meaning::TopicId)
+    mentions_any(layout, NAMES) || layout.mentions(FieldRole::TopicId)
 }
 
 /// Whether any field of a structure has one of some meanings, however deep.
-pub(crate) fn mentions_any(layout: &Layout, meanings: &[Meaning]) -> bool {
+pub(crate) fn mentions_any(layout: &Layout, roles: &[FieldRole]) -> bool {
     layout.fields().iter().any(|field| {
-        field.meaning.is_some_and(|meaning| meanings.contains(&meaning))
-            || matches!(&field.shape, Shape::Struct(inner) | Shape::Structs(inner) if mentions_any(inner, meanings))
+        field.role.is_some_and(|role| roles.contains(&role))
+            || matches!(&field.shape, Shape::Struct(inner) | Shape::Structs(inner) if mentions_any(inner, roles))
     })
 }

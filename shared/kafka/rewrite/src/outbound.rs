@@ -3,7 +3,7 @@
 
 use std::borrow::Cow;
 
-use tidegate_kafka_codec::{Field, Layout, Meaning, Shape, Struct, Text, Value};
+use tidegate_kafka_codec::{Field, FieldRole, Layout, Shape, Struct, Text, Value};
 use tidegate_policy::{KafkaOperation, KafkaResource};
 
 use crate::{
@@ -16,7 +16,7 @@ use crate::{
 };
 
 /// Fields that can leak information about a name without being one.
-const INDIRECT_MEANINGS: &[Meaning] = &[Meaning::Message, Meaning::Operations];
+const INDIRECT_MEANINGS: &[FieldRole] = &[FieldRole::Message, FieldRole::Operations];
 
 /// Operations by the bit that stands for them. Source: Kafka's `AclOperation`.
 const OPERATIONS: &[(i64, KafkaOperation)] = &[
@@ -93,8 +93,8 @@ impl Outbound<'_> {
 
     /// Remembers which topic has which ID.
     fn learn_topic_id(&self, body: &Struct) {
-        let id = body.by_meaning(Meaning::TopicId).and_then(Value::as_id);
-        if let (Some(id), Some(Value::Text(name))) = (id, body.by_meaning(Meaning::Topic)) {
+        let id = body.by_role(FieldRole::TopicId).and_then(Value::as_id);
+        if let (Some(id), Some(Value::Text(name))) = (id, body.by_role(FieldRole::Topic)) {
             self.cluster.learn_topic(id, name);
         }
     }
@@ -113,11 +113,11 @@ impl Outbound<'_> {
             }
         }
         for (field, value) in body.iter_mut() {
-            match (field.meaning, &mut *value) {
-                (Some(Meaning::Operations), Value::Int(allowed)) => {
+            match (field.role, &mut *value) {
+                (Some(FieldRole::Operations), Value::Int(allowed)) => {
                     *allowed = self.intersect(*allowed, owner.0, &owner.1);
                 }
-                (Some(Meaning::Message), Value::Text(message)) if self.names.has_steps() => {
+                (Some(FieldRole::Message), Value::Text(message)) if self.names.has_steps() => {
                     let rewritten = error_text::rewrite(message, self.names, &owner.1);
                     *message = Text::from_string(rewritten);
                 }
@@ -153,7 +153,7 @@ impl Outbound<'_> {
                 .to_client(KafkaResource::Topic, name, operation)?;
             Some(text(name, mapped))
         };
-        membership::rename(field.meaning?, bytes, &rename)
+        membership::rename(field.role?, bytes, &rename)
     }
 
     /// Intersects the operations that the broker allows the gateway with the client's permissions.

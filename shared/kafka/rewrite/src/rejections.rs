@@ -4,8 +4,8 @@
 use std::{collections::HashMap, mem};
 
 use tidegate_kafka_codec::{
-    ApiKey, Direction, Field, Layout, Meaning, Shape, Struct, Value, error_element, error_response,
-    layout, typed::ResponseError,
+    ApiKey, Direction, Field, FieldRole, Layout, Shape, Struct, Value, error_element,
+    error_response, layout, typed::ResponseError,
 };
 
 use crate::records::RecordsRejection;
@@ -30,7 +30,7 @@ impl ResultArray {
     /// Finds the result array of a response or of one of its elements.
     pub(crate) fn of(layout: &'static Layout) -> Option<Self> {
         let found = |field: &'static Field| match &field.shape {
-            Shape::Structs(layout) if layout.mentions(Meaning::Error) => Some(Self {
+            Shape::Structs(layout) if layout.mentions(FieldRole::Error) => Some(Self {
                 field: field.name,
                 layout,
             }),
@@ -166,10 +166,10 @@ fn join(results: &mut Vec<Value>, rejected: Vec<Value>, layout: &'static Layout)
 
 /// Returns the key that identifies a result element.
 fn identity(result: &Value) -> Vec<u8> {
-    let named = [Meaning::Topic, Meaning::Group, Meaning::TopicId];
+    let named = [FieldRole::Topic, FieldRole::Group, FieldRole::TopicId];
     let mut named = named
         .into_iter()
-        .filter_map(|meaning| result.as_struct()?.by_meaning(meaning));
+        .filter_map(|role| result.as_struct()?.by_role(role));
     let bytes = named.find_map(|value| match value {
         Value::Text(name) => Some(name.as_bytes().to_vec()),
         Value::Uuid(id) => Some(id.to_vec()),

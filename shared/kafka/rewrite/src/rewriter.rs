@@ -4,7 +4,7 @@ use std::{borrow::Cow, mem, sync::Arc, time::Duration};
 
 use bytes::Bytes;
 use tidegate_kafka_codec::{
-    ApiKey, Direction, FetchHead, Frame, Meaning, ReadError, RequestHead, Struct, Text, Value,
+    ApiKey, Direction, FetchHead, FieldRole, Frame, ReadError, RequestHead, Struct, Text, Value,
     api_key::Disposition, error_response, has_only_numbers, layout, peek_response, request,
     response, response_body, schema, typed::ResponseError,
 };
@@ -473,7 +473,7 @@ impl Rewriter {
                     peek_response(frame, key, version, "NodeEndpoints")?.is_some()
                 }
                 ApiKey::DESCRIBE_CONFIGS => true,
-                _ => layout.mentions(Meaning::Host),
+                _ => layout.mentions(FieldRole::Host),
             })
     }
 }
@@ -544,7 +544,7 @@ pub fn with_throttle_time(head: &RequestHead, reply: Frame, milliseconds: u32) -
 
 /// Raises the throttle time of a response to at least `milliseconds`.
 fn throttle(body: &mut Struct, milliseconds: u32) {
-    if let Some(Value::Int(current)) = body.by_meaning_mut(Meaning::Throttle) {
+    if let Some(Value::Int(current)) = body.by_role_mut(FieldRole::Throttle) {
         *current = (*current).max(milliseconds.into());
     }
 }

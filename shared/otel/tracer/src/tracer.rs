@@ -9,10 +9,10 @@ use crate::{Propagation, Queue, Sampling, Span, sampling::Sampler};
 
 /// The tracer of a process. Clones share it.
 #[derive(Clone, Debug)]
-pub struct Tracer(Arc<Shared>);
+pub struct Tracer(Arc<TracerState>);
 
 #[derive(Debug)]
-struct Shared {
+struct TracerState {
     sampler: Sampler,
     propagation: Propagation,
     queue: Arc<Queue<SpanData>>,
@@ -25,7 +25,7 @@ impl Tracer {
     /// Creates a tracer whose finished spans go to `queue`.
     #[must_use]
     pub fn new(sampling: Sampling, propagation: Propagation, queue: Arc<Queue<SpanData>>) -> Self {
-        Self(Arc::new(Shared {
+        Self(Arc::new(TracerState {
             sampler: Sampler::new(sampling),
             propagation,
             queue,

@@ -11,7 +11,7 @@ use futures::{
     future::{Either, select},
 };
 use http::StatusCode;
-use tidegate_expression::{EvalCost, Needs};
+use tidegate_expression::{EvalCost, Requirements};
 
 use crate::{future::BoxFuture, outcome::Failure, services::Services};
 
@@ -65,7 +65,7 @@ impl CostEstimate {
 
     /// Estimates the evaluation of expressions that read `bytes` bytes.
     #[must_use]
-    pub fn for_expressions(needs: Needs, bytes: usize) -> Self {
+    pub fn for_expressions(needs: Requirements, bytes: usize) -> Self {
         match needs.cost {
             EvalCost::Negligible | EvalCost::Linear => Self::for_bytes(bytes),
             EvalCost::Superlinear => Self::Large,

@@ -5,7 +5,7 @@ use std::{fmt, future::Future, io, sync::Arc};
 use schemars::JsonSchema;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
-use tidegate_expression::Needs;
+use tidegate_expression::Requirements;
 
 use crate::{
     configuration::{ConfigError, read_configuration},
@@ -113,13 +113,13 @@ pub struct Compiled {
     /// The policy, ready to run.
     pub policy: CompiledPolicy,
     /// Bodies the policy reads.
-    pub needs: Needs,
+    pub needs: Requirements,
 }
 
 impl Compiled {
     /// Wraps a policy that never waits.
     #[must_use]
-    pub fn inline(policy: impl InlinePolicy + 'static, needs: Needs) -> Self {
+    pub fn inline(policy: impl InlinePolicy + 'static, needs: Requirements) -> Self {
         Self {
             policy: CompiledPolicy::Inline(Arc::new(policy)),
             needs,
@@ -131,13 +131,13 @@ impl Compiled {
     pub fn kafka(policy: impl KafkaPolicy + 'static) -> Self {
         Self {
             policy: CompiledPolicy::Kafka(Arc::new(policy)),
-            needs: Needs::NONE,
+            needs: Requirements::NONE,
         }
     }
 
     /// Wraps a policy that may wait.
     #[must_use]
-    pub fn asynchronous(policy: impl AsyncPolicy + 'static, needs: Needs) -> Self {
+    pub fn asynchronous(policy: impl AsyncPolicy + 'static, needs: Requirements) -> Self {
         Self {
             policy: CompiledPolicy::Async(Arc::new(policy)),
             needs,

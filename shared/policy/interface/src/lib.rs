@@ -47,8 +47,8 @@ pub use kind::{
     Progress, RegisteredPolicy,
 };
 pub use limiter::{
-    DEBT_WINDOWS_MAX, Decision, LimitRequest, Limiter, LocalLimiter, Mode, OwnerBackoff,
-    RateLimitStatus, Take, UNCOUNTED_PAUSE, Unreachable, Window,
+    DEBT_WINDOWS_MAX, Decision, LimitCheck, LimitRequest, Limiter, LocalLimiter, Mode,
+    OwnerBackoff, RateLimitStatus, UNCOUNTED_PAUSE, Unreachable, Window,
 };
 pub use message::{EntrypointInfo, Message, MessageHeaders};
 pub use outbound::{CallError, CallOptions, HttpClient, NameResolver, OutboundCall};
@@ -60,4 +60,4 @@ pub use resource::{
 };
 pub use schema::{resolved, schema_of};
 pub use services::{Services, Tasks};
-pub use tidegate_expression::Needs;
+pub use tidegate_expression::Requirements;

@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeMap, fmt, rc::Rc, sync::Arc, time::Duration};
 
-use tidegate_expression::Ambient;
+use tidegate_expression::TimeAndRandom;
 
 use crate::{
     chain::StepTracer,
@@ -16,7 +16,7 @@ use crate::{
 #[derive(Clone, Debug)]
 pub struct Services {
     /// Time and randomness.
-    pub ambient: Arc<dyn Ambient>,
+    pub time_and_random: Arc<dyn TimeAndRandom>,
     /// Calls to other systems over HTTP.
     pub http: Rc<dyn HttpClient>,
     /// DNS resolver.
@@ -41,9 +41,9 @@ impl Services {
     /// Services without access to anything outside: calls are rejected, timers fire at once, limits
     /// are counted here, and long work blocks the caller.
     #[must_use]
-    pub fn isolated(ambient: Arc<dyn Ambient>) -> Self {
+    pub fn isolated(time_and_random: Arc<dyn TimeAndRandom>) -> Self {
         Self {
-            ambient,
+            time_and_random,
             http: Rc::new(Isolated),
             names: Rc::new(Isolated),
             tasks: Rc::new(Isolated),

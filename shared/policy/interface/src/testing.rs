@@ -2,16 +2,15 @@
 
 use std::sync::Arc;
 
-use http::Method;
-use http::uri::PathAndQuery;
-use tidegate_expression::{Ambient, ValueMap};
+use http::{Method, uri::PathAndQuery};
+use tidegate_expression::{TimeAndRandom, ValueMap};
 
 use crate::{ApiInfo, Compute, Exchange, ExchangeRequest, Job, NodeInfo, Overloaded, Services};
 
 #[derive(Debug)]
-struct FixedAmbient;
+struct FixedTimeAndRandom;
 
-impl Ambient for FixedAmbient {
+impl TimeAndRandom for FixedTimeAndRandom {
     fn now_ms(&self) -> u64 {
         0
     }
@@ -36,7 +35,7 @@ impl Compute for Busy {
 }
 
 pub(crate) fn services() -> Services {
-    Services::isolated(Arc::new(FixedAmbient))
+    Services::isolated(Arc::new(FixedTimeAndRandom))
 }
 
 /// `GET` of a target of the API `shop` below `/shop/`.

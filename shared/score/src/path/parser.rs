@@ -7,13 +7,13 @@ const STEPS_MAX: usize = 64;
 
 #[derive(Debug)]
 pub(crate) struct JsonPath {
-    pub(super) steps: Vec<Step>,
+    pub(super) steps: Vec<PathStep>,
     /// Whether it ends in `~`, and so selects keys instead of values.
     pub(super) selects_keys: bool,
 }
 
 #[derive(Debug)]
-pub(super) enum Step {
+pub(super) enum PathStep {
     Child(Selector),
     /// `..` and a selector.
     Descendant(Selector),
@@ -51,16 +51,16 @@ impl JsonPath {
                 break;
             }
             let step = if eat(&mut rest, "^") {
-                Step::Parent
+                PathStep::Parent
             } else if eat(&mut rest, "..") {
                 match rest {
-                    "" | "^" | "~" => Step::Containers,
-                    _ => Step::Descendant(selector(&mut rest)?),
+                    "" | "^" | "~" => PathStep::Containers,
+                    _ => PathStep::Descendant(selector(&mut rest)?),
                 }
             } else if eat(&mut rest, ".") && rest.is_empty() {
                 break;
             } else {
-                Step::Child(selector(&mut rest)?)
+                PathStep::Child(selector(&mut rest)?)
             };
             path.steps.push(step);
         }
@@ -75,12 +75,11 @@ impl JsonPath {
         let parents = self
             .steps
             .iter()
-            .filter(|step| matches!(step, Step::Parent))
+            .filter(|step| matches!(step, PathStep::Parent))
             .count();
-        let in_filter = |step: &Step| match step {
-            Step::Child(Selector::Filter(filter)) | Step::Descendant(Selector::Filter(filter)) => {
-                filter.looks_upwards
-            }
+        let in_filter = |step: &PathStep| match step {
+            PathStep::Child(Selector::Filter(filter))
+            | PathStep::Descendant(Selector::Filter(filter)) => filter.looks_upwards,
             _ => false,
         };
         parents > 1 || self.steps.iter().any(in_filter)

@@ -4,7 +4,7 @@ use ahash::AHashSet;
 
 use super::{
     evaluate::Scope,
-    parser::{JsonPath, Selector, Step},
+    parser::{JsonPath, PathStep, Selector},
 };
 use crate::{
     budget::Budget,
@@ -65,7 +65,7 @@ impl<'a> Walk<'_, 'a> {
                 None => (self.on_match)(&self.path, &Value::Null),
             },
             None => (self.on_match)(&self.path, value),
-            Some(Step::Parent) => {
+            Some(PathStep::Parent) => {
                 let Some(segment) = self.path.pop() else {
                     return;
                 };
@@ -75,9 +75,9 @@ impl<'a> Walk<'_, 'a> {
                 self.values.push(value);
             }
             Some(_) if value.address().is_none() => {}
-            Some(Step::Child(selector)) => self.select(selector, step + 1, value),
+            Some(PathStep::Child(selector)) => self.select(selector, step + 1, value),
             Some(deep) => {
-                if let Step::Containers = deep {
+                if let PathStep::Containers = deep {
                     self.apply(step + 1, value);
                 }
                 if let (Some(searched), Some(address), true) =
@@ -86,7 +86,7 @@ impl<'a> Walk<'_, 'a> {
                 {
                     return;
                 }
-                if let Step::Descendant(selector) = deep {
+                if let PathStep::Descendant(selector) = deep {
                     self.select(selector, step + 1, value);
                 }
                 for child in value

@@ -1,6 +1,6 @@
 //! The rules of `control-plane`.
 
-use super::rule::{PURE, Rule, leaf};
+use super::rule::{PURE, Rule};
 
 pub(super) const RULES: &[Rule] = &[
     Rule {

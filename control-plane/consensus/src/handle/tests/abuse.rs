@@ -31,7 +31,7 @@ use crate::{
     EvictionReason, Member, ProposeError,
     disk_reserve::DiskReserve,
     forward::TXNS_MAX,
-    handle::node::Shared,
+    handle::node::NodeState,
     peers::{TrafficClass, Transport},
     propose,
     types::{SnapshotMeta, Vote, encode},
@@ -158,7 +158,7 @@ async fn hung_leader_costs_one_attempt() {
         }
         status
     };
-    let Shared {
+    let NodeState {
         raft,
         forwarder,
         reserve,
@@ -208,7 +208,7 @@ async fn disk_full_after_timeout_keeps_outcome_unknown() {
         }
         status
     };
-    let Shared {
+    let NodeState {
         raft, forwarder, ..
     } = &*consensus.shared;
     let full = DiskReserve::new(1, PathBuf::new(), u64::MAX, Arc::new(|| Ok(0)));
@@ -231,7 +231,7 @@ async fn lost_response_is_not_leadership_change() {
     for id in [cluster.leader().await, cluster.follower().await] {
         let node = cluster.node(id);
         let led = leadership(node).await;
-        let Shared {
+        let NodeState {
             raft,
             forwarder,
             reserve,
@@ -265,7 +265,7 @@ async fn leader_without_quorum_retries_before_deadline() {
         looked.fetch_add(1, Ordering::Relaxed);
         before.clone()
     };
-    let Shared {
+    let NodeState {
         raft,
         forwarder,
         reserve,

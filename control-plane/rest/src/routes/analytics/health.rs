@@ -22,7 +22,7 @@ use crate::{
     caller::Caller,
     input::{Input, RequestPart},
     operation::Operation,
-    page::{Page, Paging},
+    paging::{Page, Paging},
     response::{Entity, Found},
     routes::{OfApi, Operations},
     timestamp::Timestamp,

@@ -19,7 +19,7 @@ use crate::{
     caller::Caller,
     input::{Input, Nothing, RequestPart, invalid_field},
     operation::Operation,
-    page::{Page, Paging},
+    paging::{Page, Paging},
     response::{CsvExport, Found},
     routes::{OfApi, Operations},
 };

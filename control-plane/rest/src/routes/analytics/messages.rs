@@ -10,7 +10,7 @@ use serde::Serialize;
 use tidegate_proto::analytics::v1::LogRecord;
 
 use super::log_entries::{Headers, headers};
-use crate::{page::Paging, timestamp::Timestamp};
+use crate::{paging::Paging, timestamp::Timestamp};
 
 #[derive(Debug, Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]

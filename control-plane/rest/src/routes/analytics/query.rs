@@ -14,7 +14,7 @@ use tidegate_wire::problem::Problem;
 use crate::{
     caller::Caller,
     input::{RequestPart, invalid_field},
-    page::{Page, Paging},
+    paging::{Page, Paging},
     response::Entity,
 };
 

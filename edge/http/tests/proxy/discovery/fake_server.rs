@@ -10,14 +10,14 @@ use std::{
 use rustls::{ServerConfig, ServerConnection, StreamOwned};
 
 /// A connection, encrypted or not.
-pub trait Wire: Read + Write {}
+pub trait AnyStream: Read + Write {}
 
-impl<S: Read + Write> Wire for S {}
+impl<S: Read + Write> AnyStream for S {}
 
 /// Passes each request head and its connection to `script`, which returns whether to continue.
 pub fn serve(
     tls: Option<Arc<ServerConfig>>,
-    script: impl Fn(&str, &mut dyn Wire) -> bool + Send + Sync + 'static,
+    script: impl Fn(&str, &mut dyn AnyStream) -> bool + Send + Sync + 'static,
 ) -> SocketAddr {
     let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).unwrap();
     let address = listener.local_addr().unwrap();
@@ -38,7 +38,7 @@ pub fn serve(
     address
 }
 
-fn serve_connection(stream: impl Wire, script: &dyn Fn(&str, &mut dyn Wire) -> bool) {
+fn serve_connection(stream: impl AnyStream, script: &dyn Fn(&str, &mut dyn AnyStream) -> bool) {
     let mut reader = BufReader::new(stream);
     loop {
         let mut head = String::new();
@@ -55,7 +55,7 @@ fn serve_connection(stream: impl Wire, script: &dyn Fn(&str, &mut dyn Wire) -> b
 }
 
 /// Writes a complete response; false if the client has disconnected.
-pub fn write_response(wire: &mut dyn Wire, status: &str, fields: &str, body: &str) -> bool {
+pub fn write_response(wire: &mut dyn AnyStream, status: &str, fields: &str, body: &str) -> bool {
     let length = body.len();
     let text = format!("HTTP/1.1 {status}\r\n{fields}content-length: {length}\r\n\r\n{body}");
     wire.write_all(text.as_bytes()).is_ok() && wire.flush().is_ok()

@@ -19,7 +19,7 @@ use tidegate_edge_http::compile::compile;
 use tidegate_edge_testkit::definition::{object, snapshot};
 
 use super::{
-    fake_server::{Wire, field, parameter, serve, write_response},
+    fake_server::{AnyStream, field, parameter, serve, write_response},
     support::{
         Traffic, current_metric, discovered, endpoints_metric, serving_upstream, wait_for,
         wait_until,
@@ -171,7 +171,7 @@ impl Cluster {
     }
 }
 
-fn respond(shared: &(Mutex<Contents>, Condvar), head: &str, wire: &mut dyn Wire) -> bool {
+fn respond(shared: &(Mutex<Contents>, Condvar), head: &str, wire: &mut dyn AnyStream) -> bool {
     let mut contents = shared.0.lock().unwrap();
     if contents.is_down {
         return write_response(wire, "503 Service Unavailable", "", "");
@@ -204,7 +204,7 @@ fn respond(shared: &(Mutex<Contents>, Condvar), head: &str, wire: &mut dyn Wire)
 }
 
 /// Streams events from a version on, until the watch is aborted.
-fn watch(contents: &Mutex<Contents>, changed: &Condvar, head: &str, wire: &mut dyn Wire) {
+fn watch(contents: &Mutex<Contents>, changed: &Condvar, head: &str, wire: &mut dyn AnyStream) {
     assert_eq!(parameter(head, "allowWatchBookmarks"), Some("true"));
     let mut known: u64 = parameter(head, "resourceVersion").unwrap().parse().unwrap();
     let begin = "HTTP/1.1 200 OK\r\ntransfer-encoding: chunked\r\n\r\n";

@@ -29,7 +29,7 @@ impl Client {
     pub async fn produce(self: &Rc<Self>, topic: &str, record: Record) -> Result<(), ClientError> {
         let (done, result) = oneshot::channel();
         let stopped = || ClientError::Disconnected("the producer, which has stopped".into());
-        let pending = Pending::new(record, self.services.ambient.now_ms(), done);
+        let pending = Pending::new(record, self.services.time_and_random.now_ms(), done);
         self.queue(topic)
             .send(pending)
             .await

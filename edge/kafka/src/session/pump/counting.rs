@@ -1,7 +1,7 @@
 //! Per-topic record counting, if enabled. Records that a policy has removed are not counted.
 
 use bytes::Bytes;
-use tidegate_kafka_codec::{Frame, Meaning, RequestHead, Struct, Text, Value, response_body};
+use tidegate_kafka_codec::{FieldRole, Frame, RequestHead, Struct, Text, Value, response_body};
 use tidegate_kafka_rewrite::PendingRequest;
 
 use super::run::Pump;
@@ -55,7 +55,7 @@ impl Pump<'_> {
             return;
         };
         for (topic, amount) in usage::records(&body) {
-            let name = match topic.by_meaning(Meaning::Topic) {
+            let name = match topic.by_role(FieldRole::Topic) {
                 // The response already has the client's names.
                 Some(Value::Text(name)) => Some(name.clone()),
                 _ => self.client_topic_name(topic),
@@ -78,9 +78,9 @@ impl Pump<'_> {
     /// The client's name of a topic of the broker; `None` for an unknown topic ID.
     fn client_topic_name(&self, topic: &Struct) -> Option<Text> {
         let rewriter = self.rewriter.borrow();
-        match topic.by_meaning(Meaning::Topic) {
+        match topic.by_role(FieldRole::Topic) {
             Some(Value::Text(name)) => Some(rewriter.client_topic_name(name.clone())),
-            _ => rewriter.topic(topic.by_meaning(Meaning::TopicId)?.as_id()?),
+            _ => rewriter.topic(topic.by_role(FieldRole::TopicId)?.as_id()?),
         }
     }
 }

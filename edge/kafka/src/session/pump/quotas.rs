@@ -27,7 +27,7 @@ impl Pump<'_> {
         let mut pause = Duration::ZERO;
         for (rate, throttle) in self.quotas(measure) {
             let charging = self.timed_lookup(async {
-                let charge = rate.charge(api, amount as u64, services.ambient.now_ms());
+                let charge = rate.charge(api, amount as u64, services.time_and_random.now_ms());
                 services.limiter.charge(&charge).result().await
             });
             let charged = throttle.charge(charging).await;

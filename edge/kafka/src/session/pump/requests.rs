@@ -163,7 +163,7 @@ impl RequestLoop<'_, '_> {
         }
         let head = RequestHead::read(&frame).map_err(|_unreadable| CloseReason::Unreadable)?;
         pump.cells.record_request(head.key, frame.len());
-        let now_ms = pump.server.worker.services.ambient.now_ms();
+        let now_ms = pump.server.worker.services.time_and_random.now_ms();
         match head.key {
             ApiKey::API_VERSIONS => self.respond_api_versions(&head, &frame).await,
             ApiKey::SASL_HANDSHAKE | ApiKey::SASL_AUTHENTICATE => {

@@ -268,7 +268,7 @@ impl<'s> Pump<'s> {
         let Some(newest) = routes.api(own.id.as_str()) else {
             return Some(CloseReason::Undeployed);
         };
-        let now_ms = self.server.worker.services.ambient.now_ms();
+        let now_ms = self.server.worker.services.time_and_random.now_ms();
         let entitlement = client.entitlement(&newest.access, now_ms);
         if entitlement == Entitlement::Revoked {
             return Some(CloseReason::Revoked);

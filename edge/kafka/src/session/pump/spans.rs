@@ -1,7 +1,7 @@
 //! The spans of Produce and Fetch requests. Each request is a trace of its own, and is sampled on its own.
 
 use bytes::Bytes;
-use tidegate_kafka_codec::{ApiKey, Frame, Meaning, RequestHead, Struct, Value, response_body};
+use tidegate_kafka_codec::{ApiKey, FieldRole, Frame, RequestHead, Struct, Value, response_body};
 use tidegate_kafka_rewrite::PendingRequest;
 use tidegate_tracer::{KeyValue, Span, SpanKind, count, text};
 
@@ -84,7 +84,7 @@ pub(super) fn response_size(bytes: usize) -> KeyValue {
 
 fn first_error(body: &Struct) -> Option<i64> {
     let own = body
-        .by_meaning(Meaning::Error)
+        .by_role(FieldRole::Error)
         .and_then(Value::as_int)
         .filter(|code| *code != 0);
     let lists = body.iter().filter_map(|(_, value)| value.as_list());

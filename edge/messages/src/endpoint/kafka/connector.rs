@@ -9,7 +9,7 @@ use tidegate_edge_core::compile::{ApiRejection, rejection};
 use tidegate_edge_kafka_client::{
     Client, ClientConfig, ClientError, Commits, Consumer, ConsumerOptions, Topics, login::Login,
 };
-use tidegate_expression::{Ambient, Text, Value};
+use tidegate_expression::{Text, TimeAndRandom, Value};
 use tidegate_kafka_codec::{
     records::{Compression, Header, Record},
     typed::ResponseError,
@@ -67,7 +67,7 @@ pub(in crate::endpoint) struct Cluster {
 struct KafkaConnector {
     cluster: Arc<Cluster>,
     client: Rc<Client>,
-    ambient: Arc<dyn Ambient>,
+    time_and_random: Arc<dyn TimeAndRandom>,
     tasks: TaskTracker,
 }
 
@@ -234,7 +234,7 @@ impl Broker for Cluster {
         Rc::new(KafkaConnector {
             client: Client::new(Arc::clone(&self.config), services.clone()),
             cluster: self,
-            ambient: Arc::clone(&services.ambient),
+            time_and_random: Arc::clone(&services.time_and_random),
             tasks: tasks.clone(),
         })
     }
@@ -259,7 +259,7 @@ impl Connector for KafkaConnector {
                 &request,
                 self.cluster.format,
                 is_kept,
-                Arc::clone(&self.ambient),
+                Arc::clone(&self.time_and_random),
             ))
         }
         .boxed_local()

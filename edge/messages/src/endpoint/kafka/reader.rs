@@ -11,7 +11,7 @@ use base64::{
 };
 use futures::{StreamExt as _, stream};
 use tidegate_edge_kafka_client::{ClientError, Consumed, Consumer, Cursor, LagProbe};
-use tidegate_expression::{Ambient, Text};
+use tidegate_expression::{Text, TimeAndRandom};
 use tidegate_policy::Message;
 use tokio_util::task::AbortOnDropHandle;
 
@@ -50,7 +50,7 @@ impl Format {
 struct Reader {
     consumer: Consumer,
     format: Format,
-    ambient: Arc<dyn Ambient>,
+    time_and_random: Arc<dyn TimeAndRandom>,
     /// Present if messages have IDs, with whether those identify their topics.
     ids_with_tags: Option<bool>,
     is_kept: bool,
@@ -64,12 +64,12 @@ pub(super) fn subscription(
     request: &SubscribeRequest<'_>,
     format: Format,
     is_kept: bool,
-    ambient: Arc<dyn Ambient>,
+    time_and_random: Arc<dyn TimeAndRandom>,
 ) -> Subscription {
     let reader = Reader {
         consumer,
         format,
-        ambient,
+        time_and_random,
         ids_with_tags: request
             .qos
             .is_strict()
@@ -149,7 +149,7 @@ impl Reader {
             _ => value,
         });
         let text = |bytes: &[u8]| Text::from(&*String::from_utf8_lossy(bytes));
-        let mut message = Box::new(Message::new(content, &*self.ambient));
+        let mut message = Box::new(Message::new(content, &*self.time_and_random));
         message.id = self.id();
         message.source_timestamp_ms = u64::try_from(timestamp_ms).unwrap_or(message.timestamp_ms);
         message.headers = record

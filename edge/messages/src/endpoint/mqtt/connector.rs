@@ -8,7 +8,7 @@ use rumqttc::{
     PublishNoticeError, PublishOptions, PublishProperties, QoS, RetainForwardRule, SubscribeFilter,
 };
 use tidegate_edge_core::compile::ApiRejection;
-use tidegate_expression::{Ambient, Text};
+use tidegate_expression::{Text, TimeAndRandom};
 use tidegate_model::api::{BrokerServer, MqttOptions, Qos};
 use tidegate_policy::{Attributes, Message, Services};
 use tokio::sync::oneshot;
@@ -56,7 +56,7 @@ pub(in crate::endpoint) struct Mqtt {
 struct MqttConnector {
     mqtt: Arc<Mqtt>,
     publisher: SharedConnection<Publisher>,
-    ambient: Arc<dyn Ambient>,
+    time_and_random: Arc<dyn TimeAndRandom>,
     tasks: TaskTracker,
 }
 
@@ -196,7 +196,7 @@ impl Broker for Mqtt {
         Rc::new(MqttConnector {
             mqtt: self,
             publisher: SharedConnection::new(),
-            ambient: Arc::clone(&services.ambient),
+            time_and_random: Arc::clone(&services.time_and_random),
             tasks: tasks.clone(),
         })
     }
@@ -271,8 +271,12 @@ impl Connector for MqttConnector {
             }
             let (deliveries, acknowledged, subscription) = delivery_channel(request.kind);
             let (subscribed, result) = oneshot::channel();
-            let subscriber =
-                Subscriber::new(client, deliveries, takeover, Arc::clone(&self.ambient));
+            let subscriber = Subscriber::new(
+                client,
+                deliveries,
+                takeover,
+                Arc::clone(&self.time_and_random),
+            );
             self.tasks.spawn_local(async move {
                 subscriber
                     .run(events, acknowledged, subscribed, has_session)

@@ -7,7 +7,7 @@ use rumqttc::{
     AsyncClient, ConnectionError, DisconnectReasonCode, Event, EventLoop, ManualAck, Outgoing,
     Packet, Publish, StateError, SubscribeReasonCode,
 };
-use tidegate_expression::{Ambient, Text};
+use tidegate_expression::{Text, TimeAndRandom};
 use tidegate_policy::Message;
 use tokio::{sync::oneshot, time::timeout};
 
@@ -32,7 +32,7 @@ pub(super) struct Subscriber {
     takeover: Takeover,
     /// In the order of arrival, which is the order that acknowledgements must have, each with whether it is due.
     unacknowledged: RefCell<VecDeque<(u16, ManualAck, bool)>>,
-    ambient: Arc<dyn Ambient>,
+    time_and_random: Arc<dyn TimeAndRandom>,
 }
 
 impl Subscriber {
@@ -40,14 +40,14 @@ impl Subscriber {
         client: AsyncClient,
         deliveries: DeliverySender<PacketId>,
         takeover: Takeover,
-        ambient: Arc<dyn Ambient>,
+        time_and_random: Arc<dyn TimeAndRandom>,
     ) -> Self {
         Self {
             client,
             deliveries,
             takeover,
             unacknowledged: RefCell::default(),
-            ambient,
+            time_and_random,
         }
     }
 
@@ -143,7 +143,7 @@ impl Subscriber {
     }
 
     fn message(&self, publish: Publish) -> Message {
-        let mut message = Message::new(Some(publish.payload), &*self.ambient);
+        let mut message = Message::new(Some(publish.payload), &*self.time_and_random);
         let properties = publish.properties.unwrap_or_default();
         message.headers = properties.user_properties.into_iter().collect();
         if let Some(content_type) = properties.content_type {

@@ -10,7 +10,7 @@ use lapin::{
     uri::{AMQPUri, AMQPUserInfo},
 };
 use tidegate_edge_core::compile::ApiRejection;
-use tidegate_expression::{Ambient, Text};
+use tidegate_expression::{Text, TimeAndRandom};
 use tidegate_model::api::{BrokerServer, Qos, RabbitMqOptions};
 use tidegate_policy::{Attributes, Message, Services};
 use tokio::time::timeout;
@@ -57,7 +57,7 @@ struct RabbitConnector {
     subscribers: SharedConnection<Connection>,
     publishers: SharedConnection<Connection>,
     channels: Publishers,
-    ambient: Arc<dyn Ambient>,
+    time_and_random: Arc<dyn TimeAndRandom>,
     tasks: TaskTracker,
 }
 
@@ -164,7 +164,7 @@ impl Broker for RabbitMq {
             subscribers: SharedConnection::new(),
             publishers: SharedConnection::new(),
             channels: Publishers::default(),
-            ambient: Arc::clone(&services.ambient),
+            time_and_random: Arc::clone(&services.time_and_random),
             tasks: tasks.clone(),
         })
     }
@@ -205,7 +205,7 @@ impl Connector for RabbitConnector {
                 name,
                 request.kind,
                 is_kept,
-                Arc::clone(&self.ambient),
+                Arc::clone(&self.time_and_random),
                 &self.tasks,
             )
             .await

@@ -17,7 +17,7 @@ use lapin::{
     options::QueueDeclareOptions,
     types::{FieldTable, ShortString},
 };
-use tidegate_expression::Ambient;
+use tidegate_expression::TimeAndRandom;
 use tokio::time::{sleep, timeout};
 use tokio_util::task::TaskTracker;
 
@@ -36,7 +36,7 @@ struct Reader {
     queue: ShortString,
     deliveries: DeliverySender<Acker>,
     is_kept: bool,
-    ambient: Arc<dyn Ambient>,
+    time_and_random: Arc<dyn TimeAndRandom>,
     /// Present for a webhook.
     backlog: Option<Arc<AtomicU64>>,
 }
@@ -46,7 +46,7 @@ pub(super) async fn start(
     queue: ShortString,
     kind: &SubscriberKind,
     is_kept: bool,
-    ambient: Arc<dyn Ambient>,
+    time_and_random: Arc<dyn TimeAndRandom>,
     tasks: &TaskTracker,
 ) -> Result<Subscription, EndpointError> {
     let (deliveries, acknowledged, subscription) = delivery_channel(kind);
@@ -57,7 +57,7 @@ pub(super) async fn start(
             queue,
             deliveries,
             is_kept,
-            ambient,
+            time_and_random,
             backlog,
         },
         first_window(kind),
@@ -123,7 +123,7 @@ impl Reader {
             tokio::select! {
                 delivery = consumer.next() => {
                     let mut delivery = delivery.ok_or_else(|| EndpointError::disconnected("the broker cancelled the consumer"))??;
-                    self.deliveries.deliver(convert::message(&mut delivery, &*self.ambient), delivery.acker, self.is_kept).await;
+                    self.deliveries.deliver(convert::message(&mut delivery, &*self.time_and_random), delivery.acker, self.is_kept).await;
                 }
                 // A consumer's window is fixed, so a page that holds all of it needs another. The new one comes first,
                 // because a queue may be deleted with its last consumer.

@@ -6,7 +6,7 @@ use lapin::{
     protocol::AMQPErrorKind,
     types::{AMQPValue, FieldTable, ShortString},
 };
-use tidegate_expression::{Ambient, Text, Value};
+use tidegate_expression::{Text, TimeAndRandom, Value};
 use tidegate_policy::{Attributes, Message};
 
 use crate::endpoint::{
@@ -112,8 +112,11 @@ pub(super) fn properties(
 }
 
 /// Returns the message of a delivery, and takes its content.
-pub(super) fn message(delivery: &mut Delivery, ambient: &dyn Ambient) -> Message {
-    let mut message = Message::new(Some(std::mem::take(&mut delivery.data).into()), ambient);
+pub(super) fn message(delivery: &mut Delivery, time_and_random: &dyn TimeAndRandom) -> Message {
+    let mut message = Message::new(
+        Some(std::mem::take(&mut delivery.data).into()),
+        time_and_random,
+    );
     let properties = &delivery.properties;
     for (name, value) in properties.headers().iter().flatten() {
         let values = value

@@ -5,7 +5,7 @@ use std::{collections::HashMap, rc::Rc, sync::Arc};
 use fe2o3_amqp::{Connection, Sender, Session, sasl_profile::SaslProfile};
 use futures::{FutureExt as _, future::LocalBoxFuture};
 use tidegate_edge_core::compile::{ApiRejection, rejection};
-use tidegate_expression::{Ambient, Text};
+use tidegate_expression::{Text, TimeAndRandom};
 use tidegate_model::api::{BrokerServer, SslOptions};
 use tidegate_policy::{Attributes, Message, Services};
 use tokio::sync::Mutex;
@@ -46,7 +46,7 @@ pub(in crate::endpoint) struct Solace {
 struct SolaceConnector {
     solace: Arc<Solace>,
     publisher: SharedConnection<Mutex<Publisher>>,
-    ambient: Arc<dyn Ambient>,
+    time_and_random: Arc<dyn TimeAndRandom>,
     tasks: TaskTracker,
 }
 
@@ -145,7 +145,7 @@ impl Broker for Solace {
         Rc::new(SolaceConnector {
             solace: self,
             publisher: SharedConnection::new(),
-            ambient: Arc::clone(&services.ambient),
+            time_and_random: Arc::clone(&services.time_and_random),
             tasks: tasks.clone(),
         })
     }
@@ -168,7 +168,7 @@ impl Connector for SolaceConnector {
                 links,
                 deliveries,
                 acknowledged,
-                Arc::clone(&self.ambient),
+                Arc::clone(&self.time_and_random),
             ));
             Ok(subscription)
         }

@@ -7,7 +7,7 @@ use fe2o3_amqp::types::{
     },
     primitives::{SimpleValue, Value},
 };
-use tidegate_expression::{Ambient, Text};
+use tidegate_expression::{Text, TimeAndRandom};
 use tidegate_policy::Message;
 
 const CONTENT_TYPE: &str = "content-type";
@@ -45,7 +45,7 @@ pub(super) fn outgoing(message: &Message, durable: bool) -> AmqpMessage<Data> {
 pub(super) fn incoming(
     amqp: AmqpMessage<Body<Value>>,
     topic: &Text,
-    ambient: &dyn Ambient,
+    time_and_random: &dyn TimeAndRandom,
 ) -> Message {
     let content = match amqp.body {
         Body::Data(sections) => Some(
@@ -63,7 +63,7 @@ pub(super) fn incoming(
             sections.into_iter().flat_map(|section| section.0).collect(),
         ))),
     };
-    let mut message = Message::new(content, ambient);
+    let mut message = Message::new(content, time_and_random);
     let headers = amqp
         .application_properties
         .into_iter()

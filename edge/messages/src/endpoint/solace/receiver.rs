@@ -16,7 +16,7 @@ use futures::{
     FutureExt as _,
     future::{join_all, select_all},
 };
-use tidegate_expression::{Ambient, Text};
+use tidegate_expression::{Text, TimeAndRandom};
 use tidegate_model::api::Qos;
 use tokio::time::timeout;
 
@@ -106,7 +106,7 @@ impl Link {
         &mut self,
         index: usize,
         deliveries: &DeliverySender<Delivered>,
-        ambient: &dyn Ambient,
+        time_and_random: &dyn TimeAndRandom,
     ) -> Result<Infallible, EndpointError> {
         let mut credit = 0;
         loop {
@@ -126,7 +126,7 @@ impl Link {
             credit = credit.saturating_sub(1);
             deliveries
                 .deliver(
-                    convert::incoming(message, &self.topic, ambient),
+                    convert::incoming(message, &self.topic, time_and_random),
                     (index, delivery),
                     self.is_kept,
                 )
@@ -141,13 +141,13 @@ pub(super) async fn consume(
     mut links: Vec<Link>,
     deliveries: DeliverySender<Delivered>,
     mut acknowledged: Acknowledged<Delivered>,
-    ambient: Arc<dyn Ambient>,
+    time_and_random: Arc<dyn TimeAndRandom>,
 ) {
     let disposers: Vec<_> = links.iter().map(|link| link.receiver.disposer()).collect();
-    let receiving = links
-        .iter_mut()
-        .enumerate()
-        .map(|(index, link)| link.receive(index, &deliveries, &*ambient).boxed_local());
+    let receiving = links.iter_mut().enumerate().map(|(index, link)| {
+        link.receive(index, &deliveries, &*time_and_random)
+            .boxed_local()
+    });
     let acknowledging = async {
         while let Some(((index, delivery), sent)) = acknowledged.recv().await {
             // A failure of the link reaches its receiver too.

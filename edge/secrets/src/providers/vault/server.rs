@@ -5,7 +5,7 @@ use std::{
     time::Duration,
 };
 
-use reqwest::{Certificate, Identity, Url, redirect};
+use reqwest::{Certificate, Identity, Url};
 use tidegate_net::{Trust, http_client};
 
 use super::{client::Client, credential};

@@ -34,7 +34,7 @@ pub struct EdgeInfo {
 
 /// An edge's state at startup.
 #[derive(Debug)]
-pub struct Boot {
+pub struct StartupState {
     /// The edge itself.
     pub info: EdgeInfo,
     /// The only root of trust.

@@ -22,9 +22,10 @@ mod session;
 mod trust;
 mod walk;
 
-pub use tidegate_view::Position;
-
 pub use alarm::{Alarm, AlarmCode};
-pub use exchange::{Boot, CloseReason, EdgeInfo, Effect, Input, ObjectRejection, Preparation};
+pub use exchange::{
+    CloseReason, EdgeInfo, Effect, Input, ObjectRejection, Preparation, StartupState,
+};
 pub use min_revisions::MinRevisions;
 pub use session::EdgeSession;
+pub use tidegate_view::Position;

@@ -9,7 +9,7 @@ use tidegate_view::{EMPTY_ROOT, Hash, VerifiedView};
 
 use super::{
     Alarm, AlarmCode, MinRevisions, Position,
-    exchange::{Boot, CloseReason, EdgeInfo, Effect, Input, Preparation},
+    exchange::{CloseReason, EdgeInfo, Effect, Input, Preparation, StartupState},
     link::{Link, Stage, StreamState, Transfer},
     outbox::Outbox,
     queries::Queries,
@@ -53,7 +53,7 @@ pub struct EdgeSession {
 impl EdgeSession {
     /// Starts from the cached state.
     #[must_use]
-    pub fn new(boot: Boot, now_ms: u64) -> Self {
+    pub fn new(boot: StartupState, now_ms: u64) -> Self {
         let held = boot.held.as_deref();
         let rejections = held.map_or_else(Vec::new, |held| nack_items(held, boot.rejections));
         let held = held.map(|held| held.manifest().position());

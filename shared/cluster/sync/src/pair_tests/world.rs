@@ -15,7 +15,9 @@ use tidegate_view::{
 
 use crate::{
     edge,
-    edge::{AlarmCode, Boot, EdgeInfo, EdgeSession, MinRevisions, ObjectRejection, Position},
+    edge::{
+        AlarmCode, EdgeInfo, EdgeSession, MinRevisions, ObjectRejection, Position, StartupState,
+    },
     keyset_to_wire, node,
     node::{Delta, NodeSession, PublishedView, Report, SessionParams, check_hello},
     object_change::ObjectChange,
@@ -541,7 +543,7 @@ impl Pair {
 
 pub(super) fn boot(pin: &RootPin, disk: &EdgeDisk, now_ms: u64) -> EdgeSession {
     let trust = tidegate_view::TrustedKeyset::establish(pin, &disk.keysets).ok();
-    let boot = Boot {
+    let boot = StartupState {
         info: EdgeInfo {
             edge_id: "edge-1".to_owned(),
             environment: "DEFAULT".to_owned(),

@@ -2,10 +2,12 @@
 
 use std::cell::Cell;
 
-use super::path::{Step, element_at, select_one};
-use crate::error::EvalErrorKind;
-use crate::limits::{ITEMS_MAX, READS_MAX};
-use crate::value::Value;
+use super::path::{PathStep, element_at, select_one};
+use crate::{
+    error::EvalErrorKind,
+    limits::{ITEMS_MAX, READS_MAX},
+    value::Value,
+};
 
 /// A document with its remaining read budget.
 pub(super) struct Document<'v> {
@@ -32,19 +34,19 @@ impl<'v> Document<'v> {
 
 /// Follows the steps from a value and returns all values found, in document order.
 pub(super) fn walk(
-    steps: &[Step],
+    steps: &[PathStep],
     from: &Value,
     document: &Document<'_>,
 ) -> Result<Vec<Value>, EvalErrorKind> {
     let mut found = vec![from.clone()];
     let mut has_descended = false;
     for step in steps {
-        if has_descended && matches!(step, Step::Filter(_)) {
+        if has_descended && matches!(step, PathStep::Filter(_)) {
             // A descent yields both a list and its elements, so a filter would test the elements
             // twice.
             found.retain(|value| !is_list_of_objects(value));
         }
-        has_descended = matches!(step, Step::Descend);
+        has_descended = matches!(step, PathStep::Descend);
         let mut next = Vec::new();
         for value in &found {
             apply_step(step, value, document, &mut next)?;
@@ -59,35 +61,35 @@ pub(super) fn walk(
 }
 
 fn apply_step(
-    step: &Step,
+    step: &PathStep,
     value: &Value,
     document: &Document<'_>,
     out: &mut Vec<Value>,
 ) -> Result<(), EvalErrorKind> {
     match (step, value) {
-        (Step::Fields(names), Value::Map(map)) => {
+        (PathStep::Fields(names), Value::Map(map)) => {
             out.extend(names.iter().filter_map(|name| map.get(name).cloned()));
         }
-        (Step::Indexes(indexes), Value::List(items)) => {
+        (PathStep::Indexes(indexes), Value::List(items)) => {
             out.extend(
                 indexes
                     .iter()
                     .filter_map(|index| element_at(items, *index).cloned()),
             );
         }
-        (Step::Slice { start, end, step }, Value::List(items)) => {
+        (PathStep::Slice { start, end, step }, Value::List(items)) => {
             slice(items, *start, *end, *step, out);
         }
-        (Step::Wildcard, _) => out.extend(children(value)),
-        (Step::Descend, _) => descend(value, out)?,
-        (Step::Filter(filter), Value::List(items)) => {
+        (PathStep::Wildcard, _) => out.extend(children(value)),
+        (PathStep::Descend, _) => descend(value, out)?,
+        (PathStep::Filter(filter), Value::List(items)) => {
             for item in items.iter() {
                 if filter.matches(item, document)? {
                     out.push(item.clone());
                 }
             }
         }
-        (Step::Filter(filter), Value::Map(_)) if filter.matches(value, document)? => {
+        (PathStep::Filter(filter), Value::Map(_)) if filter.matches(value, document)? => {
             out.push(value.clone());
         }
         (step, value) => out.extend(select_one(step, value)),

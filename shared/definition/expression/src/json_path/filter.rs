@@ -7,7 +7,7 @@ use tidegate_pattern::Pattern;
 use super::{
     evaluate::{Document, walk},
     function::Function,
-    path::{Step, are_linear},
+    path::{PathStep, are_linear},
 };
 use crate::{error::EvalErrorKind, methods::compare, value::Value};
 
@@ -27,9 +27,9 @@ pub(super) enum Filter {
 #[derive(Clone, Debug)]
 pub(super) enum Operand {
     /// `@…`
-    Element(Vec<Step>),
+    Element(Vec<PathStep>),
     /// `$…`
-    Root(Vec<Step>),
+    Root(Vec<PathStep>),
     Literal(Value),
 }
 

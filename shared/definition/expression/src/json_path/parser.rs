@@ -2,12 +2,16 @@
 
 use tidegate_pattern::Pattern;
 
-use super::filter::{Comparison, Filter, Operand};
-use super::function::Function;
-use super::path::Step;
-use crate::error::{EvalErrorKind, truncate};
-use crate::methods::compile_anchored;
-use crate::value::{Text, Value};
+use super::{
+    filter::{Comparison, Filter, Operand},
+    function::Function,
+    path::PathStep,
+};
+use crate::{
+    error::{EvalErrorKind, truncate},
+    methods::compile_anchored,
+    value::{Text, Value},
+};
 
 /// Maximum nesting depth of a filter.
 const FILTER_DEPTH_MAX: usize = 32;
@@ -38,7 +42,7 @@ const COMPARISONS: &[(&str, Comparison)] = &[
 ];
 
 /// Parses a path into its steps and its aggregate function. The leading `$.` is optional.
-pub(super) fn parse(source: &str) -> Parsed<(Vec<Step>, Option<Function>)> {
+pub(super) fn parse(source: &str) -> Parsed<(Vec<PathStep>, Option<Function>)> {
     let (path, outer) = split_call(source.trim());
     let mut parser = Parser {
         source,
@@ -53,9 +57,9 @@ pub(super) fn parse(source: &str) -> Parsed<(Vec<Step>, Option<Function>)> {
     if !parser.rest.is_empty() {
         return Err(parser.error("a JSON path ('.' or '[' expected)"));
     }
-    let descends = steps.iter().any(|step| matches!(step, Step::Descend));
+    let descends = steps.iter().any(|step| matches!(step, PathStep::Descend));
     match steps.last() {
-        Some(&Step::Function(function)) if descends && outer.is_none() => {
+        Some(&PathStep::Function(function)) if descends && outer.is_none() => {
             steps.pop();
             Ok((steps, Some(function)))
         }
@@ -80,11 +84,11 @@ struct Parser<'a> {
 }
 
 impl<'a> Parser<'a> {
-    fn steps(&mut self) -> Parsed<Vec<Step>> {
+    fn steps(&mut self) -> Parsed<Vec<PathStep>> {
         let mut steps = Vec::new();
         loop {
             if self.eat("..") {
-                steps.push(Step::Descend);
+                steps.push(PathStep::Descend);
                 if !self.rest.starts_with('[') {
                     steps.push(self.dotted()?);
                 }
@@ -106,16 +110,16 @@ impl<'a> Parser<'a> {
     }
 
     /// Parses the step after a dot: `*`, a function or a name.
-    fn dotted(&mut self) -> Parsed<Step> {
+    fn dotted(&mut self) -> Parsed<PathStep> {
         if self.eat("*") {
-            return Ok(Step::Wildcard);
+            return Ok(PathStep::Wildcard);
         }
         let name = self.take_while(|c| !c.is_whitespace() && !".[]()<>=!&|,'\"*".contains(c));
         if name.is_empty() {
             return Err(self.error("a JSON path (a name expected)"));
         }
         if !self.eat("(") {
-            return Ok(Step::Field(name.into()));
+            return Ok(PathStep::Field(name.into()));
         }
         let function = match (name, self.integer()?) {
             ("index", Some(index)) => Some(Function::Index(index)),
@@ -123,16 +127,16 @@ impl<'a> Parser<'a> {
             (_, None) => Function::from_name(name),
         };
         let function = function.filter(|_| self.eat_after_whitespace(")"));
-        function.map(Step::Function).ok_or_else(|| {
+        function.map(PathStep::Function).ok_or_else(|| {
             self.error("a JSON path (length, keys, first, last, index, min, max, sum, avg or stddev expected)")
         })
     }
 
     /// Parses the step between brackets.
-    fn bracketed(&mut self) -> Parsed<Step> {
+    fn bracketed(&mut self) -> Parsed<PathStep> {
         self.skip_whitespace();
         if self.eat("*") {
-            return Ok(Step::Wildcard);
+            return Ok(PathStep::Wildcard);
         }
         if self.eat("?") {
             self.skip_whitespace();
@@ -144,7 +148,7 @@ impl<'a> Parser<'a> {
             if !self.eat(")") {
                 return Err(self.error("a JSON path (')' expected)"));
             }
-            return Ok(Step::Filter(filter));
+            return Ok(PathStep::Filter(filter));
         }
         if self.rest.starts_with(['\'', '"']) {
             let mut names = vec![self.quoted()?];
@@ -153,16 +157,16 @@ impl<'a> Parser<'a> {
                 names.push(self.quoted()?);
             }
             return Ok(if names.len() == 1 {
-                Step::Field(names.remove(0))
+                PathStep::Field(names.remove(0))
             } else {
-                Step::Fields(names)
+                PathStep::Fields(names)
             });
         }
         self.positions()
     }
 
     /// `n`, `a,b`, `start:end:step`
-    fn positions(&mut self) -> Parsed<Step> {
+    fn positions(&mut self) -> Parsed<PathStep> {
         let start = self.integer()?;
         if self.eat_after_whitespace(":") {
             let end = self.integer()?;
@@ -175,7 +179,7 @@ impl<'a> Parser<'a> {
             if step < 1 {
                 return Err(self.error("a JSON path (a step above zero expected)"));
             }
-            return Ok(Step::Slice { start, end, step });
+            return Ok(PathStep::Slice { start, end, step });
         }
         let Some(first) = start else {
             return Err(self.error("a JSON path (a name or position expected)"));
@@ -188,9 +192,9 @@ impl<'a> Parser<'a> {
             }
         }
         Ok(if indexes.len() == 1 {
-            Step::Index(first)
+            PathStep::Index(first)
         } else {
-            Step::Indexes(indexes)
+            PathStep::Indexes(indexes)
         })
     }
 

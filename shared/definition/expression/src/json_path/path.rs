@@ -1,11 +1,15 @@
 //! A compiled JSONPath.
 
-use super::evaluate::{Document, walk};
-use super::filter::Filter;
-use super::function::Function;
-use super::parser;
-use crate::error::{EvalErrorKind, truncate};
-use crate::value::{Text, Value, ValueMap, parse_json};
+use super::{
+    evaluate::{Document, walk},
+    filter::Filter,
+    function::Function,
+    parser,
+};
+use crate::{
+    error::{EvalErrorKind, truncate},
+    value::{Text, Value, ValueMap, parse_json},
+};
 
 /// Maximum path length in bytes.
 const SOURCE_BYTES_MAX: usize = 4096;
@@ -14,14 +18,14 @@ const SOURCE_BYTES_MAX: usize = 4096;
 #[derive(Clone, Debug)]
 pub(crate) struct JsonPath {
     source: Text,
-    steps: Box<[Step]>,
+    steps: Box<[PathStep]>,
     is_definite: bool,
     /// Function applied to all matches together.
     aggregate: Option<Function>,
 }
 
 #[derive(Clone, Debug)]
-pub(super) enum Step {
+pub(super) enum PathStep {
     Field(Text),
     Index(i64),
     Fields(Vec<Text>),
@@ -45,10 +49,14 @@ impl JsonPath {
             return Err(EvalErrorKind::Limit("length of JSON path"));
         }
         let (steps, aggregate) = parser::parse(source)?;
-        let is_single =
-            |step: &Step| matches!(step, Step::Field(_) | Step::Index(_) | Step::Function(_));
+        let is_single = |step: &PathStep| {
+            matches!(
+                step,
+                PathStep::Field(_) | PathStep::Index(_) | PathStep::Function(_)
+            )
+        };
         let is_definite = match steps.split_last() {
-            Some((Step::Fields(_), before)) => before.iter().all(is_single),
+            Some((PathStep::Fields(_), before)) => before.iter().all(is_single),
             _ => steps.iter().all(is_single),
         };
         Ok(Self {
@@ -101,11 +109,14 @@ impl JsonPath {
 
     fn indefinite(&self, root: &Value) -> Result<Vec<Value>, EvalErrorKind> {
         let document = Document::new(root);
-        let descends = self.steps.iter().any(|step| matches!(step, Step::Descend));
+        let descends = self
+            .steps
+            .iter()
+            .any(|step| matches!(step, PathStep::Descend));
         match self.steps.split_last() {
             // An object without the last field yields null, so that the positions of two results
             // correspond.
-            Some((last @ (Step::Field(_) | Step::Fields(_)), before)) if !descends => {
+            Some((last @ (PathStep::Field(_) | PathStep::Fields(_)), before)) if !descends => {
                 let parents = walk(before, root, &document)?;
                 let objects = parents
                     .iter()
@@ -151,17 +162,17 @@ fn is_plain(text: &str) -> bool {
 }
 
 /// Applies a step that yields at most one value.
-pub(super) fn select_one(step: &Step, value: &Value) -> Option<Value> {
+pub(super) fn select_one(step: &PathStep, value: &Value) -> Option<Value> {
     match (step, value) {
-        (Step::Field(name), Value::Map(map)) => map.get(name).cloned(),
-        (Step::Index(index), Value::List(items)) => element_at(items, *index).cloned(),
-        (Step::Fields(names), Value::Map(map)) => {
+        (PathStep::Field(name), Value::Map(map)) => map.get(name).cloned(),
+        (PathStep::Index(index), Value::List(items)) => element_at(items, *index).cloned(),
+        (PathStep::Fields(names), Value::Map(map)) => {
             let fields = names
                 .iter()
                 .map(|name| (name.clone(), map.get(name).cloned()));
             Some(fields.collect::<ValueMap>().into())
         }
-        (Step::Function(function), value) => function.apply(value),
+        (PathStep::Function(function), value) => function.apply(value),
         _ => None,
     }
 }
@@ -173,9 +184,9 @@ pub(super) fn element_at(items: &[Value], index: i64) -> Option<&Value> {
     items.get(usize::try_from(position).ok()?)
 }
 
-pub(super) fn are_linear(steps: &[Step]) -> bool {
+pub(super) fn are_linear(steps: &[PathStep]) -> bool {
     steps.iter().all(|step| match step {
-        Step::Filter(filter) => filter.is_linear(),
+        PathStep::Filter(filter) => filter.is_linear(),
         _ => true,
     })
 }

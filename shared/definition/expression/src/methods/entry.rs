@@ -1,14 +1,13 @@
 //! One row of a method table.
 
-use crate::error::EvalErrorKind;
-use crate::value::Value;
+use crate::{error::EvalErrorKind, value::Value};
 
 /// Result of a method or operator. The evaluator adds the position to an error.
 pub(crate) type ValueResult = Result<Value, EvalErrorKind>;
 
 /// A method of one receiver type.
 #[derive(Debug)]
-pub(crate) struct Entry<R: ?Sized> {
+pub(crate) struct MethodEntry<R: ?Sized> {
     pub(super) name: &'static str,
     pub(super) arguments: std::ops::RangeInclusive<usize>,
     pub(super) run: fn(&R, &[Value]) -> ValueResult,
@@ -18,8 +17,8 @@ pub(super) const fn entry<R: ?Sized>(
     name: &'static str,
     arguments: std::ops::RangeInclusive<usize>,
     run: fn(&R, &[Value]) -> ValueResult,
-) -> Entry<R> {
-    Entry {
+) -> MethodEntry<R> {
+    MethodEntry {
         name,
         arguments,
         run,

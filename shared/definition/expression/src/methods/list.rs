@@ -1,12 +1,16 @@
 //! Methods of lists: the read-only ones of `java.util.List`.
 
-use super::arguments::{any, bounded, integer, list, position};
-use super::entry::{Entry, ValueResult, entry};
-use crate::error::EvalErrorKind;
-use crate::limits::COMPARISONS_MAX;
-use crate::value::{ListStyle, Value};
+use super::{
+    arguments::{any, bounded, integer, list, position},
+    entry::{MethodEntry, ValueResult, entry},
+};
+use crate::{
+    error::EvalErrorKind,
+    limits::COMPARISONS_MAX,
+    value::{ListStyle, Value},
+};
 
-pub(super) const METHODS: &[Entry<[Value]>] = &[
+pub(super) const METHODS: &[MethodEntry<[Value]>] = &[
     entry("contains", 1..=1, |this, args| {
         Ok(this.contains(&any(args, 0)).into())
     }),

@@ -1,11 +1,15 @@
 //! Methods of maps: the read-only ones of `java.util.Map`, of map entries and of header maps.
 
-use super::arguments::{any, bounded, text};
-use super::entry::{Entry, ValueResult, entry};
-use crate::error::EvalErrorKind;
-use crate::value::{Value, ValueMap};
+use super::{
+    arguments::{any, bounded, text},
+    entry::{MethodEntry, ValueResult, entry},
+};
+use crate::{
+    error::EvalErrorKind,
+    value::{Value, ValueMap},
+};
 
-pub(super) const METHODS: &[Entry<ValueMap>] = &[
+pub(super) const METHODS: &[MethodEntry<ValueMap>] = &[
     entry("containsAllKeys", 1..=1, |this, args| match any(args, 0) {
         Value::List(keys) => Ok(keys.iter().all(|key| has(this, key)).into()),
         other => Err(EvalErrorKind::WrongType {

@@ -1,19 +1,25 @@
 //! Resolves a method by name and calls it.
 
-use super::arguments::{compile_anchored, compile_regex};
-use super::entry::{Entry, ValueResult};
-use super::{arguments, dates, decimals, list, map, scalar, text};
-use crate::error::EvalErrorKind;
-use crate::value::{Object, Text, Value, ValueMap};
+use super::{
+    arguments,
+    arguments::{compile_anchored, compile_regex},
+    dates, decimals,
+    entry::{MethodEntry, ValueResult},
+    list, map, scalar, text,
+};
+use crate::{
+    error::EvalErrorKind,
+    value::{Object, Text, Value, ValueMap},
+};
 
 /// The table entries that match a method name and argument count.
 #[derive(Clone, Debug)]
 pub(crate) struct Method {
     name: Box<str>,
-    text: Option<&'static Entry<Text>>,
-    list: Option<&'static Entry<[Value]>>,
-    map: Option<&'static Entry<ValueMap>>,
-    scalar: Option<&'static Entry<Value>>,
+    text: Option<&'static MethodEntry<Text>>,
+    list: Option<&'static MethodEntry<[Value]>>,
+    map: Option<&'static MethodEntry<ValueMap>>,
+    scalar: Option<&'static MethodEntry<Value>>,
 }
 
 /// Why a method name cannot be resolved.
@@ -150,10 +156,10 @@ pub(crate) fn getter(target: &Value, property: &str) -> Option<Value> {
 }
 
 fn find_entry<R: ?Sized>(
-    table: &'static [Entry<R>],
+    table: &'static [MethodEntry<R>],
     name: &str,
     arguments: usize,
-) -> Option<&'static Entry<R>> {
+) -> Option<&'static MethodEntry<R>> {
     table
         .iter()
         .find(|entry| entry.name == name && entry.arguments.contains(&arguments))

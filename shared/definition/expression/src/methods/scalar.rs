@@ -4,12 +4,12 @@ use std::cmp::Ordering;
 
 use super::{
     arguments::any,
-    entry::{Entry, ValueResult, entry},
+    entry::{MethodEntry, ValueResult, entry},
     ordering::compare,
 };
 use crate::{error::EvalErrorKind, value::Value};
 
-pub(super) const METHODS: &[Entry<Value>] = &[
+pub(super) const METHODS: &[MethodEntry<Value>] = &[
     entry("booleanValue", 0..=0, |this, _args| match this {
         Value::Bool(value) => Ok((*value).into()),
         other => Err(type_error("booleanValue", other)),

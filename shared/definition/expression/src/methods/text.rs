@@ -2,18 +2,23 @@
 
 use tidegate_pattern::{Pattern, PatternMatch};
 
-use super::arguments::{
-    any, bounded, bounded_list, compile_anchored, compile_regex, integer, pattern, position, text,
+use super::{
+    arguments::{
+        any, bounded, bounded_list, compile_anchored, compile_regex, integer, pattern, position,
+        text,
+    },
+    charset::Charset,
+    entry::{MethodEntry, ValueResult, entry},
+    method::object,
+    statics::format,
 };
-use super::charset::Charset;
-use super::entry::{Entry, ValueResult, entry};
-use super::method::object;
-use super::statics::format;
-use crate::error::EvalErrorKind;
-use crate::limits::{ITEMS_MAX, TEXT_BYTES_MAX};
-use crate::value::{ByteArray, Text, Value};
+use crate::{
+    error::EvalErrorKind,
+    limits::{ITEMS_MAX, TEXT_BYTES_MAX},
+    value::{ByteArray, Text, Value},
+};
 
-pub(super) const METHODS: &[Entry<Text>] = &[
+pub(super) const METHODS: &[MethodEntry<Text>] = &[
     entry("charAt", 1..=1, |this, args| {
         char_at(this, integer(args, 0)?)
     }),

@@ -1,29 +1,32 @@
 //! Syntax tree to program: resolves names and folds constants.
 
-use std::collections::BTreeSet;
-use std::sync::Arc;
+use std::{collections::BTreeSet, sync::Arc};
 
-use super::compiled::{Folding, Program};
-use super::evaluate::compile_xpath;
-use super::fold::folded;
-use super::node::{Kind, Node, PathSource, Pattern, Step, Steps, XPathResultType, XPathSource};
-use super::secrets::SecretCall;
-use crate::error::{CompileError, EvalErrorKind};
-use crate::json_path::JsonPath;
-use crate::methods::{
-    Function, Method, ResolveError, compile_anchored, find_constant, find_static, json_to_string,
-    known_class,
+use super::{
+    compiled::{Folding, Program},
+    evaluate::compile_xpath,
+    fold::folded,
+    node::{ChainStep, Kind, Node, PathSource, Pattern, Steps, XPathResultType, XPathSource},
+    secrets::SecretCall,
 };
-use crate::needs::{EvalCost, Needs};
-use crate::scope::{Key, SECRETS, Segment};
-use crate::syntax::{BinaryOp, Expr, ExprKind, UnaryOp};
-use crate::value::{Text, Value};
+use crate::{
+    error::{CompileError, EvalErrorKind},
+    json_path::JsonPath,
+    methods::{
+        Function, Method, ResolveError, compile_anchored, find_constant, find_static,
+        json_to_string, known_class,
+    },
+    requirements::{EvalCost, Requirements},
+    scope::{Key, SECRETS, Segment},
+    syntax::{BinaryOp, Expr, ExprKind, UnaryOp},
+    value::{Text, Value},
+};
 
 /// Compiles a tree.
 pub(super) fn program(expr: &Expr, folding: Folding) -> Result<Program, CompileError> {
     let mut compiler = Compiler {
         folding,
-        needs: Needs::NONE,
+        needs: Requirements::NONE,
         variables: BTreeSet::new(),
     };
     let root = compiler.node(expr)?;
@@ -36,7 +39,7 @@ pub(super) fn program(expr: &Expr, folding: Folding) -> Result<Program, CompileE
 
 struct Compiler {
     folding: Folding,
-    needs: Needs,
+    needs: Requirements,
     variables: BTreeSet<Box<str>>,
 }
 
@@ -337,7 +340,7 @@ impl Compiler {
         for step in below.iter().rev() {
             steps.push(match &step.kind {
                 ExprKind::Property { name, .. } => {
-                    Step::Known(Segment::Key(Key::new(Text::from(name.as_str()))))
+                    ChainStep::Known(Segment::Key(Key::new(Text::from(name.as_str()))))
                 }
                 ExprKind::Index { index, .. } => index_step(self.node(index)?),
                 _ => continue,
@@ -388,9 +391,9 @@ impl Compiler {
 
     /// Records what a path reads. A path without a constant first property may read the whole
     /// variable.
-    fn record_variable(&mut self, variable: &str, first: Option<&Step>) {
+    fn record_variable(&mut self, variable: &str, first: Option<&ChainStep>) {
         let property = match first {
-            Some(Step::Known(segment)) => segment.as_key(),
+            Some(ChainStep::Known(segment)) => segment.as_key(),
             _ => None,
         };
         let reads_content = matches!(
@@ -468,22 +471,22 @@ fn parse_result_type(expr: &Expr) -> Result<XPathResultType, CompileError> {
     })
 }
 
-fn index_step(index: Node) -> Step {
+fn index_step(index: Node) -> ChainStep {
     match &index.kind {
-        Kind::Constant(Value::Text(text)) => Step::Known(Segment::Key(Key::new(text.clone()))),
-        Kind::Constant(Value::Integer(index)) => Step::Known(Segment::Index(*index)),
-        _ => Step::Computed(index),
+        Kind::Constant(Value::Text(text)) => ChainStep::Known(Segment::Key(Key::new(text.clone()))),
+        Kind::Constant(Value::Integer(index)) => ChainStep::Known(Segment::Index(*index)),
+        _ => ChainStep::Computed(index),
     }
 }
 
-fn collect_steps(steps: Vec<Step>) -> Steps {
-    let is_known = steps.iter().all(|step| matches!(step, Step::Known(_)));
+fn collect_steps(steps: Vec<ChainStep>) -> Steps {
+    let is_known = steps.iter().all(|step| matches!(step, ChainStep::Known(_)));
     if !is_known {
         return Steps::Computed(steps.into());
     }
     let segments = steps.into_iter().filter_map(|step| match step {
-        Step::Known(segment) => Some(segment),
-        Step::Computed(_) => None,
+        ChainStep::Known(segment) => Some(segment),
+        ChainStep::Computed(_) => None,
     });
     Steps::Known(segments.collect())
 }

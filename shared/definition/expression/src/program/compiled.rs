@@ -1,19 +1,15 @@
 //! A compiled expression.
 
-use std::fmt;
-use std::sync::Arc;
+use std::{fmt, sync::Arc};
 
-use super::compile;
-use super::node::Node;
-use crate::error::CompileError;
-use crate::needs::Needs;
-use crate::syntax;
+use super::{compile, node::Node};
+use crate::{error::CompileError, requirements::Requirements, syntax};
 
 /// A compiled expression. Clones share it, so that its regular expressions keep their caches.
 #[derive(Clone)]
 pub(crate) struct Program {
     pub(super) root: Arc<Node>,
-    pub(super) needs: Needs,
+    pub(super) needs: Requirements,
     pub(super) variables: Arc<[Box<str>]>,
 }
 
@@ -40,7 +36,7 @@ impl Program {
     }
 
     /// Returns the bodies that the program reads.
-    pub(crate) fn needs(&self) -> Needs {
+    pub(crate) fn needs(&self) -> Requirements {
         self.needs
     }
 

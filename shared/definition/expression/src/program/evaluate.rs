@@ -4,18 +4,22 @@ use std::sync::Arc;
 
 use tidegate_xpath::{TransformError, XPath, XPathValue};
 
-use super::access::{element, property};
-use super::compiled::Program;
-use super::node::{Kind, Node, PathSource, Pattern, Step, Steps, XPathResultType, XPathSource};
-use super::operators::{apply, negate};
-use super::secrets::SecretCall;
-use crate::error::{EvalError, EvalErrorKind, truncate};
-use crate::json_path::JsonPath;
-use crate::limits::{STEPS_MAX, TEXT_BYTES_MAX};
-use crate::methods::{Function, compile_anchored, entries};
-use crate::scope::{Ambient, Key, Lookup, Scope, Segment};
-use crate::syntax::{BinaryOp, SelectMode};
-use crate::value::{Text, Value, ValueMap};
+use super::{
+    access::{element, property},
+    compiled::Program,
+    node::{ChainStep, Kind, Node, PathSource, Pattern, Steps, XPathResultType, XPathSource},
+    operators::{apply, negate},
+    secrets::SecretCall,
+};
+use crate::{
+    error::{EvalError, EvalErrorKind, truncate},
+    json_path::JsonPath,
+    limits::{STEPS_MAX, TEXT_BYTES_MAX},
+    methods::{Function, compile_anchored, entries},
+    scope::{Key, Lookup, Scope, Segment, TimeAndRandom},
+    syntax::{BinaryOp, SelectMode},
+    value::{Text, Value, ValueMap},
+};
 
 /// Evaluates programs against one scope with a shared step budget.
 pub(crate) struct Evaluator<'s> {
@@ -110,10 +114,9 @@ impl<'s> Evaluator<'s> {
                 arguments,
             } => match function {
                 Function::Pure(run) => run(&self.all(arguments)?).map_err(at_position(at)),
-                Function::Ambient(run) => Ok(run(self.scope.ambient())),
-                Function::Clock(run) => {
-                    run(self.scope.ambient(), &self.all(arguments)?).map_err(at_position(at))
-                }
+                Function::TimeAndRandom(run) => Ok(run(self.scope.time_and_random())),
+                Function::Clock(run) => run(self.scope.time_and_random(), &self.all(arguments)?)
+                    .map_err(at_position(at)),
             },
             Kind::Matches { left, pattern } => self.matches(at, left, pattern),
             Kind::Binary { op, left, right } => self.binary(at, *op, left, right),
@@ -242,12 +245,12 @@ impl<'s> Evaluator<'s> {
         Ok(value)
     }
 
-    fn segments(&mut self, at: usize, steps: &[Step]) -> Result<Vec<Segment>, EvalError> {
+    fn segments(&mut self, at: usize, steps: &[ChainStep]) -> Result<Vec<Segment>, EvalError> {
         let mut segments = Vec::with_capacity(steps.len());
         for step in steps {
             segments.push(match step {
-                Step::Known(segment) => segment.clone(),
-                Step::Computed(node) => match self.eval(node)? {
+                ChainStep::Known(segment) => segment.clone(),
+                ChainStep::Computed(node) => match self.eval(node)? {
                     Value::Integer(index) => Segment::Index(index),
                     Value::Null => return Err(at_position(at)(null_error("an index".to_owned()))),
                     other => Segment::Key(Key::new(other.to_text().unwrap_or_default())),
@@ -514,19 +517,19 @@ fn xml_escape(text: &str) -> Result<Value, EvalErrorKind> {
 pub(super) struct NoScope;
 
 #[derive(Debug)]
-struct NoAmbient;
+struct NoTimeAndRandom;
 
 impl Scope for NoScope {
     fn lookup(&self, _variable: &str, _path: &[Segment]) -> Lookup {
         Lookup::Undefined
     }
 
-    fn ambient(&self) -> &dyn Ambient {
-        &NoAmbient
+    fn time_and_random(&self) -> &dyn TimeAndRandom {
+        &NoTimeAndRandom
     }
 }
 
-impl Ambient for NoAmbient {
+impl TimeAndRandom for NoTimeAndRandom {
     fn now_ms(&self) -> u64 {
         0
     }

@@ -3,11 +3,13 @@
 use tidegate_xpath::XPath;
 
 use super::secrets::SecretCall;
-use crate::json_path::JsonPath;
-use crate::methods::{Function, Method};
-use crate::scope::{Key, Segment};
-use crate::syntax::{BinaryOp, SelectMode};
-use crate::value::{Text, Value};
+use crate::{
+    json_path::JsonPath,
+    methods::{Function, Method},
+    scope::{Key, Segment},
+    syntax::{BinaryOp, SelectMode},
+    value::{Text, Value},
+};
 
 pub(super) struct Node {
     /// Byte offset in the template.
@@ -192,7 +194,7 @@ pub(super) enum Steps {
     /// Constant segments, passed to the scope as they are.
     Known(Box<[Segment]>),
     /// Some are computed per evaluation.
-    Computed(Box<[Step]>),
+    Computed(Box<[ChainStep]>),
 }
 
 impl Steps {
@@ -202,14 +204,14 @@ impl Steps {
             return Vec::new();
         };
         let nodes = steps.iter().filter_map(|step| match step {
-            Step::Computed(node) => Some(node),
-            Step::Known(_) => None,
+            ChainStep::Computed(node) => Some(node),
+            ChainStep::Known(_) => None,
         });
         nodes.collect()
     }
 }
 
-pub(super) enum Step {
+pub(super) enum ChainStep {
     Known(Segment),
     Computed(Node),
 }

@@ -5,11 +5,15 @@
 
 use tidegate_secret::{SecretPath, SecretRef};
 
-use super::compiled::Program;
-use super::node::{Kind, Node, Step, Steps};
-use crate::error::EvalErrorKind;
-use crate::scope::{Key, Lookup, SECRETS, Scope, Segment};
-use crate::value::{Text, Value};
+use super::{
+    compiled::Program,
+    node::{ChainStep, Kind, Node, Steps},
+};
+use crate::{
+    error::EvalErrorKind,
+    scope::{Key, Lookup, SECRETS, Scope, Segment},
+    value::{Text, Value},
+};
 
 const EXPECTED_CALL: &str = "#secrets.get('/provider/path:key') or #secrets.get('/provider/path', key), with a constant path";
 
@@ -50,7 +54,8 @@ impl SecretCall {
                 ..
             }) => key.as_str().into(),
             Some(computed) => {
-                let steps = Steps::Computed([Step::Known(path), Step::Computed(computed)].into());
+                let steps =
+                    Steps::Computed([ChainStep::Known(path), ChainStep::Computed(computed)].into());
                 return Ok(Self::new(reference.path, None, steps));
             }
         };
@@ -109,7 +114,7 @@ fn collect(node: &Node, uses: &mut Vec<Result<SecretUse, String>>) {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{Ambient, Template, program::evaluate::NoScope};
+    use crate::{Template, TimeAndRandom, program::evaluate::NoScope};
 
     struct Shop;
 
@@ -124,8 +129,8 @@ mod tests {
             }
         }
 
-        fn ambient(&self) -> &dyn Ambient {
-            NoScope.ambient()
+        fn time_and_random(&self) -> &dyn TimeAndRandom {
+            NoScope.time_and_random()
         }
     }
 

@@ -4,13 +4,17 @@ use std::sync::Arc;
 
 use proptest::prelude::*;
 
-use super::Evaluator;
-use super::compiled::{Folding, Program};
-use crate::EvalCost;
-use crate::error::EvalErrorKind;
-use crate::scope::{Ambient, Lookup, Scope, Segment};
-use crate::syntax::tests::source;
-use crate::value::{Value, ValueMap, parse_json};
+use super::{
+    Evaluator,
+    compiled::{Folding, Program},
+};
+use crate::{
+    EvalCost,
+    error::EvalErrorKind,
+    scope::{Lookup, Scope, Segment, TimeAndRandom},
+    syntax::tests::source,
+    value::{Value, ValueMap, parse_json},
+};
 
 /// A scope whose variables are the fields of a JSON document.
 struct Document(Value);
@@ -18,7 +22,7 @@ struct Document(Value);
 #[derive(Debug)]
 struct Fixed;
 
-impl Ambient for Fixed {
+impl TimeAndRandom for Fixed {
     fn now_ms(&self) -> u64 {
         1_700_000_000_000
     }
@@ -43,7 +47,7 @@ impl Scope for Document {
         }
     }
 
-    fn ambient(&self) -> &dyn Ambient {
+    fn time_and_random(&self) -> &dyn TimeAndRandom {
         &Fixed
     }
 }

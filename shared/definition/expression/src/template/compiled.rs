@@ -3,18 +3,20 @@
 use std::borrow::Cow;
 
 use super::split;
-use crate::error::{CompileError, EvalError, EvalErrorKind};
-use crate::limits::{SOURCE_BYTES_MAX, TEXT_BYTES_MAX};
-use crate::needs::Needs;
-use crate::program::{Evaluator, Program, SecretUse};
-use crate::scope::Scope;
-use crate::value::{Text, Value};
+use crate::{
+    error::{CompileError, EvalError, EvalErrorKind},
+    limits::{SOURCE_BYTES_MAX, TEXT_BYTES_MAX},
+    program::{Evaluator, Program, SecretUse},
+    requirements::Requirements,
+    scope::Scope,
+    value::{Text, Value},
+};
 
 /// A compiled text with embedded expressions.
 #[derive(Clone, Debug)]
 pub struct Template {
     parts: Parts,
-    needs: Needs,
+    needs: Requirements,
 }
 
 #[derive(Clone, Debug)]
@@ -54,7 +56,7 @@ impl Template {
             ));
         }
         let mut parts = Vec::new();
-        let mut needs = Needs::NONE;
+        let mut needs = Requirements::NONE;
         for piece in split::pieces(source)? {
             parts.push(match piece {
                 split::Piece::Literal(text) => Part::Literal(Text::from(text)),
@@ -102,7 +104,7 @@ impl Template {
 
     /// Returns the bodies that must be buffered before evaluation.
     #[must_use]
-    pub fn needs(&self) -> Needs {
+    pub fn needs(&self) -> Requirements {
         self.needs
     }
 

@@ -3,9 +3,11 @@
 use std::sync::Arc;
 
 use super::Template;
-use crate::error::{CompileError, EvalError, EvalErrorKind};
-use crate::needs::Needs;
-use crate::scope::Scope;
+use crate::{
+    error::{CompileError, EvalError, EvalErrorKind},
+    requirements::Requirements,
+    scope::Scope,
+};
 
 /// A compiled boolean expression: the condition of a flow, a step or a plan.
 #[derive(Clone, Debug)]
@@ -99,7 +101,7 @@ impl Condition {
 
     /// Returns the bodies that must be buffered before evaluation.
     #[must_use]
-    pub fn needs(&self) -> Needs {
+    pub fn needs(&self) -> Requirements {
         self.template.needs()
     }
 

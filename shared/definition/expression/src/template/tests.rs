@@ -3,8 +3,10 @@
 use proptest::prelude::*;
 
 use super::{Condition, Piece, Template};
-use crate::scope::{Ambient, Lookup, Scope, Segment};
-use crate::value::Value;
+use crate::{
+    scope::{Lookup, Scope, Segment, TimeAndRandom},
+    value::Value,
+};
 
 struct Method;
 
@@ -17,7 +19,7 @@ impl Scope for Method {
         }
     }
 
-    fn ambient(&self) -> &dyn Ambient {
+    fn time_and_random(&self) -> &dyn TimeAndRandom {
         unreachable!("no test asks for time")
     }
 }

@@ -4,17 +4,21 @@ use std::borrow::Cow;
 
 use serde_json::{Map, Value};
 
-use super::argument::Expression;
-use super::spec::{Body, Children, ContainerKind, Mode, Node};
-use crate::error::TransformError;
-use crate::limits::Budget;
-use crate::path::Step;
-use crate::walk::{KeyMatch, Level, WalkContext};
+use super::{
+    argument::Expression,
+    spec::{Body, Children, ContainerKind, Mode, Node},
+};
+use crate::{
+    error::TransformError,
+    limits::Budget,
+    path::PathSegment,
+    walk::{KeyMatch, Level, WalkContext},
+};
 
 /// A traversal of a document that is being modified. Levels are identified by their path length.
 pub(super) struct Walk<'b> {
     pub(super) document: Value,
-    pub(super) steps: Vec<Step>,
+    pub(super) steps: Vec<PathSegment>,
     pub(super) levels: Vec<(usize, Level<'static>)>,
     pub(super) budget: &'b mut Budget,
 }
@@ -37,9 +41,9 @@ impl Walk<'_> {
         let mut value = &self.document;
         for step in self.steps.get(..steps)? {
             value = match step {
-                Step::Key(key) => value.as_object()?.get(key)?,
-                Step::Index(index) => value.as_array()?.get(*index)?,
-                Step::Append => return None,
+                PathSegment::Key(key) => value.as_object()?.get(key)?,
+                PathSegment::Index(index) => value.as_array()?.get(*index)?,
+                PathSegment::Append => return None,
             };
         }
         Some(value)
@@ -50,10 +54,10 @@ impl Walk<'_> {
         let mut value = &mut self.document;
         for step in &self.steps {
             value = match (step, value) {
-                (Step::Key(key), Value::Object(fields)) => {
+                (PathSegment::Key(key), Value::Object(fields)) => {
                     fields.entry(key.as_str()).or_insert(Value::Null)
                 }
-                (Step::Index(index), Value::Array(items)) => {
+                (PathSegment::Index(index), Value::Array(items)) => {
                     while items.len() <= *index {
                         self.budget.step(0)?;
                         items.push(Value::Null);
@@ -68,12 +72,12 @@ impl Walk<'_> {
 
     /// Applies the children to the value that the steps lead to.
     pub(super) fn children(&mut self, children: &Children) -> Result<(), TransformError> {
-        let existing: Vec<Step> = match self.value_at(self.steps.len()) {
+        let existing: Vec<PathSegment> = match self.value_at(self.steps.len()) {
             Some(Value::Object(fields)) if children.container != ContainerKind::Array => {
-                fields.keys().cloned().map(Step::Key).collect()
+                fields.keys().cloned().map(PathSegment::Key).collect()
             }
             Some(Value::Array(items)) if children.container != ContainerKind::Object => {
-                (0..items.len()).map(Step::Index).collect()
+                (0..items.len()).map(PathSegment::Index).collect()
             }
             _ => return Ok(()),
         };
@@ -103,7 +107,7 @@ impl Walk<'_> {
 
     fn node(
         &mut self,
-        step: Step,
+        step: PathSegment,
         matched: KeyMatch<'static>,
         node: &Node,
     ) -> Result<(), TransformError> {
@@ -167,10 +171,10 @@ impl Node {
     }
 }
 
-fn name(step: &Step) -> String {
+fn name(step: &PathSegment) -> String {
     match step {
-        Step::Key(key) => key.clone(),
-        Step::Index(index) => index.to_string(),
-        Step::Append => String::new(),
+        PathSegment::Key(key) => key.clone(),
+        PathSegment::Index(index) => index.to_string(),
+        PathSegment::Append => String::new(),
     }
 }

@@ -10,7 +10,7 @@ use crate::{
     json_type::kind,
     key::{Key, alternatives},
     limits::{Budget, INDEX_MAX},
-    path::Step,
+    path::PathSegment,
     walk::{KeyMatch, Level},
 };
 
@@ -32,7 +32,7 @@ pub(crate) struct Modify(Children);
 #[derive(Debug)]
 pub(super) struct Children {
     pub(super) container: ContainerKind,
-    pub(super) literal: Vec<(Step, Node)>,
+    pub(super) literal: Vec<(PathSegment, Node)>,
     pub(super) patterns: Vec<(Key, Node)>,
 }
 
@@ -117,7 +117,7 @@ fn compile_children(spec: &Value, mode: Mode, path: &str) -> Result<Children, Co
                 }
                 let index = position.parse().ok().filter(|index| *index <= INDEX_MAX);
                 let index = index.ok_or_else(|| invalid("a position in brackets"))?;
-                children.literal.push((Step::Index(index), node));
+                children.literal.push((PathSegment::Index(index), node));
                 continue;
             }
             match Key::parse(text).map_err(|error| invalid(&error))? {
@@ -125,7 +125,7 @@ fn compile_children(spec: &Value, mode: Mode, path: &str) -> Result<Children, Co
                     if children.container == ContainerKind::Any {
                         children.container = ContainerKind::Object;
                     }
-                    children.literal.push((Step::Key(name), node));
+                    children.literal.push((PathSegment::Key(name), node));
                 }
                 key @ (Key::Wildcard(_) | Key::Computed(_)) => children.patterns.push((key, node)),
                 _ => return Err(invalid("a name, with stars or not, or a position")),

@@ -2,14 +2,16 @@
 
 use serde_json::{Map, Value};
 
-use crate::error::TransformError;
-use crate::limits::{Budget, INDEX_MAX};
-use crate::path::Step;
+use crate::{
+    error::TransformError,
+    limits::{Budget, INDEX_MAX},
+    path::PathSegment,
+};
 
 /// Writes `value` at a path; a path through a value of another kind writes nothing.
 pub(super) fn write(
     output: &mut Value,
-    steps: &[Step],
+    steps: &[PathSegment],
     value: Value,
     budget: &mut Budget,
 ) -> Result<(), TransformError> {
@@ -18,21 +20,21 @@ pub(super) fn write(
         budget.step(0)?;
         if slot.is_null() {
             *slot = match step {
-                Step::Key(_) => Value::Object(Map::new()),
-                Step::Index(_) | Step::Append => Value::Array(Vec::new()),
+                PathSegment::Key(_) => Value::Object(Map::new()),
+                PathSegment::Index(_) | PathSegment::Append => Value::Array(Vec::new()),
             };
         }
         slot = match (step, slot) {
-            (Step::Key(key), Value::Object(fields)) => {
+            (PathSegment::Key(key), Value::Object(fields)) => {
                 budget.step(key.len())?;
                 fields.entry(key.as_str()).or_insert(Value::Null)
             }
-            (Step::Append, Value::Array(items)) => {
+            (PathSegment::Append, Value::Array(items)) => {
                 items.push(Value::Null);
                 let last = items.len() - 1;
                 &mut items[last]
             }
-            (Step::Index(index), Value::Array(items)) => {
+            (PathSegment::Index(index), Value::Array(items)) => {
                 if *index > INDEX_MAX {
                     return Err(TransformError::Index);
                 }

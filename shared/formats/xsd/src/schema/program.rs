@@ -62,7 +62,7 @@ pub(crate) enum Leaf {
 }
 
 #[derive(Debug)]
-enum Step {
+enum Instruction {
     /// Consumes elements, then continues at the given step.
     Take(Leaf, Occurs, usize),
     /// Continues at all of these steps.
@@ -73,7 +73,7 @@ enum Step {
 /// A compiled content model.
 #[derive(Debug)]
 pub(crate) struct Program {
-    steps: Vec<Step>,
+    steps: Vec<Instruction>,
     start: usize,
 }
 
@@ -92,7 +92,7 @@ impl Program {
     /// It becomes too large.
     pub(crate) fn compile(particle: &Particle) -> Result<Self, String> {
         let mut program = Self {
-            steps: vec![Step::Accept],
+            steps: vec![Instruction::Accept],
             start: 0,
         };
         program.start = program.repeat(particle, 0)?;
@@ -111,9 +111,9 @@ impl Program {
             _ => None,
         };
         if let Some(leaf) = leaf {
-            let take = self.add(Step::Take(leaf, particle.occurs, next))?;
+            let take = self.add(Instruction::Take(leaf, particle.occurs, next))?;
             return if min == 0 {
-                self.add(Step::Split(vec![take, next]))
+                self.add(Instruction::Split(vec![take, next]))
             } else {
                 Ok(take)
             };
@@ -122,9 +122,9 @@ impl Program {
         match max {
             None => {
                 // Allocate the loop's split first, so that its body can point to it.
-                let split = self.add(Step::Split(Vec::new()))?;
+                let split = self.add(Instruction::Split(Vec::new()))?;
                 let body = self.once(&particle.term, split)?;
-                self.steps[split] = Step::Split(vec![body, next]);
+                self.steps[split] = Instruction::Split(vec![body, next]);
                 entry = split;
                 if min > 0 {
                     entry = body;
@@ -137,7 +137,7 @@ impl Program {
                     if body == entry {
                         break;
                     }
-                    entry = self.add(Step::Split(vec![body, next]))?;
+                    entry = self.add(Instruction::Split(vec![body, next]))?;
                 }
                 entry = self.times(&particle.term, min, entry)?;
             }
@@ -170,7 +170,7 @@ impl Program {
             Term::Choice(parts) => {
                 let entries = parts.iter().map(|part| self.repeat(part, next));
                 let entries = entries.collect::<Result<Vec<_>, _>>()?;
-                self.add(Step::Split(entries))
+                self.add(Instruction::Split(entries))
             }
             Term::Element(_) | Term::Any(_) | Term::All(_) => {
                 Err("an all group below another group".to_owned())
@@ -178,7 +178,7 @@ impl Program {
         }
     }
 
-    fn add(&mut self, step: Step) -> Result<usize, String> {
+    fn add(&mut self, step: Instruction) -> Result<usize, String> {
         if self.steps.len() >= STEPS_MAX {
             return Err(format!("a content model of more than {STEPS_MAX} steps"));
         }
@@ -205,9 +205,9 @@ impl Program {
                 continue;
             }
             match &self.steps[step] {
-                Step::Accept => into.may_end = true,
-                Step::Split(entries) => pending.extend(entries.iter().rev()),
-                Step::Take(..) => into.add(step, 0),
+                Instruction::Accept => into.may_end = true,
+                Instruction::Split(entries) => pending.extend(entries.iter().rev()),
+                Instruction::Take(..) => into.add(step, 0),
             }
         }
     }
@@ -228,7 +228,7 @@ impl Program {
         };
         let mut taken: Option<Leaf> = None;
         for (step, count) in &states.states {
-            let Step::Take(leaf, occurs, then) = &self.steps[*step] else {
+            let Instruction::Take(leaf, occurs, then) = &self.steps[*step] else {
                 continue;
             };
             let matched = match leaf {
@@ -266,7 +266,7 @@ impl Program {
     pub(crate) fn expected(&self, states: &StateSet, schema: &Schema) -> String {
         let mut names: Vec<String> = Vec::new();
         for (step, _) in &states.states {
-            let Step::Take(leaf, ..) = &self.steps[*step] else {
+            let Instruction::Take(leaf, ..) = &self.steps[*step] else {
                 continue;
             };
             let name = match leaf {

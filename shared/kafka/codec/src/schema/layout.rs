@@ -20,7 +20,7 @@ pub struct Field {
     /// Its name in Kafka's definitions.
     pub name: &'static str,
     /// Its semantic role, if it has one.
-    pub meaning: Option<Meaning>,
+    pub role: Option<FieldRole>,
     /// Its wire type.
     pub shape: Shape,
     pub(crate) tag: Option<u32>,
@@ -66,7 +66,7 @@ pub enum Shape {
 
 /// Semantic role of a field, as far as a gateway needs it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub enum Meaning {
+pub enum FieldRole {
     /// Name of a topic.
     Topic,
     /// ID of a topic.
@@ -99,7 +99,7 @@ pub enum Meaning {
     Assignment,
 }
 
-impl Meaning {
+impl FieldRole {
     pub(crate) fn parse(text: &str) -> Option<Self> {
         Some(match text {
             "topic" => Self::Topic,
@@ -156,21 +156,21 @@ impl Layout {
 
     /// Returns the index of the first field with a meaning.
     #[must_use]
-    pub fn position_by_meaning(&self, meaning: Meaning) -> Option<usize> {
+    pub fn position_by_role(&self, role: FieldRole) -> Option<usize> {
         self.fields
             .iter()
-            .position(|field| field.meaning == Some(meaning))
+            .position(|field| field.role == Some(role))
     }
 
     /// Whether any field in it, however deep, has a meaning.
     #[must_use]
-    pub fn mentions(&self, meaning: Meaning) -> bool {
+    pub fn mentions(&self, role: FieldRole) -> bool {
         self.fields.iter().any(|field| {
-            field.meaning == Some(meaning)
+            field.role == Some(role)
                 || field
                     .shape
                     .layout()
-                    .is_some_and(|inner| inner.mentions(meaning))
+                    .is_some_and(|inner| inner.mentions(role))
         })
     }
 }

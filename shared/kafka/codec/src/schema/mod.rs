@@ -4,5 +4,5 @@ mod layout;
 mod parse;
 mod table;
 
-pub use layout::{Field, Layout, Meaning, Shape};
+pub use layout::{Field, FieldRole, Layout, Shape};
 pub use table::{Direction, Embedded, api_keys, embedded, layout, versions};

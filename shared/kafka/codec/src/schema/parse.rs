@@ -4,7 +4,7 @@ use bytes::Bytes;
 
 use super::{
     Direction, Embedded,
-    layout::{Field, Layout, Meaning, Shape},
+    layout::{Field, FieldRole, Layout, Shape},
     table::Name,
 };
 use crate::{ApiKey, Text, value::Value};
@@ -33,7 +33,7 @@ struct Declared {
     nullable: Option<Versions>,
     tag: Option<u32>,
     default: &'static str,
-    meaning: Option<Meaning>,
+    role: Option<FieldRole>,
     fields: Vec<Declared>,
 }
 
@@ -116,7 +116,7 @@ fn declared(line: &'static str) -> Option<Declared> {
         nullable: None,
         tag: None,
         default: "",
-        meaning: None,
+        role: None,
         fields: Vec::new(),
     };
     for word in words {
@@ -127,7 +127,7 @@ fn declared(line: &'static str) -> Option<Declared> {
         } else if let Some(default) = word.strip_prefix('=') {
             declared.default = default;
         } else {
-            declared.meaning = Some(Meaning::parse(word.strip_prefix('@')?)?);
+            declared.role = Some(FieldRole::parse(word.strip_prefix('@')?)?);
         }
     }
     Some(declared)
@@ -172,7 +172,7 @@ fn layout(fields: &[Declared], version: i16, is_flexible: bool) -> Layout {
         };
         Field {
             name: field.name,
-            meaning: field.meaning,
+            role: field.role,
             shape,
             tag: field.tag,
             is_nullable: field.nullable.is_some_and(|nullable| nullable.has(version)),

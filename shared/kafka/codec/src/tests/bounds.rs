@@ -129,7 +129,7 @@ fn long_values_are_not_copied() {
         .shape
         .layout()
         .unwrap();
-    assert!(topic.mentions(crate::Meaning::Topic));
+    assert!(topic.mentions(crate::FieldRole::Topic));
     let records = Bytes::from(vec![7; 4000]);
     let forwarded = {
         let layout = crate::layout(Direction::Request, ApiKey::SASL_AUTHENTICATE, 0).unwrap();

@@ -7,7 +7,8 @@ use proptest::{
 
 use super::oracle::any_struct;
 use crate::{
-    ApiKey, Direction, Meaning, Struct, Value, api_key::Disposition, error_response, layout, schema,
+    ApiKey, Direction, FieldRole, Struct, Value, api_key::Disposition, error_response, layout,
+    schema,
 };
 
 /// `TOPIC_AUTHORIZATION_FAILED`
@@ -16,7 +17,7 @@ const CODE: i16 = 29;
 fn codes(body: &Struct, found: &mut Vec<i64>) {
     for (field, value) in body.iter() {
         match value {
-            Value::Int(code) if field.meaning == Some(Meaning::Error) => found.push(*code),
+            Value::Int(code) if field.role == Some(FieldRole::Error) => found.push(*code),
             Value::List(elements) => {
                 for element in elements.iter().filter_map(Value::as_struct) {
                     codes(element, found);
@@ -60,7 +61,7 @@ fn every_request_has_an_error_response() {
 
 fn topic(name: &str, partitions: &[i64], layout: &'static crate::Layout) -> Value {
     let mut topic = Struct::blank(layout);
-    *topic.by_meaning_mut(Meaning::Topic).unwrap() = name.to_owned().into();
+    *topic.by_role_mut(FieldRole::Topic).unwrap() = name.to_owned().into();
     let inner = layout
         .fields()
         .iter()
@@ -68,7 +69,7 @@ fn topic(name: &str, partitions: &[i64], layout: &'static crate::Layout) -> Valu
         .unwrap();
     let partitions = partitions.iter().map(|number| {
         let mut partition = Struct::blank(inner);
-        *partition.by_meaning_mut(Meaning::Partition).unwrap() = Value::Int(*number);
+        *partition.by_role_mut(FieldRole::Partition).unwrap() = Value::Int(*number);
         Value::Struct(partition)
     });
     let place = layout
@@ -116,7 +117,7 @@ fn each_partition_gets_an_error() {
             .structs(expected_response)
             .map(|topic| {
                 let name = topic
-                    .by_meaning(Meaning::Topic)
+                    .by_role(FieldRole::Topic)
                     .and_then(Value::as_text)
                     .unwrap()
                     .to_owned();

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use tidegate_kafka_codec::{
-    ApiKey, Direction, Meaning, Struct, Value, layout, request, response, schema,
+    ApiKey, Direction, FieldRole, Struct, Value, layout, request, response, schema,
 };
 
 use super::{
@@ -126,18 +126,18 @@ fn responses_never_leak_hidden_names() {
 /// Collects the names in a structure, each with the error code next to it or nested in it.
 fn collect_error_codes(body: &Struct, above: &str, found: &mut Vec<(String, i64)>) {
     let names = [
-        Meaning::Topic,
-        Meaning::Group,
-        Meaning::Transaction,
-        Meaning::Resource,
+        FieldRole::Topic,
+        FieldRole::Group,
+        FieldRole::Transaction,
+        FieldRole::Resource,
     ];
     let name = names
         .into_iter()
-        .find_map(|meaning| body.by_meaning(meaning)?.as_text());
+        .find_map(|role| body.by_role(role)?.as_text());
     let name = name.unwrap_or(above);
     for (field, value) in body.iter() {
         match value {
-            Value::Int(code) if field.meaning == Some(Meaning::Error) => {
+            Value::Int(code) if field.role == Some(FieldRole::Error) => {
                 found.push((name.to_owned(), *code));
             }
             Value::List(elements) => {

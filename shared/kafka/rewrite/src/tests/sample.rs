@@ -2,7 +2,7 @@
 
 use bytes::{BufMut as _, Bytes, BytesMut};
 use tidegate_kafka_codec::{
-    Field, Layout, Meaning, Shape, Struct, Text, Value,
+    Field, FieldRole, Layout, Shape, Struct, Text, Value,
     schema::{Embedded, embedded},
 };
 
@@ -44,11 +44,11 @@ impl Sample {
             *value = self.value(field);
         }
         // Name and ID belong together.
-        if body.by_meaning(Meaning::TopicId).is_some()
-            && let Some(Value::Text(name)) = body.by_meaning(Meaning::Topic)
+        if body.by_role(FieldRole::TopicId).is_some()
+            && let Some(Value::Text(name)) = body.by_role(FieldRole::Topic)
         {
             let id = Value::Uuid(id(name));
-            *body.by_meaning_mut(Meaning::TopicId).unwrap() = id;
+            *body.by_role_mut(FieldRole::TopicId).unwrap() = id;
         }
         body
     }
@@ -56,22 +56,22 @@ impl Sample {
     fn value(&mut self, field: &'static Field) -> Value {
         let text = |text: &str| Value::Text(Text::from_string(text.to_owned()));
         let many = self.below(3);
-        match (&field.shape, field.meaning, field.name) {
-            (_, Some(Meaning::Operations), _) => Value::Int(i32::MIN.into()),
-            (_, Some(Meaning::Port), _) => Value::Int(PORT.into()),
-            (Shape::Int32, Some(Meaning::Node), "ReplicaId") => Value::Int(-1),
-            (Shape::Int32, Some(Meaning::Node), _) => Value::Int(many as i64),
-            (Shape::Text, Some(Meaning::Host), "ClientHost") => text(""),
-            (Shape::Text, Some(Meaning::Host), _) => text(self.host),
-            (Shape::Text, Some(Meaning::Message), _) => {
+        match (&field.shape, field.role, field.name) {
+            (_, Some(FieldRole::Operations), _) => Value::Int(i32::MIN.into()),
+            (_, Some(FieldRole::Port), _) => Value::Int(PORT.into()),
+            (Shape::Int32, Some(FieldRole::Node), "ReplicaId") => Value::Int(-1),
+            (Shape::Int32, Some(FieldRole::Node), _) => Value::Int(many as i64),
+            (Shape::Text, Some(FieldRole::Host), "ClientHost") => text(""),
+            (Shape::Text, Some(FieldRole::Host), _) => text(self.host),
+            (Shape::Text, Some(FieldRole::Message), _) => {
                 text(&format!("Topic '{}' is bad.", self.names[0]))
             }
             (Shape::Text, Some(_), _) => text(self.name()),
             (Shape::Text, _, "ProtocolType") => text("consumer"),
             (Shape::Text, _, "SubscribedTopicRegex") => Value::Null,
             (Shape::Text, ..) => text(["", "x", "y.z"][many]),
-            (_, Some(Meaning::Subscription), _) => self.embedded(Embedded::Subscription),
-            (_, Some(Meaning::Assignment), _) => self.embedded(Embedded::Assignment),
+            (_, Some(FieldRole::Subscription), _) => self.embedded(Embedded::Subscription),
+            (_, Some(FieldRole::Assignment), _) => self.embedded(Embedded::Assignment),
             (_, _, "Acks") => Value::Int(-1),
             // No session has been started.
             (_, _, "SessionId" | "ShareSessionEpoch") => Value::Int(0),
@@ -82,8 +82,8 @@ impl Sample {
             (Shape::Bool, ..) => Value::Bool(many == 0),
             (Shape::Uuid, Some(_), _) => Value::Uuid(id(self.name())),
             (Shape::Uuid, None, _) => Value::Uuid([3; 16]),
-            (Shape::Texts, meaning, _) => {
-                let texts = (0..=many).map(|_| match meaning {
+            (Shape::Texts, role, _) => {
+                let texts = (0..=many).map(|_| match role {
                     Some(_) => text(self.name()),
                     None => text("x"),
                 });

@@ -4,14 +4,15 @@
 //! interval between fetches stops requests from overloading the source. The last good value is kept
 //! until a fetch replaces it.
 
-use std::fmt;
-use std::sync::Arc;
+use std::{fmt, sync::Arc};
 
 use arc_swap::{ArcSwap, ArcSwapOption, Guard};
 use bytes::Bytes;
 use futures::channel::oneshot;
-use http::header::{ACCEPT, AUTHORIZATION};
-use http::{HeaderValue, Request, Uri};
+use http::{
+    HeaderValue, Request, Uri,
+    header::{ACCEPT, AUTHORIZATION},
+};
 use parking_lot::Mutex;
 use tidegate_policy::{CallOptions, OutboundCall, Services};
 
@@ -103,7 +104,7 @@ impl<T: Send + Sync + 'static> Source<T> {
     /// Fetches the source or waits for the in-flight fetch. Returns immediately if the minimum
     /// interval has not elapsed.
     pub(crate) async fn refresh(self: &Arc<Self>, services: &Services) {
-        let done = match self.next_action(services.ambient.now_ms()) {
+        let done = match self.next_action(services.time_and_random.now_ms()) {
             FetchAction::TooEarly => return,
             FetchAction::Wait(done) => done,
             FetchAction::Fetch(done) => {
@@ -125,7 +126,7 @@ impl<T: Send + Sync + 'static> Source<T> {
 
     /// Starts a background fetch, unless one is in flight or the minimum interval has not elapsed.
     pub(crate) fn refresh_in_background(self: &Arc<Self>, services: &Services) {
-        if let FetchAction::Fetch(_) = self.next_action(services.ambient.now_ms())
+        if let FetchAction::Fetch(_) = self.next_action(services.time_and_random.now_ms())
             && services
                 .tasks
                 .spawn(Box::pin(self.fetch(services)))
@@ -141,7 +142,7 @@ impl<T: Send + Sync + 'static> Source<T> {
             let _guard = FetchGuard(Arc::clone(&source));
             match source.download(&services).await {
                 Ok(value) => {
-                    let fetched_ms = services.ambient.now_ms();
+                    let fetched_ms = services.time_and_random.now_ms();
                     let fetched = Fetched { value, fetched_ms };
                     source.latest.store(Some(Arc::new(fetched)));
                     source.state.lock().has_failed = false;
@@ -285,7 +286,7 @@ mod tests {
     #[test]
     fn evicts_idle_failed_sources() {
         let services = services();
-        let now_ms = services.ambient.now_ms();
+        let now_ms = services.time_and_random.now_ms();
         let sources: Sources<()> = Sources::new(Arc::new(FetchSpec {
             options: Arc::default(),
             accept: "application/json",

@@ -3,18 +3,18 @@
 use std::sync::Arc;
 
 use serde_json::Value;
-use tidegate_expression::Condition;
-use tidegate_model::Violation;
-use tidegate_model::api::Step;
+use tidegate_expression::{Condition, Requirements};
+use tidegate_model::{Violation, api::Step};
 use tidegate_policy::{
-    Chain, CompileContext, CompiledPolicy, CompiledStep, ConfigError, Needs, Phase,
-    RegisteredPolicy,
+    Chain, CompileContext, CompiledPolicy, CompiledStep, ConfigError, Phase, RegisteredPolicy,
 };
 
 use super::config_errors::collect_errors;
-use crate::configuration::normalized;
-use crate::registry::{find, find_security, nearest};
-use crate::routing::shared_policy_group::{Group, NoGroups, PolicyGroups, phase_of};
+use crate::{
+    configuration::normalized,
+    registry::{find, find_security, nearest},
+    routing::shared_policy_group::{Group, NoGroups, PolicyGroups, phase_of},
+};
 
 /// Compiler hook that can wrap each step, for example to trace it.
 pub trait StepWrapper {
@@ -136,7 +136,10 @@ fn compile_step(
     if !policy.phases().contains(&ctx.phase) {
         return Ok(None);
     }
-    let needs = condition.as_ref().map_or(Needs::NONE, Condition::needs) | compiled.needs;
+    let needs = condition
+        .as_ref()
+        .map_or(Requirements::NONE, Condition::needs)
+        | compiled.needs;
     Ok(Some(CompiledStep {
         name: name_of(step),
         policy_id: policy.name(),
@@ -207,7 +210,9 @@ fn compile_group(
             reasons.join("; ")
         ))
     })?;
-    let needs = condition.as_ref().map_or(Needs::NONE, Condition::needs);
+    let needs = condition
+        .as_ref()
+        .map_or(Requirements::NONE, Condition::needs);
     Ok(CompiledStep {
         name: name_of(step),
         // Each step of the group is offloaded individually if needed.

@@ -2,10 +2,14 @@
 
 use std::sync::Arc;
 
-use tidegate_policy::{AsyncPolicy, Compiled, Exchange, Interceptor, Needs, Progress, Services};
+use tidegate_expression::Requirements;
+use tidegate_policy::{AsyncPolicy, Compiled, Exchange, Interceptor, Progress, Services};
 
 /// Builds a step that registers `interceptor` around the call.
-pub(crate) fn around_call(interceptor: impl Interceptor + 'static, needs: Needs) -> Compiled {
+pub(crate) fn around_call(
+    interceptor: impl Interceptor + 'static,
+    needs: Requirements,
+) -> Compiled {
     Compiled::asynchronous(
         RegisterInterceptor(Arc::new(interceptor)),
         needs.without_cost(),

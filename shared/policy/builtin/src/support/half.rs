@@ -1,9 +1,12 @@
 //! Access to the request or response side of an exchange, and body replacement.
 
 use bytes::Bytes;
-use http::header::{CONTENT_ENCODING, CONTENT_LENGTH, CONTENT_TYPE};
-use http::{HeaderMap, HeaderValue};
-use tidegate_policy::{AsyncPolicy, Compiled, Content, Exchange, Needs, Phase, Progress, Services};
+use http::{
+    HeaderMap, HeaderValue,
+    header::{CONTENT_ENCODING, CONTENT_LENGTH, CONTENT_TYPE},
+};
+use tidegate_expression::Requirements;
+use tidegate_policy::{AsyncPolicy, Compiled, Content, Exchange, Phase, Progress, Services};
 
 /// The phases of a policy that works on requests, responses and messages.
 pub(crate) const WITH_MESSAGES: &[Phase] = &[
@@ -23,11 +26,11 @@ pub(crate) enum MessageSide {
 
 impl MessageSide {
     /// Returns the needs of a step that reads the body of its phase.
-    pub(crate) fn needs_in(phase: Phase) -> Needs {
-        Needs {
+    pub(crate) fn needs_in(phase: Phase) -> Requirements {
+        Requirements {
             request_content: phase == Phase::Request,
             response_content: phase == Phase::Response,
-            ..Needs::NONE
+            ..Requirements::NONE
         }
     }
 
@@ -122,7 +125,7 @@ pub(crate) trait EitherHalf: Send + Sync {
 }
 
 /// Wraps a policy for both phases.
-pub(crate) fn on_either_half(policy: impl EitherHalf + 'static, needs: Needs) -> Compiled {
+pub(crate) fn on_either_half(policy: impl EitherHalf + 'static, needs: Requirements) -> Compiled {
     Compiled::asynchronous(OnEitherHalf(policy), needs)
 }
 

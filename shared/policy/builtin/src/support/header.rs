@@ -6,7 +6,7 @@ use std::borrow::Cow;
 use http::{HeaderMap, HeaderName, HeaderValue};
 use schemars::JsonSchema;
 use serde::Deserialize;
-use tidegate_expression::{Needs, SECRETS, Scope, Template, Text};
+use tidegate_expression::{Requirements, SECRETS, Scope, Template, Text};
 use tidegate_policy::ConfigError;
 
 /// A header with a value that may contain expressions.
@@ -39,9 +39,9 @@ enum Source {
 pub(crate) fn compile_headers(
     headers: &[HeaderConfig],
     path: &str,
-) -> Result<(Box<[CompiledHeader]>, Needs), ConfigError> {
+) -> Result<(Box<[CompiledHeader]>, Requirements), ConfigError> {
     let mut compiled = Vec::with_capacity(headers.len());
-    let mut needs = Needs::NONE;
+    let mut needs = Requirements::NONE;
     for (index, header) in headers.iter().enumerate() {
         let name = parse_name(&header.name, || format!("{path}[{index}].name"))?;
         let (Some(name), Some(value)) = (name, &header.value) else {

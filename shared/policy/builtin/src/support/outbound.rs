@@ -1,12 +1,11 @@
 //! Calls whose URL, headers and body have expressions.
 
-use std::borrow::Cow;
-use std::sync::Arc;
+use std::{borrow::Cow, sync::Arc};
 
 use bytes::Bytes;
 use http::{HeaderMap, Method, Uri};
 use percent_encoding::{AsciiSet, CONTROLS, utf8_percent_encode};
-use tidegate_expression::{Needs, Scope, Template};
+use tidegate_expression::{Requirements, Scope, Template};
 use tidegate_policy::{CallOptions, ConfigError, OutboundCall};
 
 use crate::support::header::{CompiledHeader, HeaderConfig, compile_headers};
@@ -34,7 +33,7 @@ pub(crate) struct CallConfig<'c> {
 impl CompiledCall {
     /// Compiles the fields `method`, `url`, `headers` and `body`. Also returns which bodies they
     /// read.
-    pub(crate) fn compile(config: CallConfig<'_>) -> Result<(Self, Needs), ConfigError> {
+    pub(crate) fn compile(config: CallConfig<'_>) -> Result<(Self, Requirements), ConfigError> {
         let method = config.method.trim().to_ascii_uppercase();
         let method = Method::from_bytes(method.as_bytes())
             .map_err(|_error| ConfigError::new("method", config.method, "an HTTP method"))?;

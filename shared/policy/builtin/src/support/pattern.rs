@@ -1,20 +1,19 @@
 //! Regular expressions of configurations, and the groups they find as expressions see them.
 
-use std::borrow::Cow;
-use std::sync::Arc;
+use std::{borrow::Cow, sync::Arc};
 
 use regex::Regex;
 use tidegate_expression::{
-    Ambient, EvalCost, Lookup, Needs, Scope, Segment, Template, Value, ValueMap,
+    EvalCost, Lookup, Requirements, Scope, Segment, Template, TimeAndRandom, Value, ValueMap,
 };
 use tidegate_pattern::{Pattern, PatternMatch, SOURCE_BYTES_MAX};
 use tidegate_policy::ConfigError;
 
 /// Additional cost of a pattern with expressions: it is compiled per request, and clients may
 /// influence it.
-pub(crate) const COMPUTED: Needs = Needs {
+pub(crate) const COMPUTED: Requirements = Requirements {
     cost: EvalCost::Superlinear,
-    ..Needs::NONE
+    ..Requirements::NONE
 };
 
 /// Compiles an expression that must match a whole text.
@@ -57,9 +56,9 @@ impl PathPattern {
     }
 
     /// Bodies that the expressions read, and how long they may take.
-    pub(crate) fn needs(&self) -> Needs {
+    pub(crate) fn needs(&self) -> Requirements {
         match self {
-            Self::Literal(_) => Needs::NONE,
+            Self::Literal(_) => Requirements::NONE,
             Self::Computed(template) => template.needs() | COMPUTED,
         }
     }
@@ -110,7 +109,7 @@ impl Scope for Groups<'_> {
         }
     }
 
-    fn ambient(&self) -> &dyn Ambient {
-        self.scope.ambient()
+    fn time_and_random(&self) -> &dyn TimeAndRandom {
+        self.scope.time_and_random()
     }
 }

@@ -107,7 +107,7 @@ impl<S: RegisteredSchema> SchemaRegistry<S> {
         exchange: &Exchange,
         services: &Services,
     ) -> Result<u32, SchemaError> {
-        let (known, now_ms) = (*self.latest.lock(), services.ambient.now_ms());
+        let (known, now_ms) = (*self.latest.lock(), services.time_and_random.now_ms());
         if let Some((id, expires_ms)) = known {
             // Other messages use it meanwhile, instead of asking too.
             *self.latest.lock() = Some((
@@ -296,17 +296,17 @@ async fn referenced(
     references: Option<Vec<Reference>>,
     services: &Services,
 ) -> Result<Vec<Referenced>, SchemaFetchError> {
-    enum Step {
+    enum LookupStep {
         Fetch(Reference),
         Add(Referenced),
     }
     let (mut found, mut seen) = (Vec::new(), HashSet::new());
     let references = references.into_iter().flatten();
-    let mut steps: Vec<Step> = references.map(Step::Fetch).collect();
+    let mut steps: Vec<LookupStep> = references.map(LookupStep::Fetch).collect();
     while let Some(step) = steps.pop() {
         let reference = match step {
-            Step::Fetch(reference) => reference,
-            Step::Add(referenced) => {
+            LookupStep::Fetch(reference) => reference,
+            LookupStep::Add(referenced) => {
                 found.push(referenced);
                 continue;
             }
@@ -332,12 +332,12 @@ async fn referenced(
             ),
             other => other,
         })?;
-        steps.push(Step::Add(Referenced {
+        steps.push(LookupStep::Add(Referenced {
             name,
             text: response.schema,
         }));
         let references = response.references.into_iter().flatten();
-        steps.extend(references.map(Step::Fetch));
+        steps.extend(references.map(LookupStep::Fetch));
     }
     Ok(found)
 }

@@ -8,7 +8,7 @@ use http::HeaderMap;
 use schemars::JsonSchema;
 use serde::Deserialize;
 use tidegate_expression::{
-    Ambient, Lookup, Needs, Scope, Segment, Template, Text, Value, ValueMap,
+    Lookup, Requirements, Scope, Segment, Template, Text, TimeAndRandom, Value, ValueMap,
 };
 use tidegate_policy::{ConfigError, Exchange};
 
@@ -44,8 +44,8 @@ impl Variables {
     pub(crate) fn compile(
         variables: &[VariableConfig],
         path: &str,
-    ) -> Result<(Self, Needs), ConfigError> {
-        let mut needs = Needs::NONE;
+    ) -> Result<(Self, Requirements), ConfigError> {
+        let mut needs = Requirements::NONE;
         let mut compiled = Vec::with_capacity(variables.len());
         for (index, variable) in variables.iter().enumerate() {
             let name = variable.name.trim();
@@ -167,7 +167,7 @@ impl Scope for VariableScope<'_> {
         Lookup::found(self.variable.value.clone(), 0)
     }
 
-    fn ambient(&self) -> &dyn Ambient {
-        self.exchange.ambient()
+    fn time_and_random(&self) -> &dyn TimeAndRandom {
+        self.exchange.time_and_random()
     }
 }

@@ -3,10 +3,9 @@
 use std::sync::Arc;
 
 use futures::executor::block_on;
-use http::Method;
-use http::uri::PathAndQuery;
+use http::{Method, uri::PathAndQuery};
 use serde_json::Value;
-use tidegate_expression::{Ambient, ValueMap};
+use tidegate_expression::{TimeAndRandom, ValueMap};
 use tidegate_policy::{
     ApiInfo, Exchange, ExchangeRequest, Failure, Message, NodeInfo, Outcome, Phase, Services,
 };
@@ -14,9 +13,9 @@ use tidegate_policy::{
 use super::compile::chain;
 
 #[derive(Debug)]
-struct FixedAmbient;
+struct FixedTimeAndRandom;
 
-impl Ambient for FixedAmbient {
+impl TimeAndRandom for FixedTimeAndRandom {
     fn now_ms(&self) -> u64 {
         1_700_000_000_000
     }
@@ -32,7 +31,7 @@ impl Ambient for FixedAmbient {
 
 /// Services without I/O; tests replace individual ones.
 pub(crate) fn services() -> Services {
-    Services::isolated(Arc::new(FixedAmbient))
+    Services::isolated(Arc::new(FixedTimeAndRandom))
 }
 
 /// `GET /shop/items?page=2` of the API `shop`.
@@ -65,7 +64,7 @@ pub(crate) fn exchange() -> Exchange {
 
 /// The test exchange with a current message.
 pub(crate) fn message_exchange(content: &[u8], headers: &[(&str, &str)]) -> Exchange {
-    let mut message = Message::new(Some(content.to_vec().into()), &FixedAmbient);
+    let mut message = Message::new(Some(content.to_vec().into()), &FixedTimeAndRandom);
     message.headers = headers
         .iter()
         .map(|(name, value)| (*name, value.as_bytes().to_vec()))

@@ -9,13 +9,16 @@ use tidegate_policy::{
     Phase, PlanInfo, SubscriptionInfo,
 };
 
-use super::compile::chain;
-use super::http::{exchange, services};
+use super::{
+    compile::chain,
+    http::{exchange, services},
+};
 
 /// A Kafka connection of team `blue` on plan `gold`.
 pub(crate) fn connection() -> KafkaConnection {
     let exchange = exchange();
-    let mut connection = KafkaConnection::new(exchange.api, exchange.node, services().ambient);
+    let mut connection =
+        KafkaConnection::new(exchange.api, exchange.node, services().time_and_random);
     connection.plan = Some(Arc::new(PlanInfo {
         id: "gold".into(),
         name: "Gold".into(),

@@ -1,19 +1,17 @@
 //! A sequence of compiled steps.
 
-use tidegate_expression::Needs;
+use tidegate_expression::Requirements;
 
 use super::step::CompiledStep;
-use crate::compute::CostEstimate;
-use crate::exchange::Exchange;
-use crate::outcome::Outcome;
-use crate::phase::Phase;
-use crate::services::Services;
+use crate::{
+    compute::CostEstimate, exchange::Exchange, outcome::Outcome, phase::Phase, services::Services,
+};
 
 /// The steps of one phase of one flow.
 #[derive(Clone, Debug, Default)]
 pub struct Chain {
     steps: Box<[CompiledStep]>,
-    needs: Needs,
+    needs: Requirements,
 }
 
 impl Chain {
@@ -22,7 +20,7 @@ impl Chain {
     pub fn new(steps: Vec<CompiledStep>) -> Self {
         let needs = steps
             .iter()
-            .fold(Needs::NONE, |needs, step| needs | step.needs);
+            .fold(Requirements::NONE, |needs, step| needs | step.needs);
         Self {
             steps: steps.into(),
             needs,
@@ -43,7 +41,7 @@ impl Chain {
 
     /// Returns which bodies the steps read.
     #[must_use]
-    pub fn needs(&self) -> Needs {
+    pub fn needs(&self) -> Requirements {
         self.needs
     }
 

@@ -2,7 +2,7 @@
 
 use std::{fmt::Debug, sync::Arc};
 
-use tidegate_expression::{Condition, EvalCost, Needs};
+use tidegate_expression::{Condition, EvalCost, Requirements};
 
 use crate::{
     compute::{CostEstimate, run_in_lane},
@@ -26,7 +26,7 @@ pub struct CompiledStep {
     /// The step is skipped unless this holds; one that fails to evaluate does not hold, and is recorded in the exchange.
     pub condition: Option<Condition>,
     /// Bodies that policy and condition read.
-    pub needs: Needs,
+    pub needs: Requirements,
 }
 
 /// Runs the steps of a request that is traced, and records them.

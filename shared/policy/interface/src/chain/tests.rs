@@ -1,21 +1,22 @@
 //! Tests for step order, conditions and early termination.
 
-use std::rc::Rc;
-use std::sync::{Arc, mpsc};
-use std::thread::{self, ThreadId};
-use std::time::Duration;
+use std::{
+    rc::Rc,
+    sync::{Arc, mpsc},
+    thread::{self, ThreadId},
+    time::Duration,
+};
 
-use futures::FutureExt as _;
-use futures::executor::block_on;
+use futures::{FutureExt as _, executor::block_on};
 use http::StatusCode;
 use parking_lot::Mutex;
-use tidegate_expression::{Condition, EvalCost, Needs};
+use tidegate_expression::{Condition, EvalCost, Requirements};
 
 use super::{Chain, CompiledStep};
-use crate::testing::{exchange, services};
 use crate::{
     AsyncPolicy, CompiledPolicy, Compute, Exchange, Failure, InlinePolicy, Job, LaneTask, Outcome,
     Overloaded, Phase, Progress, Services, SlowLane,
+    testing::{exchange, services},
 };
 
 /// Adds its letter to the header `trace`.
@@ -112,7 +113,7 @@ fn step(policy: CompiledPolicy, condition: Option<&str>) -> CompiledStep {
         policy_id: "test",
         policy,
         condition: condition.map(|source| Condition::compile(source).unwrap()),
-        needs: Needs::NONE,
+        needs: Requirements::NONE,
     }
 }
 

@@ -3,13 +3,10 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
-use http::StatusCode;
-use http::header::HeaderMap;
-use tidegate_expression::{Needs, Text, Value};
+use http::{StatusCode, header::HeaderMap};
+use tidegate_expression::{Requirements, Text, Value};
 
-use super::content::Content;
-use super::headers::Headers;
-use super::state::Exchange;
+use super::{content::Content, headers::Headers, state::Exchange};
 use crate::outcome::Failure;
 
 /// The response half of an exchange.
@@ -39,7 +36,7 @@ pub enum Invoker {
 /// Computes a response in place of the endpoint.
 pub trait Responder: Send + Sync + std::fmt::Debug {
     /// Returns what computing the response reads, and how long it may take.
-    fn needs(&self) -> Needs;
+    fn needs(&self) -> Requirements;
 
     /// Computes the response.
     ///

@@ -1,13 +1,14 @@
 //! Expression variables, resolved directly from the exchange without building maps.
 
-use crate::Message;
 use http::{HeaderMap, HeaderValue};
 use indexmap::IndexMap;
-use tidegate_expression::{Ambient, Key, Lookup, Scope, Segment, Text, Value, ValueMap};
+use tidegate_expression::{Key, Lookup, Scope, Segment, Text, TimeAndRandom, Value, ValueMap};
 
-use super::attributes::without_prefix;
-use super::{Content, ErrorInfo, Exchange, ExchangeRequest, Headers};
-use crate::info::{in_map, metadata_attribute};
+use super::{Content, ErrorInfo, Exchange, ExchangeRequest, Headers, attributes::without_prefix};
+use crate::{
+    Message,
+    info::{in_map, metadata_attribute},
+};
 
 impl Scope for Exchange {
     fn lookup(&self, variable: &str, path: &[Segment]) -> Lookup {
@@ -35,8 +36,8 @@ impl Scope for Exchange {
         }
     }
 
-    fn ambient(&self) -> &dyn Ambient {
-        &*self.ambient
+    fn time_and_random(&self) -> &dyn TimeAndRandom {
+        &*self.time_and_random
     }
 }
 

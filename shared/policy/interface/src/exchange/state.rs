@@ -1,22 +1,25 @@
 //! The state of one request and its response.
 
-use std::cell::RefCell;
-use std::sync::Arc;
+use std::{cell::RefCell, sync::Arc};
 
-use crate::{EntrypointInfo, Message};
 use bytes::Bytes;
-use tidegate_expression::{Ambient, Condition, EvalCost, Needs, Value};
+use tidegate_expression::{Condition, EvalCost, Requirements, TimeAndRandom, Value};
 
-use super::attributes::Attributes;
-use super::conditions::FailedConditions;
-use super::content::Content;
-use super::request::ExchangeRequest;
-use super::response::{ErrorInfo, ExchangeResponse, Invoker};
-use super::scope;
-use crate::compute::{CostEstimate, OffloadError};
-use crate::info::{ApiInfo, NodeInfo, PlanInfo, SubscriptionInfo};
-use crate::interceptor::{Interceptor, Reporting};
-use crate::services::Services;
+use super::{
+    attributes::Attributes,
+    conditions::FailedConditions,
+    content::Content,
+    request::ExchangeRequest,
+    response::{ErrorInfo, ExchangeResponse, Invoker},
+    scope,
+};
+use crate::{
+    EntrypointInfo, Message,
+    compute::{CostEstimate, OffloadError},
+    info::{ApiInfo, NodeInfo, PlanInfo, SubscriptionInfo},
+    interceptor::{Interceptor, Reporting},
+    services::Services,
+};
 
 /// One HTTP request with its response.
 ///
@@ -57,7 +60,7 @@ pub struct Exchange {
     pub message: Option<Box<Message>>,
     /// In a cell, because flows are chosen while parts of the exchange are borrowed.
     pub(super) failed_conditions: RefCell<Option<Box<FailedConditions>>>,
-    pub(super) ambient: Arc<dyn Ambient>,
+    pub(super) time_and_random: Arc<dyn TimeAndRandom>,
 }
 
 impl Exchange {
@@ -87,7 +90,7 @@ impl Exchange {
             entrypoint: None,
             message: None,
             failed_conditions: RefCell::default(),
-            ambient: Arc::clone(&services.ambient),
+            time_and_random: Arc::clone(&services.time_and_random),
         }
     }
 
@@ -105,7 +108,7 @@ impl Exchange {
 
     /// Estimates the cost of reading the bodies in `needs` and evaluating expressions on them.
     #[must_use]
-    pub fn effort(&self, needs: Needs) -> CostEstimate {
+    pub fn effort(&self, needs: Requirements) -> CostEstimate {
         let length = |is_read: bool, content: &Content| {
             let bytes = content.bytes().filter(|_| is_read);
             bytes.map_or(0, Bytes::len)

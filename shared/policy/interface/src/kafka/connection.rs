@@ -1,12 +1,16 @@
 //! The connection of a Kafka client, as expressions see it.
 
-use std::net::{IpAddr, SocketAddr};
-use std::sync::Arc;
+use std::{
+    net::{IpAddr, SocketAddr},
+    sync::Arc,
+};
 
-use tidegate_expression::{Ambient, Lookup, Scope, Segment, Text, Value, ValueMap};
+use tidegate_expression::{Lookup, Scope, Segment, Text, TimeAndRandom, Value, ValueMap};
 
-use crate::exchange::{Attributes, without_prefix};
-use crate::info::{ApiInfo, NodeInfo, PlanInfo, SubscriptionInfo, in_map, metadata_attribute};
+use crate::{
+    exchange::{Attributes, without_prefix},
+    info::{ApiInfo, NodeInfo, PlanInfo, SubscriptionInfo, in_map, metadata_attribute},
+};
 
 /// Context of a connection at the time its steps are bound.
 #[derive(Debug)]
@@ -33,7 +37,7 @@ pub struct KafkaConnection {
     pub local_address: SocketAddr,
     /// TLS details for `#context.ssl`.
     pub ssl: Option<Value>,
-    ambient: Arc<dyn Ambient>,
+    time_and_random: Arc<dyn TimeAndRandom>,
 }
 
 /// The information that a client reports about itself. None of it is verified.
@@ -50,7 +54,11 @@ pub struct KafkaClient {
 impl KafkaConnection {
     /// Creates a connection for which only the API is known.
     #[must_use]
-    pub fn new(api: Arc<ApiInfo>, node: Arc<NodeInfo>, ambient: Arc<dyn Ambient>) -> Self {
+    pub fn new(
+        api: Arc<ApiInfo>,
+        node: Arc<NodeInfo>,
+        time_and_random: Arc<dyn TimeAndRandom>,
+    ) -> Self {
         Self {
             id: Text::default(),
             api,
@@ -63,7 +71,7 @@ impl KafkaConnection {
             remote_address: IpAddr::from([127, 0, 0, 1]),
             local_address: SocketAddr::from(([127, 0, 0, 1], 0)),
             ssl: None,
-            ambient,
+            time_and_random,
         }
     }
 
@@ -146,7 +154,7 @@ impl Scope for KafkaConnection {
         }
     }
 
-    fn ambient(&self) -> &dyn Ambient {
-        &*self.ambient
+    fn time_and_random(&self) -> &dyn TimeAndRandom {
+        &*self.time_and_random
     }
 }

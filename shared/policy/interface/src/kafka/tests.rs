@@ -2,18 +2,23 @@
 
 use std::sync::Arc;
 
-use tidegate_expression::{Condition, Template, Value};
+use tidegate_expression::{Condition, Requirements, Template, Value};
 
-use super::connection::KafkaConnection;
-use super::policy::{BindError, KafkaPolicy, KafkaStep};
-use crate::chain::{Chain, CompiledStep};
-use crate::kind::CompiledPolicy;
-use crate::testing::{exchange, services};
-use crate::{Needs, PlanInfo, SubscriptionInfo};
+use super::{
+    connection::KafkaConnection,
+    policy::{BindError, KafkaPolicy, KafkaStep},
+};
+use crate::{
+    PlanInfo, SubscriptionInfo,
+    chain::{Chain, CompiledStep},
+    kind::CompiledPolicy,
+    testing::{exchange, services},
+};
 
 fn connection() -> KafkaConnection {
     let exchange = exchange("/shop/");
-    let mut connection = KafkaConnection::new(exchange.api, exchange.node, services().ambient);
+    let mut connection =
+        KafkaConnection::new(exchange.api, exchange.node, services().time_and_random);
     connection.plan = Some(Arc::new(PlanInfo {
         id: "gold".into(),
         name: "Gold".into(),
@@ -69,7 +74,7 @@ fn chain(condition: &str) -> Chain {
         policy_id: "test",
         policy: CompiledPolicy::Kafka(Arc::new(Rejecting)),
         condition: Some(Condition::compile(condition).unwrap()),
-        needs: Needs::NONE,
+        needs: Requirements::NONE,
     }])
 }
 

@@ -15,7 +15,7 @@ pub trait Limiter: Send + Sync + fmt::Debug {
     /// Adds `weight` to a key's counter if the limit allows it, opening a window if there is none.
     ///
     /// Rejected requests are not counted.
-    fn take(&self, request: &LimitRequest<'_>) -> Take;
+    fn take(&self, request: &LimitRequest<'_>) -> LimitCheck;
 
     /// Unconditionally adds `weight`, which has already been used, to a key's counter. Returns how
     /// long the client should pause: zero while within the limit, otherwise until later windows
@@ -25,7 +25,7 @@ pub trait Limiter: Send + Sync + fmt::Debug {
     /// This is for usage that is known only afterwards, such as message bytes. `weight` may exceed
     /// a whole window's limit. A key is used with [`Limiter::take`] or with this, never both. A key
     /// that contains the limit starts from zero when the limit changes.
-    fn charge(&self, request: &LimitRequest<'_>) -> Take<Duration>;
+    fn charge(&self, request: &LimitRequest<'_>) -> LimitCheck<Duration>;
 }
 
 /// Pause for a charged client while the counter is unreachable and the limit must hold. It is as
@@ -55,14 +55,14 @@ pub struct LimitRequest<'a> {
 }
 
 /// A limiter's result: immediate, or pending a remote owner's decision.
-pub enum Take<T = Decision> {
+pub enum LimitCheck<T = Decision> {
     /// Decided locally.
     Decided(T),
     /// Waiting for a remote decision.
     Waiting(BoxFuture<'static, T>),
 }
 
-impl<T> Take<T> {
+impl<T> LimitCheck<T> {
     /// Returns the result, waiting if necessary.
     pub async fn result(self) -> T {
         match self {
@@ -72,7 +72,7 @@ impl<T> Take<T> {
     }
 }
 
-impl<T: fmt::Debug> fmt::Debug for Take<T> {
+impl<T: fmt::Debug> fmt::Debug for LimitCheck<T> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Decided(result) => f.debug_tuple("Decided").field(result).finish(),

@@ -5,15 +5,16 @@
 //! windows. A full shard samples a few windows and evicts one, preferring an expired one, then one
 //! of the new key's tenant, then the one that expires soonest.
 
-use std::fmt;
-use std::time::Duration;
+use std::{fmt, time::Duration};
 
 use ahash::RandomState;
-use indexmap::IndexMap;
-use indexmap::map::raw_entry_v1::{RawEntryApiV1, RawEntryMut};
+use indexmap::{
+    IndexMap,
+    map::raw_entry_v1::{RawEntryApiV1, RawEntryMut},
+};
 use parking_lot::Mutex;
 
-use super::{DEBT_WINDOWS_MAX, Decision, LimitRequest, Limiter, RateLimitStatus, Take};
+use super::{DEBT_WINDOWS_MAX, Decision, LimitCheck, LimitRequest, Limiter, RateLimitStatus};
 
 /// Number of shards: many more than worker threads, so that contention is rare.
 const SHARDS: usize = 64;
@@ -126,12 +127,12 @@ impl fmt::Debug for LocalLimiter {
 }
 
 impl Limiter for LocalLimiter {
-    fn take(&self, request: &LimitRequest<'_>) -> Take {
-        Take::Decided(self.take_now(request))
+    fn take(&self, request: &LimitRequest<'_>) -> LimitCheck {
+        LimitCheck::Decided(self.take_now(request))
     }
 
-    fn charge(&self, request: &LimitRequest<'_>) -> Take<Duration> {
-        Take::Decided(self.charge_now(request))
+    fn charge(&self, request: &LimitRequest<'_>) -> LimitCheck<Duration> {
+        LimitCheck::Decided(self.charge_now(request))
     }
 }
 

@@ -8,7 +8,9 @@ mod tests;
 mod window;
 
 pub use backoff::OwnerBackoff;
-pub use interface::{Decision, LimitRequest, Limiter, RateLimitStatus, Take, UNCOUNTED_PAUSE};
+pub use interface::{
+    Decision, LimitCheck, LimitRequest, Limiter, RateLimitStatus, UNCOUNTED_PAUSE,
+};
 pub use local::LocalLimiter;
 pub use tidegate_quota::{
     edge::DEBT_WINDOWS_MAX,

@@ -1,16 +1,19 @@
 //! Windows, counting and the bounds of the local limiter.
 
-use std::sync::Arc;
-use std::time::Duration;
+use std::{sync::Arc, time::Duration};
 
 use jiff::tz::TimeZone;
 use proptest::prelude::*;
-use tidegate_quota::edge::DEBT_WINDOWS_MAX;
-use tidegate_quota::mode::{Mode, Unreachable};
+use tidegate_quota::{
+    edge::DEBT_WINDOWS_MAX,
+    mode::{Mode, Unreachable},
+};
 
-use super::interface::{Decision, LimitRequest, Limiter, RateLimitStatus, Take};
-use super::local::LocalLimiter;
-use super::window::Window;
+use super::{
+    interface::{Decision, LimitCheck, LimitRequest, Limiter, RateLimitStatus},
+    local::LocalLimiter,
+    window::Window,
+};
 
 /// Returns whether the request is allowed, the count, and the window's reset time.
 fn take(limiter: &LocalLimiter, key: &str, limit: u64, now_ms: u64) -> (bool, u64, u64) {
@@ -38,7 +41,7 @@ fn weighed(
     weight: u64,
 ) -> (bool, u64, u64) {
     match limiter.take(&request(key, limit, now_ms, weight)) {
-        Take::Decided(Decision {
+        LimitCheck::Decided(Decision {
             is_allowed,
             status: Some(RateLimitStatus { count, reset_ms }),
         }) => (is_allowed, count, reset_ms),

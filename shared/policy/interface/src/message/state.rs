@@ -1,7 +1,7 @@
 //! The state of one message.
 
 use bytes::Bytes;
-use tidegate_expression::{Ambient, Text, Value};
+use tidegate_expression::{Text, TimeAndRandom, Value};
 
 use super::MessageHeaders;
 use crate::{Attributes, Content};
@@ -41,13 +41,14 @@ pub struct EntrypointInfo {
 
 impl Message {
     /// Creates a message that arrives now.
-    pub fn new(content: Option<Bytes>, ambient: &dyn Ambient) -> Self {
-        let now_ms = ambient.now_ms();
+    pub fn new(content: Option<Bytes>, time_and_random: &dyn TimeAndRandom) -> Self {
+        let now_ms = time_and_random.now_ms();
         Self {
             content: content.map(Content::from).unwrap_or_default(),
             timestamp_ms: now_ms,
             source_timestamp_ms: now_ms,
-            correlation_id: u128::from(ambient.random()) << 64 | u128::from(ambient.random()),
+            correlation_id: u128::from(time_and_random.random()) << 64
+                | u128::from(time_and_random.random()),
             ..Self::default()
         }
     }

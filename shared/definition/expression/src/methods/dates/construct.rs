@@ -1,17 +1,22 @@
 //! Creates date and time values.
 
-use jiff::Timestamp;
-use jiff::civil::DateTime;
+use jiff::{Timestamp, civil::DateTime};
 
-use super::moment::{Kind, Moment};
-use super::pattern::{Format, Style};
-use super::zone::Zone;
-use crate::error::{EvalErrorKind, truncate};
-use crate::methods::arguments::{any, integer, text};
-use crate::methods::entry::ValueResult;
-use crate::methods::method::object;
-use crate::scope::Ambient;
-use crate::value::Value;
+use super::{
+    moment::{Kind, Moment},
+    pattern::{Format, Style},
+    zone::Zone,
+};
+use crate::{
+    error::{EvalErrorKind, truncate},
+    methods::{
+        arguments::{any, integer, text},
+        entry::ValueResult,
+        method::object,
+    },
+    scope::TimeAndRandom,
+    value::Value,
+};
 
 pub(super) fn unparsable(found: &str, expected: &str) -> EvalErrorKind {
     EvalErrorKind::Unparsable {
@@ -25,8 +30,8 @@ pub(super) fn out_of_range() -> EvalErrorKind {
 }
 
 /// Returns the current time in the zone given by the first argument.
-pub(super) fn now(kind: Kind, ambient: &dyn Ambient, args: &[Value]) -> ValueResult {
-    let now_ms = i64::try_from(ambient.now_ms()).unwrap_or(i64::MAX);
+pub(super) fn now(kind: Kind, time_and_random: &dyn TimeAndRandom, args: &[Value]) -> ValueResult {
+    let now_ms = i64::try_from(time_and_random.now_ms()).unwrap_or(i64::MAX);
     let now = Timestamp::from_millisecond(now_ms).map_err(|_range| out_of_range())?;
     Ok(object(Moment::at(kind, now, &Zone::argument(args, 0)?)))
 }

@@ -2,15 +2,22 @@
 
 use jiff::Timestamp;
 
-use super::construct::{format_of, now, of_epoch, of_instant, of_parts, out_of_range, parse, zone};
-use super::moment::{Kind, Moment, named};
-use super::pattern::{MONTHS, Style, WEEKDAYS};
-use super::zone::Zone;
-use super::{arithmetic, iso};
-use crate::methods::arguments::integer;
-use crate::methods::method::object;
-use crate::methods::statics::{Static, clock, pure};
-use crate::value::Value;
+use super::{
+    arithmetic,
+    construct::{format_of, now, of_epoch, of_instant, of_parts, out_of_range, parse, zone},
+    iso,
+    moment::{Kind, Moment, named},
+    pattern::{MONTHS, Style, WEEKDAYS},
+    zone::Zone,
+};
+use crate::{
+    methods::{
+        arguments::integer,
+        method::object,
+        statics::{Static, clock, pure},
+    },
+    value::Value,
+};
 
 /// Methods of dates and formats, with the numbers of arguments they take.
 pub(in crate::methods) const METHODS: &[(&str, usize)] = &[
@@ -101,23 +108,23 @@ pub(in crate::methods) const METHODS: &[(&str, usize)] = &[
 ];
 
 pub(in crate::methods) const STATICS: &[Static] = &[
-    clock("LocalDate", "now", 0..=1, |ambient, args| {
-        now(Kind::LocalDate, ambient, args)
+    clock("LocalDate", "now", 0..=1, |time_and_random, args| {
+        now(Kind::LocalDate, time_and_random, args)
     }),
-    clock("LocalDateTime", "now", 0..=1, |ambient, args| {
-        now(Kind::LocalDateTime, ambient, args)
+    clock("LocalDateTime", "now", 0..=1, |time_and_random, args| {
+        now(Kind::LocalDateTime, time_and_random, args)
     }),
-    clock("ZonedDateTime", "now", 0..=1, |ambient, args| {
-        now(Kind::ZonedDateTime, ambient, args)
+    clock("ZonedDateTime", "now", 0..=1, |time_and_random, args| {
+        now(Kind::ZonedDateTime, time_and_random, args)
     }),
-    clock("Instant", "now", 0..=0, |ambient, args| {
-        now(Kind::Instant, ambient, args)
+    clock("Instant", "now", 0..=0, |time_and_random, args| {
+        now(Kind::Instant, time_and_random, args)
     }),
-    clock("Date", "new", 0..=0, |ambient, args| {
-        now(Kind::Date, ambient, args)
+    clock("Date", "new", 0..=0, |time_and_random, args| {
+        now(Kind::Date, time_and_random, args)
     }),
-    clock("Calendar", "getInstance", 0..=2, |ambient, args| {
-        now(Kind::Calendar, ambient, args)
+    clock("Calendar", "getInstance", 0..=2, |time_and_random, args| {
+        now(Kind::Calendar, time_and_random, args)
     }),
     pure("ZoneId", "of", 1..=1, zone),
     pure("ZoneId", "systemDefault", 0..=0, zone),

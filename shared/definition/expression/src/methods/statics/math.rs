@@ -2,12 +2,14 @@
 
 use std::f64::consts;
 
-use super::super::arguments::{any, float, integer};
-use super::super::entry::ValueResult;
-use super::member::{Static, ambient, constant, pure};
-use crate::error::EvalErrorKind;
-use crate::scope::Ambient;
-use crate::value::Value;
+use super::{
+    super::{
+        arguments::{any, float, integer},
+        entry::ValueResult,
+    },
+    member::{Static, constant, pure, time_and_random},
+};
+use crate::{error::EvalErrorKind, scope::TimeAndRandom, value::Value};
 
 const OVERFLOW: EvalErrorKind = EvalErrorKind::Arithmetic("result outside of 64 bits");
 
@@ -106,7 +108,7 @@ pub(super) const STATICS: &[Static] = &[
     pure("Math", "toRadians", 1..=1, |args| {
         Ok(float(args, 0)?.to_radians().into())
     }),
-    ambient("Math", "random", random),
+    time_and_random("Math", "random", random),
 ];
 
 /// Combines two integers; overflow is an error.
@@ -134,9 +136,9 @@ pub(super) fn pick(
 }
 
 /// A number in `[0, 1)` from the 53 bits that a double can hold.
-fn random(ambient: &dyn Ambient) -> Value {
+fn random(time_and_random: &dyn TimeAndRandom) -> Value {
     const STEPS: f64 = 9_007_199_254_740_992.0;
     #[expect(clippy::cast_precision_loss, reason = "53 bits fit a double exactly")]
-    let bits = (ambient.random() >> 11) as f64;
+    let bits = (time_and_random.random() >> 11) as f64;
     Value::Float(bits / STEPS)
 }

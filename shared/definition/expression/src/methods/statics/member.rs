@@ -2,9 +2,7 @@
 
 use std::ops::RangeInclusive;
 
-use crate::methods::entry::ValueResult;
-use crate::scope::Ambient;
-use crate::value::Value;
+use crate::{methods::entry::ValueResult, scope::TimeAndRandom, value::Value};
 
 /// A static method or constant.
 #[derive(Clone, Copy, Debug)]
@@ -12,9 +10,9 @@ pub(crate) enum Function {
     /// Depends on its arguments alone.
     Pure(fn(&[Value]) -> ValueResult),
     /// Reads time or randomness.
-    Ambient(fn(&dyn Ambient) -> Value),
+    TimeAndRandom(fn(&dyn TimeAndRandom) -> Value),
     /// Reads the time, and takes arguments such as a time zone.
-    Clock(fn(&dyn Ambient, &[Value]) -> ValueResult),
+    Clock(fn(&dyn TimeAndRandom, &[Value]) -> ValueResult),
 }
 
 /// A static member of a class.
@@ -53,16 +51,16 @@ pub(in crate::methods) const fn constant(
     }
 }
 
-pub(in crate::methods) const fn ambient(
+pub(in crate::methods) const fn time_and_random(
     class: &'static str,
     member: &'static str,
-    run: fn(&dyn Ambient) -> Value,
+    run: fn(&dyn TimeAndRandom) -> Value,
 ) -> Static {
     Static {
         class,
         member,
         arguments: Some(0..=0),
-        function: Function::Ambient(run),
+        function: Function::TimeAndRandom(run),
     }
 }
 
@@ -70,7 +68,7 @@ pub(in crate::methods) const fn clock(
     class: &'static str,
     member: &'static str,
     arguments: RangeInclusive<usize>,
-    run: fn(&dyn Ambient, &[Value]) -> ValueResult,
+    run: fn(&dyn TimeAndRandom, &[Value]) -> ValueResult,
 ) -> Static {
     Static {
         class,

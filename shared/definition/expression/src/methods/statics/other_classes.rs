@@ -1,13 +1,19 @@
 //! Static methods of classes that have no table of their own.
 
-use super::member::{Static, ambient, constant, pure};
-use super::printf;
-use crate::error::EvalErrorKind;
-use crate::methods::arguments::{any, bounded, text};
-use crate::methods::charset::Charset;
-use crate::methods::entry::ValueResult;
-use crate::scope::Ambient;
-use crate::value::{ListStyle, Text, Value};
+use super::{
+    member::{Static, constant, pure, time_and_random},
+    printf,
+};
+use crate::{
+    error::EvalErrorKind,
+    methods::{
+        arguments::{any, bounded, text},
+        charset::Charset,
+        entry::ValueResult,
+    },
+    scope::TimeAndRandom,
+    value::{ListStyle, Text, Value},
+};
 
 pub(super) const OTHERS: &[Static] = &[
     pure("String", "valueOf", 1..=1, |args| {
@@ -28,11 +34,13 @@ pub(super) const OTHERS: &[Static] = &[
     pure("Boolean", "valueOf", 1..=1, parse_boolean),
     constant("Boolean", "TRUE", |_args| Ok(true.into())),
     constant("Boolean", "FALSE", |_args| Ok(false.into())),
-    ambient("System", "currentTimeMillis", |ambient| {
-        ambient.now_ms().into()
+    time_and_random("System", "currentTimeMillis", |time_and_random| {
+        time_and_random.now_ms().into()
     }),
-    ambient("System", "nanoTime", |ambient| ambient.nanos().into()),
-    ambient("UUID", "randomUUID", random_uuid),
+    time_and_random("System", "nanoTime", |time_and_random| {
+        time_and_random.nanos().into()
+    }),
+    time_and_random("UUID", "randomUUID", random_uuid),
 ];
 
 /// Implements `toString()` for a `#jsonPath` result.
@@ -65,8 +73,8 @@ pub(super) fn or_null(value: &Value) -> Text {
 }
 
 /// Formats 122 random bits as a version 4 UUID (RFC 9562 §5.4).
-fn random_uuid(ambient: &dyn Ambient) -> Value {
-    let (high, low) = (ambient.random(), ambient.random());
+fn random_uuid(time_and_random: &dyn TimeAndRandom) -> Value {
+    let (high, low) = (time_and_random.random(), time_and_random.random());
     let high = (high & !0xF000) | 0x4000;
     let low = (low & 0x3FFF_FFFF_FFFF_FFFF) | 0x8000_0000_0000_0000;
     Value::from(format!(

@@ -1,10 +1,11 @@
 //! Compiles and runs the `policy-basic-authentication` policy.
 
-use base64::Engine as _;
-use base64::engine::general_purpose::STANDARD;
-use http::header::{AUTHORIZATION, WWW_AUTHENTICATE};
-use http::{HeaderValue, StatusCode};
-use tidegate_expression::Needs;
+use base64::{Engine as _, engine::general_purpose::STANDARD};
+use http::{
+    HeaderValue, StatusCode,
+    header::{AUTHORIZATION, WWW_AUTHENTICATE},
+};
+use tidegate_expression::Requirements;
 use tidegate_policy::{
     AsyncPolicy, CompileContext, Compiled, ConfigError, Exchange, ExchangeRequest, Failure,
     Outcome, Phase, PolicyKind, Progress, Services,
@@ -40,7 +41,7 @@ impl PolicyKind for BasicAuthentication {
             providers,
             challenge,
         };
-        Ok(Compiled::asynchronous(policy, Needs::NONE))
+        Ok(Compiled::asynchronous(policy, Requirements::NONE))
     }
 }
 

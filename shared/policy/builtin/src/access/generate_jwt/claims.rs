@@ -1,7 +1,7 @@
 //! The claims of a generated token.
 
 use serde_json::{Map, Value as Json, json};
-use tidegate_expression::{Ambient, Needs, Template};
+use tidegate_expression::{Requirements, Template, TimeAndRandom};
 use tidegate_policy::{ConfigError, Exchange};
 
 use super::config::GenerateJwtConfig;
@@ -24,7 +24,7 @@ pub(super) struct Claims {
 impl Claims {
     pub(super) fn compile(
         config: &GenerateJwtConfig,
-        needs: &mut Needs,
+        needs: &mut Requirements,
     ) -> Result<Self, ConfigError> {
         let mut template = |path: &str, source: &str| {
             let template = ConfigError::template(path, source)?;
@@ -66,7 +66,7 @@ impl Claims {
     pub(super) fn evaluate(
         &self,
         exchange: &Exchange,
-        ambient: &dyn Ambient,
+        time_and_random: &dyn TimeAndRandom,
     ) -> Result<Json, String> {
         let text = |template: &Template| {
             let text = template.evaluate_text(exchange);
@@ -80,7 +80,7 @@ impl Claims {
             None => Ok(None),
             Some(template) => text(template),
         };
-        let issued_s = ambient.now_ms() / 1000;
+        let issued_s = time_and_random.now_ms() / 1000;
         let mut claims = Map::new();
         let mut put = |name: &str, value: Option<Json>| {
             if let Some(value) = value {
@@ -104,7 +104,7 @@ impl Claims {
         let expiry = (self.lifetime_s > 0).then(|| json!(issued_s.saturating_add(self.lifetime_s)));
         put("exp", expiry);
         put("iat", Some(json!(issued_s)));
-        let id = optional(&self.id)?.unwrap_or_else(|| uuid(ambient));
+        let id = optional(&self.id)?.unwrap_or_else(|| uuid(time_and_random));
         put("jti", Some(json!(id)));
         for (name, template) in &self.custom {
             let value = match template {
@@ -123,8 +123,8 @@ impl Claims {
 }
 
 /// A random UUID (RFC 9562 §5.4).
-pub(super) fn uuid(ambient: &dyn Ambient) -> String {
-    let random = u128::from(ambient.random()) << 64 | u128::from(ambient.random());
+pub(super) fn uuid(time_and_random: &dyn TimeAndRandom) -> String {
+    let random = u128::from(time_and_random.random()) << 64 | u128::from(time_and_random.random());
     let bits = random & !(0xf << 76) & !(0x3 << 62) | 0x4 << 76 | 0x2 << 62;
     let hex = format!("{bits:032x}");
     let parts = [

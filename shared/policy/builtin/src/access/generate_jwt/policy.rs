@@ -1,19 +1,23 @@
 //! The `policy-generate-jwt` policy: assembles and signs a token.
 
-use base64::Engine as _;
-use base64::engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD};
+use base64::{
+    Engine as _,
+    engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD},
+};
 use http::StatusCode;
 use serde_json::{Map, Value as Json, json};
-use tidegate_expression::{Ambient, Needs, Text, Value};
+use tidegate_expression::{Requirements, Text, TimeAndRandom, Value};
 use tidegate_policy::{
     AsyncPolicy, CompileContext, Compiled, ConfigError, Exchange, Failure, Outcome, Phase,
     PolicyKind, Progress, Services,
 };
 
-use super::claims::Claims;
-use super::config::{CertificateChain, GenerateJwtConfig};
-use super::key::SigningKey;
-use super::signer::Signer;
+use super::{
+    claims::Claims,
+    config::{CertificateChain, GenerateJwtConfig},
+    key::SigningKey,
+    signer::Signer,
+};
 
 /// Attribute that gets the token.
 pub const GENERATED: Text = Text::constant("jwt.generated");
@@ -38,7 +42,7 @@ impl PolicyKind for GenerateJwt {
             _ => &[],
         };
         let header = header(&config, chain);
-        let mut needs = Needs::NONE;
+        let mut needs = Requirements::NONE;
         let claims = Claims::compile(&config, &mut needs)?;
         let policy = JwtGenerator {
             header,
@@ -72,9 +76,13 @@ struct JwtGenerator {
 }
 
 impl JwtGenerator {
-    fn token(&self, exchange: &Exchange, ambient: &dyn Ambient) -> Result<String, String> {
+    fn token(
+        &self,
+        exchange: &Exchange,
+        time_and_random: &dyn TimeAndRandom,
+    ) -> Result<String, String> {
         let signer = self.signer.as_ref().ok_or("the key was not read")?;
-        let claims = self.claims.evaluate(exchange, ambient)?.to_string();
+        let claims = self.claims.evaluate(exchange, time_and_random)?.to_string();
         let mut token = format!("{}.{}", self.header, URL_SAFE_NO_PAD.encode(claims));
         let signature = signer
             .sign(token.as_bytes())
@@ -94,12 +102,14 @@ impl AsyncPolicy for JwtGenerator {
         exchange: &'a mut Exchange,
         services: &'a Services,
     ) -> Progress<'a> {
-        let result = self.token(exchange, &*services.ambient).and_then(|token| {
-            let is_stored = exchange.attributes.set(&GENERATED, Value::from(token));
-            is_stored
-                .then_some(())
-                .ok_or_else(|| "too many attributes".to_owned())
-        });
+        let result = self
+            .token(exchange, &*services.time_and_random)
+            .and_then(|token| {
+                let is_stored = exchange.attributes.set(&GENERATED, Value::from(token));
+                is_stored
+                    .then_some(())
+                    .ok_or_else(|| "too many attributes".to_owned())
+            });
         match result {
             Ok(()) => Progress::Done(Outcome::Continue),
             Err(cause) => Progress::fail(

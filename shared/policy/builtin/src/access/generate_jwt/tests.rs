@@ -1,16 +1,19 @@
 //! Tests for tokens signed from each kind of key store, and for rejected keys.
 
-use std::collections::BTreeMap;
-use std::io;
+use std::{collections::BTreeMap, io};
 
-use aws_lc_rs::encoding::{AsDer, EcPrivateKeyRfc5915Der, Pkcs8V1Der};
-use aws_lc_rs::rsa::KeySize;
-use aws_lc_rs::signature::{
-    ECDSA_P256_SHA256_FIXED_SIGNING, ECDSA_P521_SHA512_FIXED_SIGNING, EcdsaKeyPair, KeyPair as _,
-    RsaKeyPair,
+use aws_lc_rs::{
+    encoding::{AsDer, EcPrivateKeyRfc5915Der, Pkcs8V1Der},
+    rsa::KeySize,
+    signature::{
+        ECDSA_P256_SHA256_FIXED_SIGNING, ECDSA_P521_SHA512_FIXED_SIGNING, EcdsaKeyPair,
+        KeyPair as _, RsaKeyPair,
+    },
 };
-use base64::Engine as _;
-use base64::engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD};
+use base64::{
+    Engine as _,
+    engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD},
+};
 use futures::executor::block_on;
 use http::header::AUTHORIZATION;
 use serde_json::{Value, json};
@@ -18,8 +21,7 @@ use tidegate_policy::{
     Chain, CompileContext, CompiledStep, ConfigError, Exchange, Files, Phase, PolicyKind as _,
 };
 
-use super::claims::uuid;
-use super::{GENERATED, GenerateJwt};
+use super::{GENERATED, GenerateJwt, claims::uuid};
 use crate::testing::{compile_error, example, exchange, failure, run, services};
 
 const NAME: &str = "policy-generate-jwt";
@@ -128,7 +130,7 @@ fn claims_keep_their_types_and_defaults() {
 fn an_id_that_is_not_given_is_a_random_uuid() {
     let token = generated(&json!({"signature": "HMAC_HS256", "content": SECRET}));
     let id = part(&token, 1)["jti"].as_str().unwrap().to_owned();
-    assert_eq!(id, uuid(&*services().ambient));
+    assert_eq!(id, uuid(&*services().time_and_random));
     assert_eq!(id, "00000000-0000-402a-8000-00000000002a");
 }
 

@@ -3,17 +3,17 @@
 use std::borrow::Cow;
 
 use aws_lc_rs::hmac;
-use base64::Engine as _;
-use base64::engine::general_purpose::STANDARD;
-use http::StatusCode;
-use http::header::AUTHORIZATION;
+use base64::{Engine as _, engine::general_purpose::STANDARD};
+use http::{StatusCode, header::AUTHORIZATION};
 use percent_encoding::percent_decode_str;
 use tidegate_expression::Template;
 use tidegate_policy::{AsyncPolicy, Exchange, Failure, Outcome, Progress, Services};
 
-use super::parse::SignatureParams;
-use super::policy::{INVALID_SIGNATURE, SIGNATURE};
-use super::signing::{Algorithm, Field, PseudoHeaders, SignatureScheme, signing_string};
+use super::{
+    parse::SignatureParams,
+    policy::{INVALID_SIGNATURE, SIGNATURE},
+    signing::{Algorithm, Field, PseudoHeaders, SignatureScheme, signing_string},
+};
 use crate::support::variables::Variable;
 
 pub(super) const CLOCK_SKEW_S: u32 = 30;
@@ -168,7 +168,7 @@ impl AsyncPolicy for SignatureCheck {
         exchange: &'a mut Exchange,
         services: &'a Services,
     ) -> Progress<'a> {
-        match self.check(exchange, services.ambient.now_ms()) {
+        match self.check(exchange, services.time_and_random.now_ms()) {
             Ok(()) => Progress::Done(Outcome::Continue),
             Err(cause) => Progress::fail(
                 Failure::new(StatusCode::UNAUTHORIZED)

@@ -1,10 +1,9 @@
 //! Lists of addresses, ranges and host names.
 
-use std::borrow::Cow;
-use std::net::IpAddr;
+use std::{borrow::Cow, net::IpAddr};
 
 use ipnet::IpNet;
-use tidegate_expression::{Needs, Scope, Template};
+use tidegate_expression::{Requirements, Scope, Template};
 use tidegate_policy::{CallError, ConfigError, NameResolver};
 
 use super::config::IpVersion;
@@ -51,10 +50,12 @@ impl AddressList {
         Ok(list)
     }
 
-    pub(super) fn needs(&self) -> Needs {
+    pub(super) fn needs(&self) -> Requirements {
         self.computed
             .iter()
-            .fold(Needs::NONE, |needs, template| needs | template.needs())
+            .fold(Requirements::NONE, |needs, template| {
+                needs | template.needs()
+            })
     }
 
     /// Returns whether the configuration has no entry.

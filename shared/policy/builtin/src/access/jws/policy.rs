@@ -3,18 +3,15 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
-use http::header::CONTENT_TYPE;
-use http::{HeaderValue, StatusCode};
+use http::{HeaderValue, StatusCode, header::CONTENT_TYPE};
+use tidegate_expression::Requirements;
 use tidegate_policy::{
-    AsyncPolicy, CompileContext, Compiled, ConfigError, CostEstimate, Exchange, Failure, Needs,
-    Outcome, Phase, PolicyKind, Progress, Services,
+    AsyncPolicy, CompileContext, Compiled, ConfigError, CostEstimate, Exchange, Failure, Outcome,
+    Phase, PolicyKind, Progress, Services,
 };
 
-use super::config::JwsConfig;
-use super::revocation::Revocations;
-use super::verify::JwsVerifier;
-use crate::support::failures::internal_error;
-use crate::support::half::MessageSide;
+use super::{config::JwsConfig, revocation::Revocations, verify::JwsVerifier};
+use crate::support::{failures::internal_error, half::MessageSide};
 
 /// The `jws` policy.
 #[derive(Debug)]
@@ -30,25 +27,25 @@ impl PolicyKind for Jws {
             checks_validity: config.check_certificate_validity == Some(true),
             keys: Default::default(),
         };
-        let policy = Step {
+        let policy = JwsStep {
             check: Arc::new(check),
             revocations: (config.check_certificate_revocation == Some(true)).then(Revocations::new),
         };
-        let needs = Needs {
+        let needs = Requirements {
             request_content: true,
-            ..Needs::NONE
+            ..Requirements::NONE
         };
         Ok(Compiled::asynchronous(policy, needs))
     }
 }
 
-struct Step {
+struct JwsStep {
     check: Arc<JwsVerifier>,
     /// Present if revocation checking is enabled.
     revocations: Option<Revocations>,
 }
 
-impl AsyncPolicy for Step {
+impl AsyncPolicy for JwsStep {
     fn on_request<'a>(
         &'a self,
         exchange: &'a mut Exchange,
@@ -57,7 +54,10 @@ impl AsyncPolicy for Step {
         let Some(body) = MessageSide::Request.body(exchange).cloned() else {
             return Progress::Done(unauthorized("no body".to_owned()));
         };
-        let (settings, now_ms) = (Arc::clone(&services.settings), services.ambient.now_ms());
+        let (settings, now_ms) = (
+            Arc::clone(&services.settings),
+            services.time_and_random.now_ms(),
+        );
         Progress::waiting(async move {
             let checking = services.run_or_offload(
                 CostEstimate::for_bytes(body.len()),

@@ -1,7 +1,9 @@
 //! Checks a signer's certificate against the revocation lists (CRLs) of its CA (RFC 5280 §5).
 
-use std::sync::{Arc, OnceLock};
-use std::time::Duration;
+use std::{
+    sync::{Arc, OnceLock},
+    time::Duration,
+};
 
 use http::Uri;
 use rustls_pki_types::{CertificateDer, UnixTime};
@@ -66,7 +68,7 @@ impl Revocations {
     ) -> Result<(), String> {
         let authorities = self.authorities.get_or_init(|| authorities(services));
         let authorities = authorities.as_ref().map_err(Clone::clone)?;
-        let now_ms = services.ambient.now_ms();
+        let now_ms = services.time_and_random.now_ms();
         // Verify without CRLs first: distribution points are trusted only in a certificate that a
         // known CA issued.
         verify(certificate, authorities, &[], now_ms)?;

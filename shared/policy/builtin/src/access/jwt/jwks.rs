@@ -3,17 +3,18 @@
 //! An unknown key ID triggers a refetch, but only after a minimum interval, so that bogus IDs put
 //! no load on the issuer. While the issuer is down, the last set stays in use.
 
-use std::sync::Arc;
-use std::time::Duration;
+use std::{sync::Arc, time::Duration};
 
-use tidegate_expression::{Needs, Template};
+use tidegate_expression::{Requirements, Template};
 use tidegate_policy::{CallOptions, ConfigError, Exchange, Services};
 
-use super::algorithm::Signature;
-use super::config::JwtConfig;
-use super::key::{Jwk, VerificationKey};
-use super::keys::SignatureResult;
-use super::token::Token;
+use super::{
+    algorithm::Signature,
+    config::JwtConfig,
+    key::{Jwk, VerificationKey},
+    keys::SignatureResult,
+    token::Token,
+};
 use crate::access::remote_cache::{FetchSpec, Source, Sources, parse_http_url};
 
 /// Age after which a set is refreshed in the background.
@@ -99,9 +100,9 @@ impl KeySets {
         Ok(Self::Fixed(Arc::new(Source::new(url, &spec))))
     }
 
-    pub(super) fn needs(&self) -> Needs {
+    pub(super) fn needs(&self) -> Requirements {
         match self {
-            Self::Fixed(_) => Needs::NONE,
+            Self::Fixed(_) => Requirements::NONE,
             Self::Computed(template, _) => template.needs(),
         }
     }
@@ -112,7 +113,7 @@ impl KeySets {
         exchange: &Exchange,
         services: &Services,
     ) -> SignatureResult {
-        let now_ms = services.ambient.now_ms();
+        let now_ms = services.time_and_random.now_ms();
         let found;
         let source = match self {
             Self::Fixed(source) => source,

@@ -1,17 +1,18 @@
 //! Key resolution for tokens.
 
-use std::sync::Arc;
-use std::{fmt, iter};
+use std::{fmt, iter, sync::Arc};
 
 use arc_swap::{ArcSwap, Guard};
-use tidegate_expression::{Needs, Template};
+use tidegate_expression::{Requirements, Template};
 use tidegate_policy::{ConfigError, Exchange, Services};
 
-use super::algorithm::Signature;
-use super::config::{JwtConfig, KeyResolver};
-use super::jwks::{KeySets, KeySource};
-use super::key::{Fingerprint, VerificationKey};
-use super::token::Token;
+use super::{
+    algorithm::Signature,
+    config::{JwtConfig, KeyResolver},
+    jwks::{KeySets, KeySource},
+    key::{Fingerprint, VerificationKey},
+    token::Token,
+};
 
 /// Maximum number of cached keys per verifier, enough for one plan's issuers or an expression's
 /// results.
@@ -94,11 +95,11 @@ impl Keys {
     }
 
     /// Bodies that a computed key or URL reads.
-    pub(super) fn needs(&self) -> Needs {
+    pub(super) fn needs(&self) -> Requirements {
         match self {
             Self::Computed(template, _) => template.needs(),
             Self::Sets(sets) => sets.needs(),
-            Self::Given(_) | Self::Settings(_) => Needs::NONE,
+            Self::Given(_) | Self::Settings(_) => Requirements::NONE,
         }
     }
 

@@ -38,14 +38,14 @@ impl PolicyKind for Jwt {
     fn compile(config: JwtConfig, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
         let verifier = JwtVerifier::compile(&config)?;
         let needs = verifier.needs();
-        Ok(Compiled::asynchronous(Step(verifier), needs))
+        Ok(Compiled::asynchronous(JwtStep(verifier), needs))
     }
 }
 
 #[derive(Debug)]
-struct Step(JwtVerifier);
+struct JwtStep(JwtVerifier);
 
-impl AsyncPolicy for Step {
+impl AsyncPolicy for JwtStep {
     fn on_request<'a>(
         &'a self,
         exchange: &'a mut Exchange,

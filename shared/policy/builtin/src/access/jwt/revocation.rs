@@ -3,19 +3,19 @@
 //! While the list cannot be fetched, the last one stays in use. If none was ever fetched, all
 //! tokens are rejected, because their status is unknown.
 
-use std::collections::HashSet;
-use std::sync::Arc;
+use std::{collections::HashSet, sync::Arc};
 
-use base64::Engine as _;
-use base64::engine::general_purpose::STANDARD;
+use base64::{Engine as _, engine::general_purpose::STANDARD};
 use http::HeaderValue;
 use tidegate_policy::{ConfigError, Failure, Services};
 
-use super::REVOKED_TOKEN;
-use super::config::{ListSecurity, ListSecurityKind, RevocationConfig};
-use super::jwks::{FetchSettings, call_options};
-use super::token::Token;
-use super::verifier::{invalid, unauthorized};
+use super::{
+    REVOKED_TOKEN,
+    config::{ListSecurity, ListSecurityKind, RevocationConfig},
+    jwks::{FetchSettings, call_options},
+    token::Token,
+    verifier::{invalid, unauthorized},
+};
 use crate::access::remote_cache::{FetchSpec, Source, parse_http_url};
 
 const DEFAULT_CLAIM: &str = "jti";
@@ -80,7 +80,7 @@ impl Revocations {
         let Some(value) = token.text_claim(&self.claim) else {
             return Ok(());
         };
-        let now_ms = services.ambient.now_ms();
+        let now_ms = services.time_and_random.now_ms();
         let is_stale = self
             .list
             .latest()

@@ -1,32 +1,40 @@
 //! Tests with real signatures, and for tokens that must be rejected.
 
-use std::cell::{Cell, RefCell};
-use std::rc::Rc;
-use std::sync::Arc;
-
-use aws_lc_rs::encoding::{AsDer as _, PublicKeyX509Der};
-use aws_lc_rs::hmac;
-use aws_lc_rs::rand::SystemRandom;
-use aws_lc_rs::rsa::KeySize;
-use aws_lc_rs::signature::{
-    ECDSA_P521_SHA512_FIXED_SIGNING, EcdsaKeyPair, Ed25519KeyPair, KeyPair as _, RSA_PKCS1_SHA256,
-    RSA_PSS_SHA384, RsaEncoding, RsaKeyPair,
+use std::{
+    cell::{Cell, RefCell},
+    rc::Rc,
+    sync::Arc,
 };
-use base64::Engine as _;
-use base64::engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD};
+
+use aws_lc_rs::{
+    encoding::{AsDer as _, PublicKeyX509Der},
+    hmac,
+    rand::SystemRandom,
+    rsa::KeySize,
+    signature::{
+        ECDSA_P521_SHA512_FIXED_SIGNING, EcdsaKeyPair, Ed25519KeyPair, KeyPair as _,
+        RSA_PKCS1_SHA256, RSA_PSS_SHA384, RsaEncoding, RsaKeyPair,
+    },
+};
+use base64::{
+    Engine as _,
+    engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD},
+};
 use bytes::Bytes;
 use futures::executor::block_on;
 use http::header::AUTHORIZATION;
 use serde_json::{Value, json};
-use tidegate_expression::Ambient;
+use tidegate_expression::TimeAndRandom;
 use tidegate_policy::{
     BoxFuture, CallError, Chain, CompileContext, CompiledStep, Exchange, HttpClient, OutboundCall,
     Outcome, Phase, PolicyKind as _, Services, TlsInfo,
 };
 
 use super::{INVALID_BINDING, INVALID_TOKEN, Jwt, JwtConfig, MISSING_TOKEN, REVOKED_TOKEN};
-use crate::access::mtls::fingerprint;
-use crate::testing::{compile_error, example, exchange};
+use crate::{
+    access::mtls::fingerprint,
+    testing::{compile_error, example, exchange},
+};
 
 pub(super) const NOW_S: u64 = 1_700_000_000;
 pub(super) const SECRET: &str = "a secret of more than thirty-two bytes";
@@ -34,7 +42,7 @@ pub(super) const SECRET: &str = "a secret of more than thirty-two bytes";
 #[derive(Debug)]
 struct Clock(std::sync::atomic::AtomicU64);
 
-impl Ambient for Clock {
+impl TimeAndRandom for Clock {
     fn now_ms(&self) -> u64 {
         self.0.load(std::sync::atomic::Ordering::Relaxed)
     }
@@ -76,7 +84,7 @@ pub(super) struct Fixture {
 impl Fixture {
     pub(super) fn new() -> Self {
         let clock = Arc::new(Clock((NOW_S * 1000).into()));
-        let mut services = Services::isolated(Arc::clone(&clock) as Arc<dyn Ambient>);
+        let mut services = Services::isolated(Arc::clone(&clock) as Arc<dyn TimeAndRandom>);
         let issuer = Rc::new(Issuer::default());
         services.http = Rc::clone(&issuer) as Rc<dyn HttpClient>;
         Self {

@@ -1,22 +1,25 @@
 //! A compiled `jwt` configuration.
 
-use std::fmt;
-use std::sync::{Arc, LazyLock};
+use std::{
+    fmt,
+    sync::{Arc, LazyLock},
+};
 
-use http::StatusCode;
-use http::header::AUTHORIZATION;
-use tidegate_expression::{Needs, Text, Value};
+use http::{StatusCode, header::AUTHORIZATION};
+use tidegate_expression::{Requirements, Text, Value};
 use tidegate_policy::{BoxFuture, ConfigError, Exchange, Failure, Services};
 
-use super::algorithm::Signature;
-use super::cache::{TOKEN_CACHE, TokenCache};
-use super::claims::{CertificateBinding, TypCheck};
-use super::config::JwtConfig;
-use super::key::Fingerprint;
-use super::keys::{Keys, SignatureResult};
-use super::revocation::Revocations;
-use super::token::Token;
-use super::{INVALID_BINDING, INVALID_TOKEN};
+use super::{
+    INVALID_BINDING, INVALID_TOKEN,
+    algorithm::Signature,
+    cache::{TOKEN_CACHE, TokenCache},
+    claims::{CertificateBinding, TypCheck},
+    config::JwtConfig,
+    key::Fingerprint,
+    keys::{Keys, SignatureResult},
+    revocation::Revocations,
+    token::Token,
+};
 
 const DEFAULT_USER_CLAIM: &str = "sub";
 
@@ -78,7 +81,7 @@ impl JwtVerifier {
 
     /// Bodies that a check reads.
     #[must_use]
-    pub fn needs(&self) -> Needs {
+    pub fn needs(&self) -> Requirements {
         self.keys.needs()
     }
 

@@ -47,14 +47,14 @@ impl PolicyKind for OAuth2 {
     fn compile(config: OAuth2Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
         let verifier = OAuth2Verifier::compile(&config)?;
         let needs = verifier.needs();
-        Ok(Compiled::asynchronous(Step(verifier), needs))
+        Ok(Compiled::asynchronous(Oauth2Step(verifier), needs))
     }
 }
 
 #[derive(Debug)]
-struct Step(OAuth2Verifier);
+struct Oauth2Step(OAuth2Verifier);
 
-impl AsyncPolicy for Step {
+impl AsyncPolicy for Oauth2Step {
     fn on_request<'a>(
         &'a self,
         exchange: &'a mut Exchange,

@@ -3,19 +3,20 @@
 use std::time::Duration;
 
 use aws_lc_rs::digest;
-use base64::Engine as _;
-use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
 use bytes::Bytes;
-use http::header::{AUTHORIZATION, WWW_AUTHENTICATE};
-use http::{HeaderValue, StatusCode};
-use tidegate_expression::{Needs, Template, Text, Value};
+use http::{
+    HeaderValue, StatusCode,
+    header::{AUTHORIZATION, WWW_AUTHENTICATE},
+};
+use tidegate_expression::{Requirements, Template, Text, Value};
 use tidegate_policy::{
     Cache, ConfigError, Exchange, Failure, Introspection, OAuth2Provider, ResourceError, Services,
 };
 
-use super::config::OAuth2Config;
 use super::{
     INSUFFICIENT_SCOPE, INVALID_RESPONSE, INVALID_TOKEN, MISSING_SERVER, SERVER_UNAVAILABLE,
+    config::OAuth2Config,
 };
 
 const CHALLENGE: HeaderValue = HeaderValue::from_static(r#"Bearer realm="gravitee.io""#);
@@ -65,8 +66,11 @@ impl OAuth2Verifier {
 
     /// Bodies that a check reads.
     #[must_use]
-    pub fn needs(&self) -> Needs {
-        let cache = self.cache.as_ref().map_or(Needs::NONE, Template::needs);
+    pub fn needs(&self) -> Requirements {
+        let cache = self
+            .cache
+            .as_ref()
+            .map_or(Requirements::NONE, Template::needs);
         self.resource.needs() | cache
     }
 
@@ -103,7 +107,7 @@ impl OAuth2Verifier {
         let introspection = provider.introspect(token, services).await?;
         if introspection.is_active
             && let Some(cache) = cache
-            && let Some(ttl) = cache_ttl(&introspection, services.ambient.now_ms())
+            && let Some(ttl) = cache_ttl(&introspection, services.time_and_random.now_ms())
         {
             let content = Bytes::from(introspection.payload.to_string());
             // A cache outage must only slow requests down, not fail them.

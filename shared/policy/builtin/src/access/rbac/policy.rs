@@ -1,7 +1,7 @@
 //! Compiles and runs the `rbac` policy.
 
 use http::StatusCode;
-use tidegate_expression::{Needs, Value};
+use tidegate_expression::{Requirements, Value};
 use tidegate_policy::{
     CompileContext, Compiled, ConfigError, Exchange, Failure, InlinePolicy, Outcome, Phase,
     PolicyKind,
@@ -26,7 +26,7 @@ impl PolicyKind for Rbac {
             roles: config.roles.into(),
             is_strict: config.strict.unwrap_or(true),
         };
-        Ok(Compiled::inline(policy, Needs::NONE))
+        Ok(Compiled::inline(policy, Requirements::NONE))
     }
 }
 

@@ -1,7 +1,7 @@
 //! Compiles and runs the `resource-filtering` policy.
 
 use http::{Method, StatusCode};
-use tidegate_expression::{Needs, Text, Value};
+use tidegate_expression::{Requirements, Text, Value};
 use tidegate_policy::{
     CompileContext, Compiled, ConfigError, Exchange, Failure, InlinePolicy, Outcome, Phase,
     PolicyKind,
@@ -27,7 +27,7 @@ impl PolicyKind for ResourceFiltering {
             allowed: compile_rules(&config.whitelist, "whitelist")?,
             denied: compile_rules(&config.blacklist, "blacklist")?,
         };
-        Ok(Compiled::inline(policy, Needs::NONE))
+        Ok(Compiled::inline(policy, Requirements::NONE))
     }
 }
 

@@ -1,15 +1,17 @@
 //! Compiles and runs the `ssl-enforcement` policy.
 
 use bytes::Bytes;
-use http::header::FORWARDED;
-use http::{HeaderName, StatusCode};
+use http::{HeaderName, StatusCode, header::FORWARDED};
+use tidegate_expression::Requirements;
 use tidegate_policy::{
-    CompileContext, Compiled, ConfigError, Exchange, ExchangeRequest, Failure, InlinePolicy, Needs,
+    CompileContext, Compiled, ConfigError, Exchange, ExchangeRequest, Failure, InlinePolicy,
     Outcome, Phase, PolicyKind,
 };
 
-use super::config::{CertificateLocation, SslEnforcementConfig};
-use super::name::{Name, NamePattern};
+use super::{
+    config::{CertificateLocation, SslEnforcementConfig},
+    name::{Name, NamePattern},
+};
 use crate::access::mtls::certificate_in_header;
 
 /// Error key for a request without TLS.
@@ -61,7 +63,7 @@ impl PolicyKind for SslEnforcement {
             certificate_header,
             names: names.collect::<Result<_, _>>()?,
         };
-        Ok(Compiled::inline(policy, Needs::NONE))
+        Ok(Compiled::inline(policy, Requirements::NONE))
     }
 }
 

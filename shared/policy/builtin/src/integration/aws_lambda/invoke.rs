@@ -3,19 +3,24 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
-use http::header::CONTENT_TYPE;
-use http::{HeaderMap, HeaderName, HeaderValue, Method, Request, StatusCode, Uri};
-use tidegate_expression::{Needs, Template, Text};
+use http::{
+    HeaderMap, HeaderName, HeaderValue, Method, Request, StatusCode, Uri, header::CONTENT_TYPE,
+};
+use tidegate_expression::{Requirements, Template, Text};
 use tidegate_policy::{
     CallOptions, CostEstimate, Exchange, Failure, Invoker, MockResponse, OutboundCall, Outcome,
     Progress, Services,
 };
 
 use super::policy::{INVALID_RESPONSE, INVALID_STATUS_CODE, VARIABLE_EXCEPTION};
-use crate::integration::aws_signature::{Signer, encoded};
-use crate::support::half::{EitherHalf, MessageSide};
-use crate::support::outbound::absolute;
-use crate::support::variables::{Variable, Variables};
+use crate::{
+    integration::aws_signature::{Signer, encoded},
+    support::{
+        half::{EitherHalf, MessageSide},
+        outbound::absolute,
+        variables::{Variable, Variables},
+    },
+};
 
 const FUNCTION_ERROR: HeaderName = HeaderName::from_static("x-amz-function-error");
 const INVOCATION_TYPE: HeaderName = HeaderName::from_static("x-amz-invocation-type");
@@ -40,7 +45,7 @@ pub(super) struct Lambda {
     pub(super) log: &'static str,
     pub(super) payload: Option<Template>,
     pub(super) variables: Variables,
-    pub(super) variable_needs: Needs,
+    pub(super) variable_needs: Requirements,
     pub(super) sends_to_client: bool,
     pub(super) options: Arc<CallOptions>,
 }
@@ -52,7 +57,7 @@ impl EitherHalf for Lambda {
         exchange: &'a mut Exchange,
         services: &'a Services,
     ) -> Progress<'a> {
-        let call = match self.call(exchange, services.ambient.now_ms()) {
+        let call = match self.call(exchange, services.time_and_random.now_ms()) {
             Ok(call) => call,
             Err(cause) => return Progress::Done(invalid_response(cause)),
         };

@@ -1,16 +1,15 @@
 //! Compiles the `aws-lambda` policy.
 
-use std::sync::Arc;
-use std::time::Duration;
+use std::{sync::Arc, time::Duration};
 
-use tidegate_expression::Needs;
+use tidegate_expression::Requirements;
 use tidegate_policy::{CallOptions, CompileContext, Compiled, ConfigError, Phase, PolicyKind};
 
-use super::config::{AwsLambdaConfig, InvocationType, LogType};
-use super::invoke::Lambda;
-use crate::support::half::on_either_half;
-use crate::support::outbound::absolute;
-use crate::support::variables::Variables;
+use super::{
+    config::{AwsLambdaConfig, InvocationType, LogType},
+    invoke::Lambda,
+};
+use crate::support::{half::on_either_half, outbound::absolute, variables::Variables};
 
 /// Error key used when the function or the service failed, or did not respond.
 pub const INVALID_RESPONSE: &str = "AWS_LAMBDA_INVALID_RESPONSE";
@@ -37,7 +36,7 @@ impl PolicyKind for AwsLambda {
     type Config = AwsLambdaConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
-        let mut needs = Needs::NONE;
+        let mut needs = Requirements::NONE;
         let mut template = |path: &str, source: Option<&str>| {
             let template = ConfigError::template(path, source.unwrap_or_default())?;
             needs |= template.needs();

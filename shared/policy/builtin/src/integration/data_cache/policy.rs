@@ -3,8 +3,10 @@
 use tidegate_expression::Text;
 use tidegate_policy::{CompileContext, Compiled, ConfigError, Phase, PolicyKind};
 
-use super::config::DataCacheConfig;
-use super::step::{MISS_ATTRIBUTE, Step};
+use super::{
+    config::DataCacheConfig,
+    step::{DataCacheStep, MISS_ATTRIBUTE},
+};
 use crate::support::half::on_either_half;
 
 /// Error key for an unavailable cache.
@@ -48,7 +50,7 @@ impl PolicyKind for DataCache {
         let miss = config
             .cache_miss_attribute_key
             .filter(|name| !name.trim().is_empty());
-        let policy = Step {
+        let policy = DataCacheStep {
             resource,
             key,
             value,

@@ -1,15 +1,16 @@
 //! The compiled step: runs one cache operation.
 
-use std::sync::Arc;
-use std::time::Duration;
+use std::{sync::Arc, time::Duration};
 
 use bytes::Bytes;
 use http::StatusCode;
 use tidegate_expression::{Template, Text, Value};
 use tidegate_policy::{Cache, Exchange, Failure, Outcome, Progress, Services};
 
-use super::config::Operation;
-use super::policy::{NO_CACHE, NO_CACHE_RESOURCE};
+use super::{
+    config::Operation,
+    policy::{NO_CACHE, NO_CACHE_RESOURCE},
+};
 use crate::support::half::{EitherHalf, MessageSide};
 
 const OPERATION_ATTRIBUTE: &str = "gravitee.attributes.policy.cache.operation";
@@ -21,7 +22,7 @@ pub(super) const MISS_ATTRIBUTE: &str = "gravitee.policy.data-cache.cache-miss";
 const KEY_BYTES_MAX: usize = 4096;
 
 #[derive(Debug)]
-pub(super) struct Step {
+pub(super) struct DataCacheStep {
     pub(super) resource: Template,
     pub(super) key: Template,
     pub(super) value: Option<Template>,
@@ -45,7 +46,7 @@ enum CacheAction {
     Nothing,
 }
 
-impl EitherHalf for Step {
+impl EitherHalf for DataCacheStep {
     fn run<'a>(
         &'a self,
         _half: MessageSide,
@@ -102,7 +103,7 @@ impl EitherHalf for Step {
     }
 }
 
-impl Step {
+impl DataCacheStep {
     fn cache(&self, exchange: &Exchange) -> Result<Arc<dyn Cache>, String> {
         let name = evaluated(&self.resource, exchange, "resource")?;
         let cache = exchange.api.resources.cache(name.trim());

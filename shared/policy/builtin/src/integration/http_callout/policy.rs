@@ -4,16 +4,18 @@ use std::rc::Rc;
 
 use bytes::Bytes;
 use http::StatusCode;
-use tidegate_expression::{Condition, Needs, Template, Text};
+use tidegate_expression::{Condition, Requirements, Template, Text};
 use tidegate_policy::{
     CallOptions, CompileContext, Compiled, ConfigError, CostEstimate, Exchange, Failure,
     OutboundCall, Outcome, Phase, PolicyKind, Progress, Services,
 };
 
 use super::config::HttpCalloutConfig;
-use crate::support::half::{EitherHalf, MessageSide, on_either_half};
-use crate::support::outbound::{CallConfig, CompiledCall};
-use crate::support::variables::{Variable, Variables};
+use crate::support::{
+    half::{EitherHalf, MessageSide, on_either_half},
+    outbound::{CallConfig, CompiledCall},
+    variables::{Variable, Variables},
+};
 
 /// Error key for a response that meets the error condition.
 pub const EXIT_KEY: &str = "CALLOUT_EXIT_ON_ERROR";
@@ -75,7 +77,7 @@ struct ResponseHandler {
     variables: Variables,
     exit: Option<Exit>,
     /// The data that the expressions read besides the response.
-    needs: Needs,
+    needs: Requirements,
 }
 
 /// When and how to fail the exchange.
@@ -87,7 +89,7 @@ struct Exit {
 }
 
 impl Exit {
-    fn compile(config: &HttpCalloutConfig) -> Result<(Self, Needs), ConfigError> {
+    fn compile(config: &HttpCalloutConfig) -> Result<(Self, Requirements), ConfigError> {
         let condition = config
             .error_condition
             .as_deref()

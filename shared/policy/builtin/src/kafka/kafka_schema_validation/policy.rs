@@ -6,12 +6,16 @@ use tidegate_policy::{
     Phase, PolicyKind, Services,
 };
 
-use super::config::KafkaSchemaValidationConfig;
-use super::registered::{RegistryCache, SchemaLookup};
-use super::schema::Schema;
-use crate::kafka::support::{NamePattern, RecordStep, record_policy};
-use crate::support::schema_registry::unframed;
-use crate::transformation::avro_json::SerializationFormat;
+use super::{
+    config::KafkaSchemaValidationConfig,
+    registered::{RegistryCache, SchemaLookup},
+    schema::Schema,
+};
+use crate::{
+    kafka::support::{NamePattern, RecordStep, record_policy},
+    support::schema_registry::unframed,
+    transformation::avro_json::SerializationFormat,
+};
 
 /// The kind of policy.
 #[derive(Debug)]
@@ -130,7 +134,7 @@ impl RecordStep for Validation {
         let Some(value) = record.value.as_deref().filter(|_| applies) else {
             return KafkaVerdict::Keep;
         };
-        let now_ms = connection.ambient().now_ms();
+        let now_ms = connection.time_and_random().now_ms();
         match self.schemas.check(value, &record.topic, now_ms) {
             Ok(()) => KafkaVerdict::Keep,
             Err(ValidationError::SchemaNotCached) => KafkaVerdict::Undecided,

@@ -125,7 +125,7 @@ impl RegistryCache {
     async fn fetch_pending(&self, api: &ApiInfo, services: &Services) {
         let _guard = self.fetch_lock.lock().await;
         let pending = mem::take(&mut *self.pending.lock());
-        let now_ms = || services.ambient.now_ms();
+        let now_ms = || services.time_and_random.now_ms();
         for id in pending {
             if now_ms() < self.retry_at_ms.load(Ordering::Relaxed) {
                 return;

@@ -1,22 +1,27 @@
 //! Values that follow a schema.
 
-use std::future::{pending, ready};
-use std::rc::Rc;
-use std::sync::Arc;
-use std::sync::atomic::{AtomicU32, AtomicU64, Ordering};
-use std::time::Duration;
+use std::{
+    future::{pending, ready},
+    rc::Rc,
+    sync::{
+        Arc,
+        atomic::{AtomicU32, AtomicU64, Ordering},
+    },
+    time::Duration,
+};
 
 use bytes::Bytes;
 use futures::executor::block_on;
 use serde_json::{Value, json};
-use tidegate_expression::Ambient;
+use tidegate_expression::TimeAndRandom;
 use tidegate_policy::{
     BoxFuture, ContentProvider, KafkaConnection, KafkaRecord, KafkaRecords, KafkaStep,
     KafkaVerdict, Phase, Resource, ResourceError, Resources, Services,
 };
 
-use crate::testing::fakes::FakeTasks;
-use crate::testing::{apply, bind, compile_error, connection, example, record, services};
+use crate::testing::{
+    apply, bind, compile_error, connection, example, fakes::FakeTasks, record, services,
+};
 
 const NAME: &str = "kafka-schema-validation";
 
@@ -190,7 +195,7 @@ fn registry_fetch_times_out() {
 #[derive(Debug)]
 struct Clock(AtomicU64);
 
-impl Ambient for Clock {
+impl TimeAndRandom for Clock {
     fn now_ms(&self) -> u64 {
         self.0.load(Ordering::Relaxed)
     }

@@ -1,7 +1,7 @@
 //! Expression scope of a record: `#message`, in addition to the connection's variables.
 
 use bytes::Bytes;
-use tidegate_expression::{Ambient, Lookup, Scope, Segment, Value, ValueMap, parse_json};
+use tidegate_expression::{Lookup, Scope, Segment, TimeAndRandom, Value, ValueMap, parse_json};
 use tidegate_policy::{KafkaConnection, KafkaRecord};
 
 /// A record on a connection.
@@ -85,8 +85,8 @@ impl Scope for Message<'_> {
         }
     }
 
-    fn ambient(&self) -> &dyn Ambient {
-        self.connection.ambient()
+    fn time_and_random(&self) -> &dyn TimeAndRandom {
+        self.connection.time_and_random()
     }
 }
 

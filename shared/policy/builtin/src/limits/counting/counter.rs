@@ -1,18 +1,20 @@
 //! Counts a request against a limit and decides its outcome.
 
 use http::StatusCode;
-use tidegate_expression::{Needs, Text};
+use tidegate_expression::{Requirements, Text};
 use tidegate_policy::{
-    ConfigError, Decision, Exchange, Failure, LimitRequest, Mode, Outcome, Progress, Services,
-    Take, Window,
+    ConfigError, Decision, Exchange, Failure, LimitCheck, LimitRequest, Mode, Outcome, Progress,
+    Services, Window,
 };
 
-use super::config::WindowConfig;
-use super::headers;
-use super::key::CounterKey;
-use super::number::{Number, is_present};
-use super::period::PeriodUnit;
-use super::sharing::{Sharing, SharingConfig};
+use super::{
+    config::WindowConfig,
+    headers,
+    key::CounterKey,
+    number::{Number, is_present},
+    period::PeriodUnit,
+    sharing::{Sharing, SharingConfig},
+};
 
 /// Names, error keys and messages of one counting policy.
 #[derive(Debug)]
@@ -100,7 +102,7 @@ impl<U: PeriodUnit> CompiledLimit<U> {
         labels: &'static PolicyLabels,
         config: &WindowConfig<U>,
         sharing: &SharingConfig,
-    ) -> Result<(Self, Needs), ConfigError> {
+    ) -> Result<(Self, Requirements), ConfigError> {
         let at = |field: &str| labels.field_path(field);
         let limit = Number::compile(
             config.limit.unwrap_or(0),
@@ -215,8 +217,8 @@ impl<U: PeriodUnit> CompiledLimit<U> {
             unreachable: self.sharing.unreachable,
         });
         match take {
-            Take::Decided(decision) => Progress::Done(finish(exchange, decision)),
-            Take::Waiting(future) => {
+            LimitCheck::Decided(decision) => Progress::Done(finish(exchange, decision)),
+            LimitCheck::Waiting(future) => {
                 Progress::waiting(async move { finish(exchange, future.await) })
             }
         }

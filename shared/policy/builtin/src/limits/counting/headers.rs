@@ -1,10 +1,8 @@
 //! Rate-limit response headers: Gravitee's, and those of draft-ietf-httpapi-ratelimit-headers.
 
-use std::borrow::Cow;
-use std::fmt::Write as _;
+use std::{borrow::Cow, fmt::Write as _};
 
-use http::header::RETRY_AFTER;
-use http::{HeaderName, HeaderValue};
+use http::{HeaderName, HeaderValue, header::RETRY_AFTER};
 use tidegate_expression::Scope as _;
 use tidegate_policy::{Decision, Exchange, Headers, Window};
 
@@ -51,7 +49,7 @@ pub(super) fn set_standard_headers(
     decision: &Decision,
 ) {
     // Use the current time, not the arrival time: reading the body may have taken a while.
-    let now_ms = exchange.ambient().now_ms();
+    let now_ms = exchange.time_and_random().now_ms();
     let headers = &mut exchange.response.headers;
     let name = name(headers, policy);
     let mut item = format!("\"{name}\";q={}", limit.min(NUMBER_MAX));

@@ -3,13 +3,11 @@
 //! Without a custom key, all steps of one policy with the same limit and period share one counter
 //! per plan and subscription, whichever flow they are in.
 
-use std::borrow::Cow;
-use std::net::Ipv6Addr;
+use std::{borrow::Cow, net::Ipv6Addr};
 
 use aws_lc_rs::digest;
-use base64::Engine as _;
-use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-use tidegate_expression::{Needs, Template};
+use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
+use tidegate_expression::{Requirements, Template};
 use tidegate_policy::{ConfigError, Exchange};
 
 use super::counter::PolicyLabels;
@@ -48,8 +46,10 @@ impl CounterKey {
         })
     }
 
-    pub(super) fn needs(&self) -> Needs {
-        self.custom.as_ref().map_or(Needs::NONE, Template::needs)
+    pub(super) fn needs(&self) -> Requirements {
+        self.custom
+            .as_ref()
+            .map_or(Requirements::NONE, Template::needs)
     }
 
     /// Builds the key for this request, usually with one allocation besides those of the

@@ -2,7 +2,7 @@
 
 use std::borrow::Cow;
 
-use tidegate_expression::{Needs, Scope, Template, Value};
+use tidegate_expression::{Requirements, Scope, Template, Value};
 use tidegate_policy::ConfigError;
 
 /// A positive whole number, known at deployment or computed per request.
@@ -38,9 +38,9 @@ impl Number {
             })
     }
 
-    pub(super) fn needs(&self) -> Needs {
+    pub(super) fn needs(&self) -> Requirements {
         match self {
-            Self::Fixed(_) => Needs::NONE,
+            Self::Fixed(_) => Requirements::NONE,
             Self::Computed(template) => template.needs(),
         }
     }

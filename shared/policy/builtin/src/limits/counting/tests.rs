@@ -1,11 +1,13 @@
 //! Tests for sharing modes and the standard headers.
 
-use std::sync::{Arc, Mutex};
-use std::time::Duration;
+use std::{
+    sync::{Arc, Mutex},
+    time::Duration,
+};
 
 use serde_json::{Value, json};
 use tidegate_policy::{
-    Decision, LimitRequest, Limiter, Mode, Outcome, Phase, RateLimitStatus, Services, Take,
+    Decision, LimitCheck, LimitRequest, Limiter, Mode, Outcome, Phase, RateLimitStatus, Services,
     Unreachable,
 };
 
@@ -19,12 +21,12 @@ struct RecordingLimiter {
 }
 
 impl Limiter for RecordingLimiter {
-    fn take(&self, request: &LimitRequest<'_>) -> Take {
+    fn take(&self, request: &LimitRequest<'_>) -> LimitCheck {
         *self.sharing.lock().unwrap() = Some((request.mode, request.unreachable));
-        Take::Decided(self.decision)
+        LimitCheck::Decided(self.decision)
     }
 
-    fn charge(&self, _request: &LimitRequest<'_>) -> Take<Duration> {
+    fn charge(&self, _request: &LimitRequest<'_>) -> LimitCheck<Duration> {
         unreachable!("policies decide before a request goes on")
     }
 }
@@ -162,12 +164,12 @@ fn standard_headers_list_every_limit_that_a_request_meets() {
         is_allowed: false,
         status: Some(RateLimitStatus {
             count: 3,
-            reset_ms: services().ambient.now_ms() + 2_500,
+            reset_ms: services().time_and_random.now_ms() + 2_500,
         }),
     });
     let mut exchange = exchange();
     // Its body has just arrived.
-    exchange.request.timestamp_ms = services.ambient.now_ms() - 20_000;
+    exchange.request.timestamp_ms = services.time_and_random.now_ms() - 20_000;
     for (policy, configuration) in [
         (
             "rate-limit",

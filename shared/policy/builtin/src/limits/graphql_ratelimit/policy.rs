@@ -7,15 +7,18 @@ use tidegate_policy::{
     Outcome, Phase, PolicyKind, Progress, Services,
 };
 
-use super::config::GraphqlRatelimitConfig;
-use super::cost::CostError;
-use super::request::{cost_of_body, cost_of_parameters, is_graphql};
-use crate::limits::counting::{
-    Allowance, CompiledLimit, PolicyLabels, WeightedRequest, WindowConfig,
+use super::{
+    config::GraphqlRatelimitConfig,
+    cost::CostError,
+    request::{cost_of_body, cost_of_parameters, is_graphql},
 };
-use crate::limits::rate_limit::ShortUnit;
-use crate::support::failures::internal_error;
-use crate::support::half::MessageSide;
+use crate::{
+    limits::{
+        counting::{Allowance, CompiledLimit, PolicyLabels, WeightedRequest, WindowConfig},
+        rate_limit::ShortUnit,
+    },
+    support::{failures::internal_error, half::MessageSide},
+};
 
 /// Error key used when one query costs too much.
 pub const MAX_COST_KEY: &str = "GRAPHQL_RATE_LIMIT_REACH_MAX_COST";
@@ -51,7 +54,7 @@ impl PolicyKind for GraphqlRatelimit {
         let (counting, mut needs) = CompiledLimit::compile(&LABELS, &window, &config.sharing())?;
         needs.request_content = true;
         let max = config.max_cost.map_or(0, |max| max.0);
-        let policy = Step {
+        let policy = GraphqlRatelimitStep {
             counting,
             has_headers: config.add_headers,
             cost_max: (max > 0).then_some(max),
@@ -61,13 +64,13 @@ impl PolicyKind for GraphqlRatelimit {
 }
 
 #[derive(Debug)]
-struct Step {
+struct GraphqlRatelimitStep {
     counting: CompiledLimit<ShortUnit>,
     has_headers: bool,
     cost_max: Option<u64>,
 }
 
-impl AsyncPolicy for Step {
+impl AsyncPolicy for GraphqlRatelimitStep {
     fn on_request<'a>(
         &'a self,
         exchange: &'a mut Exchange,
@@ -91,7 +94,7 @@ impl AsyncPolicy for Step {
     }
 }
 
-impl Step {
+impl GraphqlRatelimitStep {
     /// Counts a request with the given cost.
     fn count<'a>(
         &'a self,

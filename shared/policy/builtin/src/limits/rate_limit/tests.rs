@@ -1,12 +1,15 @@
 //! Counting, keys, headers and failures.
 
-use std::sync::{Arc, Mutex};
-use std::time::Duration;
+use std::{
+    sync::{Arc, Mutex},
+    time::Duration,
+};
 
 use futures::executor::block_on;
 use serde_json::{Value, json};
 use tidegate_policy::{
-    Decision, Exchange, LimitRequest, Limiter, Phase, PlanInfo, Services, SubscriptionInfo, Take,
+    Decision, Exchange, LimitCheck, LimitRequest, Limiter, Phase, PlanInfo, Services,
+    SubscriptionInfo,
 };
 
 use crate::testing::{chain, compile_error, example, exchange, failure, run_with, services};
@@ -46,9 +49,9 @@ impl RemoteLimiter {
 }
 
 impl Limiter for RemoteLimiter {
-    fn take(&self, request: &LimitRequest<'_>) -> Take {
+    fn take(&self, request: &LimitRequest<'_>) -> LimitCheck {
         self.keys.lock().unwrap().push(request.key.to_owned());
-        Take::Waiting(Box::pin(async {
+        LimitCheck::Waiting(Box::pin(async {
             Decision {
                 is_allowed: true,
                 status: None,
@@ -56,7 +59,7 @@ impl Limiter for RemoteLimiter {
         }))
     }
 
-    fn charge(&self, _request: &LimitRequest<'_>) -> Take<Duration> {
+    fn charge(&self, _request: &LimitRequest<'_>) -> LimitCheck<Duration> {
         unreachable!("policies decide before a request goes on")
     }
 }

@@ -1,8 +1,7 @@
 //! Compiles and runs the `request-content-limit` policy.
 
-use http::StatusCode;
-use http::header::CONTENT_LENGTH;
-use tidegate_expression::{Needs, Text, Value};
+use http::{StatusCode, header::CONTENT_LENGTH};
+use tidegate_expression::{Requirements, Text, Value};
 use tidegate_policy::{
     BodyLimit, CompileContext, Compiled, ConfigError, Exchange, Failure, InlinePolicy, Outcome,
     Phase, PolicyKind,
@@ -23,7 +22,7 @@ impl PolicyKind for RequestContentLimit {
         let policy = ContentLimit {
             bytes_max: config.limit,
         };
-        Ok(Compiled::inline(policy, Needs::NONE))
+        Ok(Compiled::inline(policy, Requirements::NONE))
     }
 }
 

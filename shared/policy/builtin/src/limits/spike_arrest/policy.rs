@@ -8,8 +8,10 @@ use tidegate_policy::{
 };
 
 use super::config::SpikeArrestConfig;
-use crate::limits::counting::{Allowance, CompiledLimit, PolicyLabels};
-use crate::limits::rate_limit::ShortUnit;
+use crate::limits::{
+    counting::{Allowance, CompiledLimit, PolicyLabels},
+    rate_limit::ShortUnit,
+};
 
 const LABELS: PolicyLabels = PolicyLabels {
     field: "spike",
@@ -44,7 +46,7 @@ impl PolicyKind for SpikeArrest {
         if let Some(allowance) = counting.fixed() {
             counting.check(Slice::of(&allowance).window())?;
         }
-        let policy = Step {
+        let policy = SpikeArrestStep {
             counting,
             has_headers: config.add_headers,
         };
@@ -91,12 +93,12 @@ impl Slice {
 }
 
 #[derive(Debug)]
-struct Step {
+struct SpikeArrestStep {
     counting: CompiledLimit<ShortUnit>,
     has_headers: bool,
 }
 
-impl AsyncPolicy for Step {
+impl AsyncPolicy for SpikeArrestStep {
     fn on_request<'a>(
         &'a self,
         exchange: &'a mut Exchange,
@@ -117,7 +119,7 @@ impl AsyncPolicy for Step {
     }
 }
 
-impl Step {
+impl SpikeArrestStep {
     fn finish(
         &self,
         exchange: &mut Exchange,

@@ -2,7 +2,7 @@
 
 use http::StatusCode;
 use serde_json::Map;
-use tidegate_expression::{EvalCost, Needs, Template};
+use tidegate_expression::{EvalCost, Requirements, Template};
 use tidegate_policy::{
     CompileContext, Compiled, ConfigError, Exchange, Failure, InlinePolicy, Outcome, Phase,
     PolicyKind,
@@ -67,9 +67,9 @@ impl PolicyKind for CloudEvents {
             attributes.push((name.clone(), ConfigError::template(path, source)?));
         }
         // The content is copied, whatever the expressions read.
-        let copying = Needs {
+        let copying = Requirements {
             cost: EvalCost::Linear,
-            ..Needs::NONE
+            ..Requirements::NONE
         };
         let needs = attributes
             .iter()

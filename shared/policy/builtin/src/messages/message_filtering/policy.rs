@@ -1,7 +1,7 @@
 //! Compiles and runs the `message-filtering` policy.
 
 use tidegate_expression::{
-    Ambient, Condition, EvalCost, EvalError, Lookup, Scope, Segment, Template,
+    Condition, EvalCost, EvalError, Lookup, Scope, Segment, Template, TimeAndRandom,
 };
 use tidegate_policy::{
     CompileContext, Compiled, ConfigError, Exchange, InlinePolicy, Outcome, Phase, PolicyKind,
@@ -93,7 +93,7 @@ impl Scope for ConsumerScope<'_> {
         }
     }
 
-    fn ambient(&self) -> &dyn Ambient {
-        self.0.ambient()
+    fn time_and_random(&self) -> &dyn TimeAndRandom {
+        self.0.time_and_random()
     }
 }

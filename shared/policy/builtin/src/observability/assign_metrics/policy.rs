@@ -1,13 +1,12 @@
 //! Compiles and runs the `policy-assign-metrics` policy.
 
-use tidegate_expression::{Needs, Template, Text};
+use tidegate_expression::{Requirements, Template, Text};
 use tidegate_policy::{
     CompileContext, Compiled, ConfigError, Exchange, InlinePolicy, Outcome, Phase, PolicyKind,
 };
 
 use super::config::AssignMetricsConfig;
-use crate::support::failures::internal_error;
-use crate::support::half::WITH_MESSAGES;
+use crate::support::{failures::internal_error, half::WITH_MESSAGES};
 
 /// Maximum number of fields that policies may add to one record.
 pub(crate) const METRICS_MAX: usize = 256;
@@ -22,7 +21,7 @@ impl PolicyKind for AssignMetrics {
     type Config = AssignMetricsConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
-        let mut needs = Needs::NONE;
+        let mut needs = Requirements::NONE;
         let mut metrics = Vec::with_capacity(config.metrics.len());
         for (index, metric) in config.metrics.iter().enumerate() {
             let name = metric.name.trim();

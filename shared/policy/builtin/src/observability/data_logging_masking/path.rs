@@ -9,10 +9,10 @@ const STEPS_MAX: usize = 32;
 
 /// A compiled path.
 #[derive(Debug)]
-pub(super) struct Path(Vec<Step>);
+pub(super) struct Path(Vec<PathSegment>);
 
 #[derive(Debug)]
-enum Step {
+enum PathSegment {
     Field(String),
     Element(usize),
     Wildcard,
@@ -31,14 +31,17 @@ impl Path {
                 return Err(format!("at most {STEPS_MAX} steps"));
             }
             if let Some(after) = rest.strip_prefix("..") {
-                if matches!(steps.last(), Some(Step::Descendants)) || after.is_empty() {
+                if matches!(steps.last(), Some(PathSegment::Descendants)) || after.is_empty() {
                     return Err(expected());
                 }
                 // Allow only one: several would traverse the document many times.
-                if steps.iter().any(|step| matches!(step, Step::Descendants)) {
+                if steps
+                    .iter()
+                    .any(|step| matches!(step, PathSegment::Descendants))
+                {
                     return Err("at most one '..'".to_owned());
                 }
-                steps.push(Step::Descendants);
+                steps.push(PathSegment::Descendants);
                 rest = after;
                 if rest.starts_with('[') {
                     continue;
@@ -56,8 +59,8 @@ impl Path {
             let (name, after) = rest.split_at(length);
             match name {
                 "" => return Err(expected()),
-                "*" => steps.push(Step::Wildcard),
-                name => steps.push(Step::Field(name.to_owned())),
+                "*" => steps.push(PathSegment::Wildcard),
+                name => steps.push(PathSegment::Field(name.to_owned())),
             }
             rest = after;
         }
@@ -72,25 +75,25 @@ impl Path {
 }
 
 /// Parses what follows `[`; returns how long it is with its closing bracket.
-fn bracket(inside: &str) -> Option<(Step, usize)> {
+fn bracket(inside: &str) -> Option<(PathSegment, usize)> {
     for quote in ['\'', '"'] {
         if let Some(text) = inside.strip_prefix(quote) {
             let end = text.find(quote)?;
             let is_closed = text[end + 1..].starts_with(']');
-            return is_closed.then(|| (Step::Field(text[..end].to_owned()), end + 3));
+            return is_closed.then(|| (PathSegment::Field(text[..end].to_owned()), end + 3));
         }
     }
     let end = inside.find(']')?;
     let step = match inside[..end].trim() {
-        "*" => Step::Wildcard,
-        index => Step::Element(index.parse().ok()?),
+        "*" => PathSegment::Wildcard,
+        index => PathSegment::Element(index.parse().ok()?),
     };
     Some((step, end + 1))
 }
 
 /// `changed` holds the addresses of values that were already changed, including their contents.
 fn walk(
-    steps: &[Step],
+    steps: &[PathSegment],
     value: &mut Value,
     changed: &mut HashSet<*const Value>,
     change: &mut dyn FnMut(&mut Value),
@@ -105,27 +108,27 @@ fn walk(
         return;
     };
     match (step, value) {
-        (Step::Field(name), Value::Object(fields)) => {
+        (PathSegment::Field(name), Value::Object(fields)) => {
             if let Some(field) = fields.get_mut(name) {
                 walk(rest, field, changed, change);
             }
         }
-        (Step::Element(index), Value::Array(items)) => {
+        (PathSegment::Element(index), Value::Array(items)) => {
             if let Some(item) = items.get_mut(*index) {
                 walk(rest, item, changed, change);
             }
         }
-        (Step::Wildcard, Value::Object(fields)) => {
+        (PathSegment::Wildcard, Value::Object(fields)) => {
             fields
                 .values_mut()
                 .for_each(|field| walk(rest, field, changed, change));
         }
-        (Step::Wildcard, Value::Array(items)) => {
+        (PathSegment::Wildcard, Value::Array(items)) => {
             items
                 .iter_mut()
                 .for_each(|item| walk(rest, item, changed, change));
         }
-        (Step::Descendants, value) => {
+        (PathSegment::Descendants, value) => {
             walk(rest, value, changed, change);
             match value {
                 Value::Object(fields) => {

@@ -3,14 +3,16 @@
 use std::sync::Arc;
 
 use http::HeaderName;
+use tidegate_expression::Requirements;
 use tidegate_policy::{
-    CompileContext, Compiled, ConfigError, Exchange, InlinePolicy, Needs, Outcome, Phase,
-    PolicyKind,
+    CompileContext, Compiled, ConfigError, Exchange, InlinePolicy, Outcome, Phase, PolicyKind,
 };
 
-use super::config::{BodyRuleConfig, DataLoggingMaskingConfig, MaskedKind};
-use super::mask::{BodyRule, Mask};
-use super::path::Path;
+use super::{
+    config::{BodyRuleConfig, DataLoggingMaskingConfig, MaskedKind},
+    mask::{BodyRule, Mask},
+    path::Path,
+};
 use crate::support::pattern::compile;
 
 /// Default replacement for each masked character.
@@ -49,7 +51,10 @@ impl PolicyKind for DataLoggingMasking {
             headers: headers.into(),
             bodies: bodies.collect::<Result<_, _>>()?,
         };
-        Ok(Compiled::inline(Step(Arc::new(mask)), Needs::NONE))
+        Ok(Compiled::inline(
+            DataLoggingMaskingStep(Arc::new(mask)),
+            Requirements::NONE,
+        ))
     }
 }
 
@@ -96,9 +101,9 @@ fn compile_body(rule: &BodyRuleConfig, rule_path: &str) -> Result<BodyRule, Conf
 }
 
 #[derive(Debug)]
-struct Step(Arc<Mask>);
+struct DataLoggingMaskingStep(Arc<Mask>);
 
-impl Step {
+impl DataLoggingMaskingStep {
     fn register(&self, exchange: &mut Exchange) -> Outcome {
         let mask = Arc::<Mask>::clone(&self.0);
         exchange.reporting_mut().masks.push(mask);
@@ -106,7 +111,7 @@ impl Step {
     }
 }
 
-impl InlinePolicy for Step {
+impl InlinePolicy for DataLoggingMaskingStep {
     fn on_request(&self, exchange: &mut Exchange) -> Outcome {
         self.register(exchange)
     }

@@ -1,7 +1,6 @@
 //! Compiles and runs the `metrics-reporter` policy.
 
-use std::rc::Rc;
-use std::sync::Arc;
+use std::{rc::Rc, sync::Arc};
 
 use bytes::Bytes;
 use tidegate_freemarker::Template;
@@ -10,10 +9,11 @@ use tidegate_policy::{
     Outcome, Phase, PolicyKind, Reporter, Services,
 };
 
-use super::config::MetricsReporterConfig;
-use super::scope::Snapshot;
-use crate::support::freemarker::body_error;
-use crate::support::outbound::{CallConfig, CompiledCall};
+use super::{config::MetricsReporterConfig, scope::Snapshot};
+use crate::support::{
+    freemarker::body_error,
+    outbound::{CallConfig, CompiledCall},
+};
 
 /// The `metrics-reporter` policy.
 #[derive(Debug)]
@@ -40,7 +40,7 @@ impl PolicyKind for MetricsReporter {
         })?;
         let body = Template::compile(&config.body).map_err(body_error)?;
         // Reports never include bodies, whatever the template references.
-        let step = Step {
+        let step = MetricsReporterStep {
             call,
             body: Arc::new(body),
         };
@@ -53,12 +53,12 @@ impl PolicyKind for MetricsReporter {
 }
 
 #[derive(Debug)]
-struct Step {
+struct MetricsReporterStep {
     call: CompiledCall,
     body: Arc<Template>,
 }
 
-impl InlinePolicy for Step {
+impl InlinePolicy for MetricsReporterStep {
     /// A failure to build the report is only logged and does not affect the client's response.
     fn on_response(&self, exchange: &mut Exchange) -> Outcome {
         match self.call.evaluate(exchange) {
@@ -88,7 +88,7 @@ impl Reporter for Report {
     fn report(&self, record: &serde_json::Value, services: &Services) {
         let scope = self
             .snapshot
-            .complete(record, Arc::clone(&services.ambient));
+            .complete(record, Arc::clone(&services.time_and_random));
         let body = match self.body.render(&scope) {
             Ok(body) => body,
             Err(error) => {

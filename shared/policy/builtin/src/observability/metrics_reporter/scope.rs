@@ -1,11 +1,10 @@
 //! Template scope for a finished exchange: its request, response and attributes, and metrics from
 //! the access-log record.
 
-use std::collections::BTreeMap;
-use std::sync::Arc;
+use std::{collections::BTreeMap, sync::Arc};
 
 use serde_json::Value as Json;
-use tidegate_expression::{Ambient, Lookup, Scope, Segment, Text, Value, ValueMap};
+use tidegate_expression::{Lookup, Scope, Segment, Text, TimeAndRandom, Value, ValueMap};
 use tidegate_policy::Exchange;
 
 use crate::support::variables::headers;
@@ -103,7 +102,11 @@ impl Snapshot {
     }
 
     /// Builds the template scope from the completed access-log record.
-    pub(super) fn complete(&self, record: &Json, ambient: Arc<dyn Ambient>) -> ReportScope {
+    pub(super) fn complete(
+        &self,
+        record: &Json,
+        time_and_random: Arc<dyn TimeAndRandom>,
+    ) -> ReportScope {
         let field = |name: &str| record.get(name).map_or(Value::Null, Value::from);
         let mut metrics = self.metrics.clone();
         for (name, recorded) in METRICS {
@@ -142,7 +145,7 @@ impl Snapshot {
             request: request.into(),
             response: response.into(),
             context: self.context.clone(),
-            ambient,
+            time_and_random,
         }
     }
 }
@@ -189,7 +192,7 @@ pub(super) struct ReportScope {
     request: Value,
     response: Value,
     context: Value,
-    ambient: Arc<dyn Ambient>,
+    time_and_random: Arc<dyn TimeAndRandom>,
 }
 
 impl Scope for ReportScope {
@@ -203,7 +206,7 @@ impl Scope for ReportScope {
         Lookup::found(value.clone(), 0)
     }
 
-    fn ambient(&self) -> &dyn Ambient {
-        &*self.ambient
+    fn time_and_random(&self) -> &dyn TimeAndRandom {
+        &*self.time_and_random
     }
 }

@@ -1,8 +1,6 @@
 //! Compiles and runs the `cache` policy.
 
-use std::fmt::Write as _;
-use std::sync::Arc;
-use std::time::Duration;
+use std::{fmt::Write as _, sync::Arc, time::Duration};
 
 use http::{HeaderName, Method, StatusCode};
 use tidegate_expression::{Template, Text};
@@ -11,9 +9,11 @@ use tidegate_policy::{
     Outcome, Phase, PolicyKind, Progress, Services,
 };
 
-use super::action::{Action, take_action};
-use super::config::{CacheConfig, CacheScope};
-use super::lookup::{CacheRules, Lookup};
+use super::{
+    action::{Action, take_action},
+    config::{CacheConfig, CacheScope},
+    lookup::{CacheRules, Lookup},
+};
 
 const FORWARDED_HOST: HeaderName = HeaderName::from_static("x-forwarded-host");
 const TIME_TO_LIVE_SECONDS: u64 = 600;
@@ -56,7 +56,7 @@ impl PolicyKind for Cache {
         needs.response_content = false;
         let seconds = config.time_to_live_seconds;
         let seconds = seconds.map_or(TIME_TO_LIVE_SECONDS, |seconds| seconds.0);
-        let step = Step {
+        let step = CacheStep {
             resource,
             key,
             methods: methods(config.methods.as_deref())?,
@@ -90,7 +90,7 @@ fn methods(names: Option<&[String]>) -> Result<Box<[Method]>, ConfigError> {
 }
 
 #[derive(Debug)]
-struct Step {
+struct CacheStep {
     resource: Template,
     key: Option<Template>,
     methods: Box<[Method]>,
@@ -98,7 +98,7 @@ struct Step {
     rules: Arc<CacheRules>,
 }
 
-impl AsyncPolicy for Step {
+impl AsyncPolicy for CacheStep {
     fn on_request<'a>(
         &'a self,
         exchange: &'a mut Exchange,
@@ -123,7 +123,7 @@ impl AsyncPolicy for Step {
     }
 }
 
-impl Step {
+impl CacheStep {
     fn lookup(&self, exchange: &Exchange, is_refresh: bool) -> Result<Option<Lookup>, String> {
         let name = self
             .resource

@@ -1,20 +1,20 @@
 //! Compiles and runs the `policy-circuit-breaker` policy.
 
-use std::borrow::Cow;
-use std::time::Duration;
+use std::{borrow::Cow, time::Duration};
 
 use http::StatusCode;
 use parking_lot::Mutex;
-use tidegate_expression::{Needs, Template, Text};
+use tidegate_expression::{Requirements, Template, Text};
 use tidegate_policy::{
     BoxFuture, CompileContext, Compiled, ConfigError, Exchange, Failure, Interceptor, Invocation,
     Phase, PolicyKind, Services,
 };
 
-use super::circuit::{CallOutcome, Circuit, Permit, Thresholds};
-use super::config::CircuitBreakerConfig;
-use crate::routing::intercept::around_call;
-use crate::support::number::WholeNumber;
+use super::{
+    circuit::{CallOutcome, Circuit, Permit, Thresholds},
+    config::CircuitBreakerConfig,
+};
+use crate::{routing::intercept::around_call, support::number::WholeNumber};
 
 /// Error key for an open circuit.
 pub const OPEN_KEY: &str = "CIRCUIT_BREAKER_OPEN_STATE";
@@ -67,7 +67,9 @@ impl PolicyKind for CircuitBreaker {
             .filter(|url| !url.trim().is_empty())
             .map(|url| ConfigError::template("redirectToURL", url))
             .transpose()?;
-        let needs = redirect.as_ref().map_or(Needs::NONE, Template::needs);
+        let needs = redirect
+            .as_ref()
+            .map_or(Requirements::NONE, Template::needs);
         let breaker = Breaker {
             circuit: Mutex::new(Circuit::new(thresholds)),
             slow_threshold: Duration::from_millis(slow_ms),
@@ -108,7 +110,7 @@ impl Interceptor for Breaker {
         inner: &'a mut dyn Invocation,
     ) -> BoxFuture<'a, Result<(), Box<Failure>>> {
         Box::pin(async move {
-            let started = services.ambient.nanos();
+            let started = services.time_and_random.nanos();
             let permit = self.circuit.lock().try_acquire(started);
             let Some(permit) = permit else {
                 self.redirect(exchange, services).await?;
@@ -126,7 +128,7 @@ impl Interceptor for Breaker {
                 // recording a result.
                 return result;
             }
-            let now = services.ambient.nanos();
+            let now = services.time_and_random.nanos();
             permit.record(
                 CallOutcome {
                     is_failed: result.is_err() || exchange.response.status.is_server_error(),

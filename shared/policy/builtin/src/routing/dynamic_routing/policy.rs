@@ -2,16 +2,18 @@
 
 use http::StatusCode;
 use percent_encoding::percent_decode_str;
-use tidegate_expression::{Needs, Template, Value};
+use tidegate_expression::{Requirements, Template, Value};
 use tidegate_policy::{
     CompileContext, Compiled, ConfigError, Exchange, Failure, InlinePolicy, Outcome, Phase,
     PolicyKind,
 };
 
 use super::config::DynamicRoutingConfig;
-use crate::support::failures::internal_error;
-use crate::support::outbound::encoded_url;
-use crate::support::pattern::{Groups, PathPattern};
+use crate::support::{
+    failures::internal_error,
+    outbound::encoded_url,
+    pattern::{Groups, PathPattern},
+};
 
 /// The `dynamic-routing` policy.
 #[derive(Debug)]
@@ -23,7 +25,7 @@ impl PolicyKind for DynamicRouting {
     type Config = DynamicRoutingConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
-        let mut needs = Needs::NONE;
+        let mut needs = Requirements::NONE;
         let mut rules = Vec::with_capacity(config.rules.len());
         for (index, rule) in config.rules.iter().enumerate() {
             let path = format!("rules[{index}].pattern");

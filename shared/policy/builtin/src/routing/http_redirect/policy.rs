@@ -1,18 +1,19 @@
 //! Compiles and runs the `http-redirect` policy.
 
 use bytes::Bytes;
-use http::header::LOCATION;
-use http::{HeaderMap, HeaderValue, StatusCode};
-use tidegate_expression::{Needs, Template};
+use http::{HeaderMap, HeaderValue, StatusCode, header::LOCATION};
+use tidegate_expression::{Requirements, Template};
 use tidegate_policy::{
     CompileContext, Compiled, ConfigError, Exchange, InlinePolicy, Outcome, Phase, PolicyKind,
     Response,
 };
 
 use super::config::HttpRedirectConfig;
-use crate::support::failures::internal_error;
-use crate::support::outbound::encoded_url;
-use crate::support::pattern::{Groups, PathPattern};
+use crate::support::{
+    failures::internal_error,
+    outbound::encoded_url,
+    pattern::{Groups, PathPattern},
+};
 
 /// The `http-redirect` policy.
 #[derive(Debug)]
@@ -24,7 +25,7 @@ impl PolicyKind for HttpRedirect {
     type Config = HttpRedirectConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
-        let mut needs = Needs::NONE;
+        let mut needs = Requirements::NONE;
         let mut rules = Vec::with_capacity(config.rules.len());
         for (index, rule) in config.rules.iter().enumerate() {
             let field_path = |field: &str| format!("rules[{index}].{field}");

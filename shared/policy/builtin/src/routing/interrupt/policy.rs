@@ -1,7 +1,7 @@
 //! Compiles and runs the `policy-interrupt` policy.
 
 use http::StatusCode;
-use tidegate_expression::{Needs, Template, Text, Value};
+use tidegate_expression::{Requirements, Template, Text, Value};
 use tidegate_policy::{
     CompileContext, Compiled, ConfigError, Exchange, Failure, InlinePolicy, Outcome, Phase,
     PolicyKind,
@@ -19,7 +19,7 @@ impl PolicyKind for Interrupt {
     type Config = InterruptConfig;
 
     fn compile(config: Self::Config, ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
-        let mut needs = Needs::NONE;
+        let mut needs = Requirements::NONE;
         let mut variables = Vec::with_capacity(config.variables.len());
         for (index, variable) in config.variables.iter().enumerate() {
             let Some(value) = &variable.value else {
@@ -50,7 +50,7 @@ impl PolicyKind for Interrupt {
             }
         };
         if phase != ctx.phase {
-            return Ok(Compiled::inline(NoOp, Needs::NONE));
+            return Ok(Compiled::inline(NoOp, Requirements::NONE));
         }
         let policy = Interruption {
             status,

@@ -2,9 +2,10 @@
 
 use std::time::Duration;
 
+use tidegate_expression::Requirements;
 use tidegate_policy::{
-    AsyncPolicy, CompileContext, Compiled, ConfigError, Exchange, Needs, Outcome, Phase,
-    PolicyKind, Progress, Services,
+    AsyncPolicy, CompileContext, Compiled, ConfigError, Exchange, Outcome, Phase, PolicyKind,
+    Progress, Services,
 };
 
 use super::config::{LatencyConfig, LatencyUnit};
@@ -38,7 +39,7 @@ impl PolicyKind for Latency {
                 "at most an hour",
             ));
         }
-        Ok(Compiled::asynchronous(Wait(time), Needs::NONE))
+        Ok(Compiled::asynchronous(Wait(time), Requirements::NONE))
     }
 }
 

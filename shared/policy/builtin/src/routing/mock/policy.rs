@@ -3,9 +3,8 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
-use http::header::CONTENT_TYPE;
-use http::{HeaderMap, HeaderValue, StatusCode};
-use tidegate_expression::{Needs, Template};
+use http::{HeaderMap, HeaderValue, StatusCode, header::CONTENT_TYPE};
+use tidegate_expression::{Requirements, Template};
 use tidegate_policy::{
     CompileContext, Compiled, ConfigError, Exchange, Failure, InlinePolicy, Invoker, MockResponse,
     Outcome, Phase, PolicyKind, Responder,
@@ -53,7 +52,7 @@ struct MockResponder {
     status: StatusCode,
     headers: Box<[CompiledHeader]>,
     content: Content,
-    needs: Needs,
+    needs: Requirements,
 }
 
 #[derive(Debug)]
@@ -73,7 +72,7 @@ impl InlinePolicy for MockStep {
 }
 
 impl Responder for MockResponder {
-    fn needs(&self) -> Needs {
+    fn needs(&self) -> Requirements {
         self.needs
     }
 

@@ -4,15 +4,14 @@ use std::time::Duration;
 
 use futures::future::{Either, select};
 use http::StatusCode;
-use tidegate_expression::{Condition, Needs};
+use tidegate_expression::{Condition, Requirements};
 use tidegate_policy::{
     BoxFuture, CompileContext, Compiled, ConfigError, Exchange, Failure, Interceptor, Invocation,
     Phase, PolicyKind, Services,
 };
 
 use super::config::RetryConfig;
-use crate::routing::intercept::around_call;
-use crate::support::number::WholeNumber;
+use crate::{routing::intercept::around_call, support::number::WholeNumber};
 
 /// Maximum number of retries.
 const RETRIES_MAX: u64 = 100;
@@ -34,10 +33,10 @@ impl PolicyKind for Retry {
             return Err(ConfigError::new("condition", "\"\"", "a condition"));
         }
         let condition = ConfigError::condition("condition", &config.condition)?;
-        let needs = Needs {
+        let needs = Requirements {
             // The body is sent with each call.
             request_content: true,
-            ..Needs::NONE
+            ..Requirements::NONE
         };
         let interceptor = RetryInterceptor {
             condition,

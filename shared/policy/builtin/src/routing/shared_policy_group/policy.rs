@@ -4,10 +4,11 @@ use std::sync::Arc;
 
 use futures::FutureExt as _;
 use http::StatusCode;
+use tidegate_expression::Requirements;
 use tidegate_model::asset::{GroupPhase, SharedPolicyGroup};
 use tidegate_policy::{
     AsyncPolicy, BindError, Chain, CompileContext, Compiled, CompiledPolicy, ConfigError, Exchange,
-    Failure, KafkaConnection, KafkaPolicy, KafkaStep, Needs, Outcome, Phase, PolicyKind, Progress,
+    Failure, KafkaConnection, KafkaPolicy, KafkaStep, Outcome, Phase, PolicyKind, Progress,
     Services,
 };
 
@@ -54,7 +55,7 @@ impl PolicyKind for SharedPolicyGroupPolicy {
             let expected = "the id or cross id of a shared policy group";
             return Err(ConfigError::new("sharedPolicyGroupId", id, expected));
         }
-        Ok(Compiled::asynchronous(UnresolvedGroup, Needs::NONE))
+        Ok(Compiled::asynchronous(UnresolvedGroup, Requirements::NONE))
     }
 }
 
@@ -86,7 +87,7 @@ impl Group {
             let mut policies = chain.steps().iter().map(|step| &step.policy);
             policies.all(predicate)
         };
-        let is_inline = chain.needs() == Needs::NONE
+        let is_inline = chain.needs() == Requirements::NONE
             && all_steps(|policy| matches!(policy, CompiledPolicy::Inline(_)));
         let is_for_kafka = all_steps(|policy| matches!(policy, CompiledPolicy::Kafka(_)));
         let group = Arc::new(Self { chain, is_inline });

@@ -1,21 +1,26 @@
 //! Compiles and runs the `traffic-shadowing` policy.
 
-use std::rc::Rc;
-use std::sync::Arc;
+use std::{rc::Rc, sync::Arc};
 
 use bytes::Bytes;
-use http::header::{CONNECTION, CONTENT_LENGTH, HOST, TRANSFER_ENCODING, UPGRADE};
-use http::{Method, Uri};
-use tidegate_expression::{Needs, Template, Text, Value};
+use http::{
+    Method, Uri,
+    header::{CONNECTION, CONTENT_LENGTH, HOST, TRANSFER_ENCODING, UPGRADE},
+};
+use tidegate_expression::{Requirements, Template, Text, Value};
 use tidegate_policy::{
     BoxFuture, CallOptions, CompileContext, Compiled, ConfigError, Exchange, Failure, Interceptor,
     Invocation, OutboundCall, Phase, PolicyKind, Services,
 };
 
 use super::config::TrafficShadowingConfig;
-use crate::routing::intercept::around_call;
-use crate::support::header::{CompiledHeader, compile_headers};
-use crate::support::outbound::{absolute, encoded_url};
+use crate::{
+    routing::intercept::around_call,
+    support::{
+        header::{CompiledHeader, compile_headers},
+        outbound::{absolute, encoded_url},
+    },
+};
 
 /// The `traffic-shadowing` policy.
 #[derive(Debug)]
@@ -51,7 +56,7 @@ struct Shadow {
     target: Template,
     headers: Box<[CompiledHeader]>,
     /// The data that the expressions in target and headers read.
-    needs: Needs,
+    needs: Requirements,
     options: Arc<CallOptions>,
 }
 

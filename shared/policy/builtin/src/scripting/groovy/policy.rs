@@ -1,8 +1,9 @@
 //! Compiles the `groovy` policy.
 
 use http::StatusCode;
+use tidegate_expression::Requirements;
 use tidegate_policy::{
-    CompileContext, Compiled, ConfigError, Exchange, Failure, InlinePolicy, Needs, Outcome, Phase,
+    CompileContext, Compiled, ConfigError, Exchange, Failure, InlinePolicy, Outcome, Phase,
     PolicyKind,
 };
 
@@ -18,7 +19,7 @@ impl PolicyKind for Groovy {
     type Config = GroovyConfig;
 
     fn compile(_config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
-        Ok(Compiled::inline(Unsupported, Needs::NONE))
+        Ok(Compiled::inline(Unsupported, Requirements::NONE))
     }
 
     fn undeployable(config: &Self::Config) -> Option<ConfigError> {

@@ -5,17 +5,18 @@
 //! never poll the interrupt handler; `threads` deals with those. The engine has no modules, files
 //! or sockets.
 
-use std::cell::{Cell, OnceCell};
-use std::rc::Rc;
-use std::sync::Arc;
-use std::time::Duration;
+use std::{
+    cell::{Cell, OnceCell},
+    rc::Rc,
+    sync::Arc,
+    time::Duration,
+};
 
-use rquickjs::context::EvalOptions;
 use rquickjs::{
     CatchResultExt, CaughtError, Context, Ctx, Exception, Function, Object, Runtime, Value,
+    context::EvalOptions,
 };
-use tidegate_expression::Ambient;
-use tidegate_expression::limits::TEXT_BYTES_MAX;
+use tidegate_expression::{TimeAndRandom, limits::TEXT_BYTES_MAX};
 use tidegate_pattern::{Pattern, ReplaceError};
 
 /// Maximum memory of a script in bytes, including its data.
@@ -73,13 +74,17 @@ pub(super) fn run(
     prelude: &str,
     script: &str,
     input: &str,
-    ambient: &Arc<dyn Ambient>,
+    time_and_random: &Arc<dyn TimeAndRandom>,
 ) -> Result<RunOutcome, String> {
     let calls = Rc::new(OnceCell::new());
     let must_stop: MustStop = {
-        let (calls, ambient, started) = (Rc::clone(&calls), Arc::clone(ambient), ambient.nanos());
+        let (calls, time_and_random, started) = (
+            Rc::clone(&calls),
+            Arc::clone(time_and_random),
+            time_and_random.nanos(),
+        );
         Rc::new(move || {
-            let elapsed = Duration::from_nanos(ambient.nanos().saturating_sub(started));
+            let elapsed = Duration::from_nanos(time_and_random.nanos().saturating_sub(started));
             calls.get().is_some() || elapsed > TIME_MAX
         })
     };

@@ -10,7 +10,7 @@ use futures::future::join_all;
 use http::Method;
 use serde::Deserialize;
 use serde_json::{Value as Json, json};
-use tidegate_expression::Ambient;
+use tidegate_expression::TimeAndRandom;
 use tidegate_policy::{CallError, OutboundCall, Services};
 
 use super::data::{headers, parsed};
@@ -58,10 +58,10 @@ struct Completed {
 }
 
 impl Replay {
-    pub(super) fn new(ambient: &dyn Ambient) -> Self {
+    pub(super) fn new(time_and_random: &dyn TimeAndRandom) -> Self {
         Self {
-            seed: ambient.random(),
-            started_ms: ambient.now_ms(),
+            seed: time_and_random.random(),
+            started_ms: time_and_random.now_ms(),
             completed: Vec::new(),
         }
     }
@@ -83,7 +83,7 @@ impl Replay {
         let sending = calls.into_iter().map(|call| async {
             Completed {
                 response: services.http.send(call).await,
-                ended_ms: services.ambient.now_ms(),
+                ended_ms: services.time_and_random.now_ms(),
             }
         });
         self.completed.extend(join_all(sending).await);
@@ -123,8 +123,7 @@ mod tests {
     use tidegate_policy::{Exchange, Outcome, Phase};
 
     use super::*;
-    use crate::testing::fakes::FakeHttp;
-    use crate::testing::{exchange, failure, run_with, services};
+    use crate::testing::{exchange, failure, fakes::FakeHttp, run_with, services};
 
     fn run(script: &str, http: &Rc<FakeHttp>) -> (Outcome, Exchange) {
         let (mut services, mut exchange) = (services(), exchange());

@@ -4,10 +4,10 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use http::StatusCode;
-use tidegate_expression::Text;
+use tidegate_expression::{Requirements, Text};
 use tidegate_policy::{
-    CompileContext, Compiled, ConfigError, Exchange, Failure, Needs, Outcome, Phase, PolicyKind,
-    Progress, Services,
+    CompileContext, Compiled, ConfigError, Exchange, Failure, Outcome, Phase, PolicyKind, Progress,
+    Services,
 };
 
 use super::{
@@ -57,7 +57,7 @@ impl PolicyKind for Javascript {
         };
         let needs = match reads_content {
             true => MessageSide::needs_in(ctx.phase),
-            false => Needs::NONE,
+            false => Requirements::NONE,
         };
         Ok(on_either_half(Scripts { head, body }, needs))
     }
@@ -161,15 +161,17 @@ async fn run(
     exchange: &mut Exchange,
     services: &Services,
 ) -> Result<Option<String>, Outcome> {
-    let mut replay = Replay::new(&*services.ambient);
+    let mut replay = Replay::new(&*services.time_and_random);
     let changes = loop {
         let input = Input::of(exchange, script, &replay);
         match run_once(script, input, services)
             .await
             .map_err(script_failure)?
         {
-            Step::Finished(changes) => break changes,
-            Step::Suspended(calls) => replay.send(calls, services).await.map_err(script_failure)?,
+            ScriptOutcome::Finished(changes) => break changes,
+            ScriptOutcome::Suspended(calls) => {
+                replay.send(calls, services).await.map_err(script_failure)?
+            }
         }
     };
     changes.apply(exchange).map_err(script_failure)?;
@@ -182,22 +184,28 @@ async fn run(
 }
 
 /// The parsed [`RunOutcome`] of a run.
-enum Step {
+enum ScriptOutcome {
     Finished(Box<Changes>),
     Suspended(Vec<http_client::Call>),
 }
 
 /// Runs a script on another thread, until it finishes or waits for HTTP calls.
-async fn run_once(script: &Arc<Script>, input: Input, services: &Services) -> Result<Step, String> {
-    let (script, ambient) = (Arc::clone(script), Arc::clone(&services.ambient));
+async fn run_once(
+    script: &Arc<Script>,
+    input: Input,
+    services: &Services,
+) -> Result<ScriptOutcome, String> {
+    let (script, time_and_random) = (Arc::clone(script), Arc::clone(&services.time_and_random));
     let running = services.run_script(move || {
         let (abandoned, input) = (Arc::clone(&script.abandoned), input.write());
-        let run = move || engine::run(&script.prelude, &script.text, &input, &ambient);
+        let run = move || engine::run(&script.prelude, &script.text, &input, &time_and_random);
         let outcome = THREADS.run(&abandoned, run);
         match outcome.map_err(|offload_error| offload_error.to_string())?? {
-            RunOutcome::Finished(json) => Changes::parse(&json).map(Box::new).map(Step::Finished),
+            RunOutcome::Finished(json) => Changes::parse(&json)
+                .map(Box::new)
+                .map(ScriptOutcome::Finished),
             RunOutcome::Suspended(json) => serde_json::from_str(&json)
-                .map(Step::Suspended)
+                .map(ScriptOutcome::Suspended)
                 .map_err(|error| error.to_string()),
         }
     });

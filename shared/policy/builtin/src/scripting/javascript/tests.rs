@@ -1,15 +1,18 @@
 //! Tests for script input, changes and limits.
 
-use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{
+    Arc,
+    atomic::{AtomicU64, Ordering},
+};
 
 use serde_json::json;
-use tidegate_expression::Ambient;
+use tidegate_expression::TimeAndRandom;
 use tidegate_policy::{Exchange, Outcome, Phase, Query, Services};
 
 use super::engine;
-use crate::testing::fakes::BusyThreads;
-use crate::testing::{compile, compile_error, example, exchange, failure, run, run_with, services};
+use crate::testing::{
+    compile, compile_error, example, exchange, failure, fakes::BusyThreads, run, run_with, services,
+};
 
 fn on_request(script: &str, exchange: &mut Exchange) -> Outcome {
     let configuration = json!({"onRequestScript": script});
@@ -163,7 +166,7 @@ fn nothing_survives_a_run() {
 #[derive(Debug, Default)]
 struct Ticking(AtomicU64);
 
-impl Ambient for Ticking {
+impl TimeAndRandom for Ticking {
     fn now_ms(&self) -> u64 {
         0
     }
@@ -180,7 +183,7 @@ impl Ambient for Ticking {
 #[test]
 fn scripts_that_throw_or_take_too_much_fail_the_request() {
     let mut services = services();
-    services.ambient = Arc::new(Ticking::default());
+    services.time_and_random = Arc::new(Ticking::default());
     for script in [
         "throw new Error('no')",
         "nothing.at.all",

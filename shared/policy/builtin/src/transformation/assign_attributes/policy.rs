@@ -1,13 +1,12 @@
 //! Compiles and runs the `policy-assign-attributes` policy.
 
-use tidegate_expression::{Needs, Template, Text, Value};
+use tidegate_expression::{Requirements, Template, Text, Value};
 use tidegate_policy::{
     CompileContext, Compiled, ConfigError, Exchange, InlinePolicy, Outcome, Phase, PolicyKind,
 };
 
 use super::config::AssignAttributesConfig;
-use crate::support::failures::internal_error;
-use crate::support::half::WITH_MESSAGES;
+use crate::support::{failures::internal_error, half::WITH_MESSAGES};
 
 /// The `policy-assign-attributes` policy.
 #[derive(Debug)]
@@ -19,7 +18,7 @@ impl PolicyKind for AssignAttributes {
     type Config = AssignAttributesConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
-        let mut needs = Needs::NONE;
+        let mut needs = Requirements::NONE;
         let mut attributes = Vec::with_capacity(config.attributes.len());
         for (index, attribute) in config.attributes.iter().enumerate() {
             let name = attribute.name.trim();

@@ -9,8 +9,10 @@ use tidegate_policy::{
 };
 
 use super::config::AssignContentConfig;
-use crate::support::freemarker::body_error;
-use crate::support::half::{MessageSide, WITH_MESSAGES};
+use crate::support::{
+    freemarker::body_error,
+    half::{MessageSide, WITH_MESSAGES},
+};
 
 /// The `policy-assign-content` policy.
 #[derive(Debug)]
@@ -24,7 +26,7 @@ impl PolicyKind for AssignContent {
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
         let template = Template::compile(&config.body).map_err(body_error)?;
         let needs = template.needs();
-        Ok(Compiled::inline(Step(template), needs))
+        Ok(Compiled::inline(AssignContentStep(template), needs))
     }
 
     fn undeployable(config: &Self::Config) -> Option<ConfigError> {
@@ -33,9 +35,9 @@ impl PolicyKind for AssignContent {
 }
 
 #[derive(Debug)]
-struct Step(Template);
+struct AssignContentStep(Template);
 
-impl Step {
+impl AssignContentStep {
     fn apply(&self, exchange: &mut Exchange, half: MessageSide) -> Outcome {
         match self.0.render(exchange) {
             Ok(text) => {
@@ -51,7 +53,7 @@ impl Step {
     }
 }
 
-impl InlinePolicy for Step {
+impl InlinePolicy for AssignContentStep {
     fn on_request(&self, exchange: &mut Exchange) -> Outcome {
         self.apply(exchange, MessageSide::Request)
     }

@@ -42,7 +42,7 @@ impl PolicyKind for AvroJson {
                     .with_subject(config.subject.as_deref())
             }
         };
-        let step = Step {
+        let step = AvroJsonStep {
             schema,
             conversion: config.conversion,
         };
@@ -76,12 +76,12 @@ impl PolicyKind for AvroJson {
 }
 
 #[derive(Debug)]
-struct Step {
+struct AvroJsonStep {
     schema: DataSchema<Schema>,
     conversion: AvroConversion,
 }
 
-impl Conversion for Step {
+impl Conversion for AvroJsonStep {
     const FAILURE_KEY: &'static str = FAILURE_KEY;
     const FAILURE_MESSAGE: &'static str = "Unable to transform the Avro content";
 

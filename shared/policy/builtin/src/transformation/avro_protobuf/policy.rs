@@ -42,7 +42,7 @@ impl PolicyKind for AvroProtobuf {
 
     fn compile(config: Self::Config, ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
         let outputs_protobuf = config.conversion == AvroProtobufConversion::AvroToProtobuf;
-        let step = Step {
+        let step = AvroProtobufStep {
             avro: schema(&config.avro, "avro", !outputs_protobuf)?,
             protobuf: schema(&config.protobuf, "protobuf", outputs_protobuf)?,
             conversion: config.conversion,
@@ -102,13 +102,13 @@ fn schema<S: RegisteredSchema>(
 }
 
 #[derive(Debug)]
-struct Step {
+struct AvroProtobufStep {
     avro: DataSchema<avro::Schema>,
     protobuf: DataSchema<protobuf_json::Schema>,
     conversion: AvroProtobufConversion,
 }
 
-impl Conversion for Step {
+impl Conversion for AvroProtobufStep {
     const FAILURE_KEY: &'static str = FAILURE_KEY;
     const FAILURE_MESSAGE: &'static str = "Unable to transform the content";
 

@@ -1,8 +1,8 @@
 //! Compiles and runs the `custom-query-parameters-parser` policy.
 
+use tidegate_expression::Requirements;
 use tidegate_policy::{
-    CompileContext, Compiled, ConfigError, Exchange, InlinePolicy, Needs, Outcome, Phase,
-    PolicyKind,
+    CompileContext, Compiled, ConfigError, Exchange, InlinePolicy, Outcome, Phase, PolicyKind,
 };
 
 use super::config::CustomQueryParametersParserConfig;
@@ -17,7 +17,7 @@ impl PolicyKind for CustomQueryParametersParser {
     type Config = CustomQueryParametersParserConfig;
 
     fn compile(_config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
-        Ok(Compiled::inline(Parser, Needs::NONE))
+        Ok(Compiled::inline(Parser, Requirements::NONE))
     }
 }
 

@@ -1,13 +1,11 @@
 //! Compiles and runs the `json-to-json` policy.
 
-use std::borrow::Cow;
-use std::sync::Arc;
+use std::{borrow::Cow, sync::Arc};
 
 use bytes::Bytes;
 use http::{HeaderValue, StatusCode};
 use tidegate_expression::Template;
-use tidegate_jolt::limits::WORK_MAX;
-use tidegate_jolt::{TransformError, Transformation};
+use tidegate_jolt::{TransformError, Transformation, limits::WORK_MAX};
 use tidegate_policy::{
     CompileContext, Compiled, ConfigError, CostEstimate, Exchange, Failure, Outcome, Phase,
     PolicyKind, Progress, Services,
@@ -49,7 +47,7 @@ impl PolicyKind for JsonToJson {
             }
             None => Specification::Computed(template),
         };
-        let policy = Step {
+        let policy = JsonToJsonStep {
             specification,
             sets_content_type: config.override_content_type.unwrap_or(true),
         };
@@ -68,7 +66,7 @@ fn compile(text: &str) -> Result<Transformation, tidegate_jolt::CompileError> {
 }
 
 #[derive(Debug)]
-struct Step {
+struct JsonToJsonStep {
     specification: Specification,
     sets_content_type: bool,
 }
@@ -80,7 +78,7 @@ enum Specification {
     Computed(Template),
 }
 
-impl EitherHalf for Step {
+impl EitherHalf for JsonToJsonStep {
     fn run<'a>(
         &'a self,
         half: MessageSide,

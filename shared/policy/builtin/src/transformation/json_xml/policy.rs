@@ -9,10 +9,11 @@ use tidegate_policy::{
     PolicyKind, Progress, Services,
 };
 
-use super::config::JsonXmlConfig;
-use super::write;
-use crate::support::failures::internal_error;
-use crate::support::half::{EitherHalf, MessageSide, WITH_MESSAGES, on_either_half};
+use super::{config::JsonXmlConfig, write};
+use crate::support::{
+    failures::internal_error,
+    half::{EitherHalf, MessageSide, WITH_MESSAGES, on_either_half},
+};
 
 /// Error key for a body that is not a JSON object or cannot be represented as XML.
 pub const FAILURE_KEY: &str = "JSON_INVALID_PAYLOAD";
@@ -36,17 +37,17 @@ impl PolicyKind for JsonXml {
                 expected,
             ));
         }
-        let step = Step { root: root.into() };
+        let step = JsonXmlStep { root: root.into() };
         Ok(on_either_half(step, MessageSide::needs_in(ctx.phase)))
     }
 }
 
 #[derive(Debug)]
-struct Step {
+struct JsonXmlStep {
     root: Arc<str>,
 }
 
-impl EitherHalf for Step {
+impl EitherHalf for JsonXmlStep {
     fn run<'a>(
         &'a self,
         half: MessageSide,

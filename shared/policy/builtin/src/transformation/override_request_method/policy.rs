@@ -1,10 +1,9 @@
 //! Compiles and runs the `policy-override-request-method` policy.
 
 use http::Method;
-use tidegate_expression::Text;
+use tidegate_expression::{Requirements, Text};
 use tidegate_policy::{
-    CompileContext, Compiled, ConfigError, Exchange, InlinePolicy, Needs, Outcome, Phase,
-    PolicyKind,
+    CompileContext, Compiled, ConfigError, Exchange, InlinePolicy, Outcome, Phase, PolicyKind,
 };
 
 use super::config::OverrideRequestMethodConfig;
@@ -26,7 +25,7 @@ impl PolicyKind for OverrideRequestMethod {
         match Method::from_bytes(method.as_bytes()) {
             Ok(parsed) if parsed != Method::CONNECT => {
                 let policy = Override(Text::from(method));
-                Ok(Compiled::inline(policy, Needs::NONE))
+                Ok(Compiled::inline(policy, Requirements::NONE))
             }
             _ => Err(ConfigError::new(
                 "method",

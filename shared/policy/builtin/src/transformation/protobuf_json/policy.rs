@@ -103,7 +103,7 @@ impl PolicyKind for ProtobufJson {
                 schema.with_subject(registry.subject.as_deref())
             }
         };
-        let step = Step {
+        let step = ProtobufJsonStep {
             schema,
             conversion: config.conversion,
             json: config.json,
@@ -131,13 +131,13 @@ impl PolicyKind for ProtobufJson {
 }
 
 #[derive(Debug)]
-struct Step {
+struct ProtobufJsonStep {
     schema: DataSchema<Schema>,
     conversion: ProtobufConversion,
     json: JsonOptions,
 }
 
-impl Conversion for Step {
+impl Conversion for ProtobufJsonStep {
     const FAILURE_KEY: &'static str = FAILURE_KEY;
     const FAILURE_MESSAGE: &'static str = "Unable to transform the Protobuf content";
 

@@ -1,9 +1,9 @@
 //! Compiles and runs the `status-code` policy.
 
 use http::StatusCode;
+use tidegate_expression::Requirements;
 use tidegate_policy::{
-    CompileContext, Compiled, ConfigError, Exchange, InlinePolicy, Needs, Outcome, Phase,
-    PolicyKind,
+    CompileContext, Compiled, ConfigError, Exchange, InlinePolicy, Outcome, Phase, PolicyKind,
 };
 
 use super::config::StatusCodeConfig;
@@ -33,7 +33,10 @@ impl PolicyKind for StatusCodePolicy {
             }
         }
         mappings.sort_unstable();
-        Ok(Compiled::inline(Mappings(mappings.into()), Needs::NONE))
+        Ok(Compiled::inline(
+            Mappings(mappings.into()),
+            Requirements::NONE,
+        ))
     }
 }
 

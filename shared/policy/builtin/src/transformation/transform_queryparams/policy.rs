@@ -1,7 +1,7 @@
 //! Compiles and runs the `transform-queryparams` policy.
 
 use percent_encoding::{AsciiSet, CONTROLS, utf8_percent_encode};
-use tidegate_expression::{Needs, Template, Text};
+use tidegate_expression::{Requirements, Template, Text};
 use tidegate_policy::{
     CompileContext, Compiled, ConfigError, Exchange, InlinePolicy, Outcome, Phase, PolicyKind,
 };
@@ -32,7 +32,7 @@ impl PolicyKind for TransformQueryparams {
     type Config = TransformQueryparamsConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
-        let mut needs = Needs::NONE;
+        let mut needs = Requirements::NONE;
         let mut set = Vec::with_capacity(config.add_query_parameters.len());
         for (index, parameter) in config.add_query_parameters.iter().enumerate() {
             let (false, Some(value)) = (parameter.name.trim().is_empty(), &parameter.value) else {

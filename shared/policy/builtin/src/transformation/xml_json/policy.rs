@@ -6,11 +6,12 @@ use tidegate_policy::{
     PolicyKind, Progress, Services,
 };
 
-use super::config::XmlJsonConfig;
-use super::parse;
-use crate::support::failures::internal_error;
-use crate::support::half::{EitherHalf, MessageSide, WITH_MESSAGES, on_either_half};
-use crate::support::xml_text::decode;
+use super::{config::XmlJsonConfig, parse};
+use crate::support::{
+    failures::internal_error,
+    half::{EitherHalf, MessageSide, WITH_MESSAGES, on_either_half},
+    xml_text::decode,
+};
 
 /// Error key for a body that is not valid XML.
 pub const FAILURE_KEY: &str = "XML_INVALID_PAYLOAD";
@@ -25,14 +26,17 @@ impl PolicyKind for XmlJson {
     type Config = XmlJsonConfig;
 
     fn compile(_config: Self::Config, ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
-        Ok(on_either_half(Step, MessageSide::needs_in(ctx.phase)))
+        Ok(on_either_half(
+            XmlJsonStep,
+            MessageSide::needs_in(ctx.phase),
+        ))
     }
 }
 
 #[derive(Debug)]
-struct Step;
+struct XmlJsonStep;
 
-impl EitherHalf for Step {
+impl EitherHalf for XmlJsonStep {
     fn run<'a>(
         &'a self,
         half: MessageSide,

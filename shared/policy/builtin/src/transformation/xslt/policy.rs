@@ -1,7 +1,6 @@
 //! Compiles and runs the `xslt` policy.
 
-use std::sync::Arc;
-use std::time::Duration;
+use std::{sync::Arc, time::Duration};
 
 use http::{HeaderValue, StatusCode};
 use tidegate_expression::Template;
@@ -47,7 +46,7 @@ impl PolicyKind for Xslt {
             needs |= value.needs();
             parameters.push((parameter.name, value));
         }
-        let step = Step {
+        let step = XsltStep {
             stylesheet: Arc::new(stylesheet),
             parameters: parameters.into(),
         };
@@ -56,12 +55,12 @@ impl PolicyKind for Xslt {
 }
 
 #[derive(Debug)]
-struct Step {
+struct XsltStep {
     stylesheet: Arc<Stylesheet>,
     parameters: Box<[(String, Template)]>,
 }
 
-impl EitherHalf for Step {
+impl EitherHalf for XsltStep {
     fn run<'a>(
         &'a self,
         half: MessageSide,
@@ -90,7 +89,7 @@ impl EitherHalf for Step {
     }
 }
 
-impl Step {
+impl XsltStep {
     /// Evaluates the parameters. A null value leaves the stylesheet's default.
     fn values(&self, exchange: &Exchange) -> Result<Vec<(String, String)>, String> {
         let mut values = Vec::with_capacity(self.parameters.len());

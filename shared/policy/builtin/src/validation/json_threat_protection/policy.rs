@@ -1,16 +1,16 @@
 //! Compiles and runs the `json-threat-protection` policy.
 
-use tidegate_expression::Needs;
+use tidegate_expression::Requirements;
 use tidegate_policy::{
     AsyncPolicy, CompileContext, Compiled, ConfigError, CostEstimate, Exchange, Outcome, Phase,
     PolicyKind, Progress, Services,
 };
 
-use super::config::JsonThreatProtectionConfig;
-use super::scan::Limits;
-use crate::support::failures::internal_error;
-use crate::support::half::MessageSide;
-use crate::validation::threat::{limit, media_types, threat_rejection};
+use super::{config::JsonThreatProtectionConfig, scan::Limits};
+use crate::{
+    support::{failures::internal_error, half::MessageSide},
+    validation::threat::{limit, media_types, threat_rejection},
+};
 
 /// The `json-threat-protection` policy.
 #[derive(Debug)]
@@ -30,9 +30,9 @@ impl PolicyKind for JsonThreatProtection {
             value_length: limit(config.max_value_length),
             unique_names: config.prevent_duplicate_key.unwrap_or(true),
         };
-        let needs = Needs {
+        let needs = Requirements {
             request_content: true,
-            ..Needs::NONE
+            ..Requirements::NONE
         };
         Ok(Compiled::asynchronous(Protection { limits }, needs))
     }

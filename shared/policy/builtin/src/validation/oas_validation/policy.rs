@@ -4,20 +4,24 @@ use std::sync::Arc;
 
 use http::StatusCode;
 use serde_json::{Value, json};
-use tidegate_expression::Text;
+use tidegate_expression::{Requirements, Text};
 use tidegate_model::api::Step;
 use tidegate_policy::{
-    CompileContext, Compiled, ConfigError, Exchange, Failure, Needs, Outcome, Phase, PolicyKind,
-    Progress, Services,
+    CompileContext, Compiled, ConfigError, Exchange, Failure, Outcome, Phase, PolicyKind, Progress,
+    Services,
 };
 
-use super::check;
-use super::check::{Checks, Findings};
-use super::config::{OasValidationConfig, ValidationOptions};
-use super::source::Source;
-use super::spec::Spec;
-use crate::support::failures::{continue_with_error, internal_error};
-use crate::support::half::{EitherHalf, MessageSide, on_either_half};
+use super::{
+    check,
+    check::{Checks, Findings},
+    config::{OasValidationConfig, ValidationOptions},
+    source::Source,
+    spec::Spec,
+};
+use crate::support::{
+    failures::{continue_with_error, internal_error},
+    half::{EitherHalf, MessageSide, on_either_half},
+};
 
 /// Error key for a request or response that does not match the description.
 pub const INVALID: &str = "OAS_VALIDATION_ERROR";
@@ -42,10 +46,10 @@ impl PolicyKind for OasValidation {
 
     fn compile(config: Self::Config, ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
         let options = &config.validation_options;
-        let needs = Needs {
+        let needs = Requirements {
             request_content: ctx.phase == Phase::Request && options.validate_request_body,
             response_content: ctx.phase == Phase::Response && options.validate_response_body,
-            ..Needs::NONE
+            ..Requirements::NONE
         };
         let policy = Validation {
             source: Source::compile(&config)?,

@@ -1,13 +1,15 @@
 //! Compiles and runs the `regex-threat-protection` policy.
 
-use std::borrow::Cow;
-use std::iter;
-use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::{
+    borrow::Cow,
+    iter,
+    sync::Arc,
+    time::{Duration, Instant},
+};
 
 use http::HeaderMap;
 use percent_encoding::percent_decode_str;
-use tidegate_expression::Needs;
+use tidegate_expression::Requirements;
 use tidegate_pattern::Pattern;
 use tidegate_policy::{
     AsyncPolicy, CompileContext, Compiled, ConfigError, CostEstimate, Exchange, Outcome, Phase,
@@ -15,10 +17,14 @@ use tidegate_policy::{
 };
 
 use super::config::RegexThreatProtectionConfig;
-use crate::support::failures::internal_error;
-use crate::support::half::MessageSide;
-use crate::support::pattern::{compile, compile_whole};
-use crate::validation::threat::threat_rejection;
+use crate::{
+    support::{
+        failures::internal_error,
+        half::MessageSide,
+        pattern::{compile, compile_whole},
+    },
+    validation::threat::threat_rejection,
+};
 
 /// Backtracking time budget for one request. A match in progress runs to completion.
 const BACKTRACKING_TIME_MAX: Duration = Duration::from_millis(100);
@@ -49,9 +55,9 @@ impl PolicyKind for RegexThreatProtection {
             (true, true) => Some(whole.clone()),
             (true, false) => Some(compile(&source).map_err(invalid)?),
         };
-        let needs = Needs {
+        let needs = Requirements {
             request_content: in_body.is_some(),
-            ..Needs::NONE
+            ..Requirements::NONE
         };
         let search = Search {
             whole,

@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 
 use email_address::{EmailAddress, Options};
-use tidegate_expression::{DatePattern, Needs, Scope, Template};
+use tidegate_expression::{DatePattern, Requirements, Scope, Template};
 use tidegate_pattern::Pattern;
 use tidegate_policy::ConfigError;
 
@@ -103,10 +103,10 @@ impl Constraint {
         })
     }
 
-    pub(super) fn needs(&self) -> Needs {
+    pub(super) fn needs(&self) -> Requirements {
         let own = match self.check {
             Check::Pattern(None) => COMPUTED,
-            _ => Needs::NONE,
+            _ => Requirements::NONE,
         };
         let parameters = self.parameters.iter();
         parameters.fold(own, |needs, template| needs | template.needs())

@@ -1,9 +1,8 @@
 //! Evaluates a rule's input, distinguishing a missing value from an unreadable one.
 
-use std::borrow::Cow;
-use std::cell::Cell;
+use std::{borrow::Cow, cell::Cell};
 
-use tidegate_expression::{Ambient, EvalErrorKind, Lookup, Scope, Segment, Template};
+use tidegate_expression::{EvalErrorKind, Lookup, Scope, Segment, Template, TimeAndRandom};
 use tidegate_policy::Exchange;
 
 /// Returns the value of an input, or `None` if it is missing, such as the first value of a header
@@ -54,7 +53,7 @@ impl Scope for StrictBody<'_> {
         self.exchange.lookup(variable, path)
     }
 
-    fn ambient(&self) -> &dyn Ambient {
-        self.exchange.ambient()
+    fn time_and_random(&self) -> &dyn TimeAndRandom {
+        self.exchange.time_and_random()
     }
 }

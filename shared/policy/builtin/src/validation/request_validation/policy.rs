@@ -2,7 +2,7 @@
 
 use http::StatusCode;
 use serde::Serialize;
-use tidegate_expression::{Needs, Template, Text, Value};
+use tidegate_expression::{Requirements, Template, Text, Value};
 use tidegate_policy::{
     CompileContext, Compiled, ConfigError, Exchange, Failure, InlinePolicy, Outcome, Phase,
     PolicyKind,
@@ -24,7 +24,7 @@ impl PolicyKind for RequestValidation {
     type Config = RequestValidationConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
-        let mut needs = Needs::NONE;
+        let mut needs = Requirements::NONE;
         let mut rules = Vec::with_capacity(config.rules.len());
         for (index, rule) in config.rules.iter().enumerate() {
             let input = ConfigError::template(format!("rules[{index}].input"), &rule.input)?;
@@ -42,7 +42,7 @@ impl PolicyKind for RequestValidation {
             Some(RequestValidationScope::RequestContent) => needs.request_content = true,
             Some(RequestValidationScope::Response | RequestValidationScope::ResponseContent) => {
                 rules.clear();
-                needs = Needs::NONE;
+                needs = Requirements::NONE;
             }
         }
         let policy = Validation {

@@ -1,16 +1,19 @@
 //! Compiles and runs the `xml-threat-protection` policy.
 
-use tidegate_expression::Needs;
+use tidegate_expression::Requirements;
 use tidegate_policy::{
     AsyncPolicy, CompileContext, Compiled, ConfigError, CostEstimate, Exchange, Outcome, Phase,
     PolicyKind, Progress, Services,
 };
 
-use super::config::XmlThreatProtectionConfig;
-use super::scan::{Limits, Threat};
-use crate::support::failures::internal_error;
-use crate::support::half::MessageSide;
-use crate::validation::threat::{limit, media_types, threat_rejection};
+use super::{
+    config::XmlThreatProtectionConfig,
+    scan::{Limits, Threat},
+};
+use crate::{
+    support::{failures::internal_error, half::MessageSide},
+    validation::threat::{limit, media_types, threat_rejection},
+};
 
 /// The `xml-threat-protection` policy.
 #[derive(Debug)]
@@ -34,9 +37,9 @@ impl PolicyKind for XmlThreatProtection {
             entity_depth: limit(config.max_entity_depth),
             allows_external: config.allow_external_entities.unwrap_or(false),
         };
-        let needs = Needs {
+        let needs = Requirements {
             request_content: true,
-            ..Needs::NONE
+            ..Requirements::NONE
         };
         Ok(Compiled::asynchronous(Protection { limits }, needs))
     }

@@ -8,14 +8,15 @@
 //! Requests are written before responses: endpoints work meanwhile, and a peer that gets several
 //! messages in a row is woken once.
 
-use std::cell::{Cell, RefCell};
-use std::future::poll_fn;
-use std::io;
-use std::rc::{Rc, Weak};
-use std::task::{Context, Poll, Waker};
+use std::{
+    cell::{Cell, RefCell},
+    future::poll_fn,
+    io,
+    rc::{Rc, Weak},
+    task::{Context, Poll, Waker},
+};
 
-use super::WriteBuffer;
-use super::direction::MessageKind;
+use super::{WriteBuffer, direction::MessageKind};
 use crate::io::Io;
 
 /// Maximum messages per batch: bounds how long the first one waits, and keeps their bytes in the
@@ -28,7 +29,7 @@ thread_local! {
 
 /// One HTTP/1 stream. Borrows last for one poll step; that of `io` never spans a call into a body.
 #[derive(Debug)]
-pub(crate) struct Wire {
+pub(crate) struct Http1Stream {
     pub(crate) io: RefCell<Io>,
     pub(crate) out: RefCell<WriteBuffer>,
     /// The task that queued `out` for the batch.
@@ -38,9 +39,9 @@ pub(crate) struct Wire {
     failure: Cell<Option<io::ErrorKind>>,
 }
 
-impl Wire {
-    pub(crate) fn new(io: Io) -> Rc<Wire> {
-        Rc::new(Wire {
+impl Http1Stream {
+    pub(crate) fn new(io: Io) -> Rc<Http1Stream> {
+        Rc::new(Http1Stream {
             io: RefCell::new(io),
             out: RefCell::default(),
             owner: RefCell::default(),
@@ -62,7 +63,7 @@ impl Wire {
     /// Passes the queued bytes to the worker's batch, on a thread that [`has_batches`].
     ///
     /// The task is not woken if the stream accepts all of them. Otherwise it is, and must continue
-    /// with [`Wire::poll_write`], which it may also call earlier. Nothing is written to a wire that
+    /// with [`Http1Stream::poll_write`], which it may also call earlier. Nothing is written to a wire that
     /// has been dropped.
     pub(crate) fn write_with_batch(self: &Rc<Self>, messages: MessageKind, cx: &Context<'_>) {
         BATCH.with(|batch| batch.add(messages, Rc::downgrade(self)));
@@ -108,8 +109,8 @@ pub(crate) fn write_batch() {
 
 /// The wires of one thread that wait to be written.
 struct Batch {
-    requests: RefCell<Vec<Weak<Wire>>>,
-    responses: RefCell<Vec<Weak<Wire>>>,
+    requests: RefCell<Vec<Weak<Http1Stream>>>,
+    responses: RefCell<Vec<Weak<Http1Stream>>>,
     has_writer: Cell<bool>,
     /// The writing task while it sleeps.
     writer: Cell<Option<Waker>>,
@@ -125,7 +126,7 @@ impl Batch {
         }
     }
 
-    fn add(&self, messages: MessageKind, wire: Weak<Wire>) {
+    fn add(&self, messages: MessageKind, wire: Weak<Http1Stream>) {
         // Flush before adding the wire: its owner relies on it not being written during the rest of
         // its poll.
         if self.requests.borrow().len() + self.responses.borrow().len() >= BATCH_MAX {
@@ -179,13 +180,19 @@ impl Drop for Writer {
 
 #[cfg(test)]
 mod tests {
-    use std::sync::Arc;
-    use std::sync::atomic::{AtomicBool, Ordering};
-    use std::task::Wake;
+    use std::{
+        sync::{
+            Arc,
+            atomic::{AtomicBool, Ordering},
+        },
+        task::Wake,
+    };
 
     use socket2::SockRef;
-    use tokio::io::AsyncReadExt as _;
-    use tokio::net::{TcpListener, TcpStream};
+    use tokio::{
+        io::AsyncReadExt as _,
+        net::{TcpListener, TcpStream},
+    };
 
     use super::*;
     use crate::runtime::runtime;
@@ -200,16 +207,16 @@ mod tests {
     }
 
     /// A wire that can be written to, and its other end.
-    async fn wire() -> (Rc<Wire>, TcpStream) {
+    async fn wire() -> (Rc<Http1Stream>, TcpStream) {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let stream = TcpStream::connect(listener.local_addr().unwrap());
         let stream = stream.await.unwrap();
         stream.writable().await.unwrap();
         let (peer, _) = listener.accept().await.unwrap();
-        (Wire::new(Io::Plain(stream)), peer)
+        (Http1Stream::new(Io::Plain(stream)), peer)
     }
 
-    fn enqueue(wire: &Rc<Wire>, message: &[u8]) -> Arc<Owner> {
+    fn enqueue(wire: &Rc<Http1Stream>, message: &[u8]) -> Arc<Owner> {
         wire.out.borrow_mut().head().extend_from_slice(message);
         let owner = Arc::new(Owner::default());
         let waker = Waker::from(Arc::clone(&owner));
@@ -256,7 +263,7 @@ mod tests {
                 Io::Plain(stream) => SockRef::from(stream).try_clone().unwrap(),
                 Io::Tls(_) => unreachable!(),
             };
-            let request = Wire::new(Io::Plain(TcpStream::from_std(socket.into()).unwrap()));
+            let request = Http1Stream::new(Io::Plain(TcpStream::from_std(socket.into()).unwrap()));
             enqueue(&response, &[2]);
             request.out.borrow_mut().head().push(1);
             request.write_with_batch(MessageKind::Requests, &Context::from_waker(Waker::noop()));

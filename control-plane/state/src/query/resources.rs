@@ -4,9 +4,9 @@ use bytes::Bytes;
 
 use super::{
     Page, Resource,
-    page::{page_of, text},
-    read::{by_index, index_entries, listed, members},
-    resource, resources,
+    paging::{page_of, text},
+    read::{by_index, index_entries, listed, members, resources},
+    resource,
 };
 use crate::{
     ApiRecord, EnvironmentRecord, Hash, ReadError, StateReader, SubscriptionRecord, Table,

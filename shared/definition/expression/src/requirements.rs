@@ -4,7 +4,7 @@ use std::ops::{BitOr, BitOrAssign};
 
 /// The bodies that must be buffered before evaluation, and the evaluation cost.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Needs {
+pub struct Requirements {
     /// The request body is read.
     pub request_content: bool,
     /// The response body is read.
@@ -26,7 +26,7 @@ pub enum EvalCost {
     Superlinear,
 }
 
-impl Needs {
+impl Requirements {
     /// Nothing is needed.
     pub const NONE: Self = Self {
         request_content: false,
@@ -45,7 +45,7 @@ impl Needs {
     }
 }
 
-impl BitOr for Needs {
+impl BitOr for Requirements {
     type Output = Self;
 
     fn bitor(self, other: Self) -> Self {
@@ -57,7 +57,7 @@ impl BitOr for Needs {
     }
 }
 
-impl BitOrAssign for Needs {
+impl BitOrAssign for Requirements {
     fn bitor_assign(&mut self, other: Self) {
         *self = *self | other;
     }
