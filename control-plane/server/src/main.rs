@@ -87,11 +87,15 @@ fn start(arguments: Arguments) -> anyhow::Result<()> {
     if let Some(task) = arguments.task {
         return run_task(task);
     }
-    let config = Config::load(arguments.settings, arguments.config.as_deref())?;
+    let raw = config::merge(arguments.settings, arguments.config.as_deref())?;
+    let config = Config::resolve(raw.clone())?;
     if arguments.check_config {
+        let settings = config
+            .describe(&raw)
+            .context("cannot serialise the settings")?;
         return io::stdout()
             .lock()
-            .write_all(config.describe().as_bytes())
+            .write_all(settings.as_bytes())
             .context("cannot print the settings");
     }
     if arguments.parent_bound {

@@ -90,10 +90,10 @@ fn start(arguments: Arguments) -> anyhow::Result<()> {
     let (resolved, secrets) = SettingSecrets::resolve(raw.clone(), &runtime.secrets)?;
     let config = Config {
         secrets,
-        ..Config::check(resolved)?
+        ..Config::check(&resolved)?
     };
     if arguments.check_config {
-        let settings = config::describe(raw).context("cannot serialise the settings")?;
+        let settings = config::describe(&raw).context("cannot serialise the settings")?;
         return io::stdout()
             .lock()
             .write_all(settings.as_bytes())

@@ -161,7 +161,7 @@ mod tests {
                 tls_key: Some("edge.key".into()),
                 ..raw
             };
-            let config = Config::check(raw).unwrap();
+            let config = Config::check(&raw).unwrap();
             assert_eq!(data_planes(&config).0.open_files_max(), 2 * clients);
         }
     }

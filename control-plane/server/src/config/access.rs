@@ -12,16 +12,11 @@ use tidegate_input::read_text;
 
 use super::{error::ConfigError, raw::RawConfig};
 
-const AUDIT_RETENTION: Duration = Duration::from_secs(365 * 86_400);
-const AUDIT_MAX_MIB: u32 = 256;
-/// Default login attempts per minute for one user name.
-const LOGIN_RATE_LIMIT: u32 = 10;
-
 /// The section `[oidc]` of the file.
 #[derive(Debug, Clone, PartialEq, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct RawOidc {
-    issuer: String,
+    pub(super) issuer: String,
     client_id: String,
     client_secret_file: Option<PathBuf>,
     ca_file: Option<PathBuf>,
@@ -49,33 +44,21 @@ pub(crate) struct Access {
 
 impl Access {
     pub(super) fn validate(raw: &RawConfig) -> Result<Self, ConfigError> {
-        let duration = |setting, text: &Option<String>| {
-            let parsed = text.as_deref().map(humantime::parse_duration).transpose();
-            parsed.map_err(|error| ConfigError::Invalid {
+        let duration = |setting, text: String| {
+            humantime::parse_duration(&text).map_err(|error| ConfigError::Invalid {
                 setting,
                 reason: error.to_string(),
             })
         };
-        let retention = duration("audit-retention", &raw.audit_retention)?;
-        let positive = |setting, value| {
-            NonZeroU32::new(value).ok_or(ConfigError::Invalid {
-                setting,
-                reason: "must be at least 1".to_owned(),
-            })
-        };
-        let audit_mib = positive("audit-max-mib", raw.audit_max_mib.unwrap_or(AUDIT_MAX_MIB))?;
         let access = Self {
             audit: AuditSettings {
-                retention: retention.unwrap_or(AUDIT_RETENTION),
-                bytes_max: u64::from(audit_mib.get()) << 20,
+                retention: duration("audit-retention", raw.audit_retention())?,
+                bytes_max: u64::from(raw.audit_max_mib()) << 20,
             },
-            login_rate_limit: positive(
-                "login-rate-limit",
-                raw.login_rate_limit.unwrap_or(LOGIN_RATE_LIMIT),
-            )?,
-            admin_rate_limit: raw.admin_rate_limit.and_then(NonZeroU32::new),
-            accepts_passwords: raw.password_login.unwrap_or(true),
-            token_ttl_max: duration("token-max-ttl", &raw.token_max_ttl)?
+            login_rate_limit: NonZeroU32::new(raw.login_rate_limit()).unwrap_or(NonZeroU32::MIN),
+            admin_rate_limit: NonZeroU32::new(raw.admin_rate_limit()),
+            accepts_passwords: raw.password_login(),
+            token_ttl_max: Some(duration("token-max-ttl", raw.token_max_ttl())?)
                 .filter(|ttl| !ttl.is_zero()),
             oidc: raw.oidc.clone().map(read_oidc).transpose()?,
         };
@@ -111,26 +94,6 @@ impl Access {
             }
         })?;
         Ok(Some(OidcLogin { provider, users }))
-    }
-
-    /// Returns these settings as lines of TOML.
-    pub(super) fn describe(&self) -> String {
-        let retention = humantime::format_duration(self.audit.retention);
-        let (mib, logins) = (self.audit.bytes_max >> 20, self.login_rate_limit);
-        let calls = self.admin_rate_limit.map_or(0, NonZeroU32::get);
-        let oidc = self
-            .oidc
-            .iter()
-            .map(|(settings, _)| ["# oidc: ", &settings.issuer, "\n"].concat());
-        let own = format!(
-            "audit-retention = \"{retention}\"\naudit-max-mib = {mib}\nlogin-rate-limit = {logins}\nadmin-rate-limit = {calls}\n"
-        );
-        let ttl = humantime::format_duration(self.token_ttl_max.unwrap_or_default());
-        let logins = format!(
-            "password-login = {}\ntoken-max-ttl = \"{ttl}\"\n",
-            self.accepts_passwords
-        );
-        [own, logins].into_iter().chain(oidc).collect()
     }
 }
 

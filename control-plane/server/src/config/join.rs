@@ -16,8 +16,13 @@ pub(crate) enum JoinSource {
 }
 
 impl JoinSource {
+    /// Returns whether a setting is the bundle itself.
+    pub(super) fn is_text(text: &str) -> bool {
+        text.trim_start().starts_with('{')
+    }
+
     pub(super) fn new(text: &str) -> Self {
-        if text.trim_start().starts_with('{') {
+        if Self::is_text(text) {
             Self::Text(Secret::new(text.to_owned()))
         } else {
             Self::File(PathBuf::from(text))

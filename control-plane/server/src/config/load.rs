@@ -4,25 +4,11 @@ use std::path::Path;
 
 use tidegate_input::{parse_settings, read_text};
 
-use super::{error::ConfigError, raw::RawConfig, settings::Config, validate::data_dir};
+use super::{error::ConfigError, raw::RawConfig, settings::Config};
 use crate::node::NodeFile;
 
-/// Settings with comma-separated values, which a file may write as arrays.
-pub(super) const LISTS: &[&str] = &[
-    "hosts",
-    "peers",
-    "rest-origins",
-    "restricted-domains",
-    "webhook-allowed-networks",
-];
-
 impl Config {
-    /// Merges `flags` (which already hold the environment) over the file and validates the result.
-    pub(crate) fn load(flags: RawConfig, file: Option<&Path>) -> Result<Self, ConfigError> {
-        Self::resolve(merge(flags, file)?)
-    }
-
-    /// Like `load`, but ignores the join setting, for a node that becomes a new single-node
+    /// Merges and validates the settings without the join setting, for a node that becomes a new single-node
     /// cluster.
     pub(crate) fn load_standalone(
         flags: RawConfig,
@@ -33,8 +19,9 @@ impl Config {
         Self::resolve(merged)
     }
 
-    fn resolve(mut merged: RawConfig) -> Result<Self, ConfigError> {
-        let stored_id = NodeFile::id_in(&data_dir(&merged))?;
+    /// Validates merged settings, with the ID of a node that has one.
+    pub(crate) fn resolve(mut merged: RawConfig) -> Result<Self, ConfigError> {
+        let stored_id = NodeFile::id_in(&merged.data_dir())?;
         if merged.join.is_some() && merged.node_id.is_some() && stored_id.is_none() {
             return Err(ConfigError::Invalid {
                 setting: "node-id",
@@ -46,7 +33,8 @@ impl Config {
     }
 }
 
-fn merge(flags: RawConfig, file: Option<&Path>) -> Result<RawConfig, ConfigError> {
+/// Fills the settings that flags and variables leave unset from a file.
+pub(crate) fn merge(flags: RawConfig, file: Option<&Path>) -> Result<RawConfig, ConfigError> {
     let mut merged = match file {
         Some(path) => flags.or(read_file(path)?),
         None => flags,
@@ -56,8 +44,10 @@ fn merge(flags: RawConfig, file: Option<&Path>) -> Result<RawConfig, ConfigError
 }
 
 pub(super) fn read_file(path: &Path) -> Result<RawConfig, ConfigError> {
-    parse_settings(&read_text(path)?, LISTS).map_err(|source| ConfigError::Parse {
-        path: path.to_owned(),
-        source,
+    parse_settings(&read_text(path)?, &RawConfig::default().inspect().lists).map_err(|source| {
+        ConfigError::Parse {
+            path: path.to_owned(),
+            source,
+        }
     })
 }

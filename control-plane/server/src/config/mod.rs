@@ -1,6 +1,6 @@
 //! Node settings: read from flags, environment and file, validated once, then immutable.
 //!
-//! Precedence: flag, then `TIDEGATE_…` variable, then TOML file, then the default defined here.
+//! Precedence: flag, then `TIDEGATE_…` variable, then TOML file, then the default.
 
 mod access;
 mod analytics;
@@ -19,6 +19,7 @@ mod validate;
 
 pub(crate) use self::{
     error::ConfigError,
+    load::merge,
     raw::RawConfig,
     settings::{Config, KeyFiles, RestPort, Timing},
 };

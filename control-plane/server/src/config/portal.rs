@@ -8,17 +8,12 @@ use tidegate_model::parse_value;
 
 use super::{error::ConfigError, raw::RawConfig};
 
-/// Default anonymous calls per second from one address.
-const RATE_LIMIT: u32 = 100;
-
 /// Validated settings of the portal.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Portal {
     /// Its own port.
     pub address: Option<SocketAddr>,
     pub settings: PortalSettings,
-    /// As the operator wrote them.
-    gateways: Option<String>,
 }
 
 impl Portal {
@@ -39,22 +34,8 @@ impl Portal {
             address: raw.portal,
             settings: PortalSettings {
                 gateways: portal.gateways.into(),
-                rate_limit: NonZeroU32::new(raw.portal_rate_limit.unwrap_or(RATE_LIMIT)),
+                rate_limit: NonZeroU32::new(raw.portal_rate_limit()),
             },
-            gateways: raw.portal_gateways.clone(),
         })
-    }
-
-    /// Returns these settings as lines of TOML.
-    pub(super) fn describe(&self) -> String {
-        let address = self
-            .address
-            .map(|address| format!("portal = \"{address}\"\n"));
-        let gateways = self.gateways.as_ref();
-        // A JSON string is a TOML string.
-        let gateways = gateways.map(|text| format!("portal-gateways = {}\n", json!(text)));
-        let calls = self.settings.rate_limit.map_or(0, NonZeroU32::get);
-        let limit = format!("portal-rate-limit = {calls}\n");
-        address.into_iter().chain(gateways).chain([limit]).collect()
     }
 }

@@ -2,10 +2,7 @@ use std::fs;
 
 use tidegate_input::parse_settings;
 
-use super::{
-    load::{LISTS, read_file},
-    *,
-};
+use super::{load::read_file, *};
 use crate::node::NodeFile;
 
 fn raw() -> RawConfig {
@@ -46,7 +43,7 @@ fn flag_overrides_file_overrides_default() {
         node_id: Some(3),
         ..raw()
     };
-    let config = Config::load(flags, Some(&path)).unwrap();
+    let config = load(flags, Some(&path)).unwrap();
     assert_eq!(config.membership.node_id, 3);
     assert_eq!(config.grpc, "127.0.0.1:9000".parse().unwrap());
     assert!(config.membership.bootstrap);
@@ -68,7 +65,7 @@ fn rejects_unknown_key_by_name() {
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path().join("control.toml");
     fs::write(&path, "node-di = 7\n").unwrap();
-    let error = Config::load(raw(), Some(&path)).unwrap_err();
+    let error = load(raw(), Some(&path)).unwrap_err();
     let ConfigError::Parse { source, .. } = error else {
         panic!("{error:?}")
     };
@@ -161,19 +158,19 @@ fn joining_node_cannot_set_ids() {
         join: Some("n.join".to_owned()),
         ..raw()
     };
-    let config = Config::load(joins.clone(), None).unwrap();
+    let config = load(joins.clone(), None).unwrap();
     assert_eq!(config.membership.node_id, 0, "it has none yet");
-    assert!(!config.describe().contains("node-id"));
+    assert!(!config.describe(&joins).unwrap().contains("node-id"));
     let numbered = RawConfig {
         node_id: Some(7),
         ..joins.clone()
     };
-    let rejection = Config::load(numbered.clone(), None).unwrap_err();
+    let rejection = load(numbered.clone(), None).unwrap_err();
     assert!(rejection.to_string().contains("is assigned its number"));
 
     NodeFile::open(directory.path(), 7).unwrap();
     for settings in [joins, numbered] {
-        let config = Config::load(settings, None).unwrap();
+        let config = load(settings, None).unwrap();
         assert_eq!(config.membership.node_id, 7, "it has joined as that one");
     }
 }
@@ -189,7 +186,7 @@ fn standalone_load_ignores_join() {
         node_id: Some(7),
         ..raw()
     };
-    assert!(Config::load(numbered.clone(), Some(&file)).is_err());
+    assert!(load(numbered.clone(), Some(&file)).is_err());
     let config = Config::load_standalone(numbered, Some(&file)).unwrap();
     assert_eq!(
         (config.membership.node_id, config.membership.join),
@@ -257,8 +254,8 @@ fn description_round_trips() {
     };
     for settings in [settings, alone, raw()] {
         let config = Config::validate(&settings).unwrap();
-        let text = config.describe();
-        let again: RawConfig = parse_settings(&text, LISTS).unwrap();
+        let text = config.describe(&settings).unwrap();
+        let again: RawConfig = parse_settings(&text, &raw().inspect().lists).unwrap();
         let again = Config::validate(&again).unwrap();
         assert_eq!(config, again, "{text}");
     }
@@ -271,7 +268,10 @@ fn description_hides_secrets() {
         system_proxy: Some("http://me:hush@proxy:3128".to_owned()),
         ..raw()
     };
-    let text = Config::validate(&settings).unwrap().describe();
+    let text = Config::validate(&settings)
+        .unwrap()
+        .describe(&settings)
+        .unwrap();
     assert!(!text.contains("hush"), "{text}");
     assert!(
         text.contains("# join") && text.contains("# system-proxy"),
@@ -297,7 +297,12 @@ fn access_errors_name_the_setting() {
             "oidc.scopes",
         ),
     ] {
-        let error = Config::validate(&parse_settings(&text, LISTS).unwrap()).unwrap_err();
+        let error =
+            Config::validate(&parse_settings(&text, &raw().inspect().lists).unwrap()).unwrap_err();
         assert!(error.to_string().starts_with(setting), "{error}");
     }
+}
+
+fn load(flags: RawConfig, file: Option<&std::path::Path>) -> Result<Config, super::ConfigError> {
+    Config::resolve(super::merge(flags, file)?)
 }

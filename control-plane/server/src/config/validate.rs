@@ -1,15 +1,14 @@
-//! Validates raw settings and applies the defaults.
+//! Parses the settings, and checks the rules between them.
 
 use std::{
     net::{Ipv6Addr, SocketAddr},
-    path::{Path, PathBuf},
     sync::Arc,
     time::Duration,
 };
 
 use tidegate_control_admin_apply::domains::{InvalidDomains, RestrictedDomains};
 use tidegate_control_distribution::dynamic_values::{EgressConfig, InvalidProxy, SystemProxy};
-use tidegate_telemetry::LogFormat;
+use tidegate_input::InvalidSetting;
 
 use super::{
     access::Access,
@@ -20,49 +19,36 @@ use super::{
     settings::{Certificates, Config, KeyFiles, MembershipConfig, RestPort, Timing},
 };
 
-/// Default data directory. It is relative, so that a trial run needs no root.
-const DATA_DIR: &str = "tidegate-data/control";
-/// Default address of the operator and edge API: loopback until an operator exposes it.
-const GRPC: &str = "127.0.0.1:7400";
-/// Default address for traffic between nodes.
-const RAFT: &str = "127.0.0.1:7401";
-/// Default address of the REST API.
-const REST: &str = "127.0.0.1:8083";
 /// Node ID of a standalone node.
 const NODE_ID: u64 = 1;
-/// Default free space required for writes: several times what RocksDB still writes in the
-/// background after they stop.
-const DISK_RESERVE_MIB: u64 = 256;
-/// Default and maximum number of edges per node.
-const EDGES_MAX: usize = 20_000;
-/// Default certificate lifetime: short enough to limit the use of a stolen one, long enough for a
-/// day without a control plane.
-const CERTIFICATE_LIFETIME: Duration = Duration::from_secs(86_400);
 /// A shorter lifetime leaves no time to renew.
 const CERTIFICATE_LIFETIME_MIN: Duration = Duration::from_secs(2);
 /// With a longer lifetime, only revocation would ever remove a peer.
 const CERTIFICATE_LIFETIME_MAX: Duration = Duration::from_secs(90 * 86_400);
-/// Maximum length of the cluster ID, which is sent in every message between nodes.
-const CLUSTER_ID_CHARS_MAX: usize = 64;
-/// Maximum length of the region label, which is sent with every list of nodes.
-const REGION_BYTES_MAX: usize = 64;
 
 impl Config {
     pub(super) fn validate(raw: &RawConfig) -> Result<Self, ConfigError> {
-        let data_dir = data_dir(raw);
-        let log_format = match raw.log_format.as_deref() {
-            None => LogFormat::default(),
-            Some(text) => text
+        if let Some(InvalidSetting {
+            name,
+            value,
+            expected,
+        }) = raw.inspect().invalid
+        {
+            return Err(ConfigError::Invalid {
+                setting: name,
+                reason: format!("expected {expected}, not {value:?}"),
+            });
+        }
+        let log_format =
+            raw.log_format()
                 .parse()
                 .map_err(
                     |error: tidegate_telemetry::LoggingError| ConfigError::Invalid {
                         setting: "log-format",
                         reason: error.to_string(),
                     },
-                )?,
-        };
-        let grpc = address(raw.grpc, GRPC, "grpc")?;
-        let raft = address(raw.raft, RAFT, "raft")?;
+                )?;
+        let (data_dir, grpc, raft) = (raw.data_dir(), raw.grpc(), raw.raft());
         if grpc == raft && grpc.port() != 0 {
             return Err(ConfigError::Invalid {
                 setting: "raft",
@@ -71,8 +57,12 @@ impl Config {
         }
         let rest = rest_port(raw, [grpc, raft])?;
         let membership = membership(raw)?;
-        let certificates = certificates(raw, &data_dir)?;
-        let keys = key_files(raw, &data_dir);
+        let certificates = certificates(raw)?;
+        let keys = KeyFiles {
+            cluster_key: raw.cluster_key(),
+            root_key: data_dir.join("root.key"),
+            admin_token: raw.admin_token_file(),
+        };
         Ok(Self {
             data_dir,
             grpc,
@@ -83,7 +73,7 @@ impl Config {
             keys,
             log_format,
             egress: EgressConfig {
-                allows_link_local: raw.allow_link_local.unwrap_or(false),
+                allows_link_local: raw.allow_link_local(),
                 proxy: system_proxy(raw.system_proxy.as_deref())?,
             },
             notifications: super::notifications::settings(raw)?,
@@ -91,8 +81,8 @@ impl Config {
             access: Access::validate(raw)?,
             portal: super::portal::Portal::validate(raw)?,
             analytics: super::analytics::settings(raw)?,
-            disk_reserve_mib: raw.disk_reserve_mib.unwrap_or(DISK_RESERVE_MIB),
-            edges_max: edges_max(raw.edges_max)?,
+            disk_reserve_mib: raw.disk_reserve_mib(),
+            edges_max: raw.edges_max(),
             opentelemetry: raw
                 .opentelemetry
                 .as_ref()
@@ -100,21 +90,6 @@ impl Config {
                 .transpose()?,
         })
     }
-}
-
-fn edges_max(configured: Option<usize>) -> Result<usize, ConfigError> {
-    match configured.unwrap_or(EDGES_MAX) {
-        count @ ..=EDGES_MAX => Ok(count),
-        count => Err(ConfigError::Invalid {
-            setting: "edges-max",
-            reason: format!("{count} is more than {EDGES_MAX}"),
-        }),
-    }
-}
-
-pub(super) fn data_dir(raw: &RawConfig) -> PathBuf {
-    let configured = raw.data_dir.clone();
-    configured.unwrap_or_else(|| PathBuf::from(DATA_DIR))
 }
 
 pub(super) fn domains(names: Option<&str>) -> Result<Option<Arc<RestrictedDomains>>, ConfigError> {
@@ -135,24 +110,8 @@ fn system_proxy(url: Option<&str>) -> Result<Option<SystemProxy>, ConfigError> {
     })
 }
 
-fn address(
-    configured: Option<SocketAddr>,
-    default: &str,
-    setting: &'static str,
-) -> Result<SocketAddr, ConfigError> {
-    match configured {
-        Some(address) => Ok(address),
-        None => default
-            .parse()
-            .map_err(|error: std::net::AddrParseError| ConfigError::Invalid {
-                setting,
-                reason: error.to_string(),
-            }),
-    }
-}
-
 fn rest_port(raw: &RawConfig, others: [SocketAddr; 2]) -> Result<RestPort, ConfigError> {
-    let address = address(raw.rest, REST, "rest")?;
+    let address = raw.rest();
     if others.contains(&address) && address.port() != 0 {
         return Err(ConfigError::Invalid {
             setting: "rest",
@@ -214,9 +173,10 @@ fn advertise(raw: &RawConfig) -> Result<Option<String>, ConfigError> {
     Ok(Some(host.to_owned()))
 }
 
-fn certificates(raw: &RawConfig, data_dir: &Path) -> Result<Certificates, ConfigError> {
-    let hosts = raw.hosts.as_deref().unwrap_or_default().split(',');
-    let hosts: Vec<String> = hosts
+fn certificates(raw: &RawConfig) -> Result<Certificates, ConfigError> {
+    let hosts: Vec<String> = raw
+        .hosts()
+        .split(',')
         .map(|host| host.trim().to_owned())
         .filter(|host| !host.is_empty())
         .collect();
@@ -226,23 +186,16 @@ fn certificates(raw: &RawConfig, data_dir: &Path) -> Result<Certificates, Config
             reason: format!("{host:?} is neither a name nor an address"),
         });
     }
-    let lifetime = match raw.certificate_lifetime.as_deref() {
-        None => CERTIFICATE_LIFETIME,
-        Some(text) => humantime::parse_duration(text)
-            .ok()
-            .filter(|lifetime| {
-                (CERTIFICATE_LIFETIME_MIN..=CERTIFICATE_LIFETIME_MAX).contains(lifetime)
-            })
-            .ok_or_else(|| ConfigError::Invalid {
-                setting: "certificate-lifetime",
-                reason: format!("{text:?} is not a duration from 2s to 90days"),
-            })?,
-    };
+    let text = raw.certificate_lifetime();
+    let lifetime = humantime::parse_duration(&text)
+        .ok()
+        .filter(|lifetime| (CERTIFICATE_LIFETIME_MIN..=CERTIFICATE_LIFETIME_MAX).contains(lifetime))
+        .ok_or_else(|| ConfigError::Invalid {
+            setting: "certificate-lifetime",
+            reason: format!("{text:?} is not a duration from 2s to 90days"),
+        })?;
     Ok(Certificates {
-        ca_file: raw
-            .ca_file
-            .clone()
-            .unwrap_or_else(|| data_dir.join("ca.pem")),
+        ca_file: raw.ca_file(),
         hosts,
         lifetime,
     })
@@ -250,7 +203,7 @@ fn certificates(raw: &RawConfig, data_dir: &Path) -> Result<Certificates, Config
 
 fn membership(raw: &RawConfig) -> Result<MembershipConfig, ConfigError> {
     let join = raw.join.as_deref().map(JoinSource::new);
-    let bootstrap = raw.bootstrap.unwrap_or(false);
+    let bootstrap = raw.bootstrap();
     if join.is_some() && (bootstrap || raw.peers.is_some() || raw.cluster_id.is_some()) {
         return Err(ConfigError::Invalid {
             setting: "join",
@@ -279,29 +232,11 @@ fn membership(raw: &RawConfig) -> Result<MembershipConfig, ConfigError> {
             });
         }
     }
-    if let Some(id) = &raw.cluster_id {
-        let is_valid = |c: char| c.is_ascii_alphanumeric() || matches!(c, '-' | '_' | '.');
-        if id.is_empty() || id.len() > CLUSTER_ID_CHARS_MAX || !id.chars().all(is_valid) {
-            return Err(ConfigError::Invalid {
-                setting: "cluster-id",
-                reason: format!(
-                    "expected 1 to {CLUSTER_ID_CHARS_MAX} letters, digits, '-', '_' or '.'"
-                ),
-            });
-        }
-    }
-    let region = raw.region.clone().unwrap_or_default();
-    if region.len() > REGION_BYTES_MAX || region.chars().any(char::is_control) {
-        return Err(ConfigError::Invalid {
-            setting: "region",
-            reason: format!("expected at most {REGION_BYTES_MAX} bytes without control characters"),
-        });
-    }
-    let timing = match raw.timing.as_deref() {
-        None | Some("lan") => Timing::Lan,
-        Some("wan") => Timing::Wan,
-        Some("dev") => Timing::Dev,
-        Some(other) => {
+    let timing = match raw.timing().as_str() {
+        "lan" => Timing::Lan,
+        "wan" => Timing::Wan,
+        "dev" => Timing::Dev,
+        other => {
             return Err(ConfigError::Invalid {
                 setting: "timing",
                 reason: format!("found {other:?}, expected lan, wan or dev"),
@@ -315,18 +250,7 @@ fn membership(raw: &RawConfig) -> Result<MembershipConfig, ConfigError> {
         advertise: advertise(raw)?,
         bootstrap,
         join,
-        region,
+        region: raw.region(),
         timing,
     })
-}
-
-fn key_files(raw: &RawConfig, data_dir: &Path) -> KeyFiles {
-    let or = |configured: &Option<PathBuf>, name: &str| {
-        configured.clone().unwrap_or_else(|| data_dir.join(name))
-    };
-    KeyFiles {
-        cluster_key: or(&raw.cluster_key, "cluster.key"),
-        root_key: data_dir.join("root.key"),
-        admin_token: or(&raw.admin_token_file, "admin-token"),
-    }
 }

@@ -1,6 +1,5 @@
 //! The new versions of APIs and assets that are being rolled out: which of them this edge runs, and which it rejects.
 
-use crate::objects::Objects;
 use std::{
     collections::{BTreeMap, BTreeSet},
     sync::Arc,
@@ -13,6 +12,8 @@ use tidegate_sync::{
     waves::EdgeLabels,
 };
 use tidegate_view::{Hash, VerifiedView};
+
+use crate::objects::Objects;
 
 /// Rejection code of a candidate that the previous process ran when it ended without a clean stop.
 const CRASHED: &str = "CRASHED";

@@ -6,17 +6,13 @@ use tidegate_edge_analytics::OutboxSettings;
 
 use super::{
     error::{ConfigError, invalid},
-    load::duration,
+    load::parse_duration,
     raw::RawConfig,
 };
 
-pub(super) const FLUSH_INTERVAL: Duration = Duration::from_secs(2);
 /// The maximum is the interval of a rollup, each of which the edge must report.
 const FLUSH_INTERVAL_BOUNDS: RangeInclusive<Duration> =
     Duration::from_millis(10)..=Duration::from_secs(10);
-const RECORDS_PER_SECOND_MAX: u32 = 100_000;
-/// Room for the batches in flight, and as much again.
-const BUFFER_BYTES_MIN: usize = 4 * 1024 * 1024;
 
 /// How an edge collects and sends analytics.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -27,34 +23,19 @@ pub(crate) struct AnalyticsSettings {
 
 /// Validates the settings of analytics; `None` if they are off.
 pub(super) fn analytics(raw: &RawConfig) -> Result<Option<AnalyticsSettings>, ConfigError> {
-    let (name, text) = (
-        "analytics-flush-interval",
-        raw.analytics_flush_interval.as_deref(),
-    );
-    let flush_interval = duration(name, text)?.unwrap_or(FLUSH_INTERVAL);
+    let (name, text) = ("analytics-flush-interval", raw.analytics_flush_interval());
+    let flush_interval = parse_duration(name, &text)?;
     if !FLUSH_INTERVAL_BOUNDS.contains(&flush_interval) {
-        return Err(invalid(name, text.unwrap_or_default(), "10ms to 10s"));
+        return Err(invalid(name, &text, "10ms to 10s"));
     }
-    let defaults = OutboxSettings::default();
-    let rate = raw.analytics_records_per_second;
-    let rate = rate.unwrap_or(defaults.records_per_second);
-    if rate > RECORDS_PER_SECOND_MAX {
-        let name = "analytics-records-per-second";
-        return Err(invalid(name, &rate.to_string(), "0 to 100000"));
-    }
-    let bytes = raw.analytics_buffer_size.unwrap_or(defaults.buffer_bytes);
-    if bytes < BUFFER_BYTES_MIN {
-        let name = "analytics-buffer-size";
-        return Err(invalid(name, &bytes.to_string(), "at least 4194304"));
-    }
-    let settings = AnalyticsSettings {
-        flush_interval,
-        outbox: OutboxSettings {
-            records_per_second: rate,
-            buffer_bytes: bytes,
-        },
+    let outbox = OutboxSettings {
+        records_per_second: raw.analytics_records_per_second(),
+        buffer_bytes: raw.analytics_buffer_size(),
     };
-    Ok(raw.analytics.unwrap_or(true).then_some(settings))
+    Ok(raw.analytics().then_some(AnalyticsSettings {
+        flush_interval,
+        outbox,
+    }))
 }
 
 #[cfg(test)]
@@ -62,11 +43,17 @@ mod tests {
     use tidegate_input::parse_settings;
 
     use super::*;
+    use crate::config::Config;
 
     #[test]
     fn analytics_are_on_by_default_and_their_settings_are_bounded() {
-        let check = |text: &str| analytics(&parse_settings(text, &[]).unwrap());
-        assert_eq!(check("").unwrap().unwrap().flush_interval, FLUSH_INTERVAL);
+        let check = |text: &str| {
+            Config::check(&parse_settings(text, &[]).unwrap()).map(|config| config.analytics)
+        };
+        assert_eq!(
+            check("").unwrap().unwrap().flush_interval,
+            Duration::from_secs(2)
+        );
         assert_eq!(check("analytics = false").unwrap(), None);
         for (name, value) in [
             ("analytics-flush-interval", "'0s'"),

@@ -9,22 +9,18 @@ use tidegate_edge_kafka::KafkaLimits;
 use tidegate_edge_transport::server::Limits;
 use tidegate_secret::SecretRef;
 
-use super::{
-    RawConfig,
-    analytics::FLUSH_INTERVAL,
-    kafka,
-    listen::{HTTP, TECHNICAL},
-    load::{COUNTERS_DEFAULT, DATA_DIR, DRAIN_TIMEOUT, PROBATION, available_workers, is_pem_path},
-    settings::is_bundle,
-};
+use super::{RawConfig, kafka, load::is_pem_path, settings::is_bundle};
+
+/// The keys of credentials in tables. A reference to a secret is shown.
+const CREDENTIALS: [&str; 3] = ["token", "secret-id", "password"];
 
 /// Renders settings as TOML. Secrets appear only by name, in comments.
-pub(crate) fn describe(settings: RawConfig) -> Result<String, serde_json::Error> {
-    let workers = settings.workers.unwrap_or_else(available_workers);
+pub(crate) fn describe(settings: &RawConfig) -> Result<String, serde_json::Error> {
+    let secrets = settings.inspect().secrets;
     // Strings, numbers and booleans of JSON are TOML as well.
-    let mut settings = serde_json::to_value(settings.or(defaults(workers)))?;
+    let mut settings = serde_json::to_value(settings.with_defaults())?;
     let policies = settings["policy-settings"].take();
-    let mut text = table("", &settings);
+    let mut text = table("", &settings, &secrets);
     if let Some(policies) = policies.as_object() {
         text += "\n[policy-settings]\n";
         for (name, value) in policies {
@@ -36,7 +32,7 @@ pub(crate) fn describe(settings: RawConfig) -> Result<String, serde_json::Error>
 }
 
 /// Renders the values of the table at `path`, and then the tables in it. Those without values are left out.
-fn table(path: &str, settings: &Value) -> String {
+fn table(path: &str, settings: &Value, secrets: &[&str]) -> String {
     let (mut values, mut tables) = (String::new(), String::new());
     for (name, value) in settings.as_object().into_iter().flatten() {
         let is_bare = name.chars().all(|c| c.is_ascii_alphanumeric() || c == '-');
@@ -53,18 +49,25 @@ fn table(path: &str, settings: &Value) -> String {
         match value {
             Value::Null => {}
             Value::Object(_) => {
-                let content = Some(table(&inner, value)).filter(|content| !content.is_empty());
+                let content =
+                    Some(table(&inner, value, &CREDENTIALS)).filter(|content| !content.is_empty());
                 tables.extend(content.map(|content| format!("\n[{inner}]\n{content}")));
             }
             Value::Array(items) if value[0].is_object() => {
                 tables.extend(
-                    items
-                        .iter()
-                        .map(|item| format!("\n[[{inner}]]\n{}", table(&inner, item))),
+                    items.iter().map(|item| {
+                        format!("\n[[{inner}]]\n{}", table(&inner, item, &CREDENTIALS))
+                    }),
                 );
             }
             _ if path.ends_with(".headers") => values += &line(&key, value, !is_reference(value)),
-            _ => values += &line(&key, value, is_secret(name, value)),
+            _ => {
+                values += &line(
+                    &key,
+                    value,
+                    secrets.contains(&name.as_str()) && (path.is_empty() || !is_reference(value)),
+                )
+            }
         }
     }
     values + &tables
@@ -79,55 +82,5 @@ fn line(name: &str, value: &Value, is_secret: bool) -> String {
         format!("# {name} is set, and not shown: it may be a secret\n")
     } else {
         format!("{name} = {value}\n")
-    }
-}
-
-/// Returns true if a setting is an inline secret rather than a file path.
-fn is_secret(name: &str, value: &Value) -> bool {
-    let text = value.as_str().unwrap_or_default();
-    match name {
-        "join" => is_bundle(text),
-        // The URL has a user name, and perhaps a password.
-        "rate-limit-redis" | "system-proxy" => text.contains('@'),
-        "token" | "secret-id" | "password" => !is_reference(value),
-        _ => false,
-    }
-}
-
-/// Returns the default settings. Omitted settings have no default.
-fn defaults(workers: usize) -> RawConfig {
-    let (requests, connections) = (GatewaySettings::default(), Limits::default());
-    let outbox = OutboxSettings::default();
-    let time = |time| Some(humantime::format_duration(time).to_string());
-    let text = |text: &str| Some(text.to_owned());
-    RawConfig {
-        data_dir: Some(DATA_DIR.into()),
-        http: text(HTTP),
-        technical: text(TECHNICAL),
-        kafka_api_name: text(kafka::API_NAME),
-        kafka_broker_name: text(kafka::BROKER_NAME),
-        kafka_connections_max: Some(KafkaLimits::default().connections_max),
-        tls_client_auth: text("none"),
-        workers: Some(workers),
-        allow_link_local: Some(false),
-        endpoint_ids: text("override"),
-        request_timeout: time(requests.request_timeout.unwrap_or_default()),
-        idle_timeout: time(connections.idle_timeout),
-        head_max: u32::try_from(connections.head_bytes_max).ok(),
-        content_max: Some(requests.content_bytes_max),
-        connections_max: Some(connections.connections_max.saturating_mul(workers)),
-        rate_limit_store: text("control-plane"),
-        rate_limit_counters: Some(COUNTERS_DEFAULT),
-        access_log: text("off"),
-        access_log_sample_rate: Some(1.0),
-        analytics: Some(true),
-        analytics_flush_interval: time(FLUSH_INTERVAL),
-        analytics_records_per_second: Some(outbox.records_per_second),
-        analytics_buffer_size: Some(outbox.buffer_bytes),
-        drain_delay: time(Duration::ZERO),
-        drain_timeout: time(DRAIN_TIMEOUT),
-        stable_after: time(PROBATION),
-        log_format: text("text"),
-        ..RawConfig::default()
     }
 }

@@ -11,10 +11,6 @@ use super::{
     load::duration,
 };
 
-/// Default host name patterns of an API and a broker.
-pub(super) const API_NAME: &str = "{host}";
-pub(super) const BROKER_NAME: &str = "broker-{id}-{host}";
-
 /// Kafka listener settings.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct KafkaListen {
@@ -39,18 +35,10 @@ impl KafkaListen {
             .as_deref()
             .map(|domain| format!(".{domain}"));
         let domain = domain.unwrap_or_default();
-        let pattern = |configured: &Option<String>, default: &str| {
-            let pattern = configured.as_deref().unwrap_or(default);
-            format!("{pattern}{domain}")
-        };
         let (api, broker) = (
-            pattern(&raw.kafka_api_name, API_NAME),
-            pattern(&raw.kafka_broker_name, BROKER_NAME),
+            raw.kafka_api_name() + &domain,
+            raw.kafka_broker_name() + &domain,
         );
-        let connections_max = raw.kafka_connections_max;
-        if connections_max == Some(0) {
-            return Err(invalid("kafka-connections-max", "0", "at least 1"));
-        }
         Ok(Self {
             tls: server.as_ref().map(|server| server.address),
             advertised: AdvertisedListeners {
@@ -69,7 +57,7 @@ impl KafkaListen {
                 raw.kafka_config_grace_period.as_deref(),
             )?
             .unwrap_or_default(),
-            connections_max: connections_max.unwrap_or(KafkaLimits::default().connections_max),
+            connections_max: raw.kafka_connections_max(),
         })
     }
 

@@ -9,9 +9,6 @@ use super::{
     load::check_id,
 };
 
-/// Default addresses: clients connect from anywhere, operators from localhost.
-pub(super) const HTTP: &str = "0.0.0.0:8082";
-pub(super) const TECHNICAL: &str = "127.0.0.1:18082";
 /// Maximum number of TCP listeners.
 const TCP_MAX: usize = 32;
 
@@ -79,7 +76,7 @@ pub(super) fn address(name: &'static str, text: &str) -> Result<SocketAddr, Conf
 }
 
 pub(super) fn listen(raw: &RawConfig) -> Result<Listen, ConfigError> {
-    let http = server("http", raw.http.as_deref().unwrap_or(HTTP))?;
+    let http = server("http", &raw.http())?;
     let https = raw.https.as_deref();
     let https = https.map(|text| server("https", text)).transpose()?;
     let tcp = tcp_servers(raw.tcp.as_deref())?;
@@ -95,10 +92,10 @@ pub(super) fn listen(raw: &RawConfig) -> Result<Listen, ConfigError> {
             certificate: required(&raw.tls_cert, "tls-cert")?,
             key: required(&raw.tls_key, "tls-key")?,
             directory: raw.tls_cert_dir.clone(),
-            client_auth: client_auth(raw.tls_client_auth.as_deref(), raw.tls_client_ca.clone())?,
+            client_auth: client_auth(&raw.tls_client_auth(), raw.tls_client_ca.clone())?,
         })
     };
-    let technical = raw.technical.as_deref().unwrap_or(TECHNICAL);
+
     let relay = raw.relay.as_deref();
     let relay = relay.map(|text| address("relay", text)).transpose()?;
     if let (Some(_), Some(via)) = (relay, &raw.via) {
@@ -117,7 +114,7 @@ pub(super) fn listen(raw: &RawConfig) -> Result<Listen, ConfigError> {
         tcp,
         kafka,
         tls,
-        technical: address("technical", technical)?,
+        technical: address("technical", &raw.technical())?,
         relay,
     })
 }
@@ -182,8 +179,8 @@ fn behind_balancers<'s>(
     Ok(named)
 }
 
-fn client_auth(mode: Option<&str>, ca: Option<PathBuf>) -> Result<ClientAuth, ConfigError> {
-    match mode.unwrap_or("none") {
+fn client_auth(mode: &str, ca: Option<PathBuf>) -> Result<ClientAuth, ConfigError> {
+    match mode {
         "none" => Ok(ClientAuth::None),
         "request" => Ok(ClientAuth::Request(ca)),
         "required" => ca

@@ -16,7 +16,7 @@ use tidegate_edge_core::{
 use tidegate_edge_http::forwarded_headers::Forwarding;
 use tidegate_edge_transport::upstream::ProxyOptions;
 use tidegate_identity::is_edge_name;
-use tidegate_input::{parse_settings, read_text};
+use tidegate_input::{InvalidSetting, parse_settings, read_text};
 use tidegate_model::{Secret, TagSelector};
 use tidegate_net::AddressRule;
 use tidegate_telemetry::LogFormat;
@@ -33,45 +33,23 @@ use super::{
     },
 };
 
-pub(super) const DATA_DIR: &str = "tidegate-edge";
-/// Default drain timeout. Anything longer than the default upstream request timeout would delay
-/// deployments.
-pub(super) const DRAIN_TIMEOUT: Duration = Duration::from_secs(30);
-/// Minimum request head limit; browsers' requests would not fit in less.
-const HEAD_BYTES_MIN: u32 = 1024;
-/// Default probation period. A configuration that crashes the process does so when it is compiled
-/// or on its first requests.
-pub(super) const PROBATION: Duration = Duration::from_secs(60);
-/// Maximum number of workers; more than any target machine has cores.
-const WORKERS_MAX: usize = 1024;
-/// Default number of shared rate-limit counters per edge, and its bounds; the maximum may need 20
-/// GB.
-pub(super) const COUNTERS_DEFAULT: usize = 262_144;
-const COUNTERS_BOUNDS: RangeInclusive<usize> = 1024..=16_777_216;
 /// Maximum number of control-plane addresses.
 pub(crate) const CONTROL_MAX: usize = 32;
-
-/// Settings with comma-separated values, which a file may write as arrays.
-pub(super) const LISTS: &[&str] = &[
-    "control",
-    "discovery-token-urls",
-    "forwarded-fields",
-    "forwarded-headers",
-    "proxy-protocol",
-    "store-dirs",
-    "tags",
-    "tcp",
-    "trusted-proxies",
-    "via",
-    "webhook-allowed-networks",
-];
 
 /// Policy setting that is safe only if the proxies that set this header are listed as trusted.
 pub(super) const CLIENT_CERT_HEADER_SETTING: &str = "http.ssl.clientAuthHeader.name";
 
 impl Config {
     /// Validates settings whose `secret://` references are resolved.
-    pub(crate) fn check(raw: RawConfig) -> Result<Self, ConfigError> {
+    pub(crate) fn check(raw: &RawConfig) -> Result<Self, ConfigError> {
+        if let Some(InvalidSetting {
+            name,
+            value,
+            expected,
+        }) = raw.inspect().invalid
+        {
+            return Err(invalid(name, &value, expected));
+        }
         let tags: Vec<String> = raw
             .tags
             .as_deref()
@@ -81,38 +59,39 @@ impl Config {
             .filter(|tag| !tag.is_empty())
             .collect();
         TagSelector::parse(&tags)?;
-        log_format(&raw)?;
-        let listen = listen(&raw)?;
-        let forwarding = forwarding(&raw)?;
-        let (limits, analytics) = (limits(&raw)?, analytics(&raw)?);
-        let (token_rule, store_dirs) = (token_rule(&raw)?, store_dirs(&raw));
+        log_format(raw)?;
+        let listen = listen(raw)?;
+        let forwarding = forwarding(raw)?;
+        let (limits, analytics) = (limits(raw)?, analytics(raw)?);
+        let (token_rule, store_dirs) = (token_rule(raw)?, store_dirs(raw));
         let counters = Counters {
-            store: counter_store(raw.rate_limit_store.as_deref(), raw.rate_limit_redis)?,
-            shared_max: counters_max(raw.rate_limit_counters)?,
+            store: counter_store(&raw.rate_limit_store(), raw.rate_limit_redis.clone())?,
+            shared_max: raw.rate_limit_counters(),
         };
-        let policy_settings = policy_settings(raw.policy_settings.unwrap_or_default())?;
-        let workers = raw.workers.unwrap_or_else(available_workers);
-        if workers == 0 || workers > WORKERS_MAX {
-            return Err(invalid("workers", &workers.to_string(), "1 to 1024"));
-        }
-        let drain_delay = duration("drain-delay", raw.drain_delay.as_deref())?;
-        let drain_timeout = duration("drain-timeout", raw.drain_timeout.as_deref())?;
-        let probation = duration("stable-after", raw.stable_after.as_deref())?;
+        let policy_settings = policy_settings(raw.policy_settings.clone().unwrap_or_default())?;
+        let rate = raw.access_log_sample_rate();
+        let access_log_sample_rate = SampleRate::new(rate).ok_or_else(|| {
+            invalid(
+                "access-log-sample-rate",
+                &rate.to_string(),
+                "a number from 0 to 1",
+            )
+        })?;
         Ok(Self {
-            data_dir: raw.data_dir.unwrap_or_else(|| PathBuf::from(DATA_DIR)),
+            data_dir: raw.data_dir(),
             identity: Identity {
-                edge_id: raw.edge_id.map(check_edge_id).transpose()?,
-                region: raw.region.unwrap_or_default(),
+                edge_id: raw.edge_id.clone(),
+                region: raw.region.clone().unwrap_or_default(),
                 tags,
-                tenant: raw.tenant,
+                tenant: raw.tenant.clone(),
             },
             control: Control {
-                join: raw.join.map(JoinSource::new),
+                join: raw.join.clone().map(JoinSource::new),
                 urls: control_urls("control", raw.control.as_deref())?,
                 via: control_urls("via", raw.via.as_deref())?,
             },
             listen,
-            workers,
+            workers: raw.workers(),
             keys: ApiKeyLocation::from_settings(policy_settings.expose())
                 .map_err(|name| invalid("policy.api-key.header", &name, "a header name"))?,
             counters,
@@ -121,21 +100,25 @@ impl Config {
             token_rule,
             store_dirs,
             outbound: OutboundSettings {
-                addresses: if raw.allow_link_local.unwrap_or(false) {
+                addresses: if raw.allow_link_local() {
                     AddressRule::Any
                 } else {
                     AddressRule::NotLinkLocal
                 },
                 system_proxy: raw.system_proxy.as_deref().map(system_proxy).transpose()?,
             },
-            webhook_networks: raw.webhook_allowed_networks.unwrap_or_default().parse()?,
-            access_log: access_log(raw.access_log.as_deref()),
-            access_log_sample_rate: access_log_sample_rate(raw.access_log_sample_rate)?,
+            webhook_networks: raw
+                .webhook_allowed_networks
+                .as_deref()
+                .unwrap_or_default()
+                .parse()?,
+            access_log: access_log(&raw.access_log()),
+            access_log_sample_rate,
             analytics,
             limits,
-            drain_delay: drain_delay.unwrap_or_default(),
-            drain_timeout: drain_timeout.unwrap_or(DRAIN_TIMEOUT),
-            probation: probation.unwrap_or(PROBATION),
+            drain_delay: parse_duration("drain-delay", &raw.drain_delay())?,
+            drain_timeout: parse_duration("drain-timeout", &raw.drain_timeout())?,
+            probation: parse_duration("stable-after", &raw.stable_after())?,
             opentelemetry: raw.opentelemetry.as_ref().map(opentelemetry).transpose()?,
             secrets: SettingSecrets::default(),
         })
@@ -147,7 +130,7 @@ pub(crate) fn merge(flags: RawConfig, file: Option<&Path>) -> Result<RawConfig, 
     let mut raw = match file {
         None => flags,
         Some(path) => {
-            let settings = parse_settings(&read("config", path)?, LISTS);
+            let settings = parse_settings(&read("config", path)?, &flags.inspect().lists);
             flags.or(settings.map_err(|source| ConfigError::File {
                 path: path.to_owned(),
                 source,
@@ -171,12 +154,12 @@ fn opentelemetry(settings: &tidegate_otlp::Settings) -> Result<OpenTelemetry, Co
 
 /// Returns the log format, which is needed before the other settings can be checked.
 pub(crate) fn log_format(raw: &RawConfig) -> Result<LogFormat, ConfigError> {
-    Ok(raw.log_format.as_deref().unwrap_or("text").parse()?)
+    Ok(raw.log_format().parse()?)
 }
 
 /// Parses the counter store. The URL may contain a password, so errors do not echo it.
-fn counter_store(store: Option<&str>, redis: Option<String>) -> Result<CounterStore, ConfigError> {
-    match (store.unwrap_or("control-plane"), redis) {
+fn counter_store(store: &str, redis: Option<String>) -> Result<CounterStore, ConfigError> {
+    match (store, redis) {
         ("control-plane", None) => Ok(CounterStore::ControlPlane),
         ("local", None) => Ok(CounterStore::Local),
         ("redis", None) => Err(ConfigError::Missing("rate-limit-redis")),
@@ -192,34 +175,12 @@ fn counter_store(store: Option<&str>, redis: Option<String>) -> Result<CounterSt
     }
 }
 
-fn counters_max(count: Option<usize>) -> Result<usize, ConfigError> {
-    let count = count.unwrap_or(COUNTERS_DEFAULT);
-    if COUNTERS_BOUNDS.contains(&count) {
-        return Ok(count);
-    }
-    let expected = "1024 to 16777216";
-    Err(invalid("rate-limit-counters", &count.to_string(), expected))
-}
-
-fn access_log(target: Option<&str>) -> Option<AccessLogTarget> {
+fn access_log(target: &str) -> Option<AccessLogTarget> {
     match target {
-        None | Some("" | "off") => None,
-        Some("-") => Some(AccessLogTarget::Stdout),
-        Some(path) => Some(AccessLogTarget::File(PathBuf::from(path))),
+        "" | "off" => None,
+        "-" => Some(AccessLogTarget::Stdout),
+        path => Some(AccessLogTarget::File(PathBuf::from(path))),
     }
-}
-
-fn access_log_sample_rate(share: Option<f64>) -> Result<SampleRate, ConfigError> {
-    let Some(share) = share else {
-        return Ok(SampleRate::ALL);
-    };
-    let expected = "a number from 0 to 1";
-    SampleRate::new(share)
-        .ok_or_else(|| invalid("access-log-sample-rate", &share.to_string(), expected))
-}
-
-pub(super) fn available_workers() -> usize {
-    std::thread::available_parallelism().map_or(1, usize::from)
 }
 
 /// Replaces paths of PEM files with their contents, so that no request reads a file.
@@ -253,34 +214,21 @@ pub(super) fn check_id(name: &'static str, id: String) -> Result<String, ConfigE
     }
 }
 
-/// Validates the edge ID, which is embedded in certificates.
-fn check_edge_id(id: String) -> Result<String, ConfigError> {
-    if is_edge_name(&id) {
-        return Ok(id);
-    }
-    let expected = "1 to 128 letters, digits, '.', '_' or '-'";
-    Err(invalid("edge-id", &id, expected))
-}
-
 pub(super) fn duration(
     name: &'static str,
     text: Option<&str>,
 ) -> Result<Option<Duration>, ConfigError> {
-    let parse = |text| {
-        humantime::parse_duration(text)
-            .map_err(|_malformed| invalid(name, text, "a duration such as 30s"))
-    };
-    text.map(parse).transpose()
+    text.map(|text| parse_duration(name, text)).transpose()
+}
+
+pub(super) fn parse_duration(name: &'static str, text: &str) -> Result<Duration, ConfigError> {
+    humantime::parse_duration(text)
+        .map_err(|_malformed| invalid(name, text, "a duration such as 30s"))
 }
 
 fn limits(raw: &RawConfig) -> Result<HttpLimits, ConfigError> {
     let request_timeout = duration("request-timeout", raw.request_timeout.as_deref())?;
-    if let Some(bytes) = raw.head_max.filter(|bytes| *bytes < HEAD_BYTES_MIN) {
-        return Err(invalid("head-max", &bytes.to_string(), "at least 1024"));
-    }
-    if raw.connections_max == Some(0) {
-        return Err(invalid("connections-max", "0", "at least 1"));
-    }
+
     Ok(HttpLimits {
         request_timeout: request_timeout.map(|time| Some(time).filter(|time| !time.is_zero())),
         idle_timeout: duration("idle-timeout", raw.idle_timeout.as_deref())?,
@@ -307,16 +255,16 @@ pub(super) fn forwarding(raw: &RawConfig) -> Result<Forwarding, ConfigError> {
     {
         return Err(ConfigError::Missing("trusted-proxies"));
     }
-    let endpoint_ids = raw.endpoint_ids.as_deref().map(str::parse);
+
     Ok(Forwarding {
         trusted: trusted
             .transpose()
             .map_err(invalid_setting("trusted-proxies"))?,
         fields: fields.map_err(invalid_setting("forwarded-headers"))?,
-        endpoint_ids: endpoint_ids
-            .transpose()
-            .map_err(invalid_setting("endpoint-ids"))?
-            .unwrap_or_default(),
+        endpoint_ids: raw
+            .endpoint_ids()
+            .parse()
+            .map_err(invalid_setting("endpoint-ids"))?,
     })
 }
 

@@ -11,7 +11,7 @@ use tidegate_input::{SettingsError, parse_settings};
 use super::{
     description,
     error::ConfigError,
-    load::{CLIENT_CERT_HEADER_SETTING, LISTS},
+    load::CLIENT_CERT_HEADER_SETTING,
     raw::RawConfig,
     settings::{Config, CounterStore, HttpLimits},
 };
@@ -34,7 +34,7 @@ fn https() -> RawConfig {
 
 #[test]
 fn defaults_match_the_contract() {
-    let config = Config::check(raw()).unwrap();
+    let config = Config::check(&raw()).unwrap();
     assert_eq!(config.control.urls, ["https://a:7400", "https://b:7400"]);
     assert_eq!(config.listen.http.address.port(), 8082);
     assert_eq!(config.listen.http.id, "http");
@@ -53,7 +53,9 @@ fn secret_providers_or_a_list_restrict_discovery_tokens() {
             secret_providers: Some(vec![Default::default(); providers]),
             ..raw()
         };
-        Config::check(settings).ok().map(|config| config.token_rule)
+        Config::check(&settings)
+            .ok()
+            .map(|config| config.token_rule)
     };
     assert_eq!(rule(None, 0), Some(TokenRule::Any));
     assert_eq!(rule(None, 1), Some(TokenRule::Listed([].into())));
@@ -68,15 +70,15 @@ fn validates_log_sample_rate_and_api_key_location() {
         access_log_sample_rate: Some(share),
         ..raw()
     };
-    assert!(Config::check(share(0.25)).is_ok());
-    assert!(Config::check(share(25.0)).is_err());
+    assert!(Config::check(&share(0.25)).is_ok());
+    assert!(Config::check(&share(25.0)).is_err());
     let header = |name: &str| RawConfig {
         policy_settings: Some([("policy.api-key.header".to_owned(), name.to_owned())].into()),
         ..raw()
     };
-    let keys = Config::check(header("X-Key")).unwrap().keys;
+    let keys = Config::check(&header("X-Key")).unwrap().keys;
     assert_eq!(keys.header().map(AsRef::as_ref), Some("x-key"));
-    assert!(Config::check(header("no name")).is_err());
+    assert!(Config::check(&header("no name")).is_err());
 }
 
 #[test]
@@ -86,7 +88,7 @@ fn server_ids_default_to_setting_names() {
         tcp: Some("127.0.0.1:1, mqtt=127.0.0.1:2, 127.0.0.1:3".to_owned()),
         ..https()
     };
-    let listen = Config::check(settings).unwrap().listen;
+    let listen = Config::check(&settings).unwrap().listen;
     assert_eq!(listen.http.id, "public");
     assert_eq!(listen.https.unwrap().id, "https");
     let tcp: Vec<(&str, u16)> = listen
@@ -99,30 +101,30 @@ fn server_ids_default_to_setting_names() {
         tcp: Some("http=127.0.0.1:1".to_owned()),
         ..https()
     };
-    assert!(Config::check(twice).is_err());
+    assert!(Config::check(&twice).is_err());
     let without_certificate = RawConfig {
         tcp: Some("127.0.0.1:1".to_owned()),
         ..raw()
     };
-    assert!(Config::check(without_certificate).is_err());
+    assert!(Config::check(&without_certificate).is_err());
 }
 
 #[test]
 fn limits_have_defaults() {
-    let defaults_config = Config::check(raw()).unwrap().limits;
+    let defaults_config = Config::check(&raw()).unwrap().limits;
     assert_eq!(defaults_config, HttpLimits::default());
     let settings = |request_timeout: &str, head_max| RawConfig {
         request_timeout: Some(request_timeout.to_owned()),
         head_max: Some(head_max),
         ..raw()
     };
-    let limits = Config::check(settings("2m", 8192)).unwrap().limits;
+    let limits = Config::check(&settings("2m", 8192)).unwrap().limits;
     assert_eq!(limits.request_timeout, Some(Some(Duration::from_secs(120))));
     assert_eq!(limits.head_bytes_max, Some(8192));
-    let endless = Config::check(settings("0s", 8192)).unwrap().limits;
+    let endless = Config::check(&settings("0s", 8192)).unwrap().limits;
     assert_eq!(endless.request_timeout, Some(None));
     for wrong in [settings("soon", 8192), settings("2m", 10)] {
-        assert!(Config::check(wrong).is_err());
+        assert!(Config::check(&wrong).is_err());
     }
 }
 
@@ -135,7 +137,7 @@ fn validates_trusted_proxies_and_forwarded_headers() {
             endpoint_ids: Some(ids.to_owned()),
             ..raw()
         };
-        Config::check(settings).map(|config| config.forwarding)
+        Config::check(&settings).map(|config| config.forwarding)
     };
     let known = forwarding("10.0.0.0/8, ::1", "forwarded, via", "merge").unwrap();
     assert!(known.trusted.is_some());
@@ -147,7 +149,7 @@ fn validates_trusted_proxies_and_forwarded_headers() {
     ] {
         assert!(forwarding(proxies, fields, ids).is_err());
     }
-    assert!(Config::check(raw()).unwrap().forwarding.trusted.is_none());
+    assert!(Config::check(&raw()).unwrap().forwarding.trusted.is_none());
 }
 
 #[test]
@@ -160,7 +162,7 @@ fn proxy_protocol_requires_trusted_proxies() {
             trusted_proxies: trusted.map(str::to_owned),
             ..https()
         };
-        Config::check(settings)
+        Config::check(&settings)
     };
     let config = settings("public, kafka", Some("10.0.0.0/8")).unwrap();
     let has_some = |server| config.balancers(server).is_some();
@@ -188,8 +190,8 @@ fn client_cert_header_requires_trusted_proxies() {
         ),
         ..raw()
     };
-    assert!(Config::check(settings(None)).is_err());
-    assert!(Config::check(settings(Some("10.0.0.1"))).is_ok());
+    assert!(Config::check(&settings(None)).is_err());
+    assert!(Config::check(&settings(Some("10.0.0.1"))).is_ok());
 }
 
 #[test]
@@ -200,7 +202,7 @@ fn parses_counter_store() {
             rate_limit_redis: redis.map(str::to_owned),
             ..raw()
         };
-        Config::check(settings)
+        Config::check(&settings)
     };
     let url = Some("redis://:hush@host");
     let counters = |config: Result<Config, ConfigError>| config.unwrap().counters.store;
@@ -234,7 +236,7 @@ fn counter_capacity_is_bounded() {
             rate_limit_counters,
             ..raw()
         };
-        Config::check(settings).map(|config| config.counters.shared_max)
+        Config::check(&settings).map(|config| config.counters.shared_max)
     };
     assert_eq!(capacity(None).unwrap(), 262_144);
     assert_eq!(capacity(Some(1_000_000)).unwrap(), 1_000_000);
@@ -250,7 +252,7 @@ fn kafka_connection_limit_is_validated() {
         kafka_connections_max: Some(0),
         ..raw()
     };
-    let error = Config::check(settings).unwrap_err().to_string();
+    let error = Config::check(&settings).unwrap_err().to_string();
     assert!(error.starts_with("--kafka-connections-max"), "{error}");
 }
 
@@ -261,7 +263,7 @@ fn the_access_log_is_off_by_any_of_its_spellings() {
             access_log: Some(off.to_owned()),
             ..raw()
         };
-        assert!(Config::check(settings).unwrap().access_log.is_none());
+        assert!(Config::check(&settings).unwrap().access_log.is_none());
     }
 }
 
@@ -277,16 +279,16 @@ rate-limit-store = 'local'
 [policy-settings]
 'policy.jws.kid.default' = '/nowhere/signer.pem'";
     let given: RawConfig = from_toml(file).unwrap();
-    let text = description::describe(given.clone()).unwrap();
+    let text = description::describe(&given).unwrap();
     let again: RawConfig = from_toml(&text).unwrap();
     assert_eq!(again.tls_cert, given.tls_cert);
     assert_eq!(again.trusted_proxies.as_deref(), Some(""));
     assert_eq!(again.policy_settings, given.policy_settings);
-    assert_eq!(description::describe(again).unwrap(), text);
+    assert_eq!(description::describe(&again).unwrap(), text);
 
-    let defaults = description::describe(RawConfig::default()).unwrap();
-    let defaults = Config::check(from_toml(&defaults).unwrap()).unwrap();
-    let defaults_config = Config::check(RawConfig::default()).unwrap();
+    let defaults = description::describe(&RawConfig::default()).unwrap();
+    let defaults = Config::check(&from_toml(&defaults).unwrap()).unwrap();
+    let defaults_config = Config::check(&RawConfig::default()).unwrap();
     let limits = HttpLimits::default();
     assert_eq!(
         format!("{:?}", Config { limits, ..defaults }),
@@ -311,7 +313,7 @@ fn description_redacts_secrets() {
         policy_settings: Some([("key".to_owned(), "hush".to_owned())].into()),
         ..raw()
     };
-    let text = super::describe(settings).unwrap();
+    let text = super::describe(&settings).unwrap();
     assert!(!text.contains("hush"), "{text}");
     for name in ["join", "rate-limit-redis", "system-proxy", "\"key\""] {
         assert!(text.contains(&format!("# {name} is set")), "{name}: {text}");
@@ -329,7 +331,7 @@ fn a_flag_wins_over_the_file() {
         region: Some("flag".to_owned()),
         ..RawConfig::default()
     };
-    let config = Config::check(flags.or(file)).unwrap();
+    let config = Config::check(&flags.or(file)).unwrap();
     assert_eq!(
         (config.identity.region.as_str(), config.workers),
         ("flag", 3)
@@ -337,7 +339,7 @@ fn a_flag_wins_over_the_file() {
 }
 
 fn from_toml(text: &str) -> Result<RawConfig, SettingsError> {
-    parse_settings(text, LISTS)
+    parse_settings(text, &RawConfig::default().inspect().lists)
 }
 
 #[test]
@@ -345,7 +347,7 @@ fn a_file_from_windows_with_arrays_is_read() {
     let file = tempfile::NamedTempFile::new().unwrap();
     let text = "\u{feff}tags = ['eu', 'us']\r\nworkers = '3'\r\n".encode_utf16();
     fs::write(&file, text.flat_map(u16::to_le_bytes).collect::<Vec<_>>()).unwrap();
-    let config = Config::check(super::merge(raw(), Some(file.path())).unwrap()).unwrap();
+    let config = Config::check(&super::merge(raw(), Some(file.path())).unwrap()).unwrap();
     assert_eq!(config.identity.tags, ["eu", "us"]);
     assert_eq!(config.workers, 3);
 }
@@ -381,11 +383,11 @@ fn policy_settings_that_name_a_pem_file_hold_its_content() {
         ])),
         ..raw()
     };
-    let config = Config::check(with(&path)).unwrap();
+    let config = Config::check(&with(&path)).unwrap();
     let settings = config.policy_settings.expose();
     assert_eq!(settings["key"], "-----BEGIN PUBLIC KEY-----");
     assert_eq!(settings["other"], "ssh-rsa AAAA me.pem");
-    let missing = Config::check(with(&directory.path().join("none.pem")));
+    let missing = Config::check(&with(&directory.path().join("none.pem")));
     assert!(matches!(
         missing,
         Err(ConfigError::Unreadable {
@@ -424,7 +426,7 @@ fn errors_name_the_invalid_setting() {
     ];
     for (named, mut raw, change) in cases {
         change(&mut raw);
-        let message = Config::check(raw).unwrap_err().to_string();
+        let message = Config::check(&raw).unwrap_err().to_string();
         assert!(message.contains(named), "{message:?} does not name {named}");
     }
 }
@@ -437,7 +439,7 @@ fn a_join_bundle_is_a_file_or_the_text_itself() {
             join: Some(join),
             ..raw()
         };
-        Config::check(settings).unwrap()
+        Config::check(&settings).unwrap()
     };
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path().join("edge.join");
@@ -453,7 +455,7 @@ fn a_join_bundle_is_a_file_or_the_text_itself() {
 
 #[test]
 fn kafka_clients_find_apis_by_name_or_port() {
-    let kafka = |raw: RawConfig| Config::check(raw).map(|config| config.listen.kafka);
+    let kafka = |raw: RawConfig| Config::check(&raw).map(|config| config.listen.kafka);
     let off = kafka(RawConfig::default()).unwrap();
     assert!(!off.is_enabled());
     let named = kafka(RawConfig {

@@ -1,6 +1,7 @@
 //! Reports on the webhooks of this edge, each small enough for one message.
 
 use std::cmp::Reverse;
+
 use tidegate_edge_http::{BrokerTask, LiveConfig, WebhookSummary, Webhooks};
 use tidegate_model::{ApiId, SubscriptionId};
 use tidegate_proto::{

@@ -1,11 +1,12 @@
 //! Selection of the next sync source: relays first, then nodes in this region, round-robin,
 //! skipping banned ones, with full jitter.
 
-use crate::analytics::Target;
 use std::time::Duration;
 
 use tidegate_proto::sync::v1::Source as AnnouncedSource;
 use tokio::{sync::watch, time::Instant};
+
+use crate::analytics::Target;
 
 /// Bounds of the random reconnect backoff, so that thousands of edges do not reconnect together.
 const BACKOFF_MIN: Duration = Duration::from_millis(500);

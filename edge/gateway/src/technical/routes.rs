@@ -192,7 +192,7 @@ mod tests {
 
     fn context() -> TechnicalContext {
         let state = Arc::new(NodeState::default());
-        let config = Config::check(RawConfig::default()).unwrap();
+        let config = Config::check(&RawConfig::default()).unwrap();
         let (planes, _) = wiring::data_planes(&config);
         TechnicalContext {
             edge_id: "edge-1".to_owned(),
