@@ -89,7 +89,6 @@ impl Rebuild<'_> {
     }
 }
 
-#[expect(clippy::too_many_lines, reason = "one check for each table")]
 fn check_environment(
     state: &MemoryState,
     environment: &str,
@@ -140,6 +139,12 @@ fn check_environment(
         check_live(state, environment, &api.value, &record);
         check_subscription(&record, &mut rebuild);
     }
+    check_published(state, &apis, &mut rebuild);
+}
+
+/// Checks the live objects, the assets and the deployments, and counts the objects that they refer to.
+fn check_published(state: &MemoryState, apis: &[Resource<ApiRecord>], rebuild: &mut Rebuild<'_>) {
+    let environment = rebuild.environment;
     for live in query::live_objects(state, environment, None, 1000)
         .unwrap()
         .items
@@ -153,7 +158,7 @@ fn check_environment(
     }
     let assets = all::<AssetRecord>(state, environment);
     for asset in &assets {
-        check_asset(state, &asset.value, &mut rebuild);
+        check_asset(state, &asset.value, rebuild);
     }
     for feed in all::<DynamicValuesRecord>(state, environment) {
         if !feed.value.object_hash.is_empty() {

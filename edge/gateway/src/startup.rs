@@ -38,7 +38,7 @@ use crate::{
     cache_retry,
     config::{Config, JoinSource},
     data_planes::{DataPlanes, RunningPlanes},
-    export, mark_stable, membership,
+    export, mark_stable,
     membership::Membership,
     node_state::NodeState,
     query_handlers::QueryHandlers,

@@ -4,7 +4,7 @@ use std::{fmt, sync::Arc, time::Duration};
 
 use futures::future::BoxFuture;
 use openraft::{Config, Raft, SnapshotPolicy, async_runtime::WatchReceiver as _};
-use tidegate_storage::{LogLimits, Storage};
+use tidegate_storage::{LogLimits, LogReader, Storage};
 use tidegate_telemetry::tasks::Tasks;
 use tokio::sync::{Semaphore, broadcast, mpsc, watch};
 
@@ -25,7 +25,7 @@ use crate::{
     peers::{self, Connect, Peers, TlsConnect},
     pending_reads, read_index,
     replica_check::{self, Digests},
-    state_machine::StateMachine,
+    state_machine::{CheckRequest, StateMachine},
     status::Status,
     supervise::{self, Compaction},
 };
@@ -77,24 +77,19 @@ impl Consensus {
         Box::pin(Self::start(io, options))
     }
 
-    #[expect(
-        clippy::too_many_lines,
-        reason = "wires up the parts of a node in order"
-    )]
     async fn start(io: NodeIo, options: Options) -> Result<Self, Error> {
         let config = Arc::new(config(&options)?);
-        let storage = io.storage;
-        let (state, snapshots) = (storage.state, storage.snapshots);
+        let (state, snapshots) = (io.storage.state, io.storage.snapshots);
         admission::check_state(&state)?;
         let (events, _) = broadcast::channel(EVENT_BACKLOG);
         let index = state.applied()?.map_or(0, |mark| mark.index);
-        let log = storage.log.reader();
+        let log = io.storage.log.reader();
         let log_end = log.end()?;
         let (applied_sender, applied) = watch::channel(index);
         // Hash one state at a time and keep the queue minimal: each pins a database snapshot on
         // disk.
         let (checks, due) = mpsc::channel(1);
-        let reserve = DiskReserve::from_options(&options, storage.free_bytes);
+        let reserve = DiskReserve::from_options(&options, io.storage.free_bytes);
         let machine = StateMachine::new(
             state.clone(),
             snapshots.clone(),
@@ -113,7 +108,7 @@ impl Consensus {
             options.node_id,
             config,
             network,
-            Log::new(storage.log, storage.limits),
+            Log::new(io.storage.log, io.storage.limits),
             machine,
         )
         .await
@@ -130,43 +125,11 @@ impl Consensus {
             tasks.cancelled(),
         );
         tasks.spawn("consensus supervisor", watching);
-        tasks.spawn("members", peer_liveness::watch(raft.clone()));
-        tasks.spawn("disk", disk_watchdog::watch(raft.clone(), log.clone()));
-        tasks.spawn(
-            "raft log maintenance",
-            supervise::maintain(
-                raft.clone(),
-                log,
-                state.clone(),
-                snapshots.clone(),
-                io.compaction,
-            ),
-        );
-        let following = peers::sync_registry(peers.clone(), state.clone(), events.subscribe());
-        tasks.spawn("node registry", following);
-        let current_status = || {
-            let raft = raft.clone();
-            move || Status::from_metrics(&raft.metrics().borrow_watched(), 0)
-        };
-        let (readers, waiting) = mpsc::channel(pending_reads::WAITING_MAX);
-        let serving = read_index::serve(
-            raft.clone(),
-            peers.clone(),
-            current_status(),
-            status.clone(),
-            waiting,
-        );
-        tasks.spawn("read index", serving);
-        let (writers, waiting) = mpsc::channel(pending_reads::WAITING_MAX);
-        let serving = leadership::serve(raft.clone(), peers.clone(), waiting);
-        tasks.spawn("leadership", serving);
+
+        let (readers, reads) = mpsc::channel(pending_reads::WAITING_MAX);
+        let (writers, writes) = mpsc::channel(pending_reads::WAITING_MAX);
         let forwarder = Forwarder::new(peers.clone(), status.clone(), &tasks);
-        let digests = Digests::default();
-        let comparing = replica_check::run(due, digests.clone(), peers.clone(), current_status());
-        tasks.spawn("replica check", comparing);
-        let incoming = Arc::new(Semaphore::new(1));
-        tasks.spawn("disk space", Arc::clone(&reserve).watch());
-        let shared = NodeState {
+        let node = NodeState {
             raft,
             state,
             snapshots,
@@ -177,14 +140,74 @@ impl Consensus {
             readers,
             writers,
             forwarder,
-            incoming,
+            incoming: Arc::new(Semaphore::new(1)),
             reserve,
-            digests,
+            digests: Digests::default(),
             tasks,
         };
+        node.spawn_maintenance(log, io.compaction);
+        node.spawn_servers(reads, writes, due);
         Ok(Self {
-            shared: Arc::new(shared),
+            shared: Arc::new(node),
         })
+    }
+}
+
+impl NodeState {
+    /// Starts the tasks that watch the members, the disk and the log.
+    fn spawn_maintenance(&self, log: LogReader, compaction: Compaction) {
+        let Self {
+            raft, state, tasks, ..
+        } = self;
+        tasks.spawn("members", peer_liveness::watch(raft.clone()));
+        tasks.spawn("disk", disk_watchdog::watch(raft.clone(), log.clone()));
+        let maintaining = supervise::maintain(
+            raft.clone(),
+            log,
+            state.clone(),
+            self.snapshots.clone(),
+            compaction,
+        );
+        tasks.spawn("raft log maintenance", maintaining);
+        let following =
+            peers::sync_registry(self.peers.clone(), state.clone(), self.events.subscribe());
+        tasks.spawn("node registry", following);
+        tasks.spawn("disk space", Arc::clone(&self.reserve).watch());
+    }
+
+    /// Starts the tasks that serve the queues of reads, writes and replica checks.
+    fn spawn_servers(
+        &self,
+        reads: mpsc::Receiver<read_index::Waiter>,
+        writes: mpsc::Receiver<leadership::Waiter>,
+        checks: mpsc::Receiver<CheckRequest>,
+    ) {
+        let Self {
+            raft, peers, tasks, ..
+        } = self;
+        let current_status = || {
+            let raft = raft.clone();
+            move || Status::from_metrics(&raft.metrics().borrow_watched(), 0)
+        };
+        let serving = read_index::serve(
+            raft.clone(),
+            peers.clone(),
+            current_status(),
+            self.status.clone(),
+            reads,
+        );
+        tasks.spawn("read index", serving);
+        tasks.spawn(
+            "leadership",
+            leadership::serve(raft.clone(), peers.clone(), writes),
+        );
+        let comparing = replica_check::run(
+            checks,
+            self.digests.clone(),
+            peers.clone(),
+            current_status(),
+        );
+        tasks.spawn("replica check", comparing);
     }
 }
 

@@ -303,6 +303,6 @@ fn access_errors_name_the_setting() {
     }
 }
 
-fn load(flags: RawConfig, file: Option<&std::path::Path>) -> Result<Config, super::ConfigError> {
-    Config::resolve(super::merge(flags, file)?)
+fn load(flags: RawConfig, file: Option<&std::path::Path>) -> Result<Config, ConfigError> {
+    Config::resolve(merge(flags, file)?)
 }

@@ -1,15 +1,9 @@
 //! Output of `--check-config`: the effective settings, as a reusable configuration file.
 
-use std::time::Duration;
-
 use serde_json::Value;
-use tidegate_edge_analytics::OutboxSettings;
-use tidegate_edge_http::GatewaySettings;
-use tidegate_edge_kafka::KafkaLimits;
-use tidegate_edge_transport::server::Limits;
 use tidegate_secret::SecretRef;
 
-use super::{RawConfig, kafka, load::is_pem_path, settings::is_bundle};
+use super::{RawConfig, load::is_pem_path};
 
 /// The keys of credentials in tables. A reference to a secret is shown.
 const CREDENTIALS: [&str; 3] = ["token", "secret-id", "password"];

@@ -2,14 +2,9 @@
 
 use std::{net::SocketAddr, time::Duration};
 
-use tidegate_edge_kafka::{AdvertisedListeners, HostPatterns, KafkaLimits};
+use tidegate_edge_kafka::{AdvertisedListeners, HostPatterns};
 
-use super::{
-    RawConfig, Server,
-    error::{ConfigError, invalid},
-    listen::address,
-    load::duration,
-};
+use super::{RawConfig, Server, error::ConfigError, listen::address, load::duration};
 
 /// Kafka listener settings.
 #[derive(Debug, Clone, Default)]

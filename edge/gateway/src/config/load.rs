@@ -2,7 +2,6 @@
 
 use std::{
     collections::BTreeMap,
-    ops::RangeInclusive,
     path::{Path, PathBuf},
     sync::Arc,
     time::Duration,
@@ -15,7 +14,6 @@ use tidegate_edge_core::{
 };
 use tidegate_edge_http::forwarded_headers::Forwarding;
 use tidegate_edge_transport::upstream::ProxyOptions;
-use tidegate_identity::is_edge_name;
 use tidegate_input::{InvalidSetting, parse_settings, read_text};
 use tidegate_model::{Secret, TagSelector};
 use tidegate_net::AddressRule;
@@ -69,14 +67,7 @@ impl Config {
             shared_max: raw.rate_limit_counters(),
         };
         let policy_settings = policy_settings(raw.policy_settings.clone().unwrap_or_default())?;
-        let rate = raw.access_log_sample_rate();
-        let access_log_sample_rate = SampleRate::new(rate).ok_or_else(|| {
-            invalid(
-                "access-log-sample-rate",
-                &rate.to_string(),
-                "a number from 0 to 1",
-            )
-        })?;
+        let access_log_sample_rate = sample_rate(raw.access_log_sample_rate())?;
         Ok(Self {
             data_dir: raw.data_dir(),
             identity: Identity {
@@ -99,14 +90,7 @@ impl Config {
             forwarding,
             token_rule,
             store_dirs,
-            outbound: OutboundSettings {
-                addresses: if raw.allow_link_local() {
-                    AddressRule::Any
-                } else {
-                    AddressRule::NotLinkLocal
-                },
-                system_proxy: raw.system_proxy.as_deref().map(system_proxy).transpose()?,
-            },
+            outbound: outbound(raw)?,
             webhook_networks: raw
                 .webhook_allowed_networks
                 .as_deref()
@@ -173,6 +157,23 @@ fn counter_store(store: &str, redis: Option<String>) -> Result<CounterStore, Con
             Err(invalid("rate-limit-store", other, expected))
         }
     }
+}
+
+fn outbound(raw: &RawConfig) -> Result<OutboundSettings, ConfigError> {
+    Ok(OutboundSettings {
+        addresses: if raw.allow_link_local() {
+            AddressRule::Any
+        } else {
+            AddressRule::NotLinkLocal
+        },
+        system_proxy: raw.system_proxy.as_deref().map(system_proxy).transpose()?,
+    })
+}
+
+fn sample_rate(rate: f64) -> Result<SampleRate, ConfigError> {
+    let expected = "a number from 0 to 1";
+    SampleRate::new(rate)
+        .ok_or_else(|| invalid("access-log-sample-rate", &rate.to_string(), expected))
 }
 
 fn access_log(target: &str) -> Option<AccessLogTarget> {

@@ -3,11 +3,8 @@
 use std::collections::HashMap;
 
 use tidegate_edge_core::{
-    discovery,
     discovery::{DiscoveryReport, DiscoveryStatus},
-    health,
     health::HealthStatus,
-    watch,
     watch::{EndpointReport as HealthReport, discovery_report},
 };
 use tidegate_proto::report::v1::{DiscoveredGroup, EndpointHealth, EndpointReport};

@@ -7,7 +7,7 @@ use http::{Method, Request, Response, StatusCode, header};
 use http_body_util::Full;
 use hyper::body::Incoming;
 use serde_json::json;
-use tidegate_edge_core::{discovery, health, watch, watch::discovery_report};
+use tidegate_edge_core::watch::discovery_report;
 
 use super::metrics;
 use crate::{data_planes::DataPlanes, node_state::NodeState};

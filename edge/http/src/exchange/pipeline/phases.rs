@@ -2,7 +2,6 @@
 
 use std::{pin::pin, sync::Arc};
 
-use crate::error_response::NO_CONTEXT_PATH;
 use bytes::Bytes;
 use http::{
     HeaderValue, StatusCode,
@@ -24,6 +23,7 @@ use crate::{
     analytics::Logging,
     compile::{CompiledApi, CompiledSnapshot, ServedApi},
     cors::{CorsRequest, skip_security},
+    error_response::NO_CONTEXT_PATH,
     exchange::{
         Gateway,
         call::{self, Transfer},
@@ -227,85 +227,98 @@ impl<'s> RequestPipeline<'s> {
         }
     }
 
-    /// Runs the phases up to the API's response; the organisation's response flows (12) run
-    /// afterwards regardless. Each phase checks for work before creating a future, since most
-    /// requests have few steps.
+    /// Runs the phases up to the API's response; the organisation's response flows run afterwards regardless. Each phase
+    /// checks for work before creating a future, since most requests have few steps.
     async fn phases(&mut self, gateway: &Gateway) -> Result<(), Interruption> {
-        let ServedApi {
-            api, subscriptions, ..
-        } = self.served;
-        let context = &gateway.context;
+        let (api, context) = (&self.served.api, &gateway.context);
         // First, so that browsers can read any response, including errors.
         self.classify_origin(api);
-        if let Some(messages) = &api.messages {
-            // Before all flows, whose channel selectors depend on it.
-            self.exchange.entrypoint = messages.entrypoint(&self.exchange.request);
-        }
-        // 1 the organisation's flows
+        self.select_entrypoint(api);
         if !self.snapshot.platform().is_empty() && !self.is_client_excluded() {
             // Boxed to keep every exchange's future small.
             Box::pin(self.enter_platform(gateway)).await?;
         }
         self.map_path(api);
-        // 2 CORS
         let is_preflight = self.handle_preflight(api)?;
-        if api.is_unavailable {
-            return Err(secret_unavailable());
-        }
-        // 3 security chain
+        require(!api.is_unavailable, secret_unavailable)?;
         if !is_preflight {
-            if api.security.needs().request_content {
-                self.buffer_request(context).await?;
-            }
-            let hasher = self.snapshot.hasher();
-            let spans = self.transfer.spans.as_deref();
-            let stage = spans.and_then(|spans| spans.security(&context.services));
-            let services = stage
-                .as_ref()
-                .map_or(&context.services, |stage| &stage.services);
-            // The plan is known even when its own check fails, for logs and templates.
-            let plan = api
-                .security
-                .authenticate(&mut self.exchange, subscriptions, hasher, services)
-                .await;
-            if let Some(stage) = stage {
-                stage.end(plan.as_ref().err().map(AsRef::as_ref));
-            }
-            self.plan = Some(plan?);
+            self.authenticate(context).await?;
+            require(
+                api.messages.is_none() || self.exchange.entrypoint.is_some(),
+                no_entrypoint,
+            )?;
         }
-        if api.messages.is_some() && self.exchange.entrypoint.is_none() && !is_preflight {
-            return Err(no_entrypoint());
-        }
+
         let no_flows = Flows::default();
         let plan_flow_set = self.plan.map_or(&no_flows, |plan| &plan.flows);
-        // 4 before the API: the context path for endpoints, path parameters, client identifier
-        let forwarding = &context.settings.forwarding;
-        forwarding.add_prefix_header(&mut self.exchange.request);
-        plan_flow_set.collect_parameters(&mut self.exchange);
-        api.flows.collect_parameters(&mut self.exchange);
-        self.client_identifier = Some(self.identify());
-        // 6 and 7 flows on the request; plan first
+        self.prepare_flows(context, plan_flow_set, api);
         let plan_flows = self.enter_flows(context, plan_flow_set).await?;
         let api_flows = self.enter_flows(context, &api.flows).await?;
-        if api.is_match_required && plan_flows.is_empty() && api_flows.is_empty() {
-            return Err(no_flow_matches());
+        require(
+            !api.is_match_required || !plan_flows.is_empty() || !api_flows.is_empty(),
+            no_flow_matches,
+        )?;
+
+        if !is_preflight && api.messages.is_some() {
+            let flows = MessageFlows::new(
+                (self.snapshot.platform(), &self.platform),
+                (plan_flow_set, &plan_flows),
+                (&api.flows, &api_flows),
+            );
+            Box::pin(self.enter_entrypoint(context, flows)).await?;
         }
-        // 8 the endpoint, or a policy's substitute
         if !is_preflight {
-            if api.messages.is_some() {
-                let flows = MessageFlows::new(
-                    (self.snapshot.platform(), &self.platform),
-                    (plan_flow_set, &plan_flows),
-                    (&api.flows, &api_flows),
-                );
-                Box::pin(self.enter_entrypoint(context, flows)).await?;
-            }
             call::invoke(self, gateway, api).await?;
         }
-        // 9 and 10 the same flows on the response, in the same order
+
+        // The same flows, in the same order.
         self.leave_flows(context, plan_flow_set, &plan_flows)
             .await?;
         self.leave_flows(context, &api.flows, &api_flows).await
+    }
+
+    /// Selects the entrypoint of a message API, which the channel selectors of all flows depend on.
+    fn select_entrypoint(&mut self, api: &CompiledApi) {
+        if let Some(messages) = &api.messages {
+            self.exchange.entrypoint = messages.entrypoint(&self.exchange.request);
+        }
+    }
+
+    /// Runs the security chain, which selects the plan.
+    async fn authenticate(&mut self, context: &Context) -> Result<(), Interruption> {
+        let ServedApi {
+            api, subscriptions, ..
+        } = self.served;
+        if api.security.needs().request_content {
+            self.buffer_request(context).await?;
+        }
+        let hasher = self.snapshot.hasher();
+        let spans = self.transfer.spans.as_deref();
+        let stage = spans.and_then(|spans| spans.security(&context.services));
+        let services = stage
+            .as_ref()
+            .map_or(&context.services, |stage| &stage.services);
+        // The plan is known even when its own check fails, for logs and templates.
+        let plan = api
+            .security
+            .authenticate(&mut self.exchange, subscriptions, hasher, services)
+            .await;
+        if let Some(stage) = stage {
+            stage.end(plan.as_ref().err().map(AsRef::as_ref));
+        }
+        self.plan = Some(plan?);
+        Ok(())
+    }
+
+    /// Sets what flows can read: the context path for endpoints, the path parameters and the client identifier.
+    fn prepare_flows(&mut self, context: &Context, plan_flows: &Flows, api: &CompiledApi) {
+        context
+            .settings
+            .forwarding
+            .add_prefix_header(&mut self.exchange.request);
+        plan_flows.collect_parameters(&mut self.exchange);
+        api.flows.collect_parameters(&mut self.exchange);
+        self.client_identifier = Some(self.identify());
     }
 
     /// True for a client whose certificate is valid only for other APIs. Nothing runs for it before the plans reject it.
@@ -377,4 +390,9 @@ fn no_entrypoint() -> Interruption {
 fn secret_unavailable() -> Interruption {
     let failure = Failure::new(StatusCode::SERVICE_UNAVAILABLE).with_key("SECRET_UNAVAILABLE");
     Box::new(failure.with_message("The API is temporarily unavailable")).into()
+}
+
+/// Interrupts the request unless a condition holds.
+fn require(holds: bool, interruption: fn() -> Interruption) -> Result<(), Interruption> {
+    if holds { Ok(()) } else { Err(interruption()) }
 }

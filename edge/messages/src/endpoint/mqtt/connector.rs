@@ -239,36 +239,7 @@ impl Connector for MqttConnector {
                 .set_max_packet_size(Some(READ_BYTES_MAX));
             let (client, events, _) = self.mqtt.connect(options).await?;
 
-            let qos = if request.qos == Qos::None {
-                QoS::AtMostOnce
-            } else {
-                QoS::AtLeastOnce
-            };
-            let shared = format!("$share/{name}/{topic}");
-            // Brokers need not store a shared subscription with its session, or queue its messages while the client is
-            // away. Older edges make one, so the change waits for a deployment that they do not get.
-            let is_exclusive = has_session && request.api.messaging.is_some();
-            let filter = SubscribeFilter {
-                retain_forward_rule: RetainForwardRule::Never,
-                ..SubscribeFilter::new(topic, qos)
-            };
-            let filter = if is_exclusive {
-                filter
-            } else {
-                SubscribeFilter::new(&shared, qos)
-            };
-            client
-                .subscribe_many([filter])
-                .await
-                .map_err(EndpointError::invalid)?;
-            if has_session {
-                // An earlier deployment may have left the other one in the session.
-                let other = if is_exclusive { &shared } else { topic };
-                client
-                    .unsubscribe(other)
-                    .await
-                    .map_err(EndpointError::invalid)?;
-            }
+            send_subscription(&client, &request, &name, topic).await?;
             let (deliveries, acknowledged, subscription) = delivery_channel(request.kind);
             let (subscribed, result) = oneshot::channel();
             let subscriber = Subscriber::new(
@@ -341,4 +312,45 @@ impl Connector for MqttConnector {
         }
         .boxed_local()
     }
+}
+
+/// Subscribes to `topic` for the client whose state is called `name`. With a session, an UNSUBSCRIBE follows.
+async fn send_subscription(
+    client: &AsyncClient,
+    request: &SubscribeRequest<'_>,
+    name: &str,
+    topic: &str,
+) -> Result<(), EndpointError> {
+    let has_session = request.qos != Qos::None;
+    let qos = if request.qos == Qos::None {
+        QoS::AtMostOnce
+    } else {
+        QoS::AtLeastOnce
+    };
+    let shared = format!("$share/{name}/{topic}");
+    // Brokers need not store a shared subscription with its session, or queue its messages while the client is
+    // away. Older edges make one, so the change waits for a deployment that they do not get.
+    let is_exclusive = has_session && request.api.messaging.is_some();
+    let filter = SubscribeFilter {
+        retain_forward_rule: RetainForwardRule::Never,
+        ..SubscribeFilter::new(topic, qos)
+    };
+    let filter = if is_exclusive {
+        filter
+    } else {
+        SubscribeFilter::new(&shared, qos)
+    };
+    client
+        .subscribe_many([filter])
+        .await
+        .map_err(EndpointError::invalid)?;
+    if has_session {
+        // An earlier deployment may have left the other one in the session.
+        let other = if is_exclusive { &shared } else { topic };
+        client
+            .unsubscribe(other)
+            .await
+            .map_err(EndpointError::invalid)?;
+    }
+    Ok(())
 }
