@@ -1,8 +1,7 @@
 //! The categories of APIs. The entries of a definition's `categories` are resolved when they are read, so no change of a
 //! category rewrites an API.
 
-use serde_json::Value;
-use tidegate_control_admin_core::{AdminError, lookup};
+use tidegate_control_admin_core::{AdminError, DraftSummary};
 use tidegate_model::{
     category::{CATEGORY, parse_key},
     check_name,
@@ -20,15 +19,14 @@ pub const CATEGORIES: Documents<'static> = Documents {
     is_global: false,
 };
 
-/// Returns the keys of the categories that the document of an API names. An entry that names none is as written.
+/// Returns the keys of the categories that the entries of a draft name. An entry that names none is as written.
 pub fn keys_of(
     state: &dyn StateReader,
     environment: &str,
-    document: &Value,
+    entries: &[String],
 ) -> Result<Vec<String>, AdminError> {
-    let entries = document["categories"].as_array().into_iter().flatten();
     let mut keys = Vec::new();
-    for entry in entries.take(PER_API_MAX).filter_map(Value::as_str) {
+    for entry in entries.iter().take(PER_API_MAX) {
         if let Some(key) = resolve(state, environment, entry)?
             && !keys.contains(&key)
         {
@@ -50,7 +48,7 @@ pub(crate) fn contains(
         return Ok(false);
     }
     let wanted = resolve(state, environment, category)?;
-    let keys = keys_of(state, environment, &lookup::document(api)?)?;
+    let keys = keys_of(state, environment, &DraftSummary::of(api)?.categories)?;
     Ok(wanted.is_some_and(|wanted| keys.iter().any(|key| key.eq_ignore_ascii_case(&wanted))))
 }
 

@@ -40,6 +40,7 @@ pub mod render;
 pub mod resource;
 pub mod resource_calls;
 mod store;
+mod summary;
 pub mod watch;
 pub mod write;
 mod write_call;
@@ -51,6 +52,7 @@ pub use self::{
     error::AdminError,
     fields::{ENVIRONMENT_DEFAULT, bounded, bounded_name, environment},
     store::Store,
+    summary::{DraftSummary, Lifecycle, PlanSummary},
     write::{Committed, PreparedWrite},
     write_call::WriteCall,
     write_rules::{PendingWrite, WriteRule},

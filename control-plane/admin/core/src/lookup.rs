@@ -107,21 +107,6 @@ pub fn document(record: &ApiRecord) -> Result<Value, AdminError> {
         .map_err(|error| AdminError::Internal(format!("draft of API {}: {error}", record.id)))
 }
 
-/// Returns the `type` and `plans` fields of a draft, which subscriptions depend on. The rest, most
-/// of a large definition, is not parsed.
-pub fn type_and_plans(record: &ApiRecord) -> Result<Value, AdminError> {
-    #[derive(Deserialize)]
-    struct Offer {
-        #[serde(rename = "type", default)]
-        kind: Value,
-        #[serde(default)]
-        plans: Value,
-    }
-    let Offer { kind, plans } = serde_json::from_slice(&record.document)
-        .map_err(|error| AdminError::Internal(format!("draft of API {}: {error}", record.id)))?;
-    Ok(serde_json::json!({ "type": kind, "plans": plans }))
-}
-
 /// Returns the deployed object of an API; `None` if it was never deployed.
 pub fn live_object(
     state: &dyn StateReader,
@@ -303,14 +288,5 @@ mod tests {
             .iter()
             .map(|(cross, id)| (cross.as_str(), id.as_str()));
         assert_eq!(found.collect::<Vec<_>>(), expected);
-    }
-
-    #[test]
-    fn extracts_type_and_plans() {
-        let document = json!({"flows": [{"x": [1, 2]}], "type": "proxy", "plans": [{"id": "p"}]});
-        let found = type_and_plans(&draft("a", &document)).unwrap();
-        assert_eq!(found, json!({"type": "proxy", "plans": [{"id": "p"}]}));
-        let empty = type_and_plans(&draft("a", &json!({}))).unwrap();
-        assert_eq!(empty["plans"], Value::Null);
     }
 }

@@ -27,12 +27,12 @@ pub(super) struct ClosedPlans {
 impl ClosedPlans {
     pub(super) fn of(record: &ApiRecord) -> Result<Self, AdminError> {
         let mut plans = removed(record)?;
-        let summary = lookup::type_and_plans(record)?;
+        let document = lookup::document(record)?;
         let is_rolled_back = |plan: &Value| {
             let mut ids = record.rolled_back_plan_ids.iter();
             ids.any(|id| plan_id(plan) == Some(id))
         };
-        let closed = plans_of(&summary).iter();
+        let closed = plans_of(&document).iter();
         let closed = closed.filter(|plan| PlanStage::of(plan) == PlanStage::Closed);
         plans.extend(closed.filter(|plan| !is_rolled_back(plan)).map(identity));
         Ok(Self { plans })

@@ -1,10 +1,6 @@
 //! Prepares the deletion of an API.
 
-use tidegate_control_admin_core::{
-    AdminError, PreparedWrite,
-    definition::{PlanStage, text},
-    etag, lookup,
-};
+use tidegate_control_admin_core::{AdminError, DraftSummary, PreparedWrite, etag, lookup};
 use tidegate_proto::admin::v1::DeleteApiRequest;
 use tidegate_state::{ResourceKind, StateReader, op::DeleteApi};
 
@@ -25,13 +21,9 @@ pub(super) fn delete(
                 "stop the API first, or close its plans",
             ));
         }
-        let document = lookup::document(record)?;
-        let plans = document.get("plans").and_then(serde_json::Value::as_array);
-        let live = plans
-            .into_iter()
-            .flatten()
-            .filter(|plan| PlanStage::of(plan).is_live());
-        let names: Vec<&str> = live.filter_map(|plan| text(plan, "name")).collect();
+        let plans = DraftSummary::of(record)?.plans;
+        let live = plans.into_iter().filter(|plan| plan.stage.is_live());
+        let names: Vec<_> = live.map(|plan| plan.name).collect();
         if !names.is_empty() {
             return Err(AdminError::precondition(
                 "PLAN_OPEN",

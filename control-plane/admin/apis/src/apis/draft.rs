@@ -6,7 +6,7 @@ use serde_json::Value;
 use tidegate_check::Checked;
 use tidegate_control_access::{Principal, Target};
 use tidegate_control_admin_core::{
-    AdminError, PreparedWrite, definition::text, document_text::to_bytes, lookup,
+    AdminError, DraftSummary, PreparedWrite, definition::text, document_text::to_bytes,
 };
 use tidegate_model::{
     Api, Notice, Violation,
@@ -44,7 +44,7 @@ pub fn check(
     let Some(stored) = query::api(groups.state, groups.environment, api_id)? else {
         return check_content(groups, principal, document, started, batch_claims);
     };
-    if let Some(violation) = changed_type(&lookup::type_and_plans(&stored.value)?, &document) {
+    if let Some(violation) = changed_type(&DraftSummary::of(&stored.value)?.kind, &document) {
         return Ok(Err(vec![violation]));
     }
     let closed = ClosedPlans::of(&stored.value)?;
@@ -61,8 +61,8 @@ pub fn check(
 }
 
 /// Subscriptions, keys and history of an API depend on its type.
-fn changed_type(stored: &Value, document: &Value) -> Option<Violation> {
-    let [before, after] = [stored, document].map(|api| text(api, "type").unwrap_or("proxy"));
+fn changed_type(before: &str, document: &Value) -> Option<Violation> {
+    let after = text(document, "type").unwrap_or("proxy");
     (!before.eq_ignore_ascii_case(after)).then(|| {
         let expected = format!(
             "{before}: the type of an API cannot change; delete the API first, or create another one"

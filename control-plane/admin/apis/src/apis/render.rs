@@ -1,11 +1,8 @@
 //! Converts stored records to API messages.
 
-use serde_json::Value;
 use tidegate_control_access::{Principal, Target};
 use tidegate_control_admin_core::{
-    AdminError,
-    definition::{PlanStage, plan_id, text},
-    document_text, etag, lookup,
+    AdminError, DraftSummary, PlanSummary, definition::text, document_text, etag, lookup,
 };
 use tidegate_control_admin_identity::members;
 use tidegate_model::deployment::out_of_sync;
@@ -40,7 +37,7 @@ pub fn api(
     api: &Resource<ApiRecord>,
 ) -> Result<Api, AdminError> {
     let record = &api.value;
-    let document = lookup::document(record)?;
+    let (document, draft) = (lookup::document(record)?, DraftSummary::of(record)?);
     let live = lookup::newest_object(state, environment, &record.id)?;
     let in_sync = live.is_some_and(|live| !out_of_sync(&live.definition, &document));
     let deployment_state = if in_sync {
@@ -57,7 +54,7 @@ pub fn api(
         id: record.id.clone(),
         name: record.name.clone(),
         version: text(&document, "apiVersion").unwrap_or_default().to_owned(),
-        r#type: text(&document, "type").unwrap_or("proxy").to_owned(),
+        r#type: draft.kind,
         state: run_state.into(),
         deployment_state: deployment_state.into(),
         tags: record.tags.clone(),
@@ -65,7 +62,11 @@ pub fn api(
         deployment_number: record.deployed_number,
         created_ms: api.created_ms,
         updated_ms: api.updated_ms,
-        plans: plans(&record.id, &document),
+        plans: draft
+            .plans
+            .iter()
+            .map(|one| plan(&record.id, one))
+            .collect(),
         entrypoints: record
             .claims
             .iter()
@@ -84,32 +85,17 @@ pub fn api(
             &Target::api(environment, &record.id),
         )?),
         groups: Vec::new(),
-        categories: categories::keys_of(state, environment, &document)?,
+        categories: categories::keys_of(state, environment, &draft.categories)?,
         review_state: review_state::state_name(state, environment, api)?.to_owned(),
     })
 }
 
-fn plans(api_id: &str, document: &Value) -> Vec<Plan> {
-    let plans = document.get("plans").and_then(Value::as_array);
-    plans
-        .into_iter()
-        .flatten()
-        .map(|value| plan(api_id, value))
-        .collect()
-}
-
-pub(super) fn plan(api_id: &str, plan: &Value) -> Plan {
-    let security = plan
-        .get("security")
-        .and_then(|security| text(security, "type"));
+pub(super) fn plan(api_id: &str, plan: &PlanSummary) -> Plan {
     Plan {
-        id: plan_id(plan).unwrap_or_default().to_owned(),
-        name: text(plan, "name").unwrap_or_default().to_owned(),
-        security: security
-            .unwrap_or_default()
-            .to_ascii_lowercase()
-            .replace('_', "-"),
-        status: PlanStage::of(plan).as_str().to_owned(),
+        id: plan.id.clone(),
+        name: plan.name.clone(),
+        security: plan.security.clone(),
+        status: plan.stage.as_str().to_owned(),
         api_id: api_id.to_owned(),
     }
 }

@@ -2,7 +2,7 @@
 
 use tidegate_control_access::Principal;
 use tidegate_control_admin_core::{
-    AdminError, authorization::visibility, definition::text, lookup, paging, paging::Page,
+    AdminError, DraftSummary, authorization::visibility, lookup, paging, paging::Page,
 };
 use tidegate_model::{access::Permission, tags::fold};
 use tidegate_proto::admin::v1::{
@@ -139,8 +139,8 @@ fn filter(
             && (request.category.is_empty()
                 || categories::contains(state, environment, &request.category, api)?)
             && (request.r#type.is_empty()
-                || text(&lookup::type_and_plans(api)?, "type")
-                    .unwrap_or("proxy")
+                || DraftSummary::of(api)?
+                    .kind
                     .eq_ignore_ascii_case(&request.r#type))
             && (request.review_state.is_empty()
                 || review_state::state_name(state, environment, &stored)?

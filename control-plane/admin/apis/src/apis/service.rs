@@ -5,11 +5,8 @@ use std::{sync::Arc, time::Duration};
 
 use tidegate_control_access::Principal;
 use tidegate_control_admin_core::{
-    AdminError, Call, Committed, Store, WriteCall,
-    definition::{PlanStage, find_plan},
-    document_text, environment, lookup, mint,
-    render::notice,
-    resource::DeploymentAnnotation,
+    AdminError, Call, Committed, DraftSummary, Store, WriteCall, definition::PlanStage,
+    document_text, environment, lookup, mint, render::notice, resource::DeploymentAnnotation,
 };
 use tidegate_control_distribution::edges::EdgeDirectory;
 use tidegate_model::{Kind, document::parse_value};
@@ -162,8 +159,8 @@ impl ApiService {
         let plan = committed.response_text();
         let work = move |state: &dyn StateReader| {
             let stored = lookup::api(state, &environment, &api)?;
-            let mut document = lookup::document(&stored.value)?;
-            let found = find_plan(&mut document, &plan);
+            let draft = DraftSummary::of(&stored.value)?;
+            let found = draft.plan(&plan);
             let found = found.ok_or_else(|| AdminError::not_found("plan", &plan))?;
             Ok(render::plan(&stored.value.id, found))
         };

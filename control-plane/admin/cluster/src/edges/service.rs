@@ -7,10 +7,9 @@ use std::{
 };
 
 use prost::Message as _;
-use serde_json::Value;
 use tidegate_control_access::{Principal, Target};
 use tidegate_control_admin_core::{
-    AdminError, Call, PreparedWrite, Store, WriteCall,
+    AdminError, Call, DraftSummary, PreparedWrite, Store, WriteCall,
     authorization::{Check, KindRules, visibility::sees_edges},
     environment, lookup,
 };
@@ -239,7 +238,8 @@ fn count_tag_uses(
             for tag in &api.value.tags {
                 entry(&mut uses, tag).apis += 1;
             }
-            for tag in plan_tags(&lookup::type_and_plans(&api.value)?) {
+            let plans = DraftSummary::of(&api.value)?.plans;
+            for tag in plans.iter().flat_map(|plan| &plan.tags) {
                 entry(&mut uses, tag).plans += 1;
             }
         }
@@ -255,18 +255,6 @@ fn entry<'a>(uses: &'a mut BTreeMap<String, TagUse>, tag: &str) -> &'a mut TagUs
         tag: tag.to_owned(),
         ..TagUse::default()
     })
-}
-
-fn plan_tags(summary: &Value) -> impl Iterator<Item = &str> {
-    let plans = summary
-        .get("plans")
-        .and_then(Value::as_array)
-        .into_iter()
-        .flatten();
-    plans
-        .filter_map(|plan| plan.get("tags").and_then(Value::as_array))
-        .flatten()
-        .filter_map(Value::as_str)
 }
 
 /// Prepares the revocation of an edge. The response reports whether its join token can still admit

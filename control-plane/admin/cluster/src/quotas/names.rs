@@ -2,8 +2,7 @@
 
 use std::collections::{HashMap, hash_map::Entry};
 
-use tidegate_control_admin_core::{AdminError, lookup};
-use tidegate_control_admin_subscriptions::subscriptions::plan_names;
+use tidegate_control_admin_core::{AdminError, DraftSummary};
 use tidegate_control_quota::KeyParts;
 use tidegate_proto::admin::v1::Quota;
 use tidegate_state::{Applications, Collection as _, StateReader, query};
@@ -35,8 +34,11 @@ fn api_and_plan(
     let Some(api) = query::api_of_plan(state, environment, plan)? else {
         return Ok((String::new(), plan.to_owned()));
     };
-    let name = plan_names(&lookup::type_and_plans(&api.value)?).remove(plan);
-    Ok((api.value.name, name.unwrap_or_else(|| plan.to_owned())))
+    let draft = DraftSummary::of(&api.value)?;
+    Ok((
+        api.value.name,
+        draft.plan_name(plan).unwrap_or(plan).to_owned(),
+    ))
 }
 
 /// Returns the name of a subscription's application. On a keyless plan, `id` is an address and is

@@ -15,9 +15,7 @@ use super::{
     subject::{Object, Subject},
 };
 use crate::{
-    AdminError,
-    definition::text,
-    environment, lookup,
+    AdminError, DraftSummary, Lifecycle, environment, lookup,
     lookup::{existing, find_key},
 };
 
@@ -232,11 +230,8 @@ pub fn require_subscribable(
 ) -> Result<Rights, AdminError> {
     let rights = principal.rights(&Target::api(environment, &api.id))?;
     if !rights.allows(Permission::Definition, Action::Read) {
-        let document = lookup::document(api)?;
-        let is = |field, value: &str| {
-            text(&document, field).is_some_and(|found| found.eq_ignore_ascii_case(value))
-        };
-        if !is("visibility", "public") || !is("lifecycleState", "published") {
+        let draft = DraftSummary::of(api)?;
+        if !draft.is_public || draft.lifecycle != Lifecycle::Published {
             return Err(AdminError::not_found("API", name));
         }
     }

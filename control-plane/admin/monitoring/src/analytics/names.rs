@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeSet, HashMap};
 
-use tidegate_control_admin_core::{AdminError, lookup};
+use tidegate_control_admin_core::{AdminError, DraftSummary};
 use tidegate_model::check_name;
 use tidegate_proto::analytics::v1::{Dimension, LogRecord};
 use tidegate_state::{Applications, Collection as _, StateReader, query};
@@ -39,12 +39,8 @@ fn plan(
     let Some(api) = query::api_of_plan(state, environment, id)? else {
         return Ok(None);
     };
-    let offer = lookup::type_and_plans(&api.value)?;
-    let mut plans = offer["plans"].as_array().into_iter().flatten();
-    let name = plans
-        .find(|plan| plan["id"] == id)
-        .and_then(|plan| plan["name"].as_str());
-    Ok(name.map(str::to_owned))
+    let draft = DraftSummary::of(&api.value)?;
+    Ok(draft.plan_name(id).map(str::to_owned))
 }
 
 /// Returns the names of what records refer to, by ID.

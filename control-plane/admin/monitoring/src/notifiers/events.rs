@@ -1,8 +1,7 @@
 //! Derives events from the change of a record, so that no way to write it can omit one.
 
 use serde::Deserialize;
-use serde_json::Value;
-use tidegate_control_admin_core::definition::text;
+use tidegate_control_admin_core::PlanSummary;
 use tidegate_model::notifier::EventType;
 use tidegate_state::{ApiRecord, SubscriptionRecord, SubscriptionStatus};
 
@@ -26,12 +25,8 @@ pub(super) fn of_api_state(is_started: bool) -> EventType {
 }
 
 /// Returns whether a person approves the subscriptions of a plan, and these rest on the credentials of an application.
-pub(super) fn approves_credentials(plan: &Value) -> bool {
-    let security = text(&plan["security"], "type")
-        .unwrap_or_default()
-        .to_ascii_lowercase();
-    text(plan, "validation").is_some_and(|mode| mode.eq_ignore_ascii_case("manual"))
-        && ["jwt", "oauth2", "mtls"].contains(&security.as_str())
+pub(super) fn approves_credentials(plan: &PlanSummary) -> bool {
+    plan.is_manual && ["jwt", "oauth2", "mtls"].contains(&plan.security.as_str())
 }
 
 fn is_deprecated(api: &ApiRecord) -> bool {

@@ -8,8 +8,7 @@ use tidegate_control_admin_apis::{
     review_state::{REVIEWS, Review, State},
     rollouts::RolloutEvent,
 };
-use tidegate_control_admin_core::{AdminError, definition::find_plan, lookup, paging};
-use tidegate_control_admin_subscriptions::subscriptions::plan_names;
+use tidegate_control_admin_core::{AdminError, DraftSummary, lookup, paging};
 use tidegate_control_distribution::rollouts::{ASSET_ROLLOUTS, ROLLOUTS, Rollout};
 use tidegate_control_notify::outbox::{NOTIFIERS, read_notifier};
 use tidegate_model::notifier::{Event, EventType, Named};
@@ -67,7 +66,7 @@ pub(super) struct EventReader<'a> {
 struct KnownApi {
     record: ApiRecord,
     /// By ID; parsed on first use.
-    plan_names: Option<BTreeMap<String, String>>,
+    summary: Option<DraftSummary>,
 }
 
 impl<'a> EventReader<'a> {
@@ -103,7 +102,7 @@ impl<'a> EventReader<'a> {
             Op::PutApi(op) if !op.record.document.is_empty() => {
                 let before = self.api(&op.record.id)?.replace(KnownApi {
                     record: op.record.clone(),
-                    plan_names: None,
+                    summary: None,
                 });
                 let types = before.map(|before| events::of_api(&before.record, &op.record));
                 (&op.record.id, types.unwrap_or_default())
@@ -250,11 +249,10 @@ impl<'a> EventReader<'a> {
             |found| open.extend(Some(found.value).filter(|one| one.status().is_open())),
         )?;
         for subscription in open.iter().take(EVENTS_MAX) {
-            let mut plans = lookup::type_and_plans(
-                &lookup::api(state, environment, &subscription.api_id)?.value,
-            )?;
-            if find_plan(&mut plans, &subscription.plan_id)
-                .is_some_and(|plan| events::approves_credentials(plan))
+            let api = lookup::api(state, environment, &subscription.api_id)?;
+            if DraftSummary::of(&api.value)?
+                .plan(&subscription.plan_id)
+                .is_some_and(events::approves_credentials)
             {
                 let event = self
                     .subscription_event(EventType::SubscriptionCredentialsChanged, subscription)?;
@@ -354,7 +352,7 @@ impl<'a> EventReader<'a> {
                 let stored = query::api(self.state, self.environment, id)?;
                 vacant.insert(stored.map(|stored| KnownApi {
                     record: stored.value,
-                    plan_names: None,
+                    summary: None,
                 }))
             }
         })
@@ -363,14 +361,14 @@ impl<'a> EventReader<'a> {
     fn plan(&mut self, subscription: &SubscriptionRecord) -> Result<Named, AdminError> {
         let (id, mut name) = (subscription.plan_id.clone(), None);
         if let Some(api) = self.api(&subscription.api_id)? {
-            if api.plan_names.is_none() {
-                api.plan_names = Some(plan_names(&lookup::type_and_plans(&api.record)?));
+            if api.summary.is_none() {
+                api.summary = Some(DraftSummary::of(&api.record)?);
             }
             name = api
-                .plan_names
+                .summary
                 .as_ref()
-                .and_then(|names| names.get(&id))
-                .cloned();
+                .and_then(|draft| draft.plan_name(&id))
+                .map(str::to_owned);
         }
         Ok(Named {
             id,

@@ -1,8 +1,7 @@
 //! Who sees an API and its plans in the portal (as in Gravitee APIM 4.6).
 
-use serde_json::Value;
 use tidegate_control_access::{Principal, Target};
-use tidegate_control_admin_core::{AdminError, definition::text, lookup};
+use tidegate_control_admin_core::{AdminError, DraftSummary, Lifecycle, PlanSummary, lookup};
 use tidegate_control_admin_subscriptions::subscriptions::is_offered;
 use tidegate_model::access::{Action, Permission};
 use tidegate_state::{ApiRecord, query};
@@ -12,8 +11,7 @@ use crate::pages::Visitor;
 /// An API that a visitor may see.
 pub(crate) struct Shown {
     pub record: ApiRecord,
-    /// Its draft.
-    pub document: Value,
+    pub draft: DraftSummary,
     /// It is shown only because the visitor has subscribed to it.
     pub is_deprecated: bool,
 }
@@ -22,15 +20,15 @@ impl Shown {
     /// Looks up an API by ID or name. One that the visitor may not see is not found.
     pub(crate) fn find(visitor: Visitor<'_>, name: &str) -> Result<Self, AdminError> {
         let record = lookup::api(visitor.state, visitor.environment, name)?.value;
-        let document = lookup::document(&record)?;
-        let is_published = has(&document, "lifecycleState", "published");
+        let draft = DraftSummary::of(&record)?;
+        let is_published = draft.lifecycle == Lifecycle::Published;
         let is_shown = match visitor.principal {
-            _ if is_published && has(&document, "visibility", "public") => true,
+            _ if is_published && draft.is_public => true,
             Some(principal) if is_published => {
                 let target = Target::api(visitor.environment, &record.id);
                 principal.may(&target, Permission::Definition, Action::Read)?
             }
-            Some(principal) if has(&document, "lifecycleState", "deprecated") => {
+            Some(principal) if draft.lifecycle == Lifecycle::Deprecated => {
                 is_subscriber(visitor, principal, &record.id)?
             }
             _ => false,
@@ -40,21 +38,21 @@ impl Shown {
         }
         Ok(Self {
             record,
-            document,
+            draft,
             is_deprecated: !is_published,
         })
     }
 
     /// Returns the plans that the visitor may use, in their order.
-    pub(crate) fn plans(&self, visitor: Visitor<'_>) -> Result<Vec<&Value>, AdminError> {
+    pub(crate) fn plans(&self, visitor: Visitor<'_>) -> Result<Vec<&PlanSummary>, AdminError> {
         let target = Target::api(visitor.environment, &self.record.id);
         let mut plans = Vec::new();
-        for plan in self.document["plans"].as_array().into_iter().flatten() {
+        for plan in &self.draft.plans {
             if !self.is_deprecated && is_offered(visitor.principal, &target, plan)? {
                 plans.push(plan);
             }
         }
-        plans.sort_by_key(|plan| plan["order"].as_i64().unwrap_or_default());
+        plans.sort_by_key(|plan| plan.order);
         Ok(plans)
     }
 }
@@ -80,9 +78,4 @@ fn is_subscriber(
         }
     }
     Ok(false)
-}
-
-/// Returns whether a field has this value, in any letter case.
-pub(super) fn has(object: &Value, field: &str, value: &str) -> bool {
-    text(object, field).is_some_and(|found| found.eq_ignore_ascii_case(value))
 }

@@ -6,12 +6,10 @@ use std::{
     sync::{Arc, Mutex, PoisonError},
 };
 
-use serde_json::{Value, json};
+use serde_json::Value;
 use tidegate_control_access::Principal;
 use tidegate_control_admin_core::{
-    AdminError,
-    definition::{text, texts},
-    lookup, paging,
+    AdminError, DraftSummary, Lifecycle, definition::text, lookup, paging,
 };
 use tidegate_proto::portal::v1::Api;
 use tidegate_state::{
@@ -19,7 +17,6 @@ use tidegate_state::{
     query::{self, EventCursor},
 };
 
-use super::audience::has;
 use crate::pages::{Visitor, tree_event_id};
 
 /// Records that a scan holds at once; each may have 4 MiB.
@@ -35,8 +32,7 @@ pub(super) struct Listing {
     /// Without categories.
     pub summary: Api,
     pub is_public: bool,
-    /// A document with only its `categories`.
-    pub categories: Value,
+    pub categories: Vec<String>,
     /// Name, description and labels, in lower case.
     pub words: String,
 }
@@ -128,16 +124,20 @@ fn update(
 impl Published {
     /// Adds an API if it is published.
     fn put(&mut self, record: &ApiRecord) {
-        let document = lookup::document(record).unwrap_or_default();
-        if !has(&document, "lifecycleState", "published") {
+        let draft = DraftSummary::of(record).unwrap_or_default();
+        if draft.lifecycle != Lifecycle::Published {
             return;
         }
-        let summary = summary(record, &document);
+        let summary = summary(
+            record,
+            &draft,
+            &lookup::document(record).unwrap_or_default(),
+        );
         let words = [&summary.name, &summary.description].into_iter();
         let words: Vec<_> = words.chain(&summary.labels).map(String::as_str).collect();
         let listing = Listing {
-            is_public: has(&document, "visibility", "public"),
-            categories: json!({"categories": labels(&document, "categories")}),
+            is_public: draft.is_public,
+            categories: shortened(&draft.categories),
             words: words.join("\n").to_lowercase(),
             summary,
         };
@@ -171,12 +171,12 @@ pub(super) fn titles(visitor: Visitor<'_>, api: &str) -> Result<String, AdminErr
 }
 
 /// Returns the fields that lists show, except categories.
-pub(super) fn summary(record: &ApiRecord, document: &Value) -> Api {
+pub(super) fn summary(record: &ApiRecord, draft: &DraftSummary, document: &Value) -> Api {
     let listeners = document["listeners"].as_array().into_iter().flatten();
     let entrypoints = listeners
         .filter_map(|listener| listener["entrypoints"].as_array())
         .flatten();
-    let description = text(document, "description").unwrap_or_default();
+
     Api {
         id: record.id.clone(),
         name: record.name.clone(),
@@ -184,9 +184,13 @@ pub(super) fn summary(record: &ApiRecord, document: &Value) -> Api {
             Value::Number(number) => number.to_string(),
             version => version.as_str().unwrap_or_default().to_owned(),
         },
-        description: description.chars().take(DESCRIPTION_CHARS_MAX).collect(),
-        r#type: text(document, "type").unwrap_or("proxy").to_lowercase(),
-        labels: labels(document, "labels"),
+        description: draft
+            .description
+            .chars()
+            .take(DESCRIPTION_CHARS_MAX)
+            .collect(),
+        r#type: draft.kind.to_lowercase(),
+        labels: shortened(&draft.labels),
         entrypoints: entrypoints
             .filter_map(|entrypoint| text(entrypoint, "type").map(str::to_owned))
             .collect(),
@@ -194,8 +198,8 @@ pub(super) fn summary(record: &ApiRecord, document: &Value) -> Api {
     }
 }
 
-fn labels(document: &Value, field: &str) -> Vec<String> {
-    let labels = texts(document, field).into_iter().take(LABELS_MAX);
-    let shorten = |label: String| label.chars().take(LABEL_CHARS_MAX).collect();
+fn shortened(labels: &[String]) -> Vec<String> {
+    let labels = labels.iter().take(LABELS_MAX);
+    let shorten = |label: &String| label.chars().take(LABEL_CHARS_MAX).collect();
     labels.map(shorten).collect()
 }

@@ -2,7 +2,6 @@
 
 use std::collections::{BTreeMap, BTreeSet, btree_map::Entry};
 
-use serde_json::Value;
 use tidegate_control_access::Visible;
 use tidegate_control_admin_apis::categories::keys_of;
 use tidegate_control_admin_core::{AdminError, bounded, paging};
@@ -104,7 +103,7 @@ pub(super) struct ShownCategories<'a> {
     visitor: Visitor<'a>,
     all: Vec<categories::Category>,
     /// Keys, by the list that APIs have; many have the same.
-    resolved: BTreeMap<String, Vec<String>>,
+    resolved: BTreeMap<Vec<String>, Vec<String>>,
 }
 
 impl<'a> ShownCategories<'a> {
@@ -118,13 +117,13 @@ impl<'a> ShownCategories<'a> {
         })
     }
 
-    /// Returns the keys of those that an API's document names.
-    pub(super) fn of(&mut self, document: &Value) -> Result<&[String], AdminError> {
+    /// Returns the keys of those that the entries of a draft name.
+    pub(super) fn of(&mut self, entries: &[String]) -> Result<&[String], AdminError> {
         let (state, environment) = (self.visitor.state, self.visitor.environment);
-        let keys = match self.resolved.entry(document["categories"].to_string()) {
+        let keys = match self.resolved.entry(entries.to_vec()) {
             Entry::Occupied(known) => known.into_mut(),
             Entry::Vacant(vacant) => {
-                let named = keys_of(state, environment, document)?;
+                let named = keys_of(state, environment, entries)?;
                 let keys = self.all.iter().map(|category| &category.key);
                 vacant.insert(keys.filter(|key| named.contains(key)).cloned().collect())
             }

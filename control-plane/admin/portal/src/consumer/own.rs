@@ -5,12 +5,7 @@ use std::collections::BTreeSet;
 
 use tidegate_control_access::Visible;
 use tidegate_control_admin_core::{
-    AdminError,
-    authorization::visibility,
-    definition::{plan_id, text},
-    lookup,
-    lookup::find_key,
-    paging::Page,
+    AdminError, authorization::visibility, lookup, lookup::find_key, paging::Page,
 };
 use tidegate_control_admin_subscriptions::{applications, subscriptions};
 use tidegate_model::portal::Gateway;
@@ -117,16 +112,14 @@ impl Own<'_> {
         };
         self.application(&mut request.application)?;
         let plans = shown.plans(self.visitor)?;
-        let by = |field| {
-            let mut plans = plans.iter();
-            plans.find(|plan| text(plan, field) == Some(request.plan.as_str()))
-        };
-        let plan = by("id").or_else(|| by("name")).ok_or_else(no_plan)?;
+        let by_id = plans.iter().find(|plan| plan.id == request.plan);
+        let by_name = || plans.iter().find(|plan| plan.name == request.plan);
+        let plan = by_id.or_else(by_name).ok_or_else(no_plan)?;
         let terms = pages::terms_of(state, environment, &shown.record.id, plan)?;
         if let Some(terms) = terms.filter(|_| request.accepted_terms.is_none()) {
             return Err(subscriptions::terms_not_accepted(&terms));
         }
-        request.plan = plan_id(plan).unwrap_or_default().to_owned();
+        request.plan.clone_from(&plan.id);
         request.api.clone_from(&shown.record.id);
         Ok(())
     }

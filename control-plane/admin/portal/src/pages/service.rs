@@ -3,7 +3,8 @@
 use serde_json::{Map, Value, json};
 use tidegate_control_access::{Principal, decode};
 use tidegate_control_admin_core::{
-    AdminError, Call, Store, WriteCall, authorization::require_api, environment, lookup, mint,
+    AdminError, Call, DraftSummary, PlanSummary, Store, WriteCall, authorization::require_api,
+    environment, lookup, mint,
 };
 use tidegate_model::{Violation, access::Action, page::Page};
 use tidegate_proto::admin::v1::{
@@ -183,10 +184,14 @@ fn api_id(
     Ok(id)
 }
 
-fn plans(state: &dyn StateReader, environment: &str, api_id: &str) -> Result<Value, AdminError> {
+fn plans(
+    state: &dyn StateReader,
+    environment: &str,
+    api_id: &str,
+) -> Result<Vec<PlanSummary>, AdminError> {
     match api_id {
-        "" => Ok(Value::Null),
-        id => lookup::type_and_plans(&lookup::api(state, environment, id)?.value),
+        "" => Ok(Vec::new()),
+        id => Ok(DraftSummary::of(&lookup::api(state, environment, id)?.value)?.plans),
     }
 }
 
@@ -217,7 +222,7 @@ fn document(
     })
 }
 
-fn message(outline: &Resource<Outline>, page: &Page, plans: &Value) -> PageDocument {
+fn message(outline: &Resource<Outline>, page: &Page, plans: &[PlanSummary]) -> PageDocument {
     PageDocument {
         id: page.id.clone(),
         name: page.name.clone(),

@@ -2,12 +2,9 @@
 
 use std::fmt::Debug;
 
-use serde_json::Value;
 use tidegate_control_access::decode;
 use tidegate_control_admin_core::{
-    AdminError, PreparedWrite,
-    definition::{PlanStage, text},
-    lookup,
+    AdminError, DraftSummary, PlanSummary, PreparedWrite, definition::PlanStage, lookup,
 };
 use tidegate_control_admin_subscriptions::subscriptions::Terms;
 use tidegate_control_score::PAGES;
@@ -27,8 +24,6 @@ use super::{
     stored::{self, ACCEPTED, Outline},
 };
 
-const FIELD: &str = "generalConditions";
-
 /// Gives subscriptions their terms and conditions.
 #[derive(Debug)]
 pub struct PageTerms;
@@ -39,7 +34,7 @@ impl Terms for PageTerms {
         state: &dyn StateReader,
         environment: &str,
         api_id: &str,
-        plan: &Value,
+        plan: &PlanSummary,
     ) -> Result<Option<PageRevision>, AdminError> {
         terms_of(state, environment, api_id, plan)
     }
@@ -49,7 +44,7 @@ impl Terms for PageTerms {
         state: &dyn StateReader,
         write: &mut PreparedWrite,
         (environment, api_id): (&str, &str),
-        plan: &Value,
+        plan: &PlanSummary,
         accepted: &PageRevision,
     ) -> Result<Option<Box<TermsRecord>>, AdminError> {
         accept_terms(state, write, environment, api_id, plan, accepted)
@@ -61,7 +56,7 @@ pub(crate) fn terms_of(
     state: &dyn StateReader,
     environment: &str,
     api_id: &str,
-    plan: &Value,
+    plan: &PlanSummary,
 ) -> Result<Option<PageRevision>, AdminError> {
     Ok(
         find(state, environment, api_id, plan)?.map(|Resource { value, .. }| PageRevision {
@@ -77,16 +72,12 @@ pub fn missing_terms(
     environment: &str,
     api_id: &str,
 ) -> Result<Vec<Notice>, AdminError> {
-    let definition = lookup::type_and_plans(&lookup::api(state, environment, api_id)?.value)?;
+    let definition = DraftSummary::of(&lookup::api(state, environment, api_id)?.value)?;
     let mut notices = Vec::new();
-    for (index, plan) in definition["plans"]
-        .as_array()
-        .into_iter()
-        .flatten()
-        .enumerate()
-    {
-        if let Some(named) = text(plan, FIELD).filter(|named| !named.is_empty())
-            && PlanStage::of(plan) != PlanStage::Closed
+    for (index, plan) in definition.plans.iter().enumerate() {
+        let named = &plan.terms;
+        if !named.is_empty()
+            && plan.stage != PlanStage::Closed
             && find(state, environment, api_id, plan)?.is_none()
         {
             let message = format!(
@@ -94,7 +85,7 @@ pub fn missing_terms(
             );
             notices.push(Notice::new(
                 "no-terms",
-                format!("plans[{index}].{FIELD}"),
+                format!("plans[{index}].generalConditions"),
                 message,
             ));
         }
@@ -106,9 +97,9 @@ fn find(
     state: &dyn StateReader,
     environment: &str,
     api_id: &str,
-    plan: &Value,
+    plan: &PlanSummary,
 ) -> Result<Option<Resource<Outline>>, AdminError> {
-    let found = Outline::find(state, environment, text(plan, FIELD).unwrap_or_default())?;
+    let found = Outline::find(state, environment, &plan.terms)?;
     Ok(found.filter(|found| found.value.page.api == api_id && can_be_terms(&found.value.page)))
 }
 
@@ -116,18 +107,15 @@ fn can_be_terms(page: &Page) -> bool {
     page.published && page.kind == PageType::Markdown && !page.api.is_empty()
 }
 
-/// Returns the name of a published or deprecated plan in `definition` that has `page` as its terms.
-pub(super) fn plan_using<'a>(definition: &'a Value, page: &Page) -> Option<&'a str> {
-    let mut plans = definition["plans"].as_array()?.iter();
-    let plan = plans.find(|plan| {
-        let is_offered = matches!(
-            PlanStage::of(plan),
-            PlanStage::Published | PlanStage::Deprecated
-        );
-        is_offered && text(plan, FIELD).is_some_and(|named| named == page.id || named == page.name)
-    });
-    plan.filter(|_| can_be_terms(page))
-        .map(|plan| text(plan, "name").unwrap_or_default())
+/// Returns the name of a published or deprecated plan that has `page` as its terms.
+pub(super) fn plan_using<'a>(plans: &'a [PlanSummary], page: &Page) -> Option<&'a str> {
+    let names_page = |plan: &PlanSummary| {
+        !plan.terms.is_empty() && (plan.terms == page.id || plan.terms == page.name)
+    };
+    let plan = plans
+        .iter()
+        .find(|plan| plan.stage.is_live() && names_page(plan))?;
+    can_be_terms(page).then_some(&plan.name)
 }
 
 /// Rejects a change or deletion that would leave a plan without its terms.
@@ -145,15 +133,12 @@ pub(super) fn keep(
     }
     let api = lookup::api(state, environment, &before.api)?;
     write.require_revision(ResourceKind::Api, environment, &before.api, api.revision);
-    let mut definition = lookup::type_and_plans(&api.value)?;
-    if let (Some(after), Some(plans)) = (
-        after.filter(|after| can_be_terms(after)),
-        definition["plans"].as_array_mut(),
-    ) {
+    let mut plans = DraftSummary::of(&api.value)?.plans;
+    if let Some(after) = after.filter(|after| can_be_terms(after)) {
         // It is only renamed.
-        plans.retain(|plan| plan[FIELD] != after.id);
+        plans.retain(|plan| plan.terms != after.id);
     }
-    plan_using(&definition, before).map_or(Ok(()), |plan| {
+    plan_using(&plans, before).map_or(Ok(()), |plan| {
         let message = format!(
             "the page {:?} has the terms and conditions of the plan {plan:?}",
             before.name
@@ -169,7 +154,7 @@ pub(crate) fn accept_terms(
     write: &mut PreparedWrite,
     environment: &str,
     api_id: &str,
-    plan: &Value,
+    plan: &PlanSummary,
     accepted: &PageRevision,
 ) -> Result<Option<Box<TermsRecord>>, AdminError> {
     let Some(current) = find(state, environment, api_id, plan)? else {

@@ -3,11 +3,9 @@
 use std::collections::{BTreeMap, btree_map::Entry};
 
 use bytes::Bytes;
-use serde_json::Value;
 use tidegate_control_admin_core::{
-    AdminError, Committed, PreparedWrite, api_key,
-    definition::{PlanStage, find_plan, plan_id, text},
-    lookup, mint,
+    AdminError, Committed, DraftSummary, PlanSummary, PreparedWrite, api_key,
+    definition::PlanStage, lookup, mint,
 };
 use tidegate_proto::admin::v1::{CreateSubscriptionRequest, PageRevision};
 use tidegate_state::{
@@ -17,7 +15,7 @@ use tidegate_state::{
 
 use super::{
     keys,
-    lifecycle::{check_period, put, security_of},
+    lifecycle::{check_period, put},
     offer::Terms,
     rotate::{holders, reject_invalidated_key},
     webhook,
@@ -78,16 +76,15 @@ impl NewSubscription {
     }
 
     /// The record to store, without a key.
-    fn record(&self, api_id: &str, plan: &Value, application_id: &str) -> SubscriptionRecord {
-        let is_manual = text(plan, "validation").is_some_and(|v| v.eq_ignore_ascii_case("manual"));
-        let status = match is_manual && !self.is_accepted {
+    fn record(&self, api_id: &str, plan: &PlanSummary, application_id: &str) -> SubscriptionRecord {
+        let status = match plan.is_manual && !self.is_accepted {
             true => SubscriptionStatus::Pending,
             false => SubscriptionStatus::Accepted,
         };
         SubscriptionRecord {
             id: self.id(),
             api_id: api_id.to_owned(),
-            plan_id: plan_id(plan).unwrap_or_default().to_owned(),
+            plan_id: plan.id.clone(),
             application_id: application_id.to_owned(),
             status: status.into(),
             starting_ms: self.starting_ms,
@@ -170,11 +167,11 @@ struct Creation<'a> {
     terms: PreparedWrite,
 }
 
-/// An API with its [type and plans](lookup::type_and_plans).
+/// An API with its summary.
 struct ApiPlans {
     id: String,
     revision: u64,
-    summary: Value,
+    summary: DraftSummary,
 }
 
 /// A subscription to write.
@@ -198,8 +195,8 @@ impl Creation<'_> {
             lookup::application(state, environment, name)
         })?;
         let application = &application.value;
-        let plan = find_plan(&mut api.summary, &new.plan);
-        let plan: &Value = plan.ok_or_else(|| AdminError::not_found("plan", &new.plan))?;
+        let plan = api.summary.plan(&new.plan);
+        let plan: &PlanSummary = plan.ok_or_else(|| AdminError::not_found("plan", &new.plan))?;
         let mut record = new.record(&api.id, plan, &application.id);
         if let Some(terms) = &new.accepted_terms {
             let write = &mut self.terms;
@@ -236,7 +233,7 @@ impl Creation<'_> {
             (Some(open), Origin::Imported) => {
                 self.existing.insert(position, open.record.id.clone());
                 let is_pending = open.record.status() == SubscriptionStatus::Pending;
-                if !new.is_custom_key || is_pending || security_of(plan) != "api-key" {
+                if !new.is_custom_key || is_pending || !plan.has_keys() {
                     return Ok(());
                 }
                 (open, true)
@@ -295,7 +292,7 @@ impl Creation<'_> {
 /// Validates a new subscription and returns whether it gets a key now.
 fn check_new(
     new: &NewSubscription,
-    plan: &Value,
+    plan: &PlanSummary,
     record: &SubscriptionRecord,
     application: &ApplicationRecord,
     origin: Origin,
@@ -315,7 +312,7 @@ fn check_new(
 fn new_key(
     state: &dyn StateReader,
     environment: &str,
-    summary: &Value,
+    summary: &DraftSummary,
     new: &NewSubscription,
     record: &SubscriptionRecord,
 ) -> Result<Option<KeyRecord>, AdminError> {
@@ -370,7 +367,7 @@ fn cached<'c, T>(
 fn read_api(state: &dyn StateReader, environment: &str, api: &str) -> Result<ApiPlans, AdminError> {
     let api = lookup::api(state, environment, api)?;
     Ok(ApiPlans {
-        summary: lookup::type_and_plans(&api.value)?,
+        summary: DraftSummary::of(&api.value)?,
         id: api.value.id,
         revision: api.revision,
     })
@@ -395,21 +392,21 @@ pub(super) fn bump_revision(
 /// Checks that `application` may subscribe to `plan` (as in Gravitee APIM 4.6) and returns the
 /// plan's security type.
 pub(super) fn check_subscribable(
-    plan: &Value,
+    plan: &PlanSummary,
     application: &ApplicationRecord,
     origin: Origin,
 ) -> Result<String, AdminError> {
-    let name = text(plan, "name").unwrap_or_default();
-    match (PlanStage::of(plan), origin) {
+    let name = &plan.name;
+    match (plan.stage, origin) {
         (PlanStage::Published, _) | (PlanStage::Deprecated, Origin::Imported) => {}
         (stage, _) => {
             let message = format!("plan {name:?} is {}", stage.as_str());
             return Err(AdminError::precondition("PLAN_STATE", message));
         }
     }
-    let security = security_of(plan);
+    let security = plan.security.clone();
     match security.as_str() {
-        _ if webhook::is_push(plan) => Ok(String::new()),
+        _ if plan.is_push => Ok(String::new()),
         "" | "key-less" | "keyless" => Err(AdminError::precondition(
             "PLAN_NOT_SUBSCRIBABLE",
             format!("plan {name:?} needs no subscription"),

@@ -2,23 +2,16 @@
 
 use std::{collections::BTreeMap, slice};
 
-use serde_json::Value;
 use tidegate_control_admin_core::{
-    AdminError, PreparedWrite,
-    definition::{find_plan, plan_id},
-    lookup,
-    render::notice as render_notice,
+    AdminError, DraftSummary, PlanSummary, PreparedWrite, lookup, render::notice as render_notice,
 };
-use tidegate_model::{
-    Notice,
-    document::{SubscriptionDocument, entry_key},
-};
+use tidegate_model::{Notice, document::SubscriptionDocument};
 use tidegate_proto::admin::v1::{ApplyResult, CreateSubscriptionRequest, apply_result::Outcome};
 use tidegate_state::{StateReader, SubscriptionRecord, SubscriptionStatus};
 
 use super::{
     create::{NewSubscription, Origin, create, open_subscription},
-    lifecycle::{Period, change, security_of, status_name},
+    lifecycle::{Period, change, status_name},
     offer::Terms,
 };
 
@@ -35,12 +28,18 @@ pub fn declare(
 ) -> Result<(ApplyResult, PreparedWrite), AdminError> {
     let api = lookup::api(state, environment, &document.api.name)?.value;
     let application = lookup::application(state, environment, &document.application.name)?.value;
-    let plan = described_plan(&mut lookup::type_and_plans(&api)?, &document.plan);
+    // The key of a plan in a manifest comes before its ID and name.
+    let draft = DraftSummary::of(&api)?;
+    let by_key = draft
+        .plans
+        .iter()
+        .find(|plan| plan.key.as_ref() == Some(&document.plan));
+    let plan = by_key.or_else(|| draft.plan(&document.plan));
     let plan = plan.ok_or_else(|| AdminError::not_found("plan", &document.plan))?;
-    let plan_id = plan_id(&plan).unwrap_or_default();
+    let plan_id = &plan.id;
     let open = open_subscription(state, environment, &api.id, plan_id, &application.id)?;
     let open = open.map(|open| open.record);
-    let notices = warnings(&plan, open.as_ref());
+    let notices = warnings(plan, open.as_ref());
     let (id, outcome, write) = match open {
         Some(SubscriptionRecord { id, .. }) => {
             let period = Period {
@@ -91,20 +90,11 @@ pub fn declare(
     Ok((result, write))
 }
 
-/// Finds the plan that a document refers to: by its key in the API's manifest, then by ID or name.
-fn described_plan(summary: &mut Value, plan: &str) -> Option<Value> {
-    let plans = summary.get("plans").and_then(Value::as_array);
-    let mut plans = plans.into_iter().flatten();
-    let by_key = plans.find(|one| entry_key(one).as_deref() == Some(plan));
-    let by_key = by_key.cloned();
-    by_key.or_else(|| find_plan(summary, plan).cloned())
-}
-
 /// Returns notices about anything that keeps clients from using a subscription. `stored` is `None`
 /// for a new one.
-fn warnings(plan: &Value, stored: Option<&SubscriptionRecord>) -> Vec<Notice> {
+fn warnings(plan: &PlanSummary, stored: Option<&SubscriptionRecord>) -> Vec<Notice> {
     let mut warnings = Vec::new();
-    if security_of(plan) == "api-key" && stored.is_none_or(|stored| stored.keys.is_empty()) {
+    if plan.has_keys() && stored.is_none_or(|stored| stored.keys.is_empty()) {
         let message = "it has no API key: create one with `tidegate key renew --subscription ID`";
         warnings.push(Notice::new("no-api-key", "", message));
     }

@@ -1,7 +1,6 @@
 //! API key records and renewal. The keys themselves are never stored.
 
-use serde_json::Value;
-use tidegate_control_admin_core::{AdminError, api_key::hash, definition::text, lookup, mint};
+use tidegate_control_admin_core::{AdminError, DraftSummary, api_key::hash, lookup, mint};
 use tidegate_sasl::accounts::Accounts;
 use tidegate_state::{KeyRecord, StateReader, level, query};
 use tidegate_telemetry::clock::now_ms;
@@ -27,14 +26,14 @@ pub(super) fn check_custom(key: &str) -> Result<(), AdminError> {
 }
 
 /// Creates the record of `key` for a subscription to an API with this
-/// [summary](lookup::type_and_plans). `seed` is the scoped idempotency key of the call.
+/// summary. `seed` is the scoped idempotency key of the call.
 ///
 /// For native APIs it includes the SCRAM credentials, which can be derived only while the key
 /// itself is known.
 pub(super) fn new_record(
     state: &dyn StateReader,
     environment: &str,
-    summary: &Value,
+    summary: &DraftSummary,
     key: &str,
     seed: &str,
 ) -> Result<KeyRecord, AdminError> {
@@ -42,7 +41,7 @@ pub(super) fn new_record(
         .value
         .api_key_pepper;
     let mut record = record(&pepper, key, seed, now_ms());
-    let is_native = text(summary, "type").is_some_and(|kind| kind.eq_ignore_ascii_case("native"));
+    let is_native = summary.kind.eq_ignore_ascii_case("native");
     if is_native && query::feature_level(state)? >= level::SCRAM_KEYS {
         let sealed = Accounts::new(&pepper).seal(key, &record.hash);
         record.scram = sealed.map_err(|error| AdminError::Internal(error.to_string()))?;

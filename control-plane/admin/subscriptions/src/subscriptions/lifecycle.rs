@@ -2,12 +2,7 @@
 
 use aws_lc_rs::digest;
 use bytes::Bytes;
-use serde_json::Value;
-use tidegate_control_admin_core::{
-    AdminError, PreparedWrite,
-    definition::{find_plan, plan_id, text},
-    lookup,
-};
+use tidegate_control_admin_core::{AdminError, DraftSummary, PlanSummary, PreparedWrite, lookup};
 use tidegate_model::{
     ApiId, ApplicationId, IdError, KeyObject, PlanId, SubscriptionId, SubscriptionObject,
 };
@@ -27,15 +22,6 @@ use super::{
 
 /// Page size when reading subscriptions.
 const PAGE: usize = 500;
-
-/// Returns a plan's security type as its policy name; empty for a push plan.
-pub(super) fn security_of(plan: &Value) -> String {
-    let security = plan.get("security");
-    let kind = security.and_then(|security| text(security, "type"));
-    kind.unwrap_or_default()
-        .to_ascii_lowercase()
-        .replace('_', "-")
-}
 
 pub(super) fn for_each_of_application(
     state: &dyn StateReader,
@@ -136,9 +122,11 @@ pub(super) fn accept(
             start_position.clone_into(&mut webhook.start_position);
         }
         period.set(record)?;
-        let mut summary =
-            lookup::type_and_plans(&lookup::api(state, environment, &record.api_id)?.value)?;
-        if has_keys(&mut summary, &record.plan_id) {
+        let summary = DraftSummary::of(&lookup::api(state, environment, &record.api_id)?.value)?;
+        if summary
+            .plan(&record.plan_id)
+            .is_some_and(PlanSummary::has_keys)
+        {
             let key = keys::new_record(state, environment, &summary, &first.key, &first.seed)?;
             reject_invalidated_key(state, environment, &key)?;
             record.keys.push(key);
@@ -206,11 +194,14 @@ pub(super) fn transfer(
     }
     let api = lookup::api(state, environment, &record.api_id)?;
     let application = lookup::application(state, environment, &record.application_id)?.value;
-    let mut summary = lookup::type_and_plans(&api.value)?;
-    let before = find_plan(&mut summary, &record.plan_id).map(|plan| security_of(plan));
-    let target_plan =
-        find_plan(&mut summary, plan).ok_or_else(|| AdminError::not_found("plan", plan))?;
-    let plan_id = plan_id(target_plan).unwrap_or_default().to_owned();
+    let summary = DraftSummary::of(&api.value)?;
+    let before = summary
+        .plan(&record.plan_id)
+        .map(|plan| plan.security.clone());
+    let target_plan = summary
+        .plan(plan)
+        .ok_or_else(|| AdminError::not_found("plan", plan))?;
+    let plan_id = target_plan.id.clone();
     if plan_id == record.plan_id {
         return Ok(PreparedWrite::default());
     }
@@ -347,11 +338,6 @@ pub(super) fn object(
     serde_json::to_vec(&object)
         .map(Bytes::from)
         .map_err(|error| AdminError::Internal(format!("cannot serialise a subscription: {error}")))
-}
-
-/// Returns whether a plan in an [API summary](lookup::type_and_plans) uses API keys.
-pub(super) fn has_keys(summary: &mut Value, plan_id: &str) -> bool {
-    find_plan(summary, plan_id).is_some_and(|plan| security_of(plan) == "api-key")
 }
 
 pub(super) fn check_period(record: &SubscriptionRecord) -> Result<(), AdminError> {

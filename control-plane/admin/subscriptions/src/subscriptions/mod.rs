@@ -21,7 +21,6 @@ pub use self::{
     lifecycle::status_name,
     offer::{Terms, is_offered, terms_not_accepted},
     propagate::propagate_remaining,
-    render::plan_names,
     rights::SubscriptionRules,
     service::SubscriptionService,
 };

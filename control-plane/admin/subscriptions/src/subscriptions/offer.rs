@@ -1,11 +1,7 @@
 //! To whom a plan is offered, and on which terms.
 
-use serde_json::Value;
 use tidegate_control_access::{Member, Principal, Target};
-use tidegate_control_admin_core::{
-    AdminError, PreparedWrite,
-    definition::{PlanStage, texts},
-};
+use tidegate_control_admin_core::{AdminError, PlanSummary, PreparedWrite, definition::PlanStage};
 use tidegate_model::access::{Action, Permission};
 use tidegate_proto::admin::v1::PageRevision;
 use tidegate_state::{StateReader, TermsRecord};
@@ -18,7 +14,7 @@ pub trait Terms: std::fmt::Debug + Sync {
         state: &dyn StateReader,
         environment: &str,
         api_id: &str,
-        plan: &Value,
+        plan: &PlanSummary,
     ) -> Result<Option<PageRevision>, AdminError>;
 
     /// Adds the text that a new subscriber accepts to a write, and returns the record of that; `None` if the plan has no terms.
@@ -27,7 +23,7 @@ pub trait Terms: std::fmt::Debug + Sync {
         state: &dyn StateReader,
         write: &mut PreparedWrite,
         api: (&str, &str),
-        plan: &Value,
+        plan: &PlanSummary,
         accepted: &PageRevision,
     ) -> Result<Option<Box<TermsRecord>>, AdminError>;
 }
@@ -44,7 +40,7 @@ impl Terms for NoTerms {
         _: &dyn StateReader,
         _: &str,
         _: &str,
-        _: &Value,
+        _: &PlanSummary,
     ) -> Result<Option<PageRevision>, AdminError> {
         Ok(None)
     }
@@ -54,7 +50,7 @@ impl Terms for NoTerms {
         _: &dyn StateReader,
         _: &mut PreparedWrite,
         _: (&str, &str),
-        _: &Value,
+        _: &PlanSummary,
         _: &PageRevision,
     ) -> Result<Option<Box<TermsRecord>>, AdminError> {
         Ok(None)
@@ -66,11 +62,11 @@ impl Terms for NoTerms {
 pub fn is_offered(
     principal: Option<&Principal<'_>>,
     target: &Target,
-    plan: &Value,
+    plan: &PlanSummary,
 ) -> Result<bool, AdminError> {
-    let excluded = texts(plan, "excludedGroups");
+    let excluded = &plan.excluded_groups;
     Ok(match principal {
-        _ if PlanStage::of(plan) != PlanStage::Published => false,
+        _ if plan.stage != PlanStage::Published => false,
         _ if excluded.is_empty() => true,
         None => false,
         Some(principal) => {

@@ -3,12 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use serde_json::Value;
-use tidegate_control_admin_core::{
-    AdminError, api_key,
-    definition::{plan_id, text},
-    etag, lookup, mint,
-};
+use tidegate_control_admin_core::{AdminError, DraftSummary, api_key, etag, lookup, mint};
 use tidegate_proto::admin::v1::{
     ApiKey, CreateSubscriptionResponse, PageRevision, Subscription,
     SubscriptionStatus as WireStatus,
@@ -50,7 +45,11 @@ impl<'a> Names<'a> {
             let names = match query::api(self.state, self.environment, &record.api_id)? {
                 None => ApiNames::default(),
                 Some(api) => ApiNames {
-                    plans: plan_names(&lookup::type_and_plans(&api.value)?),
+                    plans: DraftSummary::of(&api.value)?
+                        .plans
+                        .into_iter()
+                        .map(|plan| (plan.id, plan.name))
+                        .collect(),
                     name: api.value.name,
                 },
             };
@@ -65,15 +64,6 @@ impl<'a> Names<'a> {
         }
         Ok(())
     }
-}
-
-pub fn plan_names(summary: &Value) -> BTreeMap<String, String> {
-    let plans = summary.get("plans").and_then(Value::as_array);
-    let named = plans.into_iter().flatten().filter_map(|plan| {
-        let name = text(plan, "name").unwrap_or_default();
-        Some((plan_id(plan)?.to_owned(), name.to_owned()))
-    });
-    named.collect()
 }
 
 pub(super) fn subscription(

@@ -2,9 +2,8 @@
 
 use tidegate_control_access::Target;
 use tidegate_control_admin_core::{
-    AdminError,
+    AdminError, DraftSummary,
     authorization::{Check, KindRules, require_subscribable},
-    definition::{find_plan, text},
     lookup,
 };
 use tidegate_model::access::{Action, Permission};
@@ -87,13 +86,12 @@ fn is_request(
     }
     let api = lookup::api(check.state, environment, &record.api_id)?.value;
     require_subscribable(check.principal, environment, &api, &record.api_id)?;
-    let mut plans = lookup::type_and_plans(&api)?;
-    let Some(plan) = find_plan(&mut plans, &record.plan_id) else {
+    let plans = DraftSummary::of(&api)?;
+    let Some(plan) = plans.plan(&record.plan_id) else {
         return Ok(false);
     };
     let target = Target::api(environment, &record.api_id);
-    let is_manual =
-        text(plan, "validation").is_some_and(|mode| mode.eq_ignore_ascii_case("manual"));
+
     if record.accepted_terms.is_none()
         && let Some(terms) = terms.current(check.state, environment, &api.id, plan)?
     {
@@ -101,7 +99,7 @@ fn is_request(
     }
     Ok(is_offered(Some(check.principal), &target, plan)?
         && record.metadata.is_empty()
-        && (!is_manual || record.status() == SubscriptionStatus::Pending))
+        && (!plan.is_manual || record.status() == SubscriptionStatus::Pending))
 }
 
 fn keeps_terms(before: &SubscriptionRecord, after: &SubscriptionRecord) -> bool {

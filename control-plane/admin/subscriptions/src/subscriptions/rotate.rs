@@ -1,6 +1,8 @@
 //! Prepares the renewal, revocation and expiry of API keys.
 
-use tidegate_control_admin_core::{AdminError, PreparedWrite, lookup, lookup::find_key};
+use tidegate_control_admin_core::{
+    AdminError, DraftSummary, PlanSummary, PreparedWrite, lookup, lookup::find_key,
+};
 use tidegate_state::{
     KeyRecord, Resource, StateReader, SubscriptionRecord, SubscriptionStatus, query,
 };
@@ -8,7 +10,7 @@ use tidegate_telemetry::clock::now_ms;
 
 use super::{
     keys,
-    lifecycle::{change, has_keys, status_name},
+    lifecycle::{change, status_name},
 };
 
 /// Page size when reading subscriptions.
@@ -24,7 +26,7 @@ pub(super) fn renew_key(
 ) -> Result<PreparedWrite, AdminError> {
     let stored = lookup::subscription(state, environment, id)?;
     let api = lookup::api(state, environment, &stored.value.api_id)?.value;
-    let mut summary = lookup::type_and_plans(&api)?;
+    let summary = DraftSummary::of(&api)?;
     let fresh = keys::new_record(state, environment, &summary, key, seed)?;
     if stored.value.keys.iter().any(|key| key.id == fresh.id) {
         return Ok(PreparedWrite::default());
@@ -33,7 +35,10 @@ pub(super) fn renew_key(
         let message = format!("the subscription is {}", status_name(stored.value.status()));
         return Err(AdminError::precondition("SUBSCRIPTION_STATE", message));
     }
-    if !has_keys(&mut summary, &stored.value.plan_id) {
+    if !summary
+        .plan(&stored.value.plan_id)
+        .is_some_and(PlanSummary::has_keys)
+    {
         return Err(AdminError::precondition(
             "PLAN_WITHOUT_KEYS",
             "the plan has no API keys",

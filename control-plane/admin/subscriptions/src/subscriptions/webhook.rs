@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 use tidegate_control_admin_core::{
-    AdminError, definition::text, mint::SecretDeriver, resource::check_level,
+    AdminError, PlanSummary, mint::SecretDeriver, resource::check_level,
 };
 use tidegate_control_auth::keys::PropertyKeys;
 use tidegate_model::{
@@ -127,10 +127,10 @@ pub(crate) fn signing_secret(mint: &SecretDeriver, seed: &str) -> Result<String,
 /// Checks that a new subscription has a webhook exactly if its plan is a push plan.
 pub(super) fn check_plan(
     state: &dyn StateReader,
-    plan: &Value,
+    plan: &PlanSummary,
     record: &SubscriptionRecord,
 ) -> Result<(), AdminError> {
-    match (is_push(plan), &record.webhook) {
+    match (plan.is_push, &record.webhook) {
         (true, None) => Err(AdminError::field(
             FIELD,
             "a callback URL: the plan is a push plan",
@@ -140,10 +140,6 @@ pub(super) fn check_plan(
         (true, Some(_)) => check_level(state, "a webhook", level::WEBHOOKS),
         (false, None) => Ok(()),
     }
-}
-
-pub(super) fn is_push(plan: &Value) -> bool {
-    text(plan, "mode").is_some_and(|mode| mode.eq_ignore_ascii_case("push"))
 }
 
 fn not_for_push_plan() -> AdminError {

@@ -8,8 +8,7 @@ use std::{
 };
 
 use futures::{StreamExt as _, lock::Mutex, stream};
-use tidegate_control_admin_core::{AdminError, entitlement::Entitlement, lookup};
-use tidegate_control_admin_subscriptions::subscriptions::plan_names;
+use tidegate_control_admin_core::{AdminError, DraftSummary, entitlement::Entitlement, lookup};
 use tidegate_control_quota::KeyParts;
 use tidegate_model::alert::{Alert, Condition};
 use tidegate_proto::{
@@ -376,7 +375,8 @@ impl<'a> Observer<'a> {
             let (environment, parts) = (&quota.environment, KeyParts::of(&quota.key));
             let mut detail = format!("{} of {} used", quota.spent, quota.limit);
             if let Some(api) = query::api_of_plan(state, environment, parts.plan)? {
-                let plan = plan_names(&lookup::type_and_plans(&api.value)?).remove(parts.plan);
+                let draft = DraftSummary::of(&api.value)?;
+                let plan = draft.plan_name(parts.plan);
                 detail += &format!(
                     " in plan {} of {}",
                     plan.unwrap_or_default(),

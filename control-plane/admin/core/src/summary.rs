@@ -1,0 +1,195 @@
+//! The fields of a stored draft that the features read.
+//!
+//! A draft keeps whatever its author wrote, so a field of another type reads as if it were absent.
+
+use serde::Deserialize;
+use serde_json::Value;
+use tidegate_model::document::entry_key;
+use tidegate_state::ApiRecord;
+
+use crate::{
+    AdminError,
+    definition::{PlanStage, text},
+};
+
+/// What describes an API and its plans, without its endpoints, flows and properties.
+#[derive(Debug, Default)]
+pub struct DraftSummary {
+    /// The `type` as written; `proxy` by default.
+    pub kind: String,
+    pub description: String,
+    pub is_public: bool,
+    pub lifecycle: Lifecycle,
+    pub labels: Vec<String>,
+    /// Keys, names or IDs, as written.
+    pub categories: Vec<String>,
+    pub plans: Vec<PlanSummary>,
+}
+
+/// Whether the portal shows an API.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Lifecycle {
+    #[default]
+    Hidden,
+    Published,
+    /// Only its subscribers see it.
+    Deprecated,
+}
+
+/// A plan without its flows.
+#[derive(Debug)]
+pub struct PlanSummary {
+    pub id: String,
+    pub name: String,
+    /// Its key in the `plans` of a manifest.
+    pub key: Option<String>,
+    pub description: String,
+    pub stage: PlanStage,
+    /// The security type in lower case with hyphens, such as `api-key`; empty if it has none.
+    pub security: String,
+    pub is_push: bool,
+    /// Whether a publisher decides on each subscription.
+    pub is_manual: bool,
+    pub order: i64,
+    pub tags: Vec<String>,
+    pub characteristics: Vec<String>,
+    pub excluded_groups: Vec<String>,
+    /// The ID or name of the page with its terms and conditions; empty if it has none.
+    pub terms: String,
+}
+
+/// Serde skips the other fields, which are most of a large definition.
+#[derive(Default, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+struct Fields {
+    r#type: Value,
+    description: Value,
+    visibility: Value,
+    lifecycle_state: Value,
+    labels: Value,
+    categories: Value,
+    plans: Value,
+}
+
+impl DraftSummary {
+    pub fn of(record: &ApiRecord) -> Result<Self, AdminError> {
+        let fields: Fields = serde_json::from_slice(&record.document).map_err(|error| {
+            AdminError::Internal(format!("draft of API {}: {error}", record.id))
+        })?;
+        let kind = fields.r#type.as_str().filter(|kind| !kind.is_empty());
+        let plans = fields.plans.as_array().into_iter().flatten();
+        Ok(Self {
+            kind: kind.unwrap_or("proxy").to_owned(),
+            description: owned(&fields.description),
+            is_public: is(&fields.visibility, "public"),
+            lifecycle: match &fields.lifecycle_state {
+                state if is(state, "published") => Lifecycle::Published,
+                state if is(state, "deprecated") => Lifecycle::Deprecated,
+                _ => Lifecycle::Hidden,
+            },
+            labels: strings(&fields.labels),
+            categories: strings(&fields.categories),
+            plans: plans.map(PlanSummary::of).collect(),
+        })
+    }
+
+    /// Finds a plan by ID, then by name.
+    #[must_use]
+    pub fn plan(&self, plan: &str) -> Option<&PlanSummary> {
+        let mut plans = self.plans.iter().filter(|_| !plan.is_empty());
+        plans
+            .clone()
+            .find(|one| one.id == plan)
+            .or_else(|| plans.find(|one| one.name == plan))
+    }
+
+    /// Returns the name of the plan with this ID.
+    #[must_use]
+    pub fn plan_name(&self, id: &str) -> Option<&str> {
+        let plan = self.plans.iter().find(|plan| plan.id == id)?;
+        Some(&plan.name)
+    }
+}
+
+impl PlanSummary {
+    fn of(plan: &Value) -> Self {
+        let security = text(&plan["security"], "type").unwrap_or_default();
+        Self {
+            id: owned(&plan["id"]),
+            name: owned(&plan["name"]),
+            key: entry_key(plan),
+            description: owned(&plan["description"]),
+            stage: PlanStage::of(plan),
+            security: security.to_ascii_lowercase().replace('_', "-"),
+            is_push: is(&plan["mode"], "push"),
+            is_manual: is(&plan["validation"], "manual"),
+            order: plan["order"].as_i64().unwrap_or_default(),
+            tags: strings(&plan["tags"]),
+            characteristics: strings(&plan["characteristics"]),
+            excluded_groups: strings(&plan["excludedGroups"]),
+            terms: owned(&plan["generalConditions"]),
+        }
+    }
+
+    /// Returns whether its subscriptions have API keys.
+    #[must_use]
+    pub fn has_keys(&self) -> bool {
+        self.security == "api-key"
+    }
+}
+
+fn owned(field: &Value) -> String {
+    field.as_str().unwrap_or_default().to_owned()
+}
+
+fn is(field: &Value, expected: &str) -> bool {
+    field
+        .as_str()
+        .is_some_and(|found| found.eq_ignore_ascii_case(expected))
+}
+
+fn strings(list: &Value) -> Vec<String> {
+    let items = list.as_array().into_iter().flatten();
+    items.filter_map(Value::as_str).map(str::to_owned).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    fn summary(document: &Value) -> DraftSummary {
+        let record = ApiRecord {
+            document: document.to_string().into(),
+            ..ApiRecord::default()
+        };
+        DraftSummary::of(&record).unwrap()
+    }
+
+    #[test]
+    fn reads_any_letter_case_and_finds_a_plan_by_id_first() {
+        let api = summary(
+            &json!({"visibility": "PUBLIC", "lifecycleState": "Published", "plans": [
+                {"id": "a", "name": "b"},
+                {"id": "b", "name": "gold", "security": {"type": "API_KEY"}, "validation": "MANUAL"},
+            ]}),
+        );
+        assert!(api.is_public && api.lifecycle == Lifecycle::Published);
+        let plan = api.plan("b").unwrap();
+        assert!(plan.name == "gold" && plan.has_keys() && plan.is_manual);
+        assert_eq!(api.plan("gold").unwrap().id, "b");
+    }
+
+    #[test]
+    fn field_of_another_type_reads_as_absent() {
+        let api = summary(
+            &json!({"type": 4, "labels": ["a", 1], "categories": "c", "plans": [{"security": "x", "order": "1"}]}),
+        );
+        assert_eq!(
+            (api.kind.as_str(), api.labels.len(), api.categories.len()),
+            ("proxy", 1, 0)
+        );
+        assert!(api.plans[0].security.is_empty() && api.plan("").is_none());
+    }
+}
