@@ -29,6 +29,7 @@ pub mod page;
 mod permission;
 pub mod portal;
 mod read;
+pub mod reference;
 pub mod release;
 pub mod rollout;
 pub mod ruleset;

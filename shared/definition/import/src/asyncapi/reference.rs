@@ -1,36 +1,33 @@
-//! References within a document.
+//! References within a document, with errors as violations.
 
 use serde_json::Value;
-use tidegate_model::Violation;
-
-/// Maximum length of a chain of references.
-const HOPS_MAX: usize = 16;
+use tidegate_model::{
+    Violation,
+    reference::{self, Unresolved},
+};
 
 /// Returns what a local reference points to.
 pub(super) fn target<'d>(document: &'d Value, reference: &str) -> Result<&'d Value, Violation> {
-    let pointer = reference
-        .strip_prefix('#')
-        .map(percent_encoding::percent_decode_str);
-    let found = pointer.and_then(|pointer| document.pointer(&pointer.decode_utf8_lossy()));
-    found.ok_or_else(|| {
-        let expected = "a reference to a part of this document: nothing is fetched";
-        Violation::new("$ref", format!("{reference:?}"), expected)
-    })
+    reference::target(document, reference).ok_or_else(|| violation(&Unresolved::Missing(reference)))
 }
 
 /// Returns the object at the end of its references.
-pub(super) fn resolved<'d>(
-    document: &'d Value,
-    mut object: &'d Value,
-) -> Result<&'d Value, Violation> {
-    for _ in 0..HOPS_MAX {
-        match object["$ref"].as_str() {
-            Some(reference) => object = target(document, reference)?,
-            None => return Ok(object),
+pub(super) fn resolved<'d>(document: &'d Value, object: &'d Value) -> Result<&'d Value, Violation> {
+    let (object, _) = reference::follow(document, object).map_err(|cause| violation(&cause))?;
+    Ok(object)
+}
+
+fn violation(cause: &Unresolved<'_>) -> Violation {
+    let (reference, expected) = match cause {
+        Unresolved::External(reference) | Unresolved::Missing(reference) => (
+            reference,
+            "a reference to a part of this document: nothing is fetched",
+        ),
+        Unresolved::TooLong(reference) => {
+            (reference, "at most 32 references in a row, without a cycle")
         }
-    }
-    let expected = format!("at most {HOPS_MAX} references in a row, without a cycle");
-    Err(Violation::new("$ref", &object["$ref"], expected))
+    };
+    Violation::new("$ref", format!("{reference:?}"), expected)
 }
 
 /// Returns the fields of an object; none for another value.

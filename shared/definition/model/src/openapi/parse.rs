@@ -6,6 +6,7 @@ use super::swagger;
 use crate::{
     document::{SourceOptions, parse_single},
     read::display_value,
+    reference::target,
     violation::Violation,
 };
 
@@ -54,13 +55,8 @@ pub(super) fn read(name: &str, content: &[u8]) -> Result<(Value, bool), Violatio
 
 /// Returns the object that a local `$ref` points to, or the object itself if it has none that can be followed.
 pub(super) fn dereference<'d>(document: &'d Value, object: &'d Value) -> &'d Value {
-    let pointer = object["$ref"].as_str().and_then(pointer_of);
-    let target = pointer.and_then(|pointer| document.pointer(&pointer));
-    target.unwrap_or(object)
-}
-
-/// Returns the JSON pointer of a reference into the same document.
-pub(super) fn pointer_of(reference: &str) -> Option<String> {
-    let fragment = percent_encoding::percent_decode_str(reference.strip_prefix('#')?);
-    Some(fragment.decode_utf8().ok()?.into_owned())
+    let reference = object["$ref"].as_str();
+    reference
+        .and_then(|reference| target(document, reference))
+        .unwrap_or(object)
 }

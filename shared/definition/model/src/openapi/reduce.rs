@@ -4,7 +4,7 @@ use std::collections::HashSet;
 
 use serde_json::{Map, Value, json};
 
-use super::parse::pointer_of;
+use crate::reference::pointer_of;
 
 /// Fields that only document.
 const ANNOTATIONS: &[&str] = &[

@@ -2,7 +2,6 @@
 
 use std::collections::HashMap;
 
-use percent_encoding::percent_decode_str;
 use serde_json::{Map, Value};
 
 use super::{
@@ -158,6 +157,5 @@ fn remove_acyclic(nodes: &mut [Node<'_>]) {
 }
 
 fn target<'d>(document: &'d Value, reference: &str) -> Option<&'d Value> {
-    let (_document, pointer) = reference.split_once('#')?;
-    document.pointer(&percent_decode_str(pointer).decode_utf8().ok()?)
+    tidegate_model::reference::target(document, reference.get(reference.find('#')?..)?)
 }

@@ -1,18 +1,17 @@
 //! An OpenAPI description, compiled: operations by path and method with the schemas they name.
 
-use std::cell::RefCell;
-use std::collections::{BTreeMap, HashMap};
+use std::{
+    cell::RefCell,
+    collections::{BTreeMap, HashMap},
+};
 
 use jsonschema::{Draft, Registry};
 use serde_json::{Map, Value, json};
-use tidegate_model::parse_openapi;
+use tidegate_model::{parse_openapi, reference};
 
 use crate::validation::json_schema::SchemaSet;
 
 const URI: &str = "urn:tidegate:openapi";
-
-/// Maximum length of a reference chain.
-const HOPS_MAX: usize = 32;
 
 const METHODS: [&str; 8] = [
     "get", "put", "post", "delete", "options", "head", "patch", "trace",
@@ -347,19 +346,14 @@ impl Compiler<'_> {
     }
 
     /// Returns the object at a pointer, references followed, and where it is.
-    fn follow(&self, mut pointer: String) -> Result<(&Value, String), String> {
-        for _ in 0..HOPS_MAX {
-            let value = self.root.pointer(&pointer);
-            let value = value.ok_or_else(|| format!("nothing is at {pointer}"))?;
-            match value.get("$ref").and_then(Value::as_str) {
-                None => return Ok((value, pointer)),
-                Some(reference) => match reference.strip_prefix('#') {
-                    Some(next) => next.clone_into(&mut pointer),
-                    None => return Err(format!("{pointer}: a reference to another document")),
-                },
-            }
-        }
-        Err(format!("{pointer}: circular references"))
+    fn follow(&self, pointer: String) -> Result<(&Value, String), String> {
+        let start = self
+            .root
+            .pointer(&pointer)
+            .ok_or_else(|| format!("nothing is at {pointer}"))?;
+        let (value, last) =
+            reference::follow(self.root, start).map_err(|cause| cause.to_string())?;
+        Ok((value, last.unwrap_or(pointer)))
     }
 }
 
