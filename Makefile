@@ -102,6 +102,7 @@ fmt: ## Format the code
 
 fix: fmt ## Run every tool that rewrites files
 	cargo xtask docs
+	UPDATE_GENERATED=1 cargo test --quiet -p tidegate-model --test console_names
 
 # Only the HTTP comparison needs a third build of the edge: that of `cargo install`.
 bench: RELEASE_FLAGS = $(if $(filter http,$(or $(SUBJECT),http)),$(if $(filter tracing,$(SUBJECT)),,--with-plain-edge))

@@ -53,16 +53,33 @@ test("two tabs each get all messages, also after an outage of the broker", async
   let stop = await start();
   try {
     const side = { enabled: true, topic: "scores" };
-    const endpoint = { name: "broker", type: "mqtt5", inheritConfiguration: true, configuration: { serverHost: "127.0.0.1", serverPort: port } };
+    const endpoint = {
+      name: "broker",
+      type: "mqtt5",
+      inheritConfiguration: true,
+      configuration: { serverHost: "127.0.0.1", serverPort: port },
+    };
     const api = system.api("scores", {
       type: "message",
-      listeners: [{ type: "http", paths: [{ path: "/scores" }], entrypoints: [{ type: "sse" }, { type: "http-post" }] }],
-      endpointGroups: [{ name: "default", type: "mqtt5", sharedConfiguration: { consumer: side, producer: side, reconnectAttempts: 0 }, endpoints: [endpoint] }],
+      listeners: [
+        { type: "http", paths: [{ path: "/scores" }], entrypoints: [{ type: "sse" }, { type: "http-post" }] },
+      ],
+      endpointGroups: [
+        {
+          name: "default",
+          type: "mqtt5",
+          sharedConfiguration: { consumer: side, producer: side, reconnectAttempts: 0 },
+          endpoints: [endpoint],
+        },
+      ],
     });
     await system.apply([api], "--deploy", "--wait");
-    const publish = (body: string) => expect.poll(async () => (await system.call("/scores", { method: "POST", body })).status).toBe(202);
+    const publish = (body: string) =>
+      expect.poll(async () => (await system.call("/scores", { method: "POST", body })).status).toBe(202);
     const tabs = [await context.newPage(), await context.newPage()];
-    await Promise.all(tabs.map((tab, index) => listen(tab, `http://${system.endpoints.edges[0]?.http}/scores`, `tab-${index}`)));
+    await Promise.all(
+      tabs.map((tab, index) => listen(tab, `http://${system.endpoints.edges[0]?.http}/scores`, `tab-${index}`)),
+    );
     await publish("before");
     for (const tab of tabs) await expect(tab.locator(".message")).toHaveText(["before"]);
 

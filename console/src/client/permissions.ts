@@ -2,6 +2,7 @@
 
 import { MemberService, TargetKind } from "@admin/member_pb";
 import { useEnvironment, useRead } from "./calls";
+import type { Permission } from "./names";
 
 export type Action = "C" | "R" | "U" | "D";
 /** A shared policy group or a dictionary. */
@@ -15,9 +16,9 @@ export interface Rights {
   /** False until they are known; nothing is allowed until then. */
   isLoaded: boolean;
   isAdmin: boolean;
-  may(permission: string, action: Action): boolean;
+  may(permission: Permission, action: Action): boolean;
   /** Returns why an action is not allowed, for the `denied` property of a button. */
-  denied(permission: string, action: Action): string | undefined;
+  denied(permission: Permission, action: Action): string | undefined;
 }
 
 const VERBS = { C: "create", R: "read", U: "update", D: "delete" };
@@ -36,7 +37,7 @@ export function useRights(target: Target): Rights {
   const { data, isPending } = useRead(MemberService.method.getPermissions, {
     target: { environment, ...named(target) },
   });
-  const may = (permission: string, action: Action) => data?.actions[permission]?.includes(action) ?? false;
+  const may = (permission: Permission, action: Action) => data?.actions[permission]?.includes(action) ?? false;
   return {
     isLoaded: !isPending,
     isAdmin: data?.isAdmin ?? false,

@@ -7,6 +7,7 @@ import { keepPreviousData, useQuery } from "@tanstack/react-query";
 import { useEffect, useMemo, useState } from "react";
 import { notifyError, refresh, useEnvironment, useWrite } from "@/client/calls";
 import { errorMessage, hasCode, type Violation, violationsOf } from "@/client/errors";
+import type { ManifestKind } from "@/client/names";
 import { callerName } from "@/client/session";
 import { call } from "@/client/transport";
 import type { Editor } from "./context";
@@ -24,7 +25,7 @@ export interface Stored {
 
 export interface DraftOptions {
   /** The `kind` of its manifest, such as `Api`. */
-  kind: string;
+  kind: ManifestKind;
   /** Identifies it within the kind and the environment. */
   id: string;
   /** The newest stored version, or the template of a new one. Keep its identity stable. */
@@ -60,7 +61,7 @@ export interface Draft extends Editor {
 
 /** Returns the text to apply: a `tidegate/v1` manifest. */
 export function manifest(
-  kind: string,
+  kind: ManifestKind,
   { document: { name, id, "x-tidegate-metadata": more, ...spec }, etag }: Stored,
 ): string {
   const metadata = { ...(more as JsonObject), name: name ?? "", id, etag: etag || undefined };

@@ -1,3 +1,4 @@
+import type { Permission } from "@/client/names";
 /** The areas of the console, for the side bar, the command palette and the shortcuts. */
 
 import {
@@ -40,7 +41,7 @@ export interface Destination {
   /** The key that opens it after `g`. */
   key?: string;
   /** The permission to read, without which it is hidden. */
-  needs?: ["organization" | "environment", string];
+  needs?: ["organization" | "environment", Permission];
 }
 
 export interface Section {

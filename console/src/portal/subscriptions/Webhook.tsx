@@ -15,7 +15,8 @@ import { QueryState } from "@/ui/QueryState";
 import { Details, Status, type Tone } from "@/ui/values";
 
 const POLL_MS = 3_000;
-const { restartWebhook, stopWebhook, startWebhook, updateSubscription, rotateSigningSecret, listDeliveries } = ConsumerService.method;
+const { restartWebhook, stopWebhook, startWebhook, updateSubscription, rotateSigningSecret, listDeliveries } =
+  ConsumerService.method;
 
 function stateOf(subscription: Subscription): [Tone, string] {
   if (hasFailed(subscription)) return ["error", "Failed"];

@@ -87,7 +87,10 @@ function Numbers({ hasMessages, ...shared }: ChartProps & { hasMessages: boolean
         : tile("Latency p95", LATENCY_P95, () => `${also("p50", LATENCY_P50)}, ${also("p99", LATENCY_P99)}`)}
       {tile("Sent to clients", RESPONSE_BYTES, () => also("Received", REQUEST_BYTES))}
       {hasMessages && tile("Published", MESSAGES_PUBLISHED, () => "Messages from clients")}
-      {hasMessages && tile("Delivered", MESSAGES_DELIVERED, () => (total?.messagesDropped ? `${counted(total.messagesDropped, "message")} dropped` : "Messages to clients"))}
+      {hasMessages &&
+        tile("Delivered", MESSAGES_DELIVERED, () =>
+          total?.messagesDropped ? `${counted(total.messagesDropped, "message")} dropped` : "Messages to clients",
+        )}
     </>
   );
 }
@@ -98,7 +101,8 @@ export function Traffic({ view, rankings = RANKINGS }: { view: View; rankings?: 
   const { data, error } = query;
   if (error) return <ErrorAlert error={error} onRetry={query.refetch} />;
   const total = data?.total;
-  const hasMessages = total !== undefined && total.messagesPublished + total.messagesDelivered + total.messagesDropped > 0;
+  const hasMessages =
+    total !== undefined && total.messagesPublished + total.messagesDelivered + total.messagesDropped > 0;
   const isIdle =
     data !== undefined && !hasMessages && !total?.requests && !total?.requestBytes && !total?.responseBytes;
   const shared = { view, query };

@@ -43,8 +43,9 @@ function Layout({ api, rights, segment }: { api: Api; rights: Rights; segment: s
   const sections = API_PAGES.map(({ title, pages }) => ({
     title,
     pages: pages.filter(
-      ({ needs, orInEnvironment = "", types }) =>
-        (rights.may(needs, "R") || environment.may(orInEnvironment, "R")) && (types?.includes(api.type) ?? true),
+      ({ needs, orInEnvironment, types }) =>
+        (rights.may(needs, "R") || (orInEnvironment && environment.may(orInEnvironment, "R"))) &&
+        (types?.includes(api.type) ?? true),
     ),
   }));
   return (

@@ -1,12 +1,14 @@
+import type { Permission } from "@/client/names";
+
 /** The pages of an API, as its navigation lists them. */
 
 interface ApiPage {
   label: string;
   to: string;
   /** The permission to read. */
-  needs: string;
+  needs: Permission;
   /** A permission in the environment that also allows it. */
-  orInEnvironment?: string;
+  orInEnvironment?: Permission;
   /** The types of API that have it; all by default. */
   types?: string[];
 }

@@ -71,7 +71,13 @@ export function Webhook({ subscription, webhook, denied }: SubscriptionContext &
                 <Text size="sm">A restart continues at the first unacknowledged message.</Text>
               </div>
               {webhook.failurePosition && (
-                <ActionButton flex="none" ml="auto" variant="default" denied={denied("U")} onClick={() => update({ dialog: "skip" })}>
+                <ActionButton
+                  flex="none"
+                  ml="auto"
+                  variant="default"
+                  denied={denied("U")}
+                  onClick={() => update({ dialog: "skip" })}
+                >
                   Skip the message
                 </ActionButton>
               )}
@@ -126,7 +132,10 @@ export const DELIVERY_COLUMNS: Column<WebhookAttempt>[] = [
   { title: "Time", cell: ({ startedMs }) => <Time ms={startedMs} /> },
   { title: "Outcome", cell: Outcome },
   { title: "Response", cell: ({ status, error }) => status || error || NONE },
-  { title: "Body", cell: ({ response }) => (response ? <Code style={{ overflowWrap: "anywhere" }}>{response}</Code> : NONE) },
+  {
+    title: "Body",
+    cell: ({ response }) => (response ? <Code style={{ overflowWrap: "anywhere" }}>{response}</Code> : NONE),
+  },
   { title: "Attempt", cell: ({ attempt }) => attempt, align: "right" },
   { title: "Duration", cell: ({ durationMs }) => `${durationMs.toLocaleString()} ms`, align: "right" },
   { title: "Message ID", cell: ({ webhookId }) => <Code style={{ overflowWrap: "anywhere" }}>{webhookId}</Code> },

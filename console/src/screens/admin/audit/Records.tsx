@@ -2,6 +2,7 @@ import { type AuditRecord, AuditService } from "@admin/audit_pb";
 import { Anchor, Flex, Group, NativeSelect, Select, Text, TextInput } from "@mantine/core";
 import type { ReactNode } from "react";
 import { useEnvironment, usePages } from "@/client/calls";
+import type { AuditEvent } from "@/client/names";
 import { sentence } from "@/screens/cluster/format";
 import { type Column, DataTable, LoadMore, SearchInput } from "@/ui/DataTable";
 import { Empty } from "@/ui/Empty";
@@ -10,22 +11,30 @@ import { QueryState } from "@/ui/QueryState";
 import { NONE, Time } from "@/ui/values";
 import { RecordDrawer } from "./RecordDrawer";
 
-const changes = (...kinds: string[]) =>
-  kinds.flatMap((kind) => ["CREATED", "UPDATED", "DELETED"].map((verb) => `${kind}_${verb}`));
+const changes = <const K extends string>(...kinds: K[]) =>
+  kinds.flatMap((kind) => (["CREATED", "UPDATED", "DELETED"] as const).map((verb) => `${kind}_${verb}` as const));
+const API_VERBS = [
+  "DEPLOYED",
+  "ROLLBACKED",
+  "STARTED",
+  "STOPPED",
+  "REVIEW_ASKED",
+  "REVIEW_ACCEPTED",
+  "REVIEW_REJECTED",
+] as const;
+const ROLLOUT_VERBS = ["STARTED", "ADVANCED", "PAUSED", "RESUMED", "COMPLETED", "ROLLED_BACK"] as const;
 
 /** The filter offers these, and those of the records that are shown. */
-const API_EVENTS = [
+const API_EVENTS: AuditEvent[] = [
   ...changes("API", "MEMBERSHIP"),
-  ...["DEPLOYED", "ROLLBACKED", "STARTED", "STOPPED", "REVIEW_ASKED", "REVIEW_ACCEPTED", "REVIEW_REJECTED"].map(
-    (verb) => `API_${verb}`,
-  ),
-  ...["STARTED", "ADVANCED", "PAUSED", "RESUMED", "COMPLETED", "ROLLED_BACK"].map((verb) => `API_ROLLOUT_${verb}`),
+  ...API_VERBS.map((verb) => `API_${verb}` as const),
+  ...ROLLOUT_VERBS.map((verb) => `API_ROLLOUT_${verb}` as const),
   "MESSAGE_SENT",
   "PLAN_CLOSED",
   "SUBSCRIPTION_ACCEPTED",
 ];
-const OTHER_EVENTS = [
-  ...changes("APPLICATION", "DICTIONARY", "NOTIFIER", "ROLE", "USER", "USER_GROUP"),
+const OTHER_EVENTS: AuditEvent[] = [
+  ...changes("APPLICATION", "DICTIONARY", "NOTIFIER", "ROLE", "USER", "GROUP"),
   "TOKEN_CREATED",
   "TOKEN_DELETED",
   "PASSWORD_CHANGED",

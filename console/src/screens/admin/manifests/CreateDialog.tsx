@@ -2,6 +2,7 @@ import { ApiService, ApplyMode } from "@admin/api_pb";
 import { type ReactNode, useState } from "react";
 import { useNavigate } from "react-router";
 import { useWrite } from "@/client/calls";
+import type { ManifestKind } from "@/client/names";
 import { type Editor, EditorContext } from "@/editor/context";
 import { TextField } from "@/editor/fields";
 import { type JsonObject, setIn, textAt } from "@/editor/json";
@@ -11,7 +12,7 @@ import { usePaths } from "@/ui/paths";
 
 interface Props {
   /** The `kind` of its manifest. */
-  kind: string;
+  kind: ManifestKind;
   /** The path segment of its list. */
   area: string;
   template: JsonObject;

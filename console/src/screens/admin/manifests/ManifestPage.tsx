@@ -2,6 +2,7 @@ import { ResourceService } from "@admin/resource_pb";
 import type { ReactNode } from "react";
 import { useLocation, useNavigate } from "react-router";
 import { useWrite } from "@/client/calls";
+import type { KindName, ManifestKind } from "@/client/names";
 import type { Action } from "@/client/permissions";
 import { AFTER_SAVE, DraftEditor } from "@/editor/DraftEditor";
 import { useDraft } from "@/editor/useDraft";
@@ -16,8 +17,8 @@ import { type StoredResource, useStored } from "./useStored";
 
 interface Props {
   /** As `ResourceService` names it. */
-  kind: string;
-  manifestKind: string;
+  kind: KindName;
+  manifestKind: ManifestKind;
   /** Its ID or name. */
   resource: string;
   /** The title and the path segments of its list. */

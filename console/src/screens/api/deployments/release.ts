@@ -1,4 +1,5 @@
 import type { Api } from "@admin/api_pb";
+import type { Permission } from "@/client/names";
 import { useUrlState } from "@/ui/paths";
 import type { ApiContext } from "../context";
 
@@ -13,7 +14,7 @@ export function parseNumber(text: string): number | undefined {
 }
 
 /** Returns why the stored draft cannot be acted on. */
-export function deniedChange({ rights, draft }: ApiContext, permission = "DEFINITION"): string | undefined {
+export function deniedChange({ rights, draft }: ApiContext, permission: Permission = "DEFINITION"): string | undefined {
   return rights.denied(permission, "U") ?? (draft.isDirty ? "Save or discard your changes first" : undefined);
 }
 

@@ -124,7 +124,12 @@ export const ENDPOINTS = new Map<string, Connector>(
       shared: {
         "Offsets and compression": [
           choice("consumer.autoOffsetReset", "New consumers start at", ["earliest", "latest"], "latest"),
-          choice("consumer.isolationLevel", "Records of transactions", ["read_uncommitted", "read_committed"], "read_uncommitted"),
+          choice(
+            "consumer.isolationLevel",
+            "Records of transactions",
+            ["read_uncommitted", "read_committed"],
+            "read_uncommitted",
+          ),
           choice("producer.compressionType", "Compression", ["none", "gzip", "snappy", "lz4", "zstd"], "none"),
         ],
         ...kafkaSecurity(),
