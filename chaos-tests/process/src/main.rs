@@ -15,9 +15,8 @@ use clap::Parser as _;
 use tidegate_chaos::{
     cluster::previous_programs,
     report::{HEADER, Report, Row},
-    sandbox,
+    runner, sandbox,
     scenarios::{SCENARIOS, Scenario, by_name},
-    runner,
 };
 
 /// CPUs needed per run (a cluster and its clients). With fewer, runs fail from overload.

@@ -5,7 +5,7 @@ use std::{sync::atomic::Ordering, time::Duration};
 use bytes::Bytes;
 use tidegate_consensus::{Leadership, ProposeError};
 use tidegate_state::{
-    ApiRecord, Op, Precondition, Reply, ResourceKind, StateReader, TagSet, Txn,
+    ApiId, ApiRecord, Op, Precondition, Reply, ResourceKind, StateReader, TagSet, Txn,
     op::{DeleteApi, Deploy, PutApi},
     query,
 };
@@ -113,13 +113,13 @@ pub(crate) fn transaction(world: &World, key: &str, ops: Vec<Op>) -> Txn {
 
 fn put(id: &str, document: u64) -> Op {
     let record = ApiRecord {
-        id: id.to_owned(),
+        id: id.into(),
         name: id.to_owned(),
         document: Bytes::from(document.to_string()),
         ..ApiRecord::default()
     };
     PutApi {
-        environment: ENVIRONMENT.to_owned(),
+        environment: ENVIRONMENT.into(),
         record,
     }
     .into()
@@ -127,7 +127,8 @@ fn put(id: &str, document: u64) -> Op {
 
 /// Reads a register from a state.
 fn content(state: &dyn StateReader, register: &str) -> Seen {
-    let found = query::api(state, ENVIRONMENT, register).expect("in-memory reads cannot fail");
+    let found = query::api(state, &ENVIRONMENT.into(), &register.into())
+        .expect("in-memory reads cannot fail");
     let value = found.as_ref().and_then(|found| {
         let text = std::str::from_utf8(&found.value.document).ok()?;
         text.parse().ok()
@@ -228,7 +229,7 @@ async fn replace(
     let txn = Txn {
         preconditions: vec![Precondition {
             kind: ResourceKind::Api,
-            environment: ENVIRONMENT.to_owned(),
+            environment: ENVIRONMENT.into(),
             id: register.to_owned(),
             revision,
         }],
@@ -271,12 +272,13 @@ pub(crate) async fn create(world: &World, node: &Node) -> bool {
 pub(crate) async fn deploy(world: &World, node: &Node) {
     let id = format!("deployed-{}", world.rng.range(0..DEPLOYED));
     let state = node.consensus.state();
-    let record = query::api(&state, ENVIRONMENT, &id).expect("in-memory reads cannot fail");
+    let record = query::api(&state, &ENVIRONMENT.into(), &ApiId::from(&id))
+        .expect("in-memory reads cannot fail");
     let number = record.map_or(0, |record| record.value.deployed_number) + 1;
     let serial = world.serial();
     let deploy = Deploy {
-        environment: ENVIRONMENT.to_owned(),
-        api_id: id.clone(),
+        environment: ENVIRONMENT.into(),
+        api_id: id.clone().into(),
         number,
         object: Bytes::from(format!("{id} as of {serial}")),
         // One untagged plan.
@@ -298,8 +300,8 @@ pub(crate) async fn remove(world: &World, node: &Node) {
     let id = format!("deployed-{}", world.rng.range(0..DEPLOYED));
     let serial = world.serial();
     let delete = DeleteApi {
-        environment: ENVIRONMENT.to_owned(),
-        id: id.clone(),
+        environment: ENVIRONMENT.into(),
+        id: id.clone().into(),
     };
     let txn = transaction(world, &format!("remove-{serial}"), vec![delete.into()]);
     let outcome = propose(world, node, txn).await;

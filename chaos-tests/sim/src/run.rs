@@ -4,7 +4,7 @@ use std::{collections::BTreeSet, fmt, sync::atomic::Ordering, time::Duration};
 
 use bytes::Bytes;
 use tidegate_state::{
-    Reply,
+    ApiId, Reply,
     op::{PutCluster, PutEnvironment, PutKeyset, RegisterView},
     query,
 };
@@ -164,12 +164,12 @@ async fn set_up(world: &World) -> bool {
         }
         .into(),
         PutEnvironment {
-            id: ENVIRONMENT.to_owned(),
+            id: ENVIRONMENT.into(),
             api_key_pepper: Bytes::from_static(&[7; 32]),
         }
         .into(),
         RegisterView {
-            environment: ENVIRONMENT.to_owned(),
+            environment: ENVIRONMENT.into(),
             view_id: VIEW.to_owned(),
             ..RegisterView::default()
         }
@@ -304,7 +304,11 @@ fn check(world: &World, healed: bool) {
             .nodes()
             .into_iter()
             .filter(|node| {
-                let found = query::api(&node.consensus.state(), ENVIRONMENT, &id);
+                let found = query::api(
+                    &node.consensus.state(),
+                    &ENVIRONMENT.into(),
+                    &ApiId::from(&id),
+                );
                 let found = found.expect("in-memory reads cannot fail");
                 // The last write may not have reached every node yet.
                 found.is_none() && node.consensus.status().applied >= revision

@@ -8,7 +8,7 @@ use tidegate_model::{
     access::{ENVIRONMENT, GROUP, ROLE, Role, Scope, built_in_role},
 };
 use tidegate_state::{
-    Collection as _, DocumentRecord, Documents, ReadError, StateReader, Table, level,
+    Collection as _, DocumentRecord, Documents, EnvironmentId, ReadError, StateReader, Table, level,
 };
 
 const fn global(kind: &'static str) -> Documents<'static> {
@@ -60,7 +60,7 @@ pub fn role(
 }
 
 pub(crate) fn custom_role(state: &dyn StateReader, name: &str) -> Result<Option<Role>, ReadError> {
-    let Some(stored) = ROLES.get(state, "", name)? else {
+    let Some(stored) = ROLES.get(state, EnvironmentId::NONE, name)? else {
         return Ok(None);
     };
     let role = Role::read(name, &decode(&stored.value)?);

@@ -9,8 +9,8 @@ use std::collections::BTreeSet;
 use serde::{Deserialize, Serialize};
 use tidegate_model::access::{LEAD, PRIMARY_OWNER, built_in_roles};
 use tidegate_state::{
-    Collection as _, DocumentRecord, Documents, Op, Page, ReadError, Resource, StateReader, level,
-    query::PAGE_MAX,
+    Collection as _, DocumentRecord, Documents, EnvironmentId, Op, Page, ReadError, Resource,
+    StateReader, level, query::PAGE_MAX,
 };
 
 use crate::{MEMBERSHIPS, Member, ROLES, Target, decode, encode};
@@ -84,7 +84,7 @@ impl Membership {
         };
         let roles = self.roles.union(&self.confined_by).filter(is_custom);
         let mut owners = vec![self.target.resource_key(), self.member.resource_key()];
-        owners.extend(roles.map(|role| ROLES.resource_key("", role)));
+        owners.extend(roles.map(|role| ROLES.resource_key(EnvironmentId::NONE, role)));
         let record = DocumentRecord {
             id: self.id(),
             name: self.id(),
@@ -96,7 +96,7 @@ impl Membership {
             level: self.level(),
             ..MEMBERSHIPS
         }
-        .put_op("", record)
+        .put_op(EnvironmentId::NONE, record)
     }
 
     /// Reads a membership with its revision.
@@ -109,7 +109,7 @@ impl Membership {
         member: &Member,
     ) -> Result<Option<(Self, u64)>, ReadError> {
         MEMBERSHIPS
-            .get(state, "", &id(target, member))?
+            .get(state, EnvironmentId::NONE, &id(target, member))?
             .as_ref()
             .map(parse)
             .transpose()
@@ -124,7 +124,7 @@ impl Membership {
         target: &Target,
     ) -> Result<Option<(Self, u64)>, ReadError> {
         MEMBERSHIPS
-            .by_key(state, "", &owner_key(target))?
+            .by_key(state, EnvironmentId::NONE, &owner_key(target))?
             .as_ref()
             .map(parse)
             .transpose()
@@ -144,7 +144,7 @@ impl Membership {
         let prefix = format!("{}/", target.digest());
         let found = MEMBERSHIPS.owned_by(
             state,
-            "",
+            EnvironmentId::NONE,
             &target.resource_key(),
             Some(after.unwrap_or(&prefix)),
             limit,
@@ -175,8 +175,13 @@ impl Membership {
         after: Option<&str>,
         limit: usize,
     ) -> Result<Page<Self>, ReadError> {
-        let mut page =
-            parse_page(MEMBERSHIPS.owned_by(state, "", &member.resource_key(), after, limit)?)?;
+        let mut page = parse_page(MEMBERSHIPS.owned_by(
+            state,
+            EnvironmentId::NONE,
+            &member.resource_key(),
+            after,
+            limit,
+        )?)?;
         // A group also owns the memberships in it.
         page.items.retain(|own| own.member == *member);
         Ok(page)
@@ -198,8 +203,8 @@ impl Membership {
         all_pages(|after| {
             parse_page(MEMBERSHIPS.owned_by(
                 state,
-                "",
-                &ROLES.resource_key("", name),
+                EnvironmentId::NONE,
+                &ROLES.resource_key(EnvironmentId::NONE, name),
                 after,
                 PAGE_MAX,
             )?)
@@ -216,7 +221,9 @@ pub(crate) fn roles_by_target(
 ) -> Result<Vec<(String, String)>, ReadError> {
     let (kind, environment, _) = like.parts();
     let prefix = format!("{member}/{kind}/{environment}/");
-    let keys = all_pages(|after| MEMBERSHIPS.keys_from(state, "", &prefix, after, PAGE_MAX))?;
+    let keys = all_pages(|after| {
+        MEMBERSHIPS.keys_from(state, EnvironmentId::NONE, &prefix, after, PAGE_MAX)
+    })?;
     let parts = keys.iter().filter_map(|(key, _)| key.split_once('/'));
     Ok(parts
         .map(|(role, id)| (role.to_owned(), id.to_owned()))

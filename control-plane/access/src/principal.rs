@@ -6,7 +6,7 @@ use std::{
 };
 
 use tidegate_model::access::{ADMIN, Action, Permission, Permissions, Scope, USER, built_in_role};
-use tidegate_state::{ReadError, StateReader};
+use tidegate_state::{ApiId, ApplicationId, EnvironmentId, ReadError, StateReader, UserId};
 
 use crate::{
     AccessError, Member, Membership, Rights, Target, collections::custom_role,
@@ -63,7 +63,7 @@ impl<'a> Principal<'a> {
     ///
     /// # Errors
     /// Fails if the state cannot be read.
-    pub fn user(state: &'a dyn StateReader, name: &str) -> Result<Self, ReadError> {
+    pub fn user(state: &'a dyn StateReader, name: &UserId) -> Result<Self, ReadError> {
         let user = Member::User(name.to_owned());
         let groups = roles_by_target(state, &user, &Target::Group(String::new()))?;
         let groups = groups.into_iter().map(|(_, group)| Member::Group(group));
@@ -241,11 +241,15 @@ impl<'a> Principal<'a> {
     ///
     /// # Errors
     /// Fails if the state cannot be read.
-    pub fn visible_apis(&self, environment: &str, name: Permission) -> Result<Visible, ReadError> {
+    pub fn visible_apis(
+        &self,
+        environment: &EnvironmentId,
+        name: Permission,
+    ) -> Result<Visible, ReadError> {
         if self.may(&Target::AllApis(environment.to_owned()), name, Action::Read)? {
             return Ok(Visible::All);
         }
-        self.visible(&Target::api(environment, ""), Scope::Api, name)
+        self.visible(&Target::api(environment, ApiId::NONE), Scope::Api, name)
     }
 
     /// Like [`Principal::visible_apis`], for applications.
@@ -254,14 +258,14 @@ impl<'a> Principal<'a> {
     /// Fails if the state cannot be read.
     pub fn visible_applications(
         &self,
-        environment: &str,
+        environment: &EnvironmentId,
         name: Permission,
     ) -> Result<Visible, ReadError> {
         if self.rights(&Target::in_environment(environment))?.is_admin {
             return Ok(Visible::All);
         }
         self.visible(
-            &Target::application(environment, ""),
+            &Target::application(environment, ApplicationId::NONE),
             Scope::Application,
             name,
         )
@@ -272,9 +276,13 @@ impl<'a> Principal<'a> {
     ///
     /// # Errors
     /// Fails if the state cannot be read.
-    pub fn own_applications(&self, environment: &str) -> Result<BTreeSet<String>, ReadError> {
-        let like = Target::application(environment, "");
-        self.readable(&like, Scope::Application, Permission::Definition)
+    pub fn own_applications(
+        &self,
+        environment: &EnvironmentId,
+    ) -> Result<BTreeSet<ApplicationId>, ReadError> {
+        let like = Target::application(environment, ApplicationId::NONE);
+        let ids = self.readable(&like, Scope::Application, Permission::Definition)?;
+        Ok(ids.into_iter().map(ApplicationId::from).collect())
     }
 
     fn visible(&self, like: &Target, scope: Scope, name: Permission) -> Result<Visible, ReadError> {

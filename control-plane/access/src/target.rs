@@ -5,7 +5,10 @@ use std::fmt;
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 use tidegate_model::access::Scope;
-use tidegate_state::{AssetKind, Collection as _, ResourceKind, key};
+use tidegate_state::{
+    ApiId, ApplicationId, AssetKind, Collection as _, EnvironmentId, ResourceKind, UserId, key,
+    stored_id,
+};
 
 use crate::{GROUPS, USERS};
 
@@ -14,31 +17,35 @@ use crate::{GROUPS, USERS};
 #[serde(rename_all = "camelCase")]
 pub enum Target {
     Organization,
-    Environment(String),
+    Environment(EnvironmentId),
     Group(String),
     /// Every API of this environment.
-    AllApis(String),
+    AllApis(EnvironmentId),
+    Api(
+        EnvironmentId,
+        #[serde(deserialize_with = "stored_id")] ApiId,
+    ),
+    Application(
+        EnvironmentId,
+        #[serde(deserialize_with = "stored_id")] ApplicationId,
+    ),
     /// Environment and ID.
-    Api(String, String),
+    SharedPolicyGroup(EnvironmentId, String),
     /// Environment and ID.
-    Application(String, String),
-    /// Environment and ID.
-    SharedPolicyGroup(String, String),
-    /// Environment and ID.
-    Dictionary(String, String),
+    Dictionary(EnvironmentId, String),
 }
 
 impl Target {
-    pub fn api(environment: &str, id: &str) -> Self {
+    pub fn api(environment: &EnvironmentId, id: &ApiId) -> Self {
         Self::Api(environment.to_owned(), id.to_owned())
     }
 
-    pub fn application(environment: &str, id: &str) -> Self {
+    pub fn application(environment: &EnvironmentId, id: &ApplicationId) -> Self {
         Self::Application(environment.to_owned(), id.to_owned())
     }
 
     /// Returns `None` for a kind of asset that has no members.
-    pub fn asset(kind: AssetKind, environment: &str, id: &str) -> Option<Self> {
+    pub fn asset(kind: AssetKind, environment: &EnvironmentId, id: &str) -> Option<Self> {
         let (environment, id) = (environment.to_owned(), id.to_owned());
         match kind {
             AssetKind::SharedPolicyGroup => Some(Self::SharedPolicyGroup(environment, id)),
@@ -56,7 +63,7 @@ impl Target {
         }
     }
 
-    pub fn in_environment(environment: &str) -> Self {
+    pub fn in_environment(environment: &EnvironmentId) -> Self {
         Self::Environment(environment.to_owned())
     }
 
@@ -75,7 +82,7 @@ impl Target {
     }
 
     /// Returns its environment; empty for the organisation and a group.
-    pub fn environment(&self) -> &str {
+    pub fn environment(&self) -> &EnvironmentId {
         self.parts().1
     }
 
@@ -90,11 +97,11 @@ impl Target {
     }
 
     /// Returns its kind, environment and ID, as they appear in keys.
-    pub(crate) fn parts(&self) -> (&'static str, &str, &str) {
+    pub(crate) fn parts(&self) -> (&'static str, &EnvironmentId, &str) {
         match self {
-            Self::Organization => ("organization", "", ""),
+            Self::Organization => ("organization", EnvironmentId::NONE, ""),
             Self::Environment(environment) => ("environment", environment, ""),
-            Self::Group(id) => ("group", "", id),
+            Self::Group(id) => ("group", EnvironmentId::NONE, id),
             Self::AllApis(environment) => ("all-apis", environment, ""),
             Self::Api(environment, id) => ("api", environment, id),
             Self::Application(environment, id) => ("application", environment, id),
@@ -117,7 +124,7 @@ impl Target {
             Self::Environment(id) | Self::AllApis(id) => {
                 key::resource(ResourceKind::Environment, "", id)
             }
-            Self::Group(id) => GROUPS.resource_key("", id),
+            Self::Group(id) => GROUPS.resource_key(EnvironmentId::NONE, id),
             Self::Api(environment, id) => key::resource(ResourceKind::Api, environment, id),
             Self::Application(environment, id) => {
                 key::resource(ResourceKind::Application, environment, id)
@@ -151,21 +158,22 @@ impl fmt::Display for Target {
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub enum Member {
-    User(String),
+    User(#[serde(deserialize_with = "stored_id")] UserId),
     Group(String),
 }
 
 impl Member {
     pub fn name(&self) -> &str {
         match self {
-            Self::User(name) | Self::Group(name) => name,
+            Self::User(name) => name,
+            Self::Group(name) => name,
         }
     }
 
     pub(crate) fn resource_key(&self) -> Bytes {
         match self {
-            Self::User(name) => USERS.resource_key("", name),
-            Self::Group(name) => GROUPS.resource_key("", name),
+            Self::User(name) => USERS.resource_key(EnvironmentId::NONE, name),
+            Self::Group(name) => GROUPS.resource_key(EnvironmentId::NONE, name),
         }
     }
 }

@@ -1,8 +1,8 @@
 use serde_json::{Value, json};
 use tidegate_model::access::{Action, Permission, Role};
 use tidegate_state::{
-    ApiRecord, Collection as _, DocumentRecord, Documents, MemoryState, Op, Reply, Txn, apply,
-    level,
+    ApiRecord, Collection as _, DocumentRecord, Documents, EnvironmentId, MemoryState, Op, Reply,
+    Txn, apply, level,
     op::{DeleteApi, PutApi, PutCluster, PutEnvironment, SetFeatureLevel},
 };
 
@@ -60,7 +60,7 @@ impl World {
             document: encode(document).into(),
             ..DocumentRecord::default()
         };
-        self.write(kind.put_op("", record));
+        self.write(kind.put_op(EnvironmentId::NONE, record));
     }
 
     fn put_api(&mut self, id: &str) {
@@ -81,7 +81,7 @@ impl World {
     }
 
     fn ana(&self) -> Principal<'_> {
-        Principal::user(&self.0, "ana").unwrap()
+        Principal::user(&self.0, &"ana".into()).unwrap()
     }
 
     fn ana_grants(&self, target: Target, roles: &[&str]) -> bool {
@@ -92,7 +92,7 @@ impl World {
 
     fn ana_sees(&self) -> Visible {
         self.ana()
-            .visible_apis("E", Permission::Definition)
+            .visible_apis(&"E".into(), Permission::Definition)
             .unwrap()
     }
 }
@@ -107,7 +107,7 @@ fn membership(target: Target, member: &str, roles: &[&str]) -> Membership {
 }
 
 fn api(id: &str) -> Target {
-    Target::api("E", id)
+    Target::api(&"E".into(), &id.into())
 }
 
 fn team() -> Target {
@@ -140,7 +140,10 @@ fn rights_are_the_union_of_own_and_group_roles() {
 #[test]
 fn targets_that_share_a_resource_list_their_own_members() {
     let mut world = World::new();
-    let targets = [Target::in_environment("E"), Target::AllApis("E".into())];
+    let targets = [
+        Target::in_environment(&"E".into()),
+        Target::AllApis("E".into()),
+    ];
     for target in &targets {
         world.grant(target.clone(), "ana", &["USER"]);
         world.grant(target.clone(), "ben", &["USER"]);
@@ -164,10 +167,10 @@ fn a_name_that_is_used_again_inherits_nothing() {
     assert!(!world.try_write(membership(api("a"), "ana", &["OWNER"]).put_op()));
     world.put_api("a");
     assert_eq!(world.ana_sees(), only(&["b"]));
-    world.write(GROUPS.delete_op("", "team"));
+    world.write(GROUPS.delete_op(EnvironmentId::NONE, "team"));
     assert!(
         MEMBERSHIPS
-            .list(&world.0, "", None, 10)
+            .list(&world.0, EnvironmentId::NONE, None, 10)
             .unwrap()
             .items
             .is_empty()
@@ -199,7 +202,7 @@ fn a_caller_grants_only_what_the_caller_holds() {
     world.grant(Target::Organization, "ana", &["HR"]);
     assert!(world.ana_grants(Target::Organization, &["HR"]));
     assert!(!world.ana_grants(Target::Organization, &["ADMIN"]));
-    assert!(!world.ana_grants(Target::in_environment("E"), &["USER"]));
+    assert!(!world.ana_grants(Target::in_environment(&"E".into()), &["USER"]));
     world.grant(api("a"), "team", &["OWNER"]);
     assert!(world.ana_grants(team(), &[]));
     world.grant(api("b"), "team", &["USER"]);
@@ -220,10 +223,10 @@ fn a_confined_caller_stays_confined_and_confines_others() {
         "EU",
         &json!({"scope": "ENVIRONMENT", "tags": ["eu", "uk"]}),
     );
-    world.grant(Target::in_environment("E"), "ana", &["EU"]);
+    world.grant(Target::in_environment(&"E".into()), "ana", &["EU"]);
     world.grant(api("a"), "ana", &["OWNER"]);
-    let allows = |world: &World, user, tags: &[&str]| {
-        let rights = Principal::user(&world.0, user)
+    let allows = |world: &World, user: &str, tags: &[&str]| {
+        let rights = Principal::user(&world.0, &user.into())
             .unwrap()
             .rights(&api("a"))
             .unwrap();
@@ -244,7 +247,7 @@ fn a_confined_caller_stays_confined_and_confines_others() {
     assert!(allows(&world, "ben", &["eu"]) && !allows(&world, "ben", &["us"]));
     world.ana().require_change(Some(&confined), None).unwrap();
     assert!(
-        Principal::user(&world.0, "ben")
+        Principal::user(&world.0, &"ben".into())
             .unwrap()
             .require_change(Some(&confined), None)
             .is_err()

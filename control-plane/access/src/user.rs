@@ -2,7 +2,10 @@
 
 use serde::{Deserialize, Serialize};
 use tidegate_model::access::AccountLink;
-use tidegate_state::{Collection as _, DocumentRecord, ReadError, Resource, StateReader};
+use tidegate_state::{
+    Collection as _, DocumentRecord, EnvironmentId, ReadError, Resource, StateReader, UserId,
+    stored_id,
+};
 
 use crate::{USERS, decode, encode};
 
@@ -11,7 +14,8 @@ use crate::{USERS, decode, encode};
 #[serde(default, rename_all = "camelCase")]
 pub struct User {
     /// In lower case.
-    pub name: String,
+    #[serde(deserialize_with = "stored_id")]
+    pub name: UserId,
     pub display_name: String,
     pub email: String,
     pub disabled: bool,
@@ -29,8 +33,14 @@ impl User {
     ///
     /// # Errors
     /// Fails if the state cannot be read.
-    pub fn get(state: &dyn StateReader, name: &str) -> Result<Option<Resource<Self>>, ReadError> {
-        USERS.get(state, "", name)?.map(Self::of).transpose()
+    pub fn get(
+        state: &dyn StateReader,
+        name: &UserId,
+    ) -> Result<Option<Resource<Self>>, ReadError> {
+        USERS
+            .get(state, EnvironmentId::NONE, name)?
+            .map(Self::of)
+            .transpose()
     }
 
     /// Parses a stored user.
@@ -63,7 +73,7 @@ impl User {
         link: &AccountLink,
     ) -> Result<Option<Resource<Self>>, ReadError> {
         USERS
-            .by_key(state, "", &link_key(link))?
+            .by_key(state, EnvironmentId::NONE, &link_key(link))?
             .map(Self::of)
             .transpose()
     }
@@ -71,8 +81,8 @@ impl User {
     /// Returns the record to store. Its secondary keys are the external ID and the link.
     pub fn record(&self) -> DocumentRecord {
         DocumentRecord {
-            id: self.name.clone(),
-            name: self.name.clone(),
+            id: self.name.to_string(),
+            name: self.name.to_string(),
             keys: [self.external_id.clone()]
                 .into_iter()
                 .chain(self.link.as_ref().map(link_key))

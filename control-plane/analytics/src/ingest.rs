@@ -171,7 +171,7 @@ impl IngestEndpoint {
             batch.region.clone_from(&identity.region);
         }
         let batch = EdgeBatch {
-            environment: identity.environment.clone(),
+            environment: identity.environment.to_string(),
             edge: identity.name.clone(),
             batch: Some(batch),
         };

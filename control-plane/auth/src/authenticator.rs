@@ -4,7 +4,7 @@ use std::{fmt, sync::Arc};
 
 use http::{HeaderMap, header::AUTHORIZATION};
 use tidegate_control_access::{Principal, Target, User};
-use tidegate_state::{ReadError, StateReader, TokenRecord, query};
+use tidegate_state::{ReadError, StateReader, TokenRecord, UserId, query};
 use tidegate_telemetry::clock::now_ms;
 
 use crate::{
@@ -25,8 +25,8 @@ pub struct Identity {
 
 impl Identity {
     /// Returns the name of the user that the caller acts as.
-    pub fn user(&self) -> Option<&str> {
-        (self.role == Role::User).then_some(&self.name)
+    pub fn user(&self) -> Option<UserId> {
+        (self.role == Role::User).then(|| UserId::from(&self.name))
     }
 
     /// Checks that the token still exists and has not expired, and that its user is enabled.
@@ -46,7 +46,7 @@ impl Identity {
     pub fn principal<'a>(&self, state: &'a dyn StateReader) -> Result<Principal<'a>, ReadError> {
         self.user()
             .map_or(Ok(Principal::unrestricted(state)), |name| {
-                Principal::user(state, name)
+                Principal::user(state, &name)
             })
     }
 }
@@ -125,7 +125,7 @@ impl Authenticator {
         Ok(Identity {
             token_id: record.id,
             name: if role == Role::User {
-                record.user
+                record.user.into()
             } else {
                 record.name
             },

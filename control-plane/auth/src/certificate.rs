@@ -4,7 +4,7 @@ use bytes::Bytes;
 use http::Extensions;
 use rustls::pki_types::CertificateDer;
 use tidegate_identity::{Certificate, PeerKind};
-use tidegate_state::{IdentityRecord, query};
+use tidegate_state::{EnvironmentId, IdentityRecord, query};
 use time::OffsetDateTime;
 use tonic::transport::server::{TcpConnectInfo, TlsConnectInfo};
 
@@ -22,7 +22,7 @@ pub struct EdgeIdentity {
     /// Name it joined under.
     pub name: String,
     /// Environment it may serve.
-    pub environment: String,
+    pub environment: EnvironmentId,
     /// Tags it may use; empty for any.
     pub allowed_tags: Vec<String>,
     /// Its region; empty if the edge may choose.
@@ -121,7 +121,7 @@ mod tests {
             key_hash: record.key_hash.clone(),
             token_id: record.token_id.clone(),
             name: "a".to_owned(),
-            environment: String::new(),
+            environment: EnvironmentId::default(),
             allowed_tags: Vec::new(),
             region: String::new(),
             relays: false,

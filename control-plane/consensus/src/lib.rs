@@ -13,6 +13,22 @@
 //!
 //! Supervision is crash-only: if a consensus task dies, a write fails or an entry cannot be
 //! decoded, the process exits within a second. Log entries are never skipped.
+//!
+//! # Design
+//!
+//! - A write is evaluated on the leader's applied state, without a quorum read: a commit under the same leadership proves
+//!   that nothing was missed (`leadership`). Other nodes forward writes in batches (`forward`).
+//! - With `pipeline`, a write takes one round trip, and a remote node applies a commit after half of one. While a
+//!   linearizable read waits, some acknowledgements are held back, because openraft would treat them as newer than they
+//!   are; a write may then take two. Review `ack_could_confirm_stale_read` with each openraft upgrade.
+//! - One thread writes the log, in batches with one fsync each. A failed write ends the process, because nothing after a
+//!   failed fsync can be trusted. Our own rule triggers Raft snapshots and purges, never past what is durably applied.
+//! - Raft requires that a voter remembers its votes. `node_registry` enforces this: messages carry the recipient's
+//!   incarnation and the sender's epoch, and a node that no longer matches stops (`EvictionReason`).
+//! - A leader without responses from a quorum stops sending after an election timeout (`check_quorum`), because its
+//!   messages would prevent a new election.
+//! - The simulation runs this crate unchanged, with simulated tasks and randomness, a `MemoryDisk`, and gRPC over a
+//!   simulated network (`Consensus::open_on`).
 
 #![warn(missing_docs)]
 

@@ -7,7 +7,8 @@ use tidegate_model::{
     notifier::{Channel, Event, NOTIFIER, Notifier},
 };
 use tidegate_state::{
-    Collection as _, DocumentRecord, Documents, Op, ReadError, StateReader, Table, level,
+    Collection as _, DocumentRecord, Documents, EnvironmentId, Op, ReadError, StateReader, Table,
+    level, stored_id,
 };
 
 /// The stored notifiers.
@@ -36,7 +37,8 @@ const DEFERRED: &str = "deferred by ";
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Batch {
     pub(crate) id: String,
-    pub(crate) environment: String,
+    #[serde(deserialize_with = "stored_id")]
+    pub(crate) environment: EnvironmentId,
     pub(crate) notifier: String,
     pub(crate) events: Vec<Event>,
     /// The addresses of a broadcast, each of which gets an e-mail of its own; empty for a notifier.
@@ -51,7 +53,7 @@ pub struct Batch {
 impl Batch {
     /// Creates a batch at the end of the queue of the notifier with the ID `notifier`.
     #[must_use]
-    pub fn new(environment: &str, notifier: &str, events: Vec<Event>) -> Self {
+    pub fn new(environment: &EnvironmentId, notifier: &str, events: Vec<Event>) -> Self {
         Self {
             id: format!(
                 "{}/{}",
@@ -109,7 +111,7 @@ impl Batch {
         // Serialising texts and numbers does not fail.
         let document = serde_json::to_vec(self).unwrap_or_default().into();
         BATCHES.put_op(
-            "",
+            EnvironmentId::NONE,
             DocumentRecord {
                 owners: Vec::new(),
                 id: self.id.clone(),
@@ -148,7 +150,11 @@ pub fn broadcast_ops(
     let ops = addresses.chunks(RECIPIENTS_MAX).map(|recipients| {
         let batch = Batch {
             recipients: recipients.to_vec(),
-            ..Batch::new(&event.environment, &sender, vec![event.clone()])
+            ..Batch::new(
+                &EnvironmentId::from(&event.environment),
+                &sender,
+                vec![event.clone()],
+            )
         };
         batch.put_op()
     });
@@ -189,7 +195,10 @@ pub fn deferred(
 /// # Errors
 /// The state cannot be read.
 pub fn oldest(state: &dyn StateReader, queue: &str) -> Result<Option<(Batch, u64)>, ReadError> {
-    let first = BATCHES.list(state, "", Some(queue), 1)?.items.pop();
+    let first = BATCHES
+        .list(state, EnvironmentId::NONE, Some(queue), 1)?
+        .items
+        .pop();
     let first = first.filter(|first| first.value.id.starts_with(queue));
     first
         .map(|first| {
@@ -208,7 +217,7 @@ pub(crate) fn batch_ids(
     limit: usize,
 ) -> Result<Vec<String>, ReadError> {
     let ids = BATCHES
-        .names(state, "", Some(queue), limit)?
+        .names(state, EnvironmentId::NONE, Some(queue), limit)?
         .items
         .into_iter()
         .map(|(_, id)| id);
@@ -222,7 +231,7 @@ pub(crate) fn queues(state: &dyn StateReader) -> Result<Vec<String>, ReadError> 
     while let Some((_, id)) = BATCHES
         .names(
             state,
-            "",
+            EnvironmentId::NONE,
             queues.last().map(|last| format!("{last}~")).as_deref(),
             1,
         )?

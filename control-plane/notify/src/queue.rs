@@ -7,7 +7,7 @@ use tidegate_control_auth::keys::PropertyKeys;
 use tidegate_model::notifier::{Channel, Event, Notifier, Webhook};
 use tidegate_net::Backoff;
 use tidegate_sealing::webhook::{Credential, SigningSecret};
-use tidegate_state::{Collection as _, Op, Precondition, Txn};
+use tidegate_state::{Collection as _, EnvironmentId, Op, Precondition, Txn};
 use tidegate_telemetry::clock::now_ms;
 use tokio::time::{sleep, timeout};
 
@@ -78,11 +78,11 @@ impl Sender {
             };
             let (mut batch, unchanged) = (
                 stored.clone(),
-                vec![BATCHES.precondition("", &stored.id, revision)],
+                vec![BATCHES.precondition(EnvironmentId::NONE, &stored.id, revision)],
             );
             let mut ops = Vec::new();
             let Some(error) = self.send_batch(&mut batch, &mut ops).await? else {
-                ops.push(BATCHES.delete_op("", &batch.id));
+                ops.push(BATCHES.delete_op(EnvironmentId::NONE, &batch.id));
                 self.write(unchanged, ops).await;
                 backoff.reset();
                 continue;
@@ -97,7 +97,10 @@ impl Sender {
                 // One full mailbox must not hold up the other deferred recipients of broadcasts.
                 self.write(
                     unchanged,
-                    vec![BATCHES.delete_op("", &batch.id), batch.requeued().put_op()],
+                    vec![
+                        BATCHES.delete_op(EnvironmentId::NONE, &batch.id),
+                        batch.requeued().put_op(),
+                    ],
                 )
                 .await;
             } else if (batch.sent, &batch.error) != (stored.sent, &stored.error) {
@@ -164,7 +167,7 @@ impl Sender {
 
     fn active_notifier(
         &self,
-        environment: &str,
+        environment: &EnvironmentId,
         id: &str,
     ) -> Result<Option<Notifier>, OutboxError> {
         let stored = NOTIFIERS.get(&self.consensus.state().snapshot(), environment, id)?;
@@ -308,7 +311,9 @@ impl Sender {
             );
             self.write(
                 Vec::new(),
-                ids.iter().map(|id| BATCHES.delete_op("", id)).collect(),
+                ids.iter()
+                    .map(|id| BATCHES.delete_op(EnvironmentId::NONE, id))
+                    .collect(),
             )
             .await;
         }

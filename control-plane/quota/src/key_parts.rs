@@ -2,7 +2,10 @@
 
 use std::collections::HashSet;
 
-use tidegate_state::{Applications, Collection as _, ReadError, StateReader, query};
+use tidegate_state::{
+    Applications, Collection as _, EnvironmentId, PlanId, ReadError, StateReader, SubscriptionId,
+    query,
+};
 
 /// Page size when reading subscriptions.
 const PAGE: usize = 500;
@@ -36,14 +39,14 @@ impl<'a> KeyParts<'a> {
 #[derive(Debug)]
 pub(crate) struct KeyFilter {
     text: String,
-    plans: HashSet<String>,
-    subscriptions: HashSet<String>,
+    plans: HashSet<PlanId>,
+    subscriptions: HashSet<SubscriptionId>,
 }
 
 impl KeyFilter {
     pub(crate) fn new(
         state: &dyn StateReader,
-        environment: &str,
+        environment: &EnvironmentId,
         text: &str,
     ) -> Result<Self, ReadError> {
         let api = query::api_by_name(state, environment, text)?;

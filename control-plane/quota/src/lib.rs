@@ -7,6 +7,9 @@
 //!   durable.
 //! - `ownership` follows the replicated owner list and opens or closes shards.
 //! - `shard_assignment` maintains that list while this node is the leader.
+//!
+//! A policy on an edge spends leased tokens, or asks the owner of the counter. One log entry covers all grants that wait.
+//! Before owners change, and when a node stops, `handover` closes the shards that move and stores their exact counts.
 
 mod clock;
 mod grant_senders;

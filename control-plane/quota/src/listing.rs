@@ -6,7 +6,7 @@ use tidegate_proto::admin::v1::{
     GetQuotaRequest, ListQuotasRequest, ListQuotasResponse, Quota, QuotaEdge,
 };
 use tidegate_quota::{CounterId, owner::CounterSummary};
-use tidegate_state::{ReadError, query};
+use tidegate_state::{EnvironmentId, ReadError, query};
 use tidegate_telemetry::tasks::blocking;
 
 use crate::{Quotas, key_parts::KeyFilter, tenant::Tenant};
@@ -38,7 +38,7 @@ impl Quotas {
     ) -> Result<ListQuotasResponse, ReadError> {
         let filter = KeyFilter::new(
             &self.consensus().state(),
-            &request.environment,
+            &EnvironmentId::from(&request.environment),
             &request.text,
         )?;
         let limit = list_limit(request);
@@ -109,7 +109,7 @@ impl Quotas {
     }
 
     pub(crate) fn tenant(&self, environment: &str) -> Result<Option<Tenant>, ReadError> {
-        let environment = query::environment(&self.consensus().state(), environment)?;
+        let environment = query::environment(&self.consensus().state(), &environment.into())?;
         Ok(environment.map(|environment| Tenant::of(&environment.value)))
     }
 

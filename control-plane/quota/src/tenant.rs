@@ -61,7 +61,7 @@ mod tests {
     fn environments_are_isolated_but_share_shards() {
         let tenant = |pepper: u8| {
             Tenant::of(&EnvironmentRecord {
-                id: "e".to_owned(),
+                id: "e".into(),
                 api_key_pepper: vec![pepper; 32].into(),
             })
         };

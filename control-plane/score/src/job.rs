@@ -7,7 +7,9 @@ use serde_json::Value;
 use tidegate_control_access::decode;
 use tidegate_model::{page::PageType, ruleset::RulesetFormat, slug};
 use tidegate_proto::admin::v1::{ScoredDocument, scored_document::Type};
-use tidegate_state::{ApiRecord, Collection as _, DocumentRecord, ReadError, StateReader};
+use tidegate_state::{
+    ApiRecord, Collection as _, DocumentRecord, EnvironmentId, ReadError, StateReader,
+};
 
 use crate::{PAGES, PAGES_MAX, Rules, definition, pages_of, rules::normalized};
 
@@ -40,7 +42,7 @@ impl ScoreKey {
     /// When the state cannot be read.
     pub fn of(
         state: &dyn StateReader,
-        environment: &str,
+        environment: &EnvironmentId,
         api: &ApiRecord,
         rules: &Rules,
     ) -> Result<Self, ReadError> {
@@ -64,7 +66,7 @@ impl Job {
     /// When the state cannot be read.
     pub fn read(
         state: &dyn StateReader,
-        environment: &str,
+        environment: &EnvironmentId,
         api: ApiRecord,
         rules: Arc<Rules>,
     ) -> Result<Self, ReadError> {

@@ -10,7 +10,7 @@ use serde_json::Value;
 use tidegate_control_access::decode;
 use tidegate_model::{Violation, ruleset::RulesetFormat, text};
 use tidegate_score::{Files, NoFiles, Ruleset, RulesetError};
-use tidegate_state::{Collection as _, ReadError, StateReader};
+use tidegate_state::{Collection as _, EnvironmentId, ReadError, StateReader};
 
 use crate::{FUNCTIONS, FUNCTIONS_MAX, RULESETS, RULESETS_MAX};
 
@@ -59,7 +59,7 @@ impl Rules {
     ///
     /// # Errors
     /// When the state cannot be read.
-    pub fn read(state: &dyn StateReader, environment: &str) -> Result<Self, ReadError> {
+    pub fn read(state: &dyn StateReader, environment: &EnvironmentId) -> Result<Self, ReadError> {
         let mut rules = Self::default();
         // Concurrent writes can exceed a limit by a few.
         for stored in RULESETS

@@ -139,7 +139,7 @@ impl Caches {
         let summary = overview(documents.iter().filter_map(|one| one.summary)).unwrap_or_default();
         self.summaries.insert(job.key, summary);
         Some(ScoreReport {
-            api_id: job.api.id.clone(),
+            api_id: job.api.id.to_string(),
             api_name: job.api.name.clone(),
             summary: Some(summary),
             documents,

@@ -5,7 +5,9 @@ use tidegate_model::{
     page::PAGE,
     ruleset::{RULESET, RULESET_FUNCTION},
 };
-use tidegate_state::{Collection as _, Documents, ReadError, StateReader, level};
+use tidegate_state::{
+    ApiId, Collection as _, Documents, EnvironmentId, ReadError, StateReader, level,
+};
 
 /// The rulesets of an environment.
 pub const RULESETS: Documents<'static> = collection(RULESET.name());
@@ -41,8 +43,8 @@ pub fn page_key(page: &Value) -> String {
 /// When the state cannot be read.
 pub fn pages_of(
     state: &dyn StateReader,
-    environment: &str,
-    api_id: &str,
+    environment: &EnvironmentId,
+    api_id: &ApiId,
 ) -> Result<Vec<(String, String)>, ReadError> {
     // Concurrent writes can exceed a limit by a few.
     let found = PAGES.keys_from(state, environment, &key_prefix(api_id), None, 2 * PAGES_MAX)?;

@@ -131,7 +131,7 @@ fn revision_of(reader: &dyn StateReader, precondition: &Precondition) -> Result<
     } = precondition;
     // An environment may be named in either field.
     let id = if *kind == ResourceKind::Environment && id.is_empty() {
-        environment
+        environment.as_str()
     } else {
         id
     };

@@ -3,7 +3,7 @@
 use bytes::Bytes;
 use prost::Message;
 
-use crate::{Hash, ReadError, ResourceKind, Table};
+use crate::{EnvironmentId, Hash, ReadError, ResourceKind, Table};
 
 /// One change. Events of a transaction are in order; all carry its log index.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -17,7 +17,7 @@ pub struct Event {
     /// Kind of the changed resource.
     pub kind: ResourceKind,
     /// Its environment; empty for kinds that have none.
-    pub environment: String,
+    pub environment: EnvironmentId,
     /// Its ID, as in [`Precondition`](crate::Precondition).
     pub id: String,
     /// Its name; empty for kinds that have none.
@@ -34,7 +34,7 @@ pub struct Event {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LiveChange {
     /// Environment of the object.
-    pub environment: String,
+    pub environment: EnvironmentId,
     /// Object kind, such as "api" or "subscription".
     pub kind: String,
     /// ID of the object.
@@ -106,6 +106,7 @@ impl Event {
 }
 
 #[derive(Clone, PartialEq, Eq, prost::Message)]
+#[prost(prost_path = "crate::prost_support")]
 struct EventWire {
     #[prost(uint64, tag = "1")]
     time_ms: u64,
@@ -114,7 +115,7 @@ struct EventWire {
     #[prost(int32, tag = "3")]
     kind: i32,
     #[prost(string, tag = "4")]
-    environment: String,
+    environment: EnvironmentId,
     #[prost(string, tag = "5")]
     id: String,
     #[prost(string, tag = "6")]

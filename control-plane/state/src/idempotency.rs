@@ -121,7 +121,7 @@ mod tests {
         };
         assert_eq!(recall(&state, &txn_with_key("k", b"d")).unwrap(), None);
         let put = PutEnvironment {
-            id: "DEFAULT".to_owned(),
+            id: "DEFAULT".into(),
             api_key_pepper: Bytes::from_static(&[7; 32]),
         };
         let decided = Txn {

@@ -6,8 +6,8 @@ use bytes::Bytes;
 
 use crate::{
     ApiRecord, ApplicationRecord, AssetKind, AssetRecord, Collection as _, DeploymentRecord,
-    DynamicValuesRecord, Hash, MemoryState, StateReader as _, SubscriptionRecord, Table,
-    TokenRecord,
+    DynamicValuesRecord, EnvironmentId, Hash, MemoryState, StateReader as _, SubscriptionRecord,
+    Table, TokenRecord,
     key::{self, Index},
     query::{self, Record, Resource},
     record::RolloutSubject,
@@ -18,9 +18,9 @@ pub(crate) fn check(state: &MemoryState, environments: &[&str]) {
     let mut indexes = BTreeMap::new();
     let mut references = BTreeMap::new();
     for environment in environments {
-        check_environment(state, environment, &mut indexes, &mut references);
+        check_environment(state, &(*environment).into(), &mut indexes, &mut references);
     }
-    for token in all::<TokenRecord>(state, "") {
+    for token in all::<TokenRecord>(state, EnvironmentId::NONE) {
         let hash = Hash::try_from(token.value.secret_hash.as_ref()).unwrap();
         let value = blake3::Hash::from(hash).to_hex();
         indexes.insert(
@@ -62,7 +62,7 @@ fn check_quotas(state: &MemoryState) {
 
 /// The expected content of a state, rebuilt from its resources.
 struct Rebuild<'a> {
-    environment: &'a str,
+    environment: &'a EnvironmentId,
     indexes: &'a mut BTreeMap<Bytes, Bytes>,
     references: &'a mut BTreeMap<Hash, u64>,
 }
@@ -91,7 +91,7 @@ impl Rebuild<'_> {
 
 fn check_environment(
     state: &MemoryState,
-    environment: &str,
+    environment: &EnvironmentId,
     indexes: &mut BTreeMap<Bytes, Bytes>,
     references: &mut BTreeMap<Hash, u64>,
 ) {
@@ -306,7 +306,7 @@ fn check_subscription(record: &SubscriptionRecord, rebuild: &mut Rebuild<'_>) {
 /// Only the newest deployment can be a candidate, and views have the objects of a rollout only then.
 fn check_rollout(
     state: &MemoryState,
-    environment: &str,
+    environment: &EnvironmentId,
     subject: &RolloutSubject,
     history: &[DeploymentRecord],
 ) {
@@ -324,7 +324,7 @@ fn check_rollout(
 /// tags.
 fn check_live(
     state: &MemoryState,
-    environment: &str,
+    environment: &EnvironmentId,
     api: &ApiRecord,
     record: &SubscriptionRecord,
 ) {
@@ -358,7 +358,7 @@ fn check_objects(state: &MemoryState, references: &BTreeMap<Hash, u64>) {
     }
 }
 
-fn all<T: Record>(state: &MemoryState, environment: &str) -> Vec<Resource<T>> {
+fn all<T: Record>(state: &MemoryState, environment: &EnvironmentId) -> Vec<Resource<T>> {
     query::resources(state, environment, None, query::PAGE_MAX)
         .unwrap()
         .items

@@ -20,12 +20,14 @@ mod collection;
 mod digest;
 mod event;
 mod event_log;
+
 mod idempotency;
 pub mod key;
 pub mod level;
 mod memory;
 pub mod op;
 mod overlay;
+mod prost_support;
 pub mod query;
 mod quota;
 mod read_ahead;
@@ -66,6 +68,9 @@ pub use reply::Reply;
 pub use resource_kind::ResourceKind;
 pub use stored_message::display_message;
 pub use table::{ReadError, StateReader, Table, Write};
+pub use tidegate_id::{
+    ApiId, ApplicationId, EnvironmentId, PlanId, SubscriptionId, UserId, stored_id,
+};
 pub use txn::{DecodeError, Precondition, TXN_BYTES_MAX, Txn};
 
 #[cfg(test)]

@@ -42,7 +42,7 @@ fn old_log_replays_to_same_state() {
 fn application_and_dictionary_ops() -> Vec<Op> {
     let (environment, kind) = (|| "DEFAULT".to_owned(), AssetKind::Dictionary.into());
     let mut ops = vec![Op::from(PutEnvironment {
-        id: environment(),
+        id: environment().into(),
         api_key_pepper: vec![7; 32].into(),
     })];
     for fields in [
@@ -55,14 +55,14 @@ fn application_and_dictionary_ops() -> Vec<Op> {
     ] {
         let [id, name, client_id] = fields.map(String::from);
         let record = ApplicationRecord {
-            id,
+            id: id.into(),
             name,
             client_id,
             ..Default::default()
         };
         ops.push(
             PutApplication {
-                environment: environment(),
+                environment: environment().into(),
                 record,
             }
             .into(),
@@ -77,7 +77,7 @@ fn application_and_dictionary_ops() -> Vec<Op> {
         };
         ops.push(
             PutAsset {
-                environment: environment(),
+                environment: environment().into(),
                 record,
             }
             .into(),
@@ -86,14 +86,14 @@ fn application_and_dictionary_ops() -> Vec<Op> {
     for id in ["2", "missing"] {
         ops.push(
             DeleteApplication {
-                environment: environment(),
+                environment: environment().into(),
                 id: id.into(),
             }
             .into(),
         );
         ops.push(
             DeleteAsset {
-                environment: environment(),
+                environment: environment().into(),
                 kind,
                 id: id.into(),
             }

@@ -3,7 +3,7 @@
 use bytes::Bytes;
 use prost::Message;
 
-use crate::{DecodeError, ResourceKind};
+use crate::{DecodeError, EnvironmentId, ResourceKind};
 
 /// The outcome of one transaction, the same on every node.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -25,7 +25,7 @@ pub enum Reply {
         /// Kind of the conflicting resource.
         kind: ResourceKind,
         /// Its environment.
-        environment: String,
+        environment: EnvironmentId,
         /// Its ID.
         id: String,
         /// Revision the proposer had seen; 0 for none.
@@ -169,11 +169,12 @@ struct DoneWire {
 }
 
 #[derive(Clone, PartialEq, Eq, prost::Message)]
+#[prost(prost_path = "crate::prost_support")]
 struct ConflictWire {
     #[prost(int32, tag = "1")]
     kind: i32,
     #[prost(string, tag = "2")]
-    environment: String,
+    environment: EnvironmentId,
     #[prost(string, tag = "3")]
     id: String,
     #[prost(uint64, tag = "4")]

@@ -5,13 +5,13 @@ use std::cell::Cell;
 use bytes::Bytes;
 
 use crate::{
-    ApiRecord, ApplicationRecord, Applied, ApplyError, DecodeError, Event, KeyRecord, MemoryState,
-    Op, Precondition, ReadError, Reply, ResourceKind, Role, StateReader, SubscriptionRecord,
-    SubscriptionStatus, Table, TagSet, TokenRecord, Txn, apply::apply_within, bounds::Bounds, code,
-    invariants, level, op, query,
+    ApiRecord, ApplicationRecord, Applied, ApplyError, DecodeError, EnvironmentId, Event,
+    KeyRecord, MemoryState, Op, Precondition, ReadError, Reply, ResourceKind, Role, StateReader,
+    SubscriptionRecord, SubscriptionStatus, Table, TagSet, TokenRecord, Txn, apply::apply_within,
+    bounds::Bounds, code, invariants, level, op, query,
 };
 
-const ENV: &str = "DEFAULT";
+const ENV: &EnvironmentId = &EnvironmentId::from_static("DEFAULT");
 
 /// A state, and the log index of its last transaction.
 struct Node {
@@ -37,7 +37,7 @@ impl Node {
         };
         let pepper = Bytes::from_static(&[7; 32]);
         node.done([op::PutEnvironment {
-            id: ENV.into(),
+            id: ENV.clone(),
             api_key_pepper: pepper,
         }
         .into()]);
@@ -102,11 +102,11 @@ fn api(id: &str, plan_ids: &[&str]) -> Op {
         document: format!("{{\"id\":\"{id}\"}}").into(),
         started: true,
         claims: vec![format!("/{id}/")],
-        plan_ids: plan_ids.iter().copied().map(String::from).collect(),
+        plan_ids: plan_ids.iter().copied().map(Into::into).collect(),
         ..ApiRecord::default()
     };
     op::PutApi {
-        environment: ENV.into(),
+        environment: ENV.clone(),
         record,
     }
     .into()
@@ -114,7 +114,7 @@ fn api(id: &str, plan_ids: &[&str]) -> Op {
 
 fn deploy(id: &str, number: u64, tags: &[&str]) -> Op {
     op::Deploy {
-        environment: ENV.into(),
+        environment: ENV.clone(),
         api_id: id.into(),
         number,
         object: format!("{id} {number}").into(),
@@ -132,7 +132,7 @@ fn application(id: &str) -> Op {
         ..ApplicationRecord::default()
     };
     op::PutApplication {
-        environment: ENV.into(),
+        environment: ENV.clone(),
         record,
     }
     .into()
@@ -156,7 +156,7 @@ fn subscription(id: &str, plan: &str, status: SubscriptionStatus, key: char) -> 
     let accepted = status == SubscriptionStatus::Accepted;
     let object = accepted.then(|| Bytes::from(format!("{id} {plan} {key}")));
     op::PutSubscription {
-        environment: ENV.into(),
+        environment: ENV.clone(),
         record,
         object,
     }
@@ -182,7 +182,7 @@ fn a_conflict_names_both_sides_and_writes_nothing() {
     node.done([api("echo", &["p"])]);
     let precondition = Precondition {
         kind: ResourceKind::Api,
-        environment: ENV.into(),
+        environment: ENV.clone(),
         id: "echo".into(),
         revision: 1,
     };
@@ -192,7 +192,7 @@ fn a_conflict_names_both_sides_and_writes_nothing() {
     });
     let expected = Reply::Conflict {
         kind: ResourceKind::Api,
-        environment: ENV.into(),
+        environment: ENV.clone(),
         id: "echo".into(),
         expected: 1,
         actual: 2,
@@ -213,7 +213,7 @@ fn revision_zero_requires_absence() {
     let absent = |kind, id: &str| Txn {
         preconditions: vec![Precondition {
             kind,
-            environment: ENV.into(),
+            environment: ENV.clone(),
             id: id.into(),
             revision: 0,
         }],
@@ -463,7 +463,7 @@ fn the_claims_revision_moves_only_with_claims() {
     node.done([api("echo", &["p", "q"])]);
     assert_eq!(query::claims_revision(&node.state, ENV).unwrap(), moved);
     node.done([op::DeleteApi {
-        environment: ENV.into(),
+        environment: ENV.clone(),
         id: "echo".into(),
     }
     .into()]);
@@ -548,7 +548,7 @@ fn stopping_emits_the_object_again() {
     let mut node = Node::new();
     node.done([api("echo", &["p"])]);
     let stop = |object: &'static str| {
-        let (environment, api_id) = (ENV.into(), "echo".into());
+        let (environment, api_id) = (ENV.clone(), "echo".into());
         op::SetApiState {
             environment,
             api_id,
@@ -564,7 +564,7 @@ fn stopping_emits_the_object_again() {
     let events = node.done([stop("stopped")]);
     assert_eq!(live(&events), [("echo".into(), true, vec![])]);
     assert!(
-        !query::api(&node.state, ENV, "echo")
+        !query::api(&node.state, ENV, &"echo".into())
             .unwrap()
             .unwrap()
             .value
@@ -582,7 +582,7 @@ fn deleting_api_cascades() {
     ]);
     node.done([subscription("s", "p", SubscriptionStatus::Accepted, 'a')]);
     let events = node.done([op::DeleteApi {
-        environment: ENV.into(),
+        environment: ENV.clone(),
         id: "echo".into(),
     }
     .into()]);
@@ -591,7 +591,7 @@ fn deleting_api_cascades() {
         [("s".into(), false, vec![]), ("echo".into(), false, vec![])]
     );
     assert!(
-        query::subscription(&node.state, ENV, "s")
+        query::subscription(&node.state, ENV, &"s".into())
             .unwrap()
             .is_none()
     );
@@ -616,7 +616,7 @@ fn keys_are_unique_and_found_by_hash_and_id() {
     let found = query::subscription_by_key_hash(&node.state, ENV, &"a".repeat(64)).unwrap();
     assert_eq!(found.unwrap().value.id, "s");
     node.done([op::DeleteApplication {
-        environment: ENV.into(),
+        environment: ENV.clone(),
         id: "app".into(),
     }
     .into()]);
@@ -647,7 +647,7 @@ fn key_is_shared_only_within_application() {
             ..SubscriptionRecord::default()
         };
         op::PutSubscription {
-            environment: ENV.into(),
+            environment: ENV.clone(),
             record,
             object: None,
         }
@@ -709,7 +709,7 @@ fn subscriptions_between_scans_shorter_list() {
     node.done([application("busy"), application("idle")]);
     let held = |id: String, api: &str, application: &str| -> Op {
         let record = SubscriptionRecord {
-            id,
+            id: id.into(),
             api_id: api.into(),
             plan_id: api[..1].into(),
             application_id: application.into(),
@@ -717,7 +717,7 @@ fn subscriptions_between_scans_shorter_list() {
             ..SubscriptionRecord::default()
         };
         op::PutSubscription {
-            environment: ENV.into(),
+            environment: ENV.clone(),
             record,
             object: None,
         }
@@ -730,7 +730,8 @@ fn subscriptions_between_scans_shorter_list() {
     ]);
     let check = |api: &str, application: &str, expected: &[&str]| {
         let reader = CompiledLimit::new(&node.state);
-        let found = query::subscriptions_between(&reader, ENV, api, application).unwrap();
+        let found =
+            query::subscriptions_between(&reader, ENV, &api.into(), &application.into()).unwrap();
         let ids: Vec<_> = found.iter().map(|held| held.value.id.as_str()).collect();
         assert_eq!(ids, expected, "{application} of {api}");
         let read = reader.entries.get();
@@ -739,7 +740,8 @@ fn subscriptions_between_scans_shorter_list() {
     check("rare", "busy", &["s250-rare"]);
     check("popular", "idle", &["s250-idle"]);
     check("rare", "idle", &[]);
-    let all = query::subscriptions_between(&node.state, ENV, "popular", "busy").unwrap();
+    let all =
+        query::subscriptions_between(&node.state, ENV, &"popular".into(), &"busy".into()).unwrap();
     assert!(all.len() == 500 && all.is_sorted_by_key(|held| held.value.id.clone()));
 }
 
@@ -794,7 +796,7 @@ fn a_manifest_only_moves_forward_unless_the_epoch_does() {
     };
     node.done([cluster(1)]);
     node.rejected([publish(1)], code::NOT_FOUND);
-    let (environment, view_id) = (ENV.into(), "DEFAULT/".into());
+    let (environment, view_id) = (ENV.clone(), "DEFAULT/".into());
     node.done([op::RegisterView {
         environment,
         view_id,
@@ -832,7 +834,7 @@ fn keeps_newest_rejection_per_edge() {
     node.done([api("echo", &["p"]), deploy("echo", 1, &[])]);
     let reject = |edge: u32, message: &str| {
         op::RecordRejection {
-            environment: ENV.into(),
+            environment: ENV.clone(),
             api_id: "echo".into(),
             edge_id: format!("edge-{edge}"),
             object_hash: Bytes::from_static(&[1; 32]),
@@ -919,7 +921,7 @@ fn rolling_out() -> Node {
     node.rejected([candidate(1)], code::INVALID);
     let waves = op::PutWaves {
         asset_kind: 0,
-        environment: ENV.into(),
+        environment: ENV.clone(),
         api_id: "echo".into(),
         number: 2,
         object: "waves".into(),
@@ -941,7 +943,7 @@ fn candidate(number: u64) -> Op {
 fn end_rollout(number: u64, withdrawn_reason: &str) -> Op {
     Op::EndRollout(op::EndRollout {
         asset_kind: 0,
-        environment: ENV.into(),
+        environment: ENV.clone(),
         api_id: "echo".into(),
         number,
         withdrawn_reason: withdrawn_reason.into(),
@@ -1010,7 +1012,7 @@ fn another_deployment_or_a_deletion_withdraws_the_candidate() {
     );
 
     let mut node = rolling_out();
-    let (environment, id) = (ENV.into(), "echo".into());
+    let (environment, id) = (ENV.clone(), "echo".into());
     node.done([op::DeleteApi { environment, id }.into()]);
     assert!(live_contents(&node).is_empty());
 }

@@ -3,7 +3,7 @@
 use bytes::Bytes;
 use prost::Message;
 
-use crate::{Op, digest::hash_part, op::OpEnvelope, resource_kind::ResourceKind};
+use crate::{EnvironmentId, Op, digest::hash_part, op::OpEnvelope, resource_kind::ResourceKind};
 
 /// Maximum encoded transaction size in bytes: a 4 MiB definition, its published object, and
 /// headroom.
@@ -39,7 +39,7 @@ pub struct Precondition {
     /// Kind of the resource.
     pub kind: ResourceKind,
     /// Its environment; ignored for kinds that have none.
-    pub environment: String,
+    pub environment: EnvironmentId,
     /// Its ID; `<api>/<number>` for a deployment, `<kind>/<id>` for a live object, an asset and a
     /// feed, empty for claims, the cluster and the owners of quotas.
     pub id: String,
@@ -195,11 +195,12 @@ struct TxnWire {
 }
 
 #[derive(Clone, PartialEq, Eq, prost::Message)]
+#[prost(prost_path = "crate::prost_support")]
 struct PreconditionWire {
     #[prost(int32, tag = "1")]
     kind: i32,
     #[prost(string, tag = "2")]
-    environment: String,
+    environment: EnvironmentId,
     #[prost(string, tag = "3")]
     id: String,
     #[prost(uint64, tag = "4")]

@@ -1,14 +1,14 @@
 //! Pending state of a running transaction. Reads see the writes of earlier operations; nothing is
 //! committed.
 
-use std::collections::BTreeSet;
+use std::{borrow::Borrow, collections::BTreeSet};
 
 use bytes::Bytes;
 use prost::Message as _;
 
 use crate::{
-    Event, Hash, Overlay, ReadError, Resource, ResourceKind, StateReader, Stored, Table, Txn,
-    Write,
+    EnvironmentId, Event, Hash, Overlay, ReadError, Resource, ResourceKind, StateReader, Stored,
+    Table, Txn, Write,
     bounds::Bounds,
     code, key,
     key::Index,
@@ -63,7 +63,7 @@ impl<'a> TxnOverlay<'a> {
     /// Reads a resource as earlier operations left it.
     pub(crate) fn record<T: Record>(
         &self,
-        environment: &str,
+        environment: &EnvironmentId,
         id: &str,
     ) -> Result<Option<Resource<T>>, ReadError> {
         query::resource(&self.state, environment, id)
@@ -72,7 +72,7 @@ impl<'a> TxnOverlay<'a> {
     /// Writes a resource; its revision becomes the log index.
     pub(crate) fn put_record<T: Record>(
         &mut self,
-        environment: &str,
+        environment: &EnvironmentId,
         id: &str,
         record: &T,
     ) -> Result<(), ReadError> {
@@ -98,7 +98,12 @@ impl<'a> TxnOverlay<'a> {
     }
 
     /// Removes a resource, if it exists.
-    pub(crate) fn delete_record(&mut self, kind: ResourceKind, environment: &str, id: &str) {
+    pub(crate) fn delete_record(
+        &mut self,
+        kind: ResourceKind,
+        environment: &EnvironmentId,
+        id: &str,
+    ) {
         if let Some((table, key)) = key::locate(kind, environment, id) {
             self.write(table, key, None);
         }
@@ -108,7 +113,7 @@ impl<'a> TxnOverlay<'a> {
     pub(crate) fn changed(
         &mut self,
         kind: ResourceKind,
-        environment: &str,
+        environment: &EnvironmentId,
         id: &str,
         name: &str,
         deleted: bool,
@@ -121,7 +126,7 @@ impl<'a> TxnOverlay<'a> {
     pub(crate) fn event(
         &self,
         kind: ResourceKind,
-        environment: &str,
+        environment: &EnvironmentId,
         id: &str,
         name: &str,
         deleted: bool,
@@ -141,7 +146,7 @@ impl<'a> TxnOverlay<'a> {
     }
 
     /// Rejects the operation unless the environment exists.
-    pub(crate) fn require_environment(&self, environment: &str) -> Result<(), OpError> {
+    pub(crate) fn require_environment(&self, environment: &EnvironmentId) -> Result<(), OpError> {
         let key = key::resource(ResourceKind::Environment, "", environment);
         if environment.is_empty() || self.state.get(Table::Resource, &key)?.is_none() {
             let message = format!("environment \"{environment}\" does not exist");
@@ -154,7 +159,7 @@ impl<'a> TxnOverlay<'a> {
     pub(crate) fn require_free(
         &self,
         index: Index,
-        environment: &str,
+        environment: &EnvironmentId,
         value: &str,
         owner: &str,
         taken: impl FnOnce(&str) -> OpError,
@@ -171,17 +176,17 @@ impl<'a> TxnOverlay<'a> {
     }
 
     /// Moves the entries of one owner in a unique index from `before` to `after`. Empty values have no entry.
-    pub(crate) fn reindex<'v>(
+    pub(crate) fn reindex<'v, T: Borrow<str> + 'v>(
         &mut self,
         index: Index,
-        environment: &str,
+        environment: &EnvironmentId,
         owner: &str,
-        before: impl IntoIterator<Item = &'v String>,
-        after: impl IntoIterator<Item = &'v String>,
+        before: impl IntoIterator<Item = &'v T>,
+        after: impl IntoIterator<Item = &'v T>,
     ) {
-        let values = |values: &mut dyn Iterator<Item = &'v String>| -> BTreeSet<&'v str> {
+        let values = |values: &mut dyn Iterator<Item = &'v T>| -> BTreeSet<&'v str> {
             values
-                .map(String::as_str)
+                .map(T::borrow)
                 .filter(|value| !value.is_empty())
                 .collect()
         };

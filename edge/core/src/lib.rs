@@ -3,6 +3,13 @@
 //! access log and analytics.
 //!
 //! [`data_plane::DataPlane`] is the interface through which the gateway runs each of them.
+//!
+//! A change of configuration stages and compiles every data plane, again with fallbacks if there are any. After all have
+//! compiled, they swap in turn, each atomically. This crate is above `transport` because health checks, discovery and
+//! policies need the HTTP client.
+//!
+//! Workers format their own access-log lines, while the record is in the CPU cache. The writer thread masks and writes
+//! them, and is woken for 128 lines or after 10 ms.
 
 pub mod access_log;
 pub mod analytics;

@@ -4,6 +4,15 @@
 //! of the API, the edge logs in to the cluster with its own credentials, and then requests and
 //! responses are forwarded, parsed only as far as policies require. Each client connection maps to
 //! one broker connection: Kafka's ordering, fetch sessions and throttling depend on it.
+//!
+//! **A connection.** `listen` accepts it and assigns it to the thread with the fewest connections. `session::routing` finds
+//! the API and the broker, `authentication` finds the plan, and `steps` binds the policies once. After the login to the
+//! broker, `session::pump` passes frames in both directions through a `Rewriter`, which changes only what it must. Large
+//! fetch responses are forwarded while they arrive; without TLS they are spliced from socket to socket. One access-log
+//! record is written at the end.
+//!
+//! Activation blocks for up to 2 s to discover the brokers of a new cluster, but only where APIs have different plain-text
+//! ports (`cluster::discovery`).
 #![warn(missing_docs)]
 
 mod accepted;

@@ -7,6 +7,10 @@
 //! A webhook has no request: the data plane starts [`MessageWorker::push`] for each lease of this edge.
 //!
 //! Messages are pulled from the client's socket back to the broker, so a slow client holds a bounded number of them.
+//!
+//! `pipeline::dependencies` watches the services that steps call, to tell an outage from a bad message. The Kafka client
+//! commits only the acknowledged prefix of a partition, and keeps that state across a rebalance that leaves the partition
+//! in place.
 
 #![warn(missing_docs)]
 

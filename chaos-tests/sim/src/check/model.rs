@@ -69,7 +69,7 @@ impl Model {
         let mut removed = self.live_at(index);
         let mut after: Option<String> = None;
         loop {
-            let page = query::live_objects(snapshot, ENVIRONMENT, after.as_deref(), 100);
+            let page = query::live_objects(snapshot, &ENVIRONMENT.into(), after.as_deref(), 100);
             let page = page.expect("in-memory reads cannot fail");
             for object in &page.items {
                 let hash = query::hash_of(&object.record.object_hash).expect("a hash has 32 bytes");

@@ -4,7 +4,7 @@ use std::{sync::Arc, time::Duration};
 
 use bytes::Bytes;
 use tidegate_proto::sync::v1::{EdgeMessage, NodeMessage, Reject, edge_message, node_message};
-use tidegate_state::query;
+use tidegate_state::{EnvironmentId, query};
 use tidegate_sync::{
     edge::Position,
     keyset_to_wire,
@@ -146,8 +146,8 @@ pub(crate) async fn reject(link: &Link) {
 /// `None` while the node does not know the cluster's environment yet.
 fn session_params(world: &World, node: &Node, hello: &ValidHello) -> Option<SessionParams> {
     let state = node.consensus.state();
-    let environment =
-        query::environment(&state, &hello.environment).expect("in-memory reads cannot fail")?;
+    let environment = query::environment(&state, &EnvironmentId::from(&hello.environment))
+        .expect("in-memory reads cannot fail")?;
     let keysets = query::keysets(&state, hello.keyset_version, KEYSET_CHAIN_MAX);
     let keysets = keysets.expect("in-memory reads cannot fail").into_iter();
     let keysets = keysets.map(|record| {

@@ -27,8 +27,8 @@ pub(crate) async fn run(world: World, id: Address, consensus: Consensus) {
     loop {
         sleep(INTERVAL).await;
         let state = consensus.state().snapshot();
-        let stored =
-            Rollout::read(&state, ENVIRONMENT, &subject).expect("in-memory reads cannot fail");
+        let stored = Rollout::read(&state, &ENVIRONMENT.into(), &subject)
+            .expect("in-memory reads cannot fail");
         let stored = stored.filter(|stored| !stored.value.status.is_finished());
         let Some(stored) = stored.filter(|_| consensus.status().is_leader) else {
             deployment = 0;
@@ -47,7 +47,7 @@ pub(crate) async fn run(world: World, id: Address, consensus: Consensus) {
         let Some(next) = controller.decide(&stored.value, &edges, is_settled, now, now_ms) else {
             continue;
         };
-        let change = Change::new(&state, ENVIRONMENT, &subject, &stored, &next);
+        let change = Change::new(&state, &ENVIRONMENT.into(), &subject, &stored, &next);
         let change = change.expect("in-memory reads cannot fail");
         world.waves.decided(&next, &change.ops, &edges);
         let key = format!("rollout-{}", world.serial());
@@ -73,7 +73,7 @@ fn list_edges(
     state: &StateView,
     rollout: &Rollout,
 ) -> Vec<RolloutEdge> {
-    let live = |kind| query::live(state, ENVIRONMENT, kind, API);
+    let live = |kind| query::live(state, &ENVIRONMENT.into(), kind, API);
     let live = |kind| live(kind).expect("in-memory reads cannot fail");
     let candidate = live(CANDIDATE_KIND).expect("a rollout that has not ended has a candidate");
     let waves = live(WAVES_KIND);

@@ -33,17 +33,17 @@ const RETRY_DELAY: Duration = Duration::from_millis(100);
 pub(crate) async fn set_up(world: &World, object: &Bytes) {
     let environment = ENVIRONMENT.to_owned();
     let api = PutApi {
-        environment: environment.clone(),
+        environment: environment.clone().into(),
         record: ApiRecord {
-            id: API.to_owned(),
+            id: API.into(),
             name: API.to_owned(),
             document: Bytes::from_static(b"{}"),
-            plan_ids: vec![PLAN.to_owned()],
+            plan_ids: vec![PLAN.into()],
             ..ApiRecord::default()
         },
     };
     let record = ApplicationRecord {
-        id: APPLICATION.to_owned(),
+        id: APPLICATION.into(),
         name: APPLICATION.to_owned(),
         ..ApplicationRecord::default()
     };
@@ -53,7 +53,7 @@ pub(crate) async fn set_up(world: &World, object: &Bytes) {
         api.into(),
         deployment(1, object.clone()).into(),
         PutApplication {
-            environment,
+            environment: environment.into(),
             record,
         }
         .into(),
@@ -76,7 +76,7 @@ pub(crate) async fn start(world: &World, release: Release) {
     let rollout = Rollout::new(number, release.strategy());
     let ops = vec![
         deploy.into(),
-        rollout.put_op(ENVIRONMENT, &RolloutSubject::api(API)),
+        rollout.put_op(&ENVIRONMENT.into(), &RolloutSubject::api(API)),
     ];
     let what = format!("roll out {release:?} as deployment {number}");
     commit(world, &what, |_| Some(txn(ops.clone()))).await;
@@ -114,10 +114,10 @@ pub(crate) async fn roll_back(world: &World, old: &Bytes) {
         };
         let ended = stored.value.with_status(Status::rolled_back(BY_OPERATOR));
         Some(Txn {
-            preconditions: vec![ROLLOUTS.precondition(ENVIRONMENT, API, stored.revision)],
+            preconditions: vec![ROLLOUTS.precondition(&ENVIRONMENT.into(), API, stored.revision)],
             ..txn(vec![
                 deploy.into(),
-                ended.put_op(ENVIRONMENT, &RolloutSubject::api(API)),
+                ended.put_op(&ENVIRONMENT.into(), &RolloutSubject::api(API)),
             ])
         })
     })
@@ -143,7 +143,7 @@ async fn change(world: &World, what: &str, next: impl Fn(&Rollout) -> Rollout) {
         let stored = unfinished(state)?;
         let change = Change::new(
             state,
-            ENVIRONMENT,
+            &ENVIRONMENT.into(),
             &RolloutSubject::api(API),
             &stored,
             &next(&stored.value),
@@ -209,7 +209,7 @@ async fn newest(world: &World) -> (Node, StateView) {
 }
 
 fn read(state: &StateView) -> Option<Resource<Rollout>> {
-    Rollout::read(state, ENVIRONMENT, &RolloutSubject::api(API))
+    Rollout::read(state, &ENVIRONMENT.into(), &RolloutSubject::api(API))
         .expect("in-memory reads cannot fail")
 }
 
@@ -218,7 +218,8 @@ fn unfinished(state: &StateView) -> Option<Resource<Rollout>> {
 }
 
 fn deployed_number(state: &StateView) -> u64 {
-    let api = query::api(state, ENVIRONMENT, API).expect("in-memory reads cannot fail");
+    let api =
+        query::api(state, &ENVIRONMENT.into(), &API.into()).expect("in-memory reads cannot fail");
     api.map_or(0, |api| api.value.deployed_number)
 }
 
@@ -231,8 +232,8 @@ fn txn(ops: Vec<Op>) -> Txn {
 
 fn deployment(number: u64, object: Bytes) -> Deploy {
     Deploy {
-        environment: ENVIRONMENT.to_owned(),
-        api_id: API.to_owned(),
+        environment: ENVIRONMENT.into(),
+        api_id: API.into(),
         number,
         object,
         // One untagged plan.
@@ -244,12 +245,12 @@ fn deployment(number: u64, object: Bytes) -> Deploy {
 fn subscription(id: &str, status: SubscriptionStatus) -> Op {
     let is_accepted = status == SubscriptionStatus::Accepted;
     Op::from(PutSubscription {
-        environment: ENVIRONMENT.to_owned(),
+        environment: ENVIRONMENT.into(),
         record: SubscriptionRecord {
-            id: id.to_owned(),
-            api_id: API.to_owned(),
-            plan_id: PLAN.to_owned(),
-            application_id: APPLICATION.to_owned(),
+            id: id.into(),
+            api_id: API.into(),
+            plan_id: PLAN.into(),
+            application_id: APPLICATION.into(),
             status: status.into(),
             ..SubscriptionRecord::default()
         },

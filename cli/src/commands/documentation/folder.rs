@@ -44,7 +44,7 @@ pub(super) async fn apply(global: &Global, args: PageFolder) -> Result<(), Failu
             ..Page::default()
         });
         let page = Page {
-            api: api_id.clone(),
+            api: api_id.as_str().into(),
             parent: names.get(folder).cloned().unwrap_or_default(),
             homepage: home.map_or(before.homepage, |home| home.path == source.path),
             attached_media: attachments.of(source).await?,

@@ -7,7 +7,8 @@ use tidegate_model::{
     check_name,
 };
 use tidegate_state::{
-    ApiRecord, Collection as _, DocumentRecord, Documents, ReadError, StateReader, level,
+    ApiRecord, Collection as _, DocumentRecord, Documents, EnvironmentId, ReadError, StateReader,
+    level,
 };
 
 /// Further entries of a definition are ignored.
@@ -22,7 +23,7 @@ pub const CATEGORIES: Documents<'static> = Documents {
 /// Returns the keys of the categories that the entries of a draft name. An entry that names none is as written.
 pub fn keys_of(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     entries: &[String],
 ) -> Result<Vec<String>, AdminError> {
     let mut keys = Vec::new();
@@ -39,7 +40,7 @@ pub fn keys_of(
 /// Returns whether an API is in the category with this key, name or ID.
 pub(crate) fn contains(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     category: &str,
     api: &ApiRecord,
 ) -> Result<bool, AdminError> {
@@ -55,7 +56,7 @@ pub(crate) fn contains(
 /// Returns the key of the category that `entry` names, or else `entry`; `None` if it could name none.
 fn resolve(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     entry: &str,
 ) -> Result<Option<String>, ReadError> {
     if entry.is_empty() || check_name(entry).is_err() {

@@ -19,7 +19,7 @@ use tidegate_model::{
     Violation,
     validate::{ListenerClaim, check_api, listener_claims},
 };
-use tidegate_state::{StateReader, TXN_CLAIM_SLASHES_MAX, query};
+use tidegate_state::{ApiId, EnvironmentId, StateReader, TXN_CLAIM_SLASHES_MAX, query};
 
 /// Maximum claims read below one path. One is enough to reject a draft; a few make a better
 /// message.
@@ -46,7 +46,7 @@ pub(super) fn text(claim: &ListenerClaim) -> String {
 
 /// Formats a stored claim for users, without the internal host hierarchy.
 pub(super) fn display(stored: &str) -> String {
-    let claim = parse(stored, String::new(), String::new());
+    let claim = parse(stored, ApiId::default(), String::new());
     match claim.host.filter(|_| claim.path.is_empty()) {
         Some(host) => format!("{HOST_ONLY}{host}"),
         None => stored.to_owned(),
@@ -91,8 +91,8 @@ pub(super) fn limit_violation(claims: &[String], before: &[ListenerClaim]) -> Op
 /// Returns all claims of other APIs that could conflict with the stored `claims` of `api_id`.
 pub(super) fn competing_claims(
     state: &dyn StateReader,
-    environment: &str,
-    api_id: &str,
+    environment: &EnvironmentId,
+    api_id: &ApiId,
     claims: &[String],
 ) -> Result<Vec<ListenerClaim>, AdminError> {
     let mut competing_claims = Vec::new();
@@ -103,11 +103,12 @@ pub(super) fn competing_claims(
             holders.extend(holder.map(|holder| (ancestor.to_owned(), holder)));
         }
         for (found, holder) in holders {
-            if holder == api_id {
+            if holder == *api_id {
                 continue;
             }
-            let name = query::api(state, environment, &holder)?.map(|api| api.value.name);
-            competing_claims.push(parse(&found, holder, name.unwrap_or_default()));
+            let name =
+                query::api(state, environment, &ApiId::from(&holder))?.map(|api| api.value.name);
+            competing_claims.push(parse(&found, holder.into(), name.unwrap_or_default()));
         }
     }
     competing_claims
@@ -117,14 +118,14 @@ pub(super) fn competing_claims(
     Ok(competing_claims)
 }
 
-fn parse(text: &str, api_id: String, api_name: String) -> ListenerClaim {
+fn parse(text: &str, api_id: ApiId, api_name: String) -> ListenerClaim {
     if let Some(host_path) = text.strip_prefix(HOST_ONLY) {
         let without_brokers = host_path.strip_suffix(TCP);
         let mut parts = without_brokers.unwrap_or(host_path).split_terminator('/');
         let host = parts.next().unwrap_or_default().to_owned();
         let host = parts.fold(host, |host, broker| format!("{broker}-{host}"));
         return ListenerClaim {
-            api_id,
+            api_id: api_id.into(),
             api_name,
             host: Some(host),
             path: String::new(),
@@ -134,7 +135,7 @@ fn parse(text: &str, api_id: String, api_name: String) -> ListenerClaim {
     let (host, path) = text.split_at(text.find('/').unwrap_or(text.len()));
     let host = (!host.is_empty()).then(|| host.to_owned());
     ListenerClaim {
-        api_id,
+        api_id: api_id.into(),
         api_name,
         host,
         path: path.to_owned(),
@@ -152,9 +153,9 @@ fn ancestors(claim: &str) -> impl Iterator<Item = &str> {
 /// Returns the first few claims of other APIs at or below `prefix`.
 fn at_or_below(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     prefix: &str,
-    api_id: &str,
+    api_id: &ApiId,
 ) -> Result<Vec<(String, String)>, AdminError> {
     let mut found = Vec::new();
     let mut after = None;
@@ -221,7 +222,7 @@ mod tests {
                 has_brokers,
             };
             assert_eq!(text(&claim), stored);
-            let again = parse(stored, "a".to_owned(), "A".to_owned());
+            let again = parse(stored, "a".into(), "A".to_owned());
             assert_eq!(again, claim);
             let known = match host.filter(|_| path.is_empty()) {
                 Some(host) => format!("tls://{host}"),
@@ -255,16 +256,16 @@ mod tests {
         let mut state = MemoryState::new();
         let environment = "DEFAULT".to_owned();
         let put = |id: &str, claims: [&str; 2]| PutApi {
-            environment: environment.clone(),
+            environment: environment.clone().into(),
             record: ApiRecord {
-                id: id.to_owned(),
+                id: id.into(),
                 name: format!("name of {id}"),
                 claims: claims.map(str::to_owned).to_vec(),
                 ..ApiRecord::default()
             },
         };
         let created = PutEnvironment {
-            id: environment.clone(),
+            id: environment.clone().into(),
             api_key_pepper: vec![1; 32].into(),
         };
         let txn = Txn {
@@ -277,7 +278,13 @@ mod tests {
         };
         state.commit(apply(&state, 1, &txn).unwrap().writes);
         let check = |api: &str, prefix: &str, expected: &[&str]| {
-            let found = competing_claims(&state, &environment, api, &[prefix.to_owned()]).unwrap();
+            let found = competing_claims(
+                &state,
+                &EnvironmentId::from(&environment),
+                &api.into(),
+                &[prefix.to_owned()],
+            )
+            .unwrap();
             let paths: Vec<_> = found.iter().map(|rival| rival.path.as_str()).collect();
             assert_eq!(paths, expected, "{prefix}");
         };

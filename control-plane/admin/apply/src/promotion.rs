@@ -16,15 +16,15 @@ use tidegate_model::{
 };
 use tidegate_proto::admin::v1::SourceDocument;
 use tidegate_sealing::{PropertyRef, SealingKey, is_sealed};
-use tidegate_state::{StateReader, query};
+use tidegate_state::{EnvironmentId, StateReader, query};
 
 use crate::export::ApiContents;
 
 /// A request to promote an API.
 #[derive(Debug)]
 pub(super) struct Promotion {
-    pub source: String,
-    pub target: String,
+    pub source: EnvironmentId,
+    pub target: EnvironmentId,
     /// ID or name in `source`.
     pub api: String,
     /// Property key of `source`.
@@ -93,7 +93,7 @@ impl Promotion {
         let cross_id = text(&document, "crossId").unwrap_or_default().to_owned();
 
         if ApiId::parse(cross_id.as_str()).is_ok()
-            && query::api(state, &self.target, &cross_id)?.is_some()
+            && query::api(state, &self.target, &ApiId::from(&cross_id))?.is_some()
         {
             document["id"] = Value::from(cross_id);
         }

@@ -89,7 +89,8 @@ impl ApiFiles for FileService {
         }
         if !dry_run {
             for id in apply::updated_applications(&response) {
-                propagate_remaining(&self.store, &call, &committed, &environment, id).await?;
+                propagate_remaining(&self.store, &call, &committed, &environment, &id.into())
+                    .await?;
             }
         }
         Ok(Response::new(response))
@@ -124,7 +125,7 @@ impl ApiFiles for FileService {
         let promotion = Promotion {
             key: self.keys.key(&source).map_err(AdminError::from)?,
             source,
-            target: target.clone(),
+            target: target.as_str().into(),
             api: body.api,
         };
         let document = self

@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 use tidegate_model::{Kind, audit_event::AuditEvent};
-use tidegate_state::{StateReader, audit::AuditEntry};
+use tidegate_state::{EnvironmentId, StateReader, audit::AuditEntry};
 
 use crate::{AdminError, Call, PreparedWrite, Store, WriteCall, audit_log::action_op};
 
@@ -12,7 +12,7 @@ pub async fn record_action(
     store: &Store,
     call: &Call,
     event: AuditEvent,
-    environment: &str,
+    environment: &EnvironmentId,
     (kind, id): (Kind, String),
 ) {
     let entry = AuditEntry {

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use tidegate_control_distribution::edges::EdgeDirectory;
 use tidegate_proto::raft::v1::PeerEdge;
-use tidegate_state::{ReadError, query};
+use tidegate_state::{ApiId, EnvironmentId, ReadError, query};
 use tokio::time::timeout;
 
 use super::{Store, entitlement::Entitlement};
@@ -21,8 +21,8 @@ const WAIT_MAX: Duration = Duration::from_secs(1);
 pub async fn edges(
     store: &Store,
     directory: &EdgeDirectory,
-    environment: &str,
-    api_id: &str,
+    environment: &EnvironmentId,
+    api_id: &ApiId,
     revision: u64,
 ) -> Result<(), ReadError> {
     let state = store.consensus().state();
@@ -38,9 +38,9 @@ pub async fn edges(
 }
 
 /// Like [`edges`], for a change that every edge of the environment receives.
-pub async fn all_edges(directory: &EdgeDirectory, environment: &str, revision: u64) {
+pub async fn all_edges(directory: &EdgeDirectory, environment: &EnvironmentId, revision: u64) {
     let is_behind = |edge: &PeerEdge| {
-        edge.connected && edge.environment == environment && edge.active_revision < revision
+        edge.connected && edge.environment == *environment && edge.active_revision < revision
     };
     wait_while(directory, is_behind).await;
 }

@@ -7,7 +7,7 @@ use std::{
 
 use tidegate_control_access::Principal;
 use tidegate_control_auth::{AuthError, Deadline, Identity, Requirement, Role};
-use tidegate_state::StateReader;
+use tidegate_state::{StateReader, UserId};
 use tidegate_telemetry::clock::now_ms;
 use tonic::{Request, Status};
 
@@ -79,10 +79,10 @@ impl Call {
     }
 
     /// Returns the context of the write that starts the session `token_id` of a verified user.
-    pub fn login(user: &str, token_id: &str, deadline: Deadline) -> Self {
+    pub fn login(user: &UserId, token_id: &str, deadline: Deadline) -> Self {
         let identity = Identity {
             token_id: token_id.to_owned(),
-            name: user.to_owned(),
+            name: user.to_string(),
             role: Role::User,
             expires_ms: None,
         };
@@ -97,7 +97,7 @@ impl Call {
     /// Returns the context of a call without a token. Nothing limits it, so the handler must decide what is public.
     pub fn anonymous<R>(request: &Request<R>) -> Result<Self, AdminError> {
         let deadline = request.extensions().get().ok_or(AuthError::Missing)?;
-        Ok(Self::login("", "", *deadline))
+        Ok(Self::login(UserId::NONE, "", *deadline))
     }
 
     /// Splits a request into its context and its message. Every handler that only reads starts with this.
@@ -136,7 +136,9 @@ impl Call {
     /// gets a prefix.
     pub fn actor(&self) -> String {
         match self.identity.user() {
-            Some(name) if BUILT_IN_ACTORS.contains(&name) || name.starts_with(USER_PREFIX) => {
+            Some(name)
+                if BUILT_IN_ACTORS.contains(&name.as_str()) || name.starts_with(USER_PREFIX) =>
+            {
                 format!("{USER_PREFIX}{name}")
             }
             _ => self.identity.name.clone(),

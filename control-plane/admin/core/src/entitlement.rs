@@ -4,12 +4,12 @@ use std::collections::BTreeSet;
 
 use tidegate_model::tags::TagSelector;
 use tidegate_proto::raft::v1::PeerEdge;
-use tidegate_state::{LiveRecord, ReadError, StateReader, query};
+use tidegate_state::{EnvironmentId, LiveRecord, ReadError, StateReader, query};
 
 /// The environment and sharding tags of a deployed object.
 #[derive(Debug, Clone)]
 pub struct Entitlement {
-    environment: String,
+    environment: EnvironmentId,
     pub tags: BTreeSet<String>,
     pub plan_tags: Vec<BTreeSet<String>>,
     /// Whether every edge of the environment receives the object.
@@ -17,7 +17,7 @@ pub struct Entitlement {
 }
 
 impl Entitlement {
-    pub fn new(environment: &str, live: LiveRecord) -> Self {
+    pub fn new(environment: &EnvironmentId, live: LiveRecord) -> Self {
         let plan_tags = live.plan_tags.into_iter();
         Self {
             environment: environment.to_owned(),

@@ -3,14 +3,14 @@
 use serde_json::Value;
 use tidegate_control_access::{ENVIRONMENTS, decode};
 use tidegate_model::access;
-use tidegate_state::{Collection as _, ReadError, StateReader};
+use tidegate_state::{Collection as _, EnvironmentId, ReadError, StateReader};
 
 /// The stored settings of an environment, or the defaults.
 pub struct EnvironmentSettings(Value);
 
 impl EnvironmentSettings {
-    pub fn read(state: &dyn StateReader, environment: &str) -> Result<Self, ReadError> {
-        let stored = ENVIRONMENTS.get(state, "", environment)?;
+    pub fn read(state: &dyn StateReader, environment: &EnvironmentId) -> Result<Self, ReadError> {
+        let stored = ENVIRONMENTS.get(state, EnvironmentId::NONE, environment)?;
         Ok(Self(
             stored
                 .map(|stored| decode(&stored.value))

@@ -1,21 +1,22 @@
 //! Validates the fields that many requests have.
 
 use tidegate_model::{Violation, check_name};
+use tidegate_state::EnvironmentId;
 
 use crate::AdminError;
 
 /// Environment used when a request names none.
-pub const ENVIRONMENT_DEFAULT: &str = "DEFAULT";
+pub const ENVIRONMENT_DEFAULT: &EnvironmentId = &EnvironmentId::from_static("DEFAULT");
 
 /// Maximum length of an environment ID.
 const ENVIRONMENT_CHARS_MAX: usize = 64;
 
 /// Validates the environment of a request, applying the default.
-pub fn environment(requested: &str) -> Result<String, AdminError> {
+pub fn environment(requested: &str) -> Result<EnvironmentId, AdminError> {
     let is_valid = |c: char| c.is_ascii_alphanumeric() || matches!(c, '-' | '_' | '.');
     match requested {
         "" => Ok(ENVIRONMENT_DEFAULT.to_owned()),
-        id if id.len() <= ENVIRONMENT_CHARS_MAX && id.chars().all(is_valid) => Ok(id.to_owned()),
+        id if id.len() <= ENVIRONMENT_CHARS_MAX && id.chars().all(is_valid) => Ok(id.into()),
         _ => Err(AdminError::field(
             "environment",
             "1 to 64 letters, digits, '-', '_' or '.' (DEFAULT when empty)",

@@ -7,8 +7,9 @@ use serde::Deserialize;
 use serde_json::Value;
 use tidegate_model::{ApiObject, AssetKind, Kind, check_name, kind::Storage};
 use tidegate_state::{
-    ApiRecord, ApplicationRecord, Applications, AssetRecord, Collection, DeploymentRecord,
-    Documents, EnvironmentRecord, Resource, StateReader, SubscriptionRecord, level, query,
+    ApiId, ApiRecord, ApplicationRecord, Applications, AssetRecord, Collection, DeploymentRecord,
+    Documents, EnvironmentId, EnvironmentRecord, Resource, StateReader, SubscriptionRecord, level,
+    query,
 };
 
 use super::AdminError;
@@ -36,7 +37,7 @@ pub fn existing<T>(found: Result<T, AdminError>) -> Result<Option<T>, AdminError
 /// Looks up the environment of a request.
 pub fn environment(
     state: &dyn StateReader,
-    id: &str,
+    id: &EnvironmentId,
 ) -> Result<Resource<EnvironmentRecord>, AdminError> {
     query::environment(state, id)?.ok_or_else(|| AdminError::not_found("environment", id))
 }
@@ -44,11 +45,11 @@ pub fn environment(
 /// Looks up an API by ID, then by name.
 pub fn api(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     api: &str,
 ) -> Result<Resource<ApiRecord>, AdminError> {
     check("API", api)?;
-    if let Some(found) = query::api(state, environment, api)? {
+    if let Some(found) = query::api(state, environment, &api.into())? {
         return Ok(found);
     }
     query::api_by_name(state, environment, api)?.ok_or_else(|| AdminError::not_found("API", api))
@@ -60,8 +61,8 @@ pub fn api(
 /// all drafts, so call it once per request.
 pub fn apis_by_cross_id(
     state: &dyn StateReader,
-    environment: &str,
-) -> Result<BTreeMap<String, String>, AdminError> {
+    environment: &EnvironmentId,
+) -> Result<BTreeMap<String, ApiId>, AdminError> {
     let mut ids = BTreeMap::new();
     paging::for_each(
         |after| query::apis(state, environment, after, APIS_PAGE),
@@ -93,11 +94,11 @@ pub fn cross_id(api: &ApiRecord) -> Option<String> {
 /// Looks up a subscription by ID.
 pub fn subscription(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     id: &str,
 ) -> Result<Resource<SubscriptionRecord>, AdminError> {
     check("subscription", id)?;
-    query::subscription(state, environment, id)?
+    query::subscription(state, environment, &id.into())?
         .ok_or_else(|| AdminError::not_found("subscription", id))
 }
 
@@ -110,8 +111,8 @@ pub fn document(record: &ApiRecord) -> Result<Value, AdminError> {
 /// Returns the deployed object of an API; `None` if it was never deployed.
 pub fn live_object(
     state: &dyn StateReader,
-    environment: &str,
-    api_id: &str,
+    environment: &EnvironmentId,
+    api_id: &ApiId,
 ) -> Result<Option<ApiObject<Value>>, AdminError> {
     match query::live(state, environment, "api", api_id)? {
         Some(live) => object(state, &live.value.object_hash).map(Some),
@@ -122,8 +123,8 @@ pub fn live_object(
 /// Returns the object of an API's newest deployment. During a rollout that is not the live one.
 pub fn newest_object(
     state: &dyn StateReader,
-    environment: &str,
-    api_id: &str,
+    environment: &EnvironmentId,
+    api_id: &ApiId,
 ) -> Result<Option<ApiObject<Value>>, AdminError> {
     match query::live(state, environment, query::CANDIDATE_KIND, api_id)? {
         Some(candidate) => object(state, &candidate.value.object_hash).map(Some),
@@ -134,7 +135,7 @@ pub fn newest_object(
 /// Looks up one deployment of an API.
 pub fn deployment(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     api: &ApiRecord,
     number: u64,
 ) -> Result<DeploymentRecord, AdminError> {
@@ -155,7 +156,7 @@ pub fn object(state: &dyn StateReader, hash: &[u8]) -> Result<ApiObject<Value>, 
 /// Looks up an application by ID, then by name.
 pub fn application(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     name: &str,
 ) -> Result<Resource<ApplicationRecord>, AdminError> {
     in_collection(
@@ -170,7 +171,7 @@ pub fn application(
 /// Looks up an asset by ID, then by alias, then by name.
 pub fn asset(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     kind: AssetKind,
     name: &str,
 ) -> Result<Resource<AssetRecord>, AdminError> {
@@ -186,7 +187,7 @@ pub fn asset(
 /// Looks up a resource by ID, then by secondary key if `by_key` is set, then by name.
 pub fn in_collection<C: Collection>(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     (kind, collection): (Kind, C),
     name: &str,
     by_key: bool,
@@ -214,7 +215,7 @@ pub fn documents(kind: Kind) -> Documents<'static> {
 /// Finds a key by ID or value, and returns its subscription and key ID.
 pub fn find_key(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     key: &str,
 ) -> Result<(Resource<SubscriptionRecord>, String), AdminError> {
     // Never echoed: it may be a key.
@@ -249,7 +250,7 @@ mod tests {
 
     fn draft(id: &str, document: &Value) -> ApiRecord {
         ApiRecord {
-            id: id.to_owned(),
+            id: id.into(),
             name: format!("name of {id}"),
             document: document.to_string().into(),
             ..ApiRecord::default()
@@ -260,7 +261,7 @@ mod tests {
     fn finds_cross_ids_of_all_drafts() {
         let environment = "DEFAULT".to_owned();
         let created = PutEnvironment {
-            id: environment.clone(),
+            id: environment.clone().into(),
             api_key_pepper: vec![1; 32].into(),
         };
         let drafts = [
@@ -271,7 +272,7 @@ mod tests {
             draft("e", &json!({"crossId": "own", "plans": []})),
         ];
         let puts = drafts.map(|record| PutApi {
-            environment: environment.clone(),
+            environment: environment.clone().into(),
             record,
         });
         let mut ops = vec![Op::from(created)];
@@ -282,7 +283,7 @@ mod tests {
         };
         let mut state = MemoryState::new();
         state.commit(apply(&state, 1, &txn).unwrap().writes);
-        let found = apis_by_cross_id(&state, &environment).unwrap();
+        let found = apis_by_cross_id(&state, &EnvironmentId::from(&environment)).unwrap();
         let expected = [("own", "e"), ("shared", "a")];
         let found = found
             .iter()

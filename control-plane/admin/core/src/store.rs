@@ -508,7 +508,7 @@ fn attempt_outcome(reply: Reply) -> Result<AttemptOutcome, AdminError> {
             environment,
             id,
             ..
-        } => Ok(AttemptOutcome::Conflict((kind, environment, id))),
+        } => Ok(AttemptOutcome::Conflict((kind, environment.into(), id))),
     }
 }
 

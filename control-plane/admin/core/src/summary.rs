@@ -5,7 +5,7 @@
 use serde::Deserialize;
 use serde_json::Value;
 use tidegate_model::document::entry_key;
-use tidegate_state::ApiRecord;
+use tidegate_state::{ApiRecord, PlanId};
 
 use crate::{
     AdminError,
@@ -39,7 +39,7 @@ pub enum Lifecycle {
 /// A plan without its flows.
 #[derive(Debug)]
 pub struct PlanSummary {
-    pub id: String,
+    pub id: PlanId,
     pub name: String,
     /// Its key in the `plans` of a manifest.
     pub key: Option<String>,
@@ -105,8 +105,8 @@ impl DraftSummary {
 
     /// Returns the name of the plan with this ID.
     #[must_use]
-    pub fn plan_name(&self, id: &str) -> Option<&str> {
-        let plan = self.plans.iter().find(|plan| plan.id == id)?;
+    pub fn plan_name(&self, id: &PlanId) -> Option<&str> {
+        let plan = self.plans.iter().find(|plan| plan.id == *id)?;
         Some(&plan.name)
     }
 }
@@ -115,7 +115,7 @@ impl PlanSummary {
     fn of(plan: &Value) -> Self {
         let security = text(&plan["security"], "type").unwrap_or_default();
         Self {
-            id: owned(&plan["id"]),
+            id: owned(&plan["id"]).into(),
             name: owned(&plan["name"]),
             key: entry_key(plan),
             description: owned(&plan["description"]),

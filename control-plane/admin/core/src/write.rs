@@ -3,7 +3,7 @@
 use bytes::Bytes;
 use tidegate_control_distribution::rollouts::Change;
 use tidegate_model::{Kind, Notice};
-use tidegate_state::{Op, Precondition, ResourceKind};
+use tidegate_state::{EnvironmentId, Op, Precondition, ResourceKind};
 
 /// The operations of a write and the revisions that they depend on.
 #[derive(Debug, Default)]
@@ -26,7 +26,7 @@ impl PreparedWrite {
     pub fn require_revision(
         &mut self,
         kind: ResourceKind,
-        environment: &str,
+        environment: &EnvironmentId,
         id: &str,
         revision: u64,
     ) {

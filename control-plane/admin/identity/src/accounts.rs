@@ -10,8 +10,8 @@ use tidegate_model::{
 };
 use tidegate_proto::admin::{v1 as proto, v1::UpdateUserRequest};
 use tidegate_state::{
-    Collection as _, DocumentRecord, Op, Resource, StateReader, TokenRecord, level,
-    op::DeleteToken, query,
+    Collection as _, DocumentRecord, EnvironmentId, Op, Resource, StateReader, TokenRecord, UserId,
+    level, op::DeleteToken, query,
 };
 
 use crate::members;
@@ -23,7 +23,7 @@ const EMAIL_CHARS_MAX: usize = 254;
 const LINK_CHARS_MAX: usize = 255;
 
 /// Validates the name of a new user, and returns it in lower case.
-pub(crate) fn user_name(requested: &str) -> Result<String, Violation> {
+pub(crate) fn user_name(requested: &str) -> Result<UserId, Violation> {
     let name = requested.to_lowercase();
     check_access_name("name", &name, MEMBER_NAME_BYTES_MAX)?;
     match name.starts_with("group:") {
@@ -32,7 +32,7 @@ pub(crate) fn user_name(requested: &str) -> Result<String, Violation> {
             name,
             "a name that does not begin with \"group:\"",
         )),
-        false => Ok(name),
+        false => Ok(name.into()),
     }
 }
 
@@ -54,7 +54,8 @@ pub(crate) fn check_profile(user: &User) -> Result<(), AdminError> {
 /// Looks up a user by name, in any letter case.
 pub(crate) fn find(state: &dyn StateReader, name: &str) -> Result<Resource<User>, AdminError> {
     lookup::check("user", name)?;
-    User::get(state, &name.to_lowercase())?.ok_or_else(|| AdminError::not_found("user", name))
+    User::get(state, &UserId::from(&name.to_lowercase()))?
+        .ok_or_else(|| AdminError::not_found("user", name))
 }
 
 /// Returns a write that stores a user who is at `revision`; 0 for a new one.
@@ -65,8 +66,8 @@ pub(crate) fn put(
 ) -> Result<PreparedWrite, AdminError> {
     check_level(state, "a user", level::USERS)?;
     Ok(PreparedWrite {
-        preconditions: vec![USERS.precondition("", &user.name, revision)],
-        ops: vec![USERS.put_op("", user.record())],
+        preconditions: vec![USERS.precondition(EnvironmentId::NONE, &user.name, revision)],
+        ops: vec![USERS.put_op(EnvironmentId::NONE, user.record())],
         ..PreparedWrite::default()
     })
 }
@@ -131,7 +132,7 @@ pub(super) fn replace(
             memberships
                 .iter()
                 .filter(|one| one.is_mapped)
-                .map(|one| MEMBERSHIPS.delete_op("", &one.id())),
+                .map(|one| MEMBERSHIPS.delete_op(EnvironmentId::NONE, &one.id())),
         );
     }
     Ok(write)
@@ -167,7 +168,7 @@ fn check_link(state: &dyn StateReader, user: &User) -> Result<(), AdminError> {
 /// it `revokes` as well.
 pub(super) fn set_password(
     state: &dyn StateReader,
-    name: &str,
+    name: &UserId,
     hash: &str,
     kept_token: &str,
     revokes: bool,
@@ -190,9 +191,9 @@ pub(super) fn delete(state: &dyn StateReader, name: &str) -> Result<PreparedWrit
     let name = &stored.value.name;
     members::require_no_ownership(state, &Member::User(name.clone()))?;
     let mut ops = delete_tokens(state, name, |_| true)?;
-    ops.push(USERS.delete_op("", name));
+    ops.push(USERS.delete_op(EnvironmentId::NONE, name));
     Ok(PreparedWrite {
-        preconditions: vec![USERS.precondition("", name, stored.revision)],
+        preconditions: vec![USERS.precondition(EnvironmentId::NONE, name, stored.revision)],
         ops,
         ..PreparedWrite::default()
     })
@@ -204,14 +205,14 @@ fn put_password(name: &str, hash: &str) -> Op {
         name: name.to_owned(),
         keys: Vec::new(),
         document: hash.to_owned().into(),
-        owners: vec![USERS.resource_key("", name)],
+        owners: vec![USERS.resource_key(EnvironmentId::NONE, name)],
     };
-    PASSWORDS.put_op("", record)
+    PASSWORDS.put_op(EnvironmentId::NONE, record)
 }
 
 pub(super) fn delete_tokens(
     state: &dyn StateReader,
-    name: &str,
+    name: &UserId,
     is_deleted: impl Fn(&TokenRecord) -> bool,
 ) -> Result<Vec<Op>, AdminError> {
     let tokens = query::tokens_of_user(state, name)?

@@ -7,7 +7,9 @@ use tidegate_control_access::{
 use tidegate_control_admin_core::{AdminError, PendingWrite, PreparedWrite, WriteRule, paging};
 use tidegate_control_auth::Role;
 use tidegate_model::access::ADMIN;
-use tidegate_state::{Collection as _, Op, Precondition, ResourceKind, StateReader, query};
+use tidegate_state::{
+    Collection as _, EnvironmentId, Op, Precondition, ResourceKind, StateReader, UserId, query,
+};
 
 /// The write rule that keeps an administrator.
 pub struct LastAdministrator;
@@ -47,7 +49,12 @@ fn keep_administrator(
     let message =
         "this is the last administrator; give the role ADMIN to another user with a password first";
     let token = token.ok_or_else(|| AdminError::precondition("LAST_ADMIN", message))?;
-    write.require_revision(ResourceKind::Token, "", &token.value.id, token.revision);
+    write.require_revision(
+        ResourceKind::Token,
+        EnvironmentId::NONE,
+        &token.value.id,
+        token.revision,
+    );
     Ok(())
 }
 
@@ -55,7 +62,7 @@ fn keep_administrator(
 pub(crate) fn rely_on_admin_user(
     state: &dyn StateReader,
     write: &mut PreparedWrite,
-    except: &[String],
+    except: &[UserId],
 ) -> Result<bool, AdminError> {
     for membership in Membership::all_in(state, &Target::Organization)? {
         if let Member::User(user) = &membership.member
@@ -70,13 +77,13 @@ pub(crate) fn rely_on_admin_user(
 }
 
 /// Returns the user who is no administrator after `op`, whether or not they were one.
-fn demoted_user(state: &dyn StateReader, op: &Op) -> Result<Option<String>, AdminError> {
+fn demoted_user(state: &dyn StateReader, op: &Op) -> Result<Option<UserId>, AdminError> {
     let membership: Membership = match op {
-        Op::DeleteDocument(op) if op.kind == USERS.kind => return Ok(Some(op.id.clone())),
+        Op::DeleteDocument(op) if op.kind == USERS.kind => return Ok(Some(op.id.as_str().into())),
         Op::PutDocument(op) if op.kind == USERS.kind => {
             return Ok(decode::<User>(&op.record)?
                 .disabled
-                .then(|| op.record.id.clone()));
+                .then(|| op.record.id.as_str().into()));
         }
         Op::PutDocument(op) if op.kind == MEMBERSHIPS.kind => {
             match decode::<Membership>(&op.record)? {
@@ -85,7 +92,7 @@ fn demoted_user(state: &dyn StateReader, op: &Op) -> Result<Option<String>, Admi
             }
         }
         Op::DeleteDocument(op) if op.kind == MEMBERSHIPS.kind => {
-            match MEMBERSHIPS.get(state, "", &op.id)? {
+            match MEMBERSHIPS.get(state, EnvironmentId::NONE, &op.id)? {
                 Some(before) => decode(&before.value)?,
                 None => return Ok(None),
             }
@@ -101,19 +108,19 @@ fn demoted_user(state: &dyn StateReader, op: &Op) -> Result<Option<String>, Admi
 /// Returns the preconditions under which a user stays an administrator; `None` if they are none.
 fn as_administrator(
     state: &dyn StateReader,
-    name: &str,
+    name: &UserId,
 ) -> Result<Option<[Precondition; 2]>, AdminError> {
-    let membership = Membership::get(state, &Target::Organization, &Member::User(name.to_owned()))?;
+    let membership = Membership::get(state, &Target::Organization, &Member::User(name.clone()))?;
     let (Some((membership, revision)), Some(user)) = (membership, User::get(state, name)?) else {
         return Ok(None);
     };
     let is_administrator = membership.roles.contains(ADMIN)
         && !user.value.disabled
-        && PASSWORDS.get(state, "", name)?.is_some();
+        && PASSWORDS.get(state, EnvironmentId::NONE, name)?.is_some();
     Ok(is_administrator.then(|| {
         [
-            MEMBERSHIPS.precondition("", &membership.id(), revision),
-            USERS.precondition("", name, user.revision),
+            MEMBERSHIPS.precondition(EnvironmentId::NONE, &membership.id(), revision),
+            USERS.precondition(EnvironmentId::NONE, name, user.revision),
         ]
     }))
 }

@@ -5,7 +5,7 @@ use tidegate_model::{
     access::{Action, Permission},
     alert::{Alert, Condition},
 };
-use tidegate_state::ReadError;
+use tidegate_state::{EnvironmentId, ReadError};
 
 pub(crate) const PERMISSION: Permission = Permission::Alert;
 
@@ -48,7 +48,7 @@ impl Need {
     pub(crate) fn require(
         self,
         principal: &Principal<'_>,
-        environment: &str,
+        environment: &EnvironmentId,
         alert: &Alert,
     ) -> Result<(), AccessError> {
         let rights = principal.rights(&Target::in_environment(environment))?;
@@ -56,7 +56,7 @@ impl Need {
             (Some(name), api) if api.is_none() || rights.allows(name, self.action) => {
                 return rights.require(name, self.action);
             }
-            (_, Some(api)) => Target::api(environment, api),
+            (_, Some(api)) => Target::api(environment, &api.into()),
             (_, None) => Target::AllApis(environment.to_owned()),
         };
         principal.require(&target, self.in_api, self.action)
@@ -65,7 +65,7 @@ impl Need {
     pub(crate) fn is_met(
         self,
         principal: &Principal<'_>,
-        environment: &str,
+        environment: &EnvironmentId,
         alert: &Alert,
     ) -> Result<bool, ReadError> {
         match self.require(principal, environment, alert) {
@@ -82,7 +82,7 @@ pub(super) fn data_permission(alert: &Alert) -> Permission {
 
 pub(crate) fn may_read(
     principal: &Principal<'_>,
-    environment: &str,
+    environment: &EnvironmentId,
     alert: &Alert,
 ) -> Result<bool, ReadError> {
     Need::alert(Action::Read).is_met(principal, environment, alert)
@@ -91,7 +91,7 @@ pub(crate) fn may_read(
 /// Returns whether the caller may see the status and the history.
 pub(super) fn sees_results(
     principal: &Principal<'_>,
-    environment: &str,
+    environment: &EnvironmentId,
     alert: &Alert,
 ) -> Result<bool, ReadError> {
     Ok(may_read(principal, environment, alert)?

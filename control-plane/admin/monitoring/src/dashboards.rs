@@ -14,7 +14,7 @@ use tidegate_model::{
     dashboard::{DASHBOARD, Dashboard},
     document::PlainKind,
 };
-use tidegate_state::{DocumentRecord, StateReader, level};
+use tidegate_state::{DocumentRecord, EnvironmentId, StateReader, level};
 
 /// Dashboards per environment.
 const DASHBOARDS_MAX: usize = 200;
@@ -36,7 +36,7 @@ impl PlainHooks for Dashboards {
         &self,
         state: &dyn StateReader,
         _decision: &mut PreparedWrite,
-        environment: &str,
+        environment: &EnvironmentId,
         before: Option<&DocumentRecord>,
         record: &DocumentRecord,
     ) -> Result<(), AdminError> {

@@ -6,7 +6,7 @@ use tidegate_control_admin_apis::deployments::Named;
 use tidegate_control_admin_core::{AdminError, paging};
 use tidegate_control_admin_subscriptions::webhooks::WebhookStatus;
 use tidegate_control_distribution::rollouts::{ASSET_ROLLOUTS, ROLLOUTS, Rollout, Status};
-use tidegate_state::{Collection as _, StateReader, query};
+use tidegate_state::{Collection as _, EnvironmentId, StateReader, query};
 
 use crate::alerts;
 
@@ -59,7 +59,7 @@ impl States {
                     .as_str_name()
                     .trim_start_matches("ALERT_STATE_");
                 states.alerts.push(vec![
-                    ("environment", environment.clone()),
+                    ("environment", environment.to_string()),
                     ("alert", alert.name),
                     ("level", alert.severity.to_lowercase()),
                     ("muted", (alert.muted_until_ms > 0).to_string()),
@@ -73,7 +73,7 @@ impl States {
     fn add_rollouts(
         &mut self,
         state: &dyn StateReader,
-        environment: &str,
+        environment: &EnvironmentId,
         now_ms: u64,
     ) -> Result<(), AdminError> {
         let mut all = Vec::new();
@@ -101,7 +101,7 @@ impl States {
                 Status::RolledBack { .. } => "rolled_back",
             };
             self.rollouts.push(vec![
-                ("environment", environment.to_owned()),
+                ("environment", environment.to_string()),
                 ("kind", subject.kind().to_owned()),
                 ("name", Named::read(state, environment, subject)?.name),
                 ("state", name.to_owned()),

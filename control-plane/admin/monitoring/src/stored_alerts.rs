@@ -8,7 +8,8 @@ use tidegate_model::{
     alert::{ALERT, Alert},
 };
 use tidegate_state::{
-    Collection as _, DocumentRecord, Documents, Op, ReadError, StateReader, Table, level,
+    Collection as _, DocumentRecord, Documents, EnvironmentId, Op, ReadError, StateReader, Table,
+    level,
 };
 
 use crate::alert_rights;
@@ -131,7 +132,7 @@ pub fn read_alert(record: &DocumentRecord) -> Result<Alert, ReadError> {
 /// Returns the alerts of an environment, ordered by ID.
 pub(super) fn read_all(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
 ) -> Result<Vec<StoredAlert>, AdminError> {
     let mut records = Vec::new();
     paging::for_each(
@@ -159,7 +160,7 @@ pub(super) fn read_all(
 /// Returns the history of an alert, oldest first.
 pub(super) fn read_history(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     id: &str,
 ) -> Result<Vec<HistoryEntry>, ReadError> {
     let stored = HISTORIES.get(state, environment, id)?;
@@ -169,7 +170,7 @@ pub(super) fn read_history(
 /// Returns the operation that stores the status, the history or the mute of the alert `id`.
 pub(super) fn put_op(
     collection: Documents<'_>,
-    environment: &str,
+    environment: &EnvironmentId,
     id: &str,
     document: &impl Serialize,
 ) -> Op {
@@ -187,7 +188,7 @@ pub(super) fn put_op(
 /// concurrently keeps the ID, and skips it.
 pub(crate) fn reject_named_notifier(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     notifier: &DocumentRecord,
 ) -> Result<(), AdminError> {
     let alerts = read_all(state, environment)?;

@@ -15,7 +15,7 @@ use tidegate_model::{
     category::{CATEGORIES_MAX, CATEGORY},
     document::PlainKind,
 };
-use tidegate_state::{Collection as _, DocumentRecord, ReadError, StateReader};
+use tidegate_state::{Collection as _, DocumentRecord, EnvironmentId, ReadError, StateReader};
 
 use crate::media;
 
@@ -51,7 +51,7 @@ impl PlainHooks for Categories {
         &self,
         state: &dyn StateReader,
         write: &mut PreparedWrite,
-        environment: &str,
+        environment: &EnvironmentId,
         before: Option<&DocumentRecord>,
         record: &DocumentRecord,
     ) -> Result<(), AdminError> {
@@ -93,7 +93,11 @@ impl PlainHooks for Categories {
 }
 
 /// Returns `key`, with a number if it is taken. Different names, such as `C` and `C++`, can give the same key.
-fn free_key(state: &dyn StateReader, environment: &str, key: &str) -> Result<String, ReadError> {
+fn free_key(
+    state: &dyn StateReader,
+    environment: &EnvironmentId,
+    key: &str,
+) -> Result<String, ReadError> {
     let stem = key.get(..NUMBERED_KEY_BYTES_MAX).unwrap_or(key);
     let (mut free, mut number) = (key.to_owned(), 1);
     while CATEGORIES.by_key(state, environment, &free)?.is_some() {
@@ -104,7 +108,10 @@ fn free_key(state: &dyn StateReader, environment: &str, key: &str) -> Result<Str
 }
 
 /// Returns the categories of an environment by their order, and then by name.
-pub(crate) fn all(state: &dyn StateReader, environment: &str) -> Result<Vec<Category>, AdminError> {
+pub(crate) fn all(
+    state: &dyn StateReader,
+    environment: &EnvironmentId,
+) -> Result<Vec<Category>, AdminError> {
     let mut found = Vec::new();
     paging::for_each(
         |after| CATEGORIES.list(state, environment, after, CATEGORIES_MAX),

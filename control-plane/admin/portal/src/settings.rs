@@ -15,7 +15,7 @@ use tidegate_model::{
     document::PlainKind,
     portal::{Gateway, PORTAL, PORTAL_NAME, Portal},
 };
-use tidegate_state::{Collection as _, DocumentRecord, StateReader, level};
+use tidegate_state::{Collection as _, DocumentRecord, EnvironmentId, StateReader, level};
 
 use crate::media;
 
@@ -49,7 +49,7 @@ impl PlainHooks for Portals {
         &self,
         state: &dyn StateReader,
         write: &mut PreparedWrite,
-        environment: &str,
+        environment: &EnvironmentId,
         before: Option<&DocumentRecord>,
         record: &DocumentRecord,
     ) -> Result<(), AdminError> {
@@ -72,7 +72,7 @@ impl PlainHooks for Portals {
 /// Returns the settings of an environment's portal, with `gateways` unless it lists its own.
 pub(super) fn settings(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     gateways: &[Gateway],
 ) -> Result<Portal, AdminError> {
     lookup::environment(state, environment)?;

@@ -8,7 +8,7 @@ use tidegate_control_admin_core::{AdminError, Call, Store, entitlement::Entitlem
 use tidegate_control_distribution::edges::{EdgeDirectory, QueryError};
 use tidegate_model::api::KAFKA;
 use tidegate_proto::sync::v1::{BrokerAsk, answer, ask, broker_ask};
-use tidegate_state::{StateReader, level, query};
+use tidegate_state::{ApiId, EnvironmentId, StateReader, level, query};
 use tidegate_sync::limits::POSITION_BYTES_MAX;
 use tokio::time::{Instant, timeout_at};
 
@@ -30,8 +30,8 @@ impl BrokerApi {
     /// Returns `None` unless the API is deployed with an endpoint of one of these types.
     pub(crate) fn read(
         state: &dyn StateReader,
-        environment: &str,
-        id: &str,
+        environment: &EnvironmentId,
+        id: &ApiId,
         kinds: &[&str],
     ) -> Result<Option<Self>, AdminError> {
         let Some(object) = lookup::live_object(state, environment, id)? else {
@@ -51,7 +51,7 @@ impl BrokerApi {
             .any(|group| kinds.iter().any(|kind| group["type"] == *kind));
         let live = query::live(state, environment, "api", id)?.filter(|_| has_kind);
         Ok(live.map(|live| Self {
-            id: id.to_owned(),
+            id: id.to_string(),
             has_tenants,
             entitlement: Entitlement::new(environment, live.value),
         }))
@@ -112,8 +112,10 @@ impl BrokerApi {
 pub(crate) async fn end_position(
     (store, edges): (&Store, &EdgeDirectory),
     call: &Call,
-    environment: &str,
-    find_api: impl FnOnce(&dyn StateReader, &str) -> Result<Option<String>, AdminError> + Send + 'static,
+    environment: &EnvironmentId,
+    find_api: impl FnOnce(&dyn StateReader, &EnvironmentId) -> Result<Option<ApiId>, AdminError>
+    + Send
+    + 'static,
 ) -> String {
     let environment = environment.to_owned();
     let read = move |state: &dyn StateReader| {

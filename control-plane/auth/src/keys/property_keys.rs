@@ -9,6 +9,7 @@ use std::{collections::HashMap, fmt, sync::Arc};
 
 use parking_lot::Mutex;
 use tidegate_sealing::{KEY_BYTES, SealingKey};
+use tidegate_state::EnvironmentId;
 use tidegate_view::{SignError, Signer};
 
 use super::KeyError;
@@ -22,7 +23,7 @@ const CACHED_MAX: usize = 1024;
 pub struct PropertyKeys {
     signer: Arc<dyn Signer>,
     /// Cached, because thousands of edges may reconnect at once and a signature is slow.
-    cache: Arc<Mutex<HashMap<String, [u8; KEY_BYTES]>>>,
+    cache: Arc<Mutex<HashMap<EnvironmentId, [u8; KEY_BYTES]>>>,
 }
 
 impl fmt::Debug for PropertyKeys {
@@ -43,7 +44,7 @@ impl PropertyKeys {
     ///
     /// # Errors
     /// Fails if the cluster key cannot sign.
-    pub fn secret(&self, environment: &str) -> Result<[u8; KEY_BYTES], SignError> {
+    pub fn secret(&self, environment: &EnvironmentId) -> Result<[u8; KEY_BYTES], SignError> {
         if let Some(cache) = self.cache.lock().get(environment) {
             return Ok(*cache);
         }
@@ -51,7 +52,7 @@ impl PropertyKeys {
         let secret = blake3::derive_key("tidegate 2026 key of properties", &signature);
         let mut cache = self.cache.lock();
         if cache.len() < CACHED_MAX {
-            cache.insert(environment.to_owned(), secret);
+            cache.insert(environment.clone(), secret);
         }
         Ok(secret)
     }
@@ -60,7 +61,7 @@ impl PropertyKeys {
     ///
     /// # Errors
     /// Fails if the cluster key cannot sign.
-    pub fn key(&self, environment: &str) -> Result<SealingKey, KeyError> {
+    pub fn key(&self, environment: &EnvironmentId) -> Result<SealingKey, KeyError> {
         SealingKey::new(&self.secret(environment)?).ok_or(KeyError::Malformed)
     }
 
@@ -69,7 +70,11 @@ impl PropertyKeys {
     ///
     /// # Errors
     /// Fails if the cluster key cannot sign.
-    pub fn digest(&self, environment: &str, content: &[u8]) -> Result<[u8; 32], SignError> {
+    pub fn digest(
+        &self,
+        environment: &EnvironmentId,
+        content: &[u8],
+    ) -> Result<[u8; 32], SignError> {
         Ok(*blake3::keyed_hash(&self.secret(environment)?, content).as_bytes())
     }
 }
@@ -104,9 +109,9 @@ mod tests {
         let signer = FileSigner::from_pkcs8(&FileSigner::generate().unwrap()).unwrap();
         let signer = Arc::new(CompiledLimit(signer, AtomicUsize::new(0)));
         let keys = PropertyKeys::new(Arc::clone(&signer) as Arc<dyn Signer>);
-        let first = keys.secret("DEFAULT").unwrap();
+        let first = keys.secret(&"DEFAULT".into()).unwrap();
         for _ in 0..10 {
-            assert_eq!(keys.clone().secret("DEFAULT").unwrap(), first);
+            assert_eq!(keys.clone().secret(&"DEFAULT".into()).unwrap(), first);
         }
         assert_eq!(signer.1.load(Ordering::Relaxed), 1);
     }
@@ -115,11 +120,11 @@ mod tests {
     fn key_depends_on_cluster_key_and_environment() {
         let pkcs8 = FileSigner::generate().unwrap();
         let node = || PropertyKeys::new(Arc::new(FileSigner::from_pkcs8(&pkcs8).unwrap()));
-        let secret = node().secret("DEFAULT").unwrap();
-        assert_eq!(node().secret("DEFAULT").unwrap(), secret);
-        assert_ne!(node().secret("other").unwrap(), secret);
+        let secret = node().secret(&"DEFAULT".into()).unwrap();
+        assert_eq!(node().secret(&"DEFAULT".into()).unwrap(), secret);
+        assert_ne!(node().secret(&"other".into()).unwrap(), secret);
         let other = FileSigner::generate().unwrap();
         let other = PropertyKeys::new(Arc::new(FileSigner::from_pkcs8(&other).unwrap()));
-        assert_ne!(other.secret("DEFAULT").unwrap(), secret);
+        assert_ne!(other.secret(&"DEFAULT".into()).unwrap(), secret);
     }
 }

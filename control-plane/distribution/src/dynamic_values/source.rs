@@ -10,7 +10,8 @@ use tidegate_model::{
     asset::{DictionarySource, DynamicValueSource},
 };
 use tidegate_state::{
-    AssetKind as StoredKind, Collection as _, DynamicValuesRecord, ReadError, StateReader, query,
+    AssetKind as StoredKind, Collection as _, DynamicValuesRecord, EnvironmentId, ReadError,
+    StateReader, query,
 };
 
 use super::scheduler::LastEntries;
@@ -21,7 +22,7 @@ const PAGE: usize = 500;
 /// The resource that a feed belongs to.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub(super) struct ValueOwner {
-    pub environment: String,
+    pub environment: EnvironmentId,
     /// A dictionary, or the properties of an API.
     pub kind: ObjectKind,
     pub id: String,
@@ -109,7 +110,7 @@ pub(super) fn read_all(state: &dyn StateReader) -> Result<Vec<(ValueOwner, Sourc
 
 fn read_environment(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     sources: &mut Vec<(ValueOwner, Source)>,
 ) -> Result<(), ReadError> {
     let mut after: Option<String> = None;
@@ -178,7 +179,7 @@ fn read_one(state: &dyn StateReader, owner: &ValueOwner) -> Result<Option<Source
 /// Returns the feed and key of a deployed dictionary.
 fn of_dictionary(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     id: &str,
 ) -> Result<Option<(DynamicValueSource, String)>, ReadError> {
     let kind = StoredKind::Dictionary;
@@ -209,7 +210,7 @@ fn of_dictionary(
 /// Returns the feed of a deployed API.
 fn of_api(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     id: &str,
 ) -> Result<Option<DynamicValueSource>, ReadError> {
     let Some(live) = query::live(state, environment, ObjectKind::Api.as_str(), id)? else {

@@ -21,7 +21,7 @@ use super::{
 
 fn owner() -> ValueOwner {
     ValueOwner {
-        environment: "DEFAULT".to_owned(),
+        environment: "DEFAULT".into(),
         kind: ObjectKind::Dictionary,
         id: "routing".to_owned(),
     }

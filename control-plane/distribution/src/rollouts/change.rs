@@ -6,7 +6,8 @@ use prost::Message as _;
 use serde::Deserialize;
 use tidegate_model::ObjectKind;
 use tidegate_state::{
-    Op, Precondition, ReadError, Resource, RolloutSubject, StateReader, Table,
+    ApiId, EnvironmentId, Op, Precondition, ReadError, Resource, RolloutSubject, StateReader,
+    Table,
     op::{EndRollout, PutWaves},
     query,
 };
@@ -28,7 +29,7 @@ impl Change {
     /// Fails if the state cannot be read.
     pub fn new(
         state: &dyn StateReader,
-        environment: &str,
+        environment: &EnvironmentId,
         subject: &RolloutSubject,
         stored: &Resource<Rollout>,
         next: &Rollout,
@@ -46,7 +47,7 @@ impl Change {
                 number: next.deployment,
                 withdrawn_reason: next.status.reason().to_owned(),
                 groups: match subject.asset {
-                    None => groups_of(state, environment, remaining, api_id)?,
+                    None => groups_of(state, environment, remaining, &api_id.into())?,
                     Some(_) => Vec::new(),
                 },
                 asset_kind,
@@ -70,9 +71,9 @@ impl Change {
 /// Returns the IDs of the shared policy groups that one version of an API runs.
 fn groups_of(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     kind: &str,
-    api_id: &str,
+    api_id: &ApiId,
 ) -> Result<Vec<String>, ReadError> {
     #[derive(Deserialize)]
     struct Object {

@@ -6,7 +6,8 @@ use serde::{Deserialize, Serialize};
 use tidegate_model::Kind;
 use tidegate_proto::analytics::v1::Measures;
 use tidegate_state::{
-    Collection as _, Documents, Op, ReadError, RolloutSubject, StateReader, Table, level,
+    Collection as _, Documents, EnvironmentId, Op, ReadError, RolloutSubject, StateReader, Table,
+    level,
 };
 use tidegate_wire::analytics::measures;
 
@@ -88,7 +89,7 @@ impl Figures {
     /// When the state cannot be read.
     pub fn read(
         state: &dyn StateReader,
-        environment: &str,
+        environment: &EnvironmentId,
         subject: &RolloutSubject,
         rollout: &Rollout,
     ) -> Result<Self, ReadError> {
@@ -106,7 +107,7 @@ impl Figures {
     }
 
     /// Returns the operation that stores them.
-    pub fn put_op(&self, environment: &str, subject: &RolloutSubject) -> Op {
+    pub fn put_op(&self, environment: &EnvironmentId, subject: &RolloutSubject) -> Op {
         FIGURES.put_op(
             environment,
             owned_document(environment, subject, id(subject), self),

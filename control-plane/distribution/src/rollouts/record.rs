@@ -9,8 +9,8 @@ use tidegate_model::{
 };
 use tidegate_proto::sync::v1::{Wave, Waves};
 use tidegate_state::{
-    Collection as _, DocumentRecord, Documents, Op, Precondition, ReadError, ResourceKind,
-    RolloutSubject, StateReader, Table, key, level,
+    Collection as _, DocumentRecord, Documents, EnvironmentId, Op, Precondition, ReadError,
+    ResourceKind, RolloutSubject, StateReader, Table, key, level,
 };
 
 /// The newest rollout of each API, by the ID of the API, which owns it.
@@ -120,7 +120,7 @@ impl Rollout {
     /// Fails if the state cannot be read.
     pub fn read(
         state: &dyn StateReader,
-        environment: &str,
+        environment: &EnvironmentId,
         subject: &RolloutSubject,
     ) -> Result<Option<tidegate_state::Resource<Self>>, ReadError> {
         let (collection, id) = location(subject);
@@ -147,7 +147,7 @@ impl Rollout {
 
     /// Returns the precondition that the rollout of `subject` is still at `revision`.
     pub fn precondition(
-        environment: &str,
+        environment: &EnvironmentId,
         subject: &RolloutSubject,
         revision: u64,
     ) -> Precondition {
@@ -165,7 +165,7 @@ impl Rollout {
     }
 
     /// Returns the operation that stores it, and changes nothing on edges.
-    pub fn put_op(&self, environment: &str, subject: &RolloutSubject) -> Op {
+    pub fn put_op(&self, environment: &EnvironmentId, subject: &RolloutSubject) -> Op {
         let (collection, id) = location(subject);
         collection.put_op(environment, owned_document(environment, subject, id, self))
     }
@@ -234,7 +234,7 @@ fn location(subject: &RolloutSubject) -> (Documents<'static>, String) {
 
 /// Returns a document that is deleted with `subject`.
 pub(super) fn owned_document(
-    environment: &str,
+    environment: &EnvironmentId,
     subject: &RolloutSubject,
     id: String,
     content: &impl Serialize,

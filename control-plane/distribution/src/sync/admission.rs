@@ -11,7 +11,7 @@ use tidegate_proto::{
     sync::v1::{self as wire, Hello, Reject, Source},
 };
 use tidegate_state::{
-    ReadError, Reply, Txn,
+    EnvironmentId, ReadError, Reply, Txn,
     op::{Op, RegisterView},
     query,
 };
@@ -138,7 +138,7 @@ pub(super) async fn admit(
 ) -> Result<Admitted, AdmissionError> {
     let listed = PeerEdge {
         edge_id: identity.name.clone(),
-        environment: identity.environment.clone(),
+        environment: identity.environment.to_string(),
         region: shorten(&hello.region),
         tags: hello
             .tags
@@ -182,7 +182,8 @@ async fn try_admit(
         ..hello
     };
     let state = parts.consensus.state();
-    let environment = query::environment(&state, &hello.environment)?
+    let environment_id = EnvironmentId::from(&hello.environment);
+    let environment = query::environment(&state, &environment_id)?
         .ok_or_else(|| AdmissionError::UnknownEnvironment(hello.environment.clone()))?;
     // A view that is already registered only has to be built here, as after every restart of this
     // node.
@@ -193,7 +194,7 @@ async fn try_admit(
         }
         let registered = register(
             &parts.consensus,
-            &hello.environment,
+            &environment_id,
             &view_id,
             &selector,
             deadline,
@@ -222,9 +223,7 @@ async fn try_admit(
         newest: first,
         keysets,
         api_key_pepper: environment.value.api_key_pepper,
-        property_key: bytes::Bytes::copy_from_slice(
-            &parts.property_keys.secret(&hello.environment)?,
-        ),
+        property_key: bytes::Bytes::copy_from_slice(&parts.property_keys.secret(&environment_id)?),
         sources: sources(&parts.consensus)?,
         beat_ms: parts.settings.beat_ms,
         seed: stream_id.as_u64_pair().0,
@@ -248,7 +247,9 @@ fn verify_hello(hello: ValidHello, identity: &EdgeIdentity) -> Result<ValidHello
         });
     }
     if hello.environment != identity.environment {
-        return Err(AdmissionError::Environment(identity.environment.clone()));
+        return Err(AdmissionError::Environment(
+            identity.environment.to_string(),
+        ));
     }
     let region = match identity.region.as_str() {
         "" => hello.region,
@@ -279,7 +280,7 @@ pub(super) async fn acquire_transfer_permit(
 
 async fn register(
     consensus: &Consensus,
-    environment: &str,
+    environment: &EnvironmentId,
     view_id: &str,
     selector: &TagSelector,
     deadline: Instant,

@@ -11,8 +11,8 @@ use serde_json::Value;
 use tidegate_consensus::{Consensus, ProposeError};
 use tidegate_model::{ApiObject, ObjectKind};
 use tidegate_state::{
-    DeploymentRecord, Precondition, ReadError, ResourceKind, StateReader, Txn, level,
-    op::PutFallback, query,
+    DeploymentRecord, EnvironmentId, Precondition, ReadError, ResourceKind, StateReader, Txn,
+    level, op::PutFallback, query,
 };
 use tidegate_sync::node::RejectedObject;
 use tidegate_telemetry::clock::now_ms;
@@ -37,7 +37,7 @@ pub(super) enum FallbackError {
 /// Returns false if that is not possible yet, and the edge's next report should be tried.
 pub(super) async fn publish(
     consensus: &Consensus,
-    environment: &str,
+    environment: &EnvironmentId,
     owner: &str,
     rejected: &RejectedObject,
 ) -> Result<bool, FallbackError> {
@@ -59,7 +59,7 @@ pub(super) async fn publish(
 
 fn prepare(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     owner: &str,
     rejected: &RejectedObject,
 ) -> Result<Option<Txn>, FallbackError> {
@@ -122,7 +122,7 @@ fn prepare(
 /// Returns an old deployment of an API, without the plans that the rejected one does not have.
 fn of_api(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     deployment: &DeploymentRecord,
 ) -> Result<Bytes, FallbackError> {
     let live = query::live(

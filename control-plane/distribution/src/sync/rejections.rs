@@ -10,7 +10,7 @@ use std::{
 use tidegate_consensus::Consensus;
 use tidegate_model::{ObjectKind, SECRET_PENDING, SECRET_UNAVAILABLE};
 use tidegate_state::{
-    AssetKind, DeploymentRecord, ReadError, Txn,
+    AssetKind, DeploymentRecord, EnvironmentId, ReadError, Txn,
     op::{Op, RecordRejection},
     query,
 };
@@ -36,7 +36,7 @@ const PROPOSE_TIMEOUT: Duration = Duration::from_secs(10);
 #[derive(Debug)]
 struct Rejection {
     edge_id: Arc<str>,
-    environment: Arc<str>,
+    environment: EnvironmentId,
     /// Key of the deployment history: an API ID, or an asset's owner key.
     owner: String,
     object: RejectedObject,
@@ -70,7 +70,7 @@ pub(super) struct RejectionRecorder {
 #[derive(Debug)]
 pub(super) struct EdgeRejections {
     edge_id: Arc<str>,
-    environment: Arc<str>,
+    environment: EnvironmentId,
     queue: mpsc::Sender<Rejection>,
 }
 
@@ -81,10 +81,14 @@ impl RejectionRecorder {
         Self { queue }
     }
 
-    pub(super) fn for_edge(&self, edge_id: &Arc<str>, environment: &str) -> EdgeRejections {
+    pub(super) fn for_edge(
+        &self,
+        edge_id: &Arc<str>,
+        environment: &EnvironmentId,
+    ) -> EdgeRejections {
         EdgeRejections {
             edge_id: Arc::clone(edge_id),
-            environment: Arc::from(environment),
+            environment: environment.clone(),
             queue: self.queue.clone(),
         }
     }
@@ -111,7 +115,7 @@ impl EdgeRejections {
             let rejection = Rejection {
                 owner,
                 edge_id: Arc::clone(&self.edge_id),
-                environment: Arc::clone(&self.environment),
+                environment: self.environment.clone(),
                 object: object.clone(),
                 is_live: live.object_hash == object.object_hash,
             };
@@ -211,7 +215,7 @@ async fn record(
         actor: format!("edge:{}", rejection.edge_id),
         time_ms: now_ms(),
         ops: vec![Op::from(RecordRejection {
-            environment: rejection.environment.to_string(),
+            environment: rejection.environment.clone(),
             api_id: rejection.owner.clone(),
             number,
             edge_id: rejection.edge_id.to_string(),

@@ -9,6 +9,7 @@ use tidegate_proto::sync::v1::{
     EdgeMessage, NodeMessage, RelayedEdge, RelayedHello, RelayedReply, node_message,
     relayed_edge::Kind, relayed_reply::Kind as Reply,
 };
+use tidegate_state::EnvironmentId;
 use tidegate_sync::node::{Effect, Input, NodeSession, SessionParams};
 use tokio::sync::mpsc;
 
@@ -141,7 +142,8 @@ impl Relay<'_> {
         let (connected, mut incoming) = parts.edges.connect(&admitted.hello, &admitted.view_id);
         connected.set_relay(&self.identity.name);
         let recorder = &self.shared.recorder;
-        let rejections = recorder.for_edge(&edge_id, &admitted.hello.environment);
+        let rejections =
+            recorder.for_edge(&edge_id, &EnvironmentId::from(&admitted.hello.environment));
         // With nothing published, this session sends nothing; it only parses the edge's reports.
         let params = SessionParams {
             newest: None,

@@ -12,6 +12,7 @@ use tidegate_control_auth::EdgeIdentity;
 use tidegate_proto::sync::v1::{
     EdgeMessage, Hello, NodeMessage, SignedKeyset, edge_message, node_message,
 };
+use tidegate_state::EnvironmentId;
 use tidegate_sync::{
     limits::dead_after_ms,
     node::{Delta, Effect, Input, NodeSession},
@@ -174,7 +175,7 @@ impl<'a> Driver<'a> {
         tracing::info!(%edge_id, view_id = admitted.view_id, "edge connected");
         let rejections = shared
             .recorder
-            .for_edge(&edge_id, &admitted.hello.environment);
+            .for_edge(&edge_id, &EnvironmentId::from(&admitted.hello.environment));
         let origin = Instant::now();
         let beat_ms = shared.parts.settings.beat_ms;
         let (session, first) = NodeSession::open(admitted.params, 0);

@@ -125,7 +125,7 @@ mod tests {
     fn view(index: u64) -> TrackedView {
         let record = ViewRecord {
             view_id: "DEFAULT/".to_owned(),
-            environment: "DEFAULT".to_owned(),
+            environment: "DEFAULT".into(),
             ..ViewRecord::default()
         };
         TrackedView::new(&record, index).unwrap()
@@ -135,7 +135,7 @@ mod tests {
         Event {
             revision,
             live: Some(LiveChange {
-                environment: "DEFAULT".to_owned(),
+                environment: "DEFAULT".into(),
                 kind: "api".to_owned(),
                 id: id.to_owned(),
                 object_hash: Some([1; 32]),
@@ -151,7 +151,7 @@ mod tests {
     fn event() -> Event {
         Event {
             revision: 0,
-            environment: "DEFAULT".to_owned(),
+            environment: "DEFAULT".into(),
             kind: ResourceKind::Api,
             id: String::new(),
             name: String::new(),

@@ -26,7 +26,7 @@ pub(super) fn start(
     });
     // Starting and stopping an API change its object too.
     let is_deployment = |leaf: &Leaf| {
-        let newest = query::deployments(state, environment, &leaf.id, None, 1);
+        let newest = query::deployments(state, &environment.into(), &leaf.id, None, 1);
         let mut newest = newest.iter().flat_map(|page| &page.items);
         newest.any(|record| {
             record.revision > previous.position.revision

@@ -10,7 +10,7 @@ use futures::{StreamExt as _, stream};
 use tidegate_consensus::Consensus;
 use tidegate_control_auth::keys::SigningKeys;
 use tidegate_state::{
-    ClusterRecord, Precondition, Reply, Resource, ResourceKind, Txn,
+    ClusterRecord, EnvironmentId, Precondition, Reply, Resource, ResourceKind, Txn,
     op::{Op, PublishView},
     query,
 };
@@ -203,7 +203,7 @@ async fn publish(
         // If the epoch changes meanwhile, the signing key may no longer be valid.
         preconditions: vec![Precondition {
             kind: ResourceKind::Cluster,
-            environment: String::new(),
+            environment: EnvironmentId::default(),
             id: String::new(),
             revision: *revision,
         }],

@@ -10,7 +10,7 @@ use std::{
 };
 
 use tidegate_model::{TagError, TagSelector};
-use tidegate_state::{LiveChange, ReadError, ViewRecord, query};
+use tidegate_state::{EnvironmentId, LiveChange, ReadError, ViewRecord, query};
 use tidegate_sync::{edge::Position, node::PublishedView};
 use tidegate_view::{Hash, SignedManifest, ViewTree};
 
@@ -42,7 +42,7 @@ pub struct Unpublished {
 /// A live object, with the tags that decide which views it is in.
 #[derive(Debug, Clone)]
 pub struct LiveObject<'a> {
-    pub environment: &'a str,
+    pub environment: &'a EnvironmentId,
     pub kind: &'a str,
     pub id: &'a str,
     /// `None` if the object was removed.
@@ -76,7 +76,10 @@ impl<'a> LiveObject<'a> {
     ///
     /// # Errors
     /// Fails if the stored record is malformed.
-    pub fn read(environment: &'a str, found: &'a query::LiveObject) -> Result<Self, ReadError> {
+    pub fn read(
+        environment: &'a EnvironmentId,
+        found: &'a query::LiveObject,
+    ) -> Result<Self, ReadError> {
         let record = &found.record;
         let plan_tags = record.plan_tags.iter();
         Ok(Self {
@@ -102,7 +105,7 @@ pub struct ViewTrees {
 
 #[derive(Debug)]
 pub struct TrackedView {
-    environment: String,
+    environment: EnvironmentId,
     selector: TagSelector,
     tree: ViewTree,
     /// Log index of the state that the view was built from. It already includes older changes.
@@ -152,7 +155,7 @@ impl TrackedView {
 
     /// Applies one change from the log, unless the view was built from a state that includes it.
     pub fn change(&mut self, revision: u64, object: &LiveObject<'_>) {
-        if self.environment != object.environment || revision <= self.built_at {
+        if self.environment != *object.environment || revision <= self.built_at {
             return;
         }
         if self.put(object) || self.tree.remove(object.kind, object.id) {
@@ -339,7 +342,7 @@ mod tests {
     fn record(inclusions: &[&str]) -> ViewRecord {
         ViewRecord {
             view_id: "DEFAULT/v".to_owned(),
-            environment: "DEFAULT".to_owned(),
+            environment: "DEFAULT".into(),
             inclusions: inclusions.iter().map(|&tag| tag.to_owned()).collect(),
             exclusions: Vec::new(),
         }
@@ -356,7 +359,7 @@ mod tests {
 
     fn put(id: &str, content: u8, tags: &[&str]) -> LiveChange {
         LiveChange {
-            environment: "DEFAULT".to_owned(),
+            environment: "DEFAULT".into(),
             kind: "api".to_owned(),
             id: id.to_owned(),
             object_hash: Some([content; 32]),

@@ -8,7 +8,7 @@ use tidegate_control_auth::{
     random_bytes,
 };
 use tidegate_state::{
-    Op, Precondition, ResourceKind, SigningKeyRecord, TokenRecord, Txn, level,
+    EnvironmentId, Op, Precondition, ResourceKind, SigningKeyRecord, TokenRecord, Txn, level,
     op::{
         PutAuthority, PutCluster, PutEnvironment, PutKeyset, PutSigningKey, PutToken,
         SetFeatureLevel,
@@ -86,7 +86,7 @@ pub(super) fn first_transaction(
         time_ms: now_ms,
         preconditions: vec![Precondition {
             kind: ResourceKind::Cluster,
-            environment: String::new(),
+            environment: EnvironmentId::default(),
             id: String::new(),
             revision: 0,
         }],

@@ -7,7 +7,7 @@ use super::{
     record::{PREFIX, newest_first},
 };
 use crate::{
-    ReadError, StateReader, Table,
+    ApiId, ApplicationId, EnvironmentId, ReadError, StateReader, Table,
     key::{self, Index},
 };
 
@@ -15,13 +15,13 @@ use crate::{
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Subject<'a> {
     /// An API.
-    Api(&'a str),
+    Api(&'a ApiId),
     /// An application.
-    Application(&'a str),
+    Application(&'a ApplicationId),
 }
 
 impl Subject<'_> {
-    pub(super) fn prefix(self, environment: &str) -> Bytes {
+    pub(super) fn prefix(self, environment: &EnvironmentId) -> Bytes {
         let owner = match self {
             Self::Api(id) => format!("api/{id}"),
             Self::Application(id) => format!("application/{id}"),
@@ -37,7 +37,7 @@ impl Subject<'_> {
 /// When the state cannot be read, or a listed record is damaged.
 pub fn records(
     reader: &dyn StateReader,
-    subject: Option<(&str, Subject<'_>)>,
+    subject: Option<(&EnvironmentId, Subject<'_>)>,
     before: u64,
     limit: usize,
 ) -> Result<Vec<StoredRecord>, ReadError> {

@@ -4,26 +4,27 @@ use bytes::Bytes;
 use prost::Message as _;
 
 use super::{Damage, Subject};
-use crate::{Hash, ReadError, StateReader, Table};
+use crate::{ApiId, ApplicationId, EnvironmentId, Hash, ReadError, StateReader, Table};
 
 /// Key prefix of the records in [`Table::Meta`].
 pub(super) const PREFIX: &[u8] = b"audit\0";
 
 /// One change, as its proposer describes it.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
+#[prost(prost_path = "crate::prost_support")]
 pub struct AuditEntry {
     /// Such as `API_UPDATED`.
     #[prost(string, tag = "1")]
     pub event: String,
     /// Empty for a change of the organisation.
     #[prost(string, tag = "2")]
-    pub environment: String,
+    pub environment: EnvironmentId,
     /// The API that it concerns; may be empty.
     #[prost(string, tag = "3")]
-    pub api_id: String,
+    pub api_id: ApiId,
     /// The application that it concerns; may be empty.
     #[prost(string, tag = "4")]
-    pub application_id: String,
+    pub application_id: ApplicationId,
     /// Kind of the changed resource.
     #[prost(string, tag = "5")]
     pub kind: String,

@@ -52,7 +52,13 @@ impl Log {
     }
 
     fn sequences(&self, subject: Option<Subject<'_>>, before: u64) -> Vec<u64> {
-        let found = records(&self.0, subject.map(|subject| ("E", subject)), before, 100);
+        let environment = "E".into();
+        let found = records(
+            &self.0,
+            subject.map(|subject| (&environment, subject)),
+            before,
+            100,
+        );
         found
             .unwrap()
             .iter()
@@ -84,9 +90,12 @@ fn lists_newest_first_and_by_subject() {
     let log = Log::of(&["a", "b", "a"]);
     assert_eq!(log.sequences(None, u64::MAX), [3, 2, 1]);
     assert_eq!(log.sequences(None, 3), [2, 1]);
-    assert_eq!(log.sequences(Some(Subject::Api("a")), u64::MAX), [3, 1]);
+    assert_eq!(
+        log.sequences(Some(Subject::Api(&"a".into())), u64::MAX),
+        [3, 1]
+    );
     assert!(
-        log.sequences(Some(Subject::Application("a")), u64::MAX)
+        log.sequences(Some(Subject::Application(&"a".into())), u64::MAX)
             .is_empty()
     );
 }
@@ -148,7 +157,10 @@ fn retention_prunes_the_oldest_records_and_keeps_the_chain_valid() {
     let mut log = Log::of(&["a", "b", "a"]);
     log.apply(13, vec![append("a").into()]);
     assert_eq!(log.sequences(None, u64::MAX), [4, 3]);
-    assert_eq!(log.sequences(Some(Subject::Api("a")), u64::MAX), [4, 3]);
+    assert_eq!(
+        log.sequences(Some(Subject::Api(&"a".into())), u64::MAX),
+        [4, 3]
+    );
     assert!(log.head(None).is_ok());
     assert_eq!(log.head(anchor), Err(Damage::Pruned(1)));
 

@@ -4,8 +4,8 @@ use std::slice;
 
 use super::{Collection, NamedRecord};
 use crate::{
-    ApplicationRecord, AssetKind, AssetRecord, DocumentRecord, Op, Page, ReadError, Resource,
-    ResourceKind, StateReader, Table,
+    ApplicationRecord, AssetKind, AssetRecord, DocumentRecord, EnvironmentId, Op, Page, ReadError,
+    Resource, ResourceKind, StateReader, Table,
     key::{self, Index},
     op::{DeleteApplication, DeleteAsset, DeleteDocument, PutApplication, PutAsset, PutDocument},
     query,
@@ -30,7 +30,7 @@ impl Documents<'_> {
     pub fn owned_by(
         self,
         reader: &dyn StateReader,
-        environment: &str,
+        environment: &EnvironmentId,
         owner: &[u8],
         after: Option<&str>,
         limit: usize,
@@ -50,7 +50,7 @@ impl Collection for Documents<'_> {
         self.kind
     }
 
-    fn put_op(self, environment: &str, record: DocumentRecord) -> Op {
+    fn put_op(self, environment: &EnvironmentId, record: DocumentRecord) -> Op {
         Op::from(PutDocument {
             environment: self.scope(environment).to_owned(),
             kind: self.kind.to_owned(),
@@ -59,7 +59,7 @@ impl Collection for Documents<'_> {
         })
     }
 
-    fn delete_op(self, environment: &str, id: &str) -> Op {
+    fn delete_op(self, environment: &EnvironmentId, id: &str) -> Op {
         Op::from(DeleteDocument {
             environment: self.scope(environment).to_owned(),
             kind: self.kind.to_owned(),
@@ -67,8 +67,12 @@ impl Collection for Documents<'_> {
         })
     }
 
-    fn scope(self, environment: &str) -> &str {
-        if self.is_global { "" } else { environment }
+    fn scope(self, environment: &EnvironmentId) -> &EnvironmentId {
+        if self.is_global {
+            EnvironmentId::NONE
+        } else {
+            environment
+        }
     }
 }
 
@@ -100,17 +104,17 @@ impl Collection for Applications {
         ResourceKind::Application.name()
     }
 
-    fn put_op(self, environment: &str, record: ApplicationRecord) -> Op {
+    fn put_op(self, environment: &EnvironmentId, record: ApplicationRecord) -> Op {
         Op::from(PutApplication {
             environment: environment.to_owned(),
             record,
         })
     }
 
-    fn delete_op(self, environment: &str, id: &str) -> Op {
+    fn delete_op(self, environment: &EnvironmentId, id: &str) -> Op {
         Op::from(DeleteApplication {
             environment: environment.to_owned(),
-            id: id.to_owned(),
+            id: id.into(),
         })
     }
 
@@ -144,14 +148,14 @@ impl Collection for AssetKind {
         self.name()
     }
 
-    fn put_op(self, environment: &str, record: AssetRecord) -> Op {
+    fn put_op(self, environment: &EnvironmentId, record: AssetRecord) -> Op {
         Op::from(PutAsset {
             environment: environment.to_owned(),
             record,
         })
     }
 
-    fn delete_op(self, environment: &str, id: &str) -> Op {
+    fn delete_op(self, environment: &EnvironmentId, id: &str) -> Op {
         Op::from(DeleteAsset {
             environment: environment.to_owned(),
             kind: self.into(),

@@ -3,7 +3,7 @@
 use bytes::Bytes;
 
 use crate::{
-    Op, Page, Precondition, ReadError, Resource, StateReader, Table,
+    EnvironmentId, Op, Page, Precondition, ReadError, Resource, StateReader, Table,
     key::{self, Index},
     query::{self, Record},
 };
@@ -35,10 +35,10 @@ pub trait Collection: Copy {
     fn kind_name(&self) -> &str;
 
     /// Returns the operation that creates or replaces a resource.
-    fn put_op(self, environment: &str, record: Self::Record) -> Op;
+    fn put_op(self, environment: &EnvironmentId, record: Self::Record) -> Op;
 
     /// Returns the operation that deletes a resource.
-    fn delete_op(self, environment: &str, id: &str) -> Op;
+    fn delete_op(self, environment: &EnvironmentId, id: &str) -> Op;
 
     /// Returns an ID, name or key as it is stored. Kinds that share a record type are kept apart by
     /// a prefix.
@@ -47,12 +47,12 @@ pub trait Collection: Copy {
     }
 
     /// Returns the environment under which the resources are stored: empty for a kind that is global.
-    fn scope(self, environment: &str) -> &str {
+    fn scope(self, environment: &EnvironmentId) -> &EnvironmentId {
         environment
     }
 
     /// Returns the key under which a resource is stored.
-    fn resource_key(self, environment: &str, id: &str) -> Bytes {
+    fn resource_key(self, environment: &EnvironmentId, id: &str) -> Bytes {
         key::resource(
             Self::Record::KIND,
             self.scope(environment),
@@ -61,7 +61,7 @@ pub trait Collection: Copy {
     }
 
     /// Returns the precondition that a resource is at `revision`; 0 if it must not exist.
-    fn precondition(self, environment: &str, id: &str, revision: u64) -> Precondition {
+    fn precondition(self, environment: &EnvironmentId, id: &str, revision: u64) -> Precondition {
         Precondition {
             kind: Self::Record::KIND,
             environment: self.scope(environment).to_owned(),
@@ -77,7 +77,7 @@ pub trait Collection: Copy {
     fn get(
         self,
         reader: &dyn StateReader,
-        environment: &str,
+        environment: &EnvironmentId,
         id: &str,
     ) -> Result<Option<Resource<Self::Record>>, ReadError> {
         query::resource(reader, self.scope(environment), &self.qualify(id))
@@ -90,7 +90,7 @@ pub trait Collection: Copy {
     fn by_name(
         self,
         reader: &dyn StateReader,
-        environment: &str,
+        environment: &EnvironmentId,
         name: &str,
     ) -> Result<Option<Resource<Self::Record>>, ReadError> {
         indexed(self, reader, Self::Record::NAME_INDEX, environment, name)
@@ -103,7 +103,7 @@ pub trait Collection: Copy {
     fn by_key(
         self,
         reader: &dyn StateReader,
-        environment: &str,
+        environment: &EnvironmentId,
         key: &str,
     ) -> Result<Option<Resource<Self::Record>>, ReadError> {
         indexed(self, reader, Self::Record::KEY_INDEX, environment, key)
@@ -116,7 +116,7 @@ pub trait Collection: Copy {
     fn list(
         self,
         reader: &dyn StateReader,
-        environment: &str,
+        environment: &EnvironmentId,
         after: Option<&str>,
         limit: usize,
     ) -> Result<Page<Resource<Self::Record>>, ReadError> {
@@ -133,7 +133,7 @@ pub trait Collection: Copy {
     fn names(
         self,
         reader: &dyn StateReader,
-        environment: &str,
+        environment: &EnvironmentId,
         after: Option<&str>,
         limit: usize,
     ) -> Result<Page<(String, String)>, ReadError> {
@@ -151,7 +151,7 @@ pub trait Collection: Copy {
     fn keys_from(
         self,
         reader: &dyn StateReader,
-        environment: &str,
+        environment: &EnvironmentId,
         prefix: &str,
         after: Option<&str>,
         limit: usize,
@@ -166,7 +166,7 @@ fn indexed<C: Collection>(
     collection: C,
     reader: &dyn StateReader,
     index: Index,
-    environment: &str,
+    environment: &EnvironmentId,
     value: &str,
 ) -> Result<Option<Resource<C::Record>>, ReadError> {
     let scope = collection.scope(environment);

@@ -2,12 +2,12 @@
 
 use super::{Collection as _, Documents};
 use crate::{
-    Applied, DocumentRecord, MemoryState, Op, Reply, ResourceKind, StateReader as _, Table, Txn,
-    apply, code, level,
+    Applied, DocumentRecord, EnvironmentId, MemoryState, Op, Reply, ResourceKind, StateReader as _,
+    Table, Txn, apply, code, level,
     op::{PutCluster, PutEnvironment, SetFeatureLevel},
 };
 
-const ENV: &str = "DEFAULT";
+const ENV: &EnvironmentId = &EnvironmentId::from_static("DEFAULT");
 const NOTES: Documents<'static> = Documents {
     kind: "note",
     level: level::DOCUMENTS,
@@ -37,7 +37,7 @@ impl Node {
         }));
         node.commit(SetFeatureLevel { level }.into());
         node.commit(Op::from(PutEnvironment {
-            id: ENV.into(),
+            id: ENV.clone(),
             api_key_pepper: vec![7; 32].into(),
         }));
         node
@@ -133,9 +133,9 @@ fn keys_are_listed_by_prefix_in_pages() {
 #[test]
 fn a_global_kind_is_the_same_in_every_environment() {
     let mut node = Node::at_level(level::DOCUMENTS);
-    node.commit(USERS.put_op("MISSING", record("1", "ann", &[])));
+    node.commit(USERS.put_op(&"MISSING".into(), record("1", "ann", &[])));
     assert!(USERS.by_name(&node.state, ENV, "ann").unwrap().is_some());
-    let put = NOTES.put_op("MISSING", record("1", "ann", &[]));
+    let put = NOTES.put_op(&"MISSING".into(), record("1", "ann", &[]));
     assert_eq!(node.rejection(put), code::NOT_FOUND);
 }
 

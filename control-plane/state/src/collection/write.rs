@@ -2,7 +2,7 @@
 
 use super::{Collection, NamedRecord};
 use crate::{
-    ReadError, code,
+    EnvironmentId, ReadError, code,
     query::Record as _,
     rejection::{NAME_BYTES_MAX, OpError, check_id, check_text, reject},
     txn_overlay::TxnOverlay,
@@ -39,7 +39,7 @@ pub(crate) trait Rules: Collection {
     fn on_put(
         self,
         _draft: &TxnOverlay<'_>,
-        _environment: &str,
+        _environment: &EnvironmentId,
         _before: Option<&Self::Record>,
         record: &Self::Record,
     ) -> Result<Self::Record, OpError> {
@@ -50,7 +50,7 @@ pub(crate) trait Rules: Collection {
     fn on_delete(
         self,
         _draft: &mut TxnOverlay<'_>,
-        _environment: &str,
+        _environment: &EnvironmentId,
         _record: &Self::Record,
     ) -> Result<(), OpError> {
         Ok(())
@@ -61,7 +61,7 @@ pub(crate) trait Rules: Collection {
 pub(crate) fn put<C: Rules>(
     overlay: &mut TxnOverlay<'_>,
     collection: C,
-    environment: &str,
+    environment: &EnvironmentId,
     record: &C::Record,
 ) -> Result<(), OpError> {
     let (id, name) = (record.id(), record.name());
@@ -92,7 +92,7 @@ pub(crate) fn put<C: Rules>(
 pub(crate) fn delete<C: Rules>(
     overlay: &mut TxnOverlay<'_>,
     collection: C,
-    environment: &str,
+    environment: &EnvironmentId,
     id: &str,
 ) -> Result<(), OpError> {
     let record = require(overlay, collection, environment, id)?;
@@ -109,7 +109,7 @@ pub(crate) fn delete<C: Rules>(
 pub(crate) fn require<C: Rules>(
     overlay: &TxnOverlay<'_>,
     collection: C,
-    environment: &str,
+    environment: &EnvironmentId,
     id: &str,
 ) -> Result<C::Record, OpError> {
     match collection.get(overlay.state(), environment, id)? {
@@ -122,7 +122,7 @@ pub(crate) fn require<C: Rules>(
 pub(crate) fn store<C: Collection>(
     draft: &mut TxnOverlay<'_>,
     collection: C,
-    environment: &str,
+    environment: &EnvironmentId,
     record: &C::Record,
 ) -> Result<(), ReadError> {
     let id = collection.qualify(record.id());
@@ -134,7 +134,7 @@ pub(crate) fn store<C: Collection>(
 fn reindex<C: Collection>(
     draft: &mut TxnOverlay<'_>,
     collection: C,
-    environment: &str,
+    environment: &EnvironmentId,
     id: &str,
     before: &C::Record,
     after: &C::Record,

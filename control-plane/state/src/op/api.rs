@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use crate::{
-    ApiRecord, ReadError, ResourceKind, TXN_CLAIM_SLASHES_MAX, Table,
+    ApiId, ApiRecord, EnvironmentId, ReadError, ResourceKind, TXN_CLAIM_SLASHES_MAX, Table,
     bounds::SCAN_PAGE,
     code,
     key::{self, Index},
@@ -23,10 +23,11 @@ const CLAIM_SLASHES_MAX: usize = 128;
 /// claim ends in a slash and covers all claims that it is a prefix of. A plan with open
 /// subscriptions cannot be removed.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
+#[prost(prost_path = "crate::prost_support")]
 pub struct PutApi {
     /// Environment of the API.
     #[prost(string, tag = "1")]
-    pub environment: String,
+    pub environment: EnvironmentId,
     /// The draft. Its deployment fields are ignored.
     #[prost(message, required, tag = "2")]
     pub record: ApiRecord,
@@ -34,13 +35,14 @@ pub struct PutApi {
 
 /// Removes an API: draft, deployments, live object, and its subscriptions with their keys.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
+#[prost(prost_path = "crate::prost_support")]
 pub struct DeleteApi {
     /// Environment of the API.
     #[prost(string, tag = "1")]
-    pub environment: String,
+    pub environment: EnvironmentId,
     /// ID of the API.
     #[prost(string, tag = "2")]
-    pub id: String,
+    pub id: ApiId,
 }
 
 pub(super) fn put(overlay: &mut TxnOverlay<'_>, op: &PutApi) -> Result<(), OpError> {
@@ -126,7 +128,7 @@ pub(super) fn delete(overlay: &mut TxnOverlay<'_>, op: &DeleteApi) -> Result<(),
 /// Reads an API that an operation needs.
 pub(super) fn require(
     overlay: &TxnOverlay<'_>,
-    environment: &str,
+    environment: &EnvironmentId,
     id: &str,
     field: &str,
 ) -> Result<ApiRecord, OpError> {
@@ -142,7 +144,7 @@ pub(super) fn require(
 
 fn check_unique(
     overlay: &TxnOverlay<'_>,
-    environment: &str,
+    environment: &EnvironmentId,
     record: &ApiRecord,
 ) -> Result<(), OpError> {
     let ApiRecord {
@@ -166,7 +168,7 @@ fn check_unique(
 /// Rejects claims that overlap another API's. Claims that the API already has are not rechecked.
 fn check_claims(
     overlay: &mut TxnOverlay<'_>,
-    environment: &str,
+    environment: &EnvironmentId,
     before: &ApiRecord,
     after: &ApiRecord,
 ) -> Result<(), OpError> {
@@ -204,9 +206,9 @@ fn check_claims(
 /// API's ID.
 fn overlapping(
     overlay: &TxnOverlay<'_>,
-    environment: &str,
+    environment: &EnvironmentId,
     claim: &str,
-    api_id: &str,
+    api_id: &ApiId,
 ) -> Result<Option<(String, String)>, ReadError> {
     let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
     let ends = claim.match_indices('/').map(|(slash, _)| slash);
@@ -240,7 +242,7 @@ fn overlapping(
 
 fn check_removed_plans(
     overlay: &TxnOverlay<'_>,
-    environment: &str,
+    environment: &EnvironmentId,
     before: &ApiRecord,
     after: &ApiRecord,
 ) -> Result<(), OpError> {
@@ -277,7 +279,12 @@ fn check_removed_plans(
 }
 
 /// Moves all index entries of an API from one draft to the next.
-fn index(overlay: &mut TxnOverlay<'_>, environment: &str, before: &ApiRecord, after: &ApiRecord) {
+fn index(
+    overlay: &mut TxnOverlay<'_>,
+    environment: &EnvironmentId,
+    before: &ApiRecord,
+    after: &ApiRecord,
+) {
     let id = &after.id;
     overlay.reindex(
         Index::ApiName,

@@ -1,7 +1,7 @@
 //! Applications: the consumers of APIs.
 
 use crate::{
-    ApplicationRecord, Applications, Collection as _, code,
+    ApplicationId, ApplicationRecord, Applications, Collection as _, EnvironmentId, code,
     collection::write::{self, Rules},
     key::Index,
     op::{ownership, subscription},
@@ -11,10 +11,11 @@ use crate::{
 
 /// Writes an application. Name and client ID are unique in the environment.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
+#[prost(prost_path = "crate::prost_support")]
 pub struct PutApplication {
     /// Environment of the application.
     #[prost(string, tag = "1")]
-    pub environment: String,
+    pub environment: EnvironmentId,
     /// The application.
     #[prost(message, required, tag = "2")]
     pub record: ApplicationRecord,
@@ -22,13 +23,14 @@ pub struct PutApplication {
 
 /// Removes an application with its subscriptions and their keys.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
+#[prost(prost_path = "crate::prost_support")]
 pub struct DeleteApplication {
     /// Environment of the application.
     #[prost(string, tag = "1")]
-    pub environment: String,
+    pub environment: EnvironmentId,
     /// ID of the application.
     #[prost(string, tag = "2")]
-    pub id: String,
+    pub id: ApplicationId,
 }
 
 impl Rules for Applications {
@@ -50,7 +52,7 @@ impl Rules for Applications {
     fn on_delete(
         self,
         overlay: &mut TxnOverlay<'_>,
-        environment: &str,
+        environment: &EnvironmentId,
         record: &ApplicationRecord,
     ) -> Result<(), OpError> {
         ownership::delete_owned(overlay, &self.resource_key(environment, &record.id))?;

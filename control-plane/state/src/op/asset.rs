@@ -8,8 +8,8 @@ use super::{
     rollout::{self, History},
 };
 use crate::{
-    AssetKind, AssetRecord, Collection as _, DeploymentRecord, LiveRecord, ReadError, ResourceKind,
-    Table, code,
+    ApiId, AssetKind, AssetRecord, Collection as _, DeploymentRecord, EnvironmentId, LiveRecord,
+    ReadError, ResourceKind, Table, code,
     collection::write::{self, Rules},
     key::{self, Index},
     op::{deployment, fallback, feed, live},
@@ -24,10 +24,11 @@ const ASSETS_PER_ENVIRONMENT_MAX: usize = 10_000;
 
 /// Writes the draft of an asset. Name and alias are unique among those of its kind.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
+#[prost(prost_path = "crate::prost_support")]
 pub struct PutAsset {
     /// Environment of the asset.
     #[prost(string, tag = "1")]
-    pub environment: String,
+    pub environment: EnvironmentId,
     /// The draft. Its deployment fields are ignored.
     #[prost(message, required, tag = "2")]
     pub record: AssetRecord,
@@ -35,10 +36,11 @@ pub struct PutAsset {
 
 /// Removes an asset with its history. Rejected while an API uses it.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
+#[prost(prost_path = "crate::prost_support")]
 pub struct DeleteAsset {
     /// Environment of the asset.
     #[prost(string, tag = "1")]
-    pub environment: String,
+    pub environment: EnvironmentId,
     /// Kind of the asset.
     #[prost(enumeration = "AssetKind", tag = "2")]
     pub kind: i32,
@@ -49,10 +51,11 @@ pub struct DeleteAsset {
 
 /// Publishes an asset under a new number to every view of its environment.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
+#[prost(prost_path = "crate::prost_support")]
 pub struct DeployAsset {
     /// Environment of the asset.
     #[prost(string, tag = "1")]
-    pub environment: String,
+    pub environment: EnvironmentId,
     /// Kind of the asset.
     #[prost(enumeration = "AssetKind", tag = "2")]
     pub kind: i32,
@@ -81,10 +84,11 @@ pub struct DeployAsset {
 
 /// Removes an asset from all views. Rejected while a deployed API uses it.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
+#[prost(prost_path = "crate::prost_support")]
 pub struct WithdrawAsset {
     /// Environment of the asset.
     #[prost(string, tag = "1")]
-    pub environment: String,
+    pub environment: EnvironmentId,
     /// Kind of the asset.
     #[prost(enumeration = "AssetKind", tag = "2")]
     pub kind: i32,
@@ -99,7 +103,7 @@ impl Rules for AssetKind {
     fn on_put(
         self,
         overlay: &TxnOverlay<'_>,
-        environment: &str,
+        environment: &EnvironmentId,
         before: Option<&AssetRecord>,
         record: &AssetRecord,
     ) -> Result<AssetRecord, OpError> {
@@ -119,7 +123,7 @@ impl Rules for AssetKind {
     fn on_delete(
         self,
         overlay: &mut TxnOverlay<'_>,
-        environment: &str,
+        environment: &EnvironmentId,
         record: &AssetRecord,
     ) -> Result<(), OpError> {
         reject_if_used(overlay, environment, self, record, Index::AssetUse)?;
@@ -243,7 +247,7 @@ pub(super) fn withdraw(overlay: &mut TxnOverlay<'_>, op: &WithdrawAsset) -> Resu
 /// Requires that every group an API is deployed with is itself deployed.
 pub(super) fn require_groups(
     overlay: &TxnOverlay<'_>,
-    environment: &str,
+    environment: &EnvironmentId,
     groups: &[String],
 ) -> Result<(), OpError> {
     for (position, id) in groups.iter().enumerate() {
@@ -261,8 +265,8 @@ pub(super) fn require_groups(
 pub(super) fn reindex_uses(
     overlay: &mut TxnOverlay<'_>,
     index: Index,
-    environment: &str,
-    api_id: &str,
+    environment: &EnvironmentId,
+    api_id: &ApiId,
     before: &[String],
     after: &[String],
 ) {
@@ -286,7 +290,7 @@ fn kind_of(number: i32) -> Result<AssetKind, OpError> {
 /// Rejects the operation if the usage index lists an API.
 fn reject_if_used(
     overlay: &TxnOverlay<'_>,
-    environment: &str,
+    environment: &EnvironmentId,
     kind: AssetKind,
     record: &AssetRecord,
     uses: Index,
@@ -306,7 +310,7 @@ fn reject_if_used(
     Err(reject(code::ASSET_IN_USE, "id", message))
 }
 
-fn is_full(overlay: &TxnOverlay<'_>, environment: &str) -> Result<bool, ReadError> {
+fn is_full(overlay: &TxnOverlay<'_>, environment: &EnvironmentId) -> Result<bool, ReadError> {
     let prefix = key::resource_prefix(ResourceKind::Asset, environment);
     let found = overlay
         .state()

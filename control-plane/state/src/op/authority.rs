@@ -1,7 +1,7 @@
 //! Cluster keys: CAs and manifest signing keys. Private parts are opaque here.
 
 use crate::{
-    AuthorityRecord, ResourceKind, SigningKeyRecord, code, key, query,
+    AuthorityRecord, EnvironmentId, ResourceKind, SigningKeyRecord, code, key, query,
     rejection::{OpError, check_id, reject},
     txn_overlay::TxnOverlay,
 };
@@ -60,15 +60,23 @@ pub(super) fn put(overlay: &mut TxnOverlay<'_>, op: &PutAuthority) -> Result<(),
             trusted_until_ms: Some(op.predecessor_until_ms),
             ..newest.clone()
         };
-        overlay.put_record("", &key::authority_id(newest.number), &replaced)?;
+        overlay.put_record(
+            EnvironmentId::NONE,
+            &key::authority_id(newest.number),
+            &replaced,
+        )?;
     }
     let surplus = (existing.len() + 1).saturating_sub(AUTHORITIES_MAX);
     for old in existing.iter().take(surplus) {
-        overlay.delete_record(ResourceKind::Authority, "", &key::authority_id(old.number));
+        overlay.delete_record(
+            ResourceKind::Authority,
+            EnvironmentId::NONE,
+            &key::authority_id(old.number),
+        );
     }
     let id = key::authority_id(record.number);
-    overlay.put_record("", &id, record)?;
-    overlay.changed(ResourceKind::Authority, "", &id, "", false);
+    overlay.put_record(EnvironmentId::NONE, &id, record)?;
+    overlay.changed(ResourceKind::Authority, EnvironmentId::NONE, &id, "", false);
     Ok(())
 }
 
@@ -80,10 +88,14 @@ pub(super) fn put_signing_key(
     check_id("record.id", &record.id)?;
     check_part("record.key", &record.key)?;
     for id in op.removed_ids.iter().filter(|id| **id != record.id) {
-        overlay.delete_record(ResourceKind::SigningKey, "", id);
+        overlay.delete_record(ResourceKind::SigningKey, EnvironmentId::NONE, id);
     }
-    let existing =
-        query::resources::<SigningKeyRecord>(overlay.state(), "", None, query::PAGE_MAX)?;
+    let existing = query::resources::<SigningKeyRecord>(
+        overlay.state(),
+        EnvironmentId::NONE,
+        None,
+        query::PAGE_MAX,
+    )?;
     match existing.items.iter().find(|key| key.value.id == record.id) {
         Some(same) if same.value == *record => return Ok(()),
         Some(_) => {
@@ -96,8 +108,14 @@ pub(super) fn put_signing_key(
         }
         None => {}
     }
-    overlay.put_record("", &record.id, record)?;
-    overlay.changed(ResourceKind::SigningKey, "", &record.id, "", false);
+    overlay.put_record(EnvironmentId::NONE, &record.id, record)?;
+    overlay.changed(
+        ResourceKind::SigningKey,
+        EnvironmentId::NONE,
+        &record.id,
+        "",
+        false,
+    );
     Ok(())
 }
 

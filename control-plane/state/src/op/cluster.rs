@@ -3,7 +3,7 @@
 use bytes::Bytes;
 
 use crate::{
-    ApplyError, ClusterRecord, KeysetRecord, ResourceKind, code, key, level, query,
+    ApplyError, ClusterRecord, EnvironmentId, KeysetRecord, ResourceKind, code, key, level, query,
     rejection::{OpError, check_id, reject},
     txn_overlay::TxnOverlay,
 };
@@ -81,8 +81,14 @@ pub(super) fn put(overlay: &mut TxnOverlay<'_>, op: &PutCluster) -> Result<(), O
         epoch: *epoch,
         feature_level: before.map_or(1, |before| before.feature_level),
     };
-    overlay.put_record("", "", &record)?;
-    overlay.changed(ResourceKind::Cluster, "", "", cluster_id, false);
+    overlay.put_record(EnvironmentId::NONE, "", &record)?;
+    overlay.changed(
+        ResourceKind::Cluster,
+        EnvironmentId::NONE,
+        "",
+        cluster_id,
+        false,
+    );
     Ok(())
 }
 
@@ -108,8 +114,8 @@ pub(super) fn put_keyset(overlay: &mut TxnOverlay<'_>, op: &PutKeyset) -> Result
         version: *version,
         bytes: bytes.clone(),
     };
-    overlay.put_record("", &id, &record)?;
-    overlay.changed(ResourceKind::Keyset, "", &id, "", false);
+    overlay.put_record(EnvironmentId::NONE, &id, &record)?;
+    overlay.changed(ResourceKind::Keyset, EnvironmentId::NONE, &id, "", false);
     Ok(())
 }
 
@@ -138,7 +144,13 @@ pub(super) fn set_feature_level(
         feature_level: op.level,
         ..before.value
     };
-    overlay.put_record("", "", &record)?;
-    overlay.changed(ResourceKind::Cluster, "", "", &record.cluster_id, false);
+    overlay.put_record(EnvironmentId::NONE, "", &record)?;
+    overlay.changed(
+        ResourceKind::Cluster,
+        EnvironmentId::NONE,
+        "",
+        &record.cluster_id,
+        false,
+    );
     Ok(())
 }

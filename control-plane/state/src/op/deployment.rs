@@ -3,7 +3,7 @@
 use bytes::Bytes;
 
 use crate::{
-    ApiRecord, DeploymentRecord, LiveRecord, ReadError, ResourceKind, Table,
+    ApiId, ApiRecord, DeploymentRecord, EnvironmentId, LiveRecord, ReadError, ResourceKind, Table,
     bounds::PRUNE_BATCH,
     code, key,
     key::Index,
@@ -21,14 +21,16 @@ const LABEL_BYTES_MAX: usize = 128;
 pub(super) const MESSAGE_BYTES_MAX: usize = 4096;
 
 /// Publishes an API under a new number and makes it live, which withdraws a candidate. The draft's document is kept with it.
-#[derive(Clone, PartialEq, Eq, prost::Message)]
+#[derive(Clone, Debug, PartialEq, Eq, prost::Message)]
+#[prost(prost_path = "crate::prost_support")]
+#[prost(skip_debug)]
 pub struct Deploy {
     /// Environment of the API.
     #[prost(string, tag = "1")]
-    pub environment: String,
+    pub environment: EnvironmentId,
     /// ID of the API.
     #[prost(string, tag = "2")]
-    pub api_id: String,
+    pub api_id: ApiId,
     /// Must be the API's last number plus one; it is also embedded in `object`.
     #[prost(uint64, tag = "3")]
     pub number: u64,
@@ -64,13 +66,14 @@ pub struct Deploy {
 
 /// Starts or stops an API; the live object is emitted again with its new state.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
+#[prost(prost_path = "crate::prost_support")]
 pub struct SetApiState {
     /// Environment of the API.
     #[prost(string, tag = "1")]
-    pub environment: String,
+    pub environment: EnvironmentId,
     /// ID of the API.
     #[prost(string, tag = "2")]
-    pub api_id: String,
+    pub api_id: ApiId,
     /// The new state.
     #[prost(bool, tag = "3")]
     pub started: bool,
@@ -110,7 +113,7 @@ pub(super) fn deploy(overlay: &mut TxnOverlay<'_>, op: &Deploy) -> Result<(), Op
     let object_hash = overlay.retain_bytes(&op.object)?;
     let document_hash = overlay.retain_bytes(&record.document)?;
     let deployment = DeploymentRecord {
-        api_id: op.api_id.clone(),
+        api_id: op.api_id.to_string(),
         number: op.number,
         label: op.label.clone(),
         message: op.message.clone(),
@@ -153,7 +156,7 @@ pub(super) fn deploy(overlay: &mut TxnOverlay<'_>, op: &Deploy) -> Result<(), Op
 /// Writes an entry of the history of the API `name`.
 pub(super) fn put(
     overlay: &mut TxnOverlay<'_>,
-    environment: &str,
+    environment: &EnvironmentId,
     name: &str,
     deployment: &DeploymentRecord,
 ) -> Result<(), ReadError> {
@@ -259,7 +262,7 @@ pub(super) fn check_new(
 /// Removes the whole history of an API or asset.
 pub(super) fn remove_all(
     overlay: &mut TxnOverlay<'_>,
-    environment: &str,
+    environment: &EnvironmentId,
     owner: &str,
 ) -> Result<(), ReadError> {
     loop {
@@ -281,15 +284,15 @@ pub(super) fn remove_all(
 /// Drops deployments beyond the bound. Numbers are dense, so the oldest kept one follows from the newest.
 pub(super) fn prune_oldest(
     overlay: &mut TxnOverlay<'_>,
-    environment: &str,
-    api_id: &str,
+    environment: &EnvironmentId,
+    history_id: &str,
     newest: u64,
 ) -> Result<(), ReadError> {
     let Some(mut number) = newest.checked_sub(overlay.bounds.deployments_per_api) else {
         return Ok(());
     };
     for _ in 0..PRUNE_BATCH {
-        let Some(old) = query::deployment(overlay.state(), environment, api_id, number)? else {
+        let Some(old) = query::deployment(overlay.state(), environment, history_id, number)? else {
             return Ok(());
         };
         for hash in [&old.object_hash, &old.document_hash] {
@@ -297,7 +300,7 @@ pub(super) fn prune_oldest(
         }
         overlay.write(
             Table::Deployment,
-            key::deployment(environment, api_id, number),
+            key::deployment(environment, history_id, number),
             None,
         );
         number = number.saturating_sub(1);

@@ -1,7 +1,7 @@
 //! Documents: the resources of every kind that has no replicated rules of its own.
 
 use crate::{
-    Collection as _, Documents, code,
+    Collection as _, Documents, EnvironmentId, code,
     collection::write::{self, Rules},
     level,
     op::ownership,
@@ -16,10 +16,11 @@ const KEYS_MAX: usize = 1024;
 
 /// Creates or replaces a document.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
+#[prost(prost_path = "crate::prost_support")]
 pub struct PutDocument {
     /// Environment of the document; empty for a global kind.
     #[prost(string, tag = "1")]
-    pub environment: String,
+    pub environment: EnvironmentId,
     /// Name of its kind.
     #[prost(string, tag = "2")]
     pub kind: String,
@@ -33,10 +34,11 @@ pub struct PutDocument {
 
 /// Deletes a document.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
+#[prost(prost_path = "crate::prost_support")]
 pub struct DeleteDocument {
     /// Environment of the document; empty for a global kind.
     #[prost(string, tag = "1")]
-    pub environment: String,
+    pub environment: EnvironmentId,
     /// Name of its kind.
     #[prost(string, tag = "2")]
     pub kind: String,
@@ -51,7 +53,7 @@ impl Rules for Documents<'_> {
     fn on_delete(
         self,
         overlay: &mut TxnOverlay<'_>,
-        environment: &str,
+        environment: &EnvironmentId,
         record: &DocumentRecord,
     ) -> Result<(), OpError> {
         let key = self.resource_key(environment, &record.id);
@@ -86,7 +88,7 @@ pub(super) fn delete(draft: &mut TxnOverlay<'_>, op: &DeleteDocument) -> Result<
 
 fn collection<'a>(
     draft: &TxnOverlay<'_>,
-    environment: &str,
+    environment: &EnvironmentId,
     kind: &'a str,
 ) -> Result<Documents<'a>, OpError> {
     let is_global = environment.is_empty();

@@ -3,7 +3,7 @@
 use bytes::Bytes;
 
 use crate::{
-    AssetKind, DeploymentRecord, EdgeRejection, ResourceKind,
+    AssetKind, DeploymentRecord, EdgeRejection, EnvironmentId, ResourceKind,
     bounds::REJECTIONS_PER_DEPLOYMENT_MAX,
     code,
     op::api,
@@ -18,10 +18,11 @@ const MESSAGE_BYTES_MAX: usize = 1024;
 
 /// Records that an edge rejected a deployment, replacing that edge's earlier rejection.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
+#[prost(prost_path = "crate::prost_support")]
 pub struct RecordRejection {
     /// Environment of the API.
     #[prost(string, tag = "1")]
-    pub environment: String,
+    pub environment: EnvironmentId,
     /// ID of the API.
     #[prost(string, tag = "2")]
     pub api_id: String,

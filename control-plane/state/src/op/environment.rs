@@ -4,7 +4,7 @@ use bytes::Bytes;
 
 use super::{DeleteDocument, UnregisterView, document, ownership, view};
 use crate::{
-    EnvironmentRecord, ReadError, ResourceKind, Table, code, key,
+    EnvironmentId, EnvironmentRecord, ReadError, ResourceKind, Table, code, key,
     rejection::{OpError, check_id, reject},
     txn_overlay::TxnOverlay,
 };
@@ -16,10 +16,11 @@ const PEPPER_BYTES_MAX: usize = 1024;
 
 /// Creates an environment. Writing it again with the same pepper is allowed and keeps it.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
+#[prost(prost_path = "crate::prost_support")]
 pub struct PutEnvironment {
     /// ID of the environment.
     #[prost(string, tag = "1")]
-    pub id: String,
+    pub id: EnvironmentId,
     /// HMAC key under which API keys are hashed; at least 32 bytes, never changes.
     #[prost(bytes = "bytes", tag = "2")]
     pub api_key_pepper: Bytes,
@@ -28,10 +29,11 @@ pub struct PutEnvironment {
 /// Removes an environment with its documents, views and the documents that it owns. Rejected while it has an API, an
 /// application or an asset.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
+#[prost(prost_path = "crate::prost_support")]
 pub struct DeleteEnvironment {
     /// ID of the environment.
     #[prost(string, tag = "1")]
-    pub id: String,
+    pub id: EnvironmentId,
 }
 
 pub(super) fn put(overlay: &mut TxnOverlay<'_>, op: &PutEnvironment) -> Result<(), OpError> {
@@ -45,7 +47,7 @@ pub(super) fn put(overlay: &mut TxnOverlay<'_>, op: &PutEnvironment) -> Result<(
         let message = format!("expected {PEPPER_BYTES_MIN} to {PEPPER_BYTES_MAX} bytes");
         return Err(reject(code::INVALID, "api_key_pepper", message));
     }
-    if let Some(before) = overlay.record::<EnvironmentRecord>("", id)? {
+    if let Some(before) = overlay.record::<EnvironmentRecord>(EnvironmentId::NONE, id)? {
         if before.value.api_key_pepper != *api_key_pepper {
             // Every key hash of the environment would become useless.
             return Err(reject(
@@ -60,8 +62,14 @@ pub(super) fn put(overlay: &mut TxnOverlay<'_>, op: &PutEnvironment) -> Result<(
         id: id.clone(),
         api_key_pepper: api_key_pepper.clone(),
     };
-    overlay.put_record("", id, &record)?;
-    overlay.changed(ResourceKind::Environment, "", id, id, false);
+    overlay.put_record(EnvironmentId::NONE, id, &record)?;
+    overlay.changed(
+        ResourceKind::Environment,
+        EnvironmentId::NONE,
+        id,
+        id,
+        false,
+    );
     Ok(())
 }
 
@@ -101,8 +109,8 @@ pub(super) fn delete(overlay: &mut TxnOverlay<'_>, op: &DeleteEnvironment) -> Re
     }
     ownership::delete_owned(overlay, &key::resource(ResourceKind::Environment, "", id))?;
     overlay.delete_record(ResourceKind::Claims, id, "");
-    overlay.delete_record(ResourceKind::Environment, "", id);
-    overlay.changed(ResourceKind::Environment, "", id, id, true);
+    overlay.delete_record(ResourceKind::Environment, EnvironmentId::NONE, id);
+    overlay.changed(ResourceKind::Environment, EnvironmentId::NONE, id, id, true);
     Ok(())
 }
 

@@ -3,7 +3,7 @@
 use bytes::Bytes;
 
 use crate::{
-    LiveRecord, ReadError, TagSet, code,
+    EnvironmentId, LiveRecord, ReadError, TagSet, code,
     op::live,
     rejection::{OpError, reject},
     txn_overlay::TxnOverlay,
@@ -11,11 +11,13 @@ use crate::{
 
 /// Adds an older version of a live object to views, under the kind `<kind>-fallback`. It is removed with the object, and by
 /// the object's next deployment.
-#[derive(Clone, PartialEq, Eq, prost::Message)]
+#[derive(Clone, Debug, PartialEq, Eq, prost::Message)]
+#[prost(prost_path = "crate::prost_support")]
+#[prost(skip_debug)]
 pub struct PutFallback {
     /// Environment of the object.
     #[prost(string, tag = "1")]
-    pub environment: String,
+    pub environment: EnvironmentId,
     /// Kind of the live object.
     #[prost(string, tag = "2")]
     pub kind: String,
@@ -57,7 +59,7 @@ pub(super) fn put(overlay: &mut TxnOverlay<'_>, op: &PutFallback) -> Result<(), 
 /// Removes the fallback of an object, if it has one.
 pub(super) fn clear(
     overlay: &mut TxnOverlay<'_>,
-    environment: &str,
+    environment: &EnvironmentId,
     kind: &str,
     id: &str,
 ) -> Result<(), ReadError> {

@@ -6,7 +6,7 @@
 use bytes::Bytes;
 
 use crate::{
-    DynamicValuesRecord, LiveRecord, ReadError, ResourceKind, Table, code,
+    DynamicValuesRecord, EnvironmentId, LiveRecord, ReadError, ResourceKind, Table, code,
     key::{self, Index},
     op::live,
     query,
@@ -19,10 +19,11 @@ const ERROR_BYTES_MAX: usize = 1024;
 
 /// Records the outcome of a fetch, and makes the values live if there are new ones.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
+#[prost(prost_path = "crate::prost_support")]
 pub struct PutDynamicValues {
     /// Environment of the owner.
     #[prost(string, tag = "1")]
-    pub environment: String,
+    pub environment: EnvironmentId,
     /// Object kind of the fetched values: `dictionary` or `properties`.
     #[prost(string, tag = "2")]
     pub kind: String,
@@ -92,7 +93,7 @@ pub(super) fn put(overlay: &mut TxnOverlay<'_>, op: &PutDynamicValues) -> Result
 /// Sets whether an owner is listed in the feed index.
 pub(super) fn set_listed(
     overlay: &mut TxnOverlay<'_>,
-    environment: &str,
+    environment: &EnvironmentId,
     kind: &str,
     id: &str,
     has_dynamic_values: bool,
@@ -108,7 +109,7 @@ pub(super) fn set_listed(
 /// Removes an owner's fetched values. The caller clears its live object.
 pub(super) fn remove(
     overlay: &mut TxnOverlay<'_>,
-    environment: &str,
+    environment: &EnvironmentId,
     kind: &str,
     id: &str,
 ) -> Result<(), ReadError> {
@@ -127,7 +128,7 @@ pub(super) fn remove(
 /// or are removed.
 pub(super) fn follow_api(
     overlay: &mut TxnOverlay<'_>,
-    environment: &str,
+    environment: &EnvironmentId,
     api: &LiveRecord,
     has_dynamic_values: bool,
 ) -> Result<(), ReadError> {
@@ -142,7 +143,7 @@ pub(super) fn follow_api(
 /// Returns the data that decides which views contain the object.
 fn view_scope(
     overlay: &TxnOverlay<'_>,
-    environment: &str,
+    environment: &EnvironmentId,
     kind: &str,
     id: &str,
 ) -> Result<LiveRecord, OpError> {

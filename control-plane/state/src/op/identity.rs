@@ -3,7 +3,7 @@
 use bytes::Bytes;
 
 use crate::{
-    IdentityRecord, ResourceKind, Role, TokenRecord, code, level, query,
+    EnvironmentId, IdentityRecord, ResourceKind, Role, TokenRecord, code, level, query,
     rejection::{OpError, check_hash, check_id, reject},
     stored_message,
     txn_overlay::TxnOverlay,
@@ -63,7 +63,7 @@ pub struct ForgetIdentities {
 
 pub(super) fn join(overlay: &mut TxnOverlay<'_>, op: &Join) -> Result<(), OpError> {
     check_hash("key_hash", &op.key_hash)?;
-    let Some(token) = overlay.record::<TokenRecord>("", &op.token_id)? else {
+    let Some(token) = overlay.record::<TokenRecord>(EnvironmentId::NONE, &op.token_id)? else {
         return Err(reject(
             code::NOT_FOUND,
             "token_id",
@@ -72,7 +72,7 @@ pub(super) fn join(overlay: &mut TxnOverlay<'_>, op: &Join) -> Result<(), OpErro
     };
     let token = token.value;
     let id = identity_id(overlay, &token, &op.name)?;
-    if let Some(before) = overlay.record::<IdentityRecord>("", &id)? {
+    if let Some(before) = overlay.record::<IdentityRecord>(EnvironmentId::NONE, &id)? {
         let before = before.value;
         let is_same = before.key_hash == op.key_hash && before.token_id == token.id;
         match before.revoked_ms {
@@ -102,8 +102,14 @@ pub(super) fn join(overlay: &mut TxnOverlay<'_>, op: &Join) -> Result<(), OpErro
         seen_ms: tracks_last_seen.then_some(overlay.time_ms),
         relays: token.relays,
     };
-    overlay.put_record("", &id, &identity)?;
-    overlay.changed(ResourceKind::Identity, "", &id, &token.name, false);
+    overlay.put_record(EnvironmentId::NONE, &id, &identity)?;
+    overlay.changed(
+        ResourceKind::Identity,
+        EnvironmentId::NONE,
+        &id,
+        &token.name,
+        false,
+    );
     Ok(())
 }
 
@@ -157,11 +163,11 @@ fn use_token(overlay: &mut TxnOverlay<'_>, token: &TokenRecord) -> Result<(), Op
         uses_left: Some(uses_left),
         ..token.clone()
     };
-    Ok(overlay.put_record("", &token.id, &used)?)
+    Ok(overlay.put_record(EnvironmentId::NONE, &token.id, &used)?)
 }
 
 pub(super) fn revoke(overlay: &mut TxnOverlay<'_>, op: &RevokeIdentity) -> Result<(), OpError> {
-    let Some(before) = overlay.record::<IdentityRecord>("", &op.id)? else {
+    let Some(before) = overlay.record::<IdentityRecord>(EnvironmentId::NONE, &op.id)? else {
         let message = format!("\"{}\" has not joined", op.id);
         return Err(reject(code::NOT_FOUND, "id", message));
     };
@@ -173,15 +179,21 @@ pub(super) fn revoke(overlay: &mut TxnOverlay<'_>, op: &RevokeIdentity) -> Resul
         ..before.value
     };
     // The record stays: its key and its older tokens must not come back.
-    overlay.put_record("", &op.id, &revoked)?;
-    overlay.changed(ResourceKind::Identity, "", &op.id, "", true);
+    overlay.put_record(EnvironmentId::NONE, &op.id, &revoked)?;
+    overlay.changed(
+        ResourceKind::Identity,
+        EnvironmentId::NONE,
+        &op.id,
+        "",
+        true,
+    );
     Ok(())
 }
 
 pub(super) fn touch(overlay: &mut TxnOverlay<'_>, op: &SeeIdentities) -> Result<(), OpError> {
     check_count(&op.ids)?;
     for id in &op.ids {
-        let seen = overlay.record::<IdentityRecord>("", id)?;
+        let seen = overlay.record::<IdentityRecord>(EnvironmentId::NONE, id)?;
         if let Some(seen) = seen.filter(|seen| seen.value.revoked_ms.is_none()) {
             set_last_seen(overlay, seen.value)?;
         }
@@ -192,7 +204,7 @@ pub(super) fn touch(overlay: &mut TxnOverlay<'_>, op: &SeeIdentities) -> Result<
 pub(super) fn prune(overlay: &mut TxnOverlay<'_>, op: &ForgetIdentities) -> Result<(), OpError> {
     check_count(&op.ids)?;
     for id in &op.ids {
-        let Some(stored) = overlay.record::<IdentityRecord>("", id)? else {
+        let Some(stored) = overlay.record::<IdentityRecord>(EnvironmentId::NONE, id)? else {
             continue;
         };
         let identity = stored.value;
@@ -203,8 +215,8 @@ pub(super) fn prune(overlay: &mut TxnOverlay<'_>, op: &ForgetIdentities) -> Resu
             Some(_) if identity.revoked_ms.is_some() && is_usable(overlay, &identity.token_id)? => {
             }
             Some(_) => {
-                overlay.delete_record(ResourceKind::Identity, "", id);
-                overlay.changed(ResourceKind::Identity, "", id, "", true);
+                overlay.delete_record(ResourceKind::Identity, EnvironmentId::NONE, id);
+                overlay.changed(ResourceKind::Identity, EnvironmentId::NONE, id, "", true);
             }
         }
     }
@@ -213,7 +225,7 @@ pub(super) fn prune(overlay: &mut TxnOverlay<'_>, op: &ForgetIdentities) -> Resu
 
 /// Returns true if a token can still be used to join.
 fn is_usable(overlay: &TxnOverlay<'_>, token_id: &str) -> Result<bool, OpError> {
-    let token = overlay.record::<TokenRecord>("", token_id)?;
+    let token = overlay.record::<TokenRecord>(EnvironmentId::NONE, token_id)?;
     Ok(token.is_some_and(|token| {
         token.value.uses_left != Some(0) && !has_expired(overlay, &token.value)
     }))
@@ -225,7 +237,7 @@ fn set_last_seen(overlay: &mut TxnOverlay<'_>, identity: IdentityRecord) -> Resu
         ..identity
     };
     let id = seen.id.clone();
-    Ok(overlay.put_record("", &id, &seen)?)
+    Ok(overlay.put_record(EnvironmentId::NONE, &id, &seen)?)
 }
 
 fn check_count(ids: &[String]) -> Result<(), OpError> {

@@ -3,7 +3,7 @@
 use bytes::Bytes;
 
 use crate::{
-    LiveChange, LiveRecord, ReadError, ResourceKind, Table, key,
+    EnvironmentId, LiveChange, LiveRecord, ReadError, ResourceKind, Table, key,
     op::{feed::PROPERTIES, subscription},
     query::stored_hash,
     record::TagSet,
@@ -18,7 +18,7 @@ pub(super) const SUBSCRIPTION: &str = "subscription";
 /// Makes an object live, or replaces it. Its bytes must be stored. Nothing happens when nothing differs.
 pub(super) fn set(
     overlay: &mut TxnOverlay<'_>,
-    environment: &str,
+    environment: &EnvironmentId,
     kind: &str,
     id: &str,
     record: &LiveRecord,
@@ -43,7 +43,7 @@ pub(super) fn set(
 /// Removes an object from all views, if it is live.
 pub(super) fn clear(
     overlay: &mut TxnOverlay<'_>,
-    environment: &str,
+    environment: &EnvironmentId,
     kind: &str,
     id: &str,
 ) -> Result<(), ReadError> {
@@ -60,7 +60,7 @@ pub(super) fn clear(
 /// Makes an API live. If its tags changed, also updates its subscriptions and fetched properties.
 pub(super) fn set_api(
     overlay: &mut TxnOverlay<'_>,
-    environment: &str,
+    environment: &EnvironmentId,
     record: &LiveRecord,
 ) -> Result<(), ReadError> {
     let api_id = record.api_id.as_str();
@@ -90,7 +90,7 @@ pub(super) fn set_api(
 /// Makes a subscription's object live with its API's tags, or clears it if there is no object.
 pub(super) fn set_subscription(
     overlay: &mut TxnOverlay<'_>,
-    environment: &str,
+    environment: &EnvironmentId,
     api: &LiveRecord,
     id: &str,
     object_hash: &Bytes,
@@ -116,7 +116,7 @@ pub(super) fn length(object: &Bytes) -> u64 {
 
 fn emit_event(
     overlay: &mut TxnOverlay<'_>,
-    environment: &str,
+    environment: &EnvironmentId,
     kind: &str,
     id: &str,
     record: &LiveRecord,

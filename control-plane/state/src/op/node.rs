@@ -6,7 +6,7 @@
 use bytes::Bytes;
 
 use crate::{
-    NodeRecord, ResourceKind, code, key, query,
+    EnvironmentId, NodeRecord, ResourceKind, code, key, query,
     rejection::{OpError, reject},
     txn_overlay::TxnOverlay,
 };
@@ -68,8 +68,14 @@ pub(super) fn put(overlay: &mut TxnOverlay<'_>, op: &PutNode) -> Result<(), OpEr
         },
         ..record.clone()
     };
-    overlay.put_record("", &id, &stored)?;
-    overlay.changed(ResourceKind::Node, "", &id, "", record.is_removed);
+    overlay.put_record(EnvironmentId::NONE, &id, &stored)?;
+    overlay.changed(
+        ResourceKind::Node,
+        EnvironmentId::NONE,
+        &id,
+        "",
+        record.is_removed,
+    );
     Ok(())
 }
 

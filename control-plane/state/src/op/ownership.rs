@@ -54,8 +54,11 @@ pub(super) fn delete_owned(overlay: &mut TxnOverlay<'_>, owner: &[u8]) -> Result
                 is_global: environment.is_empty(),
             };
             // An earlier one may have owned it too.
-            if documents.get(overlay.state(), environment, id)?.is_some() {
-                write::delete(overlay, documents, environment, id)?;
+            if documents
+                .get(overlay.state(), &environment.into(), id)?
+                .is_some()
+            {
+                write::delete(overlay, documents, &environment.into(), id)?;
             }
             after = Some(entry);
         }

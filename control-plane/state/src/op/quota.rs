@@ -8,7 +8,7 @@ use bytes::Bytes;
 use prost::Message as _;
 
 use crate::{
-    QuotaMark, QuotaOwner, QuotaOwnersRecord, ReadError, ResourceKind, Table,
+    EnvironmentId, QuotaMark, QuotaOwner, QuotaOwnersRecord, ReadError, ResourceKind, Table,
     bounds::PRUNE_BATCH,
     code, key, query,
     rejection::{OpError, reject},
@@ -81,8 +81,14 @@ pub(super) fn put_owners(overlay: &mut TxnOverlay<'_>, op: &PutQuotaOwners) -> R
         epoch: *epoch,
         owners: owners.clone(),
     };
-    overlay.put_record("", "", &record)?;
-    overlay.changed(ResourceKind::QuotaOwners, "", "", "", false);
+    overlay.put_record(EnvironmentId::NONE, "", &record)?;
+    overlay.changed(
+        ResourceKind::QuotaOwners,
+        EnvironmentId::NONE,
+        "",
+        "",
+        false,
+    );
     Ok(())
 }
 

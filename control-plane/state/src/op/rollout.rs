@@ -6,7 +6,7 @@
 use bytes::Bytes;
 
 use crate::{
-    ApiRecord, DeploymentRecord, LiveRecord, ReadError, ResourceKind, Table, code,
+    ApiRecord, DeploymentRecord, EnvironmentId, LiveRecord, ReadError, ResourceKind, Table, code,
     collection::write,
     key::Index,
     op::{api, asset, deployment, fallback, live},
@@ -19,10 +19,11 @@ use crate::{
 
 /// Publishes the waves of an API's candidate.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
+#[prost(prost_path = "crate::prost_support")]
 pub struct PutWaves {
     /// Environment of the API.
     #[prost(string, tag = "1")]
-    pub environment: String,
+    pub environment: EnvironmentId,
     /// ID of the API.
     #[prost(string, tag = "2")]
     pub api_id: String,
@@ -41,11 +42,13 @@ pub struct PutWaves {
 ///
 /// A withdrawal is recorded as a rollback to the previous deployment. It leaves the live object as it is, so edges that
 /// never ran the candidate compile nothing.
-#[derive(Clone, PartialEq, Eq, prost::Message)]
+#[derive(Clone, Debug, PartialEq, Eq, prost::Message)]
+#[prost(prost_path = "crate::prost_support")]
+#[prost(skip_debug)]
 pub struct EndRollout {
     /// Environment of the API.
     #[prost(string, tag = "1")]
-    pub environment: String,
+    pub environment: EnvironmentId,
     /// ID of the API.
     #[prost(string, tag = "2")]
     pub api_id: String,
@@ -65,7 +68,7 @@ pub struct EndRollout {
 
 /// The history of a subject.
 pub(super) struct History<'a> {
-    pub environment: &'a str,
+    pub environment: &'a EnvironmentId,
     pub subject: RolloutSubject,
     /// The name of the subject.
     pub name: &'a str,
@@ -74,7 +77,7 @@ pub(super) struct History<'a> {
 }
 
 impl<'a> History<'a> {
-    pub(super) fn of_api(environment: &'a str, api: &'a ApiRecord) -> Self {
+    pub(super) fn of_api(environment: &'a EnvironmentId, api: &'a ApiRecord) -> Self {
         Self {
             environment,
             subject: RolloutSubject::api(&api.id),
@@ -83,7 +86,7 @@ impl<'a> History<'a> {
         }
     }
 
-    pub(super) fn of_asset(environment: &'a str, asset: &'a AssetRecord) -> Self {
+    pub(super) fn of_asset(environment: &'a EnvironmentId, asset: &'a AssetRecord) -> Self {
         Self {
             environment,
             subject: RolloutSubject::new(asset.kind(), &asset.id),
@@ -137,7 +140,7 @@ impl<'a> History<'a> {
 /// Adds the object of a new deployment to the views, beside the live one.
 pub(super) fn start(
     overlay: &mut TxnOverlay<'_>,
-    environment: &str,
+    environment: &EnvironmentId,
     subject: &RolloutSubject,
     candidate: &LiveRecord,
 ) -> Result<(), OpError> {
@@ -207,7 +210,7 @@ pub(super) fn end(overlay: &mut TxnOverlay<'_>, op: &EndRollout) -> Result<(), O
         api.deployed_number = record_rollback(overlay, &history, op)?;
     }
     let (index, before) = (Index::AssetLiveUse, &api.deployed_groups);
-    asset::reindex_uses(overlay, index, environment, id, before, &op.groups);
+    asset::reindex_uses(overlay, index, environment, &id.into(), before, &op.groups);
     api.deployed_groups.clone_from(&op.groups);
     overlay.put_record(environment, id, &api)?;
     overlay.changed(ResourceKind::Api, environment, id, &api.name, false);

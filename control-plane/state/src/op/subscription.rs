@@ -3,8 +3,8 @@
 use bytes::Bytes;
 
 use crate::{
-    ApplicationRecord, LiveRecord, ReadError, ResourceKind, SubscriptionRecord, SubscriptionStatus,
-    Table,
+    ApplicationRecord, EnvironmentId, LiveRecord, ReadError, ResourceKind, SubscriptionRecord,
+    SubscriptionStatus, Table,
     bounds::SCAN_PAGE,
     code, key,
     key::Index,
@@ -20,10 +20,11 @@ const KEYS_MAX: usize = 256;
 
 /// Writes a subscription with its keys, and the object edges get of it.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
+#[prost(prost_path = "crate::prost_support")]
 pub struct PutSubscription {
     /// Environment of the subscription.
     #[prost(string, tag = "1")]
-    pub environment: String,
+    pub environment: EnvironmentId,
     /// The subscription; API and application never change, its `object_hash` is ignored.
     #[prost(message, required, tag = "2")]
     pub record: SubscriptionRecord,
@@ -75,7 +76,7 @@ pub(super) fn put(overlay: &mut TxnOverlay<'_>, op: &PutSubscription) -> Result<
 pub(super) fn remove_all(
     overlay: &mut TxnOverlay<'_>,
     list: Index,
-    environment: &str,
+    environment: &EnvironmentId,
     owner: &str,
 ) -> Result<(), ReadError> {
     for_each(overlay, list, environment, owner, |overlay, record| {
@@ -116,19 +117,15 @@ impl AsState for &mut TxnOverlay<'_> {
 pub(super) fn for_each<D: AsState>(
     mut overlay: D,
     list: Index,
-    environment: &str,
+    environment: &EnvironmentId,
     owner: &str,
     mut visit: impl FnMut(&mut D, SubscriptionRecord) -> Result<(), ReadError>,
 ) -> Result<(), ReadError> {
-    let list = match list {
-        Index::SubscriptionByApi => query::subscriptions_of_api,
-        Index::KeyHash => query::subscriptions_of_key,
-        _ => query::subscriptions_of_application,
-    };
     let mut after = None;
     loop {
-        let page = list(
+        let page = query::members(
             overlay.state(),
+            list,
             environment,
             owner,
             after.as_deref(),
@@ -169,11 +166,11 @@ fn check(
     }
     if let Some(before) = before {
         let fixed = [
-            ("record.api_id", &before.api_id, &record.api_id),
+            ("record.api_id", &*before.api_id, &*record.api_id),
             (
                 "record.application_id",
-                &before.application_id,
-                &record.application_id,
+                &*before.application_id,
+                &*record.application_id,
             ),
         ];
         for (field, was, is) in fixed {
@@ -201,7 +198,7 @@ fn check(
 
 fn check_keys(
     overlay: &TxnOverlay<'_>,
-    environment: &str,
+    environment: &EnvironmentId,
     record: &SubscriptionRecord,
 ) -> Result<(), OpError> {
     if record.keys.len() > KEYS_MAX {
@@ -246,7 +243,7 @@ fn check_keys(
 /// Whether a key already belongs to a subscription that `record` cannot share it with.
 fn is_foreign(
     overlay: &TxnOverlay<'_>,
-    environment: &str,
+    environment: &EnvironmentId,
     key_hash: &str,
     record: &SubscriptionRecord,
 ) -> Result<bool, ReadError> {
@@ -267,7 +264,7 @@ fn is_foreign(
 /// Moves all index entries of a subscription from one version to the next; `None` is no subscription.
 fn index(
     overlay: &mut TxnOverlay<'_>,
-    environment: &str,
+    environment: &EnvironmentId,
     before: Option<&SubscriptionRecord>,
     after: Option<&SubscriptionRecord>,
 ) {
@@ -277,8 +274,11 @@ fn index(
     let id = &any.id;
     let listed = after.map(|_| Bytes::new());
     let lists = [
-        (Index::SubscriptionByApi, &any.api_id),
-        (Index::SubscriptionByApplication, &any.application_id),
+        (Index::SubscriptionByApi, any.api_id.as_str()),
+        (
+            Index::SubscriptionByApplication,
+            any.application_id.as_str(),
+        ),
     ];
     for (list, owner) in lists {
         overlay.write(

@@ -3,7 +3,7 @@
 use bytes::Bytes;
 
 use crate::{
-    ResourceKind, Role, Table, TokenRecord, code, key,
+    EnvironmentId, ResourceKind, Role, Table, TokenRecord, code, key,
     key::Index,
     query::stored_hash,
     rejection::{NAME_BYTES_MAX, OpError, check_hash, check_id, check_text, reject},
@@ -39,14 +39,20 @@ pub(super) fn put(overlay: &mut TxnOverlay<'_>, op: &PutToken) -> Result<(), OpE
         ));
     }
     let secret = secret_index(record)?;
-    overlay.require_free(Index::TokenSecret, "", &secret, &record.id, |_| {
-        reject(
-            code::TOKEN_TAKEN,
-            "record.secret_hash",
-            "another token has the secret",
-        )
-    })?;
-    let before = overlay.record::<TokenRecord>("", &record.id)?;
+    overlay.require_free(
+        Index::TokenSecret,
+        EnvironmentId::NONE,
+        &secret,
+        &record.id,
+        |_| {
+            reject(
+                code::TOKEN_TAKEN,
+                "record.secret_hash",
+                "another token has the secret",
+            )
+        },
+    )?;
+    let before = overlay.record::<TokenRecord>(EnvironmentId::NONE, &record.id)?;
     if let Some(before) = &before {
         list_for_user(overlay, &before.value, false);
     }
@@ -54,27 +60,45 @@ pub(super) fn put(overlay: &mut TxnOverlay<'_>, op: &PutToken) -> Result<(), OpE
     let before = before
         .map(|before| secret_index(&before.value))
         .transpose()?;
-    overlay.reindex(Index::TokenSecret, "", &record.id, &before, [&secret]);
-    overlay.put_record("", &record.id, record)?;
-    overlay.changed(ResourceKind::Token, "", &record.id, &record.name, false);
+    overlay.reindex(
+        Index::TokenSecret,
+        EnvironmentId::NONE,
+        &record.id,
+        &before,
+        [&secret],
+    );
+    overlay.put_record(EnvironmentId::NONE, &record.id, record)?;
+    overlay.changed(
+        ResourceKind::Token,
+        EnvironmentId::NONE,
+        &record.id,
+        &record.name,
+        false,
+    );
     Ok(())
 }
 
 pub(super) fn delete(overlay: &mut TxnOverlay<'_>, op: &DeleteToken) -> Result<(), OpError> {
-    let Some(before) = overlay.record::<TokenRecord>("", &op.id)? else {
+    let Some(before) = overlay.record::<TokenRecord>(EnvironmentId::NONE, &op.id)? else {
         let message = format!("token \"{}\" does not exist", op.id);
         return Err(reject(code::NOT_FOUND, "id", message));
     };
     overlay.reindex(
         Index::TokenSecret,
-        "",
+        EnvironmentId::NONE,
         &op.id,
         [&secret_index(&before.value)?],
         [],
     );
     list_for_user(overlay, &before.value, false);
-    overlay.delete_record(ResourceKind::Token, "", &op.id);
-    overlay.changed(ResourceKind::Token, "", &op.id, &before.value.name, true);
+    overlay.delete_record(ResourceKind::Token, EnvironmentId::NONE, &op.id);
+    overlay.changed(
+        ResourceKind::Token,
+        EnvironmentId::NONE,
+        &op.id,
+        &before.value.name,
+        true,
+    );
     Ok(())
 }
 

@@ -3,7 +3,8 @@
 use bytes::Bytes;
 
 use crate::{
-    ManifestRecord, PublishedView, ReadError, ResourceKind, StateReader, Table, ViewRecord,
+    EnvironmentId, ManifestRecord, PublishedView, ReadError, ResourceKind, StateReader, Table,
+    ViewRecord,
     bounds::VIEWS_PER_ENVIRONMENT_MAX,
     code, key, query,
     query::stored_hash,
@@ -17,11 +18,13 @@ const VIEW_ID_BYTES_MAX: usize = 8192;
 const MANIFEST_BYTES_MAX: usize = 64 * 1024;
 
 /// Registers a view, so that manifests of it are published. Registering it again is allowed.
-#[derive(Clone, PartialEq, Eq, prost::Message)]
+#[derive(Clone, Debug, PartialEq, Eq, prost::Message)]
+#[prost(prost_path = "crate::prost_support")]
+#[prost(skip_debug)]
 pub struct RegisterView {
     /// Environment of the view.
     #[prost(string, tag = "1")]
-    pub environment: String,
+    pub environment: EnvironmentId,
     /// `<environment>/<canonical tags>`.
     #[prost(string, tag = "2")]
     pub view_id: String,
@@ -97,15 +100,15 @@ pub(super) fn register(overlay: &mut TxnOverlay<'_>, op: &RegisterView) -> Resul
         let message = format!("the environment has {VIEWS_PER_ENVIRONMENT_MAX} views");
         return Err(reject(code::LIMIT, "view_id", message));
     }
-    overlay.put_record("", view_id, &record)?;
+    overlay.put_record(EnvironmentId::NONE, view_id, &record)?;
     overlay.changed(ResourceKind::View, environment, view_id, "", false);
     Ok(())
 }
 
 pub(super) fn unregister(overlay: &mut TxnOverlay<'_>, op: &UnregisterView) -> Result<(), OpError> {
     let view = require(overlay, &op.view_id)?;
-    overlay.delete_record(ResourceKind::View, "", &op.view_id);
-    overlay.delete_record(ResourceKind::Manifest, "", &op.view_id);
+    overlay.delete_record(ResourceKind::View, EnvironmentId::NONE, &op.view_id);
+    overlay.delete_record(ResourceKind::Manifest, EnvironmentId::NONE, &op.view_id);
     overlay.changed(ResourceKind::View, &view.environment, &op.view_id, "", true);
     Ok(())
 }
@@ -142,7 +145,7 @@ pub(super) fn publish(overlay: &mut TxnOverlay<'_>, op: &PublishView) -> Result<
         signature: op.signature.clone(),
         key_id: op.key_id.clone(),
     };
-    overlay.put_record("", &op.view_id, &record)?;
+    overlay.put_record(EnvironmentId::NONE, &op.view_id, &record)?;
     let kind = ResourceKind::Manifest;
     let mut event = overlay.event(kind, &view.environment, &op.view_id, "", false);
     event.published = Some(PublishedView {
@@ -168,7 +171,7 @@ fn require(overlay: &TxnOverlay<'_>, view_id: &str) -> Result<ViewRecord, OpErro
     }
 }
 
-fn is_full(reader: &dyn StateReader, environment: &str) -> Result<bool, ReadError> {
+fn is_full(reader: &dyn StateReader, environment: &EnvironmentId) -> Result<bool, ReadError> {
     let prefix = key::resource(ResourceKind::View, "", &format!("{environment}/"));
     let found = reader.scan(Table::Resource, &prefix, None, VIEWS_PER_ENVIRONMENT_MAX)?;
     Ok(found.len() >= VIEWS_PER_ENVIRONMENT_MAX)

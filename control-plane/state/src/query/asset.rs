@@ -2,7 +2,7 @@
 
 use super::{Page, Resource, paging::page_of, resource};
 use crate::{
-    DynamicValuesRecord, ReadError, StateReader, Table,
+    DynamicValuesRecord, EnvironmentId, ReadError, StateReader, Table,
     key::{self, Index},
 };
 
@@ -14,7 +14,7 @@ use crate::{
 pub fn users_of_asset(
     reader: &dyn StateReader,
     uses: Index,
-    environment: &str,
+    environment: &EnvironmentId,
     id: &str,
     limit: usize,
 ) -> Result<Vec<String>, ReadError> {
@@ -29,7 +29,7 @@ pub fn users_of_asset(
 /// When the state cannot be read.
 pub fn feed(
     reader: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     kind: &str,
     id: &str,
 ) -> Result<Option<Resource<DynamicValuesRecord>>, ReadError> {
@@ -42,7 +42,7 @@ pub fn feed(
 /// When the state cannot be read.
 pub fn feeds(
     reader: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     after: Option<&str>,
     limit: usize,
 ) -> Result<Page<String>, ReadError> {

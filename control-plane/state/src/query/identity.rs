@@ -1,7 +1,9 @@
 //! Queries for identities, CAs and signing keys.
 
 use super::{PAGE_MAX, Page, Resource, read::resources, resource};
-use crate::{AuthorityRecord, IdentityRecord, ReadError, SigningKeyRecord, StateReader};
+use crate::{
+    AuthorityRecord, EnvironmentId, IdentityRecord, ReadError, SigningKeyRecord, StateReader,
+};
 
 /// Reads an identity: `edge/<name>` or `node/<number>`.
 ///
@@ -11,7 +13,7 @@ pub fn identity(
     reader: &dyn StateReader,
     id: &str,
 ) -> Result<Option<Resource<IdentityRecord>>, ReadError> {
-    resource(reader, "", id)
+    resource(reader, EnvironmentId::NONE, id)
 }
 
 /// Lists identities by ID, revoked ones too.
@@ -23,7 +25,7 @@ pub fn identities(
     after: Option<&str>,
     limit: usize,
 ) -> Result<Page<Resource<IdentityRecord>>, ReadError> {
-    resources(reader, "", after, limit)
+    resources(reader, EnvironmentId::NONE, after, limit)
 }
 
 /// Lists the certificate authorities, oldest first. The last one issues.
@@ -31,7 +33,7 @@ pub fn identities(
 /// # Errors
 /// When the state cannot be read.
 pub fn authorities(reader: &dyn StateReader) -> Result<Vec<AuthorityRecord>, ReadError> {
-    let page = resources::<AuthorityRecord>(reader, "", None, PAGE_MAX)?;
+    let page = resources::<AuthorityRecord>(reader, EnvironmentId::NONE, None, PAGE_MAX)?;
     Ok(page.items.into_iter().map(|found| found.value).collect())
 }
 
@@ -43,6 +45,6 @@ pub fn signing_key(
     reader: &dyn StateReader,
     id: &str,
 ) -> Result<Option<SigningKeyRecord>, ReadError> {
-    let found = resource::<SigningKeyRecord>(reader, "", id)?;
+    let found = resource::<SigningKeyRecord>(reader, EnvironmentId::NONE, id)?;
     Ok(found.map(|found| found.value))
 }

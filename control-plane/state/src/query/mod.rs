@@ -23,12 +23,12 @@ pub use publication::{
 pub(crate) use quota::quota_mark;
 pub use quota::{quota_marks, quota_owners};
 pub use read::{Resource, resource, resources};
-pub(crate) use read::{decode_resource, decode_stored, index_entries, stored_hash};
+pub(crate) use read::{decode_resource, decode_stored, index_entries, members, stored_hash};
 pub use record::Record;
 pub use resources::{
-    api, api_by_name, api_names, api_of_plan, apis, claims_revision, claims_with_prefix,
-    environment, environments, holder_of_claim, subscription, subscription_by_key_hash,
-    subscription_by_key_id, subscriptions, subscriptions_between, subscriptions_of_api,
-    subscriptions_of_application, subscriptions_of_key, token, token_by_secret_hash, tokens,
-    tokens_of_user, webhook_subscriptions,
+    api, api_by_name, api_names, api_of_plan, apis, application, claims_revision,
+    claims_with_prefix, environment, environments, holder_of_claim, subscription,
+    subscription_by_key_hash, subscription_by_key_id, subscriptions, subscriptions_between,
+    subscriptions_of_api, subscriptions_of_application, subscriptions_of_key, token,
+    token_by_secret_hash, tokens, tokens_of_user, webhook_subscriptions,
 };

@@ -9,8 +9,8 @@ use super::{
     resource,
 };
 use crate::{
-    ClusterRecord, DeploymentRecord, Hash, KeysetRecord, LiveRecord, ManifestRecord, NodeRecord,
-    ReadError, StateReader, Table, ViewRecord, key, record::RolloutSubject,
+    ClusterRecord, DeploymentRecord, EnvironmentId, Hash, KeysetRecord, LiveRecord, ManifestRecord,
+    NodeRecord, ReadError, StateReader, Table, ViewRecord, key, record::RolloutSubject,
 };
 
 /// One object that views are made of.
@@ -32,11 +32,11 @@ pub struct LiveObject {
 /// When the state cannot be read.
 pub fn deployment(
     reader: &dyn StateReader,
-    environment: &str,
-    api_id: &str,
+    environment: &EnvironmentId,
+    history_id: &str,
     number: u64,
 ) -> Result<Option<DeploymentRecord>, ReadError> {
-    let key = key::deployment(environment, api_id, number);
+    let key = key::deployment(environment, history_id, number);
     match reader.get(Table::Deployment, &key)? {
         Some(bytes) => Ok(Some(decode_resource(Table::Deployment, &bytes)?.value)),
         None => Ok(None),
@@ -49,13 +49,13 @@ pub fn deployment(
 /// When the state cannot be read.
 pub fn deployments(
     reader: &dyn StateReader,
-    environment: &str,
-    api_id: &str,
+    environment: &EnvironmentId,
+    history_id: &str,
     before: Option<u64>,
     limit: usize,
 ) -> Result<Page<DeploymentRecord>, ReadError> {
-    let prefix = key::deployment_prefix(environment, api_id);
-    let after = before.map(|number| key::deployment(environment, api_id, number));
+    let prefix = key::deployment_prefix(environment, history_id);
+    let after = before.map(|number| key::deployment(environment, history_id, number));
     let limit = limit.clamp(1, PAGE_MAX);
     let mut entries = reader.scan(
         Table::Deployment,
@@ -104,7 +104,7 @@ pub fn object_references(reader: &dyn StateReader, hash: &Hash) -> Result<u64, R
 /// When the state cannot be read.
 pub fn live(
     reader: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     kind: &str,
     id: &str,
 ) -> Result<Option<Resource<LiveRecord>>, ReadError> {
@@ -120,7 +120,7 @@ pub fn live(
 /// When the state cannot be read.
 pub fn live_objects(
     reader: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     after: Option<&str>,
     limit: usize,
 ) -> Result<Page<LiveObject>, ReadError> {
@@ -145,7 +145,7 @@ pub fn live_objects(
 /// When the state cannot be read.
 pub fn live_of_kind(
     reader: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     kind: &str,
     after: Option<&str>,
     limit: usize,
@@ -164,7 +164,7 @@ pub const CANDIDATE_KIND: &str = "api-candidate";
 /// When the state cannot be read.
 pub fn candidates(
     reader: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
 ) -> Result<Vec<RolloutSubject>, ReadError> {
     let mut subjects = Vec::new();
     for kind in RolloutSubject::KINDS {
@@ -203,7 +203,7 @@ pub fn view(
     reader: &dyn StateReader,
     view_id: &str,
 ) -> Result<Option<Resource<ViewRecord>>, ReadError> {
-    resource(reader, "", view_id)
+    resource(reader, EnvironmentId::NONE, view_id)
 }
 
 /// Lists views of all environments by ID.
@@ -215,7 +215,7 @@ pub fn views(
     after: Option<&str>,
     limit: usize,
 ) -> Result<Page<Resource<ViewRecord>>, ReadError> {
-    resources(reader, "", after, limit)
+    resources(reader, EnvironmentId::NONE, after, limit)
 }
 
 /// Reads the newest manifest of a view.
@@ -226,7 +226,7 @@ pub fn manifest(
     reader: &dyn StateReader,
     view_id: &str,
 ) -> Result<Option<Resource<ManifestRecord>>, ReadError> {
-    resource(reader, "", view_id)
+    resource(reader, EnvironmentId::NONE, view_id)
 }
 
 /// Lists keyset versions above `after_version`, oldest first.
@@ -239,7 +239,7 @@ pub fn keysets(
     limit: usize,
 ) -> Result<Vec<KeysetRecord>, ReadError> {
     let after = key::keyset_id(after_version);
-    let page = resources::<KeysetRecord>(reader, "", Some(&after), limit)?;
+    let page = resources::<KeysetRecord>(reader, EnvironmentId::NONE, Some(&after), limit)?;
     Ok(page.items.into_iter().map(|keyset| keyset.value).collect())
 }
 
@@ -248,7 +248,7 @@ pub fn keysets(
 /// # Errors
 /// When the state cannot be read.
 pub fn keyset(reader: &dyn StateReader, version: u64) -> Result<Option<KeysetRecord>, ReadError> {
-    let keyset = resource::<KeysetRecord>(reader, "", &key::keyset_id(version))?;
+    let keyset = resource::<KeysetRecord>(reader, EnvironmentId::NONE, &key::keyset_id(version))?;
     Ok(keyset.map(|keyset| keyset.value))
 }
 
@@ -257,7 +257,7 @@ pub fn keyset(reader: &dyn StateReader, version: u64) -> Result<Option<KeysetRec
 /// # Errors
 /// When the state cannot be read.
 pub fn cluster(reader: &dyn StateReader) -> Result<Option<Resource<ClusterRecord>>, ReadError> {
-    resource(reader, "", "")
+    resource(reader, EnvironmentId::NONE, "")
 }
 
 /// Reads the record of a node, also of one that was removed.
@@ -265,7 +265,7 @@ pub fn cluster(reader: &dyn StateReader) -> Result<Option<Resource<ClusterRecord
 /// # Errors
 /// When the state cannot be read.
 pub fn node(reader: &dyn StateReader, id: u64) -> Result<Option<Resource<NodeRecord>>, ReadError> {
-    resource(reader, "", &key::node_id(id))
+    resource(reader, EnvironmentId::NONE, &key::node_id(id))
 }
 
 /// Reads the records of all nodes there ever were, by ID; at most [`PAGE_MAX`].
@@ -273,7 +273,7 @@ pub fn node(reader: &dyn StateReader, id: u64) -> Result<Option<Resource<NodeRec
 /// # Errors
 /// When the state cannot be read.
 pub fn nodes(reader: &dyn StateReader) -> Result<Vec<NodeRecord>, ReadError> {
-    let page = resources::<NodeRecord>(reader, "", None, PAGE_MAX)?;
+    let page = resources::<NodeRecord>(reader, EnvironmentId::NONE, None, PAGE_MAX)?;
     Ok(page.items.into_iter().map(|node| node.value).collect())
 }
 

@@ -4,14 +4,14 @@ use bytes::Bytes;
 use prost::Message as _;
 
 use super::{PAGE_MAX, resource};
-use crate::{QuotaMark, QuotaOwnersRecord, ReadError, StateReader, Table, key};
+use crate::{EnvironmentId, QuotaMark, QuotaOwnersRecord, ReadError, StateReader, Table, key};
 
 /// Reads the quota owners. The epoch is 0 before there are any.
 ///
 /// # Errors
 /// When the state cannot be read.
 pub fn quota_owners(reader: &dyn StateReader) -> Result<QuotaOwnersRecord, ReadError> {
-    let owners = resource::<QuotaOwnersRecord>(reader, "", "")?;
+    let owners = resource::<QuotaOwnersRecord>(reader, EnvironmentId::NONE, "")?;
     Ok(owners.map(|owners| owners.value).unwrap_or_default())
 }
 

@@ -9,8 +9,8 @@ use super::{
     resources::subscription,
 };
 use crate::{
-    ReadError, StateReader, SubscriptionRecord, Table, digest::Hash, key, key::Index,
-    record::Stored,
+    EnvironmentId, ReadError, StateReader, SubscriptionId, SubscriptionRecord, Table, digest::Hash,
+    key, key::Index, record::Stored,
 };
 
 /// A record with its envelope.
@@ -34,7 +34,7 @@ pub struct Resource<T> {
 /// When the state cannot be read.
 pub fn resource<T: Record>(
     reader: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     id: &str,
 ) -> Result<Option<Resource<T>>, ReadError> {
     let Some((table, key)) = key::locate(T::KIND, environment, id) else {
@@ -52,7 +52,7 @@ pub fn resource<T: Record>(
 /// When the state cannot be read.
 pub fn resources<T: Record>(
     reader: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     after: Option<&str>,
     limit: usize,
 ) -> Result<Page<Resource<T>>, ReadError> {
@@ -64,7 +64,7 @@ pub fn resources<T: Record>(
 pub(super) fn by_index<T: Record>(
     reader: &dyn StateReader,
     index: Index,
-    environment: &str,
+    environment: &EnvironmentId,
     value: &str,
 ) -> Result<Option<Resource<T>>, ReadError> {
     match reader.get(Table::Index, &key::index(index, environment, value))? {
@@ -85,24 +85,24 @@ pub(crate) fn index_entries(
         .map(|value, id| Ok((value.to_owned(), text(Table::Index, id)?)))
 }
 
-pub(super) fn members(
+pub(crate) fn members(
     reader: &dyn StateReader,
     index: Index,
-    environment: &str,
+    environment: &EnvironmentId,
     owner: &str,
     after: Option<&str>,
     limit: usize,
 ) -> Result<Page<Resource<SubscriptionRecord>>, ReadError> {
     let prefix = key::index_member(index, environment, owner, "");
     page_of(reader, Table::Index, &prefix, after, limit)?
-        .map(|id, _| listed(reader, environment, id))
+        .map(|id, _| listed(reader, environment, &id.into()))
 }
 
 /// Reads a subscription whose ID comes from an index.
 pub(super) fn listed(
     reader: &dyn StateReader,
-    environment: &str,
-    id: &str,
+    environment: &EnvironmentId,
+    id: &SubscriptionId,
 ) -> Result<Resource<SubscriptionRecord>, ReadError> {
     subscription(reader, environment, id)?
         .ok_or_else(|| ReadError::corrupt(Table::Index, "a listed subscription is missing"))

@@ -9,8 +9,8 @@ use super::{
     resource,
 };
 use crate::{
-    ApiRecord, EnvironmentRecord, Hash, ReadError, StateReader, SubscriptionRecord, Table,
-    TokenRecord,
+    ApiId, ApiRecord, ApplicationId, ApplicationRecord, EnvironmentId, EnvironmentRecord, Hash,
+    PlanId, ReadError, StateReader, SubscriptionId, SubscriptionRecord, Table, TokenRecord, UserId,
     key::{self, Index},
 };
 
@@ -23,9 +23,9 @@ const ALTERNATING_PAGE: usize = 64;
 /// When the state cannot be read.
 pub fn environment(
     reader: &dyn StateReader,
-    id: &str,
+    id: &EnvironmentId,
 ) -> Result<Option<Resource<EnvironmentRecord>>, ReadError> {
-    resource(reader, "", id)
+    resource(reader, EnvironmentId::NONE, id)
 }
 
 /// Lists environments by ID.
@@ -37,7 +37,7 @@ pub fn environments(
     after: Option<&str>,
     limit: usize,
 ) -> Result<Page<Resource<EnvironmentRecord>>, ReadError> {
-    resources(reader, "", after, limit)
+    resources(reader, EnvironmentId::NONE, after, limit)
 }
 
 /// Reads the draft of an API.
@@ -46,8 +46,8 @@ pub fn environments(
 /// When the state cannot be read.
 pub fn api(
     reader: &dyn StateReader,
-    environment: &str,
-    id: &str,
+    environment: &EnvironmentId,
+    id: &ApiId,
 ) -> Result<Option<Resource<ApiRecord>>, ReadError> {
     resource(reader, environment, id)
 }
@@ -58,7 +58,7 @@ pub fn api(
 /// When the state cannot be read.
 pub fn api_by_name(
     reader: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     name: &str,
 ) -> Result<Option<Resource<ApiRecord>>, ReadError> {
     by_index(reader, Index::ApiName, environment, name)
@@ -70,8 +70,8 @@ pub fn api_by_name(
 /// When the state cannot be read.
 pub fn api_of_plan(
     reader: &dyn StateReader,
-    environment: &str,
-    plan_id: &str,
+    environment: &EnvironmentId,
+    plan_id: &PlanId,
 ) -> Result<Option<Resource<ApiRecord>>, ReadError> {
     by_index(reader, Index::PlanId, environment, plan_id)
 }
@@ -82,7 +82,7 @@ pub fn api_of_plan(
 /// When the state cannot be read.
 pub fn apis(
     reader: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     after: Option<&str>,
     limit: usize,
 ) -> Result<Page<Resource<ApiRecord>>, ReadError> {
@@ -95,7 +95,7 @@ pub fn apis(
 /// When the state cannot be read.
 pub fn api_names(
     reader: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     after: Option<&str>,
     limit: usize,
 ) -> Result<Page<(String, String)>, ReadError> {
@@ -107,7 +107,10 @@ pub fn api_names(
 ///
 /// # Errors
 /// When the state cannot be read.
-pub fn claims_revision(reader: &dyn StateReader, environment: &str) -> Result<u64, ReadError> {
+pub fn claims_revision(
+    reader: &dyn StateReader,
+    environment: &EnvironmentId,
+) -> Result<u64, ReadError> {
     Ok(resource::<()>(reader, environment, "")?.map_or(0, |claims| claims.revision))
 }
 
@@ -117,7 +120,7 @@ pub fn claims_revision(reader: &dyn StateReader, environment: &str) -> Result<u6
 /// When the state cannot be read.
 pub fn holder_of_claim(
     reader: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     claim: &str,
 ) -> Result<Option<String>, ReadError> {
     let holder = reader.get(Table::Index, &key::index(Index::Claim, environment, claim))?;
@@ -130,7 +133,7 @@ pub fn holder_of_claim(
 /// When the state cannot be read.
 pub fn claims_with_prefix(
     reader: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     claim_prefix: &str,
     after: Option<&str>,
     limit: usize,
@@ -146,8 +149,8 @@ pub fn claims_with_prefix(
 /// When the state cannot be read.
 pub fn subscription(
     reader: &dyn StateReader,
-    environment: &str,
-    id: &str,
+    environment: &EnvironmentId,
+    id: &SubscriptionId,
 ) -> Result<Option<Resource<SubscriptionRecord>>, ReadError> {
     resource(reader, environment, id)
 }
@@ -158,7 +161,7 @@ pub fn subscription(
 /// When the state cannot be read.
 pub fn subscription_by_key_id(
     reader: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     key_id: &str,
 ) -> Result<Option<Resource<SubscriptionRecord>>, ReadError> {
     by_index(reader, Index::KeyId, environment, key_id)
@@ -170,7 +173,7 @@ pub fn subscription_by_key_id(
 /// When the state cannot be read.
 pub fn subscription_by_key_hash(
     reader: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     key_hash: &str,
 ) -> Result<Option<Resource<SubscriptionRecord>>, ReadError> {
     let first = subscriptions_of_key(reader, environment, key_hash, None, 1)?;
@@ -184,7 +187,7 @@ pub fn subscription_by_key_hash(
 /// When the state cannot be read.
 pub fn subscriptions_of_key(
     reader: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     key_hash: &str,
     after: Option<&str>,
     limit: usize,
@@ -198,7 +201,7 @@ pub fn subscriptions_of_key(
 /// When the state cannot be read.
 pub fn subscriptions(
     reader: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     after: Option<&str>,
     limit: usize,
 ) -> Result<Page<Resource<SubscriptionRecord>>, ReadError> {
@@ -211,8 +214,8 @@ pub fn subscriptions(
 /// When the state cannot be read.
 pub fn subscriptions_of_api(
     reader: &dyn StateReader,
-    environment: &str,
-    api_id: &str,
+    environment: &EnvironmentId,
+    api_id: &ApiId,
     after: Option<&str>,
     limit: usize,
 ) -> Result<Page<Resource<SubscriptionRecord>>, ReadError> {
@@ -232,7 +235,7 @@ pub fn subscriptions_of_api(
 /// When the state cannot be read.
 pub fn webhook_subscriptions(
     reader: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     after: Option<&str>,
     limit: usize,
 ) -> Result<Page<Resource<SubscriptionRecord>>, ReadError> {
@@ -245,8 +248,8 @@ pub fn webhook_subscriptions(
 /// When the state cannot be read.
 pub fn subscriptions_of_application(
     reader: &dyn StateReader,
-    environment: &str,
-    application_id: &str,
+    environment: &EnvironmentId,
+    application_id: &ApplicationId,
     after: Option<&str>,
     limit: usize,
 ) -> Result<Page<Resource<SubscriptionRecord>>, ReadError> {
@@ -261,9 +264,9 @@ pub fn subscriptions_of_application(
 /// When the state cannot be read.
 pub fn subscriptions_between(
     reader: &dyn StateReader,
-    environment: &str,
-    api_id: &str,
-    application_id: &str,
+    environment: &EnvironmentId,
+    api_id: &ApiId,
+    application_id: &ApplicationId,
 ) -> Result<Vec<Resource<SubscriptionRecord>>, ReadError> {
     let list = |index, owner| -> (Bytes, Vec<String>) {
         let prefix = key::index_member(index, environment, owner, "");
@@ -286,7 +289,7 @@ pub fn subscriptions_between(
     for id in ids {
         let member = [others.as_ref(), id.as_bytes()].concat();
         if reader.get(Table::Index, &member)?.is_some() {
-            found.push(listed(reader, environment, &id)?);
+            found.push(listed(reader, environment, &SubscriptionId::from(&id))?);
         }
     }
     Ok(found)
@@ -300,7 +303,7 @@ pub fn token(
     reader: &dyn StateReader,
     id: &str,
 ) -> Result<Option<Resource<TokenRecord>>, ReadError> {
-    resource(reader, "", id)
+    resource(reader, EnvironmentId::NONE, id)
 }
 
 /// Reads a token by the BLAKE3 hash of its secret.
@@ -312,7 +315,7 @@ pub fn token_by_secret_hash(
     secret_hash: &Hash,
 ) -> Result<Option<Resource<TokenRecord>>, ReadError> {
     let value = blake3::Hash::from(*secret_hash).to_hex();
-    by_index(reader, Index::TokenSecret, "", &value)
+    by_index(reader, Index::TokenSecret, EnvironmentId::NONE, &value)
 }
 
 /// Lists tokens by ID.
@@ -324,7 +327,7 @@ pub fn tokens(
     after: Option<&str>,
     limit: usize,
 ) -> Result<Page<Resource<TokenRecord>>, ReadError> {
-    resources(reader, "", after, limit)
+    resources(reader, EnvironmentId::NONE, after, limit)
 }
 
 /// Lists the tokens of a user by ID, up to [`PAGE_MAX`](super::PAGE_MAX).
@@ -333,7 +336,7 @@ pub fn tokens(
 /// When the state cannot be read.
 pub fn tokens_of_user(
     reader: &dyn StateReader,
-    user: &str,
+    user: &UserId,
 ) -> Result<Vec<Resource<TokenRecord>>, ReadError> {
     let prefix = key::index_member(Index::TokenUser, "", user, "");
     let listed = page_of(reader, Table::Index, &prefix, None, super::PAGE_MAX)?;
@@ -341,4 +344,16 @@ pub fn tokens_of_user(
     Ok(listed
         .map(|id, _| token(reader, id)?.ok_or_else(missing))?
         .items)
+}
+
+/// Reads an application by ID.
+///
+/// # Errors
+/// If the state cannot be read.
+pub fn application(
+    reader: &dyn StateReader,
+    environment: &EnvironmentId,
+    id: &ApplicationId,
+) -> Result<Option<Resource<ApplicationRecord>>, ReadError> {
+    resource(reader, environment, id)
 }

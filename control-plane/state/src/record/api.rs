@@ -2,12 +2,16 @@
 
 use bytes::Bytes;
 
+use crate::{ApiId, PlanId};
+
 /// The draft of an API.
-#[derive(Clone, PartialEq, Eq, prost::Message)]
+#[derive(Clone, Debug, PartialEq, Eq, prost::Message)]
+#[prost(prost_path = "crate::prost_support")]
+#[prost(skip_debug)]
 pub struct ApiRecord {
     /// ID of the API.
     #[prost(string, tag = "1")]
-    pub id: String,
+    pub id: ApiId,
     /// Name, unique in the environment.
     #[prost(string, tag = "2")]
     pub name: String,
@@ -27,7 +31,7 @@ pub struct ApiRecord {
     pub claims: Vec<String>,
     /// IDs of all plans, each unique in the environment.
     #[prost(string, repeated, tag = "7")]
-    pub plan_ids: Vec<String>,
+    pub plan_ids: Vec<PlanId>,
     /// Sharding tags of the draft.
     #[prost(string, repeated, tag = "8")]
     pub tags: Vec<String>,
@@ -46,7 +50,7 @@ pub struct ApiRecord {
     pub removed_closed_plans: Vec<Bytes>,
     /// IDs of the closed plans of the draft that only a rollback has closed. Needs the same level.
     #[prost(string, repeated, tag = "13")]
-    pub rolled_back_plan_ids: Vec<String>,
+    pub rolled_back_plan_ids: Vec<PlanId>,
 }
 
 /// One entry of the deployment history.

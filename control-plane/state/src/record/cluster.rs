@@ -2,12 +2,15 @@
 
 use bytes::Bytes;
 
+use crate::EnvironmentId;
+
 /// An environment: a space of names, claims and views.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
+#[prost(prost_path = "crate::prost_support")]
 pub struct EnvironmentRecord {
     /// ID of the environment.
     #[prost(string, tag = "1")]
-    pub id: String,
+    pub id: EnvironmentId,
     /// HMAC key under which API keys are hashed. Secret; never changes.
     #[prost(bytes = "bytes", tag = "2")]
     pub api_key_pepper: Bytes,

@@ -2,6 +2,8 @@
 
 use bytes::Bytes;
 
+use crate::{EnvironmentId, UserId};
+
 /// The permissions of a bearer token.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, prost::Enumeration)]
 #[repr(i32)]
@@ -21,7 +23,9 @@ pub enum Role {
 }
 
 /// A bearer token without its secret.
-#[derive(Clone, PartialEq, Eq, prost::Message)]
+#[derive(Clone, Debug, PartialEq, Eq, prost::Message)]
+#[prost(prost_path = "crate::prost_support")]
+#[prost(skip_debug)]
 pub struct TokenRecord {
     /// ID of the token.
     #[prost(string, tag = "1")]
@@ -49,7 +53,7 @@ pub struct TokenRecord {
     pub region: String,
     /// For edges: the environment they serve.
     #[prost(string, tag = "9")]
-    pub environment: String,
+    pub environment: EnvironmentId,
     /// Remaining joins; `None` for unlimited. Unused for operator tokens.
     #[prost(uint32, optional, tag = "10")]
     pub uses_left: Option<u32>,
@@ -58,14 +62,16 @@ pub struct TokenRecord {
     pub relays: bool,
     /// For [`Role::User`]: the user.
     #[prost(string, tag = "12")]
-    pub user: String,
+    pub user: UserId,
     /// Whether a login has created it.
     #[prost(bool, tag = "13")]
     pub is_session: bool,
 }
 
 /// An edge or node that has joined. Its permissions were copied from its token.
-#[derive(Clone, PartialEq, Eq, prost::Message)]
+#[derive(Clone, Debug, PartialEq, Eq, prost::Message)]
+#[prost(prost_path = "crate::prost_support")]
+#[prost(skip_debug)]
 pub struct IdentityRecord {
     /// `edge/<name>` or `node/<number>`.
     #[prost(string, tag = "1")]
@@ -78,7 +84,7 @@ pub struct IdentityRecord {
     pub token_id: String,
     /// Environment an edge serves.
     #[prost(string, tag = "4")]
-    pub environment: String,
+    pub environment: EnvironmentId,
     /// Sharding tags an edge may claim; empty for any.
     #[prost(string, repeated, tag = "5")]
     pub tags: Vec<String>,

@@ -5,13 +5,15 @@ use std::collections::BTreeMap;
 use bytes::Bytes;
 
 use super::WebhookRecord;
+use crate::{ApiId, ApplicationId, PlanId, SubscriptionId};
 
 /// A consumer of APIs.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
+#[prost(prost_path = "crate::prost_support")]
 pub struct ApplicationRecord {
     /// ID of the application.
     #[prost(string, tag = "1")]
-    pub id: String,
+    pub id: ApplicationId,
     /// Name, unique in the environment.
     #[prost(string, tag = "2")]
     pub name: String,
@@ -59,20 +61,22 @@ impl SubscriptionStatus {
 }
 
 /// The right of one application to use one plan.
-#[derive(Clone, PartialEq, Eq, prost::Message)]
+#[derive(Clone, Debug, PartialEq, Eq, prost::Message)]
+#[prost(prost_path = "crate::prost_support")]
+#[prost(skip_debug)]
 pub struct SubscriptionRecord {
     /// ID of the subscription.
     #[prost(string, tag = "1")]
-    pub id: String,
+    pub id: SubscriptionId,
     /// ID of the API.
     #[prost(string, tag = "2")]
-    pub api_id: String,
+    pub api_id: ApiId,
     /// ID of the plan.
     #[prost(string, tag = "3")]
-    pub plan_id: String,
+    pub plan_id: PlanId,
     /// ID of the application.
     #[prost(string, tag = "4")]
-    pub application_id: String,
+    pub application_id: ApplicationId,
     /// A [`SubscriptionStatus`].
     #[prost(enumeration = "SubscriptionStatus", tag = "5")]
     pub status: i32,

@@ -2,15 +2,19 @@
 
 use bytes::Bytes;
 
+use crate::{ApiId, EnvironmentId};
+
 /// A view that edges may follow.
-#[derive(Clone, PartialEq, Eq, prost::Message)]
+#[derive(Clone, Debug, PartialEq, Eq, prost::Message)]
+#[prost(prost_path = "crate::prost_support")]
+#[prost(skip_debug)]
 pub struct ViewRecord {
     /// `<environment>/<canonical tags>`.
     #[prost(string, tag = "1")]
     pub view_id: String,
     /// Environment of the view.
     #[prost(string, tag = "2")]
-    pub environment: String,
+    pub environment: EnvironmentId,
     /// Tags it includes.
     #[prost(string, repeated, tag = "3")]
     pub inclusions: Vec<String>,
@@ -46,11 +50,13 @@ pub struct ManifestRecord {
 }
 
 /// A live object, with the data that decides which views contain it.
-#[derive(Clone, PartialEq, Eq, prost::Message)]
+#[derive(Clone, Debug, PartialEq, Eq, prost::Message)]
+#[prost(prost_path = "crate::prost_support")]
+#[prost(skip_debug)]
 pub struct LiveRecord {
     /// API the object belongs to; its own ID for an API, empty for environment-level objects.
     #[prost(string, tag = "1")]
-    pub api_id: String,
+    pub api_id: ApiId,
     /// Hash of the object; its bytes are in [`Table::Object`](crate::Table::Object).
     #[prost(bytes = "bytes", tag = "2")]
     pub object_hash: Bytes,

@@ -5,6 +5,14 @@
 //! Clients cannot tell the two paths apart. Failures are rendered by the full path
 //! ([`RequestPipeline`]). A request that is sampled for analytics gets its record from what it keeps
 //! anyway.
+//!
+//! - An API qualifies when it is compiled (`CompiledApi::passthrough_plan`) if it has exactly one plan, keyless and without
+//!   a selection rule, and no flows, required flow match, CORS, failover, path mappings, response templates, message
+//!   logging, followed redirects or propagated client host.
+//! - A request to it takes the fast path unless the edge has an access log, organisation flows or forwarded headers to add,
+//!   or the request has `Upgrade`, a look-alike header name, or a client certificate that only a subscription trusts.
+//! - The parsed head is changed in place, and sent on a pooled connection of the same worker, under the request timeout.
+//!   Both bodies stream.
 
 use std::{
     net::IpAddr,

@@ -57,10 +57,7 @@ pub use document::{
     export, export_application, export_asset, parse_source, parse_value,
 };
 pub use error_kind::{ErrorKind, ErrorSource};
-pub use id::{
-    ApiId, ApplicationId, DeploymentNumber, EdgeId, EnvironmentId, Epoch, ID_CHARACTERS_MAX,
-    IdError, KeyId, NameError, PlanId, Revision, SubscriptionId, check_name,
-};
+pub use id::{DeploymentNumber, Epoch, NameError, Revision, check_name};
 pub use kind::Kind;
 pub use openapi::{OPENAPI_BYTES_MAX, OpenapiImport, import_openapi, openapi, parse_openapi};
 pub use schedule::{Schedule, ScheduleError};
@@ -68,5 +65,9 @@ pub use secret::Secret;
 pub use slug::slug;
 pub use status_range::StatusRange;
 pub use tags::{TagError, TagSelector};
+pub use tidegate_id::{
+    ApiId, ApplicationId, EdgeId, EnvironmentId, ID_CHARACTERS_MAX, IdError, KeyId, PlanId,
+    SubscriptionId, UserId,
+};
 pub use validate::{ListenerClaim, deployable, listener_claims, validate_api};
 pub use violation::{Notice, Violation};

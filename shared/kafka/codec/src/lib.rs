@@ -9,6 +9,8 @@
 //! `kafka-protocol` crate, through [`typed`]. That crate allocates for as many elements as a
 //! message declares, so no external input reaches it unchecked; it also supports only up to Kafka
 //! 4.1.
+//!
+//! For a new Kafka version, run `cargo xtask kafka-schema` and review the additions to the table.
 #![warn(missing_docs)]
 
 pub mod api_key;

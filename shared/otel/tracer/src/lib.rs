@@ -2,6 +2,10 @@
 //!
 //! Spans are built as the SDK's `SpanData` without its tracer, whose implicit context does not fit thousands of
 //! requests on one thread, and whose queue does not report what it drops.
+//!
+//! A data plane starts the span of a request or a connection. A sampled request gets its own `Services`, which record steps
+//! and calls and redact credentials. The exporter's thread masks secrets and sends batches. The trace of a deployment takes
+//! its IDs from the hash of the deployed object, so neither the log nor a view carries a context.
 
 #![warn(missing_docs)]
 

@@ -5,7 +5,7 @@ use super::rule::{PURE, Rule};
 pub(super) const RULES: &[Rule] = &[
     Rule {
         name: "tidegate-state",
-        workspace: &["tidegate-model"],
+        workspace: &["tidegate-id"],
         never: PURE,
     },
     Rule {

@@ -6,9 +6,10 @@ pub(super) const RULES: &[Rule] = &[
     leaf("tidegate-proto", &[]),
     leaf("tidegate-secret", PURE),
     leaf("tidegate-version", PURE),
+    leaf("tidegate-id", PURE),
     Rule {
         name: "tidegate-model",
-        workspace: &["tidegate-secret"],
+        workspace: &["tidegate-id", "tidegate-secret"],
         never: PURE,
     },
     Rule {

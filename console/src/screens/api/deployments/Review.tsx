@@ -2,6 +2,7 @@ import { type Review, ReviewService } from "@admin/review_pb";
 import { Alert, Textarea } from "@mantine/core";
 import type { ReactNode } from "react";
 import { useRead, useWrite } from "@/client/calls";
+import type { Permission } from "@/client/names";
 import { callerName } from "@/client/session";
 import { ActionButton } from "@/ui/ActionButton";
 import { FormDialog } from "@/ui/dialogs";
@@ -13,16 +14,35 @@ import { DRAFT, useSeenVersion, VersionDiff } from "./versions";
 
 const { askReview, acceptReview, rejectReview, getReview } = ReviewService.method;
 
-const ASK = { id: "ask", label: "Ask for review", method: askReview, needs: "DEFINITION", success: "Review requested" };
-const ACCEPT = { id: "accept", label: "Accept", method: acceptReview, needs: "REVIEWS", success: "Draft accepted" };
-const REJECT = {
+interface Step {
+  id: string;
+  label: string;
+  method: typeof askReview;
+  needs: Permission;
+  success: string;
+}
+
+const ASK: Step = {
+  id: "ask",
+  label: "Ask for review",
+  method: askReview,
+  needs: "DEFINITION",
+  success: "Review requested",
+};
+const ACCEPT: Step = {
+  id: "accept",
+  label: "Accept",
+  method: acceptReview,
+  needs: "REVIEWS",
+  success: "Draft accepted",
+};
+const REJECT: Step = {
   id: "reject",
   label: "Request changes",
   method: rejectReview,
   needs: "REVIEWS",
   success: "Changes requested",
 };
-type Step = typeof ASK;
 
 const UNREVIEWED = { color: "yellow", title: "Edges do not run this draft.", by: "", steps: [ASK] };
 const STATES: Record<string, typeof UNREVIEWED> = {

@@ -2,11 +2,11 @@
 
 use tidegate_control_admin_core::{AdminError, DraftSummary, PreparedWrite, etag, lookup};
 use tidegate_proto::admin::v1::DeleteApiRequest;
-use tidegate_state::{ResourceKind, StateReader, op::DeleteApi};
+use tidegate_state::{EnvironmentId, ResourceKind, StateReader, op::DeleteApi};
 
 pub(super) fn delete(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     request: &DeleteApiRequest,
 ) -> Result<PreparedWrite, AdminError> {
     let stored = lookup::api(state, environment, &request.api)?;

@@ -13,7 +13,7 @@ use tidegate_model::{
 };
 use tidegate_proto::admin::v1::DeployApiRequest;
 use tidegate_state::{
-    ApiRecord, ResourceKind, RolloutSubject, StateReader,
+    ApiRecord, EnvironmentId, ResourceKind, RolloutSubject, StateReader,
     op::{Deploy, SetApiState},
 };
 use tidegate_telemetry::clock::now_ms;
@@ -28,7 +28,7 @@ use crate::{
 /// Prepares the deployment of the stored draft. The response data is the API ID.
 pub(super) fn deploy_draft(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     request: &DeployApiRequest,
     annotation: &DeploymentAnnotation,
     strategy: &StrategyChoice,
@@ -43,7 +43,7 @@ pub(super) fn deploy_draft(
     )?;
     let document = lookup::document(&stored.value)?;
     let mut write = PreparedWrite {
-        response: stored.value.id.clone().into(),
+        response: stored.value.id.to_string().into(),
         ..PreparedWrite::default()
     };
     write.require_revision(
@@ -73,7 +73,7 @@ pub(super) fn deploy_draft(
 /// Gravitee APIM 4.6).
 pub(super) fn set_started(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     api: &str,
     started: bool,
 ) -> Result<PreparedWrite, AdminError> {
@@ -117,8 +117,8 @@ pub(super) fn set_started(
 
 /// Returns the operation that starts or stops an API. `live` is its deployed object.
 pub fn state_change(
-    environment: &str,
-    api_id: &str,
+    environment: &EnvironmentId,
+    api_id: &ApiId,
     live: Option<ApiObject<Value>>,
     started: bool,
 ) -> Result<SetApiState, AdminError> {
@@ -135,7 +135,7 @@ pub fn state_change(
 }
 
 /// Returns a resolver over the stored groups only.
-pub fn groups<'a>(state: &'a dyn StateReader, environment: &'a str) -> Groups<'a> {
+pub fn groups<'a>(state: &'a dyn StateReader, environment: &'a EnvironmentId) -> Groups<'a> {
     Groups {
         state,
         environment,
@@ -179,7 +179,7 @@ pub fn deployment(
         .map_err(|error| AdminError::Internal(format!("stored API id: {error}")))?;
     let object = ApiObject {
         id,
-        environment: environment.to_owned(),
+        environment: environment.to_string(),
         definition,
         started: record.started,
         deployment_number: number,

@@ -13,7 +13,7 @@ use tidegate_model::{
     access::{Action, Permission},
     validate::{ListenerClaim, check_api, listener_claims},
 };
-use tidegate_state::{ApiRecord, ResourceKind, level, op::PutApi, query};
+use tidegate_state::{ApiId, ApiRecord, EnvironmentId, ResourceKind, level, op::PutApi, query};
 
 use super::closed_plans::ClosedPlans;
 use crate::{assets::Groups, claims, claims::listener_fields};
@@ -41,7 +41,7 @@ pub fn check(
     batch_claims: &[ListenerClaim],
 ) -> Result<Result<CheckedDraft, Vec<Violation>>, AdminError> {
     let api_id = text(&document, "id").unwrap_or_default();
-    let Some(stored) = query::api(groups.state, groups.environment, api_id)? else {
+    let Some(stored) = query::api(groups.state, groups.environment, &api_id.into())? else {
         return check_content(groups, principal, document, started, batch_claims);
     };
     if let Some(violation) = changed_type(&DraftSummary::of(&stored.value)?.kind, &document) {
@@ -83,17 +83,14 @@ fn check_content(
     } = groups;
     let own = check_api(&listener_fields(&document), &[]).api;
     let own = own.as_ref().map(stored_claims).unwrap_or_default();
-    let api_id = document
-        .get("id")
-        .and_then(Value::as_str)
-        .unwrap_or_default();
+    let api_id = text(&document, "id").unwrap_or_default();
     let excess = claims::limit_violation(&own, batch_claims);
     let mut others = Vec::new();
     if excess.is_none() {
-        others = claims::competing_claims(state, environment, api_id, &own)?;
+        others = claims::competing_claims(state, environment, &api_id.into(), &own)?;
         for other in &mut others {
             if !principal.may(
-                &Target::api(environment, &other.api_id),
+                &Target::api(environment, &ApiId::from(&other.api_id)),
                 Permission::Definition,
                 Action::Read,
             )? {
@@ -117,16 +114,12 @@ fn check_content(
     let (group_ids, missing) = groups.of_draft(&api)?;
     notices.extend(missing);
     let record = ApiRecord {
-        id: api.id.as_str().to_owned(),
+        id: api.id.clone(),
         name: api.name.clone(),
         document: to_bytes(&document)?,
         started,
         claims: stored_claims(&api),
-        plan_ids: api
-            .plans
-            .iter()
-            .map(|plan| plan.id.as_str().to_owned())
-            .collect(),
+        plan_ids: api.plans.iter().map(|plan| plan.id.clone()).collect(),
         tags: api.tags.iter().cloned().collect(),
         groups: group_ids,
         ..ApiRecord::default()
@@ -148,7 +141,12 @@ fn stored_claims(api: &Api) -> Vec<String> {
 
 /// Adds a validated draft to a write. `revision` is that of the stored draft it was checked
 /// against, or 0 if none.
-pub fn put(write: &mut PreparedWrite, environment: &str, draft: &CheckedDraft, revision: u64) {
+pub fn put(
+    write: &mut PreparedWrite,
+    environment: &EnvironmentId,
+    draft: &CheckedDraft,
+    revision: u64,
+) {
     let record = draft.record.clone();
     write.require_revision(ResourceKind::Api, environment, &record.id, revision);
     let environment = environment.to_owned();

@@ -7,14 +7,14 @@ use tidegate_proto::admin::v1::{
     CompareApiRequest, CompareApiResponse, Difference, ListDeploymentsRequest,
     ListDeploymentsResponse,
 };
-use tidegate_state::{ApiRecord, StateReader};
+use tidegate_state::{ApiRecord, EnvironmentId, StateReader};
 
 use super::definition::deployed_part;
 use crate::deployments::{History, deployments};
 
 pub(super) fn list(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     request: &ListDeploymentsRequest,
     revision: u64,
 ) -> Result<ListDeploymentsResponse, AdminError> {
@@ -36,7 +36,7 @@ pub(super) fn list(
 
 pub(super) fn compare(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     request: &CompareApiRequest,
 ) -> Result<CompareApiResponse, AdminError> {
     let stored = lookup::api(state, environment, &request.api)?;
@@ -62,7 +62,7 @@ pub(super) fn compare(
 /// Returns the definition of deployment `number`, or the deployable part of the draft if it is 0.
 fn definition(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     api: &ApiRecord,
     number: u64,
 ) -> Result<Value, AdminError> {

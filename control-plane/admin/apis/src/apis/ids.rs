@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use serde_json::Value;
 use tidegate_control_admin_core::definition::{PlanStage, plan_id, text};
 use tidegate_model::{Notice, document::entry_key};
+use tidegate_state::ApiId;
 
 /// Sets the ID of `document` to `api_id` and gives every plan an ID that is unique in the
 /// environment.
@@ -15,14 +16,14 @@ use tidegate_model::{Notice, document::entry_key};
 /// ID of the `stored` plan that has that cross ID if there is one. `new_id` generates fresh IDs.
 pub fn assign_ids(
     document: &mut Value,
-    api_id: &str,
+    api_id: &ApiId,
     stored: &[Value],
     taken: &dyn Fn(&str) -> bool,
     new_id: &mut dyn FnMut() -> String,
 ) -> Vec<Notice> {
     let mut notices = Vec::new();
     if let Value::Object(fields) = document {
-        fields.insert("id".to_owned(), Value::from(api_id));
+        fields.insert("id".to_owned(), Value::from(api_id.as_str()));
     }
     let Some(plans) = document.get_mut("plans").and_then(Value::as_array_mut) else {
         return notices;
@@ -124,7 +125,7 @@ mod tests {
         let mut next = 0;
         let notices = assign_ids(
             &mut document,
-            "a",
+            &"a".into(),
             plans_of(&stored),
             &|_| false,
             &mut || {
@@ -143,7 +144,9 @@ mod tests {
         let document = json!({"plans": [{"id": "shared", "name": "one"}]});
         let taken = |id: &str| id == "shared";
         let mut first = document.clone();
-        let notices = assign_ids(&mut first, "a", &[], &taken, &mut || "fresh".to_owned());
+        let notices = assign_ids(&mut first, &"a".into(), &[], &taken, &mut || {
+            "fresh".to_owned()
+        });
         assert_eq!(notices.len(), 1);
         assert_eq!(notices[0].path, "plans[0].id");
         assert_eq!(first["plans"][0]["id"], "fresh");
@@ -151,7 +154,7 @@ mod tests {
         let mut second = document;
         assign_ids(
             &mut second,
-            "a",
+            &"a".into(),
             plans_of(&first),
             &taken,
             &mut || unreachable!(),
@@ -169,9 +172,13 @@ mod tests {
                 {"crossId": "x", "name": "Legacy"},
             ]});
             let id = stored["id"].clone();
-            assign_ids(&mut document, "a", &[stored], &|_| false, &mut || {
-                "new".to_owned()
-            });
+            assign_ids(
+                &mut document,
+                &"a".into(),
+                &[stored],
+                &|_| false,
+                &mut || "new".to_owned(),
+            );
             assert_eq!(document["plans"][0]["id"], "new");
             assert_eq!(document["plans"][1]["id"], id);
         }

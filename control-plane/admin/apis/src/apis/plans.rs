@@ -9,7 +9,8 @@ use tidegate_control_admin_core::{
 };
 use tidegate_model::document::{SourceDocument, parse_source};
 use tidegate_state::{
-    ApiRecord, Resource, StateReader, SubscriptionStatus, op::PutSubscription, query,
+    ApiId, ApiRecord, EnvironmentId, PlanId, Resource, StateReader, SubscriptionStatus,
+    op::PutSubscription, query,
 };
 
 use super::{closed_plans::ClosedPlans, deploy::groups, draft};
@@ -22,7 +23,7 @@ const PAGE: usize = 500;
 /// Prepares moving `plan` (ID or name) to status `next`. The response data is the plan ID.
 pub(super) fn advance(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     api: &str,
     plan: &str,
     next: PlanStage,
@@ -38,7 +39,12 @@ pub(super) fn advance(
         ..PreparedWrite::default()
     };
     // Closing a plan that a rollback has closed makes that final.
-    if stage == next && !stored.value.rolled_back_plan_ids.contains(&id) {
+    if stage == next
+        && !stored
+            .value
+            .rolled_back_plan_ids
+            .contains(&PlanId::from(&id))
+    {
         return Ok(write);
     }
     if stage != next && !stage.can_transition_to(next) {
@@ -74,7 +80,7 @@ const PRESERVED_FIELDS: &[&str] = &["id", "status", "mode", "type", "crossId", "
 /// is empty. The response data is the plan ID.
 pub(super) fn put(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     api: &str,
     plan: &str,
     definition: &Value,
@@ -127,13 +133,13 @@ pub(super) fn put(
             "the current security type: clients rely on it, so create a new plan to change it";
         return Err(AdminError::field("security.type", expected));
     }
-    store(state, environment, &stored, document, id)
+    store(state, environment, &stored, document, &id.into())
 }
 
 /// Prepares removing a plan that is not live from the draft. The response data is the plan ID.
 pub(super) fn delete(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     api: &str,
     plan: &str,
 ) -> Result<PreparedWrite, AdminError> {
@@ -152,7 +158,7 @@ pub(super) fn delete(
     if let Some(plans) = document.get_mut("plans").and_then(Value::as_array_mut) {
         plans.retain(|plan| plan_id(plan) != Some(&id));
     }
-    store(state, environment, &stored, document, id)
+    store(state, environment, &stored, document, &id.into())
 }
 
 /// Canonicalises a draft that contains a client-supplied part.
@@ -169,10 +175,10 @@ fn canonical(document: &Value) -> Result<Value, AdminError> {
 
 fn store(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     stored: &Resource<ApiRecord>,
     document: Value,
-    plan_id: String,
+    plan_id: &PlanId,
 ) -> Result<PreparedWrite, AdminError> {
     let started = stored.value.started;
     let checked = draft::check(
@@ -184,7 +190,7 @@ fn store(
     )?
     .map_err(AdminError::Invalid)?;
     let mut write = PreparedWrite {
-        response: plan_id.into(),
+        response: plan_id.to_string().into(),
         ..PreparedWrite::default()
     };
     draft::put(&mut write, environment, &checked, stored.revision);
@@ -194,8 +200,8 @@ fn store(
 fn close_subscriptions(
     state: &dyn StateReader,
     write: &mut PreparedWrite,
-    environment: &str,
-    api_id: &str,
+    environment: &EnvironmentId,
+    api_id: &ApiId,
     plan: &str,
 ) -> Result<(), AdminError> {
     let mut after = None;

@@ -20,7 +20,7 @@ use tidegate_proto::{
     raft::v1::PeerEdge,
     sync::v1::Waves,
 };
-use tidegate_state::{DeploymentRecord, RolloutSubject, StateReader, query};
+use tidegate_state::{DeploymentRecord, EnvironmentId, RolloutSubject, StateReader, query};
 use tidegate_sync::waves::EdgeLabels;
 use tidegate_telemetry::clock::now_ms;
 use tokio::{sync::mpsc, time::timeout_at};
@@ -40,7 +40,7 @@ const UNKNOWN_REASON: &str =
 /// A deployment and the edges entitled to it.
 #[derive(Debug, Clone)]
 pub(super) struct Target {
-    environment: String,
+    environment: EnvironmentId,
     subject: RolloutSubject,
     record: DeploymentRecord,
     entitlement: Entitlement,
@@ -90,7 +90,7 @@ impl Target {
 /// Reads the deployment to watch; `number` must be in the history.
 pub(super) fn target(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     request: &WatchDeploymentRequest,
 ) -> Result<Target, AdminError> {
     let mut is_stopped = false;
@@ -367,7 +367,7 @@ mod tests {
 
     fn target() -> Target {
         Target {
-            environment: "DEFAULT".to_owned(),
+            environment: "DEFAULT".into(),
             record: DeploymentRecord {
                 api_id: "a".to_owned(),
                 revision: 10,
@@ -375,7 +375,7 @@ mod tests {
                 ..DeploymentRecord::default()
             },
             entitlement: Entitlement::new(
-                "DEFAULT",
+                &"DEFAULT".into(),
                 LiveRecord {
                     tags: vec!["eu".to_owned()],
                     plan_tags: vec![TagSet::default()],

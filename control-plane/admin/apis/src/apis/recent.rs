@@ -6,7 +6,7 @@ use tidegate_control_access::Principal;
 use tidegate_control_admin_core::{AdminError, lookup, paging};
 use tidegate_model::access::Permission;
 use tidegate_proto::admin::v1::RecentDeployment;
-use tidegate_state::{StateReader, query};
+use tidegate_state::{EnvironmentId, StateReader, query};
 
 use crate::deployments;
 
@@ -17,7 +17,7 @@ const COUNT_MAX: u32 = 50;
 pub(super) fn list(
     state: &dyn StateReader,
     principal: &Principal<'_>,
-    environment: &str,
+    environment: &EnvironmentId,
     requested: u32,
 ) -> Result<Vec<RecentDeployment>, AdminError> {
     lookup::environment(state, environment)?;

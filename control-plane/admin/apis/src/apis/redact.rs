@@ -8,6 +8,7 @@ use tidegate_model::{
     deployed_part::is_management_field,
 };
 use tidegate_proto::admin::v1::Api;
+use tidegate_state::{ApiId, EnvironmentId};
 
 /// Fields of a definition that show how to call an API, and not how it is implemented.
 const INTERFACE_FIELDS: &[&str] = &[
@@ -37,11 +38,11 @@ const PLAN_FIELDS: &[&str] = &[
 /// caller may read its gateway definition.
 pub(crate) fn redact(
     principal: &Principal<'_>,
-    environment: &str,
+    environment: &EnvironmentId,
     api: Api,
 ) -> Result<Api, AdminError> {
     if principal.may(
-        &Target::api(environment, &api.id),
+        &Target::api(environment, &ApiId::from(&api.id)),
         Permission::GatewayDefinition,
         Action::Read,
     )? {

@@ -7,7 +7,7 @@ use tidegate_control_admin_core::{
 use tidegate_control_admin_identity::members;
 use tidegate_model::deployment::out_of_sync;
 use tidegate_proto::admin::v1::{Api, ApiState, DeploymentState, Plan};
-use tidegate_state::{ApiRecord, Resource, StateReader};
+use tidegate_state::{ApiId, ApiRecord, EnvironmentId, Resource, StateReader};
 
 use super::redact;
 use crate::{assets::fetched, categories, claims, review_state};
@@ -16,7 +16,7 @@ use crate::{assets::fetched, categories, claims, review_state};
 pub(super) fn api_for(
     state: &dyn StateReader,
     principal: &Principal<'_>,
-    environment: &str,
+    environment: &EnvironmentId,
     stored: &Resource<ApiRecord>,
 ) -> Result<Api, AdminError> {
     let groups = members::groups_of(state, &Target::api(environment, &stored.value.id))?;
@@ -33,7 +33,7 @@ pub(super) fn api_for(
 /// Renders an API without its groups, and with its whole document.
 pub fn api(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     api: &Resource<ApiRecord>,
 ) -> Result<Api, AdminError> {
     let record = &api.value;
@@ -51,7 +51,7 @@ pub fn api(
         ApiState::Stopped
     };
     Ok(Api {
-        id: record.id.clone(),
+        id: record.id.to_string(),
         name: record.name.clone(),
         version: text(&document, "apiVersion").unwrap_or_default().to_owned(),
         r#type: draft.kind,
@@ -90,12 +90,12 @@ pub fn api(
     })
 }
 
-pub(super) fn plan(api_id: &str, plan: &PlanSummary) -> Plan {
+pub(super) fn plan(api_id: &ApiId, plan: &PlanSummary) -> Plan {
     Plan {
-        id: plan.id.clone(),
+        id: plan.id.to_string(),
         name: plan.name.clone(),
         security: plan.security.clone(),
         status: plan.stage.as_str().to_owned(),
-        api_id: api_id.to_owned(),
+        api_id: api_id.to_string(),
     }
 }

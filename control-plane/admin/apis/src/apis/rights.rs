@@ -8,7 +8,7 @@ use tidegate_control_admin_core::{
     lookup,
 };
 use tidegate_model::access::{Action, Permission};
-use tidegate_state::{Op, op::PutApi, query};
+use tidegate_state::{ApiId, EnvironmentId, Op, op::PutApi, query};
 
 /// The rules of the kind `Api`.
 pub struct ApiRules;
@@ -66,8 +66,8 @@ fn put_api(
 /// Checks a change of what edges run. `deployed` are the tags of a new deployment.
 pub(crate) fn change_api(
     check: &Check<'_>,
-    environment: &str,
-    id: &str,
+    environment: &EnvironmentId,
+    id: &ApiId,
     action: Action,
     deployed: Option<&[String]>,
 ) -> Result<(), AdminError> {

@@ -11,8 +11,8 @@ use tidegate_control_admin_core::{
 use tidegate_control_distribution::rollouts::{Change, Rollout, Status};
 use tidegate_model::Notice;
 use tidegate_state::{
-    ApiRecord, DeploymentRecord, RolloutSubject, StateReader, SubscriptionRecord, level,
-    op::Deploy, query,
+    ApiRecord, DeploymentRecord, EnvironmentId, PlanId, RolloutSubject, StateReader,
+    SubscriptionRecord, level, op::Deploy, query,
 };
 
 use super::{
@@ -32,7 +32,7 @@ const SUBSCRIPTIONS_PAGE: usize = 500;
 pub(super) fn restore(
     state: &dyn StateReader,
     principal: &Principal<'_>,
-    environment: &str,
+    environment: &EnvironmentId,
     api: &str,
     number: u64,
 ) -> Result<PreparedWrite, AdminError> {
@@ -46,7 +46,7 @@ pub(super) fn restore(
 pub(super) fn roll_back(
     state: &dyn StateReader,
     principal: &Principal<'_>,
-    environment: &str,
+    environment: &EnvironmentId,
     api: &str,
     number: u64,
     annotation: &DeploymentAnnotation,
@@ -80,7 +80,7 @@ pub(super) fn roll_back(
 fn redeploy(
     state: &dyn StateReader,
     principal: &Principal<'_>,
-    environment: &str,
+    environment: &EnvironmentId,
     api: &str,
     number: u64,
     annotation: &DeploymentAnnotation,
@@ -111,7 +111,7 @@ fn redeploy(
 /// Describes what a rollback did to plans; empty for any other deployment.
 pub(super) fn notices(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     record: &DeploymentRecord,
 ) -> Result<Vec<Notice>, AdminError> {
     if record.rollback_of == 0 {
@@ -142,14 +142,14 @@ struct RestoredDraft {
 fn restored_draft(
     state: &dyn StateReader,
     principal: &Principal<'_>,
-    environment: &str,
+    environment: &EnvironmentId,
     api: &str,
     number: u64,
 ) -> Result<RestoredDraft, AdminError> {
     let stored = lookup::api(state, environment, api)?;
     let old = lookup::deployment(state, environment, &stored.value, number)?;
     let old = lookup::object(state, &old.object_hash)?;
-    let (document, mut closed) = restored(&lookup::document(&stored.value)?, &old.definition);
+    let (document, closed) = restored(&lookup::document(&stored.value)?, &old.definition);
     if let Some(open) = open_subscription(state, environment, &stored.value, &closed)? {
         return Err(plan_in_use(state, environment, &document, &open)?);
     }
@@ -171,14 +171,15 @@ fn restored_draft(
         return Err(AdminError::Exists { key, message });
     }
     if query::feature_level(state)? >= level::CLOSED_PLANS {
+        let mut closed: Vec<_> = closed.into_iter().map(PlanId::from).collect();
         closed.extend_from_slice(&stored.value.rolled_back_plan_ids);
         let plans = plans_of(&checked.document).iter();
         let plans = plans.filter(|plan| PlanStage::of(plan) == PlanStage::Closed);
-        let ids = plans.filter_map(plan_id).map(str::to_owned);
+        let ids = plans.filter_map(plan_id).map(PlanId::from);
         checked.record.rolled_back_plan_ids = ids.filter(|id| closed.contains(id)).collect();
     }
     let mut write = PreparedWrite {
-        response: stored.value.id.clone().into(),
+        response: stored.value.id.to_string().into(),
         ..PreparedWrite::default()
     };
     draft::put(&mut write, environment, &checked, stored.revision);
@@ -192,15 +193,16 @@ fn restored_draft(
 /// Finds an open subscription to one of the `plans`.
 fn open_subscription(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     api: &ApiRecord,
     plans: &[String],
 ) -> Result<Option<SubscriptionRecord>, AdminError> {
     if plans.is_empty() {
         return Ok(None);
     }
-    let open =
-        |record: &SubscriptionRecord| record.status().is_open() && plans.contains(&record.plan_id);
+    let open = |record: &SubscriptionRecord| {
+        record.status().is_open() && plans.iter().any(|id| *id == record.plan_id)
+    };
     let mut after = None;
     loop {
         let page = query::subscriptions_of_api(
@@ -220,7 +222,7 @@ fn open_subscription(
 
 fn plan_in_use(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     document: &Value,
     open: &SubscriptionRecord,
 ) -> Result<AdminError, AdminError> {

@@ -9,7 +9,7 @@ use tidegate_proto::admin::v1::{
     Api, ApiOrder, ApiState, DeploymentState, ListApisRequest, ListApisResponse, SearchApisRequest,
     SearchApisResponse,
 };
-use tidegate_state::{ApiRecord, Resource, StateReader, query};
+use tidegate_state::{ApiRecord, EnvironmentId, Resource, StateReader, query};
 
 use super::render;
 use crate::{categories, review_state};
@@ -22,7 +22,7 @@ const IDS_MAX: usize = 500;
 pub(super) fn list(
     state: &dyn StateReader,
     principal: &Principal<'_>,
-    environment: &str,
+    environment: &EnvironmentId,
     request: &ListApisRequest,
     revision: u64,
 ) -> Result<ListApisResponse, AdminError> {
@@ -38,7 +38,7 @@ pub(super) fn list(
     );
     let all = || query::apis(state, environment, after.as_deref(), page.size);
     let found = visibility::page(&visible, after.as_deref(), page.size, all, |id| {
-        query::api(state, environment, id)
+        query::api(state, environment, &id.into())
     })?;
     let apis = found
         .items
@@ -55,7 +55,7 @@ pub(super) fn list(
 pub(super) fn search(
     state: &dyn StateReader,
     principal: &Principal<'_>,
-    environment: &str,
+    environment: &EnvironmentId,
     request: &SearchApisRequest,
     revision: u64,
 ) -> Result<SearchApisResponse, AdminError> {
@@ -98,7 +98,7 @@ pub(super) fn search(
 /// Renders an API for a list: the documents of 500 APIs would not fit into one message.
 fn summary(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     stored: &Resource<ApiRecord>,
 ) -> Result<Api, AdminError> {
     Ok(Api {
@@ -112,7 +112,7 @@ fn summary(
 /// Keeps the APIs that have the requested values. Without a filter it reads none.
 fn filter(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     request: &SearchApisRequest,
     found: Vec<(String, String)>,
 ) -> Result<Vec<(String, String)>, AdminError> {
@@ -155,7 +155,7 @@ fn filter(
 /// Parses the definitions only if the draft is not the very document that was deployed.
 fn deployment_state(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     stored: &Resource<ApiRecord>,
 ) -> Result<DeploymentState, AdminError> {
     let api = &stored.value;
@@ -173,7 +173,7 @@ fn deployment_state(
 /// Returns the sort key and ID of every API, from the name index, without reading documents.
 fn by_name(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
 ) -> Result<Vec<(String, String)>, AdminError> {
     let mut found = Vec::new();
     paging::for_each(
@@ -186,7 +186,7 @@ fn by_name(
 /// Returns the sort key and ID of every API that contains `needle`. Scans all APIs.
 fn by_text(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     needle: &str,
     order: ApiOrder,
 ) -> Result<Vec<(String, String)>, AdminError> {
@@ -196,7 +196,7 @@ fn by_text(
         |api| {
             let record = api.value;
             if matches(&record, needle) {
-                found.push((sort_key(&record, order), record.id));
+                found.push((sort_key(&record, order), record.id.into()));
             }
         },
     )?;
@@ -204,8 +204,11 @@ fn by_text(
 }
 
 fn matches(record: &ApiRecord, needle: &str) -> bool {
-    let texts = [&record.id, &record.name].into_iter();
-    let mut texts = texts.chain(&record.claims).chain(&record.tags);
+    let others = [&record.name]
+        .into_iter()
+        .chain(&record.claims)
+        .chain(&record.tags);
+    let mut texts = others.map(String::as_str).chain([record.id.as_str()]);
     needle.is_empty() || texts.any(|text| text.to_lowercase().contains(needle))
 }
 

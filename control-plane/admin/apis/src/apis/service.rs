@@ -19,7 +19,7 @@ use tidegate_proto::admin::v1::{
     RollbackApiRequest, SearchApisRequest, SearchApisResponse, StartApiRequest, StopApiRequest,
     WatchDeploymentRequest, api_service_server,
 };
-use tidegate_state::StateReader;
+use tidegate_state::{EnvironmentId, StateReader};
 use tidegate_telemetry::tasks::Tasks;
 use tokio::sync::mpsc;
 use tokio_stream::wrappers::ReceiverStream;
@@ -53,7 +53,7 @@ impl ApiService {
         &self,
         call: &Call,
         committed: &Committed,
-        environment: String,
+        environment: EnvironmentId,
         api: String,
     ) -> Result<Response<Api>, Status> {
         let caller = call.identity.clone();
@@ -71,7 +71,7 @@ impl ApiService {
         &self,
         call: &Call,
         committed: &Committed,
-        environment: String,
+        environment: EnvironmentId,
     ) -> Result<Response<Deployment>, Status> {
         let api = committed.response_text();
         let number = committed.numbers.first().copied().unwrap_or_default();
@@ -121,7 +121,7 @@ impl ApiService {
     async fn set_started(
         &self,
         call: WriteCall,
-        environment: String,
+        environment: EnvironmentId,
         api: String,
         started: bool,
     ) -> Result<Response<Api>, Status> {
@@ -153,7 +153,7 @@ impl ApiService {
         &self,
         call: &Call,
         committed: &Committed,
-        environment: String,
+        environment: EnvironmentId,
         api: String,
     ) -> Result<Response<Plan>, Status> {
         let plan = committed.response_text();

@@ -17,7 +17,7 @@ use tidegate_model::{
 };
 use tidegate_proto::admin::v1::{DeployAssetRequest, RolloutStrategy};
 use tidegate_state::{
-    AssetRecord, Op, Resource, RolloutSubject, StateReader, op::DeployAsset, query,
+    AssetRecord, EnvironmentId, Op, Resource, RolloutSubject, StateReader, op::DeployAsset, query,
 };
 
 use super::{
@@ -32,7 +32,7 @@ const MANAGEMENT_FIELDS: &[&str] = &["description", "prerequisiteMessage", "x-ti
 /// Prepares the deployment of the stored draft.
 pub(super) fn deploy_draft(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     kind: AssetKind,
     stored: &Resource<AssetRecord>,
     request: &DeployAssetRequest,
@@ -81,7 +81,7 @@ fn undeployable(kind: AssetKind, violations: Vec<Violation>) -> AdminError {
 /// Returns the operation that deploys an asset under its next number.
 pub(super) fn deployment(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     record: &AssetRecord,
     asset: &Asset,
     document: &Value,
@@ -121,7 +121,7 @@ pub(super) fn deployment(
 /// Returns whether the deployed object equals what deploying `document` would produce.
 pub(super) fn is_live(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     record: &AssetRecord,
     asset: &Asset,
     document: &Value,
@@ -159,7 +159,7 @@ pub(super) fn is_live(
 /// Returns the most recently deployed draft.
 fn newest_document(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     kind: AssetKind,
     record: &AssetRecord,
 ) -> Result<Option<Value>, AdminError> {
@@ -198,7 +198,7 @@ fn dictionary_object(
 /// Returns the entries to deploy. A dynamic dictionary starts with the last fetched ones.
 fn entries(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     id: &str,
     dictionary: &Dictionary,
 ) -> Result<BTreeMap<String, String>, AdminError> {

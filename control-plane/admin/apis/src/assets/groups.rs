@@ -9,7 +9,7 @@ use tidegate_model::{
     api::{Api, Flow, Step},
     asset::SharedPolicyGroup,
 };
-use tidegate_state::{AssetKind as StoredKind, Collection as _, StateReader};
+use tidegate_state::{AssetKind as StoredKind, Collection as _, EnvironmentId, StateReader};
 
 use super::stored::{deployed_definition, parse_definition};
 
@@ -30,7 +30,7 @@ pub struct NewGroup {
 #[derive(Clone, Copy)]
 pub struct Groups<'a> {
     pub state: &'a dyn StateReader,
-    pub environment: &'a str,
+    pub environment: &'a EnvironmentId,
     pub new: &'a [NewGroup],
 }
 
@@ -124,7 +124,7 @@ impl Groups<'_> {
                 .as_ref()
                 .filter(|other| other.value.id != stored.value.id)
                 && let Some(live) =
-                    lookup::live_object(self.state, self.environment, api.id.as_str())?
+                    lookup::live_object(self.state, self.environment, &api.id.as_str().into())?
                 && live.groups.get(reference) == Some(&other.value.id)
             {
                 return self.resolve(&other.value.id).map(Some);

@@ -12,7 +12,7 @@ use tidegate_control_admin_core::{
 };
 use tidegate_model::{AssetKind, access::Permission};
 use tidegate_proto::admin::v1::{Asset, Deployment, Feed};
-use tidegate_state::{AssetRecord, Resource, StateReader, key::Index, query};
+use tidegate_state::{AssetRecord, EnvironmentId, Resource, StateReader, key::Index, query};
 
 use super::{
     deploy,
@@ -47,7 +47,7 @@ pub(super) fn asset(
 /// Renders an asset for a list.
 pub(super) fn summary(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     kind: AssetKind,
     stored: &Resource<AssetRecord>,
 ) -> Result<Asset, AdminError> {
@@ -79,7 +79,7 @@ pub(super) fn summary(
 /// Renders one deployment of an asset.
 pub(super) fn deployment(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     kind: AssetKind,
     record: &AssetRecord,
     number: u64,
@@ -102,7 +102,7 @@ pub(super) fn deployment(
 /// Returns the fetched values of a dictionary (kind `dictionary`) or an API (kind `properties`).
 pub(crate) fn fetched(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     kind: &str,
     id: &str,
 ) -> Result<Option<Feed>, AdminError> {
@@ -129,7 +129,7 @@ pub(crate) fn fetched(
 
 fn users(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     kind: AssetKind,
     id: &str,
 ) -> Result<Vec<String>, AdminError> {

@@ -10,7 +10,8 @@ use tidegate_control_admin_core::{
 };
 use tidegate_model::access::{Action, Permission};
 use tidegate_state::{
-    AssetKind, AssetRecord, AssetSharing, Collection as _, Op, ReadError, key::Index, query,
+    AssetKind, AssetRecord, AssetSharing, Collection as _, EnvironmentId, Op, ReadError,
+    key::Index, query,
 };
 
 /// The rules of the three kinds of assets.
@@ -32,7 +33,7 @@ impl KindRules for AssetRules {
 
 fn put_asset(
     check: &mut Check<'_>,
-    environment: &str,
+    environment: &EnvironmentId,
     record: &AssetRecord,
 ) -> Result<(), AdminError> {
     let (kind, id) = (record.kind(), &record.id);
@@ -46,7 +47,7 @@ fn put_asset(
 /// Deploying a shared policy group changes every API that runs it.
 pub(crate) fn deploy_asset(
     check: &Check<'_>,
-    environment: &str,
+    environment: &EnvironmentId,
     kind: AssetKind,
     id: &str,
 ) -> Result<(), AdminError> {
@@ -61,7 +62,7 @@ pub(crate) fn deploy_asset(
 
 fn change_asset(
     check: &Check<'_>,
-    environment: &str,
+    environment: &EnvironmentId,
     kind: AssetKind,
     id: &str,
     action: Action,
@@ -95,7 +96,7 @@ fn change_asset(
     let all = (apis.len() == query::PAGE_MAX).then(|| Target::AllApis(environment.to_owned()));
     for target in apis
         .iter()
-        .map(|api| Target::api(environment, api))
+        .map(|api| Target::api(environment, &api.into()))
         .chain(all)
     {
         if !check
@@ -111,7 +112,7 @@ fn change_asset(
 /// Returns the deployed APIs that run an asset; none for an administrator, whom they do not restrict.
 fn running(
     check: &Check<'_>,
-    environment: &str,
+    environment: &EnvironmentId,
     kind: AssetKind,
     id: &str,
 ) -> Result<Vec<String>, ReadError> {

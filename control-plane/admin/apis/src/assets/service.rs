@@ -86,7 +86,7 @@ impl AssetService {
     /// Waits briefly for the change to reach the edges, so that a request right after the
     /// deployment sees it.
     async fn wait_for_edges(&self, asset_ref: &ResourceRef<Assets>, committed: &Committed) {
-        let (environment, revision) = (asset_ref.environment.as_str(), committed.revision);
+        let (environment, revision) = (&asset_ref.environment, committed.revision);
         await_propagation::all_edges(&self.edges, environment, revision).await;
     }
 }

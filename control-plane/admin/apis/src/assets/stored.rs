@@ -3,7 +3,7 @@
 use serde_json::Value;
 use tidegate_control_admin_core::AdminError;
 use tidegate_model::{Asset as AssetDefinition, AssetKind};
-use tidegate_state::{AssetRecord, StateReader, query};
+use tidegate_state::{AssetRecord, EnvironmentId, StateReader, query};
 
 /// Parses the draft document of an asset.
 pub(super) fn document_of(record: &AssetRecord) -> Result<Value, AdminError> {
@@ -14,7 +14,7 @@ pub(super) fn document_of(record: &AssetRecord) -> Result<Value, AdminError> {
 /// Returns the deployed definition of a group or of the organisation.
 pub(super) fn deployed_definition(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     kind: AssetKind,
     id: &str,
 ) -> Result<Option<Value>, AdminError> {
@@ -25,7 +25,7 @@ pub(super) fn deployed_definition(
 /// Returns the deployed object of an asset.
 pub(super) fn live_object(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     kind: AssetKind,
     id: &str,
 ) -> Result<Option<Value>, AdminError> {

@@ -8,7 +8,7 @@ use tidegate_proto::{
     admin::v1::{ApplyResult, Notice},
     raft::v1::PeerEdge,
 };
-use tidegate_state::{RolloutSubject, StateReader, query};
+use tidegate_state::{EnvironmentId, RolloutSubject, StateReader, query};
 
 use super::scan;
 
@@ -29,7 +29,7 @@ impl ClientAddressUse {
     /// groups it runs.
     pub fn find(
         state: &dyn StateReader,
-        environment: &str,
+        environment: &EnvironmentId,
         kind: &str,
         id: &str,
     ) -> Result<Option<Self>, AdminError> {
@@ -71,7 +71,7 @@ impl ClientAddressUse {
     /// Examines the object that an applied document deployed.
     pub fn of_result(
         state: &dyn StateReader,
-        environment: &str,
+        environment: &EnvironmentId,
         result: &ApplyResult,
     ) -> Result<Option<Self>, AdminError> {
         if result.deployment.is_none() {

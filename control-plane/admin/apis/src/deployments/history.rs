@@ -3,14 +3,14 @@
 use serde_json::Value;
 use tidegate_control_admin_core::{AdminError, paging::Page};
 use tidegate_proto::admin::v1::ListDeploymentsResponse;
-use tidegate_state::{StateReader, query};
+use tidegate_state::{EnvironmentId, StateReader, query};
 
 use super::render;
 
 /// The deployment history of one API or asset.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct History<'a> {
-    pub environment: &'a str,
+    pub environment: &'a EnvironmentId,
     /// The key under which the deployments are stored.
     pub owner: &'a str,
     /// Number of the deployment that edges run; 0 if there is none.

@@ -7,7 +7,7 @@ use tidegate_control_distribution::rollouts::Rollout;
 use tidegate_model::{ApiObject, rollout::Strategy};
 use tidegate_proto::{admin::v1::RolloutStrategy, raft::v1::PeerEdge};
 use tidegate_state::{
-    Collection as _, Op, RolloutSubject, StateReader, level,
+    Collection as _, EnvironmentId, Op, RolloutSubject, StateReader, level,
     op::{Deploy, DeployAsset},
     query,
 };
@@ -121,7 +121,7 @@ pub(crate) fn stage_asset(
 
 fn require_no_rollout(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     subject: &RolloutSubject,
 ) -> Result<(), AdminError> {
     if query::live(state, environment, &subject.candidate_kind(), &subject.id)?.is_none() {
@@ -137,7 +137,7 @@ fn require_no_rollout(
 
 fn strategy(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     choice: &StrategyChoice,
 ) -> Result<Option<Strategy>, AdminError> {
     let fields = match choice {
@@ -155,9 +155,9 @@ fn strategy(
 
 fn default_fields(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
 ) -> Result<Option<Map<String, Value>>, AdminError> {
-    let Some(settings) = ENVIRONMENTS.get(state, "", environment)? else {
+    let Some(settings) = ENVIRONMENTS.get(state, EnvironmentId::NONE, environment)? else {
         return Ok(None);
     };
     let settings: Value = decode(&settings.value)?;

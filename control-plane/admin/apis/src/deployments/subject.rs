@@ -3,7 +3,7 @@
 use std::fmt;
 
 use tidegate_control_admin_core::{AdminError, asset_kinds::stored_kind, lookup};
-use tidegate_state::{Collection as _, RolloutSubject, StateReader};
+use tidegate_state::{Collection as _, EnvironmentId, RolloutSubject, StateReader};
 
 /// An API or asset that exists.
 #[derive(Debug)]
@@ -18,7 +18,7 @@ impl Named {
     /// Finds an asset of a kind, or else an API, by its ID or name.
     pub fn find(
         state: &dyn StateReader,
-        environment: &str,
+        environment: &EnvironmentId,
         kind: Option<tidegate_model::AssetKind>,
         name: &str,
     ) -> Result<Self, AdminError> {
@@ -34,7 +34,7 @@ impl Named {
 
     pub fn read(
         state: &dyn StateReader,
-        environment: &str,
+        environment: &EnvironmentId,
         subject: RolloutSubject,
     ) -> Result<Self, AdminError> {
         let (name, deployed_number) = match subject.asset {

@@ -3,7 +3,7 @@
 
 use serde_json::Value;
 use tidegate_control_admin_core::AdminError;
-use tidegate_state::{RolloutSubject, StateReader, query};
+use tidegate_state::{EnvironmentId, RolloutSubject, StateReader, query};
 
 use super::subject::Named;
 
@@ -13,7 +13,7 @@ const EXAMINED_MAX: u64 = 20;
 /// Rejects the deployment `number` of `object` if a gate has rolled its content back when it was last deployed.
 pub fn require_not_withdrawn(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     subject: RolloutSubject,
     number: u64,
     object: &[u8],

@@ -3,13 +3,13 @@
 use bytes::Bytes;
 use tidegate_control_admin_core::{AdminError, PreparedWrite, environment};
 use tidegate_model::Violation;
-use tidegate_state::{ResourceKind, StateReader, op::PutEnvironment, query};
+use tidegate_state::{EnvironmentId, ResourceKind, StateReader, op::PutEnvironment, query};
 
 /// Maximum number of environments in a cluster.
 const ENVIRONMENTS_MAX: usize = 100;
 
 /// Returns the IDs of all environments, sorted.
-pub(super) fn ids(state: &dyn StateReader) -> Result<Vec<String>, AdminError> {
+pub(super) fn ids(state: &dyn StateReader) -> Result<Vec<EnvironmentId>, AdminError> {
     let found = query::environments(state, None, query::PAGE_MAX)?.items;
     Ok(found.into_iter().map(|stored| stored.value.id).collect())
 }
@@ -17,12 +17,12 @@ pub(super) fn ids(state: &dyn StateReader) -> Result<Vec<String>, AdminError> {
 /// Prepares a new environment, whose API keys are hashed with `pepper`.
 pub(super) fn prepare(
     state: &dyn StateReader,
-    id: &str,
+    id: &EnvironmentId,
     pepper: Bytes,
 ) -> Result<PreparedWrite, AdminError> {
     check(id, &ids(state)?)?;
     let mut write = PreparedWrite::default();
-    write.require_revision(ResourceKind::Environment, "", id, 0);
+    write.require_revision(ResourceKind::Environment, EnvironmentId::NONE, id, 0);
     let environment = PutEnvironment {
         id: id.to_owned(),
         api_key_pepper: pepper,
@@ -40,7 +40,7 @@ pub(super) fn check_id(field: &str, id: &str) -> Result<(), Violation> {
     Ok(())
 }
 
-fn check(id: &str, existing: &[String]) -> Result<(), AdminError> {
+fn check(id: &str, existing: &[EnvironmentId]) -> Result<(), AdminError> {
     check_id("id", id)?;
     if let Some(other) = existing.iter().find(|other| other.eq_ignore_ascii_case(id)) {
         return Err(AdminError::Exists {
@@ -61,7 +61,7 @@ mod tests {
 
     #[test]
     fn rejects_malformed_and_taken_ids() {
-        let existing = ["DEFAULT".to_owned()];
+        let existing = ["DEFAULT".into()];
         check("prod-eu_1.a", &existing).unwrap();
         for id in ["", "..", "-x", "a/b", "a b", &"x".repeat(65)] {
             let error = check(id, &existing).unwrap_err();
@@ -73,7 +73,9 @@ mod tests {
 
     #[test]
     fn limits_the_number_of_environments() {
-        let existing: Vec<_> = (0..ENVIRONMENTS_MAX).map(|n| n.to_string()).collect();
+        let existing: Vec<_> = (0..ENVIRONMENTS_MAX)
+            .map(|n| n.to_string().into())
+            .collect();
         check("last", &existing[1..]).unwrap();
         let error = check("last", &existing).unwrap_err();
         assert!(error.to_string().contains("at most 100"), "{error}");

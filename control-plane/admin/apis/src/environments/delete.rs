@@ -6,7 +6,8 @@ use tidegate_control_admin_core::{
 };
 use tidegate_model::{Kind, asset::AssetKind};
 use tidegate_state::{
-    Applications, Collection, ResourceKind, StateReader, level, op::DeleteEnvironment, query,
+    Applications, Collection, EnvironmentId, ResourceKind, StateReader, level,
+    op::DeleteEnvironment, query,
 };
 use tidegate_telemetry::clock::now_ms;
 
@@ -14,7 +15,7 @@ use tidegate_telemetry::clock::now_ms;
 pub(super) fn prepare(
     state: &dyn StateReader,
     write: &mut PreparedWrite,
-    id: &str,
+    id: &EnvironmentId,
 ) -> Result<(), AdminError> {
     if id == ENVIRONMENT_DEFAULT {
         return Err(AdminError::precondition(
@@ -37,7 +38,7 @@ pub(super) fn prepare(
     }
     write.require_revision(
         ResourceKind::Environment,
-        "",
+        EnvironmentId::NONE,
         id,
         lookup::environment(state, id)?.revision,
     );
@@ -48,7 +49,7 @@ pub(super) fn prepare(
 }
 
 /// Names one example of each kind that an environment still has.
-fn contents(state: &dyn StateReader, id: &str) -> Result<Vec<String>, AdminError> {
+fn contents(state: &dyn StateReader, id: &EnvironmentId) -> Result<Vec<String>, AdminError> {
     let api = query::api_names(state, id, None, 1)?.items.pop();
     let mut left = Vec::from_iter(api.map(|(name, _)| format!("api {name:?}")));
     left.extend(example(state, id, Applications)?);
@@ -63,7 +64,7 @@ fn contents(state: &dyn StateReader, id: &str) -> Result<Vec<String>, AdminError
     paging::for_each(
         |after| query::identities(state, after, query::PAGE_MAX),
         |found| {
-            if found.value.environment == id && found.value.revoked_ms.is_none() {
+            if found.value.environment == *id && found.value.revoked_ms.is_none() {
                 edge = Some(format!("edge {:?}", found.value.id));
             }
         },
@@ -73,7 +74,7 @@ fn contents(state: &dyn StateReader, id: &str) -> Result<Vec<String>, AdminError
         |found| {
             let is_usable = found.value.uses_left != Some(0)
                 && found.value.expires_ms.is_none_or(|end| end > now_ms());
-            if found.value.environment == id && is_usable {
+            if found.value.environment == *id && is_usable {
                 token = Some(format!("join token {}", found.value.id));
             }
         },
@@ -83,7 +84,7 @@ fn contents(state: &dyn StateReader, id: &str) -> Result<Vec<String>, AdminError
 
 fn example(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     kind: impl Collection,
 ) -> Result<Option<String>, AdminError> {
     let first = kind.names(state, environment, None, 1)?.items.pop();

@@ -13,7 +13,9 @@ use tidegate_model::{
     access::{Action, ENVIRONMENT, Permission, reviewers},
     document::PlainKind,
 };
-use tidegate_state::{Collection as _, DocumentRecord, Op, StateReader, level, query};
+use tidegate_state::{
+    Collection as _, DocumentRecord, EnvironmentId, Op, StateReader, level, query,
+};
 
 use super::{create, delete};
 
@@ -36,8 +38,8 @@ impl PlainHooks for Environments {
     fn implicit(&self, state: &dyn StateReader) -> Result<Vec<(String, Value)>, AdminError> {
         let mut found = Vec::new();
         for id in create::ids(state)? {
-            if ENVIRONMENTS.get(state, "", &id)?.is_none() {
-                found.push((id.clone(), json!({"name": id})));
+            if ENVIRONMENTS.get(state, EnvironmentId::NONE, &id)?.is_none() {
+                found.push((id.to_string(), json!({"name": id})));
             }
         }
         Ok(found)
@@ -47,7 +49,7 @@ impl PlainHooks for Environments {
         &self,
         state: &dyn StateReader,
         write: &mut PreparedWrite,
-        _environment: &str,
+        _environment: &EnvironmentId,
         _before: Option<&DocumentRecord>,
         record: &DocumentRecord,
     ) -> Result<(), AdminError> {
@@ -65,8 +67,12 @@ impl PlainHooks for Environments {
                 level::OWNERSHIP,
             )?;
         }
-        if query::environment(state, &record.id)?.is_none() {
-            let created = create::prepare(state, &record.id, random_hex::<32>()?.into())?;
+        if query::environment(state, &EnvironmentId::from(&record.id))?.is_none() {
+            let created = create::prepare(
+                state,
+                &EnvironmentId::from(&record.id),
+                random_hex::<32>()?.into(),
+            )?;
             write.preconditions.extend(created.preconditions);
             write.ops.extend(created.ops);
         }
@@ -77,7 +83,7 @@ impl PlainHooks for Environments {
         &self,
         state: &dyn StateReader,
         write: &mut PreparedWrite,
-        _environment: &str,
+        _environment: &EnvironmentId,
         record: &DocumentRecord,
     ) -> Result<(), AdminError> {
         self.delete_implicit(state, write, &record.id).map(drop)
@@ -89,7 +95,7 @@ impl PlainHooks for Environments {
         write: &mut PreparedWrite,
         id: &str,
     ) -> Result<bool, AdminError> {
-        delete::prepare(state, write, id).map(|()| true)
+        delete::prepare(state, write, &id.into()).map(|()| true)
     }
 }
 
@@ -100,11 +106,14 @@ impl KindRules for Environments {
         match op {
             Op::PutEnvironment(_) => require(Action::Create),
             // The creation of the environment is an operation of its own.
-            Op::PutDocument(op) if query::environment(check.state, &op.record.id)?.is_none() => {
+            Op::PutDocument(op)
+                if query::environment(check.state, &EnvironmentId::from(&op.record.id))?
+                    .is_none() =>
+            {
                 Ok(())
             }
             Op::PutDocument(op) => check.require(
-                &Target::in_environment(&op.record.id),
+                &Target::in_environment(&EnvironmentId::from(&op.record.id)),
                 Permission::Settings,
                 Action::Update,
             ),

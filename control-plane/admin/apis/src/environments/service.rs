@@ -11,7 +11,7 @@ use tidegate_proto::admin::v1::{
     ApplyResponse, CreateEnvironmentRequest, Environment, ListEnvironmentsRequest,
     ListEnvironmentsResponse, PromoteApiRequest, environment_service_server,
 };
-use tidegate_state::StateReader;
+use tidegate_state::{EnvironmentId, StateReader};
 use tonic::{Request, Response, Status};
 
 use super::create;
@@ -46,7 +46,9 @@ impl environment_service_server::EnvironmentService for EnvironmentService {
             requires_review: false,
             minimum_score: 0,
         };
-        let prepare = move |state: &dyn StateReader| create::prepare(state, &id, pepper.clone());
+        let prepare = move |state: &dyn StateReader| {
+            create::prepare(state, &EnvironmentId::from(&id), pepper.clone())
+        };
         self.store.write(&call, prepare).await?;
         Ok(Response::new(created))
     }
@@ -70,7 +72,7 @@ impl environment_service_server::EnvironmentService for EnvironmentService {
                 Ok(Environment {
                     requires_review: settings.requires_review(),
                     minimum_score: settings.minimum_score(),
-                    id,
+                    id: id.into(),
                 })
             });
             Ok(ListEnvironmentsResponse {

@@ -7,7 +7,7 @@ use serde_json::Value;
 use tidegate_control_access::{AccessError, Membership, Principal, Target};
 use tidegate_control_admin_core::{AdminError, authorization, paging, write::Notices};
 use tidegate_model::{Kind, Notice};
-use tidegate_state::{AssetKind, AssetRecord, Collection as _, Op, query};
+use tidegate_state::{AssetKind, AssetRecord, Collection as _, EnvironmentId, Op, query};
 
 use super::write::Write;
 
@@ -59,7 +59,7 @@ pub(super) fn check(write: Write<'_>, notices: &mut Notices) -> Result<(), Admin
 /// Requires the right to use a group, and says whose steps the API then runs.
 fn check_use(
     write: Write<'_>,
-    environment: &str,
+    environment: &EnvironmentId,
     api: &str,
     id: &str,
     notices: &mut Notices,
@@ -98,7 +98,7 @@ fn check_use(
 /// Requires the right to let an API start to run a group.
 pub fn require_usable(
     principal: &Principal<'_>,
-    environment: &str,
+    environment: &EnvironmentId,
     group: &AssetRecord,
 ) -> Result<(), AdminError> {
     let message =
@@ -113,7 +113,7 @@ pub fn require_usable(
 /// for a deletion.
 fn keep_references(
     write: Write<'_>,
-    environment: &str,
+    environment: &EnvironmentId,
     (kind, id): (AssetKind, &str),
     after: Option<&AssetRecord>,
 ) -> Result<(), AdminError> {

@@ -8,7 +8,10 @@ use tidegate_control_admin_core::{
     AdminError, asset_kinds, lookup, resource::ResourceType, write::Notices,
 };
 use tidegate_model::{Kind, Notice, Violation, check_name};
-use tidegate_state::{ApiRecord, Applications, Collection, NamedRecord, Op, StateReader, query};
+use tidegate_state::{
+    ApiId, ApiRecord, Applications, Collection, EnvironmentId, NamedRecord, Op, PlanId,
+    StateReader, query,
+};
 
 use super::write::Write;
 use crate::assets::Assets;
@@ -17,7 +20,7 @@ use crate::assets::Assets;
 pub type Identifiers = Vec<(&'static str, String)>;
 
 pub fn of_api(record: &ApiRecord) -> Identifiers {
-    let own = [("id", record.id.clone()), ("name", record.name.clone())];
+    let own = [("id", record.id.to_string()), ("name", record.name.clone())];
     own.into_iter()
         .chain(lookup::cross_id(record).map(|id| ("crossId", id)))
         .collect()
@@ -109,16 +112,16 @@ fn added(mut after: Identifiers, before: Option<Identifiers>) -> Identifiers {
 
 fn api(
     write: Write<'_>,
-    environment: &str,
+    environment: &EnvironmentId,
     record: &ApiRecord,
-    cross_ids: &mut Option<BTreeMap<String, String>>,
+    cross_ids: &mut Option<BTreeMap<String, ApiId>>,
     notices: &mut Notices,
 ) -> Result<(), AdminError> {
     let state = write.state;
     let before = query::api(state, environment, &record.id)?.map(|before| before.value);
     let is_admin = write.administers(environment)?;
     // The key of a counter is `<plan>/<subscription>`.
-    let is_ambiguous = |id: &&String| {
+    let is_ambiguous = |id: &&PlanId| {
         id.contains('/')
             && before
                 .as_ref()
@@ -138,7 +141,7 @@ fn api(
             *cross_ids = Some(lookup::apis_by_cross_id(state, environment)?);
         }
         let found = [
-            query::api(state, environment, &text)?,
+            query::api(state, environment, &ApiId::from(&text))?,
             query::api_by_name(state, environment, &text)?,
         ];
         let mut holders: BTreeSet<_> = found
@@ -168,7 +171,7 @@ fn api(
 
 fn resource<C: Collection>(
     write: Write<'_>,
-    environment: &str,
+    environment: &EnvironmentId,
     space: NameSpace<C>,
     record: &C::Record,
     notices: &mut Notices,
@@ -187,7 +190,7 @@ fn resource<C: Collection>(
                 continue;
             }
             let target = match &deletion {
-                Op::DeleteApplication(_) => Some(Target::application(environment, holder)),
+                Op::DeleteApplication(_) => Some(Target::application(environment, &holder.into())),
                 Op::DeleteAsset(op) => Target::asset(op.kind(), environment, holder),
                 _ => None,
             };
@@ -207,7 +210,7 @@ fn resource<C: Collection>(
 
 fn holders<C: Collection>(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     space: NameSpace<C>,
     text: &str,
 ) -> Result<BTreeSet<String>, AdminError> {

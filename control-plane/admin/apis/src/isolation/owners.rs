@@ -8,7 +8,8 @@ use tidegate_control_access::{MEMBERSHIPS, Member, Membership, Principal, Target
 use tidegate_control_admin_core::{AdminError, PendingWrite, WriteRule, write::Notices};
 use tidegate_model::{ApiObject, Kind, Notice, access::PRIMARY_OWNER};
 use tidegate_state::{
-    Applications, AssetSharing, Collection as _, Op, StateReader, level, op::PutAsset, query,
+    ApiId, AssetSharing, Collection as _, EnvironmentId, Op, StateReader, level, op::PutAsset,
+    query,
 };
 
 use super::write::Write;
@@ -40,9 +41,7 @@ pub(crate) fn add_owners(
             }
             Op::PutApplication(op)
                 if is_user
-                    && Applications
-                        .get(state, &op.environment, &op.record.id)?
-                        .is_none() =>
+                    && query::application(state, &op.environment, &op.record.id)?.is_none() =>
             {
                 created.insert(Target::application(&op.environment, &op.record.id));
             }
@@ -75,7 +74,7 @@ pub(crate) fn add_owners(
         .filter(|target| !named.contains_key(target))
     {
         let confined_by = principal.rights(&target)?.confined_by().cloned().collect();
-        let owner = Membership::new(target, Member::User(user.to_owned()), [PRIMARY_OWNER]);
+        let owner = Membership::new(target, Member::User(user.into()), [PRIMARY_OWNER]);
         ops.push(
             Membership {
                 confined_by,
@@ -120,8 +119,8 @@ fn set_sharing(
 /// Returns the group that a new deployment of an API names as its owner.
 pub fn owner_group(
     state: &dyn StateReader,
-    environment: &str,
-    api: &str,
+    environment: &EnvironmentId,
+    api: &ApiId,
 ) -> Result<Option<String>, AdminError> {
     let owner = Membership::primary_owner(state, &Target::api(environment, api))?;
     owner.map_or(Ok(None), |(owner, _)| group_of(state, owner))

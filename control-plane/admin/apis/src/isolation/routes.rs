@@ -17,7 +17,9 @@ use tidegate_model::{
     access::{Action, Permission},
     validate::ListenerClaim,
 };
-use tidegate_state::{LiveRecord, Op, StateReader, TagSet, op::PutApi, query};
+use tidegate_state::{
+    ApiId, EnvironmentId, LiveRecord, Op, StateReader, TagSet, op::PutApi, query,
+};
 
 use super::write::Write;
 use crate::claims;
@@ -60,14 +62,14 @@ pub(super) type Deployed = (Arc<Routes>, u64);
 
 /// The routes of each deployed object by environment and hash, so that a definition is parsed once on each node.
 #[derive(Debug, Default)]
-pub struct RouteCache(Mutex<HashMap<String, HashMap<Bytes, Arc<Routes>>>>);
+pub struct RouteCache(Mutex<HashMap<EnvironmentId, HashMap<Bytes, Arc<Routes>>>>);
 
 impl RouteCache {
     /// Returns the live versions of an environment's APIs, and those that are being rolled out.
     pub fn deployed(
         &self,
         state: &dyn StateReader,
-        environment: &str,
+        environment: &EnvironmentId,
     ) -> Result<Vec<Deployed>, AdminError> {
         let mut live = Vec::new();
         for kind in ["api", query::CANDIDATE_KIND] {
@@ -94,7 +96,7 @@ impl RouteCache {
 
 /// Claims that an operation adds.
 struct Change<'a> {
-    environment: &'a str,
+    environment: &'a EnvironmentId,
     api: &'a str,
     claims: Vec<ListenerClaim>,
     is_draft: bool,
@@ -182,7 +184,7 @@ fn of_draft<'a>(write: Write<'_>, op: &'a PutApi) -> Result<Option<Change<'a>>, 
 /// `placement` has the sharding tags of the API and of its plans, unless they stay as they are.
 fn of_object<'a>(
     write: Write<'_>,
-    (environment, api): (&'a str, &'a str),
+    (environment, api): (&'a EnvironmentId, &'a str),
     object: &[u8],
     placement: Option<(&[String], &[TagSet])>,
 ) -> Result<Option<Change<'a>>, AdminError> {
@@ -242,9 +244,10 @@ fn compare(
     if !takes && !loses {
         return Ok(());
     }
-    let rights = write
-        .principal
-        .rights(&Target::api(change.environment, &other.api_id))?;
+    let rights = write.principal.rights(&Target::api(
+        change.environment,
+        &ApiId::from(&other.api_id),
+    ))?;
     let holder = match rights.allows(Permission::Definition, Action::Read) {
         true => format!("API {:?} at {other}", other.api_name),
         false => "another team's API".to_owned(),

@@ -5,7 +5,7 @@ use tidegate_control_access::Target;
 use tidegate_control_admin_core::{AdminError, PendingWrite, WriteRule};
 use tidegate_model::Kind;
 use tidegate_state::{
-    Applications, Collection as _, DocumentRecord, Documents, Op, ReadError, StateReader,
+    Collection as _, DocumentRecord, Documents, EnvironmentId, Op, ReadError, StateReader,
     audit::{self, Subject},
     level, query,
 };
@@ -30,7 +30,9 @@ impl WriteRule for UsedIds {
 
 /// Returns whether an earlier environment, API or application has had the ID of `target`.
 pub fn was_used(state: &dyn StateReader, target: &Target) -> Result<bool, ReadError> {
-    Ok(USED_IDS.get(state, "", &target.digest())?.is_some())
+    Ok(USED_IDS
+        .get(state, EnvironmentId::NONE, &target.digest())?
+        .is_some())
 }
 
 /// Returns the operations that record the IDs which `ops` free.
@@ -54,9 +56,7 @@ pub(crate) fn record_used_ids(state: &dyn StateReader, ops: &[Op]) -> Result<Vec
                 Target::api(&op.environment, &op.record.id)
             }
             Op::PutApplication(op)
-                if Applications
-                    .get(state, &op.environment, &op.record.id)?
-                    .is_none()
+                if query::application(state, &op.environment, &op.record.id)?.is_none()
                     && has_history(&op.environment, Subject::Application(&op.record.id))? =>
             {
                 Target::application(&op.environment, &op.record.id)
@@ -69,7 +69,7 @@ pub(crate) fn record_used_ids(state: &dyn StateReader, ops: &[Op]) -> Result<Vec
                 name: target.digest(),
                 ..DocumentRecord::default()
             };
-            records.push(USED_IDS.put_op("", record));
+            records.push(USED_IDS.put_op(EnvironmentId::NONE, record));
         }
     }
     Ok(records)

@@ -3,7 +3,7 @@
 use tidegate_control_access::{Principal, Target};
 use tidegate_control_admin_core::{AdminError, registry::Registry};
 use tidegate_model::access::{Action, Permission};
-use tidegate_state::{Op, StateReader};
+use tidegate_state::{EnvironmentId, Op, StateReader};
 
 /// A write that is being checked, with the state before it.
 #[derive(Clone, Copy)]
@@ -25,7 +25,7 @@ impl Write<'_> {
         self.registry.allows(self.state, self.principal, op)
     }
 
-    pub(super) fn administers(self, environment: &str) -> Result<bool, AdminError> {
+    pub(super) fn administers(self, environment: &EnvironmentId) -> Result<bool, AdminError> {
         Ok(self
             .principal
             .rights(&Target::in_environment(environment))?

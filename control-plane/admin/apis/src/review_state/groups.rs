@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use memchr::memmem;
 use tidegate_control_admin_core::{AdminError, lookup};
 use tidegate_model::Api;
-use tidegate_state::{ApiRecord, AssetKind, Collection as _, StateReader, query};
+use tidegate_state::{ApiRecord, AssetKind, Collection as _, EnvironmentId, StateReader, query};
 
 use crate::assets::Groups;
 
@@ -15,7 +15,7 @@ pub(super) type Versions = BTreeMap<String, String>;
 /// Returns the versions of the deployed groups that a deployment of `draft` would run.
 pub fn of_draft(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     draft: &ApiRecord,
 ) -> Result<Versions, AdminError> {
     let mut versions = Versions::new();
@@ -41,7 +41,7 @@ pub fn of_draft(
 /// Returns the hash of the deployed version of a group, and who has deployed it.
 pub fn version(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     id: &str,
 ) -> Result<Option<(String, String)>, AdminError> {
     let kind = AssetKind::SharedPolicyGroup;
@@ -66,7 +66,7 @@ pub fn version(
 /// feature level 5 has not recorded.
 pub fn is_unchanged_since(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     id: &str,
     time_ms: u64,
 ) -> Result<bool, AdminError> {

@@ -9,8 +9,8 @@ use tidegate_control_access::{
 use tidegate_control_admin_core::{AdminError, environment_settings::EnvironmentSettings, etag};
 use tidegate_model::{Kind, access::reviewers};
 use tidegate_state::{
-    ApiRecord, Collection as _, DocumentRecord, Documents, Op, Resource, ResourceKind, StateReader,
-    key, level,
+    ApiId, ApiRecord, Collection as _, DocumentRecord, Documents, EnvironmentId, Op, Resource,
+    ResourceKind, StateReader, key, level,
 };
 
 use super::groups::{self, Versions};
@@ -70,7 +70,7 @@ impl Review {
     /// Reads the review of the draft `api`, and the revision of its record; 0 without one.
     pub fn of(
         state: &dyn StateReader,
-        environment: &str,
+        environment: &EnvironmentId,
         api: &Resource<ApiRecord>,
     ) -> Result<(Self, u64), AdminError> {
         let (mut review, revision) = match REVIEWS.get(state, environment, &api.value.id)? {
@@ -90,7 +90,7 @@ impl Review {
     fn follow_groups(
         &mut self,
         state: &dyn StateReader,
-        environment: &str,
+        environment: &EnvironmentId,
         api: &Resource<ApiRecord>,
     ) -> Result<(), AdminError> {
         for (id, hash) in groups::of_draft(state, environment, &api.value)? {
@@ -130,10 +130,10 @@ impl Review {
         (self.actor, self.message) = (actor.to_owned(), message.to_owned());
     }
 
-    pub fn put_op(&self, environment: &str, api_id: &str) -> Op {
+    pub fn put_op(&self, environment: &EnvironmentId, api_id: &ApiId) -> Op {
         let record = DocumentRecord {
-            id: api_id.to_owned(),
-            name: api_id.to_owned(),
+            id: api_id.to_string(),
+            name: api_id.to_string(),
             keys: Vec::new(),
             document: encode(self).into(),
             owners: vec![key::resource(ResourceKind::Api, environment, api_id)],
@@ -145,7 +145,7 @@ impl Review {
 /// Returns the state of a draft's review; empty if its environment requires none.
 pub(crate) fn state_name(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     api: &Resource<ApiRecord>,
 ) -> Result<&'static str, AdminError> {
     match EnvironmentSettings::read(state, environment)?.requires_review() {
@@ -158,16 +158,16 @@ pub(crate) fn state_name(
 pub fn require_reviewer(
     state: &dyn StateReader,
     principal: &Principal<'_>,
-    environment: &str,
+    environment: &EnvironmentId,
 ) -> Result<(), AdminError> {
     let settings = ENVIRONMENTS
-        .get(state, "", environment)?
+        .get(state, EnvironmentId::NONE, environment)?
         .map(|found| decode(&found.value))
         .transpose()?;
     let names = reviewers(&settings.unwrap_or_default());
     let is_caller = |name: &String| {
         principal.is(&name.strip_prefix("group:").map_or_else(
-            || Member::User(name.clone()),
+            || Member::User(name.into()),
             |group| Member::Group(group.to_owned()),
         ))
     };

@@ -6,7 +6,7 @@ use tidegate_control_admin_core::{
 };
 use tidegate_control_distribution::rollouts::{Change, Rollout, Status};
 use tidegate_model::access::Action;
-use tidegate_state::{Op, RolloutSubject, StateReader};
+use tidegate_state::{ApiId, Op, RolloutSubject, StateReader};
 
 use crate::{apis::change_api, assets::deploy_asset};
 
@@ -88,7 +88,13 @@ impl KindRules for RolloutRules {
         };
         match subject.asset {
             Some(kind) => deploy_asset(check, environment, kind, &subject.id),
-            None => change_api(check, environment, &subject.id, Action::Update, None),
+            None => change_api(
+                check,
+                environment,
+                &ApiId::from(&subject.id),
+                Action::Update,
+                None,
+            ),
         }
     }
 }

@@ -3,7 +3,7 @@
 use tidegate_control_admin_core::AdminError;
 use tidegate_control_distribution::rollouts::{Rollout, Status};
 use tidegate_model::{kind::Verb, notifier::EventType};
-use tidegate_state::{DocumentRecord, RolloutSubject, StateReader};
+use tidegate_state::{DocumentRecord, EnvironmentId, RolloutSubject, StateReader};
 
 /// What has happened to a rollout.
 #[derive(Debug)]
@@ -19,7 +19,7 @@ impl RolloutEvent {
     /// Returns the event of storing `record`; `None` if neither its status nor its waves change.
     pub fn of(
         state: &dyn StateReader,
-        environment: &str,
+        environment: &EnvironmentId,
         subject: &RolloutSubject,
         record: &DocumentRecord,
     ) -> Result<Option<Self>, AdminError> {

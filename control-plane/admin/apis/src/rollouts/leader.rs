@@ -9,7 +9,7 @@ use tidegate_control_distribution::{
     rollouts::{Change, Controller, Figures, Rollout, Status, UNLISTED_WAIT},
 };
 use tidegate_proto::report::v1::RolloutCounts;
-use tidegate_state::{RolloutSubject, StateReader, level, query};
+use tidegate_state::{EnvironmentId, RolloutSubject, StateReader, level, query};
 use tidegate_telemetry::clock::now_ms;
 use tokio::time::{Instant, sleep};
 
@@ -24,7 +24,7 @@ const WRITE_TIMEOUT: Duration = Duration::from_secs(10);
 const WRITES_MAX: usize = 16;
 
 /// The environment, the subject and the deployment of a rollout.
-type Key = (String, RolloutSubject, u64);
+type Key = (EnvironmentId, RolloutSubject, u64);
 
 /// Runs the rollouts of all environments while this node leads.
 pub struct Leader {

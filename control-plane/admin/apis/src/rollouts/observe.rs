@@ -20,7 +20,7 @@ use tidegate_proto::{
     report::v1::RolloutCounts,
     sync::v1::{ObjectKey, RolloutsAsk, answer, ask},
 };
-use tidegate_state::{Resource, RolloutSubject, StateReader, query};
+use tidegate_state::{EnvironmentId, Resource, RolloutSubject, StateReader, query};
 use tidegate_sync::waves::EdgeLabels;
 use tokio::time::Instant;
 
@@ -35,7 +35,7 @@ const APIS_PER_QUERY_MAX: usize = 100;
 /// The newest rollout of an API or asset, with what selects and evaluates its edges.
 #[derive(Debug)]
 pub(super) struct Observed {
-    pub environment: String,
+    pub environment: EnvironmentId,
     pub subject: RolloutSubject,
     pub stored: Resource<Rollout>,
     /// Those of the old and the new version.
@@ -53,7 +53,7 @@ pub(super) struct Observed {
 impl Observed {
     pub(super) fn read(
         state: &dyn StateReader,
-        environment: &str,
+        environment: &EnvironmentId,
         subject: &RolloutSubject,
     ) -> Result<Option<Self>, AdminError> {
         let Some(stored) = Rollout::read(state, environment, subject)? else {
@@ -87,7 +87,7 @@ impl Observed {
     /// Reads the rollouts of an environment that have not ended.
     pub(super) fn read_active(
         state: &dyn StateReader,
-        environment: &str,
+        environment: &EnvironmentId,
     ) -> Result<Vec<Self>, AdminError> {
         let subjects = query::candidates(state, environment)?;
         let found = subjects

@@ -17,7 +17,7 @@ use tidegate_proto::admin::v1::{
     self as proto, DeployApiRequest, DeployAssetRequest, Deployment, ListRolloutsRequest,
     ListRolloutsResponse, RolloutRequest, StartRolloutRequest, rollout_service_server,
 };
-use tidegate_state::{Collection as _, RolloutSubject, StateReader};
+use tidegate_state::{Collection as _, EnvironmentId, RolloutSubject, StateReader};
 use tokio::time::timeout_at;
 use tonic::{Request, Response, Status};
 
@@ -144,7 +144,7 @@ impl rollout_service_server::RolloutService for RolloutService {
         let strategy = strategy.unwrap_or_default();
         let mut deployment = if asset.is_some() {
             let deploy = DeployAssetRequest {
-                environment: environment.clone(),
+                environment: environment.to_string(),
                 kind: body.asset_kind,
                 asset: body.asset,
                 label,
@@ -156,7 +156,7 @@ impl rollout_service_server::RolloutService for RolloutService {
             self.assets.deploy(&call, deploy, Some(strategy)).await?
         } else {
             let deploy = DeployApiRequest {
-                environment: environment.clone(),
+                environment: environment.to_string(),
                 api: body.api,
                 label,
                 message,
@@ -287,7 +287,7 @@ impl rollout_service_server::RolloutService for RolloutService {
 
 fn find(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     request: &RolloutRequest,
 ) -> Result<(Named, Observed), AdminError> {
     let (kind, name, missing) = match kind_of(request.asset_kind()) {

@@ -95,11 +95,11 @@ impl<'a> Batch<'a> {
         let seed = format!("{}/{index}", self.parsed.seed);
         let id = match (&stored, &api.id) {
             (Some(stored), _) => stored.value.id.clone(),
-            (None, Some(id)) => id.clone(),
-            (None, None) => mint::resource_id("api", &seed),
+            (None, Some(id)) => id.into(),
+            (None, None) => mint::resource_id("api", &seed).into(),
         };
         for (set, field, value) in [
-            (&mut self.ids, "id", &id),
+            (&mut self.ids, "id", &id.to_string()),
             (&mut self.names, "name", &api.name),
         ] {
             if !set.insert(value.clone()) {
@@ -211,7 +211,7 @@ impl<'a> Batch<'a> {
         let result = ApplyResult {
             kind: "Api".to_owned(),
             name: checked.record.name.clone(),
-            id: id.clone(),
+            id: id.to_string(),
             outcome: outcome.into(),
             etag: etag::of_api(existing.unwrap_or(&checked.record), checked.record.started),
             notices: notices.map(render::notice).collect(),

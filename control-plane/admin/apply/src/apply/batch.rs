@@ -17,7 +17,7 @@ use tidegate_model::{
     validate::ListenerClaim,
 };
 use tidegate_proto::admin::v1::{ApplyResult, Deployment, apply_result::Outcome};
-use tidegate_state::{StateReader, query};
+use tidegate_state::{ApiId, PlanId, StateReader, query};
 
 use super::{
     contents::{Contents, Rejected},
@@ -131,9 +131,9 @@ pub(super) struct Batch<'a> {
     pub(super) newly_rejected: Rejected,
     pub(super) names: BTreeSet<String>,
     pub(super) ids: BTreeSet<String>,
-    pub(super) plans: BTreeMap<String, String>,
+    pub(super) plans: BTreeMap<PlanId, ApiId>,
     /// IDs of the stored APIs by cross ID, loaded on first use.
-    pub(super) cross_ids: OnceCell<BTreeMap<String, String>>,
+    pub(super) cross_ids: OnceCell<BTreeMap<String, ApiId>>,
     pub(super) bytes: usize,
 }
 

@@ -64,7 +64,7 @@ impl Batch<'_> {
         if let Some(other) = by_name.filter(|other| other.value.id != *id) {
             return Ok(Err(self.taken_name(api, &other)?));
         }
-        Ok(Ok(query::api(self.state, environment, id)?))
+        Ok(Ok(query::api(self.state, environment, &id.into())?))
     }
 
     fn taken_name(
@@ -124,14 +124,18 @@ impl Batch<'_> {
                 Action::Create,
             )?;
         }
-        let replaced =
-            stored.map(|stored| (&stored.value.id, api.id.as_ref().unwrap_or(&api.name)));
+        let replaced = stored.map(|stored| {
+            (
+                stored.value.id.clone(),
+                api.id.as_ref().unwrap_or(&api.name),
+            )
+        });
         for (id, name) in replaced
             .into_iter()
-            .chain((!copied_from.is_empty()).then_some((copied_from, copied_from)))
+            .chain((!copied_from.is_empty()).then(|| (copied_from.into(), copied_from)))
         {
             let rights =
-                require_api(self.principal, environment, id, name).map_err(
+                require_api(self.principal, environment, &id, name).map_err(
                     |error| match error {
                         AdminError::NotFound { .. } if *mode != ApplyMode::Update => {
                             AccessError::Denied(format!(
@@ -190,7 +194,7 @@ impl Batch<'_> {
             promoted::keep_audience(&mut canonical, before);
             let copy = before
                 .and_then(|before| text(before, "id"))
-                .map(|id| Target::api(&self.parsed.environment, id));
+                .map(|id| Target::api(&self.parsed.environment, &id.into()));
             members.copy_from(
                 self.state,
                 self.principal,
@@ -211,7 +215,7 @@ impl Batch<'_> {
     pub(super) fn prepare(
         &self,
         mut canonical: Value,
-        id: &str,
+        id: &ApiId,
         seed: &str,
         before: Option<&Value>,
     ) -> Result<Prepared, AdminError> {
@@ -231,7 +235,7 @@ impl Batch<'_> {
 
     fn with_ids(
         &self,
-        id: &str,
+        id: &ApiId,
         seed: &str,
         mut document: Value,
         before: Option<&Value>,
@@ -242,9 +246,9 @@ impl Batch<'_> {
             if plan.chars().any(char::is_control) {
                 continue;
             }
-            let holder = query::api_of_plan(self.state, &self.parsed.environment, plan)?;
+            let holder = query::api_of_plan(self.state, &self.parsed.environment, &plan.into())?;
             let earlier = self.plans.get(plan).is_some_and(|holder| holder != id);
-            if earlier || holder.is_some_and(|holder| holder.value.id != id) {
+            if earlier || holder.is_some_and(|holder| holder.value.id != *id) {
                 taken.insert(plan.to_owned());
             }
         }

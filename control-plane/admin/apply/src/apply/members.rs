@@ -19,7 +19,7 @@ use tidegate_model::{
         default_api_role,
     },
 };
-use tidegate_state::{Collection as _, StateReader, level, query};
+use tidegate_state::{Collection as _, EnvironmentId, StateReader, UserId, level, query};
 
 /// The memberships that one definition asks for.
 #[derive(Debug, Default)]
@@ -69,7 +69,7 @@ impl Import {
         principal: &Principal<'_>,
         registry: Registry,
         original: &Target,
-        (environment, copy): (&str, Option<&Target>),
+        (environment, copy): (&EnvironmentId, Option<&Target>),
     ) -> Result<(), AdminError> {
         let is_admin = principal
             .rights(&Target::in_environment(environment))?
@@ -77,7 +77,7 @@ impl Import {
         let has_owners = query::feature_level(state)? >= level::OWNERSHIP;
         for mut membership in Membership::all_in(state, original)? {
             match &membership.member {
-                Member::User(name) => drop(self.users.remove(name)),
+                Member::User(name) => drop(self.users.remove(name.as_str())),
                 Member::Group(name) => drop(self.groups.remove(name)),
             }
             if let Some(copy) = copy {
@@ -124,7 +124,7 @@ impl Import {
         };
         let roles = role_names(entry).map(|role| api_role(state, role));
         let roles = roles.collect::<Result<Option<BTreeSet<_>>, _>>()?;
-        let (Some(roles), Some(_)) = (roles, User::get(state, &name)?) else {
+        let (Some(roles), Some(_)) = (roles, User::get(state, &UserId::from(&name))?) else {
             return Ok(false);
         };
         self.users.entry(name).or_default().extend(roles);
@@ -132,8 +132,9 @@ impl Import {
     }
 
     fn add_group(&mut self, state: &dyn StateReader, entry: &Value) -> Result<bool, AdminError> {
-        let Some(group) =
-            entry_name(entry).map_or(Ok(None), |name| GROUPS.get(state, "", &name))?
+        let Some(group) = entry_name(entry).map_or(Ok(None), |name| {
+            GROUPS.get(state, EnvironmentId::NONE, &name)
+        })?
         else {
             return Ok(false);
         };
@@ -170,26 +171,23 @@ impl Import {
         let owner = match (Membership::primary_owner(state, api)?, listed) {
             (Some((owner, _)), _) => Some(owner.member),
             (None, Some(name)) if self.copied.is_empty() && principal.rights(api)?.is_admin() => {
-                wanted.push((
-                    Member::User(name.to_owned()),
-                    BTreeSet::from([PRIMARY_OWNER]),
-                ));
-                Some(Member::User(name.to_owned()))
+                wanted.push((Member::User(name.into()), BTreeSet::from([PRIMARY_OWNER])));
+                Some(Member::User(name.into()))
             }
             (None, _) => principal
                 .name()
                 .filter(|_| is_new)
-                .map(|caller| Member::User(caller.to_owned())),
+                .map(|caller| Member::User(caller.into())),
         };
         for (name, roles) in self
             .users
             .iter()
-            .filter(|(name, _)| owner != Some(Member::User((*name).clone())))
+            .filter(|(name, _)| owner != Some(Member::User(name.as_str().into())))
         {
             let roles = roles
                 .iter()
                 .map(|role| if role == PRIMARY_OWNER { OWNER } else { role });
-            wanted.push((Member::User(name.clone()), roles.collect()));
+            wanted.push((Member::User(name.into()), roles.collect()));
         }
         wanted.extend(
             self.groups

@@ -14,7 +14,7 @@ use tidegate_proto::admin::v1::{
 };
 use tidegate_sealing::SealingKey;
 use tidegate_state::{
-    MemoryState, Op, Reply, Txn, level,
+    EnvironmentId, MemoryState, Op, Reply, Txn, level,
     op::{PutCluster, PutEnvironment, SetFeatureLevel},
 };
 
@@ -27,7 +27,7 @@ const REGISTRY: Registry = Registry(&[
     Registration::Plain(CATEGORIES.0),
     Registration::Plain(DASHBOARDS.0),
 ]);
-const ENV: &str = "DEFAULT";
+const ENV: &EnvironmentId = &EnvironmentId::from_static("DEFAULT");
 
 struct Cluster {
     state: MemoryState,
@@ -48,7 +48,7 @@ impl Cluster {
             }),
             SetFeatureLevel { level }.into(),
             Op::from(PutEnvironment {
-                id: ENV.into(),
+                id: ENV.clone(),
                 api_key_pepper: vec![7; 32].into(),
             }),
         ];
@@ -77,7 +77,7 @@ impl Cluster {
 
     fn decide(&self, request: &ApplyRequest) -> Result<PreparedWrite, AdminError> {
         let key = SealingKey::new(&[7; 32]).unwrap();
-        let parsed = parse(REGISTRY, ENV.into(), key, request, self.index.to_string())?;
+        let parsed = parse(REGISTRY, ENV.clone(), key, request, self.index.to_string())?;
         prepare(
             &self.state,
             &tidegate_control_access::Principal::unrestricted(&self.state),

@@ -4,7 +4,7 @@ use serde_json::Value;
 use tidegate_control_access::{Membership, Principal, Target, role};
 use tidegate_control_admin_core::{AdminError, lookup};
 use tidegate_model::access::{Action, Permission, Scope};
-use tidegate_state::{AssetKind, AssetSharing, Collection as _, StateReader};
+use tidegate_state::{AssetKind, AssetSharing, Collection as _, EnvironmentId, StateReader};
 
 /// Gives the document of a promotion the visibility and the lifecycle state of the draft that it replaces.
 pub(crate) fn keep_audience(document: &mut Value, before: Option<&Value>) {
@@ -68,7 +68,7 @@ pub(crate) fn require_trusted_groups<'a>(
     state: &dyn StateReader,
     caller: &Principal<'_>,
     original: &Target,
-    environment: &str,
+    environment: &EnvironmentId,
     groups: impl Iterator<Item = &'a String>,
 ) -> Result<(), AdminError> {
     let Target::Api(source, id) = original else {

@@ -22,7 +22,7 @@ use tidegate_model::{
 };
 use tidegate_proto::admin::v1::{ApplyRequest, ApplyResult, apply_result::Outcome};
 use tidegate_state::{
-    ApiRecord, Collection as _, NamedRecord as _, Resource, ResourceKind, StateReader,
+    ApiId, ApiRecord, Collection as _, NamedRecord as _, Resource, ResourceKind, StateReader,
     op::{DeleteApi, PutApi},
     query,
 };
@@ -179,7 +179,7 @@ impl Batch<'_> {
 
     /// Returns the IDs of the stored APIs that the documents describe; `None` if a document is
     /// ambiguous.
-    fn described_ids(&self) -> Result<Option<BTreeSet<String>>, AdminError> {
+    fn described_ids(&self) -> Result<Option<BTreeSet<ApiId>>, AdminError> {
         let mut ids = BTreeSet::new();
         for (_, document) in &self.parsed.documents {
             let SourceDocument::Api(api) = document else {
@@ -216,7 +216,7 @@ impl Batch<'_> {
             );
             let result = ApplyResult {
                 kind: "Api".to_owned(),
-                id: api.value.id,
+                id: api.value.id.into(),
                 name: api.value.name,
                 outcome: Outcome::Unchanged.into(),
                 notices: vec![render_notice(&notice)],

@@ -9,6 +9,7 @@ use tidegate_model::{
 };
 use tidegate_proto::admin::v1::{ApplyMode, ApplyRequest};
 use tidegate_sealing::SealingKey;
+use tidegate_state::EnvironmentId;
 
 use super::{import, prune, resources::has_own_step};
 use crate::domains::RestrictedDomains;
@@ -23,7 +24,7 @@ const DECLARED_MAX: usize = 4000;
 /// A parsed apply request.
 #[derive(Debug)]
 pub struct ParsedApply {
-    pub environment: String,
+    pub environment: EnvironmentId,
     pub(super) registry: Registry,
     /// Source name and document.
     pub(super) documents: Vec<(String, SourceDocument)>,
@@ -52,7 +53,7 @@ pub struct ParsedApply {
 /// Parses all files; violations of all files are reported together.
 pub fn parse(
     registry: Registry,
-    environment: String,
+    environment: EnvironmentId,
     key: SealingKey,
     request: &ApplyRequest,
     seed: String,

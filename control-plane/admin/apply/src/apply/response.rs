@@ -9,7 +9,7 @@ use tidegate_model::AssetKind;
 use tidegate_proto::admin::v1::{
     ApplyResponse, ApplyResult, Deployment, Notice, apply_result::Outcome,
 };
-use tidegate_state::{Collection as _, StateReader, query};
+use tidegate_state::{ApiId, Collection as _, EnvironmentId, StateReader, query};
 
 /// Maximum size of the notices stored with a write. A request may carry hundreds of documents with
 /// dozens each.
@@ -43,7 +43,7 @@ pub(super) fn encode(results: Vec<ApplyResult>) -> Bytes {
 /// Builds the response to a committed request, whether it was written now or is a retry.
 pub(crate) fn complete(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     committed: &Committed,
 ) -> Result<ApplyResponse, AdminError> {
     let mut response = ApplyResponse::decode(committed.response.clone()).map_err(|error| {
@@ -76,7 +76,7 @@ pub(crate) fn updated_applications(response: &ApplyResponse) -> impl Iterator<It
 /// Fills in a deployment from the history, unless it has been pruned since.
 fn fill(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     kind: &str,
     deployment: &mut Deployment,
 ) -> Result<(), AdminError> {
@@ -86,7 +86,7 @@ fn fill(
         .find(|known| known.manifest_kind() == kind);
     let (owner, live) = match asset.map(stored_kind) {
         None => {
-            let api = query::api(state, environment, &id)?;
+            let api = query::api(state, environment, &ApiId::from(&id))?;
             (id.clone(), api.map(|api| api.value.deployed_number))
         }
         Some(kind) => {

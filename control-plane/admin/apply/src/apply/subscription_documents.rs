@@ -11,7 +11,7 @@ use tidegate_control_admin_core::{
 use tidegate_control_admin_portal::pages::PageTerms;
 use tidegate_control_admin_subscriptions::subscriptions;
 use tidegate_model::{Violation, document::SourceDocument};
-use tidegate_state::{StateReader, query};
+use tidegate_state::{StateReader, SubscriptionId, query};
 
 use super::batch::Batch;
 
@@ -49,14 +49,15 @@ impl Batch<'_> {
             }) {
                 Ok((result, write)) => {
                     // An unchanged subscription has no operation that would be checked.
-                    if let Some(found) =
-                        query::subscription(stored, &parsed.environment, &result.id)?
-                        && !visibility::sees_subscription(
-                            self.principal,
-                            &parsed.environment,
-                            &found.value,
-                        )?
-                    {
+                    if let Some(found) = query::subscription(
+                        stored,
+                        &parsed.environment,
+                        &SubscriptionId::from(&result.id),
+                    )? && !visibility::sees_subscription(
+                        self.principal,
+                        &parsed.environment,
+                        &found.value,
+                    )? {
                         let message = format!(
                             "{source}: you may not read the subscription {:?}",
                             document.name

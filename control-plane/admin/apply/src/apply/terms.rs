@@ -3,7 +3,7 @@
 use tidegate_control_admin_core::{AdminError, definition::text, dry_run, render};
 use tidegate_control_admin_portal::pages;
 use tidegate_model::document::SourceDocument;
-use tidegate_state::StateReader;
+use tidegate_state::{ApiId, StateReader};
 
 use super::batch::Batch;
 
@@ -27,7 +27,8 @@ impl Batch<'_> {
         }
         let after = dry_run::after(stored, &self.write)?;
         for (_, result) in apis {
-            let notices = pages::missing_terms(&after, &parsed.environment, &result.id)?;
+            let notices =
+                pages::missing_terms(&after, &parsed.environment, &ApiId::from(&result.id))?;
             result.notices.extend(notices.iter().map(render::notice));
         }
         Ok(())

@@ -11,7 +11,7 @@ use tidegate_control_admin_core::{
     },
 };
 use tidegate_model::{Kind, Violation, document::PlainKind};
-use tidegate_state::{Collection as _, DocumentRecord, StateReader, level};
+use tidegate_state::{Collection as _, DocumentRecord, EnvironmentId, StateReader, level};
 
 pub(crate) const CATEGORIES: Plain = Plain(&TestCategories);
 pub(crate) const DASHBOARDS: Plain = Plain(&TestDashboards);
@@ -36,7 +36,7 @@ impl PlainHooks for TestCategories {
         &self,
         state: &dyn StateReader,
         _decision: &mut PreparedWrite,
-        environment: &str,
+        environment: &EnvironmentId,
         record: &DocumentRecord,
     ) -> Result<(), AdminError> {
         let (dashboards, prefix) = (DASHBOARDS.collection(), format!("{}/", record.id));
@@ -82,7 +82,7 @@ impl PlainHooks for TestDashboards {
         &self,
         state: &dyn StateReader,
         decision: &mut PreparedWrite,
-        environment: &str,
+        environment: &EnvironmentId,
         _before: Option<&DocumentRecord>,
         record: &DocumentRecord,
     ) -> Result<(), AdminError> {

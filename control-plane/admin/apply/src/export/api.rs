@@ -15,7 +15,7 @@ use tidegate_proto::admin::{
     v1 as proto,
     v1::{ExportApiRequest, ExportApiResponse},
 };
-use tidegate_state::StateReader;
+use tidegate_state::{EnvironmentId, StateReader};
 
 use super::{
     members,
@@ -25,7 +25,7 @@ use super::{
 pub(crate) fn export(
     state: &dyn StateReader,
     principal: &Principal<'_>,
-    environment: &str,
+    environment: &EnvironmentId,
     request: &ExportApiRequest,
 ) -> Result<ExportApiResponse, AdminError> {
     let excluded = excluded_fields(&request.exclude)?;

@@ -33,7 +33,7 @@ pub(crate) fn add_to_export(
                     .collect();
                 let display_name = Some(render_member(state, member)?.display_name)
                     .filter(|name| !name.is_empty());
-                users.push(json!({"id": name, "displayName": display_name.as_ref().unwrap_or(name), "roles": roles}));
+                users.push(json!({"id": name, "displayName": display_name.as_deref().unwrap_or(name), "roles": roles}));
             }
             // In GKO, the caller who applies the resource is the primary owner.
             Member::User(_) if format == DocumentFormat::Gko && membership.is_primary_owner() => {}

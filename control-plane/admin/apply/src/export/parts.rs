@@ -13,7 +13,7 @@ use tidegate_model::{
     media::linked_hashes,
     page::{Page, STORED_MARK, TemplateMode, to_gravitee},
 };
-use tidegate_state::StateReader;
+use tidegate_state::{ApiId, EnvironmentId, StateReader};
 
 use crate::apply::contents::{FILE_NAME, KEY, SEPARATE, TEMPLATE, is_reference, keys, restore};
 
@@ -62,8 +62,8 @@ impl ApiContents {
     pub(crate) fn read(
         state: &dyn StateReader,
         principal: &Principal<'_>,
-        environment: &str,
-        api: &str,
+        environment: &EnvironmentId,
+        api: &ApiId,
     ) -> Result<Self, AdminError> {
         let (mut pages, mut hidden) = (Vec::new(), BTreeSet::new());
         for page in pages::all_of(state, environment, api)? {
@@ -73,7 +73,7 @@ impl ApiContents {
             }
         }
         // A file that none of these pages uses may belong to a hidden one.
-        let own = media::of_api(state, environment, api)?.into_iter();
+        let own = media::of_api(state, environment, &api.clone())?.into_iter();
         let own = own.filter(|_| hidden.is_empty());
         let mut files: BTreeMap<_, _> = own.map(|file| (file.hash.clone(), file)).collect();
         for hash in used_files(&pages) {
@@ -144,7 +144,7 @@ impl ApiContents {
     pub(crate) fn add_to(
         &self,
         state: &dyn StateReader,
-        environment: &str,
+        environment: &EnvironmentId,
         format: DocumentFormat,
         document: &mut Value,
     ) -> Result<(), AdminError> {

@@ -9,7 +9,7 @@ use tidegate_control_admin_core::{AdminError, Call, audit_actions};
 use tidegate_control_auth::keys::keysets;
 use tidegate_model::audit_event::AuditEvent;
 use tidegate_proto::admin::v1::{BackupIndex, BackupPart, backup_part::Kind};
-use tidegate_state::{ReadError, query};
+use tidegate_state::{EnvironmentId, ReadError, query};
 use tidegate_storage::StateView;
 use tidegate_telemetry::clock::now_ms;
 use tidegate_view::{Hash, SignError, Signer};
@@ -64,7 +64,14 @@ impl ClusterService {
             tidegate_model::Kind::Node,
             consensus.status().node_id.to_string(),
         );
-        audit_actions::record_action(&self.store, call, AuditEvent::BackupStarted, "", node).await;
+        audit_actions::record_action(
+            &self.store,
+            call,
+            AuditEvent::BackupStarted,
+            EnvironmentId::NONE,
+            node,
+        )
+        .await;
         let view = consensus.state().snapshot();
         let signer = self.signing.current();
         let signer = signer.map_err(|error| AdminError::Internal(error.to_string()))?;

@@ -12,7 +12,7 @@ use tidegate_proto::{
     admin::v1::{Diagnosis, EdgeState, Finding, finding::Severity},
     raft::v1::PeerEdge,
 };
-use tidegate_state::{Collection as _, StateReader, query};
+use tidegate_state::{Collection as _, EnvironmentId, StateReader, query};
 
 use super::doctor::{CheckContext, finding, names};
 use crate::edges::state_of;
@@ -133,10 +133,11 @@ fn exposed(state: &dyn StateReader, edges: &[PeerEdge]) -> Result<Vec<String>, A
     }
     let mut exposed = Vec::new();
     for (environment, edges) in trusting {
+        let environment = &EnvironmentId::from(environment);
         let mut objects = Vec::new();
         paging::for_each(
             |after| query::apis(state, environment, after, PAGE),
-            |api| objects.push(("api", api.value.id, api.value.name)),
+            |api| objects.push(("api", api.value.id.into(), api.value.name)),
         )?;
         let kind = AssetKind::Organization;
         paging::for_each(

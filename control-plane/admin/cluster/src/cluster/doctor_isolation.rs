@@ -11,7 +11,9 @@ use tidegate_model::{
     validate::{ListenerClaim, without_port},
 };
 use tidegate_proto::admin::v1::{Finding, finding::Severity};
-use tidegate_state::{AssetSharing, Collection, NamedRecord as _, StateReader, query};
+use tidegate_state::{
+    ApiId, AssetSharing, Collection, EnvironmentId, NamedRecord as _, StateReader, query,
+};
 
 use crate::cluster::finding;
 
@@ -65,7 +67,7 @@ fn severity<'a>(
 fn overlaps(
     state: &dyn StateReader,
     cache: &RouteCache,
-    environment: &str,
+    environment: &EnvironmentId,
 ) -> Result<Vec<Finding>, AdminError> {
     let deployed = cache.deployed(state, environment)?;
     let mut by_host = BTreeMap::<Option<&str>, Vec<&ListenerClaim>>::new();
@@ -96,7 +98,8 @@ fn overlaps(
         );
     }
     let describe = |(own, other): (&ListenerClaim, &ListenerClaim)| {
-        let targets = [own, other].map(|claim| Target::api(environment, &claim.api_id));
+        let targets =
+            [own, other].map(|claim| Target::api(environment, &ApiId::from(&claim.api_id)));
         let message = format!(
             "in {environment}, API {:?} at {own} takes requests from API {:?} at {other}",
             own.api_name, other.api_name
@@ -111,7 +114,10 @@ fn overlaps(
     pairs.into_iter().map(describe).collect()
 }
 
-fn collisions(state: &dyn StateReader, environment: &str) -> Result<Vec<Finding>, AdminError> {
+fn collisions(
+    state: &dyn StateReader,
+    environment: &EnvironmentId,
+) -> Result<Vec<Finding>, AdminError> {
     let mut objects = Vec::new();
     paging::for_each(
         |after| query::apis(state, environment, after, PAGE),
@@ -127,7 +133,7 @@ fn collisions(state: &dyn StateReader, environment: &str) -> Result<Vec<Finding>
         state,
         environment,
         isolation::APPLICATIONS,
-        Target::Application,
+        |environment, id| Target::Application(environment, id.into()),
         &mut objects,
     )?;
     add_objects(
@@ -174,15 +180,15 @@ fn collisions(state: &dyn StateReader, environment: &str) -> Result<Vec<Finding>
 
 fn add_objects<C: Collection>(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     space: isolation::NameSpace<C>,
-    target: fn(String, String) -> Target,
+    target: fn(EnvironmentId, String) -> Target,
     objects: &mut Vec<(&'static str, Target, isolation::Identifiers)>,
 ) -> Result<(), AdminError> {
     paging::for_each(
         |after| space.collection.list(state, environment, after, PAGE),
         |found| {
-            let target = target(environment.to_owned(), found.value.id().to_owned());
+            let target = target(environment.clone(), found.value.id().to_owned());
             objects.push((
                 space.kind.name(),
                 target,
@@ -192,9 +198,16 @@ fn add_objects<C: Collection>(
     )
 }
 
-fn unowned_assets(state: &dyn StateReader, environment: &str) -> Result<Vec<Finding>, AdminError> {
+fn unowned_assets(
+    state: &dyn StateReader,
+    environment: &EnvironmentId,
+) -> Result<Vec<Finding>, AdminError> {
     let (mut older, mut findings) = (Vec::new(), Vec::new());
-    if USERS.names(state, "", None, 1)?.items.is_empty() {
+    if USERS
+        .names(state, EnvironmentId::NONE, None, 1)?
+        .items
+        .is_empty()
+    {
         return Ok(findings);
     }
     for kind in AssetKind::ALL.map(stored_kind) {

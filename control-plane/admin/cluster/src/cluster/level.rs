@@ -2,7 +2,7 @@
 
 use tidegate_control_admin_core::{AdminError, Call, PreparedWrite, WriteCall};
 use tidegate_proto::admin::v1::RaiseFeatureLevelResponse;
-use tidegate_state::{ResourceKind, op::SetFeatureLevel, query};
+use tidegate_state::{EnvironmentId, ResourceKind, op::SetFeatureLevel, query};
 
 use super::service::ClusterService;
 
@@ -43,7 +43,7 @@ impl ClusterService {
         let prepare = move |state: &dyn tidegate_state::StateReader| {
             let mut write = PreparedWrite::default();
             let revision = query::cluster(state)?.map_or(0, |cluster| cluster.revision);
-            write.require_revision(ResourceKind::Cluster, "", "", revision);
+            write.require_revision(ResourceKind::Cluster, EnvironmentId::NONE, "", revision);
             if query::feature_level(state)? < after {
                 write.ops.push(SetFeatureLevel { level: after }.into());
             }

@@ -13,7 +13,8 @@ use tidegate_control_auth::{
 use tidegate_identity::Authority;
 use tidegate_proto::admin::v1::RotateSigningKeyResponse;
 use tidegate_state::{
-    AuthorityRecord, ManifestRecord, ResourceKind, SigningKeyRecord, StateReader, key,
+    AuthorityRecord, EnvironmentId, ManifestRecord, ResourceKind, SigningKeyRecord, StateReader,
+    key,
     op::{PutAuthority, PutCluster, PutKeyset, PutSigningKey},
     query,
 };
@@ -76,7 +77,7 @@ impl Rotation {
         let last_ms = u64::try_from(last.whole_milliseconds()).unwrap_or(u64::MAX);
         let mut write = PreparedWrite::default();
         let id = key::authority_id(number);
-        write.require_revision(ResourceKind::Authority, "", &id, 0);
+        write.require_revision(ResourceKind::Authority, EnvironmentId::NONE, &id, 0);
         let op = PutAuthority {
             record: AuthorityRecord {
                 number,
@@ -103,7 +104,12 @@ impl Rotation {
             .signer(&sealed)
             .map_err(|error| internal(&error))?;
         let current = self.signing.current()?;
-        let known = query::resources::<SigningKeyRecord>(state, "", None, query::PAGE_MAX)?;
+        let known = query::resources::<SigningKeyRecord>(
+            state,
+            EnvironmentId::NONE,
+            None,
+            query::PAGE_MAX,
+        )?;
         let obsolete = known.items.into_iter().map(|key| key.value.id);
         let obsolete = obsolete.filter(|id| id != current.key_id());
         let mut write = PreparedWrite {
@@ -224,8 +230,12 @@ fn keys_in_use(state: &dyn StateReader) -> Result<BTreeSet<String>, AdminError> 
     let mut keys = BTreeSet::new();
     let mut after: Option<String> = None;
     loop {
-        let page =
-            query::resources::<ManifestRecord>(state, "", after.as_deref(), query::PAGE_MAX)?;
+        let page = query::resources::<ManifestRecord>(
+            state,
+            EnvironmentId::NONE,
+            after.as_deref(),
+            query::PAGE_MAX,
+        )?;
         keys.extend(page.items.into_iter().map(|manifest| manifest.value.key_id));
         match page.next {
             Some(next) => after = Some(next),

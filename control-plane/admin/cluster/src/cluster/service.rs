@@ -20,7 +20,7 @@ use tidegate_proto::admin::v1::{
     RotateSigningKeyRequest, RotateSigningKeyResponse, TransferLeaderRequest,
     TransferLeaderResponse, cluster_service_server,
 };
-use tidegate_state::{StateReader, query};
+use tidegate_state::{EnvironmentId, StateReader, query};
 use tidegate_view::SignedKeyset;
 use tokio::time::timeout_at;
 use tokio_stream::wrappers::ReceiverStream;
@@ -55,7 +55,14 @@ impl ClusterService {
     /// Records an action on the nodes with these IDs in the audit log.
     async fn record(&self, call: &Call, event: AuditEvent, nodes: &[u64]) {
         let ids: Vec<_> = nodes.iter().map(u64::to_string).collect();
-        record_action(&self.store, call, event, "", (Kind::Node, ids.join(","))).await;
+        record_action(
+            &self.store,
+            call,
+            event,
+            EnvironmentId::NONE,
+            (Kind::Node, ids.join(",")),
+        )
+        .await;
     }
 
     /// Transfers leadership, to the most up-to-date other voter if `to` is `None`.

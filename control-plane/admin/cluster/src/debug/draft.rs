@@ -10,12 +10,12 @@ use tidegate_model::{
     api::{Api, ApiKind, Listener},
     deployed_part::deployed_part,
 };
-use tidegate_state::{ApiRecord, StateReader};
+use tidegate_state::{ApiId, ApiRecord, EnvironmentId, StateReader};
 
 /// A draft in deployed form, for a debug request.
 #[derive(Debug)]
 pub(crate) struct DebugDraft {
-    pub(crate) api_id: String,
+    pub(crate) api_id: ApiId,
     pub(crate) api_name: String,
     /// IDs of the shared policy groups that it runs.
     pub(crate) groups: Vec<String>,
@@ -30,7 +30,7 @@ impl DebugDraft {
     /// Validates the draft as a deployment would.
     pub(crate) fn of_draft(
         state: &dyn StateReader,
-        environment: &str,
+        environment: &EnvironmentId,
         api: &str,
     ) -> Result<Self, AdminError> {
         let stored = lookup::api(state, environment, api)?.value;

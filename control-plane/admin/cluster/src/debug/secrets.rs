@@ -11,7 +11,7 @@ use tidegate_control_admin_core::{
     AdminError, definition::text, environment_settings::EnvironmentSettings, lookup,
 };
 use tidegate_model::deployed_part::deployed_part;
-use tidegate_state::{AssetKind, Collection as _, StateReader, query};
+use tidegate_state::{AssetKind, Collection as _, EnvironmentId, StateReader, query};
 
 use super::draft::DebugDraft;
 
@@ -20,7 +20,7 @@ use super::draft::DebugDraft;
 pub(super) fn require_accepted(
     state: &dyn StateReader,
     principal: &Principal<'_>,
-    environment: &str,
+    environment: &EnvironmentId,
     draft: &DebugDraft,
 ) -> Result<(), AdminError> {
     let api = lookup::api(state, environment, &draft.api_id)?;

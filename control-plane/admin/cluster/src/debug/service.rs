@@ -15,7 +15,7 @@ use tidegate_proto::{
     report::v1::Trace,
     sync::v1::{ChallengeAsk, DebugOrder, DebugRefusal, answer, ask, debug_result},
 };
-use tidegate_state::{audit::AuditEntry, query};
+use tidegate_state::{EnvironmentId, audit::AuditEntry, query};
 use tidegate_telemetry::clock::now_ms;
 use tidegate_view::{DebugRequest, Hash, OBJECT_BYTES_MAX, SignedDebugRequest};
 use tokio::time::{Instant, timeout_at};
@@ -62,7 +62,7 @@ impl DebugService {
         &self,
         call: &Call,
         draft: &DebugDraft,
-        environment: &str,
+        environment: &EnvironmentId,
         edge_name: &str,
     ) -> Result<DebugSession, AdminError> {
         let edges = timeout_at(call.deadline.at(), self.edges.list()).await;
@@ -174,7 +174,7 @@ impl debug_service_server::DebugService for DebugService {
             environment,
             api_id: draft.api_id.clone(),
             kind: Kind::Api.to_string(),
-            id: draft.api_id.clone(),
+            id: draft.api_id.to_string(),
             name: draft.api_name,
             ..AuditEntry::default()
         };
@@ -193,12 +193,12 @@ impl debug_service_server::DebugService for DebugService {
             return Err(AdminError::precondition("TOO_LARGE", message).into());
         }
         let (actor, api, edge) = (&call.identity.name, draft.api_id, &session.edge_id);
-        tracing::info!(actor, api, edge, "debugging a draft");
+        tracing::info!(actor, api = api.as_str(), edge, "debugging a draft");
         let content = Bytes::from(content.encode_to_vec());
         let trace = self.run(&call, &session, content).await?;
         Ok(Response::new(DebugApiResponse {
             edge: session.edge_id,
-            api,
+            api: api.into(),
             trace: Some(trace),
         }))
     }
@@ -208,14 +208,14 @@ impl debug_service_server::DebugService for DebugService {
 fn candidates(
     edges: Vec<(u64, PeerEdge)>,
     draft: &DebugDraft,
-    environment: &str,
+    environment: &EnvironmentId,
     edge_name: &str,
 ) -> Result<Vec<(u64, String)>, AdminError> {
     let set = |tags: &[String]| tags.iter().cloned().collect::<BTreeSet<_>>();
     let tags = set(&draft.tags);
     let plan_tags: Vec<_> = draft.plan_tags.iter().map(|tags| set(tags)).collect();
     let is_entitled = |edge: &PeerEdge| {
-        edge.environment == environment
+        edge.environment == *environment
             && TagSelector::parse(&edge.tags)
                 .is_ok_and(|selector| selector.entitles(&tags, &plan_tags))
     };
@@ -293,7 +293,7 @@ mod tests {
         let draft = DebugDraft {
             api_name: String::new(),
             groups: Vec::new(),
-            api_id: "a".to_owned(),
+            api_id: "a".into(),
             object: Bytes::new(),
             tags: vec!["eu".to_owned()],
             plan_tags: vec![Vec::new()],
@@ -306,7 +306,7 @@ mod tests {
                 edge("gone", &["eu"], false),
             ]
         };
-        let choose = |edge_name: &str| candidates(edges(), &draft, "DEFAULT", edge_name);
+        let choose = |edge_name: &str| candidates(edges(), &draft, &"DEFAULT".into(), edge_name);
         let any = choose("").unwrap();
         assert_eq!(any, [(1, "a".to_owned()), (1, "c".to_owned())]);
         assert_eq!(choose("c").unwrap(), [(1, "c".to_owned())]);
@@ -323,6 +323,10 @@ mod tests {
                 ..
             })
         ));
-        assert!(candidates(edges(), &draft, "OTHER", "").unwrap().is_empty());
+        assert!(
+            candidates(edges(), &draft, &"OTHER".into(), "")
+                .unwrap()
+                .is_empty()
+        );
     }
 }

@@ -7,7 +7,7 @@ use tidegate_proto::{
     admin::v1::{Edge, EdgeState, ObjectRefusal},
     raft::v1::{PeerEdge, PeerNack},
 };
-use tidegate_state::{ReadError, StateReader, query};
+use tidegate_state::{EnvironmentId, ReadError, StateReader, query};
 use tidegate_sync::waves::replaced_kind;
 use tidegate_telemetry::clock::now_ms;
 
@@ -41,7 +41,8 @@ pub(super) fn edge(
         published = manifest.map_or(published, |manifest| manifest.value.revision);
     }
     let rejections = listed_rejections(&edge).cloned();
-    let rejections = rejections.map(|nack| rejection(state, &edge.environment, nack));
+    let rejections =
+        rejections.map(|nack| rejection(state, &EnvironmentId::from(&edge.environment), nack));
     let rejections = rejections.collect::<Result<Vec<_>, _>>()?;
     let last_rejection = match rejections.first().filter(|first| !first.name.is_empty()) {
         Some(ObjectRefusal { kind, id, name, .. }) => {
@@ -78,7 +79,7 @@ pub(super) fn edge(
 
 fn rejection(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     nack: PeerNack,
 ) -> Result<ObjectRefusal, AdminError> {
     let kind = replaced_kind(&nack.kind).map_or(&*nack.kind, |kind| kind.as_str());

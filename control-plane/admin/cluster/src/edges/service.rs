@@ -25,7 +25,9 @@ use tidegate_proto::{
     report::v1::EndpointReport,
     sync::v1::{EndpointsAsk, KafkaSessionsAsk, answer, ask},
 };
-use tidegate_state::{Op, ResourceKind, StateReader, op::RevokeIdentity, query};
+use tidegate_state::{
+    ApiId, EnvironmentId, Op, ResourceKind, StateReader, op::RevokeIdentity, query,
+};
 use tidegate_telemetry::clock::now_ms;
 use tokio::time::{Instant, timeout_at};
 use tonic::{Request, Response, Status};
@@ -67,7 +69,7 @@ impl EdgeService {
                 .map(|(_, edge)| edge.environment.clone())
                 .collect::<BTreeSet<_>>()
             {
-                if !sees_edges(&principal, &environment)? {
+                if !sees_edges(&principal, &EnvironmentId::from(&environment))? {
                     edges.retain(|(_, edge)| edge.environment != environment);
                 }
             }
@@ -100,10 +102,12 @@ impl EdgeService {
         call: &Call,
         node: u64,
         edge: PeerEdge,
-        api_id: String,
+        api_id: ApiId,
     ) -> EdgeKafkaSessions {
         let deadline = call.deadline.at().min(Instant::now() + QUERY_TIMEOUT);
-        let query_kind = ask::Kind::KafkaSessions(KafkaSessionsAsk { api_id });
+        let query_kind = ask::Kind::KafkaSessions(KafkaSessionsAsk {
+            api_id: api_id.into(),
+        });
         let queried = self.edges.query(node, &edge.edge_id, query_kind, deadline);
         let result = match queried.await {
             Ok(answer::Kind::KafkaSessions(sessions)) => Ok(sessions),
@@ -188,7 +192,7 @@ impl edge_service_server::EdgeService for EdgeService {
         let target = environment.clone();
         let find =
             move |state: &dyn StateReader| Ok(lookup::api(state, &target, &body.api)?.value.id);
-        let api: String = self.store.read(&call, find).await?;
+        let api: ApiId = self.store.read(&call, find).await?;
         let edges = self.list(&call).await?.into_iter();
         let queried = edges
             .filter(|(_, edge)| edge.connected && edge.environment == environment)
@@ -228,7 +232,7 @@ impl edge_service_server::EdgeService for EdgeService {
 
 fn count_tag_uses(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
 ) -> Result<BTreeMap<String, TagUse>, AdminError> {
     let mut uses = BTreeMap::new();
     let mut after = None;
@@ -288,7 +292,12 @@ fn revocation(
         ..PreparedWrite::default()
     };
     if identity.value.revoked_ms.is_none() {
-        write.require_revision(ResourceKind::Identity, "", &id, identity.revision);
+        write.require_revision(
+            ResourceKind::Identity,
+            EnvironmentId::NONE,
+            &id,
+            identity.revision,
+        );
         write.ops.push(RevokeIdentity { id }.into());
     }
     Ok(write)

@@ -5,19 +5,22 @@ use std::collections::{HashMap, hash_map::Entry};
 use tidegate_control_admin_core::{AdminError, DraftSummary};
 use tidegate_control_quota::KeyParts;
 use tidegate_proto::admin::v1::Quota;
-use tidegate_state::{Applications, Collection as _, StateReader, query};
+use tidegate_state::{EnvironmentId, PlanId, StateReader, SubscriptionId, query};
 
 /// Fills in `name` and `api_name`. The ID of a deleted plan or subscription is left as is.
 pub(super) fn add_names(state: &dyn StateReader, quotas: &mut [Quota]) -> Result<(), AdminError> {
     let mut plans = HashMap::new();
     for quota in quotas {
-        let (environment, parts) = (&quota.environment, KeyParts::of(&quota.key));
+        let (environment, parts) = (
+            &EnvironmentId::from(&quota.environment),
+            KeyParts::of(&quota.key),
+        );
         let (api_name, plan_name) = match plans.entry(parts.plan.to_owned()) {
             Entry::Occupied(known) => known.into_mut(),
-            Entry::Vacant(new) => new.insert(api_and_plan(state, environment, parts.plan)?),
+            Entry::Vacant(new) => new.insert(api_and_plan(state, environment, &parts.plan.into())?),
         };
         let client = match parts.subscription {
-            Some(id) => format!("/{}", client(state, environment, id)?),
+            Some(id) => format!("/{}", client(state, environment, &id.into())?),
             None => String::new(),
         };
         quota.name = format!("{plan_name}{client}{}", parts.rest);
@@ -28,11 +31,11 @@ pub(super) fn add_names(state: &dyn StateReader, quotas: &mut [Quota]) -> Result
 
 fn api_and_plan(
     state: &dyn StateReader,
-    environment: &str,
-    plan: &str,
+    environment: &EnvironmentId,
+    plan: &PlanId,
 ) -> Result<(String, String), AdminError> {
     let Some(api) = query::api_of_plan(state, environment, plan)? else {
-        return Ok((String::new(), plan.to_owned()));
+        return Ok((String::new(), plan.to_string()));
     };
     let draft = DraftSummary::of(&api.value)?;
     Ok((
@@ -43,10 +46,14 @@ fn api_and_plan(
 
 /// Returns the name of a subscription's application. On a keyless plan, `id` is an address and is
 /// returned unchanged.
-fn client(state: &dyn StateReader, environment: &str, id: &str) -> Result<String, AdminError> {
+fn client(
+    state: &dyn StateReader,
+    environment: &EnvironmentId,
+    id: &SubscriptionId,
+) -> Result<String, AdminError> {
     let application = match query::subscription(state, environment, id)? {
-        Some(found) => Applications.get(state, environment, &found.value.application_id)?,
+        Some(found) => query::application(state, environment, &found.value.application_id)?,
         None => None,
     };
-    Ok(application.map_or_else(|| id.to_owned(), |found| found.value.name))
+    Ok(application.map_or_else(|| id.to_string(), |found| found.value.name))
 }

@@ -11,7 +11,7 @@ use tidegate_proto::admin::v1::{
     GetQuotaRequest, ListQuotasRequest, ListQuotasResponse, Quota, ResetQuotaRequest,
     ResetQuotaResponse, quota_service_server,
 };
-use tidegate_state::{StateReader, level, query};
+use tidegate_state::{EnvironmentId, StateReader, level, query};
 use tokio::time::timeout_at;
 use tonic::{Request, Response, Status};
 
@@ -33,7 +33,7 @@ impl QuotaService {
     async fn environment(&self, call: &Call, requested: &str) -> Result<String, AdminError> {
         let id = environment(requested)?;
         let found = move |state: &dyn StateReader| lookup::environment(state, &id);
-        Ok(self.store.read_local(call, found).await?.value.id)
+        Ok(self.store.read_local(call, found).await?.value.id.into())
     }
 
     /// Adds names to counters of one environment.
@@ -139,7 +139,7 @@ impl quota_service_server::QuotaService for QuotaService {
             &self.store,
             &call,
             AuditEvent::Of(Kind::Quota, Verb::Reset),
-            &environment,
+            &EnvironmentId::from(&environment),
             (Kind::Quota, before.id.clone()),
         )
         .await;

@@ -3,7 +3,8 @@
 use tidegate_control_access::{Principal, Target};
 use tidegate_model::access::{Action, Permission};
 use tidegate_state::{
-    AssetKind, AssetRecord, AssetSharing, ReadError, StateReader, key::Index, query,
+    ApiId, AssetKind, AssetRecord, AssetSharing, EnvironmentId, ReadError, StateReader, key::Index,
+    query,
 };
 
 use super::kinds;
@@ -12,7 +13,7 @@ use crate::asset_kinds::asset_kind;
 /// Returns whether the caller's APIs may start to use an asset. They can reveal its content.
 pub fn may_use(
     principal: &Principal<'_>,
-    environment: &str,
+    environment: &EnvironmentId,
     asset: &AssetRecord,
 ) -> Result<bool, ReadError> {
     Ok(asset.sharing() != AssetSharing::Members || is_member(principal, environment, asset)?)
@@ -22,7 +23,7 @@ pub fn may_use(
 pub fn may_list(
     state: &dyn StateReader,
     principal: &Principal<'_>,
-    environment: &str,
+    environment: &EnvironmentId,
     asset: &AssetRecord,
 ) -> Result<bool, ReadError> {
     Ok(may_use(principal, environment, asset)? || may_read(state, principal, environment, asset)?)
@@ -32,7 +33,7 @@ pub fn may_list(
 pub fn may_read(
     state: &dyn StateReader,
     principal: &Principal<'_>,
-    environment: &str,
+    environment: &EnvironmentId,
     asset: &AssetRecord,
 ) -> Result<bool, ReadError> {
     let has =
@@ -58,7 +59,7 @@ pub fn may_read(
     {
         for api in query::users_of_asset(state, uses, environment, &asset.id, query::PAGE_MAX)? {
             if principal.may(
-                &Target::api(environment, &api),
+                &Target::api(environment, &ApiId::from(&api)),
                 Permission::GatewayDefinition,
                 Action::Read,
             )? {
@@ -71,7 +72,7 @@ pub fn may_read(
 
 fn is_member(
     principal: &Principal<'_>,
-    environment: &str,
+    environment: &EnvironmentId,
     asset: &AssetRecord,
 ) -> Result<bool, ReadError> {
     let Some(target) = Target::asset(asset.kind(), environment, &asset.id) else {

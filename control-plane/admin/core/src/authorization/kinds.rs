@@ -6,14 +6,14 @@ use tidegate_model::{
     access::{Action, Permission},
     kind::{Declaration, Guard},
 };
-use tidegate_state::{AssetKind, Collection as _, StateReader};
+use tidegate_state::{AssetKind, Collection as _, EnvironmentId, StateReader};
 
 use super::assets;
 
 /// Requires `action` on the resources of `kind` in an environment, as the kind declares it.
 pub fn require(
     principal: &Principal<'_>,
-    environment: &str,
+    environment: &EnvironmentId,
     kind: Kind,
     action: Action,
 ) -> Result<(), AccessError> {
@@ -34,14 +34,14 @@ pub fn require(
 pub(crate) fn require_readable(
     state: &dyn StateReader,
     principal: &Principal<'_>,
-    environment: &str,
+    environment: &EnvironmentId,
     kind: Kind,
     (id, name): (&str, &str),
 ) -> Result<(), AccessError> {
     match kind {
         Kind::Application
             if principal.may(
-                &Target::application(environment, id),
+                &Target::application(environment, &id.into()),
                 Permission::Definition,
                 Action::Read,
             )? =>

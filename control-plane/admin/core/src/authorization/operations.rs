@@ -7,7 +7,9 @@ use tidegate_model::{
     Kind,
     access::{Action, Permission},
 };
-use tidegate_state::{Collection as _, DocumentRecord, Documents, Op, ReadError, StateReader};
+use tidegate_state::{
+    Collection as _, DocumentRecord, Documents, EnvironmentId, Op, ReadError, StateReader,
+};
 
 use crate::{AdminError, asset_kinds::asset_kind, lookup};
 
@@ -46,13 +48,13 @@ pub trait KindRules: Sync {
 pub struct Watcher<'a> {
     pub state: &'a dyn StateReader,
     pub principal: &'a Principal<'a>,
-    pub environment: &'a str,
+    pub environment: &'a EnvironmentId,
 }
 
 /// An operation that stores or deletes a document.
 pub struct DocumentChange<'a> {
     pub kind: Kind,
-    pub environment: &'a str,
+    pub environment: &'a EnvironmentId,
     pub id: &'a str,
     /// The stored document, if there is one.
     pub before: Option<DocumentRecord>,
@@ -167,7 +169,7 @@ impl Check<'_> {
     pub fn put_action(
         &self,
         kind: impl tidegate_state::Collection,
-        environment: &str,
+        environment: &EnvironmentId,
         id: &str,
     ) -> Result<Action, AdminError> {
         Ok(kind

@@ -8,7 +8,9 @@ use tidegate_model::{
     access::{Action, Permission},
     asset::AssetKind,
 };
-use tidegate_state::{ApiRecord, StateReader, SubscriptionRecord};
+use tidegate_state::{
+    ApiId, ApiRecord, ApplicationId, EnvironmentId, StateReader, SubscriptionRecord,
+};
 
 use super::{
     assets, kinds,
@@ -108,7 +110,7 @@ impl UserCall {
     fn check_subscription(
         &self,
         principal: &Principal<'_>,
-        environment: &str,
+        environment: &EnvironmentId,
         subscription: &SubscriptionRecord,
         named: (&'static str, &str),
     ) -> Result<(), AdminError> {
@@ -134,7 +136,7 @@ impl UserCall {
         &self,
         state: &dyn StateReader,
         principal: &Principal<'_>,
-        environment: &str,
+        environment: &EnvironmentId,
         (api, application): (&str, &str),
     ) -> Result<(), AdminError> {
         let Some(found) = existing(lookup::api(state, environment, api))? else {
@@ -168,7 +170,7 @@ impl UserCall {
 fn check_asset(
     state: &dyn StateReader,
     principal: &Principal<'_>,
-    environment: &str,
+    environment: &EnvironmentId,
     (kind, name): (AssetKind, &str),
     action: Action,
 ) -> Result<(), AdminError> {
@@ -196,8 +198,8 @@ fn check_asset(
 /// Returns the caller's rights in an API, which is not found by `name` unless the caller may read it.
 pub fn require_api(
     principal: &Principal<'_>,
-    environment: &str,
-    id: &str,
+    environment: &EnvironmentId,
+    id: &ApiId,
     name: &str,
 ) -> Result<Rights, AdminError> {
     readable(
@@ -210,8 +212,8 @@ pub fn require_api(
 /// Like [`require_api`], for an application.
 pub fn require_application(
     principal: &Principal<'_>,
-    environment: &str,
-    id: &str,
+    environment: &EnvironmentId,
+    id: &ApplicationId,
     name: &str,
 ) -> Result<Rights, AdminError> {
     readable(
@@ -224,7 +226,7 @@ pub fn require_application(
 /// Like [`require_api`], but every user finds an API that is public and published.
 pub fn require_subscribable(
     principal: &Principal<'_>,
-    environment: &str,
+    environment: &EnvironmentId,
     api: &ApiRecord,
     name: &str,
 ) -> Result<Rights, AdminError> {

@@ -4,6 +4,7 @@ use std::fmt;
 
 use tidegate_model::{Kind, asset::AssetKind};
 use tidegate_proto::admin::v1 as proto;
+use tidegate_state::EnvironmentId;
 
 use crate::asset_kinds::kind_of;
 
@@ -11,7 +12,7 @@ use crate::asset_kinds::kind_of;
 #[derive(Clone, Default)]
 pub struct Subject {
     /// Empty for the default.
-    pub environment: String,
+    pub environment: EnvironmentId,
     pub(super) object: Object,
     /// Whether it brings its own API key, which only the API's side may do.
     pub(super) has_custom_key: bool,
@@ -60,7 +61,7 @@ macro_rules! subjects {
         impl HasSubject for proto::$request {
             fn subject(&self) -> Subject {
                 let $it = self;
-                Subject { environment: self.environment.clone(), object: $object, has_custom_key: $has_custom_key }
+                Subject { environment: self.environment.as_str().into(), object: $object, has_custom_key: $has_custom_key }
             }
         }
     )*};

@@ -8,8 +8,8 @@ use tidegate_model::{
     access::{Action, Permission},
 };
 use tidegate_state::{
-    AssetKind, Collection as _, Event, Page, ReadError, ResourceKind, StateReader,
-    SubscriptionRecord, query,
+    ApiId, ApplicationId, AssetKind, Collection as _, EnvironmentId, Event, Page, ReadError,
+    ResourceKind, StateReader, SubscriptionId, SubscriptionRecord, query,
 };
 
 use super::{
@@ -44,7 +44,10 @@ pub fn page<T>(
 }
 
 /// Returns whether the caller may see the edges of an environment.
-pub fn sees_edges(principal: &Principal<'_>, environment: &str) -> Result<bool, ReadError> {
+pub fn sees_edges(
+    principal: &Principal<'_>,
+    environment: &EnvironmentId,
+) -> Result<bool, ReadError> {
     principal.may(
         &Target::in_environment(environment),
         Permission::Instance,
@@ -55,7 +58,7 @@ pub fn sees_edges(principal: &Principal<'_>, environment: &str) -> Result<bool, 
 /// Returns whether the caller may read a subscription, in its API or in its application.
 pub fn sees_subscription(
     principal: &Principal<'_>,
-    environment: &str,
+    environment: &EnvironmentId,
     subscription: &SubscriptionRecord,
 ) -> Result<bool, ReadError> {
     let reads = |target| principal.may(&target, Permission::Subscription, Action::Read);
@@ -76,7 +79,7 @@ pub struct Readable {
 impl Readable {
     pub fn of(
         principal: &Principal<'_>,
-        environment: &str,
+        environment: &EnvironmentId,
         permission: Permission,
     ) -> Result<Self, ReadError> {
         Ok(Self {
@@ -115,22 +118,30 @@ pub(crate) fn sees_event(
     match event.kind {
         ResourceKind::Api if event.deleted => Ok(earlier.apis.contains(&event.id)),
         ResourceKind::Application if event.deleted => Ok(earlier.applications.contains(&event.id)),
-        ResourceKind::Api => reads(Target::api(environment, &event.id), Permission::Definition),
+        ResourceKind::Api => reads(
+            Target::api(environment, &ApiId::from(&event.id)),
+            Permission::Definition,
+        ),
         ResourceKind::Application => reads(
-            Target::application(environment, &event.id),
+            Target::application(environment, &ApplicationId::from(&event.id)),
             Permission::Definition,
         ),
         ResourceKind::Deployment => reads(
-            Target::api(environment, event.id.rsplit_once('/').unwrap_or_default().0),
+            Target::api(
+                environment,
+                &event.id.rsplit_once('/').unwrap_or_default().0.into(),
+            ),
             Permission::Definition,
         ),
-        ResourceKind::Subscription => match query::subscription(state, environment, &event.id)? {
-            Some(found) => sees_subscription(principal, environment, &found.value),
-            None => reads(
-                Target::AllApis(environment.clone()),
-                Permission::Subscription,
-            ),
-        },
+        ResourceKind::Subscription => {
+            match query::subscription(state, environment, &SubscriptionId::from(&event.id))? {
+                Some(found) => sees_subscription(principal, environment, &found.value),
+                None => reads(
+                    Target::AllApis(environment.clone()),
+                    Permission::Subscription,
+                ),
+            }
+        }
         ResourceKind::Asset if !sees_asset(state, principal, event)? => Ok(false),
         _ => match kinds::require(principal, environment, kind, Action::Read) {
             Err(AccessError::Read(error)) => Err(error),

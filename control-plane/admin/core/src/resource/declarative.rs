@@ -4,7 +4,7 @@ use serde_json::Value;
 use tidegate_control_access::Principal;
 use tidegate_model::{ApiId, Notice, Violation, check_name};
 use tidegate_sealing::SealingKey;
-use tidegate_state::{Collection as _, NamedRecord as _, Op, Resource, StateReader};
+use tidegate_state::{Collection as _, EnvironmentId, NamedRecord as _, Op, Resource, StateReader};
 
 use super::{Record, ResourceType};
 use crate::{AdminError, authorization::require_readable};
@@ -14,7 +14,7 @@ use crate::{AdminError, authorization::require_readable};
 pub struct Request<'a> {
     pub state: &'a dyn StateReader,
     pub principal: &'a Principal<'a>,
-    pub environment: &'a str,
+    pub environment: &'a EnvironmentId,
     pub annotation: &'a DeploymentAnnotation,
     pub deploys: bool,
     pub is_dry_run: bool,

@@ -7,7 +7,7 @@ use tidegate_model::{
     Kind,
     document::{DocumentFormat, ExportInfo, export_manifest},
 };
-use tidegate_state::{Collection, NamedRecord as _, StateReader};
+use tidegate_state::{Collection, EnvironmentId, NamedRecord as _, StateReader};
 
 use crate::{AdminError, PreparedWrite, etag};
 
@@ -45,7 +45,7 @@ pub trait ResourceType: Copy + Send + Sync + 'static {
         self,
         _state: &dyn StateReader,
         _decision: &mut PreparedWrite,
-        _environment: &str,
+        _environment: &EnvironmentId,
         _before: Option<&Record<Self>>,
         _record: &Record<Self>,
     ) -> Result<(), AdminError> {
@@ -57,7 +57,7 @@ pub trait ResourceType: Copy + Send + Sync + 'static {
         self,
         _state: &dyn StateReader,
         _decision: &mut PreparedWrite,
-        _environment: &str,
+        _environment: &EnvironmentId,
         _record: &Record<Self>,
     ) -> Result<(), AdminError> {
         Ok(())

@@ -9,7 +9,7 @@ use tidegate_model::{
     kind::Storage,
 };
 use tidegate_sealing::SealingKey;
-use tidegate_state::{DocumentRecord, Documents, Resource, StateReader};
+use tidegate_state::{DocumentRecord, Documents, EnvironmentId, Resource, StateReader};
 
 use super::{
     Declarative, Header, Prepared, Request, ResourceType, by_id_or_name, check_name_is_free,
@@ -90,7 +90,7 @@ pub trait PlainHooks: KindRules {
     }
 
     /// Returns the keys of the resources that a resolved document is deleted with.
-    fn owners(&self, _environment: &str, _canonical: &Value) -> Vec<Bytes> {
+    fn owners(&self, _environment: &EnvironmentId, _canonical: &Value) -> Vec<Bytes> {
         Vec::new()
     }
 
@@ -108,7 +108,7 @@ pub trait PlainHooks: KindRules {
         &self,
         _state: &dyn StateReader,
         _decision: &mut PreparedWrite,
-        _environment: &str,
+        _environment: &EnvironmentId,
         _before: Option<&DocumentRecord>,
         _record: &DocumentRecord,
     ) -> Result<(), AdminError> {
@@ -120,7 +120,7 @@ pub trait PlainHooks: KindRules {
         &self,
         _state: &dyn StateReader,
         _decision: &mut PreparedWrite,
-        _environment: &str,
+        _environment: &EnvironmentId,
         _record: &DocumentRecord,
     ) -> Result<(), AdminError> {
         Ok(())
@@ -132,7 +132,7 @@ pub trait PlainHooks: KindRules {
 pub struct Viewer<'a> {
     pub state: &'a dyn StateReader,
     pub principal: &'a Principal<'a>,
-    pub environment: &'a str,
+    pub environment: &'a EnvironmentId,
     pub is_list: bool,
 }
 
@@ -199,7 +199,7 @@ impl ResourceType for Plain {
         self,
         state: &dyn StateReader,
         decision: &mut PreparedWrite,
-        environment: &str,
+        environment: &EnvironmentId,
         before: Option<&DocumentRecord>,
         record: &DocumentRecord,
     ) -> Result<(), AdminError> {
@@ -210,7 +210,7 @@ impl ResourceType for Plain {
         self,
         state: &dyn StateReader,
         decision: &mut PreparedWrite,
-        environment: &str,
+        environment: &EnvironmentId,
         record: &DocumentRecord,
     ) -> Result<(), AdminError> {
         self.0.on_delete(state, decision, environment, record)

@@ -1,6 +1,6 @@
 //! Finding and listing the resources of a kind.
 
-use tidegate_state::{Collection as _, Resource, StateReader, query};
+use tidegate_state::{Collection as _, EnvironmentId, Resource, StateReader, query};
 
 use super::{Record, ResourceType};
 use crate::{AdminError, environment, lookup, paging::Page};
@@ -8,7 +8,7 @@ use crate::{AdminError, environment, lookup, paging::Page};
 /// The resource that a request names.
 #[derive(Debug, Clone)]
 pub struct ResourceRef<K> {
-    pub environment: String,
+    pub environment: EnvironmentId,
     pub kind: K,
     pub name: String,
 }
@@ -30,7 +30,7 @@ impl<K: ResourceType> ResourceRef<K> {
 /// Returns a resource by ID, else by secondary key if the kind allows that, else by name.
 pub fn find<K: ResourceType>(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     kind: K,
     name: &str,
 ) -> Result<Resource<Record<K>>, AdminError> {
@@ -46,7 +46,7 @@ pub fn find<K: ResourceType>(
 /// Returns one page of resources, ordered by ID.
 pub fn list<K: ResourceType>(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     kind: K,
     page: &Page,
 ) -> Result<query::Page<Resource<Record<K>>>, AdminError> {

@@ -1,7 +1,7 @@
 //! Prepares the writes that create, replace and delete the resources of a kind.
 
 use tidegate_state::{
-    Collection as _, Documents, NamedRecord as _, Resource, StateReader, op, query,
+    Collection as _, Documents, EnvironmentId, NamedRecord as _, Resource, StateReader, op, query,
 };
 
 use super::{Record, ResourceRef, ResourceType};
@@ -11,7 +11,7 @@ use crate::{AdminError, PreparedWrite, lookup};
 /// exists only if this call was already executed.
 pub fn create<K: ResourceType>(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     kind: K,
     record: &Record<K>,
 ) -> Result<PreparedWrite, AdminError> {
@@ -50,7 +50,7 @@ pub fn update<K: ResourceType>(
 pub fn put<K: ResourceType>(
     state: &dyn StateReader,
     write: &mut PreparedWrite,
-    environment: &str,
+    environment: &EnvironmentId,
     kind: K,
     stored: Option<&Resource<Record<K>>>,
     record: &Record<K>,
@@ -73,7 +73,7 @@ pub fn put<K: ResourceType>(
 /// Fails if an environment has no room for another resource of a kind.
 pub fn check_count(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     collection: Documents<'_>,
     limit: usize,
 ) -> Result<(), AdminError> {
@@ -93,7 +93,7 @@ pub fn check_count(
 pub fn delete<K: ResourceType>(
     state: &dyn StateReader,
     decision: &mut PreparedWrite,
-    environment: &str,
+    environment: &EnvironmentId,
     kind: K,
     stored: &Resource<Record<K>>,
 ) -> Result<(), AdminError> {
@@ -107,7 +107,7 @@ pub fn delete<K: ResourceType>(
 /// Adds the precondition that a resource is still as it was read.
 pub fn require_revision<K: ResourceType>(
     decision: &mut PreparedWrite,
-    environment: &str,
+    environment: &EnvironmentId,
     kind: K,
     stored: &Resource<Record<K>>,
 ) {

@@ -6,7 +6,7 @@ use tidegate_proto::admin::v1::{
     self as proto, DeleteResourceRequest, DeleteResourceResponse, GetResourceRequest,
     ListResourcesRequest, ListResourcesResponse, resource_service_server,
 };
-use tidegate_state::{Collection as _, DocumentRecord, Resource, StateReader};
+use tidegate_state::{Collection as _, DocumentRecord, EnvironmentId, Resource, StateReader};
 use tonic::{Request, Response, Status};
 
 use crate::{
@@ -37,7 +37,7 @@ impl resource_service_server::ResourceService for ResourceService {
         let (call, body) = Call::accept(request)?;
         let named = resource_ref(
             self.0.registry(),
-            &body.environment,
+            &EnvironmentId::from(&body.environment),
             &body.kind,
             &body.resource,
         )?;
@@ -109,7 +109,7 @@ impl resource_service_server::ResourceService for ResourceService {
         let (call, body) = WriteCall::accept(request, "DeleteResource")?;
         let named = resource_ref(
             self.0.registry(),
-            &body.environment,
+            &EnvironmentId::from(&body.environment),
             &body.kind,
             &body.resource,
         )?;
@@ -148,7 +148,7 @@ fn kind(registry: Registry, name: &str) -> Result<Plain, AdminError> {
 
 fn resource_ref(
     registry: Registry,
-    environment: &str,
+    environment: &EnvironmentId,
     kind_name: &str,
     name: &str,
 ) -> Result<ResourceRef<Plain>, AdminError> {

@@ -7,7 +7,7 @@ use tidegate_control_auth::Identity;
 use tidegate_model::{Kind, access::Permission};
 use tidegate_proto::admin::v1::{WatchEvent, watch_event::Operation};
 use tidegate_state::{
-    Event, ResourceKind, StateReader,
+    EnvironmentId, Event, ResourceKind, StateReader,
     query::{self, EventCursor},
 };
 use tidegate_telemetry::clock::now_ms;
@@ -57,7 +57,7 @@ pub(super) fn kinds(registry: Registry) -> impl Iterator<Item = Kind> {
 /// Event filter of a watcher.
 #[derive(Debug, Clone)]
 pub(super) struct Filter {
-    pub(super) environment: String,
+    pub(super) environment: EnvironmentId,
     pub(super) kinds: Vec<Kind>,
     pub(super) registry: Registry,
 }
@@ -244,7 +244,7 @@ mod tests {
             time_ms: 0,
             actor: String::new(),
             kind: ResourceKind::Document,
-            environment: "DEFAULT".to_owned(),
+            environment: "DEFAULT".into(),
             id: id.to_owned(),
             name: String::new(),
             deleted: false,
@@ -252,7 +252,7 @@ mod tests {
             published: None,
         };
         let filter = Filter {
-            environment: "DEFAULT".to_owned(),
+            environment: "DEFAULT".into(),
             kinds: vec![Kind::Page],
             registry: Registry(&[]),
         };

@@ -3,12 +3,6 @@
 use std::collections::BTreeSet;
 
 use serde_json::{Value, json};
-use tidegate_control_access::{Membership, Target, decode};
-use tidegate_control_admin_apis::{
-    deployments::Named,
-    review_state::{Review, State},
-    rollouts::RolloutEvent,
-};
 use tidegate_control_admin_core::{
     AdminError,
     asset_kinds::asset_kind,
@@ -17,18 +11,11 @@ use tidegate_control_admin_core::{
     definition::{PlanStage, plan_id, take_plans, text},
     lookup,
 };
-use tidegate_control_admin_monitoring::{
-    notifiers::subscription_events,
-    stored_alerts::{ALERTS, read_alert},
-};
-use tidegate_control_admin_portal::{media::Media, pages};
-use tidegate_control_distribution::rollouts::Rollout;
-use tidegate_control_notify::outbox::read_notifier;
+use tidegate_control_admin_monitoring::notifiers::subscription_events;
 use tidegate_model::{Kind, audit_event::AuditEvent, kind::Verb};
 use tidegate_state::{
-    Applications, AssetKind, AssetRecord, Collection as _, DocumentRecord, Documents, Op,
-    RolloutSubject, StateReader, SubscriptionRecord, TokenRecord, audit::AuditEntry, level,
-    op::PutApi, query,
+    ApiId, ApplicationId, AssetKind, AssetRecord, Collection as _, EnvironmentId, Op, StateReader,
+    SubscriptionRecord, TokenRecord, audit::AuditEntry, op::PutApi, query,
 };
 
 use super::values;
@@ -38,7 +25,7 @@ const ITEMISED_MAX: usize = 500;
 
 /// Collects the entries of one write.
 pub(super) struct Entries<'a> {
-    state: &'a dyn StateReader,
+    pub(super) state: &'a dyn StateReader,
     ops: &'a [Op],
     patches: Patches,
     entries: Vec<AuditEntry>,
@@ -116,17 +103,27 @@ impl<'a> Entries<'a> {
                 .iter()
                 .for_each(|token| self.token(&token.value, false)),
 
-            Op::PutDocument(op) => {
-                self.document(&op.environment, &op.kind, &op.record.id, Some(&op.record))?
-            }
-            Op::DeleteDocument(op) => self.document(&op.environment, &op.kind, &op.id, None)?,
+            Op::PutDocument(op) => self.document(
+                &op.environment,
+                &op.kind,
+                &EnvironmentId::from(&op.record.id),
+                Some(&op.record),
+            )?,
+            Op::DeleteDocument(op) => self.document(
+                &op.environment,
+                &op.kind,
+                &EnvironmentId::from(&op.id),
+                None,
+            )?,
             op => self.cluster_operation(op),
         }
         Ok(())
     }
 
     fn cluster_operation(&mut self, op: &Op) {
-        let global = |kind, id: &dyn std::fmt::Display| entry("", kind, &id.to_string(), "");
+        let global = |kind, id: &dyn std::fmt::Display| {
+            entry(EnvironmentId::NONE, kind, &id.to_string(), "")
+        };
         let (entry, verb, details) = match op {
             Op::PutEnvironment(op) => (
                 entry(&op.id, Kind::Environment, &op.id, &op.id),
@@ -134,7 +131,7 @@ impl<'a> Entries<'a> {
                 json!({}),
             ),
             Op::DeleteEnvironment(op) => (
-                entry("", Kind::Environment, &op.id, &op.id),
+                entry(EnvironmentId::NONE, Kind::Environment, &op.id, &op.id),
                 Verb::Deleted,
                 json!({}),
             ),
@@ -168,7 +165,7 @@ impl<'a> Entries<'a> {
 
     /// Adds the change of a value, unless there is none. Without an event of its own, the entry is a
     /// creation, an update or a deletion.
-    fn change(&mut self, entry: Draft, before: Option<Value>, after: Option<Value>) {
+    pub(super) fn change(&mut self, entry: Draft, before: Option<Value>, after: Option<Value>) {
         let verb = match (&before, &after) {
             _ if before == after => return,
             (None, _) => Verb::Created,
@@ -207,7 +204,7 @@ impl<'a> Entries<'a> {
     }
 
     /// Adds the event `<KIND>_<verb>`, whose patch adds `details`.
-    fn event(&mut self, entry: Draft, verb: Verb, details: Value) {
+    pub(super) fn event(&mut self, entry: Draft, verb: Verb, details: Value) {
         self.change(
             Draft {
                 event: Some(AuditEvent::Of(entry.kind, verb)),
@@ -218,15 +215,15 @@ impl<'a> Entries<'a> {
         );
     }
 
-    fn api_event(
+    pub(super) fn api_event(
         &mut self,
-        environment: &str,
-        id: &str,
+        environment: &EnvironmentId,
+        id: &ApiId,
         verb: Verb,
         details: Value,
     ) -> Result<(), AdminError> {
         let written = self.ops.iter().find_map(|op| match op {
-            Op::PutApi(op) if op.record.id == id => Some(op.record.name.clone()),
+            Op::PutApi(op) if op.record.id == *id => Some(op.record.name.clone()),
             _ => None,
         });
         let name = written.or(query::api(self.state, environment, id)?.map(|api| api.value.name));
@@ -305,13 +302,11 @@ impl<'a> Entries<'a> {
 
     fn application(
         &mut self,
-        environment: &str,
-        id: &str,
+        environment: &EnvironmentId,
+        id: &ApplicationId,
         after: Option<&tidegate_state::ApplicationRecord>,
     ) -> Result<(), AdminError> {
-        let before = Applications
-            .get(self.state, environment, id)?
-            .map(|before| before.value);
+        let before = query::application(self.state, environment, id)?.map(|before| before.value);
         let name = after.or(before.as_ref()).map_or("", |record| &record.name);
         let entry = Draft {
             application_id: id.to_owned(),
@@ -327,7 +322,7 @@ impl<'a> Entries<'a> {
 
     fn subscription(
         &mut self,
-        environment: &str,
+        environment: &EnvironmentId,
         after: &SubscriptionRecord,
     ) -> Result<(), AdminError> {
         let before =
@@ -351,7 +346,7 @@ impl<'a> Entries<'a> {
 
     fn asset(
         &mut self,
-        environment: &str,
+        environment: &EnvironmentId,
         kind: AssetKind,
         id: &str,
         after: Option<&AssetRecord>,
@@ -386,178 +381,35 @@ impl<'a> Entries<'a> {
         self.change(
             Draft {
                 event,
-                ..entry("", Kind::Token, &token.id, &token.name)
+                ..entry(EnvironmentId::NONE, Kind::Token, &token.id, &token.name)
             },
             before,
             after,
         );
     }
-
-    fn document(
-        &mut self,
-        environment: &str,
-        kind: &str,
-        id: &str,
-        after: Option<&DocumentRecord>,
-    ) -> Result<(), AdminError> {
-        let kind: Kind = kind
-            .parse()
-            .map_err(|_unknown| AdminError::Internal(format!("unknown kind {kind}")))?;
-        let is_event_of_other = matches!(
-            kind,
-            Kind::Review | Kind::Rollout | Kind::AssetRollout | Kind::AlertMute
-        );
-        if kind.declaration().audit.is_empty() && !is_event_of_other {
-            return Ok(());
-        }
-        let documents = Documents {
-            kind: kind.name(),
-            level: level::DOCUMENTS,
-            is_global: environment.is_empty(),
-        };
-        let before = documents
-            .get(self.state, environment, id)?
-            .map(|before| before.value);
-        let Some(record) = after.or(before.as_ref()) else {
-            return Ok(());
-        };
-        if let Some(subject) = Rollout::subject(kind.name(), id) {
-            return self.rollout(environment, subject, record);
-        }
-        let entry = match kind {
-            Kind::Password => {
-                self.event(entry("", kind, id, id), Verb::Changed, json!({}));
-                return Ok(());
-            }
-            Kind::Review => return self.review(environment, id, &decode(record)?),
-
-            Kind::Page => Draft {
-                api_id: pages::api_of(record)?,
-                ..entry(environment, kind, id, &record.name)
-            },
-            Kind::Alert => Draft {
-                api_id: read_alert(record)?.api.unwrap_or_default(),
-                ..entry(environment, kind, id, &record.name)
-            },
-            Kind::AlertMute => return self.mute(environment, id, record),
-            Kind::Media => {
-                let Media { name, api, .. } = decode(record)?;
-                Draft {
-                    api_id: api.unwrap_or_default(),
-                    ..entry(environment, kind, id, &name)
-                }
-            }
-            Kind::Notifier => Draft {
-                api_id: read_notifier(record)?.api.unwrap_or_default(),
-                ..entry(environment, kind, id, &record.name)
-            },
-            Kind::Membership => membership_entry(&decode(record)?),
-            Kind::Environment => entry(id, Kind::EnvironmentSettings, id, id),
-            _ => entry(environment, kind, id, &record.name),
-        };
-        let value = |record: &DocumentRecord| {
-            let mut document: Value = decode(record)?;
-            // A login has a record of its own.
-            document
-                .as_object_mut()
-                .map(|fields| fields.shift_remove("lastLoginMs"));
-            Ok::<_, AdminError>(document)
-        };
-        self.change(
-            entry,
-            before.as_ref().map(value).transpose()?,
-            after.map(value).transpose()?,
-        );
-        Ok(())
-    }
-
-    fn mute(
-        &mut self,
-        environment: &str,
-        id: &str,
-        record: &DocumentRecord,
-    ) -> Result<(), AdminError> {
-        let alert = ALERTS
-            .get(self.state, environment, id)?
-            .map(|alert| alert.value)
-            .unwrap_or_default();
-        let entry = Draft {
-            api_id: read_alert(&alert)?.api.unwrap_or_default(),
-            ..entry(environment, Kind::Alert, id, &alert.name)
-        };
-        self.event(entry, Verb::MuteChanged, decode(record)?);
-        Ok(())
-    }
-
-    fn rollout(
-        &mut self,
-        environment: &str,
-        subject: RolloutSubject,
-        record: &DocumentRecord,
-    ) -> Result<(), AdminError> {
-        let Some(event) = RolloutEvent::of(self.state, environment, &subject, record)? else {
-            return Ok(());
-        };
-        let details = json!({"deployment": event.deployment, "message": event.message});
-        if subject.asset.is_none() {
-            return self.api_event(environment, &subject.id, event.verb, details);
-        }
-        let Named { subject, name, .. } = Named::read(self.state, environment, subject)?;
-        self.event(
-            entry(
-                environment,
-                subject.asset.map_or(Kind::Api, asset_kind),
-                &subject.id,
-                &name,
-            ),
-            event.verb,
-            details,
-        );
-        Ok(())
-    }
-
-    fn review(
-        &mut self,
-        environment: &str,
-        api_id: &str,
-        review: &Review,
-    ) -> Result<(), AdminError> {
-        let event = match review.state {
-            State::Draft => return Ok(()),
-            State::InReview => Verb::ReviewAsked,
-            State::ReviewOk => Verb::ReviewAccepted,
-            State::RequestForChanges => Verb::ReviewRejected,
-        };
-        self.api_event(
-            environment,
-            api_id,
-            event,
-            json!({"message": review.message}),
-        )
-    }
 }
 
 /// An entry without its patch.
-struct Draft {
+pub(super) struct Draft {
     /// `None` for the creation, update or deletion of its object.
-    event: Option<AuditEvent>,
-    kind: Kind,
-    environment: String,
-    id: String,
-    name: String,
-    api_id: String,
-    application_id: String,
+    pub(super) event: Option<AuditEvent>,
+    pub(super) kind: Kind,
+    pub(super) environment: EnvironmentId,
+    pub(super) id: String,
+    pub(super) name: String,
+    pub(super) api_id: ApiId,
+    pub(super) application_id: ApplicationId,
 }
 
-fn entry(environment: &str, kind: Kind, id: &str, name: &str) -> Draft {
+pub(super) fn entry(environment: &EnvironmentId, kind: Kind, id: &str, name: &str) -> Draft {
     Draft {
         event: None,
         kind,
         environment: environment.to_owned(),
         id: id.to_owned(),
         name: name.to_owned(),
-        api_id: String::new(),
-        application_id: String::new(),
+        api_id: ApiId::default(),
+        application_id: ApplicationId::default(),
     }
 }
 
@@ -567,26 +419,5 @@ fn plan_verb(stage: PlanStage) -> Verb {
         PlanStage::Published => Verb::Published,
         PlanStage::Deprecated => Verb::Deprecated,
         PlanStage::Closed => Verb::Closed,
-    }
-}
-
-/// Returns an entry whose ID is the member.
-fn membership_entry(Membership { target, member, .. }: &Membership) -> Draft {
-    let entry = entry(
-        target.environment(),
-        Kind::Membership,
-        &member.to_string(),
-        &format!("{member} in {target}"),
-    );
-    match target {
-        Target::Api(_, id) => Draft {
-            api_id: id.clone(),
-            ..entry
-        },
-        Target::Application(_, id) => Draft {
-            application_id: id.clone(),
-            ..entry
-        },
-        _ => entry,
     }
 }

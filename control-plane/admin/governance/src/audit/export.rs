@@ -12,7 +12,7 @@ use tidegate_control_admin_core::{
 };
 use tidegate_model::Kind;
 use tidegate_state::{
-    Collection as _, DocumentRecord, Documents, StateReader,
+    Collection as _, DocumentRecord, Documents, EnvironmentId, StateReader,
     audit::{self, StoredRecord},
     level,
 };
@@ -61,7 +61,7 @@ pub async fn stream(store: Store, export: AuditExport) {
 async fn send_batch(store: &Store, export: &AuditExport) -> Result<usize, AdminError> {
     let read = |state: &dyn StateReader| {
         check_level(state, "the export", POSITIONS.level)?;
-        let stored = POSITIONS.get(state, "", POSITION_ID)?;
+        let stored = POSITIONS.get(state, EnvironmentId::NONE, POSITION_ID)?;
         let position: u64 = stored
             .map(|stored| decode(&stored.value))
             .transpose()?
@@ -92,7 +92,7 @@ async fn send_batch(store: &Store, export: &AuditExport) -> Result<usize, AdminE
     };
     let prepare = move |_: &dyn StateReader| {
         Ok(PreparedWrite {
-            ops: vec![POSITIONS.put_op("", record.clone())],
+            ops: vec![POSITIONS.put_op(EnvironmentId::NONE, record.clone())],
             ..PreparedWrite::default()
         })
     };

@@ -11,7 +11,7 @@ use tidegate_proto::admin::v1::{
     VerifyAuditLogResponse, audit_service_server,
 };
 use tidegate_state::{
-    StateReader,
+    ApiId, ApplicationId, EnvironmentId, StateReader,
     audit::{self, Anchor, StoredRecord, Subject},
 };
 use tonic::{Request, Response, Status};
@@ -90,8 +90,8 @@ fn resolve(
     principal: &Principal<'_>,
     mut filter: ListAuditRecordsRequest,
 ) -> Result<ListAuditRecordsRequest, AdminError> {
-    filter.environment = environment(&filter.environment)?;
-    let environment = &filter.environment;
+    let environment = &environment(&filter.environment)?;
+    filter.environment = environment.to_string();
     let created_ms = lookup::environment(state, environment)?.created_ms;
     filter.organization &= filter.api.is_empty() && filter.application.is_empty();
     let api = lookup::existing(lookup::api(state, environment, &filter.api))?;
@@ -125,17 +125,17 @@ fn resolve(
     let application =
         lookup::existing(lookup::application(state, environment, &filter.application))?;
     filter.api = match api {
-        Some(api) => api.value.id,
-        None => deleted_id(state, environment, Subject::Api(&filter.api))?,
+        Some(api) => api.value.id.into(),
+        None => deleted_id(state, environment, Subject::Api(&ApiId::from(&filter.api)))?,
     };
     filter.application = match application {
-        Some(application) => application.value.id,
+        Some(application) => application.value.id.into(),
         // The search may read the whole log.
         None if !reads_log => filter.application.clone(),
         None => deleted_id(
             state,
             environment,
-            Subject::Application(&filter.application),
+            Subject::Application(&ApplicationId::from(&filter.application)),
         )?,
     };
     Ok(filter)
@@ -144,12 +144,12 @@ fn resolve(
 /// Returns the ID of the deleted object that has last had a name, or else the name. Only the log still knows it.
 fn deleted_id(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     subject: Subject<'_>,
 ) -> Result<String, AdminError> {
     let (event, name) = match subject {
-        Subject::Api(name) => ("API_DELETED", name),
-        Subject::Application(name) => ("APPLICATION_DELETED", name),
+        Subject::Api(name) => ("API_DELETED", name.as_str()),
+        Subject::Application(name) => ("APPLICATION_DELETED", name.as_str()),
     };
     let is_id = name.is_empty()
         || !audit::records(state, Some((environment, subject)), u64::MAX, 1)?.is_empty();
@@ -159,7 +159,7 @@ fn deleted_id(
         before = batch.last().map(|oldest| oldest.sequence);
         let mut entries = batch.into_iter().map(|stored| stored.record.entry);
         if let Some(found) = entries.find(|entry| {
-            entry.event == event && entry.environment == environment && entry.name == name
+            entry.event == event && entry.environment == *environment && entry.name == name
         }) {
             return Ok(found.id);
         }
@@ -172,12 +172,17 @@ fn list(
     filter: &ListAuditRecordsRequest,
     page: &Page,
 ) -> Result<ListAuditRecordsResponse, AdminError> {
-    let subject = match (filter.api.as_str(), filter.application.as_str()) {
-        ("", "") => None,
-        ("", application) => Some(Subject::Application(application)),
-        (api, _) => Some(Subject::Api(api)),
+    let (api, application) = (
+        ApiId::from(&filter.api),
+        ApplicationId::from(&filter.application),
+    );
+    let subject = match (api.is_empty(), application.is_empty()) {
+        (true, true) => None,
+        (true, false) => Some(Subject::Application(&application)),
+        (false, _) => Some(Subject::Api(&api)),
     };
-    let subject = subject.map(|subject| (filter.environment.as_str(), subject));
+    let environment = EnvironmentId::from(&filter.environment);
+    let subject = subject.map(|subject| (&environment, subject));
     let mut before = page
         .after_id()?
         .and_then(|sequence| sequence.parse().ok())
@@ -264,9 +269,9 @@ fn render(
         is_user: record.is_user,
         token_id: record.token_id,
         event: entry.event,
-        environment: entry.environment,
-        api_id: entry.api_id,
-        application_id: entry.application_id,
+        environment: entry.environment.into(),
+        api_id: entry.api_id.into(),
+        application_id: entry.application_id.into(),
         kind: entry.kind,
         id: entry.id,
         name: entry.name,

@@ -15,8 +15,8 @@ use tidegate_control_admin_core::{
 };
 use tidegate_model::access::{Action, Permission};
 use tidegate_state::{
-    AssetKind, Collection as _, DEPLOYMENTS_PER_API_MAX, Op, RolloutSubject, StateReader, Txn,
-    op::Deploy, query,
+    ApiId, AssetKind, Collection as _, DEPLOYMENTS_PER_API_MAX, Op, RolloutSubject, StateReader,
+    Txn, op::Deploy, query,
 };
 
 /// The write rule that deploys only accepted drafts, and withdraws the review of one that changes.
@@ -46,17 +46,17 @@ pub(crate) fn enforce(
     let mut by_api: BTreeMap<_, Vec<&Op>> = BTreeMap::new();
     for op in ops {
         let api = match op {
-            Op::PutApi(put) => (&put.environment, &put.record.id),
-            Op::Deploy(deploy) => (&deploy.environment, &deploy.api_id),
+            Op::PutApi(put) => (&put.environment, put.record.id.clone()),
+            Op::Deploy(deploy) => (&deploy.environment, deploy.api_id.clone()),
             Op::EndRollout(end) if !end.withdrawn_reason.is_empty() && end.asset_kind == 0 => {
-                (&end.environment, &end.api_id)
+                (&end.environment, ApiId::from(&end.api_id))
             }
             _ => continue,
         };
         by_api.entry(api).or_default().push(op);
     }
     let mut write = PreparedWrite::default();
-    for ((environment, id), ops) in by_api {
+    for ((environment, id), ops) in &by_api {
         if !EnvironmentSettings::read(state, environment)?.requires_review() {
             continue;
         }
@@ -66,7 +66,7 @@ pub(crate) fn enforce(
             .map(|api| Review::of(state, environment, api))
             .transpose()?;
         let (mut review, revision) = before.unwrap_or_default();
-        let mut name = stored.as_ref().map_or(id, |api| &api.value.name);
+        let mut name = stored.as_ref().map_or(id.as_str(), |api| &api.value.name);
         for op in ops {
             match op {
                 Op::PutApi(put) => {
@@ -211,7 +211,7 @@ impl KindRules for ReviewRules {
             _ => Permission::Reviews,
         };
         check.require(
-            &Target::api(change.environment, change.id),
+            &Target::api(change.environment, &change.id.into()),
             permission,
             Action::Update,
         )

@@ -12,7 +12,7 @@ use tidegate_control_admin_core::{
 use tidegate_proto::admin::v1::{
     self as proto, GetReviewRequest, ReviewRequest, review_service_server,
 };
-use tidegate_state::{Collection as _, ResourceKind, StateReader};
+use tidegate_state::{Collection as _, EnvironmentId, ResourceKind, StateReader};
 use tidegate_telemetry::clock::now_ms;
 use tonic::{Request, Response, Status};
 
@@ -84,7 +84,7 @@ impl review_service_server::ReviewService for ReviewService {
 /// Prepares a change of state. The response data is the API ID.
 fn prepare(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     request: &ReviewRequest,
     actor: &str,
     next: State,
@@ -129,7 +129,7 @@ fn prepare(
     let mut write = PreparedWrite {
         preconditions: vec![REVIEWS.precondition(environment, id, revision)],
         ops: vec![review.put_op(environment, id)],
-        response: id.clone().into(),
+        response: id.to_string().into(),
     };
     write.require_revision(ResourceKind::Api, environment, id, api.revision);
     Ok(write)
@@ -137,12 +137,12 @@ fn prepare(
 
 fn render(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     api: &str,
 ) -> Result<proto::Review, AdminError> {
     let api = lookup::api(state, environment, api)?;
     let of_api = proto::Review {
-        api_id: api.value.id.clone(),
+        api_id: api.value.id.to_string(),
         api_name: api.value.name.clone(),
         etag: etag::of_api(&api.value, api.value.started),
         ..proto::Review::default()

@@ -14,7 +14,7 @@ use tidegate_model::{
     document::PlainKind,
     ruleset::{RULESET, RULESET_FUNCTION, RulesetFormat, function_file},
 };
-use tidegate_state::{DocumentRecord, Documents, StateReader};
+use tidegate_state::{DocumentRecord, Documents, EnvironmentId, StateReader};
 
 pub struct Rulesets;
 
@@ -93,7 +93,7 @@ impl PlainHooks for Functions {
         &self,
         state: &dyn StateReader,
         _write: &mut PreparedWrite,
-        environment: &str,
+        environment: &EnvironmentId,
         record: &DocumentRecord,
     ) -> Result<(), AdminError> {
         let before = Rules::read(state, environment)?;

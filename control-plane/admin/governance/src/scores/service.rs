@@ -14,7 +14,7 @@ use tidegate_proto::admin::v1::{
     ApiScore, GetScoreRequest, ListScoresRequest, ListScoresResponse, ScoreReport,
     TryRulesetRequest, TryRulesetResponse, score_service_server, scored_document::Type,
 };
-use tidegate_state::StateReader;
+use tidegate_state::{EnvironmentId, StateReader};
 use tidegate_telemetry::{clock::now_ms, tasks::Tasks};
 use tonic::{Request, Response, Status};
 
@@ -45,9 +45,11 @@ impl ScoreService {
     async fn report(
         &self,
         call: &Call,
-        environment: String,
+        environment: EnvironmentId,
         api: String,
-        rules: impl FnOnce(&dyn StateReader, &str) -> Result<Rules, AdminError> + Send + 'static,
+        rules: impl FnOnce(&dyn StateReader, &EnvironmentId) -> Result<Rules, AdminError>
+        + Send
+        + 'static,
     ) -> Result<ScoreReport, AdminError> {
         let read = self
             .store
@@ -95,8 +97,9 @@ impl score_service_server::ScoreService for ScoreService {
         request: Request<GetScoreRequest>,
     ) -> Result<Response<ScoreReport>, Status> {
         let (call, body) = Call::accept(request)?;
-        let rules =
-            |state: &dyn StateReader, environment: &str| Ok(Rules::read(state, environment)?);
+        let rules = |state: &dyn StateReader, environment: &EnvironmentId| {
+            Ok(Rules::read(state, environment)?)
+        };
         let report = self.report(&call, environment(&body.environment)?, body.api, rules);
         Ok(Response::new(report.await?))
     }
@@ -145,7 +148,7 @@ impl score_service_server::ScoreService for ScoreService {
         let environment = environment(&body.environment)?;
         if !body.api.is_empty() {
             let api = body.api.clone();
-            let rules = move |state: &dyn StateReader, environment: &str| {
+            let rules = move |state: &dyn StateReader, environment: &EnvironmentId| {
                 trial::rules(state, environment, &body)
             };
             let report = Some(self.report(&call, environment, api, rules).await?);
@@ -173,7 +176,7 @@ impl score_service_server::ScoreService for ScoreService {
 fn select<const N: usize>(
     state: &dyn StateReader,
     principal: &Principal<'_>,
-    environment: String,
+    environment: EnvironmentId,
     permission: Permission,
     rules: [Rules; N],
 ) -> Result<(Selection<N>, u32), AdminError> {

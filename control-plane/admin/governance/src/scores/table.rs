@@ -6,7 +6,7 @@ use tidegate_control_access::Visible;
 use tidegate_control_admin_core::{AdminError, Call, Store};
 use tidegate_control_score::{Job, Rules, ScoreKey, Scorer};
 use tidegate_proto::admin::v1::ScoreSummary;
-use tidegate_state::{StateReader, query};
+use tidegate_state::{ApiId, EnvironmentId, StateReader, query};
 use tidegate_telemetry::tasks::Tasks;
 use tokio::{sync::Mutex, time::timeout};
 
@@ -18,7 +18,7 @@ const PAGE: usize = 100;
 
 /// Which APIs to score, each with `N` sets of rules.
 pub(super) struct Selection<const N: usize> {
-    pub environment: String,
+    pub environment: EnvironmentId,
     pub visible: Visible,
     pub rules: [Arc<Rules>; N],
 }
@@ -112,7 +112,7 @@ impl<const N: usize> Selection<N> {
                     *score = scorer.cached(&ScoreKey::of(state, &self.environment, &api, rules)?);
                 }
                 rows.push(Row {
-                    id: api.id,
+                    id: api.id.into(),
                     name: api.name,
                     scores,
                 });
@@ -128,7 +128,7 @@ impl<const N: usize> Selection<N> {
         for id in ids {
             for rules in &self.rules {
                 if let Err(error) = self
-                    .score(store, scorer, id.clone(), Arc::clone(rules))
+                    .score(store, scorer, id.as_str().into(), Arc::clone(rules))
                     .await
                 {
                     tracing::warn!(?error, api = id, "cannot score an API");
@@ -141,7 +141,7 @@ impl<const N: usize> Selection<N> {
         &self,
         store: &Store,
         scorer: &Scorer,
-        id: String,
+        id: ApiId,
         rules: Arc<Rules>,
     ) -> Result<(), AdminError> {
         let (environment, cache) = (self.environment.clone(), scorer.clone());

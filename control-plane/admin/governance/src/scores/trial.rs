@@ -8,7 +8,7 @@ use tidegate_model::{
     ruleset::{RULESET, RULESET_FUNCTION, function_file},
 };
 use tidegate_proto::admin::v1::{ScoreChange, TryRulesetRequest, TryRulesetResponse};
-use tidegate_state::StateReader;
+use tidegate_state::{EnvironmentId, StateReader};
 
 use super::{
     Rulesets,
@@ -20,7 +20,7 @@ const CHANGES_MAX: usize = 500;
 /// Returns the rules of an environment as they would be with the ruleset and the functions of a request.
 pub(super) fn rules(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     request: &TryRulesetRequest,
 ) -> Result<Rules, AdminError> {
     if request.functions.len() > FUNCTIONS_MAX {

@@ -59,7 +59,7 @@ impl Failures {
         };
         let (user, is_full) = self.store.read_local(&call, read).await.unwrap_or_default();
         tracing::info!(
-            user,
+            user = user.as_str(),
             reason,
             address = address.map(tracing::field::display),
             "login failed"
@@ -75,8 +75,8 @@ impl Failures {
             let entry = AuditEntry {
                 event: AuditEvent::Of(Kind::User, Verb::LoginFailed).to_string(),
                 kind: Kind::User.to_string(),
-                id: user.clone(),
-                name: user,
+                id: user.to_string(),
+                name: user.into(),
                 ..AuditEntry::default()
             };
             audit_actions::record(

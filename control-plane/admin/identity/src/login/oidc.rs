@@ -8,7 +8,7 @@ use tidegate_control_admin_core::{AdminError, PreparedWrite, lookup, resource};
 use tidegate_control_auth::AuthError;
 use tidegate_control_oidc::{Claims, Provider};
 use tidegate_model::access::AccountLink;
-use tidegate_state::{Collection as _, Resource, StateReader, level, query};
+use tidegate_state::{Collection as _, EnvironmentId, Resource, StateReader, UserId, level, query};
 
 use crate::{accounts, accounts::check_profile, members, users::Groups};
 
@@ -78,9 +78,9 @@ impl OidcUsers {
         let is_forged = self.name_claim == "email" && first("email_verified") == "false";
         let user = User {
             name: if is_forged {
-                String::new()
+                UserId::default()
             } else {
-                first(&self.name_claim)
+                first(&self.name_claim).into()
             },
             external_id: blake3::hash(
                 [claims.issuer.as_str(), &claims.subject]
@@ -105,7 +105,7 @@ impl OidcUsers {
             let environments = mapping
                 .environment_roles
                 .iter()
-                .map(|(id, roles)| (Target::in_environment(id), &roles[..]));
+                .map(|(id, roles)| (Target::in_environment(&id.into()), &roles[..]));
             for (target, roles) in groups
                 .chain(environments)
                 .chain([(Target::Organization, &mapping.organization_roles[..])])
@@ -192,7 +192,7 @@ impl ExternalUser {
             return Err(rejected(reason));
         }
         let bound = USERS
-            .by_key(state, "", &self.user.external_id)?
+            .by_key(state, EnvironmentId::NONE, &self.user.external_id)?
             .map(User::of)
             .transpose()?;
         let (user, revision) = match (bound, self.linked(state)?) {
@@ -266,7 +266,7 @@ impl ExternalUser {
         name: &str,
         write: &mut PreparedWrite,
     ) -> Result<(), AdminError> {
-        let member = Member::User(name.to_owned());
+        let member = Member::User(name.into());
         let mut wanted = BTreeMap::new();
         for (target, roles) in &self.memberships {
             let roles = roles.iter().zip(std::iter::repeat(target.scope()));
@@ -281,7 +281,7 @@ impl ExternalUser {
             let exists = match target {
                 Target::Group(group) => unless_unknown(resource::find(
                     state,
-                    "",
+                    EnvironmentId::NONE,
                     resource::plain::Plain(&Groups),
                     group,
                 ))?
@@ -304,7 +304,9 @@ impl ExternalUser {
         }
         for stored in Membership::all_of(state, &member)? {
             match wanted.get(&stored.target) {
-                None if stored.is_mapped => write.ops.push(MEMBERSHIPS.delete_op("", &stored.id())),
+                None if stored.is_mapped => write
+                    .ops
+                    .push(MEMBERSHIPS.delete_op(EnvironmentId::NONE, &stored.id())),
                 Some(same) if !stored.is_mapped || *same == stored => {
                     drop(wanted.remove(&stored.target))
                 }

@@ -15,7 +15,7 @@ use tidegate_proto::admin::v1::{
     GetLoginMethodsRequest, LoginMethods, LoginRequest, LogoutRequest, LogoutResponse, Session,
     login_service_server,
 };
-use tidegate_state::StateReader;
+use tidegate_state::{StateReader, UserId};
 use tonic::{Request, Response, Status};
 
 use super::{OidcLogin, failures::Failures, oidc::ExternalUser, session};
@@ -77,7 +77,10 @@ impl LoginService {
         external: Arc<ExternalUser>,
         deadline: Deadline,
     ) -> Result<Session, AdminError> {
-        let (reader, anonymous) = (Arc::clone(&external), Call::login("", "", deadline));
+        let (reader, anonymous) = (
+            Arc::clone(&external),
+            Call::login(UserId::NONE, "", deadline),
+        );
         let (actor, _) = self
             .store
             .read(&anonymous, move |state| reader.resolve(state))
@@ -94,7 +97,7 @@ impl LoginService {
     /// Commits the write that `prepare` makes of a new token.
     async fn start_session<F>(
         &self,
-        user: &str,
+        user: &UserId,
         deadline: Deadline,
         prepare: F,
     ) -> Result<Session, AdminError>
@@ -149,7 +152,7 @@ impl login_service_server::LoginService for LoginService {
             .passwords
             .verify(
                 &self.store,
-                &Call::login("", "", deadline),
+                &Call::login(UserId::NONE, "", deadline),
                 (&name, network),
                 password,
             )
@@ -160,6 +163,7 @@ impl login_service_server::LoginService for LoginService {
                 .await;
             return Err(AuthError::LoginFailed.status());
         };
+        let name = UserId::from(name);
         let actor = name.clone();
         let started = self.start_session(&actor, deadline, move |state, token| {
             match User::get(state, &name)? {

@@ -9,7 +9,7 @@ use tidegate_control_admin_core::{AdminError, PreparedWrite};
 use tidegate_control_auth::{AuthError, Role, Token};
 use tidegate_proto::admin::v1::Session;
 use tidegate_state::{
-    ResourceKind, StateReader, TokenRecord,
+    EnvironmentId, ResourceKind, StateReader, TokenRecord,
     op::{DeleteToken, PutToken},
     query,
 };
@@ -43,7 +43,12 @@ pub(super) fn start(
     sessions.sort_by_key(|stored| Reverse(stored.revision));
     for (newer, stored) in sessions.into_iter().enumerate() {
         if newer + 1 >= SESSIONS_MAX || stored.value.expires_ms <= Some(now) {
-            write.require_revision(ResourceKind::Token, "", &stored.value.id, stored.revision);
+            write.require_revision(
+                ResourceKind::Token,
+                EnvironmentId::NONE,
+                &stored.value.id,
+                stored.revision,
+            );
             write.ops.push(
                 DeleteToken {
                     id: stored.value.id,
@@ -54,7 +59,7 @@ pub(super) fn start(
     }
     let record = TokenRecord {
         id: token.id().to_owned(),
-        name: user.name.clone(),
+        name: user.name.to_string(),
         role: Role::User.stored().into(),
         secret_hash: Bytes::copy_from_slice(token.secret_hash().as_bytes()),
         created_ms: now,
@@ -66,7 +71,7 @@ pub(super) fn start(
     write.ops.push(PutToken { record }.into());
     write.response = Session {
         token: String::new(),
-        user: user.name,
+        user: user.name.into(),
         expires_ms,
     }
     .encode_to_vec()
@@ -83,7 +88,12 @@ pub(super) fn end(state: &dyn StateReader, token_id: &str) -> Result<PreparedWri
         ));
     };
     let mut write = PreparedWrite::default();
-    write.require_revision(ResourceKind::Token, "", token_id, stored.revision);
+    write.require_revision(
+        ResourceKind::Token,
+        EnvironmentId::NONE,
+        token_id,
+        stored.revision,
+    );
     write.ops.push(
         DeleteToken {
             id: stored.value.id,

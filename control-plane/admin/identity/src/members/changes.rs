@@ -9,7 +9,7 @@ use tidegate_control_access::{AccessError, MEMBERSHIPS, Member, Membership, Prin
 use tidegate_control_admin_core::{AdminError, PreparedWrite, resource::check_level};
 use tidegate_model::access::{LEAD, OWNER, PRIMARY_OWNER, ROLES_MAX, USER};
 use tidegate_proto::admin::v1::{PutMemberRequest, RemoveMemberRequest, TransferOwnershipRequest};
-use tidegate_state::{Collection as _, StateReader, level, query};
+use tidegate_state::{Collection as _, EnvironmentId, StateReader, level, query};
 
 use super::names::{self, grantable_role};
 
@@ -81,8 +81,8 @@ pub(super) fn remove(
     principal.require_change(Some(&before), None)?;
     keep_primary_owner(&before)?;
     Ok(PreparedWrite {
-        preconditions: vec![MEMBERSHIPS.precondition("", &before.id(), revision)],
-        ops: vec![MEMBERSHIPS.delete_op("", &before.id())],
+        preconditions: vec![MEMBERSHIPS.precondition(EnvironmentId::NONE, &before.id(), revision)],
+        ops: vec![MEMBERSHIPS.delete_op(EnvironmentId::NONE, &before.id())],
         ..PreparedWrite::default()
     })
 }
@@ -205,7 +205,7 @@ pub fn store(
         Membership::get(state, &membership.target, &membership.member)?.unzip();
     if before.as_ref() != Some(membership) {
         write.preconditions.push(MEMBERSHIPS.precondition(
-            "",
+            EnvironmentId::NONE,
             &membership.id(),
             revision.unwrap_or_default(),
         ));
@@ -225,11 +225,13 @@ pub(super) fn delete(
         Membership::get(state, &membership.target, &membership.member)?,
     );
     write.preconditions.push(MEMBERSHIPS.precondition(
-        "",
+        EnvironmentId::NONE,
         &id,
         stored.map_or(0, |(_, revision)| revision),
     ));
-    write.ops.push(MEMBERSHIPS.delete_op("", &id));
+    write
+        .ops
+        .push(MEMBERSHIPS.delete_op(EnvironmentId::NONE, &id));
     Ok(())
 }
 

@@ -9,7 +9,7 @@ use tidegate_model::{
     access::{Action, MemberSpec, MembersSpec, MembersTarget, OWNER, PRIMARY_OWNER, Permission},
     asset::AssetKind,
 };
-use tidegate_state::{StateReader, Table};
+use tidegate_state::{EnvironmentId, StateReader, Table};
 
 use super::{changes, names, service::require_listable};
 
@@ -37,7 +37,7 @@ pub fn line(Membership { member, roles, .. }: &Membership) -> String {
 pub fn declare(
     (stored, state): (&dyn StateReader, &dyn StateReader),
     principal: &Principal<'_>,
-    environment: &str,
+    environment: &EnvironmentId,
     spec: &MembersSpec,
     prunes: bool,
 ) -> Result<Declared, AdminError> {
@@ -170,7 +170,7 @@ fn listed(
 ) -> Result<Membership, AdminError> {
     let member = match entry.is_group {
         true => Member::Group(entry.name.to_lowercase()),
-        false => Member::User(entry.name.to_lowercase()),
+        false => Member::User(entry.name.to_lowercase().into()),
     };
     names::require_exists(state, &member)?;
     let is_owner = target.is_owned()
@@ -193,7 +193,7 @@ fn listed(
 
 fn find(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     named: &MembersTarget,
 ) -> Result<Target, AdminError> {
     let asset = |kind: AssetKind, name| {

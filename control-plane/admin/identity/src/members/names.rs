@@ -12,7 +12,7 @@ use tidegate_model::{
     asset::AssetKind,
 };
 use tidegate_proto::admin::v1::{self as proto, MemberKind, MemberRef, TargetKind};
-use tidegate_state::{Applications, Collection as _, StateReader, query};
+use tidegate_state::{Collection as _, EnvironmentId, StateReader, query};
 
 /// Looks up a target. An API or application that the caller may not read is not found.
 pub(super) fn target(
@@ -75,7 +75,7 @@ pub(crate) fn member(named: Option<&MemberRef>) -> Result<Member, AdminError> {
     let name = named.name.to_lowercase();
     check_access_name("member.name", &name, MEMBER_NAME_BYTES_MAX)?;
     match named.kind() {
-        MemberKind::User => Ok(Member::User(name)),
+        MemberKind::User => Ok(Member::User(name.into())),
         MemberKind::Group => Ok(Member::Group(name)),
         MemberKind::Unspecified | MemberKind::Administrator => {
             Err(AdminError::field("member.kind", "a user or a group"))
@@ -90,7 +90,7 @@ pub(crate) fn require_exists(state: &dyn StateReader, member: &Member) -> Result
     };
     lookup::check(kind, member.name())?;
     documents
-        .get(state, "", member.name())?
+        .get(state, EnvironmentId::NONE, member.name())?
         .map(drop)
         .ok_or_else(|| AdminError::not_found(kind, member.name()))
 }
@@ -158,8 +158,8 @@ pub(crate) fn render_target(
 ) -> Result<proto::Target, AdminError> {
     let (kind, name) = match target {
         Target::Organization => (TargetKind::Organization, None),
-        Target::Environment(id) => (TargetKind::Environment, Some(id.clone())),
-        Target::AllApis(id) => (TargetKind::AllApis, Some(id.clone())),
+        Target::Environment(id) => (TargetKind::Environment, Some(id.to_string())),
+        Target::AllApis(id) => (TargetKind::AllApis, Some(id.to_string())),
         Target::Group(id) => (TargetKind::Group, Some(id.clone())),
         Target::Api(environment, id) => (
             TargetKind::Api,
@@ -167,9 +167,7 @@ pub(crate) fn render_target(
         ),
         Target::Application(environment, id) => (
             TargetKind::Application,
-            Applications
-                .get(state, environment, id)?
-                .map(|found| found.value.name),
+            query::application(state, environment, id)?.map(|found| found.value.name),
         ),
         Target::SharedPolicyGroup(..) => {
             (TargetKind::SharedPolicyGroup, asset_name(state, target)?)
@@ -178,7 +176,7 @@ pub(crate) fn render_target(
     };
     Ok(proto::Target {
         kind: kind.into(),
-        environment: target.environment().to_owned(),
+        environment: target.environment().to_string(),
         id: target.id().to_owned(),
         name: name.unwrap_or_default(),
     })

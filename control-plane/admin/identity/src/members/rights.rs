@@ -83,7 +83,7 @@ fn keep_group_secrets_temporary(check: &Check<'_>, owner: &Membership) -> Result
     if !owner.is_primary_owner() || !check.principal.is_only_mapped_in(&owner.member)? {
         return Ok(());
     }
-    let caller = Member::User(check.principal.name().unwrap_or_default().to_owned());
+    let caller = Member::User(check.principal.name().unwrap_or_default().into());
     let own = Membership::new(owner.target.clone(), caller, [OWNER]).id();
     let is_own = |op: &Op| matches!(op, Op::PutDocument(op) if op.kind == MEMBERSHIPS.kind && op.record.id == own);
     let message = format!(

@@ -161,7 +161,7 @@ fn of_member(
     request: &ListMembersRequest,
 ) -> Result<ListMembersResponse, AdminError> {
     let member = match (&request.member, principal.name()) {
-        (None, Some(caller)) => Member::User(caller.to_owned()),
+        (None, Some(caller)) => Member::User(caller.into()),
         (None, None) => {
             return Err(AdminError::field(
                 "target",

@@ -5,7 +5,7 @@ use tidegate_control_admin_core::AdminError;
 use tidegate_control_auth::{Role, tls::Tls};
 use tidegate_identity::{JoinBundle, PeerKind};
 use tidegate_proto::admin::v1::CreateTokenRequest;
-use tidegate_state::{StateReader, query};
+use tidegate_state::{EnvironmentId, StateReader, query};
 use tidegate_view::{Keyset, SignedKeyset};
 
 /// Maximum number of addresses in a bundle.
@@ -16,7 +16,7 @@ pub(super) fn make(
     request: &CreateTokenRequest,
     role: Role,
     secret: String,
-    environment: &str,
+    environment: &EnvironmentId,
     consensus: &Consensus,
     tls: &Tls,
 ) -> Result<Option<JoinBundle>, AdminError> {
@@ -36,7 +36,7 @@ pub(super) fn make(
     bundle.authorities = tls.current().authorities.clone();
     bundle.trust = pin(&consensus.state())?;
     if kind == PeerKind::Edge {
-        environment.clone_into(&mut bundle.environment);
+        bundle.environment = environment.to_string();
         request.region.clone_into(&mut bundle.region);
     }
     Ok(Some(bundle))

@@ -24,7 +24,7 @@ pub(crate) fn render(token: &Resource<TokenRecord>) -> WireToken {
         expires_ms: record.expires_ms.unwrap_or_default(),
         tags: record.tags.clone(),
         uses_left: record.uses_left,
-        user: record.user.clone(),
+        user: record.user.to_string(),
         is_session: record.is_session,
     }
 }

@@ -13,7 +13,7 @@ use tidegate_proto::admin::v1::{
     RevokeTokenRequest, RevokeTokenResponse, Role as WireRole, WhoAmIRequest, token_service_server,
 };
 use tidegate_state::{
-    ResourceKind, StateReader, TokenRecord, level,
+    EnvironmentId, ResourceKind, StateReader, TokenRecord, level,
     op::{DeleteToken, PutToken},
     query,
 };
@@ -54,7 +54,7 @@ fn record_of(
     body: CreateTokenRequest,
     role: Role,
     token: &Token,
-    environment: String,
+    environment: EnvironmentId,
 ) -> TokenRecord {
     let is_join_token = matches!(role, Role::Edge | Role::Node);
     let ttl_seconds = match body.ttl_seconds {
@@ -74,7 +74,7 @@ fn record_of(
         environment,
         uses_left: is_join_token.then(|| body.uses.max(1)),
         relays: body.relays,
-        user: body.user.to_lowercase(),
+        user: body.user.to_lowercase().into(),
         is_session: false,
     }
 }
@@ -101,7 +101,7 @@ fn prepare_token(
         if !record.user.is_empty() {
             write = user_tokens::prepare(state, principal, &record.user)?;
         }
-        write.require_revision(ResourceKind::Token, "", &record.id, 0);
+        write.require_revision(ResourceKind::Token, EnvironmentId::NONE, &record.id, 0);
         write.ops.push(
             PutToken {
                 record: record.clone(),
@@ -120,7 +120,7 @@ impl token_service_server::TokenService for TokenService {
     ) -> Result<Response<Identity>, Status> {
         let identity = Call::of(&request)?.identity;
         Ok(Response::new(Identity {
-            user: identity.user().unwrap_or_default().to_owned(),
+            user: identity.user().unwrap_or_default().into(),
             token_id: identity.token_id,
             name: identity.name,
             role: wire_role(Some(identity.role)).into(),
@@ -134,10 +134,7 @@ impl token_service_server::TokenService for TokenService {
     ) -> Result<Response<CreateTokenResponse>, Status> {
         let (call, mut body) = WriteCall::accept(request, "CreateToken")?;
         if body.user.is_empty() && body.role() == WireRole::Unspecified {
-            call.identity
-                .user()
-                .unwrap_or_default()
-                .clone_into(&mut body.user);
+            body.user = call.identity.user().unwrap_or_default().into();
         }
         let role = check(&body)?;
         let secret = self
@@ -147,7 +144,7 @@ impl token_service_server::TokenService for TokenService {
         let token = Token::derive(&secret);
         let environment = match role {
             Role::Edge => environment(&body.environment)?,
-            Role::Admin | Role::Viewer | Role::Node | Role::User => String::new(),
+            Role::Admin | Role::Viewer | Role::Node | Role::User => EnvironmentId::default(),
         };
         let bundle = bundle::make(
             &body,
@@ -209,7 +206,12 @@ impl token_service_server::TokenService for TokenService {
             let stored = stored.ok_or_else(|| AdminError::not_found("token", &id))?;
             let mut write = PreparedWrite::default();
             require_other_admin(state, &mut write, &stored.value)?;
-            write.require_revision(ResourceKind::Token, "", &id, stored.revision);
+            write.require_revision(
+                ResourceKind::Token,
+                EnvironmentId::NONE,
+                &id,
+                stored.revision,
+            );
             write.ops.push(DeleteToken { id }.into());
             Ok(write)
         };

@@ -3,7 +3,7 @@
 use tidegate_control_access::{Principal, Target};
 use tidegate_control_admin_core::{AdminError, PreparedWrite, paging};
 use tidegate_model::access::{Action, Permission};
-use tidegate_state::{Resource, StateReader, TokenRecord, query};
+use tidegate_state::{Resource, StateReader, TokenRecord, UserId, query};
 use tidegate_telemetry::clock::now_ms;
 
 use crate::accounts;
@@ -15,9 +15,9 @@ const TOKENS_MAX: usize = 100;
 pub(super) fn prepare(
     state: &dyn StateReader,
     principal: &Principal<'_>,
-    name: &str,
+    name: &UserId,
 ) -> Result<PreparedWrite, AdminError> {
-    if principal.name() != Some(name) {
+    if principal.name() != Some(name.as_str()) {
         principal.require(&Target::Organization, Permission::UserToken, Action::Create)?;
     }
     let user = accounts::find(state, name)?;
@@ -44,7 +44,7 @@ pub(super) fn visible(
         Some(name)
             if !principal.may(&Target::Organization, Permission::UserToken, Action::Read)? =>
         {
-            tokens = query::tokens_of_user(state, name)?
+            tokens = query::tokens_of_user(state, &name.into())?
         }
         _ => paging::for_each(
             |after| query::tokens(state, after, query::PAGE_MAX),

@@ -4,7 +4,7 @@ use tidegate_control_admin_core::{AdminError, PreparedWrite, bounded_name};
 use tidegate_control_auth::Role;
 use tidegate_model::tags::is_tag;
 use tidegate_proto::admin::v1::{CreateTokenRequest, Role as WireRole};
-use tidegate_state::{Resource, ResourceKind, StateReader, TokenRecord, query};
+use tidegate_state::{EnvironmentId, Resource, ResourceKind, StateReader, TokenRecord, query};
 use tidegate_telemetry::clock::now_ms;
 
 use super::bundle;
@@ -96,7 +96,12 @@ pub(super) fn require_other_admin(
             can_replace && other.id != token.id && Role::of(other) == Some(Role::Admin)
         });
         if let Some(other) = other {
-            write.require_revision(ResourceKind::Token, "", &other.value.id, other.revision);
+            write.require_revision(
+                ResourceKind::Token,
+                EnvironmentId::NONE,
+                &other.value.id,
+                other.revision,
+            );
             return Ok(());
         }
         match page.next {

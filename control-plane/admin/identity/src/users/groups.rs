@@ -7,7 +7,7 @@ use tidegate_model::{
     access::{GROUP, MEMBER_NAME_BYTES_MAX, Scope, check_access_name, default_api_role},
     document::PlainKind,
 };
-use tidegate_state::{DocumentRecord, StateReader};
+use tidegate_state::{DocumentRecord, EnvironmentId, StateReader};
 
 use crate::members;
 
@@ -31,7 +31,7 @@ impl PlainHooks for Groups {
         &self,
         state: &dyn StateReader,
         _write: &mut PreparedWrite,
-        _environment: &str,
+        _environment: &EnvironmentId,
         _before: Option<&DocumentRecord>,
         record: &DocumentRecord,
     ) -> Result<(), AdminError> {
@@ -48,7 +48,7 @@ impl PlainHooks for Groups {
         &self,
         state: &dyn StateReader,
         _write: &mut PreparedWrite,
-        _environment: &str,
+        _environment: &EnvironmentId,
         record: &DocumentRecord,
     ) -> Result<(), AdminError> {
         members::require_no_ownership(state, &Member::Group(record.id.clone()))

@@ -5,14 +5,14 @@ use tidegate_control_access::{Member, Membership, User};
 use tidegate_control_admin_core::{AdminError, PreparedWrite, resource::check_level};
 use tidegate_model::Violation;
 use tidegate_proto::admin::v1::{OffboardUserRequest, OffboardUserResponse, UserNotifier};
-use tidegate_state::{StateReader, level, query};
+use tidegate_state::{StateReader, UserId, level, query};
 use tidegate_telemetry::clock::now_ms;
 
 use crate::{accounts, members, tokens};
 
 /// Adds the suspension of the notifiers that a user has stored to a write, and returns them.
 pub(crate) type SuspendNotifiers =
-    fn(&dyn StateReader, &mut PreparedWrite, &str) -> Result<Vec<UserNotifier>, AdminError>;
+    fn(&dyn StateReader, &mut PreparedWrite, &UserId) -> Result<Vec<UserNotifier>, AdminError>;
 
 /// The response is an [`OffboardUserResponse`]. The write of a dry run has no operations.
 pub(super) fn prepare(

@@ -5,7 +5,7 @@ use std::{net::IpAddr, num::NonZeroU32};
 use tidegate_control_access::PASSWORDS;
 use tidegate_control_admin_core::{AdminError, Call, Store};
 use tidegate_control_auth::{Passwords, RateLimit};
-use tidegate_state::{Collection as _, StateReader};
+use tidegate_state::{Collection as _, EnvironmentId, StateReader};
 
 use crate::accounts::user_name;
 
@@ -75,6 +75,6 @@ pub(crate) fn stored_hash(
     state: &dyn StateReader,
     name: &str,
 ) -> Result<Option<String>, AdminError> {
-    let stored = PASSWORDS.get(state, "", name)?;
+    let stored = PASSWORDS.get(state, EnvironmentId::NONE, name)?;
     Ok(stored.map(|stored| String::from_utf8_lossy(&stored.value.document).into_owned()))
 }

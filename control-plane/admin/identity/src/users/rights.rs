@@ -6,6 +6,7 @@ use tidegate_control_admin_core::{
     authorization::{Check, DocumentChange, KindRules},
 };
 use tidegate_model::access::{Action, Permission, Role};
+use tidegate_state::{EnvironmentId, UserId};
 
 use super::{Groups, Roles};
 
@@ -19,7 +20,7 @@ impl KindRules for UserRules {
         change: &DocumentChange<'_>,
     ) -> Result<(), AdminError> {
         match change.after {
-            None => lock_out(check, change.id, Action::Delete),
+            None => lock_out(check, &change.id.into(), Action::Delete),
             // Written only to conflict with its deletion.
             Some(_) if change.is_unchanged() => Ok(()),
             Some(after) => put_user(
@@ -45,8 +46,8 @@ impl KindRules for PasswordRules {
             Some(_) if check.principal.name() == Some(change.id) => Ok(()),
             Some(_) => change_member(
                 check,
-                &Member::User(change.id.to_owned()),
-                check.put_action(USERS, "", change.id)?,
+                &Member::User(change.id.into()),
+                check.put_action(USERS, EnvironmentId::NONE, change.id)?,
             ),
         }
     }
@@ -98,7 +99,7 @@ fn put_user(check: &Check<'_>, before: Option<User>, after: &User) -> Result<(),
     }
 }
 
-fn lock_out(check: &Check<'_>, user: &str, action: Action) -> Result<(), AdminError> {
+fn lock_out(check: &Check<'_>, user: &UserId, action: Action) -> Result<(), AdminError> {
     check.require(&Target::Organization, Permission::User, action)?;
     Ok(check
         .principal

@@ -8,7 +8,7 @@ use tidegate_model::{
     access::{ROLE, ROLE_NAME_BYTES_MAX, Role, built_in_roles, check_access_name},
     document::PlainKind,
 };
-use tidegate_state::{DocumentRecord, StateReader};
+use tidegate_state::{DocumentRecord, EnvironmentId, StateReader};
 
 pub struct Roles;
 
@@ -38,7 +38,7 @@ impl PlainHooks for Roles {
         &self,
         _state: &dyn StateReader,
         _write: &mut PreparedWrite,
-        _environment: &str,
+        _environment: &EnvironmentId,
         before: Option<&DocumentRecord>,
         record: &DocumentRecord,
     ) -> Result<(), AdminError> {
@@ -76,7 +76,7 @@ impl PlainHooks for Roles {
         &self,
         state: &dyn StateReader,
         _write: &mut PreparedWrite,
-        _environment: &str,
+        _environment: &EnvironmentId,
         record: &DocumentRecord,
     ) -> Result<(), AdminError> {
         match Membership::all_with_role(state, &record.id)?.as_slice() {

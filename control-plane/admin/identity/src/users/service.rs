@@ -11,7 +11,7 @@ use tidegate_proto::admin::v1::{
     ListUsersRequest, ListUsersResponse, OffboardUserRequest, OffboardUserResponse,
     SetPasswordRequest, SetPasswordResponse, UpdateUserRequest, user_service_server,
 };
-use tidegate_state::{Collection as _, Resource, StateReader};
+use tidegate_state::{Collection as _, EnvironmentId, Resource, StateReader, UserId};
 use tonic::{Request, Response, Status};
 
 use super::{PasswordChecks, offboard, offboard::SuspendNotifiers, stored_hash};
@@ -70,7 +70,7 @@ impl user_service_server::UserService for UserService {
         let prepare =
             move |state: &dyn StateReader| accounts::create(state, &user, hash.as_deref());
         let committed = self.store.write(&call, prepare).await?;
-        self.user_response(&call, &committed, name).await
+        self.user_response(&call, &committed, name.into()).await
     }
 
     async fn get_user(
@@ -95,7 +95,12 @@ impl user_service_server::UserService for UserService {
         let (call, body) = Call::accept(request)?;
         let page = Page::parse(body.page_size, &body.page_token, &["users"])?;
         let work = move |state: &dyn StateReader, revision| {
-            let found = USERS.list(state, "", page.after_id()?.as_deref(), page.size)?;
+            let found = USERS.list(
+                state,
+                EnvironmentId::NONE,
+                page.after_id()?.as_deref(),
+                page.size,
+            )?;
             let users = found
                 .items
                 .into_iter()
@@ -131,7 +136,7 @@ impl user_service_server::UserService for UserService {
         let (call, body) = Call::accept(request)?;
         let name = named_or_caller(&call, &body.user)?;
         let call = WriteCall::new(call, "SetPassword", &body.idempotency_key, name.as_bytes())?;
-        let is_own = call.identity.user() == Some(&name);
+        let is_own = call.identity.user().as_ref() == Some(&name);
         // The hashes come last, so that a caller without the right cannot keep them busy.
         let user = name.clone();
         self.store
@@ -191,11 +196,10 @@ impl user_service_server::UserService for UserService {
     }
 }
 
-fn named_or_caller(call: &Call, requested: &str) -> Result<String, AdminError> {
-    let name = Some(requested)
-        .filter(|name| !name.is_empty())
-        .or(call.identity.user());
-    name.map(str::to_lowercase)
+fn named_or_caller(call: &Call, requested: &str) -> Result<UserId, AdminError> {
+    let named = (!requested.is_empty()).then(|| requested.to_lowercase().into());
+    named
+        .or(call.identity.user())
         .ok_or_else(|| AdminError::field("user", "a name: this token is not that of a user"))
 }
 
@@ -225,7 +229,7 @@ fn render(
             claim: link.claim,
             value: link.value,
         }),
-        name: user.name,
+        name: user.name.into(),
         display_name: user.display_name,
         email: user.email,
         disabled: user.disabled,

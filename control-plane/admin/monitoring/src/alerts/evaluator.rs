@@ -14,7 +14,7 @@ use tidegate_control_analytics::Analytics;
 use tidegate_control_distribution::edges::EdgeDirectory;
 use tidegate_control_quota::Quotas;
 use tidegate_model::alert::Condition;
-use tidegate_state::{IdentityRecord, StateReader, query};
+use tidegate_state::{EnvironmentId, IdentityRecord, StateReader, query};
 use tidegate_telemetry::clock::now_ms;
 use tidegate_wire::analytics::{INTERVAL_MS, interval_start};
 use tokio::{
@@ -54,12 +54,12 @@ pub struct Sources {
 pub struct Evaluator {
     sources: Sources,
     /// By environment.
-    edges: BTreeMap<String, KnownEdges>,
+    edges: BTreeMap<EnvironmentId, KnownEdges>,
 }
 
 /// What a round reads of an environment that has alerts.
 struct Environment {
-    id: String,
+    id: EnvironmentId,
     alerts: Vec<StoredAlert>,
     /// By ID.
     apis: BTreeMap<String, WatchedApi>,

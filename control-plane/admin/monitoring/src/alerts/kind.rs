@@ -22,7 +22,8 @@ use tidegate_model::{
     document::PlainKind,
 };
 use tidegate_state::{
-    Collection as _, DocumentRecord, ReadError, ResourceKind, StateReader, key, level,
+    Collection as _, DocumentRecord, EnvironmentId, ReadError, ResourceKind, StateReader, key,
+    level,
 };
 
 use crate::{
@@ -76,7 +77,7 @@ impl PlainHooks for Alerts {
         if let Some(name) = &alert.api {
             let found = existing(lookup::api(state, environment, name))?;
             let found = found.ok_or_else(|| unknown("api".to_owned(), name, "an API"))?;
-            document["api"] = found.value.id.into();
+            document["api"] = found.value.id.as_str().into();
         }
         for (index, name) in alert.notifiers.iter().enumerate() {
             let found = existing(lookup::in_collection(
@@ -97,7 +98,7 @@ impl PlainHooks for Alerts {
         Ok(())
     }
 
-    fn owners(&self, environment: &str, document: &Value) -> Vec<Bytes> {
+    fn owners(&self, environment: &EnvironmentId, document: &Value) -> Vec<Bytes> {
         let api = document["api"].as_str();
         Vec::from_iter(api.map(|id| key::resource(ResourceKind::Api, environment, id)))
     }
@@ -133,7 +134,7 @@ impl PlainHooks for Alerts {
         &self,
         state: &dyn StateReader,
         _decision: &mut PreparedWrite,
-        environment: &str,
+        environment: &EnvironmentId,
         before: Option<&DocumentRecord>,
         record: &DocumentRecord,
     ) -> Result<(), AdminError> {
@@ -225,7 +226,7 @@ impl KindRules for MuteRules {
 
 fn put_alert(
     check: &Check<'_>,
-    environment: &str,
+    environment: &EnvironmentId,
     before: Option<&Alert>,
     alert: &Alert,
 ) -> Result<(), AdminError> {
@@ -242,8 +243,16 @@ fn put_alert(
     meet(check, Need::data(alert), environment, alert)
 }
 
-fn meet(check: &Check<'_>, need: Need, environment: &str, alert: &Alert) -> Result<(), AdminError> {
-    let api = alert.api.as_ref().map(|id| Target::api(environment, id));
+fn meet(
+    check: &Check<'_>,
+    need: Need,
+    environment: &EnvironmentId,
+    alert: &Alert,
+) -> Result<(), AdminError> {
+    let api = alert
+        .api
+        .as_ref()
+        .map(|id| Target::api(environment, &id.into()));
     match api.is_some_and(|api| check.created.contains(&api)) {
         true => Ok(()),
         false => Ok(need.require(check.principal, environment, alert)?),

@@ -10,7 +10,7 @@ use tidegate_proto::admin::v1::{
     AlertEvent, AlertState, AlertStatus, ListAlertEventsRequest, ListAlertEventsResponse,
     ListAlertsRequest, ListAlertsResponse, MuteAlertRequest, alert_service_server,
 };
-use tidegate_state::StateReader;
+use tidegate_state::{EnvironmentId, StateReader};
 use tidegate_telemetry::clock::now_ms;
 use tonic::{Request, Response, Status};
 
@@ -45,7 +45,7 @@ impl alert_service_server::AlertService for AlertService {
                 if !principal.may(&outer, alert_rights::PERMISSION, Action::Read)? {
                     require_api(principal, &environment, &id, &body.api)?;
                 }
-                alerts.retain(|stored| stored.alert.api.as_ref() == Some(&id));
+                alerts.retain(|stored| stored.alert.api.as_deref() == Some(&id));
             }
             let after = page.after_id()?;
             alerts.retain(|stored| after.as_ref().is_none_or(|after| stored.id > *after));
@@ -149,7 +149,7 @@ fn position(event: &AlertEvent) -> String {
 fn visible(
     state: &dyn StateReader,
     principal: &Principal<'_>,
-    environment: &str,
+    environment: &EnvironmentId,
 ) -> Result<Vec<StoredAlert>, AdminError> {
     lookup::environment(state, environment)?;
     let mut visible = Vec::new();
@@ -164,7 +164,7 @@ fn visible(
 fn find(
     state: &dyn StateReader,
     principal: &Principal<'_>,
-    environment: &str,
+    environment: &EnvironmentId,
     name: &str,
 ) -> Result<StoredAlert, AdminError> {
     let all = stored_alerts::read_all(state, environment)?;
@@ -180,7 +180,7 @@ fn find(
 
 fn events_of(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     stored: &StoredAlert,
 ) -> Result<Vec<AlertEvent>, AdminError> {
     let scope = stored_alerts::scope(&stored.alert);
@@ -205,7 +205,7 @@ fn events_of(
 /// Returns all alerts of an environment, without checking any rights.
 pub(crate) fn statuses(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
 ) -> Result<Vec<AlertStatus>, AdminError> {
     stored_alerts::read_all(state, environment)?
         .into_iter()
@@ -215,7 +215,7 @@ pub(crate) fn statuses(
 
 fn render(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     stored: StoredAlert,
 ) -> Result<AlertStatus, AdminError> {
     let StoredAlert { alert, status, .. } = stored;

@@ -3,7 +3,7 @@
 use tidegate_control_admin_core::{AdminError, PreparedWrite, lookup};
 use tidegate_control_notify::outbox::Batch;
 use tidegate_model::notifier::{AlertInfo, Event, EventType, Named};
-use tidegate_state::{Collection as _, StateReader, level, query};
+use tidegate_state::{Collection as _, EnvironmentId, StateReader, level, query};
 
 use super::transition::Change;
 use crate::{
@@ -20,7 +20,7 @@ const HISTORY_MAX: usize = 100;
 /// since: the next round decides again.
 pub(super) fn prepare(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     stored: &StoredAlert,
     Change {
         status,
@@ -90,7 +90,7 @@ pub(super) fn prepare(
 
 fn event_of(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     StoredAlert {
         id, name, alert, ..
     }: &StoredAlert,
@@ -102,7 +102,7 @@ fn event_of(
     let api = api.map(|id| lookup::api(state, environment, id));
     Ok(Event {
         api: api.transpose()?.map(|api| Named {
-            id: api.value.id,
+            id: api.value.id.into(),
             name: api.value.name,
         }),
         alert: Some(AlertInfo {

@@ -48,7 +48,7 @@ pub(super) fn markers(
                 };
                 markers.extend((record.created_ms < to_ms).then(|| DeploymentMarker {
                     time_ms: record.created_ms,
-                    api_id: id.clone(),
+                    api_id: id.to_string(),
                     api_name: name.clone(),
                     number,
                     label: record.label,

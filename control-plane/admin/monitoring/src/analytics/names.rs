@@ -5,12 +5,12 @@ use std::collections::{BTreeSet, HashMap};
 use tidegate_control_admin_core::{AdminError, DraftSummary};
 use tidegate_model::check_name;
 use tidegate_proto::analytics::v1::{Dimension, LogRecord};
-use tidegate_state::{Applications, Collection as _, StateReader, query};
+use tidegate_state::{EnvironmentId, PlanId, StateReader, query};
 
 /// Returns the name of a value of `dimension` in the first of `environments` that has it.
 pub(super) fn find(
     state: &dyn StateReader,
-    environments: &[String],
+    environments: &[EnvironmentId],
     dimension: Dimension,
     id: &str,
 ) -> Result<Option<String>, AdminError> {
@@ -20,11 +20,11 @@ pub(super) fn find(
     }
     let mut found = environments.iter().map(|environment| {
         Ok(match dimension {
-            Dimension::Api => query::api(state, environment, id)?.map(|api| api.value.name),
-            Dimension::Application => Applications
-                .get(state, environment, id)?
-                .map(|found| found.value.name),
-            Dimension::Plan => plan(state, environment, id)?,
+            Dimension::Api => query::api(state, environment, &id.into())?.map(|api| api.value.name),
+            Dimension::Application => {
+                query::application(state, environment, &id.into())?.map(|found| found.value.name)
+            }
+            Dimension::Plan => plan(state, environment, &id.into())?,
             _ => None,
         })
     });
@@ -33,8 +33,8 @@ pub(super) fn find(
 
 fn plan(
     state: &dyn StateReader,
-    environment: &str,
-    id: &str,
+    environment: &EnvironmentId,
+    id: &PlanId,
 ) -> Result<Option<String>, AdminError> {
     let Some(api) = query::api_of_plan(state, environment, id)? else {
         return Ok(None);
@@ -46,7 +46,7 @@ fn plan(
 /// Returns the names of what records refer to, by ID.
 pub(super) fn of_records(
     state: &dyn StateReader,
-    environments: &[String],
+    environments: &[EnvironmentId],
     records: &[LogRecord],
 ) -> Result<HashMap<String, String>, AdminError> {
     let ids = records.iter().flat_map(|record| {

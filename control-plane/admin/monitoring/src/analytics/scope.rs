@@ -11,7 +11,7 @@ use tidegate_control_admin_core::{
 };
 use tidegate_model::access::{Action, Permission};
 use tidegate_proto::analytics::v1::Filter;
-use tidegate_state::{Applications, Collection as _, StateReader, level, query};
+use tidegate_state::{ApiId, ApplicationId, EnvironmentId, StateReader, level, query};
 
 const VALUES_MAX: usize = 100;
 const VALUE_BYTES_MAX: usize = 2048;
@@ -22,7 +22,7 @@ const NO_API: &str = "\n";
 /// What a query may read.
 #[derive(Debug)]
 pub(super) struct Scope {
-    pub environments: Vec<String>,
+    pub environments: Vec<EnvironmentId>,
     /// With IDs.
     pub filter: Filter,
     /// Whether the caller sees it as a member of applications, and not of the APIs.
@@ -30,11 +30,16 @@ pub(super) struct Scope {
 }
 
 impl Scope {
+    /// Returns the environments as the analytics store takes them.
+    pub(super) fn environment_texts(&self) -> Vec<String> {
+        self.environments.iter().map(ToString::to_string).collect()
+    }
+
     /// Confines a query to the APIs or applications in which the caller has `permission`.
     pub(crate) fn in_environment(
         state: &dyn StateReader,
         principal: &Principal<'_>,
-        environment: &str,
+        environment: &EnvironmentId,
         permission: Permission,
         mut filter: Filter,
     ) -> Result<Self, AdminError> {
@@ -51,7 +56,8 @@ impl Scope {
         )?;
         let mut is_consumer = owns_applications && apis != Visible::All && filter.apis.is_empty();
         for api in &mut filter.apis {
-            let found = existing(lookup::api(state, environment, api))?.map(|found| found.value.id);
+            let found =
+                existing(lookup::api(state, environment, api))?.map(|found| found.value.id.into());
             let id = match found {
                 Some(id) => id,
                 // A consumer must not learn which APIs exist.
@@ -62,7 +68,8 @@ impl Scope {
             if !apis.contains(&id) && owns_applications {
                 is_consumer = true;
             } else if !apis.contains(&id) {
-                require_api(principal, environment, &id, api)?.require(permission, Action::Read)?;
+                require_api(principal, environment, &ApiId::from(&id), api)?
+                    .require(permission, Action::Read)?;
             }
             *api = id;
         }
@@ -83,7 +90,7 @@ impl Scope {
         }
         leave_out_predecessors(state, environment, &mut filter)?;
         Ok(Self {
-            environments: vec![environment.to_owned()],
+            environments: vec![environment.clone()],
             filter,
             is_consumer,
         })
@@ -94,7 +101,7 @@ impl Scope {
     pub(super) fn of_platform(
         state: &dyn StateReader,
         principal: &Principal<'_>,
-        current: &str,
+        current: &EnvironmentId,
         permission: Permission,
         mut filter: Filter,
     ) -> Result<Self, AdminError> {
@@ -134,21 +141,21 @@ impl Scope {
 /// Confines each API and application of a filter to its own time, if a deleted one has had its ID.
 fn leave_out_predecessors(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     filter: &mut Filter,
 ) -> Result<(), AdminError> {
     filter.api_created_ms.clear();
     filter.application_created_ms.clear();
     for id in &filter.apis {
-        if was_used(state, &Target::api(environment, id))? {
+        if was_used(state, &Target::api(environment, &id.into()))? {
             filter.api_created_ms.extend(
-                query::api(state, environment, id)?.map(|api| (id.clone(), api.created_ms)),
+                query::api(state, environment, &id.into())?.map(|api| (id.clone(), api.created_ms)),
             );
         }
     }
     for id in &filter.applications {
-        if was_used(state, &Target::application(environment, id))? {
-            let found = Applications.get(state, environment, id)?;
+        if was_used(state, &Target::application(environment, &id.into()))? {
+            let found = query::application(state, environment, &id.into())?;
             filter
                 .application_created_ms
                 .extend(found.map(|found| (id.clone(), found.created_ms)));
@@ -162,7 +169,7 @@ fn leave_out_predecessors(
 fn resolve_applications(
     state: &dyn StateReader,
     principal: &Principal<'_>,
-    environment: &str,
+    environment: &EnvironmentId,
     permission: Permission,
     apis: &Visible,
     filter: &mut Filter,
@@ -173,7 +180,7 @@ fn resolve_applications(
     for application in &mut filter.applications {
         let found = existing(lookup::application(state, environment, application))?;
         let id = match found {
-            Some(found) => found.value.id,
+            Some(found) => found.value.id.into(),
             // It may be deleted. Who sees only some APIs must not learn which applications exist.
             None if has_apis && (is_id(application) || *apis != Visible::All) => {
                 application.clone()
@@ -181,11 +188,16 @@ fn resolve_applications(
             None => return Err(AdminError::not_found("application", application)),
         };
         if !has_apis {
-            require_application(principal, environment, &id, application)?
-                .require(permission, Action::Read)?;
+            require_application(
+                principal,
+                environment,
+                &ApplicationId::from(&id),
+                application,
+            )?
+            .require(permission, Action::Read)?;
         }
         owns_all &= principal.may(
-            &Target::application(environment, &id),
+            &Target::application(environment, &ApplicationId::from(&id)),
             permission,
             Action::Read,
         )?;

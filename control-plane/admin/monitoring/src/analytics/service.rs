@@ -17,7 +17,7 @@ use tidegate_proto::{
     },
     analytics::v1::{Dimension, LogPage, LogQuery, LogRecord},
 };
-use tidegate_state::level;
+use tidegate_state::{ApiId, level};
 use tidegate_telemetry::clock::now_ms;
 use tonic::{Request, Response, Status};
 
@@ -100,7 +100,7 @@ impl AnalyticsService {
                     }
                 };
                 request.filter = Some(scope.filter.clone());
-                let query = ReportQuery::new(&request, scope.environments.clone(), now_ms());
+                let query = ReportQuery::new(&request, scope.environment_texts(), now_ms());
                 let query =
                     query.map_err(|error| AdminError::field(error.field, &error.expected))?;
                 let markers = match request.with_series {
@@ -119,7 +119,12 @@ impl AnalyticsService {
         (report.deployments, report.silent_edges) = (deployments, silent_edges?);
         let named = self.store.read_local(call, move |state| {
             for group in &mut report.groups {
-                if let Some(name) = names::find(state, &scope.environments, group_by, &group.key)? {
+                if let Some(name) = names::find(
+                    state,
+                    &scope.environments,
+                    group_by,
+                    &ApiId::from(&group.key),
+                )? {
                     group.name = name;
                 }
             }

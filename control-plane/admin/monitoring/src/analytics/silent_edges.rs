@@ -7,7 +7,7 @@ use tidegate_control_admin_core::{
 use tidegate_control_analytics::{Analytics, StoreError};
 use tidegate_control_distribution::edges::EdgeDirectory;
 use tidegate_proto::raft::v1::PeerEdge;
-use tidegate_state::{StateReader, query};
+use tidegate_state::{EnvironmentId, StateReader, query};
 use tidegate_telemetry::clock::now_ms;
 
 use super::scope::Scope;
@@ -43,7 +43,9 @@ pub(super) async fn find(
             is_lost
         };
         has_run
-            && scope.environments.contains(&edge.environment)
+            && scope
+                .environments
+                .contains(&EnvironmentId::from(&edge.environment))
             && allows(&scope.filter.edges, &edge.edge_id)
             && allows(&scope.filter.regions, &edge.region)
     };
@@ -53,7 +55,7 @@ pub(super) async fn find(
             edge.environment.clone(),
             edge.tags.clone()
         ))),
-        analytics.reporting_edges(scope.environments.clone(), end_ms)
+        analytics.reporting_edges(scope.environment_texts(), end_ms)
     );
     let (reporting, mut silent) = (reporting.map_err(store_error)?, Vec::new());
     for (edge, environment, tags) in expected
@@ -61,7 +63,13 @@ pub(super) async fn find(
         .filter(|(edge, ..)| !reporting.contains(edge))
         .take(NAMES_MAX)
     {
-        if !is_revoked(state, &edge)? && serves_any(state, &environment, &scope.filter.apis, &tags)?
+        if !is_revoked(state, &edge)?
+            && serves_any(
+                state,
+                &EnvironmentId::from(&environment),
+                &scope.filter.apis,
+                &tags,
+            )?
         {
             silent.push(edge);
         }
@@ -73,7 +81,7 @@ pub(super) async fn find(
 /// Returns whether an edge with `tags` receives one of `apis`. An empty list is all APIs.
 fn serves_any(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     apis: &[String],
     tags: &[String],
 ) -> Result<bool, AdminError> {

@@ -13,7 +13,7 @@ use tidegate_model::{
     notifier::{Event, EventType, Named},
 };
 use tidegate_proto::admin::v1::{BroadcastChannel, BroadcastRequest};
-use tidegate_state::{StateReader, audit::AuditEntry, level};
+use tidegate_state::{ApiId, EnvironmentId, StateReader, audit::AuditEntry, level};
 use tidegate_telemetry::clock::now_ms;
 
 use super::recipients;
@@ -81,7 +81,7 @@ impl Broadcast {
         }
         let event = Event {
             api: api.map(|api| Named {
-                id: api.id,
+                id: api.id.into(),
                 name: api.name,
             }),
             title: (!title.is_empty()).then(|| title.to_owned()),
@@ -132,7 +132,11 @@ impl Broadcast {
         // The text for a webhook may hold a credential.
         if !matches!(self.destination, Destination::Webhook(_)) {
             let events = std::slice::from_ref(event);
-            Dispatcher::new(state).add_for_notifiers(&event.environment, events, &mut ops)?;
+            Dispatcher::new(state).add_for_notifiers(
+                &EnvironmentId::from(&event.environment),
+                events,
+                &mut ops,
+            )?;
         }
         ops.extend(audit_log::action_op(
             state,
@@ -152,11 +156,11 @@ impl Broadcast {
         let (api, environment) = (self.event.api.as_ref(), &self.event.environment);
         AuditEntry {
             event: AuditEvent::MessageSent.to_string(),
-            environment: environment.clone(),
+            environment: environment.into(),
             kind: api.map_or("environment", |_| "api").to_owned(),
             id: api.map_or(environment, |api| &api.id).clone(),
             name: self.event.origin().to_owned(),
-            api_id: api.map(|api| api.id.clone()).unwrap_or_default(),
+            api_id: api.map(|api| ApiId::from(&api.id)).unwrap_or_default(),
             ..AuditEntry::default()
         }
     }
@@ -198,8 +202,14 @@ fn destination(
         ));
     }
     let api = event.api.as_ref().map(|api| api.id.as_str());
-    let mut users = recipients::find(state, &event.environment, api, &request.roles)?;
-    users.retain(|user| call.identity.user() != Some(&user.name));
+    let mut users = recipients::find(
+        state,
+        &EnvironmentId::from(&event.environment),
+        api,
+        &request.roles,
+    )?;
+    let sender = call.identity.user();
+    users.retain(|user| sender.as_ref() != Some(&user.name));
     if users.len() > RECIPIENTS_MAX {
         let message =
             format!("a broadcast has at most {RECIPIENTS_MAX} recipients; select fewer roles");
@@ -207,7 +217,7 @@ fn destination(
     }
     if channel != BroadcastChannel::Email {
         return Ok(Destination::Inboxes(
-            users.into_iter().map(|user| user.name).collect(),
+            users.into_iter().map(|user| user.name.into()).collect(),
         ));
     }
     if settings.smtp.is_none() {

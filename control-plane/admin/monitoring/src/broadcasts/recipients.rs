@@ -9,7 +9,7 @@ use tidegate_model::{
     access::{ADMIN, Action, Permission, ROLE_NAME_BYTES_MAX, Scope, check_access_name},
 };
 use tidegate_state::{
-    StateReader,
+    EnvironmentId, StateReader,
     SubscriptionStatus::{Accepted, Paused},
     query,
 };
@@ -22,7 +22,7 @@ const ROLES_MAX: usize = 50;
 /// to the API with the ID `api` they may read, or without one in the environment.
 pub(super) fn find(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     api: Option<&str>,
     roles: &[String],
 ) -> Result<Vec<User>, AdminError> {
@@ -36,7 +36,9 @@ pub(super) fn find(
     if let Some(api) = api {
         let mut applications = BTreeSet::new();
         paging::for_each(
-            |after| query::subscriptions_of_api(state, environment, api, after, query::PAGE_MAX),
+            |after| {
+                query::subscriptions_of_api(state, environment, &api.into(), after, query::PAGE_MAX)
+            },
             |stored| {
                 let is_subscribed = matches!(stored.value.status(), Accepted | Paused);
                 applications.extend(is_subscribed.then_some(stored.value.application_id));

@@ -8,7 +8,7 @@ use std::{collections::BTreeMap, mem, time::Duration};
 use tidegate_control_access::{User, decode};
 use tidegate_control_admin_core::{AdminError, Call, PreparedWrite, Store, WriteCall};
 use tidegate_model::notifier::EventType;
-use tidegate_state::{Collection as _, StateReader};
+use tidegate_state::{Collection as _, EnvironmentId, StateReader, UserId};
 use tokio::time::sleep;
 
 use super::{
@@ -32,7 +32,7 @@ const WRITE_NOTIFICATIONS: usize = 100;
 const ITEMISED_MAX: usize = 5;
 
 /// New notifications by user, oldest first.
-type Deliveries = BTreeMap<String, Vec<Notification>>;
+type Deliveries = BTreeMap<UserId, Vec<Notification>>;
 
 /// Fills the inboxes while this node leads.
 pub async fn deliver(store: Store) {
@@ -69,8 +69,12 @@ async fn round(store: &Store) -> Result<bool, AdminError> {
     }
     write(store, &ids, part, true).await?;
     // Otherwise a pause lets the events of many small writes share one round.
-    let waiting =
-        |state: &dyn StateReader| Ok(PENDING.names(state, "", None, PENDING_MAX)?.next.is_some());
+    let waiting = |state: &dyn StateReader| {
+        Ok(PENDING
+            .names(state, EnvironmentId::NONE, None, PENDING_MAX)?
+            .next
+            .is_some())
+    };
     store.read_unbounded(waiting).await
 }
 
@@ -78,9 +82,12 @@ async fn round(store: &Store) -> Result<bool, AdminError> {
 fn plan(state: &dyn StateReader) -> Result<(Vec<String>, Deliveries), AdminError> {
     let (mut ids, mut deliveries, mut count) = (Vec::new(), Deliveries::new(), 0);
     let mut recipients = Recipients::new(state);
-    for (_, id) in PENDING.names(state, "", None, PENDING_MAX)?.items {
+    for (_, id) in PENDING
+        .names(state, EnvironmentId::NONE, None, PENDING_MAX)?
+        .items
+    {
         let Some(stored) = PENDING
-            .get(state, "", &id)?
+            .get(state, EnvironmentId::NONE, &id)?
             .filter(|_| count < ROUND_NOTIFICATIONS)
         else {
             break;
@@ -123,17 +130,20 @@ fn notifications(
     recipients: &mut Recipients<'_>,
     id: &str,
     pending: &Pending,
-) -> Result<Vec<(String, Notification)>, AdminError> {
-    let mut groups: BTreeMap<(String, EventType, Option<&str>), Similar> = BTreeMap::new();
+) -> Result<Vec<(UserId, Notification)>, AdminError> {
+    let mut groups: BTreeMap<(UserId, EventType, Option<&str>), Similar> = BTreeMap::new();
     for (position, event) in pending.events.iter().enumerate() {
         let api = event.api.as_ref().map(|api| api.id.as_str());
-        let mut add = |user: &String, audience| {
-            if pending.author.as_ref() != Some(user) {
+        let mut add = |user: &UserId, audience| {
+            if pending.author.as_deref() != Some(user) {
                 let key = (user.clone(), event.event, api);
                 groups.entry(key).or_default().add(position, audience);
             }
         };
-        pending.recipients.iter().for_each(|user| add(user, None));
+        pending
+            .recipients
+            .iter()
+            .for_each(|user| add(&user.into(), None));
         for audience in Audience::of(event.event) {
             let users = recipients.of(*audience, event)?;
             users.iter().for_each(|user| add(user, Some(*audience)));
@@ -165,13 +175,17 @@ async fn write(
         let mut write = PreparedWrite::default();
         for id in &ids {
             // Another leader has delivered it. The next round plans the rest again.
-            let Some(pending) = PENDING.get(state, "", id)? else {
+            let Some(pending) = PENDING.get(state, EnvironmentId::NONE, id)? else {
                 return Ok(PreparedWrite::default());
             };
+            write.preconditions.push(PENDING.precondition(
+                EnvironmentId::NONE,
+                id,
+                pending.revision,
+            ));
             write
-                .preconditions
-                .push(PENDING.precondition("", id, pending.revision));
-            write.ops.extend(is_last.then(|| PENDING.delete_op("", id)));
+                .ops
+                .extend(is_last.then(|| PENDING.delete_op(EnvironmentId::NONE, id)));
         }
         for (user, notifications) in &part {
             add_to_inbox(state, &mut write, user, notifications)?;
@@ -186,7 +200,7 @@ async fn write(
 fn add_to_inbox(
     state: &dyn StateReader,
     write: &mut PreparedWrite,
-    user: &str,
+    user: &UserId,
     notifications: &[Notification],
 ) -> Result<(), AdminError> {
     if User::get(state, user)?.is_none_or(|user| user.value.disabled) {
@@ -201,15 +215,17 @@ fn add_to_inbox(
     for id in stored.iter().take(excess) {
         // Its user may be deleting it.
         let revision = INBOXES
-            .get(state, "", id)?
+            .get(state, EnvironmentId::NONE, id)?
             .map_or(0, |oldest| oldest.revision);
         write
             .preconditions
-            .push(INBOXES.precondition("", id, revision));
-        write.ops.push(INBOXES.delete_op("", id));
+            .push(INBOXES.precondition(EnvironmentId::NONE, id, revision));
+        write.ops.push(INBOXES.delete_op(EnvironmentId::NONE, id));
     }
-    write
-        .ops
-        .extend(added.into_iter().map(|record| INBOXES.put_op("", record)));
+    write.ops.extend(
+        added
+            .into_iter()
+            .map(|record| INBOXES.put_op(EnvironmentId::NONE, record)),
+    );
     Ok(())
 }

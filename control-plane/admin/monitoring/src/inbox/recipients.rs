@@ -11,7 +11,7 @@ use tidegate_model::{
     },
     notifier::{Event, EventType},
 };
-use tidegate_state::{ReadError, StateReader};
+use tidegate_state::{ApiId, ApplicationId, EnvironmentId, ReadError, StateReader, UserId};
 
 /// The members that an event is for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -64,11 +64,17 @@ impl Audience {
 
     fn target(self, event: &Event) -> Option<Target> {
         Some(match self {
-            Self::Consumers => {
-                Target::application(&event.environment, &event.application.as_ref()?.id)
+            Self::Consumers => Target::application(
+                &EnvironmentId::from(&event.environment),
+                &ApplicationId::from(&event.application.as_ref()?.id),
+            ),
+            Self::Editors if event.api.is_none() => {
+                Target::in_environment(&EnvironmentId::from(&event.environment))
             }
-            Self::Editors if event.api.is_none() => Target::in_environment(&event.environment),
-            _ => Target::api(&event.environment, &event.api.as_ref()?.id),
+            _ => Target::api(
+                &EnvironmentId::from(&event.environment),
+                &ApiId::from(&event.api.as_ref()?.id),
+            ),
         })
     }
 
@@ -130,14 +136,14 @@ impl Members {
     }
 
     /// Returns the names of the users, also those in the groups.
-    pub(crate) fn into_users(self, state: &dyn StateReader) -> Result<BTreeSet<String>, ReadError> {
+    pub(crate) fn into_users(self, state: &dyn StateReader) -> Result<BTreeSet<UserId>, ReadError> {
         let mut users = BTreeSet::new();
         for member in self.0 {
             match member {
                 Member::User(name) => users.extend([name]),
                 Member::Group(name) => {
                     let members = Membership::all_in(state, &Target::Group(name))?;
-                    users.extend(members.iter().map(|one| one.member.name().to_owned()));
+                    users.extend(members.iter().map(|one| one.member.name().into()));
                 }
             }
         }
@@ -148,7 +154,7 @@ impl Members {
 /// Finds the users in audiences, each once.
 pub(super) struct Recipients<'a> {
     state: &'a dyn StateReader,
-    known: BTreeMap<(Audience, Option<Target>), BTreeSet<String>>,
+    known: BTreeMap<(Audience, Option<Target>), BTreeSet<UserId>>,
 }
 
 impl<'a> Recipients<'a> {
@@ -163,7 +169,7 @@ impl<'a> Recipients<'a> {
         &mut self,
         audience: Audience,
         event: &Event,
-    ) -> Result<&BTreeSet<String>, ReadError> {
+    ) -> Result<&BTreeSet<UserId>, ReadError> {
         Ok(match self.known.entry((audience, audience.target(event))) {
             Entry::Occupied(known) => known.into_mut(),
             Entry::Vacant(vacant) => {
@@ -181,7 +187,7 @@ fn users(
     state: &dyn StateReader,
     audience: Audience,
     target: &Target,
-) -> Result<BTreeSet<String>, ReadError> {
+) -> Result<BTreeSet<UserId>, ReadError> {
     let is_included = |name: &str| {
         let found = target
             .scope()

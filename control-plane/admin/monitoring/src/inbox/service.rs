@@ -6,7 +6,7 @@ use tidegate_proto::portal::v1::{
     self as proto, ListNotificationsRequest, ListNotificationsResponse, NotificationsRequest,
     NotificationsResponse, inbox_service_server,
 };
-use tidegate_state::{Collection as _, DocumentRecord, Op, StateReader};
+use tidegate_state::{Collection as _, DocumentRecord, EnvironmentId, Op, StateReader};
 use tonic::{Request, Response, Status};
 
 use super::{
@@ -25,7 +25,7 @@ impl inbox_service_server::InboxService for InboxService {
         request: Request<ListNotificationsRequest>,
     ) -> Result<Response<ListNotificationsResponse>, Status> {
         let call = Call::of(&request)?;
-        let Some(user) = call.identity.user().map(str::to_owned) else {
+        let Some(user) = call.identity.user() else {
             return Ok(Response::new(ListNotificationsResponse::default()));
         };
         let read = self.0.read(&call, move |state| {
@@ -48,7 +48,8 @@ impl inbox_service_server::InboxService for InboxService {
                 is_read: true,
                 ..unread.clone()
             };
-            (!unread.is_read).then(|| INBOXES.put_op("", read.record(user)))
+            (!unread.is_read)
+                .then(|| INBOXES.put_op(EnvironmentId::NONE, read.record(&user.into())))
         })
         .await
     }
@@ -60,7 +61,7 @@ impl inbox_service_server::InboxService for InboxService {
         self.change(
             request,
             "DeleteNotifications",
-            |_user, record, _notification| Some(INBOXES.delete_op("", &record.id)),
+            |_user, record, _notification| Some(INBOXES.delete_op(EnvironmentId::NONE, &record.id)),
         )
         .await
     }
@@ -80,7 +81,7 @@ impl InboxService {
                 AdminError::field("ids", &format!("at most {NOTIFICATIONS_MAX} IDs")).into(),
             );
         }
-        let Some(user) = call.identity.user().map(str::to_owned) else {
+        let Some(user) = call.identity.user() else {
             return Ok(Response::new(NotificationsResponse {}));
         };
         let prepare = move |state: &dyn StateReader| {
@@ -91,7 +92,7 @@ impl InboxService {
                     && let Some(op) = change(&user, &stored.value, &notification)
                 {
                     write.preconditions.push(INBOXES.precondition(
-                        "",
+                        EnvironmentId::NONE,
                         &stored.value.id,
                         stored.revision,
                     ));

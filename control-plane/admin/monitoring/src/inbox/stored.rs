@@ -11,8 +11,8 @@ use tidegate_model::{
     notifier::{Event, EventType},
 };
 use tidegate_state::{
-    Collection as _, DocumentRecord, Documents, Op, ReadError, Resource, StateReader, level,
-    query::PAGE_MAX,
+    Collection as _, DocumentRecord, Documents, EnvironmentId, Op, ReadError, Resource,
+    StateReader, UserId, level, query::PAGE_MAX,
 };
 
 /// The notifications in one inbox. A new one replaces the oldest.
@@ -52,7 +52,7 @@ impl Pending {
             document: encode(self).into(),
             ..DocumentRecord::default()
         };
-        PENDING.put_op("", record)
+        PENDING.put_op(EnvironmentId::NONE, record)
     }
 }
 
@@ -75,40 +75,47 @@ pub(super) struct Notification {
 
 impl Notification {
     /// Returns its record in the inbox of `user`, with whom it is deleted.
-    pub(super) fn record(&self, user: &str) -> DocumentRecord {
+    pub(super) fn record(&self, user: &UserId) -> DocumentRecord {
         let id = prefix(user) + &self.id;
         DocumentRecord {
             name: id.clone(),
             id,
             keys: Vec::new(),
             document: encode(self).into(),
-            owners: vec![USERS.resource_key("", user)],
+            owners: vec![USERS.resource_key(EnvironmentId::NONE, user)],
         }
     }
 }
 
-fn prefix(user: &str) -> String {
+fn prefix(user: &UserId) -> String {
     format!("{}/", &blake3::hash(user.as_bytes()).to_hex()[..32])
 }
 
 /// Returns whether the document with the ID `id` is in the inbox of `user`.
 pub(crate) fn is_own(user: Option<&str>, id: &str) -> bool {
-    user.is_some_and(|user| id.starts_with(&prefix(user)))
+    user.is_some_and(|user| id.starts_with(&prefix(&user.into())))
 }
 
 /// Reads an inbox, oldest first.
 pub(super) fn read(
     state: &dyn StateReader,
-    user: &str,
+    user: &UserId,
 ) -> Result<Vec<Resource<DocumentRecord>>, ReadError> {
-    let owner = USERS.resource_key("", user);
-    Ok(INBOXES.owned_by(state, "", &owner, None, PAGE_MAX)?.items)
+    let owner = USERS.resource_key(EnvironmentId::NONE, user);
+    Ok(INBOXES
+        .owned_by(state, EnvironmentId::NONE, &owner, None, PAGE_MAX)?
+        .items)
 }
 
 /// Returns the IDs of the documents in an inbox, oldest first, without reading them.
-pub(super) fn ids(state: &dyn StateReader, user: &str) -> Result<Vec<String>, ReadError> {
+pub(super) fn ids(state: &dyn StateReader, user: &UserId) -> Result<Vec<String>, ReadError> {
     let prefix = prefix(user);
-    let names = INBOXES.names(state, "", Some(&prefix), 2 * NOTIFICATIONS_MAX)?;
+    let names = INBOXES.names(
+        state,
+        EnvironmentId::NONE,
+        Some(&prefix),
+        2 * NOTIFICATIONS_MAX,
+    )?;
     let ids = names.items.into_iter().map(|(_, id)| id);
     Ok(ids.take_while(|id| id.starts_with(&prefix)).collect())
 }

@@ -12,8 +12,8 @@ use tidegate_model::{
     notifier::{Event, EventType},
 };
 use tidegate_state::{
-    Collection as _, DocumentRecord, Documents, ResourceKind, StateReader, SubscriptionRecord,
-    SubscriptionStatus, key, level, query,
+    Collection as _, DocumentRecord, Documents, EnvironmentId, ResourceKind, StateReader,
+    SubscriptionId, SubscriptionRecord, SubscriptionStatus, key, level, query,
 };
 use tidegate_telemetry::clock::now_ms;
 use tokio::time::sleep;
@@ -94,7 +94,7 @@ async fn scan(store: &Store, scanned: &mut u32) -> Result<(), AdminError> {
     Ok(())
 }
 
-fn environments_with_receivers(state: &dyn StateReader) -> Result<Vec<String>, AdminError> {
+fn environments_with_receivers(state: &dyn StateReader) -> Result<Vec<EnvironmentId>, AdminError> {
     let (mut all, mut ids) = (Vec::new(), Vec::new());
     paging::for_each(
         |after| query::environments(state, after, query::PAGE_MAX),
@@ -109,8 +109,8 @@ fn environments_with_receivers(state: &dyn StateReader) -> Result<Vec<String>, A
 /// Prepares the notices of the subscriptions `ids` that are due and not announced yet.
 fn prepare(
     state: &dyn StateReader,
-    environment: &str,
-    ids: &[String],
+    environment: &EnvironmentId,
+    ids: &[SubscriptionId],
 ) -> Result<PreparedWrite, AdminError> {
     let (now_ms, mut write, mut events) = (now_ms(), PreparedWrite::default(), Vec::new());
     let mut reader = EventReader::new(state, environment, now_ms, ACTOR);
@@ -158,13 +158,13 @@ impl Notice {
 
 /// Returns the record of announced notices, which is deleted like its subscription.
 fn record(
-    environment: &str,
+    environment: &EnvironmentId,
     subscription: &SubscriptionRecord,
     notices: &[Notice],
 ) -> DocumentRecord {
     DocumentRecord {
-        id: subscription.id.clone(),
-        name: subscription.id.clone(),
+        id: subscription.id.to_string(),
+        name: subscription.id.to_string(),
         keys: Vec::new(),
         document: encode(&notices).into(),
         owners: vec![

@@ -27,7 +27,8 @@ use tidegate_sealing::{
     webhook::{Credential, SigningSecret},
 };
 use tidegate_state::{
-    Collection as _, DocumentRecord, ReadError, ResourceKind, StateReader, key, level,
+    Collection as _, DocumentRecord, EnvironmentId, ReadError, ResourceKind, StateReader, key,
+    level,
 };
 
 use super::rights::may_read;
@@ -100,12 +101,12 @@ impl PlainHooks for Notifiers {
         if let Some(name) = &notifier.api {
             let found = lookup::api(state, environment, name);
             let found = found.map_err(|error| unknown(error, "api".to_owned(), name))?;
-            document["api"] = found.value.id.into();
+            document["api"] = found.value.id.as_str().into();
         }
         Ok(())
     }
 
-    fn owners(&self, environment: &str, document: &Value) -> Vec<Bytes> {
+    fn owners(&self, environment: &EnvironmentId, document: &Value) -> Vec<Bytes> {
         let api = document["api"].as_str();
         Vec::from_iter(api.map(|id| key::resource(ResourceKind::Api, environment, id)))
     }
@@ -134,7 +135,7 @@ impl PlainHooks for Notifiers {
         &self,
         state: &dyn StateReader,
         _decision: &mut PreparedWrite,
-        environment: &str,
+        environment: &EnvironmentId,
         before: Option<&DocumentRecord>,
         record: &DocumentRecord,
     ) -> Result<(), AdminError> {
@@ -183,7 +184,7 @@ impl PlainHooks for Notifiers {
         &self,
         state: &dyn StateReader,
         _decision: &mut PreparedWrite,
-        environment: &str,
+        environment: &EnvironmentId,
         record: &DocumentRecord,
     ) -> Result<(), AdminError> {
         stored_alerts::reject_named_notifier(state, environment, record)
@@ -224,7 +225,7 @@ fn seal_values(key: &SealingKey, id: &str, canonical: &mut Value) -> Result<(), 
 /// Returns the active notifiers of an environment, each with its ID.
 pub(crate) fn read_all(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
 ) -> Result<Vec<(String, Notifier)>, AdminError> {
     // Concurrent writes can exceed the limit by a few.
     let stored = NOTIFIERS.list(state, environment, None, 2 * NOTIFIERS_MAX)?;
@@ -290,7 +291,7 @@ impl KindRules for Notifiers {
 
 fn put_notifier(
     check: &Check<'_>,
-    environment: &str,
+    environment: &EnvironmentId,
     before: Option<&Notifier>,
     notifier: &Notifier,
 ) -> Result<(), AdminError> {
@@ -302,7 +303,10 @@ fn put_notifier(
         Some(before) => require(before, Action::Delete).map(|()| Action::Create)?,
         None => Action::Create,
     };
-    let api = notifier.api.as_ref().map(|id| Target::api(environment, id));
+    let api = notifier
+        .api
+        .as_ref()
+        .map(|id| Target::api(environment, &id.into()));
     if api.is_some_and(|api| check.created.contains(&api)) {
         return Ok(());
     }

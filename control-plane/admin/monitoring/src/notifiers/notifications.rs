@@ -6,7 +6,9 @@ use tidegate_control_access::{USERS, encode};
 use tidegate_control_admin_core::{AdminError, PendingWrite, WriteRule};
 use tidegate_control_notify::outbox::{Batch, NOTIFIERS};
 use tidegate_model::notifier::{Event, EventType};
-use tidegate_state::{Collection as _, Op, StateReader, SubscriptionStatus, Txn};
+use tidegate_state::{
+    Collection as _, EnvironmentId, Op, StateReader, SubscriptionId, SubscriptionStatus, Txn,
+};
 
 use super::{
     read_all,
@@ -27,7 +29,7 @@ impl WriteRule for Notifications {
         add_notifications(
             write.state,
             write.txn,
-            write.call.identity.user(),
+            write.call.identity.user().as_deref(),
             &mut write.prepared.ops,
         )
     }
@@ -40,8 +42,7 @@ pub(crate) fn add_notifications(
     author: Option<&str>,
     ops: &mut Vec<Op>,
 ) -> Result<(), AdminError> {
-    let environments =
-        BTreeSet::from_iter(ops.iter().filter_map(environment_of).map(str::to_owned));
+    let environments = BTreeSet::from_iter(ops.iter().filter_map(environment_of).cloned());
     let mut dispatcher = Dispatcher::new(state);
     for environment in &environments {
         if !dispatcher.has_receivers(environment)? {
@@ -53,7 +54,8 @@ pub(crate) fn add_notifications(
         // A subscription that is accepted at once is one notification for a person, not two.
         let for_users = events.iter().filter(|event| {
             let id = event.subscription.as_ref().map(|named| &named.id);
-            event.event != EventType::SubscriptionNew || id.is_some_and(|id| undecided.contains(id))
+            event.event != EventType::SubscriptionNew
+                || id.is_some_and(|id| undecided.contains(id.as_str()))
         });
         dispatcher.add_for_users(for_users, author, ops)?;
         dispatcher.add_for_notifiers(environment, &events, ops)?;
@@ -61,7 +63,7 @@ pub(crate) fn add_notifications(
     Ok(())
 }
 
-fn pending_subscriptions(ops: &[Op]) -> BTreeSet<String> {
+fn pending_subscriptions(ops: &[Op]) -> BTreeSet<SubscriptionId> {
     let pending = ops.iter().filter_map(|op| match op {
         Op::PutSubscription(op) if op.record.status() == SubscriptionStatus::Pending => {
             Some(op.record.id.clone())
@@ -86,8 +88,11 @@ impl<'a> Dispatcher<'a> {
     }
 
     /// Returns whether there is a user or a notifier. Both need the feature level of notifications.
-    pub(super) fn has_receivers(&self, environment: &str) -> Result<bool, AdminError> {
-        Ok(!USERS.names(self.state, "", None, 1)?.items.is_empty()
+    pub(super) fn has_receivers(&self, environment: &EnvironmentId) -> Result<bool, AdminError> {
+        Ok(!USERS
+            .names(self.state, EnvironmentId::NONE, None, 1)?
+            .items
+            .is_empty()
             || !NOTIFIERS
                 .names(self.state, environment, None, 1)?
                 .items
@@ -120,7 +125,7 @@ impl<'a> Dispatcher<'a> {
     /// Adds one batch for each notifier that selects one of `events`.
     pub(crate) fn add_for_notifiers(
         &mut self,
-        environment: &str,
+        environment: &EnvironmentId,
         events: &[Event],
         ops: &mut Vec<Op>,
     ) -> Result<(), AdminError> {

@@ -13,8 +13,8 @@ use tidegate_control_distribution::rollouts::{ASSET_ROLLOUTS, ROLLOUTS, Rollout}
 use tidegate_control_notify::outbox::{NOTIFIERS, read_notifier};
 use tidegate_model::notifier::{Event, EventType, Named};
 use tidegate_state::{
-    ApiRecord, ApplicationRecord, Applications, Collection as _, DocumentRecord, Op, Page,
-    ReadError, Resource, StateReader, SubscriptionRecord, level,
+    ApiId, ApiRecord, ApplicationId, ApplicationRecord, Collection as _, DocumentRecord,
+    EnvironmentId, Op, Page, ReadError, Resource, StateReader, SubscriptionRecord, level,
     query::{self, PAGE_MAX},
 };
 
@@ -24,7 +24,7 @@ use super::events;
 const EVENTS_MAX: usize = 12_000;
 
 /// Returns the environment of an operation that may have an event.
-pub(super) fn environment_of(op: &Op) -> Option<&str> {
+pub(super) fn environment_of(op: &Op) -> Option<&EnvironmentId> {
     match op {
         Op::PutApi(op) => Some(&op.environment),
         Op::DeleteApi(op) => Some(&op.environment),
@@ -51,13 +51,13 @@ pub(super) fn environment_of(op: &Op) -> Option<&str> {
 /// Collects the events of one environment, while it follows what the operations change.
 pub(super) struct EventReader<'a> {
     state: &'a dyn StateReader,
-    environment: &'a str,
+    environment: &'a EnvironmentId,
     time_ms: u64,
     actor: &'a str,
     /// By ID.
-    apis: BTreeMap<String, Option<KnownApi>>,
+    apis: BTreeMap<ApiId, Option<KnownApi>>,
     /// The names of the applications that the write has stored so far, by ID.
-    applications: BTreeMap<String, String>,
+    applications: BTreeMap<ApplicationId, String>,
     /// The IDs of the subscriptions that the write has closed so far.
     closed: BTreeSet<String>,
     events: Vec<Event>,
@@ -72,7 +72,7 @@ struct KnownApi {
 impl<'a> EventReader<'a> {
     pub(super) fn new(
         state: &'a dyn StateReader,
-        environment: &'a str,
+        environment: &'a EnvironmentId,
         time_ms: u64,
         actor: &'a str,
     ) -> Self {
@@ -163,7 +163,7 @@ impl<'a> EventReader<'a> {
         };
         let event = Event {
             message: Some(review.message).filter(|message| !message.is_empty()),
-            ..self.api_event(event, &record.id)?
+            ..self.api_event(event, &ApiId::from(&record.id))?
         };
         self.events.push(event);
         Ok(())
@@ -175,7 +175,10 @@ impl<'a> EventReader<'a> {
             && let Some(event) = change.notification
         {
             let (event, message) = match subject.asset {
-                None => (self.api_event(event, &subject.id)?, change.message),
+                None => (
+                    self.api_event(event, &ApiId::from(&subject.id))?,
+                    change.message,
+                ),
                 Some(_) => {
                     let named = deployments::Named::read(self.state, self.environment, subject)?;
                     (
@@ -201,7 +204,7 @@ impl<'a> EventReader<'a> {
             && !read_notifier(&before.value)?.is_suspended
         {
             let event = match &notifier.api {
-                Some(api) => self.api_event(EventType::NotifierSuspended, api)?,
+                Some(api) => self.api_event(EventType::NotifierSuspended, &api.into())?,
                 None => Event::new(
                     EventType::NotifierSuspended,
                     self.environment,
@@ -225,7 +228,7 @@ impl<'a> EventReader<'a> {
     fn read_credentials(&mut self, record: &ApplicationRecord) -> Result<(), AdminError> {
         let (state, environment) = (self.state, self.environment);
         let Some(Resource { value: before, .. }) =
-            Applications.get(state, environment, &record.id)?
+            query::application(state, environment, &record.id)?
         else {
             return Ok(());
         };
@@ -302,7 +305,7 @@ impl<'a> EventReader<'a> {
         record: &SubscriptionRecord,
     ) -> Result<(), AdminError> {
         // One write may delete both the API and the application.
-        if event != EventType::SubscriptionClosed || self.closed.insert(record.id.clone()) {
+        if event != EventType::SubscriptionClosed || self.closed.insert(record.id.to_string()) {
             let event = self.subscription_event(event, record)?;
             self.events.push(event);
         }
@@ -323,7 +326,7 @@ impl<'a> EventReader<'a> {
             application: Some(self.application(&record.application_id)?),
             plan: Some(self.plan(record)?),
             subscription: Some(Named {
-                id: record.id.clone(),
+                id: record.id.to_string(),
                 name: String::new(),
             }),
             failure_cause: failure.map(|webhook| webhook.failure_cause.clone()),
@@ -331,22 +334,22 @@ impl<'a> EventReader<'a> {
         })
     }
 
-    fn api_event(&mut self, event: EventType, api_id: &str) -> Result<Event, AdminError> {
+    fn api_event(&mut self, event: EventType, api_id: &ApiId) -> Result<Event, AdminError> {
         let name = self
             .api(api_id)?
             .as_ref()
             .map(|api| api.record.name.clone());
         Ok(Event {
             api: Some(Named {
-                id: api_id.to_owned(),
+                id: api_id.to_string(),
                 name: name.unwrap_or_default(),
             }),
             ..Event::new(event, self.environment, self.time_ms, self.actor)
         })
     }
 
-    fn api(&mut self, id: &str) -> Result<&mut Option<KnownApi>, AdminError> {
-        Ok(match self.apis.entry(id.to_owned()) {
+    fn api(&mut self, id: &ApiId) -> Result<&mut Option<KnownApi>, AdminError> {
+        Ok(match self.apis.entry(id.clone()) {
             Entry::Occupied(known) => known.into_mut(),
             Entry::Vacant(vacant) => {
                 let stored = query::api(self.state, self.environment, id)?;
@@ -371,20 +374,19 @@ impl<'a> EventReader<'a> {
                 .map(str::to_owned);
         }
         Ok(Named {
-            id,
+            id: id.into(),
             name: name.unwrap_or_default(),
         })
     }
 
-    fn application(&self, id: &str) -> Result<Named, AdminError> {
+    fn application(&self, id: &ApplicationId) -> Result<Named, AdminError> {
         let name = match self.applications.get(id) {
             Some(name) => Some(name.clone()),
-            None => Applications
-                .get(self.state, self.environment, id)?
+            None => query::application(self.state, self.environment, id)?
                 .map(|stored| stored.value.name),
         };
         Ok(Named {
-            id: id.to_owned(),
+            id: id.to_string(),
             name: name.unwrap_or_default(),
         })
     }

@@ -5,7 +5,7 @@ use tidegate_model::{
     access::{Action, Permission},
     notifier::Notifier,
 };
-use tidegate_state::ReadError;
+use tidegate_state::{EnvironmentId, ReadError};
 
 pub(crate) const PERMISSION: Permission = Permission::Notification;
 
@@ -21,14 +21,14 @@ const REVEALED: [Permission; 5] = [
 /// Requires `action` on a notifier: the permission in the environment, or else in the notifier's API.
 pub(crate) fn require(
     principal: &Principal<'_>,
-    environment: &str,
+    environment: &EnvironmentId,
     notifier: &Notifier,
     action: Action,
 ) -> Result<(), AccessError> {
     let rights = principal.rights(&Target::in_environment(environment))?;
     match &notifier.api {
         Some(api) if !rights.allows(PERMISSION, action) => {
-            principal.require(&Target::api(environment, api), PERMISSION, action)
+            principal.require(&Target::api(environment, &api.into()), PERMISSION, action)
         }
         _ => rights.require(PERMISSION, action),
     }
@@ -37,11 +37,11 @@ pub(crate) fn require(
 /// Requires that the caller, who chooses its destination, may read everything that a notifier can receive.
 pub(crate) fn require_revealed(
     principal: &Principal<'_>,
-    environment: &str,
+    environment: &EnvironmentId,
     notifier: &Notifier,
 ) -> Result<(), AccessError> {
     let target = match &notifier.api {
-        Some(api) => Target::api(environment, api),
+        Some(api) => Target::api(environment, &api.into()),
         None => {
             // Alerts on edges.
             principal.require(
@@ -60,7 +60,7 @@ pub(crate) fn require_revealed(
 
 pub(crate) fn may_read(
     principal: &Principal<'_>,
-    environment: &str,
+    environment: &EnvironmentId,
     notifier: &Notifier,
 ) -> Result<bool, ReadError> {
     match require(principal, environment, notifier, Action::Read) {

@@ -15,7 +15,7 @@ use tidegate_proto::admin::v1::{
     DeleteNotifierRequest, DeleteNotifierResponse, GetNotifierRequest, ListNotifiersRequest,
     ListNotifiersResponse, Notifier, notifier_service_server,
 };
-use tidegate_state::{DocumentRecord, Resource, StateReader};
+use tidegate_state::{DocumentRecord, EnvironmentId, Resource, StateReader};
 use tonic::{Request, Response, Status};
 
 use super::Notifiers;
@@ -104,7 +104,7 @@ fn find_readable(
 fn render(
     state: &dyn StateReader,
     principal: &Principal<'_>,
-    environment: &str,
+    environment: &EnvironmentId,
     record: &DocumentRecord,
 ) -> Result<Option<Notifier>, AdminError> {
     let viewer = Viewer {

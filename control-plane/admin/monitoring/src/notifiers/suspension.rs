@@ -10,14 +10,16 @@ use tidegate_control_admin_core::{
 use tidegate_control_notify::outbox::{NOTIFIERS, read_notifier};
 use tidegate_model::notifier::Notifier;
 use tidegate_proto::admin::v1::UserNotifier;
-use tidegate_state::{Collection as _, DocumentRecord, Op, Resource, StateReader, level, query};
+use tidegate_state::{
+    Collection as _, DocumentRecord, EnvironmentId, Op, Resource, StateReader, UserId, level, query,
+};
 
 use super::rights;
 
 /// An active notifier, with the user or token that has stored it last.
 pub(crate) struct Authored {
-    pub environment: String,
-    pub author: String,
+    pub environment: EnvironmentId,
+    pub author: UserId,
     pub stored: Resource<DocumentRecord>,
     notifier: Notifier,
 }
@@ -69,20 +71,20 @@ impl WriteRule for NotifierSuspension {
 pub fn suspend_authored(
     state: &dyn StateReader,
     write: &mut PreparedWrite,
-    user: &str,
+    user: &UserId,
 ) -> Result<Vec<UserNotifier>, AdminError> {
     let suspend = |notifier: Authored| {
         notifier.suspend(write)?;
         let DocumentRecord { id, name, .. } = notifier.stored.value;
         Ok(UserNotifier {
-            environment: notifier.environment,
+            environment: notifier.environment.into(),
             id,
             name,
         })
     };
     authored(state)?
         .into_iter()
-        .filter(|one| one.author == user)
+        .filter(|one| one.author == *user)
         .map(suspend)
         .collect()
 }
@@ -96,7 +98,10 @@ pub(crate) fn authored(state: &dyn StateReader) -> Result<Vec<Authored>, AdminEr
     Ok(all)
 }
 
-fn authored_in(state: &dyn StateReader, environment: &str) -> Result<Vec<Authored>, AdminError> {
+fn authored_in(
+    state: &dyn StateReader,
+    environment: &EnvironmentId,
+) -> Result<Vec<Authored>, AdminError> {
     let mut active = Vec::new();
     for stored in NOTIFIERS
         .list(state, environment, None, query::PAGE_MAX)?
@@ -112,7 +117,7 @@ fn authored_in(state: &dyn StateReader, environment: &str) -> Result<Vec<Authore
         if !notifier.is_suspended && !is_of_token {
             active.push(Authored {
                 environment: environment.to_owned(),
-                author,
+                author: author.into(),
                 stored,
                 notifier,
             });
@@ -155,9 +160,9 @@ fn may_reduce_rights(state: &dyn StateReader, op: &Op) -> Result<bool, AdminErro
             [USERS.kind, GROUPS.kind, MEMBERSHIPS.kind].contains(&op.kind.as_str())
         }
         Op::PutDocument(op) if op.kind == USERS.kind => decode::<User>(&op.record)?.disabled,
-        Op::PutDocument(op) if op.kind == MEMBERSHIPS.kind => {
-            MEMBERSHIPS.get(state, "", &op.record.id)?.is_some()
-        }
+        Op::PutDocument(op) if op.kind == MEMBERSHIPS.kind => MEMBERSHIPS
+            .get(state, EnvironmentId::NONE, &op.record.id)?
+            .is_some(),
         Op::PutDocument(op) => op.kind == ROLES.kind,
         _ => false,
     })
@@ -166,8 +171,8 @@ fn may_reduce_rights(state: &dyn StateReader, op: &Op) -> Result<bool, AdminErro
 /// Returns name and author of the active notifiers whose authors have no access, as those who left before an upgrade.
 pub fn orphaned(
     state: &dyn StateReader,
-    environment: &str,
-) -> Result<Vec<(String, String)>, AdminError> {
+    environment: &EnvironmentId,
+) -> Result<Vec<(String, UserId)>, AdminError> {
     let (mut tokens, mut orphaned) = (Vec::new(), Vec::new());
     paging::for_each(
         |after| query::tokens(state, after, query::PAGE_MAX),

@@ -4,7 +4,7 @@ use tidegate_control_access::{Principal, Target};
 use tidegate_control_admin_core::{AdminError, DraftSummary, Lifecycle, PlanSummary, lookup};
 use tidegate_control_admin_subscriptions::subscriptions::is_offered;
 use tidegate_model::access::{Action, Permission};
-use tidegate_state::{ApiRecord, query};
+use tidegate_state::{ApiId, ApiRecord, query};
 
 use crate::pages::Visitor;
 
@@ -68,7 +68,7 @@ pub(crate) fn shows_page(visitor: Visitor<'_>, page: &str) -> Result<bool, Admin
 fn is_subscriber(
     visitor: Visitor<'_>,
     principal: &Principal<'_>,
-    api: &str,
+    api: &ApiId,
 ) -> Result<bool, AdminError> {
     let (state, environment) = (visitor.state, visitor.environment);
     for application in principal.own_applications(environment)? {

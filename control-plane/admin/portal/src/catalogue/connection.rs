@@ -8,7 +8,7 @@ use tidegate_model::{
     portal::{Gateway, HttpAddress},
 };
 use tidegate_proto::portal::v1::{Connection, Snippet};
-use tidegate_state::StateReader;
+use tidegate_state::{EnvironmentId, PlanId, StateReader};
 
 use super::{curl, kafka_client};
 
@@ -27,7 +27,7 @@ pub(crate) struct Served<'a> {
 impl<'a> Served<'a> {
     pub(crate) fn read(
         state: &dyn StateReader,
-        environment: &str,
+        environment: &EnvironmentId,
         (id, draft): (&str, &Value),
         gateways: &'a [Gateway],
     ) -> Result<Self, AdminError> {
@@ -35,7 +35,10 @@ impl<'a> Served<'a> {
             let invalid = |_violations| AdminError::Internal(format!("API {id} is invalid"));
             Api::from_canonical(document).map_err(invalid)
         };
-        let (mut api, live) = (read(draft)?, lookup::live_object(state, environment, id)?);
+        let (mut api, live) = (
+            read(draft)?,
+            lookup::live_object(state, environment, &id.into())?,
+        );
         if let Some(live) = &live {
             let draft = std::mem::replace(&mut api, read(&live.definition)?);
             api.plans.extend(draft.plans);
@@ -73,7 +76,7 @@ impl<'a> Served<'a> {
     }
 
     /// Returns how a client connects with a plan; nothing for a push plan.
-    pub(crate) fn connection(&self, plan_id: &str) -> Connection {
+    pub(crate) fn connection(&self, plan_id: &PlanId) -> Connection {
         let mut plans = self.api.plans.iter();
         let plan = plans.find(|plan| plan.id.as_str() == plan_id);
         let plan = plan.filter(|plan| plan.mode == PlanMode::Standard);

@@ -20,7 +20,7 @@ pub(super) fn api(
         let terms = pages::terms_of(state, environment, id, plan)?;
         let connection = served.connection(&plan.id);
         Ok(Plan {
-            id: plan.id.clone(),
+            id: plan.id.to_string(),
             name: plan.name.clone(),
             description: plan.description.clone(),
             security: connection.security,

@@ -13,7 +13,7 @@ use tidegate_control_admin_core::{
 };
 use tidegate_proto::portal::v1::Api;
 use tidegate_state::{
-    ApiRecord, ResourceKind, StateReader,
+    ApiId, ApiRecord, EnvironmentId, ResourceKind, StateReader,
     query::{self, EventCursor},
 };
 
@@ -41,21 +41,21 @@ pub(super) struct Listing {
 #[derive(Clone, Debug, Default)]
 pub(super) struct Published {
     revision: u64,
-    pub apis: BTreeMap<String, Arc<Listing>>,
+    pub apis: BTreeMap<ApiId, Arc<Listing>>,
     /// The titles of all pages of each, also of hidden ones, in lower case.
-    pub titles: BTreeMap<String, Arc<str>>,
+    pub titles: BTreeMap<ApiId, Arc<str>>,
 }
 
 /// It has an entry for each existing environment that was visited.
 #[derive(Debug, Default)]
-pub(super) struct Listings(Mutex<BTreeMap<String, Arc<Published>>>);
+pub(super) struct Listings(Mutex<BTreeMap<EnvironmentId, Arc<Published>>>);
 
 impl Listings {
     /// Returns the APIs as they are at `revision`, which is that of `state`, or later.
     pub(super) fn current(
         &self,
         state: &dyn StateReader,
-        environment: &str,
+        environment: &EnvironmentId,
         revision: u64,
     ) -> Result<Arc<Published>, AdminError> {
         let mut cache = self.0.lock().unwrap_or_else(PoisonError::into_inner);
@@ -68,14 +68,14 @@ impl Listings {
                 Arc::new(current)
             }
         };
-        cache.insert(environment.to_owned(), Arc::clone(&current));
+        cache.insert(environment.clone(), Arc::clone(&current));
         Ok(current)
     }
 }
 
 fn update(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     known: Option<Published>,
 ) -> Result<Published, AdminError> {
     let pruned_to = query::events_pruned_to(state)?;
@@ -96,11 +96,11 @@ fn update(
         };
         after = *last;
         for (_, event) in events {
-            if event.environment != environment {
+            if event.environment != *environment {
                 continue;
             }
             if event.kind == ResourceKind::Api {
-                changed.insert(event.id);
+                changed.insert(ApiId::from(event.id));
             } else if event.kind == ResourceKind::Document {
                 documents.insert(event.id);
             }
@@ -109,7 +109,7 @@ fn update(
     if !documents.is_empty() {
         published
             .titles
-            .retain(|api, _| !documents.contains(&tree_event_id(api)));
+            .retain(|api, _| !documents.contains(&tree_event_id(&api.clone())));
     }
     for id in changed {
         published.apis.remove(&id);
@@ -148,7 +148,7 @@ impl Published {
     fn with_titles(
         mut self,
         state: &dyn StateReader,
-        environment: &str,
+        environment: &EnvironmentId,
     ) -> Result<Self, AdminError> {
         let editor = Visitor {
             state,
@@ -157,7 +157,8 @@ impl Published {
         };
         for id in self.apis.keys() {
             if !self.titles.contains_key(id) {
-                self.titles.insert(id.clone(), titles(editor, id)?.into());
+                self.titles
+                    .insert(id.clone(), titles(editor, &id.clone())?.into());
             }
         }
         Ok(self)
@@ -165,7 +166,7 @@ impl Published {
 }
 
 /// Returns the titles of the pages that the visitor may see, in lower case.
-pub(super) fn titles(visitor: Visitor<'_>, api: &str) -> Result<String, AdminError> {
+pub(super) fn titles(visitor: Visitor<'_>, api: &ApiId) -> Result<String, AdminError> {
     let pages = visitor.pages(api, "")?.into_iter();
     Ok(pages.map(|page| page.title.to_lowercase() + "\n").collect())
 }
@@ -178,7 +179,7 @@ pub(super) fn summary(record: &ApiRecord, draft: &DraftSummary, document: &Value
         .flatten();
 
     Api {
-        id: record.id.clone(),
+        id: record.id.to_string(),
         name: record.name.clone(),
         version: match &document["apiVersion"] {
             Value::Number(number) => number.to_string(),

@@ -7,6 +7,7 @@ use tidegate_control_admin_apis::categories::keys_of;
 use tidegate_control_admin_core::{AdminError, bounded, paging};
 use tidegate_model::{access::Permission, media};
 use tidegate_proto::portal::v1::{Api, Category, SearchApisRequest, SearchApisResponse};
+use tidegate_state::ApiId;
 
 use super::listings::{self, Listing, Published};
 use crate::{categories, pages::Visitor};
@@ -89,7 +90,7 @@ fn has_words(
     listing: &Listing,
     words: &BTreeSet<&str>,
 ) -> Result<bool, AdminError> {
-    let id = &listing.summary.id;
+    let id = &ApiId::from(&listing.summary.id);
     let matches = |titles: &str| {
         let mut words = words.iter();
         words.all(|word| listing.words.contains(word) || titles.contains(word))

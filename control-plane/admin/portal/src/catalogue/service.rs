@@ -16,7 +16,7 @@ use tidegate_proto::portal::v1::{
     ListCategoriesResponse, ListPagesRequest, ListPagesResponse, Page, Portal, SearchApisRequest,
     SearchApisResponse, catalogue_service_server,
 };
-use tidegate_state::StateReader;
+use tidegate_state::{ApiId, StateReader};
 use tonic::{Request, Response, Status};
 
 use super::{Admission, audience::Shown, details, listings::Listings, search};
@@ -57,9 +57,9 @@ impl<'a> Visit<'a> {
     }
 
     /// Returns the ID of the API whose pages are requested; empty for those of the portal.
-    fn owner_of_pages(&self, api: &str) -> Result<String, AdminError> {
+    fn owner_of_pages(&self, api: &str) -> Result<ApiId, AdminError> {
         match (self.admitted()?, api) {
-            (_, "") => Ok(String::new()),
+            (_, "") => Ok(ApiId::default()),
             (visitor, api) => Ok(Shown::find(visitor, api)?.record.id),
         }
     }

@@ -14,7 +14,7 @@ use tidegate_proto::{
     analytics::v1::Filter,
     portal::v1::Connection,
 };
-use tidegate_state::{Applications, Collection as _, SubscriptionRecord, query};
+use tidegate_state::{ApplicationId, PlanId, SubscriptionRecord, query};
 
 use crate::{
     catalogue::{Served, Shown},
@@ -29,7 +29,7 @@ const FILTER_APPLICATIONS_MAX: usize = 100;
 /// A user and the IDs of their applications.
 pub(super) struct Own<'a> {
     pub visitor: Visitor<'a>,
-    pub applications: BTreeSet<String>,
+    pub applications: BTreeSet<ApplicationId>,
 }
 
 impl Own<'_> {
@@ -39,7 +39,8 @@ impl Own<'_> {
         revision: u64,
     ) -> Result<ListApplicationsResponse, AdminError> {
         let (state, environment) = (self.visitor.state, self.visitor.environment);
-        let (visible, after) = (Visible::Only(self.applications), page.after_id()?);
+        let visible = Visible::Only(self.applications.into_iter().map(String::from).collect());
+        let after = page.after_id()?;
         let none = || {
             Ok(query::Page {
                 items: Vec::new(),
@@ -47,7 +48,7 @@ impl Own<'_> {
             })
         };
         let found = visibility::page(&visible, after.as_deref(), page.size, none, |id| {
-            Applications.get(state, environment, id)
+            query::application(state, environment, &id.into())
         })?;
         Ok(ListApplicationsResponse {
             revision,
@@ -63,7 +64,7 @@ impl Own<'_> {
         if !self.applications.contains(&id) {
             return Err(AdminError::not_found("application", name));
         }
-        *name = id;
+        *name = id.into();
         Ok(())
     }
 
@@ -104,7 +105,8 @@ impl Own<'_> {
         let no_plan = || AdminError::not_found("plan", &request.plan);
         let shown = if request.api.is_empty() {
             lookup::check("plan", &request.plan)?;
-            let api = query::api_of_plan(state, environment, &request.plan)?.ok_or_else(no_plan)?;
+            let api = query::api_of_plan(state, environment, &PlanId::from(&request.plan))?
+                .ok_or_else(no_plan)?;
             lookup::existing(Shown::find(self.visitor, &api.value.id))?.ok_or_else(no_plan)?
         } else {
             // First, as in the method's rule, so that a hidden API and a missing one fail alike.
@@ -119,8 +121,8 @@ impl Own<'_> {
         if let Some(terms) = terms.filter(|_| request.accepted_terms.is_none()) {
             return Err(subscriptions::terms_not_accepted(&terms));
         }
-        request.plan.clone_from(&plan.id);
-        request.api.clone_from(&shown.record.id);
+        request.plan = plan.id.to_string();
+        request.api = shown.record.id.to_string();
         Ok(())
     }
 

@@ -7,7 +7,8 @@ use tidegate_control_access::{Target, decode, encode};
 use tidegate_control_admin_core::{AdminError, paging};
 use tidegate_model::Kind;
 use tidegate_state::{
-    Collection as _, DocumentRecord, Documents, Resource, StateReader, level, query::PAGE_MAX,
+    ApiId, Collection as _, DocumentRecord, Documents, EnvironmentId, Resource, StateReader, level,
+    query::PAGE_MAX,
 };
 
 pub(crate) const MEDIA: Documents<'static> = documents(Kind::Media.name());
@@ -42,9 +43,9 @@ pub struct Media {
 
 impl Media {
     /// Returns where the permission `DOCUMENTATION` covers it.
-    pub(crate) fn target(&self, environment: &str) -> Target {
+    pub(crate) fn target(&self, environment: &EnvironmentId) -> Target {
         match &self.api {
-            Some(api) => Target::api(environment, api),
+            Some(api) => Target::api(environment, &api.into()),
             None => Target::in_environment(environment),
         }
     }
@@ -57,7 +58,7 @@ impl Media {
         id(&self.hash, &self.scope())
     }
 
-    pub fn record(&self, environment: &str) -> DocumentRecord {
+    pub fn record(&self, environment: &EnvironmentId) -> DocumentRecord {
         let owner = self.api.as_ref().map(|_| self.target(environment));
         DocumentRecord {
             id: self.id(),
@@ -94,7 +95,7 @@ pub fn hash_of(content: &[u8]) -> String {
 /// Returns the file that a resource in `scope` uses for a valid `hash`: its own, or else the environment's.
 pub(super) fn used_in(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     scope: &str,
     hash: &str,
 ) -> Result<Option<Resource<DocumentRecord>>, AdminError> {
@@ -107,7 +108,7 @@ pub(super) fn used_in(
 /// Returns the file of `api` with this hash, or else that of the environment.
 pub fn find(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     api: Option<&str>,
     hash: &str,
 ) -> Result<Option<Media>, AdminError> {
@@ -121,7 +122,7 @@ pub fn find(
 /// Returns every copy of the file with a valid `hash`, whatever it belongs to.
 pub(crate) fn copies(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     hash: &str,
 ) -> Result<Vec<Media>, AdminError> {
     let (prefix, mut ids) = (format!("{hash}/"), Vec::new());
@@ -137,7 +138,7 @@ pub(crate) fn copies(
 
 pub fn content(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     media: &Media,
 ) -> Result<Bytes, AdminError> {
     match CONTENTS.get(state, environment, &media.id())? {
@@ -152,7 +153,7 @@ pub fn content(
 /// Returns every file of an environment and its APIs, with the time of its upload.
 pub(crate) fn all(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
 ) -> Result<Vec<(Media, u64)>, AdminError> {
     let mut found = Vec::new();
     paging::for_each(
@@ -165,8 +166,8 @@ pub(crate) fn all(
 /// Returns the files of the API with this ID.
 pub fn of_api(
     state: &dyn StateReader,
-    environment: &str,
-    api: &str,
+    environment: &EnvironmentId,
+    api: &ApiId,
 ) -> Result<Vec<Media>, AdminError> {
     let (owner, mut found) = (Target::api(environment, api).resource_key(), Vec::new());
     paging::for_each(

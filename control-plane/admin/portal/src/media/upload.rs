@@ -9,7 +9,7 @@ use tidegate_model::{
     access::media_bytes_max,
     media::{MEDIA_BYTES_MAX, content_type, file_name},
 };
-use tidegate_state::{Collection as _, DocumentRecord, Op, StateReader};
+use tidegate_state::{Collection as _, DocumentRecord, EnvironmentId, Op, StateReader};
 
 use super::stored::{self, CONTENTS, MEDIA, Media, UPLOAD_LOCK, hash_of};
 
@@ -21,7 +21,7 @@ const LOCK_ID: &str = "uploads";
 pub fn put(
     state: &dyn StateReader,
     write: &mut PreparedWrite,
-    environment: &str,
+    environment: &EnvironmentId,
     api: Option<&str>,
     name: &str,
     content: Bytes,
@@ -72,8 +72,11 @@ pub fn put(
 }
 
 /// Returns the limit on the total size of an environment's files.
-pub(crate) fn bytes_max(state: &dyn StateReader, environment: &str) -> Result<u64, AdminError> {
-    let settings = ENVIRONMENTS.get(state, "", environment)?;
+pub(crate) fn bytes_max(
+    state: &dyn StateReader,
+    environment: &EnvironmentId,
+) -> Result<u64, AdminError> {
+    let settings = ENVIRONMENTS.get(state, EnvironmentId::NONE, environment)?;
     let settings: Option<Value> = settings.map(|found| decode(&found.value)).transpose()?;
     Ok(media_bytes_max(&settings.unwrap_or_default()))
 }
@@ -82,7 +85,7 @@ pub(crate) fn bytes_max(state: &dyn StateReader, environment: &str) -> Result<u6
 fn with_pending(
     state: &dyn StateReader,
     write: &PreparedWrite,
-    environment: &str,
+    environment: &EnvironmentId,
 ) -> Result<Vec<Media>, AdminError> {
     let stored = stored::all(state, environment)?.into_iter();
     let mut files: Vec<_> = stored.map(|(media, _)| media).collect();
@@ -99,7 +102,7 @@ fn with_pending(
 
 fn check_room(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     others: &[Media],
     size: u64,
 ) -> Result<(), AdminError> {

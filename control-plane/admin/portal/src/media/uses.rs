@@ -8,7 +8,9 @@ use tidegate_model::{
     Kind, Violation,
     media::{is_raster_image, parse_hash},
 };
-use tidegate_state::{Collection as _, DocumentRecord, StateReader, query::PAGE_MAX};
+use tidegate_state::{
+    Collection as _, DocumentRecord, EnvironmentId, StateReader, query::PAGE_MAX,
+};
 
 use super::stored::{self, ENVIRONMENT_SCOPE, MEDIA, Media, find};
 
@@ -36,7 +38,7 @@ pub(crate) fn use_keys(
 /// Returns the file that `field` of a resource of `api`, or of the environment, names.
 pub(crate) fn require(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     api: Option<&str>,
     field: &str,
     hash: &str,
@@ -52,7 +54,7 @@ pub(crate) fn require(
 /// Like [`require`], for an image of the environment that browsers show.
 pub(crate) fn require_image(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     field: &str,
     hash: &str,
 ) -> Result<Media, AdminError> {
@@ -71,7 +73,7 @@ pub(crate) fn require_image(
 pub(crate) fn conflict_with_deletion(
     state: &dyn StateReader,
     write: &mut PreparedWrite,
-    environment: &str,
+    environment: &EnvironmentId,
     before: Option<&DocumentRecord>,
     record: &DocumentRecord,
 ) -> Result<(), AdminError> {
@@ -100,7 +102,7 @@ fn parse_key(key: &str) -> Option<(&str, &str)> {
 /// Returns the kind and the ID of each resource that uses a file.
 pub(crate) fn users(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     media: &Media,
 ) -> Result<Vec<(Kind, String)>, AdminError> {
     let (hash, own) = (&media.hash, media.scope());
@@ -126,7 +128,7 @@ pub(crate) fn users(
 /// Fails if a resource uses the file.
 pub(crate) fn require_unused(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     media: &Media,
 ) -> Result<(), AdminError> {
     let users = users(state, environment, media)?;

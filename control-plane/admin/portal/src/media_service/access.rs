@@ -8,7 +8,7 @@ use tidegate_control_admin_core::{
     authorization::{Check, DocumentChange, KindRules, Watcher},
 };
 use tidegate_model::{Kind, access::Permission};
-use tidegate_state::{ReadError, StateReader};
+use tidegate_state::{EnvironmentId, ReadError, StateReader};
 
 use crate::{catalogue, media, media::Media, pages, pages::Visitor};
 
@@ -16,7 +16,7 @@ use crate::{catalogue, media, media::Media, pages, pages::Visitor};
 pub(super) struct Lister<'a> {
     state: &'a dyn StateReader,
     principal: &'a Principal<'a>,
-    environment: &'a str,
+    environment: &'a EnvironmentId,
     /// Whether the caller is an editor, by the API of a file.
     edits: BTreeMap<Option<String>, bool>,
 }
@@ -25,7 +25,7 @@ impl<'a> Lister<'a> {
     pub(super) fn new(
         state: &'a dyn StateReader,
         principal: &'a Principal<'a>,
-        environment: &'a str,
+        environment: &'a EnvironmentId,
     ) -> Self {
         Self {
             state,
@@ -60,7 +60,11 @@ impl<'a> Lister<'a> {
 }
 
 /// Returns whether the caller may see the events of the file with this [ID](super::stored::id), which has its hash.
-fn may_watch(principal: &Principal<'_>, environment: &str, id: &str) -> Result<bool, ReadError> {
+fn may_watch(
+    principal: &Principal<'_>,
+    environment: &EnvironmentId,
+    id: &str,
+) -> Result<bool, ReadError> {
     let target = match id.contains('.') {
         true => Target::AllApis(environment.to_owned()),
         false => Target::in_environment(environment),

@@ -17,7 +17,7 @@ use tidegate_proto::admin::v1::{
     DownloadMediaResponse, ListMediaRequest, ListMediaResponse, UploadMediaRequest,
     media_service_server,
 };
-use tidegate_state::{Collection as _, StateReader};
+use tidegate_state::{Collection as _, EnvironmentId, StateReader};
 use tonic::{Request, Response, Status};
 
 use super::{
@@ -160,7 +160,7 @@ fn valid_hash(text: &str) -> Result<String, AdminError> {
 fn authorize(
     state: &dyn StateReader,
     principal: &Principal<'_>,
-    environment: &str,
+    environment: &EnvironmentId,
     api: &str,
     action: Action,
 ) -> Result<Option<String>, AdminError> {
@@ -170,7 +170,7 @@ fn authorize(
     }
     let id = lookup::api(state, environment, api)?.value.id;
     require_api(principal, environment, &id, api)?.require(PERMISSION, action)?;
-    Ok(Some(id))
+    Ok(Some(id.into()))
 }
 
 fn list(
@@ -231,7 +231,7 @@ fn list(
 
 fn render(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     media: Media,
     created_ms: u64,
 ) -> Result<proto::Media, AdminError> {

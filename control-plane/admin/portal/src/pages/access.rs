@@ -7,7 +7,7 @@ use tidegate_model::{
     access::{Action, Permission},
     page::{Page, Visibility},
 };
-use tidegate_state::{ReadError, Resource, StateReader};
+use tidegate_state::{ApiId, EnvironmentId, ReadError, Resource, StateReader};
 
 use super::stored::{self, Outline};
 
@@ -17,24 +17,24 @@ pub const PERMISSION: Permission = Permission::Documentation;
 #[derive(Clone, Copy)]
 pub(crate) struct Visitor<'a> {
     pub state: &'a dyn StateReader,
-    pub environment: &'a str,
+    pub environment: &'a EnvironmentId,
     /// `None` if anonymous.
     pub principal: Option<&'a Principal<'a>>,
 }
 
 /// Returns where the permission for the pages of an API is granted; `api_id` is empty for those of the portal.
-pub fn target(environment: &str, api_id: &str) -> Target {
-    match api_id {
-        "" => Target::in_environment(environment),
-        id => Target::api(environment, id),
+pub fn target(environment: &EnvironmentId, api_id: &ApiId) -> Target {
+    match api_id.is_empty() {
+        true => Target::in_environment(environment),
+        false => Target::api(environment, api_id),
     }
 }
 
 /// Returns whether the caller has the permission to read the pages of an API.
 pub fn may_read(
     principal: &Principal<'_>,
-    environment: &str,
-    api_id: &str,
+    environment: &EnvironmentId,
+    api_id: &ApiId,
 ) -> Result<bool, ReadError> {
     principal.may(&target(environment, api_id), PERMISSION, Action::Read)
 }
@@ -52,16 +52,17 @@ pub(crate) fn may_edit(principal: &Principal<'_>, target: &Target) -> Result<boo
 pub fn may_read_page(
     state: &dyn StateReader,
     principal: &Principal<'_>,
-    environment: &str,
+    environment: &EnvironmentId,
     page: &str,
 ) -> Result<Option<bool>, ReadError> {
     let ancestry = stored::ancestry(state, environment, page)?;
     let Some(Page { api, .. }) = ancestry.first() else {
         return Ok(None);
     };
-    let reader = Reader::member(principal, environment, api)?;
+    let reader = Reader::member(principal, environment, &api.clone())?;
     Ok(Some(
-        may_read(principal, environment, api)? && ancestry.iter().all(|page| reader.admits(page)),
+        may_read(principal, environment, &api.clone())?
+            && ancestry.iter().all(|page| reader.admits(page)),
     ))
 }
 
@@ -78,8 +79,8 @@ impl<'a> Reader<'a> {
     /// Returns a caller in the portal.
     pub(super) fn visitor(
         principal: Option<&'a Principal<'a>>,
-        environment: &str,
-        api_id: &str,
+        environment: &EnvironmentId,
+        api_id: &ApiId,
     ) -> Result<Self, ReadError> {
         let (mut roles, mut is_editor) = (BTreeSet::new(), false);
         if let Some(principal) = principal {
@@ -105,8 +106,8 @@ impl<'a> Reader<'a> {
     /// Those of the environment do not, because every consumer is one.
     pub(super) fn member(
         principal: &'a Principal<'a>,
-        environment: &str,
-        api_id: &str,
+        environment: &EnvironmentId,
+        api_id: &ApiId,
     ) -> Result<Self, ReadError> {
         Ok(Self {
             sees_unpublished: !api_id.is_empty(),

@@ -7,7 +7,9 @@ use tidegate_control_admin_core::{
 };
 use tidegate_control_score::PAGES;
 use tidegate_model::page::{Page, PageType};
-use tidegate_state::{Collection as _, DocumentRecord, ResourceKind, StateReader, key};
+use tidegate_state::{
+    ApiId, Collection as _, DocumentRecord, EnvironmentId, ResourceKind, StateReader, key,
+};
 
 use super::{
     Pages, edit,
@@ -18,7 +20,7 @@ use super::{
 pub(super) fn on_put(
     state: &dyn StateReader,
     write: &mut PreparedWrite,
-    environment: &str,
+    environment: &EnvironmentId,
     before: Option<&DocumentRecord>,
     record: &DocumentRecord,
 ) -> Result<(), AdminError> {
@@ -84,7 +86,7 @@ pub(super) fn on_put(
 pub(super) fn on_delete(
     state: &dyn StateReader,
     write: &mut PreparedWrite,
-    environment: &str,
+    environment: &EnvironmentId,
     record: &DocumentRecord,
 ) -> Result<(), AdminError> {
     let page: Page = decode(record)?;
@@ -95,7 +97,7 @@ pub(super) fn on_delete(
 
 fn require_empty(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     page: &Page,
 ) -> Result<(), AdminError> {
     if stored::ids(
@@ -112,7 +114,7 @@ fn require_empty(
 }
 
 /// Returns the ID of the event that accompanies every write of the pages of an API.
-pub(crate) fn tree_event_id(api_id: &str) -> String {
+pub(crate) fn tree_event_id(api_id: &ApiId) -> String {
     format!("{}/{}", TREES.kind, digest(api_id))
 }
 
@@ -120,8 +122,8 @@ pub(crate) fn tree_event_id(api_id: &str) -> String {
 fn rewrite_tree(
     state: &dyn StateReader,
     write: &mut PreparedWrite,
-    environment: &str,
-    api_id: &str,
+    environment: &EnvironmentId,
+    api_id: &ApiId,
 ) -> Result<(), AdminError> {
     let id = digest(api_id);
     let revision = TREES

@@ -20,7 +20,7 @@ use tidegate_model::{
     check_name,
     page::{PAGE, free_name},
 };
-use tidegate_state::{Collection as _, DocumentRecord, Resource, StateReader};
+use tidegate_state::{Collection as _, DocumentRecord, EnvironmentId, Resource, StateReader};
 
 use super::{
     PERMISSION, Pages, may_read_page,
@@ -43,7 +43,7 @@ pub(super) struct Change {
 pub(super) fn create(
     state: &dyn StateReader,
     principal: &Principal<'_>,
-    environment: &str,
+    environment: &EnvironmentId,
     id: &str,
     mut page: Value,
 ) -> Result<PreparedWrite, AdminError> {
@@ -71,7 +71,7 @@ pub(super) fn create(
 pub(super) fn update(
     state: &dyn StateReader,
     principal: &Principal<'_>,
-    environment: &str,
+    environment: &EnvironmentId,
     change: &Change,
 ) -> Result<PreparedWrite, AdminError> {
     let stored = resource::find(state, environment, KIND, &change.page)?;
@@ -82,7 +82,11 @@ pub(super) fn update(
     KIND.check_etag(&stored.value, &change.if_match)?;
     let before: Value = decode(&stored.value)?;
     let api_id = text(&before, "api").unwrap_or_default();
-    principal.require(&target(environment, api_id), PERMISSION, Action::Update)?;
+    principal.require(
+        &target(environment, &api_id.into()),
+        PERMISSION,
+        Action::Update,
+    )?;
     let mut page = before.clone();
     for (field, value) in &change.fields {
         if ["id", "api"].contains(&field.as_str()) && before[field] != *value {
@@ -138,7 +142,7 @@ pub(super) fn update(
 pub(super) fn set_field(
     state: &dyn StateReader,
     write: &mut PreparedWrite,
-    environment: &str,
+    environment: &EnvironmentId,
     id: &str,
     field: &str,
     value: Option<Value>,
@@ -172,7 +176,7 @@ pub(super) fn validate(page: &Value) -> Result<(), AdminError> {
 fn put(
     state: &dyn StateReader,
     write: &mut PreparedWrite,
-    environment: &str,
+    environment: &EnvironmentId,
     id: &str,
     stored: Option<&Resource<DocumentRecord>>,
     mut page: Value,
@@ -191,7 +195,7 @@ fn put(
 fn name_for(
     state: &dyn StateReader,
     principal: &Principal<'_>,
-    environment: &str,
+    environment: &EnvironmentId,
     page: &Value,
 ) -> Result<String, AdminError> {
     let title = text(page, "title")
@@ -216,14 +220,14 @@ fn name_for(
 
 fn siblings(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     page: &Value,
 ) -> Result<Vec<Resource<Outline>>, AdminError> {
     let [api, parent] = ["api", "parent"].map(|field| text(page, field).unwrap_or_default());
     Ok(stored::outlines(
         state,
         environment,
-        &stored::folder_prefix(api, parent),
+        &stored::folder_prefix(&api.into(), parent),
     )?)
 }
 

@@ -22,7 +22,9 @@ use tidegate_model::{
     media::linked_hashes,
     page::{PAGE, PageType},
 };
-use tidegate_state::{Collection as _, DocumentRecord, ReadError, ResourceKind, StateReader, key};
+use tidegate_state::{
+    Collection as _, DocumentRecord, EnvironmentId, ReadError, ResourceKind, StateReader, key,
+};
 
 use super::{derived, may_read_page, resolve::resolve, stored::Outline};
 use crate::media;
@@ -86,7 +88,7 @@ impl PlainHooks for Pages {
             for name in names.filter_map(Value::as_str) {
                 let exists = match field {
                     _ if check_name(name).is_err() => false,
-                    "groups" => GROUPS.get(state, "", name)?.is_some(),
+                    "groups" => GROUPS.get(state, EnvironmentId::NONE, name)?.is_some(),
                     _ => role(state, Scope::Api, name)?
                         .or(role(state, Scope::Environment, name)?)
                         .is_some(),
@@ -101,7 +103,7 @@ impl PlainHooks for Pages {
         Ok(notices)
     }
 
-    fn owners(&self, environment: &str, page: &Value) -> Vec<Bytes> {
+    fn owners(&self, environment: &EnvironmentId, page: &Value) -> Vec<Bytes> {
         Vec::from_iter(
             text(page, "api").map(|id| key::resource(ResourceKind::Api, environment, id)),
         )
@@ -140,7 +142,7 @@ impl PlainHooks for Pages {
         &self,
         state: &dyn StateReader,
         write: &mut PreparedWrite,
-        environment: &str,
+        environment: &EnvironmentId,
         before: Option<&DocumentRecord>,
         record: &DocumentRecord,
     ) -> Result<(), AdminError> {
@@ -152,7 +154,7 @@ impl PlainHooks for Pages {
         &self,
         state: &dyn StateReader,
         write: &mut PreparedWrite,
-        environment: &str,
+        environment: &EnvironmentId,
         record: &DocumentRecord,
     ) -> Result<(), AdminError> {
         derived::on_delete(state, write, environment, record)

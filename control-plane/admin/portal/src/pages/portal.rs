@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use tidegate_control_admin_core::AdminError;
 use tidegate_model::{media, page::PageType};
 use tidegate_proto::portal::v1 as proto;
-use tidegate_state::Resource;
+use tidegate_state::{ApiId, Resource};
 
 use super::{
     Visitor,
@@ -18,7 +18,7 @@ impl Visitor<'_> {
     /// Returns the tree in reading order, without content, and without folders that have no page to see.
     pub(crate) fn pages(
         self,
-        api_id: &str,
+        api_id: &ApiId,
         language: &str,
     ) -> Result<Vec<proto::Page>, AdminError> {
         let (mut pages, mut filled) = (Vec::new(), BTreeSet::new());
@@ -35,7 +35,7 @@ impl Visitor<'_> {
     /// Renders a page. One that the visitor may not see is not found.
     pub(crate) fn page(
         self,
-        api_id: &str,
+        api_id: &ApiId,
         page_id: &str,
         language: &str,
     ) -> Result<proto::Page, AdminError> {
@@ -73,10 +73,10 @@ impl Visitor<'_> {
         Ok(ancestry
             .iter()
             .all(|page| reader.admits(page))
-            .then(|| page.api.clone()))
+            .then(|| page.api.to_string()))
     }
 
-    fn tree(self, api_id: &str) -> Result<Vec<Resource<Outline>>, AdminError> {
+    fn tree(self, api_id: &ApiId) -> Result<Vec<Resource<Outline>>, AdminError> {
         let tree = stored::tree(self.state, self.environment, api_id)?;
         if tree.is_empty() {
             return Ok(tree);

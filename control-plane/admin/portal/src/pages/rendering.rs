@@ -8,7 +8,7 @@ use tidegate_model::{
     page::{Page, TemplateMode},
 };
 use tidegate_pages::{Links, Variables};
-use tidegate_state::{Resource, StateReader};
+use tidegate_state::{ApiId, EnvironmentId, Resource, StateReader};
 use tidegate_telemetry::clock::now_ms;
 
 use super::stored::Outline;
@@ -16,8 +16,8 @@ use super::stored::Outline;
 /// Returns what the templates of an API's pages read; `None` for the portal's pages.
 pub(super) fn variables(
     state: &dyn StateReader,
-    environment: &str,
-    api_id: &str,
+    environment: &EnvironmentId,
+    api_id: &ApiId,
 ) -> Result<Option<Variables>, AdminError> {
     if api_id.is_empty() {
         return Ok(None);
@@ -51,7 +51,7 @@ pub(super) fn variables(
 /// Rejects Markdown or AsciiDoc whose template is strict and fails.
 pub(super) fn check_template(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     page: &Page,
 ) -> Result<(), AdminError> {
     let has_marks = page
@@ -76,13 +76,13 @@ pub(super) fn check_template(
 /// Renders a page, whose links may lead to those of `tree`.
 pub(super) fn render(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     page: &Page,
     language: &str,
     tree: &[Resource<Outline>],
 ) -> Result<String, AdminError> {
     let portal = match environment {
-        ENVIRONMENT_DEFAULT => "/portal".to_owned(),
+        _ if environment == ENVIRONMENT_DEFAULT => "/portal".to_owned(),
         other => format!("/portal/environments/{other}"),
     };
     let pages_url = match page.api.as_str() {

@@ -11,7 +11,7 @@ use tidegate_model::{
     access::{Action, Permission},
     page::{DEPTH_MAX, Page, PageType},
 };
-use tidegate_state::StateReader;
+use tidegate_state::{ApiId, EnvironmentId, StateReader};
 
 use super::{
     PERMISSION,
@@ -29,7 +29,7 @@ const UNCOMMITTED: u64 = u64::MAX;
 pub(super) fn resolve(
     state: &dyn StateReader,
     principal: &Principal<'_>,
-    environment: &str,
+    environment: &EnvironmentId,
     before: Option<&Value>,
     document: &mut Value,
 ) -> Result<(), AdminError> {
@@ -91,7 +91,11 @@ pub(super) fn resolve(
 }
 
 /// Returns whether the caller may know that an API exists.
-fn finds_api(principal: &Principal<'_>, environment: &str, id: &str) -> Result<bool, AdminError> {
+fn finds_api(
+    principal: &Principal<'_>,
+    environment: &EnvironmentId,
+    id: &ApiId,
+) -> Result<bool, AdminError> {
     let api = target(environment, id);
     Ok(principal.may(&api, Permission::Definition, Action::Read)?
         || may_read(principal, environment, id)?
@@ -103,7 +107,7 @@ fn finds_api(principal: &Principal<'_>, environment: &str, id: &str) -> Result<b
 fn authorize(
     state: &dyn StateReader,
     principal: &Principal<'_>,
-    environment: &str,
+    environment: &EnvironmentId,
     before: Option<&Page>,
     page: &Page,
     is_new_api: bool,
@@ -136,7 +140,7 @@ fn authorize(
 
 fn check_limits(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     before: Option<&Page>,
     page: &Page,
 ) -> Result<(), AdminError> {
@@ -164,7 +168,7 @@ fn check_limits(
 fn folder(
     state: &dyn StateReader,
     principal: &Principal<'_>,
-    environment: &str,
+    environment: &EnvironmentId,
     before: Option<&Page>,
     page: &Page,
 ) -> Result<String, AdminError> {

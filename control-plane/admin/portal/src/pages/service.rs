@@ -12,7 +12,7 @@ use tidegate_proto::admin::v1::{
     ListPageTreeRequest, ListPageTreeResponse, PageDocument, PreviewPageRequest,
     PreviewPageResponse, UpdatePageRequest, page_service_server,
 };
-use tidegate_state::{Collection as _, Resource, StateReader};
+use tidegate_state::{ApiId, Collection as _, EnvironmentId, Resource, StateReader};
 use tonic::{Request, Response, Status};
 
 use super::{
@@ -172,12 +172,12 @@ fn object(field: &str, text: &str) -> Result<Map<String, Value>, AdminError> {
 fn api_id(
     state: &dyn StateReader,
     principal: &Principal<'_>,
-    environment: &str,
+    environment: &EnvironmentId,
     api: &str,
-) -> Result<String, AdminError> {
+) -> Result<ApiId, AdminError> {
     lookup::environment(state, environment)?;
     if api.is_empty() {
-        return Ok(String::new());
+        return Ok(ApiId::default());
     }
     let id = lookup::api(state, environment, api)?.value.id;
     require_api(principal, environment, &id, api)?;
@@ -186,10 +186,10 @@ fn api_id(
 
 fn plans(
     state: &dyn StateReader,
-    environment: &str,
-    api_id: &str,
+    environment: &EnvironmentId,
+    api_id: &ApiId,
 ) -> Result<Vec<PlanSummary>, AdminError> {
-    match api_id {
+    match api_id.as_str() {
         "" => Ok(Vec::new()),
         id => Ok(DraftSummary::of(&lookup::api(state, environment, id)?.value)?.plans),
     }
@@ -198,7 +198,7 @@ fn plans(
 /// Reads a page with the content of `revision`, or with the current one for 0.
 fn document(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     page: &str,
     revision: u64,
 ) -> Result<PageDocument, AdminError> {

@@ -11,7 +11,8 @@ use tidegate_model::{
     page::{DEPTH_MAX, Page},
 };
 use tidegate_state::{
-    Collection as _, DocumentRecord, Documents, ReadError, Resource, StateReader, query::PAGE_MAX,
+    ApiId, Collection as _, DocumentRecord, Documents, EnvironmentId, ReadError, Resource,
+    StateReader, query::PAGE_MAX,
 };
 
 /// An [`Outline`] of each page, with the page's ID and name.
@@ -44,7 +45,7 @@ impl Outline {
     /// Reads the outline of the page with this ID or name.
     pub(super) fn find(
         state: &dyn StateReader,
-        environment: &str,
+        environment: &EnvironmentId,
         page: &str,
     ) -> Result<Option<Resource<Self>>, ReadError> {
         if page.is_empty() || check_name(page).is_err() {
@@ -88,11 +89,11 @@ pub(super) fn digest(id: &str) -> String {
 }
 
 /// Starts the key of each outline in a folder; `folder_id` is empty for the top.
-pub(super) fn folder_prefix(api_id: &str, folder_id: &str) -> String {
+pub(super) fn folder_prefix(api_id: &ApiId, folder_id: &str) -> String {
     format!("{}{}/", tree_prefix(api_id), digest(folder_id))
 }
 
-pub(super) fn tree_prefix(api_id: &str) -> String {
+pub(super) fn tree_prefix(api_id: &ApiId) -> String {
     format!("in/{}/", digest(api_id))
 }
 
@@ -103,7 +104,7 @@ pub(super) fn revision_id(page_id: &str, revision: u64) -> String {
 /// Returns the IDs of the pages whose outlines have a key with this prefix.
 pub(super) fn ids(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     prefix: &str,
 ) -> Result<Vec<String>, ReadError> {
     let found = OUTLINES.keys_from(state, environment, prefix, None, TREE_SIZE_MAX)?;
@@ -113,7 +114,7 @@ pub(super) fn ids(
 /// Returns the outlines whose keys have this prefix, by order and then title.
 pub(super) fn outlines(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     prefix: &str,
 ) -> Result<Vec<Resource<Outline>>, ReadError> {
     let mut outlines = Vec::new();
@@ -132,8 +133,8 @@ pub(super) fn outlines(
 /// Returns the outlines of an API or the portal in reading order: each folder is followed by what it has.
 pub(super) fn tree(
     state: &dyn StateReader,
-    environment: &str,
-    api_id: &str,
+    environment: &EnvironmentId,
+    api_id: &ApiId,
 ) -> Result<Vec<Resource<Outline>>, ReadError> {
     let mut children = BTreeMap::<String, Vec<_>>::new();
     for outline in outlines(state, environment, &tree_prefix(api_id))?
@@ -156,7 +157,7 @@ pub(super) fn tree(
 /// Returns the page with this ID or name and the folders above it, without content; none if there is no such page.
 pub(super) fn ancestry(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     page: &str,
 ) -> Result<Vec<Page>, ReadError> {
     let (mut ancestry, mut next) = (Vec::new(), page.to_owned());
@@ -172,7 +173,7 @@ pub(super) fn ancestry(
 /// Reads a page with its content.
 pub(super) fn page(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     id: &str,
 ) -> Result<Page, AdminError> {
     let stored = PAGES.get(state, environment, id)?;
@@ -186,8 +187,8 @@ pub(super) fn page(
 /// Returns the pages of an API with their content, parents first.
 pub fn all_of(
     state: &dyn StateReader,
-    environment: &str,
-    api_id: &str,
+    environment: &EnvironmentId,
+    api_id: &ApiId,
 ) -> Result<Vec<Page>, AdminError> {
     let tree = tree(state, environment, api_id)?;
     tree.iter()
@@ -196,11 +197,11 @@ pub fn all_of(
 }
 
 /// Returns the ID of a stored page's API; empty for a page of the portal.
-pub fn api_of(page: &DocumentRecord) -> Result<String, ReadError> {
+pub fn api_of(page: &DocumentRecord) -> Result<ApiId, ReadError> {
     #[derive(Deserialize)]
     struct Owned {
         #[serde(default)]
         api: String,
     }
-    Ok(decode::<Owned>(page)?.api)
+    Ok(decode::<Owned>(page)?.api.into())
 }

@@ -15,8 +15,8 @@ use tidegate_model::{
 use tidegate_pages::evaluated;
 use tidegate_proto::admin::v1::{AcceptedTerms, PageRevision};
 use tidegate_state::{
-    Collection as _, DocumentRecord, Resource, ResourceKind, StateReader, SubscriptionRecord,
-    TermsRecord, key,
+    ApiId, Collection as _, DocumentRecord, EnvironmentId, Resource, ResourceKind, StateReader,
+    SubscriptionRecord, TermsRecord, key,
 };
 
 use super::{
@@ -32,8 +32,8 @@ impl Terms for PageTerms {
     fn current(
         &self,
         state: &dyn StateReader,
-        environment: &str,
-        api_id: &str,
+        environment: &EnvironmentId,
+        api_id: &ApiId,
         plan: &PlanSummary,
     ) -> Result<Option<PageRevision>, AdminError> {
         terms_of(state, environment, api_id, plan)
@@ -43,7 +43,7 @@ impl Terms for PageTerms {
         &self,
         state: &dyn StateReader,
         write: &mut PreparedWrite,
-        (environment, api_id): (&str, &str),
+        (environment, api_id): (&EnvironmentId, &ApiId),
         plan: &PlanSummary,
         accepted: &PageRevision,
     ) -> Result<Option<Box<TermsRecord>>, AdminError> {
@@ -54,8 +54,8 @@ impl Terms for PageTerms {
 /// Returns the current revision of a plan's terms; `None` if it has none.
 pub(crate) fn terms_of(
     state: &dyn StateReader,
-    environment: &str,
-    api_id: &str,
+    environment: &EnvironmentId,
+    api_id: &ApiId,
     plan: &PlanSummary,
 ) -> Result<Option<PageRevision>, AdminError> {
     Ok(
@@ -69,8 +69,8 @@ pub(crate) fn terms_of(
 /// Returns a notice for each open plan of an API whose `generalConditions` gives it no terms.
 pub fn missing_terms(
     state: &dyn StateReader,
-    environment: &str,
-    api_id: &str,
+    environment: &EnvironmentId,
+    api_id: &ApiId,
 ) -> Result<Vec<Notice>, AdminError> {
     let definition = DraftSummary::of(&lookup::api(state, environment, api_id)?.value)?;
     let mut notices = Vec::new();
@@ -95,12 +95,12 @@ pub fn missing_terms(
 
 fn find(
     state: &dyn StateReader,
-    environment: &str,
-    api_id: &str,
+    environment: &EnvironmentId,
+    api_id: &ApiId,
     plan: &PlanSummary,
 ) -> Result<Option<Resource<Outline>>, AdminError> {
     let found = Outline::find(state, environment, &plan.terms)?;
-    Ok(found.filter(|found| found.value.page.api == api_id && can_be_terms(&found.value.page)))
+    Ok(found.filter(|found| found.value.page.api == *api_id && can_be_terms(&found.value.page)))
 }
 
 fn can_be_terms(page: &Page) -> bool {
@@ -122,7 +122,7 @@ pub(super) fn plan_using<'a>(plans: &'a [PlanSummary], page: &Page) -> Option<&'
 pub(super) fn keep(
     state: &dyn StateReader,
     write: &mut PreparedWrite,
-    environment: &str,
+    environment: &EnvironmentId,
     before: &Page,
     after: Option<&Page>,
 ) -> Result<(), AdminError> {
@@ -152,8 +152,8 @@ pub(super) fn keep(
 pub(crate) fn accept_terms(
     state: &dyn StateReader,
     write: &mut PreparedWrite,
-    environment: &str,
-    api_id: &str,
+    environment: &EnvironmentId,
+    api_id: &ApiId,
     plan: &PlanSummary,
     accepted: &PageRevision,
 ) -> Result<Option<Box<TermsRecord>>, AdminError> {
@@ -208,7 +208,7 @@ pub(crate) fn accept_terms(
 /// Returns the text that the subscriber has accepted.
 pub(crate) fn accepted_terms(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     subscription: &SubscriptionRecord,
 ) -> Result<AcceptedTerms, AdminError> {
     let missing = || AdminError::not_found("acceptance of terms and conditions", "");

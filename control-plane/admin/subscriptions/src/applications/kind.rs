@@ -17,7 +17,8 @@ use tidegate_model::{
     document::ApplicationDocument,
 };
 use tidegate_state::{
-    ApplicationRecord, Applications, Collection as _, Op, Resource, StateReader, op::PutApplication,
+    ApplicationId, ApplicationRecord, Applications, EnvironmentId, Op, Resource, StateReader,
+    op::PutApplication, query,
 };
 
 use super::validate::validate;
@@ -46,7 +47,7 @@ impl ResourceType for ApplicationType {
         self,
         state: &dyn StateReader,
         write: &mut PreparedWrite,
-        environment: &str,
+        environment: &EnvironmentId,
         before: Option<&ApplicationRecord>,
         record: &ApplicationRecord,
     ) -> Result<(), AdminError> {
@@ -93,11 +94,10 @@ impl Declarative for ApplicationType {
         _before: Option<&Value>,
         seed: &str,
     ) -> Result<Prepared<Self>, AdminError> {
-        let id = stored.map(|stored| &stored.id).or(document.id.as_ref());
+        let declared = || document.id.as_ref().map(ApplicationId::from);
+        let id = stored.map(|stored| stored.id.clone()).or_else(declared);
         let record = ApplicationRecord {
-            id: id
-                .cloned()
-                .unwrap_or_else(|| mint::resource_id("application", seed)),
+            id: id.unwrap_or_else(|| mint::resource_id("application", seed).into()),
             name: document.name.clone(),
             description: document.description.clone(),
             client_id: document.client_id.clone().unwrap_or_default(),
@@ -129,7 +129,7 @@ impl KindRules for ApplicationType {
 
 fn put_application(check: &mut Check<'_>, op: &PutApplication) -> Result<(), AdminError> {
     let target = Target::application(&op.environment, &op.record.id);
-    match Applications.get(check.state, &op.environment, &op.record.id)? {
+    match query::application(check.state, &op.environment, &op.record.id)? {
         // A new subscription writes its application unchanged.
         Some(before) if before.value == op.record => Ok(()),
         Some(_) => check.require(&target, Permission::Definition, Action::Update),

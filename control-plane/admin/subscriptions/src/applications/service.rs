@@ -18,7 +18,7 @@ use tidegate_proto::admin::v1::{
     application_service_server,
 };
 use tidegate_state::{
-    ApplicationRecord, Applications, Collection as _, Resource, StateReader, query,
+    ApplicationRecord, Applications, Collection as _, EnvironmentId, Resource, StateReader, query,
 };
 use tonic::{Request, Response, Status};
 
@@ -49,7 +49,7 @@ impl application_service_server::ApplicationService for ApplicationService {
         let (call, body) = WriteCall::accept(request, "CreateApplication")?;
         let environment = environment(&body.environment)?;
         let record = ApplicationRecord {
-            id: mint::resource_id("application", &call.seed()),
+            id: mint::resource_id("application", &call.seed()).into(),
             name: body.name,
             description: body.description,
             client_id: body.client_id,
@@ -97,7 +97,7 @@ impl application_service_server::ApplicationService for ApplicationService {
                 );
                 let all = || Applications.list(state, &environment, after.as_deref(), page.size);
                 let found = visibility::page(&visible, after.as_deref(), page.size, all, |id| {
-                    Applications.get(state, &environment, id)
+                    query::application(state, &environment, &id.into())
                 })?;
                 Ok(ListApplicationsResponse {
                     revision,
@@ -151,7 +151,7 @@ impl application_service_server::ApplicationService for ApplicationService {
         let (application, is_subscribed) = inline_store.read_after(&call, &committed, work).await?;
         if is_subscribed {
             let (store, id) = (&self.store, &application.id);
-            propagate_remaining(store, &call, &committed, &environment, id).await?;
+            propagate_remaining(store, &call, &committed, &environment, &id.into()).await?;
         }
         Ok(Response::new(application))
     }
@@ -170,7 +170,7 @@ impl application_service_server::ApplicationService for ApplicationService {
 /// Returns whether a request changes fields that edges use, judging by this node's applied state.
 fn affects_edges(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     request: &UpdateApplicationRequest,
 ) -> bool {
     let current = lookup::application(state, environment, &request.application);
@@ -198,7 +198,7 @@ fn updated(
 fn search(
     state: &dyn StateReader,
     principal: &Principal<'_>,
-    environment: &str,
+    environment: &EnvironmentId,
     request: &SearchApplicationsRequest,
     revision: u64,
 ) -> Result<SearchApplicationsResponse, AdminError> {
@@ -233,7 +233,7 @@ const RENDER: calls::Render<ApplicationType, Application> = |_, _, _, stored| Ok
 pub fn render(application: &Resource<ApplicationRecord>) -> Application {
     let record = &application.value;
     Application {
-        id: record.id.clone(),
+        id: record.id.to_string(),
         name: record.name.clone(),
         description: record.description.clone(),
         client_id: record.client_id.clone(),

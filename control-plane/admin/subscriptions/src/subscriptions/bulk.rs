@@ -7,7 +7,7 @@ use tidegate_control_admin_core::{AdminError, Call, WriteCall, environment};
 use tidegate_proto::admin::v1::{
     CreateSubscriptionRequest, CreateSubscriptionResponse, CreateSubscriptionsRequest,
 };
-use tidegate_state::StateReader;
+use tidegate_state::{EnvironmentId, StateReader, SubscriptionId};
 
 use super::{
     create::{NewSubscription, Origin, create, existing},
@@ -85,7 +85,7 @@ impl SubscriptionService {
             let responses = requested.iter().zip(signing_secrets).enumerate().map(
                 |(position, (new, secret))| {
                     let existed = existing.get(&position);
-                    let id = existed.cloned().unwrap_or_else(|| new.id());
+                    let id = existed.map_or_else(|| new.id(), SubscriptionId::from);
                     let (_, response) = render::with_key(&mut names, &id, &new.key, &new.seed)?;
                     Ok::<_, AdminError>(CreateSubscriptionResponse {
                         existed: existed.is_some(),
@@ -106,7 +106,7 @@ impl SubscriptionService {
     fn take_webhooks(
         &self,
         body: &mut CreateSubscriptionsRequest,
-        environment: &str,
+        environment: &EnvironmentId,
     ) -> Result<Vec<Option<Submitted>>, AdminError> {
         let webhooks = body
             .subscriptions

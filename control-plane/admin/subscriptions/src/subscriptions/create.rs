@@ -9,8 +9,9 @@ use tidegate_control_admin_core::{
 };
 use tidegate_proto::admin::v1::{CreateSubscriptionRequest, PageRevision};
 use tidegate_state::{
-    ApplicationRecord, KeyRecord, Resource, ResourceKind, StateReader, SubscriptionRecord,
-    SubscriptionStatus, WebhookRecord, op::PutApplication, query,
+    ApiId, ApplicationId, ApplicationRecord, EnvironmentId, KeyRecord, PlanId, Resource,
+    ResourceKind, StateReader, SubscriptionId, SubscriptionRecord, SubscriptionStatus,
+    WebhookRecord, op::PutApplication, query,
 };
 
 use super::{
@@ -71,12 +72,17 @@ impl NewSubscription {
     }
 
     /// ID of the subscription.
-    pub(super) fn id(&self) -> String {
-        mint::resource_id("subscription", &self.seed)
+    pub(super) fn id(&self) -> SubscriptionId {
+        mint::resource_id("subscription", &self.seed).into()
     }
 
     /// The record to store, without a key.
-    fn record(&self, api_id: &str, plan: &PlanSummary, application_id: &str) -> SubscriptionRecord {
+    fn record(
+        &self,
+        api_id: &ApiId,
+        plan: &PlanSummary,
+        application_id: &ApplicationId,
+    ) -> SubscriptionRecord {
         let status = match plan.is_manual && !self.is_accepted {
             true => SubscriptionStatus::Pending,
             false => SubscriptionStatus::Accepted,
@@ -115,7 +121,7 @@ pub(super) type Existing = BTreeMap<usize, String>;
 /// earlier attempt of the same call are left unchanged. Decode the response data with [`existing`].
 pub(super) fn create(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     requested: &[NewSubscription],
     origin: Origin,
     plan_terms: &dyn Terms,
@@ -152,7 +158,7 @@ pub(super) fn existing(committed: &Committed) -> Result<Existing, AdminError> {
 /// The state of one [`create`].
 struct Creation<'a> {
     state: &'a dyn StateReader,
-    environment: &'a str,
+    environment: &'a EnvironmentId,
     origin: Origin,
     plan_terms: &'a dyn Terms,
     /// Keyed by the ID or name in the request, so that each is read once.
@@ -161,7 +167,7 @@ struct Creation<'a> {
     /// Subscriptions that have a custom key, by key hash.
     holders: BTreeMap<String, Vec<SubscriptionRecord>>,
     /// Subscriptions to write, by the ID of their application, and of their plan or, for a webhook, their own.
-    changed: BTreeMap<String, BTreeMap<String, Changed>>,
+    changed: BTreeMap<ApplicationId, BTreeMap<String, Changed>>,
     existing: Existing,
     /// Stores the texts of the accepted terms and conditions.
     terms: PreparedWrite,
@@ -169,7 +175,7 @@ struct Creation<'a> {
 
 /// An API with its summary.
 struct ApiPlans {
-    id: String,
+    id: ApiId,
     revision: u64,
     summary: DraftSummary,
 }
@@ -208,8 +214,8 @@ impl Creation<'_> {
         // An application may have several webhooks on one plan, such as one per channel.
         let is_repeatable = record.webhook.is_some() && self.origin == Origin::New;
         let slot = match is_repeatable {
-            true => record.id.clone(),
-            false => record.plan_id.clone(),
+            true => record.id.to_string(),
+            false => record.plan_id.to_string(),
         };
         let open = match plans.get(&slot) {
             _ if is_repeatable => None,
@@ -231,7 +237,7 @@ impl Creation<'_> {
             }
             (Some(open), Origin::New) => return Err(already_subscribed(&open)),
             (Some(open), Origin::Imported) => {
-                self.existing.insert(position, open.record.id.clone());
+                self.existing.insert(position, open.record.id.to_string());
                 let is_pending = open.record.status() == SubscriptionStatus::Pending;
                 if !new.is_custom_key || is_pending || !plan.has_keys() {
                     return Ok(());
@@ -311,7 +317,7 @@ fn check_new(
 /// Returns the key to add to `record`; `None` if it already has that key.
 fn new_key(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     summary: &DraftSummary,
     new: &NewSubscription,
     record: &SubscriptionRecord,
@@ -332,7 +338,7 @@ fn new_key(
 /// identify the offending subscription in a batch.
 fn reject_taken_key(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     known: &mut BTreeMap<String, Vec<SubscriptionRecord>>,
     record: &SubscriptionRecord,
     hash: &str,
@@ -364,7 +370,11 @@ fn cached<'c, T>(
     })
 }
 
-fn read_api(state: &dyn StateReader, environment: &str, api: &str) -> Result<ApiPlans, AdminError> {
+fn read_api(
+    state: &dyn StateReader,
+    environment: &EnvironmentId,
+    api: &str,
+) -> Result<ApiPlans, AdminError> {
     let api = lookup::api(state, environment, api)?;
     Ok(ApiPlans {
         summary: DraftSummary::of(&api.value)?,
@@ -378,7 +388,7 @@ fn read_api(state: &dyn StateReader, environment: &str, api: &str) -> Result<Api
 /// succeeds.
 pub(super) fn bump_revision(
     write: &mut PreparedWrite,
-    environment: &str,
+    environment: &EnvironmentId,
     record: ApplicationRecord,
 ) {
     let environment = environment.to_owned();
@@ -426,10 +436,10 @@ pub(super) fn check_subscribable(
 /// Rejects a second open subscription of an application to a plan.
 pub(super) fn reject_duplicate(
     state: &dyn StateReader,
-    environment: &str,
-    api_id: &str,
-    plan_id: &str,
-    application_id: &str,
+    environment: &EnvironmentId,
+    api_id: &ApiId,
+    plan_id: &PlanId,
+    application_id: &ApplicationId,
 ) -> Result<(), AdminError> {
     match open_subscription(state, environment, api_id, plan_id, application_id)? {
         None => Ok(()),
@@ -440,15 +450,15 @@ pub(super) fn reject_duplicate(
 /// Finds the open subscription of an application to a plan.
 pub(super) fn open_subscription(
     state: &dyn StateReader,
-    environment: &str,
-    api_id: &str,
-    plan_id: &str,
-    application_id: &str,
+    environment: &EnvironmentId,
+    api_id: &ApiId,
+    plan_id: &PlanId,
+    application_id: &ApplicationId,
 ) -> Result<Option<Changed>, AdminError> {
     let found = query::subscriptions_between(state, environment, api_id, application_id)?;
     let open = found
         .into_iter()
-        .find(|found| found.value.plan_id == plan_id && found.value.status().is_open());
+        .find(|found| found.value.plan_id == *plan_id && found.value.status().is_open());
     Ok(open.map(|open| Changed {
         record: open.value,
         revision: open.revision,

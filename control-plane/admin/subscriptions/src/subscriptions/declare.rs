@@ -7,7 +7,7 @@ use tidegate_control_admin_core::{
 };
 use tidegate_model::{Notice, document::SubscriptionDocument};
 use tidegate_proto::admin::v1::{ApplyResult, CreateSubscriptionRequest, apply_result::Outcome};
-use tidegate_state::{StateReader, SubscriptionRecord, SubscriptionStatus};
+use tidegate_state::{EnvironmentId, StateReader, SubscriptionRecord, SubscriptionStatus};
 
 use super::{
     create::{NewSubscription, Origin, create, open_subscription},
@@ -21,7 +21,7 @@ use super::{
 /// be shown.
 pub fn declare(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     document: &SubscriptionDocument,
     seed: String,
     terms: &dyn Terms,
@@ -55,9 +55,9 @@ pub fn declare(
         }
         None => {
             let request = CreateSubscriptionRequest {
-                api: api.id,
-                plan: plan_id.to_owned(),
-                application: application.id,
+                api: api.id.into(),
+                plan: plan_id.to_string(),
+                application: application.id.into(),
                 ending_ms: document.ending_ms.unwrap_or_default(),
                 accept: true,
                 ..CreateSubscriptionRequest::default()
@@ -76,7 +76,7 @@ pub fn declare(
     };
     let result = ApplyResult {
         kind: "Subscription".to_owned(),
-        id,
+        id: id.into(),
         name: document.name.clone(),
         outcome: outcome.into(),
         notices: document
@@ -120,7 +120,7 @@ mod tests {
 
     use super::*;
 
-    const ENVIRONMENT: &str = "DEFAULT";
+    const ENVIRONMENT: &EnvironmentId = &EnvironmentId::from_static("DEFAULT");
 
     /// A state, and the index of its last transaction.
     struct World(MemoryState, u64);
@@ -176,7 +176,7 @@ mod tests {
              "security": {"type": "jwt"}, "validation": "manual"},
             {"id": "2", "name": "Keys", "status": "published", "security": {"type": "api-key"}},
         ]);
-        let environment = ENVIRONMENT.to_owned();
+        let environment = ENVIRONMENT.clone();
         let ops: Vec<Op> = vec![
             PutEnvironment {
                 id: environment.clone(),
@@ -186,10 +186,10 @@ mod tests {
             PutApi {
                 environment: environment.clone(),
                 record: ApiRecord {
-                    id: "orders".to_owned(),
+                    id: "orders".into(),
                     name: "Orders".to_owned(),
                     document: json!({ "plans": plans }).to_string().into(),
-                    plan_ids: vec!["1".to_owned(), "2".to_owned()],
+                    plan_ids: vec!["1".into(), "2".into()],
                     ..ApiRecord::default()
                 },
             }
@@ -197,7 +197,7 @@ mod tests {
             PutApplication {
                 environment,
                 record: ApplicationRecord {
-                    id: "shop".to_owned(),
+                    id: "shop".into(),
                     name: "Shop".to_owned(),
                     client_id: "shop".to_owned(),
                     ..ApplicationRecord::default()

@@ -2,7 +2,7 @@
 
 use tidegate_control_admin_core::{AdminError, DraftSummary, api_key::hash, lookup, mint};
 use tidegate_sasl::accounts::Accounts;
-use tidegate_state::{KeyRecord, StateReader, level, query};
+use tidegate_state::{EnvironmentId, KeyRecord, StateReader, level, query};
 use tidegate_telemetry::clock::now_ms;
 
 /// How long older keys still work after a renewal (as in Gravitee APIM 4.6).
@@ -32,7 +32,7 @@ pub(super) fn check_custom(key: &str) -> Result<(), AdminError> {
 /// itself is known.
 pub(super) fn new_record(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     summary: &DraftSummary,
     key: &str,
     seed: &str,

@@ -7,8 +7,8 @@ use tidegate_model::{
     ApiId, ApplicationId, IdError, KeyObject, PlanId, SubscriptionId, SubscriptionObject,
 };
 use tidegate_state::{
-    ApplicationRecord, Resource, ResourceKind, StateReader, SubscriptionRecord, SubscriptionStatus,
-    op::PutSubscription, query,
+    ApplicationRecord, EnvironmentId, Resource, ResourceKind, StateReader, SubscriptionRecord,
+    SubscriptionStatus, op::PutSubscription, query,
 };
 use tidegate_telemetry::clock::now_ms;
 
@@ -25,8 +25,8 @@ const PAGE: usize = 500;
 
 pub(super) fn for_each_of_application(
     state: &dyn StateReader,
-    environment: &str,
-    application_id: &str,
+    environment: &EnvironmentId,
+    application_id: &ApplicationId,
     mut visit: impl FnMut(Resource<SubscriptionRecord>) -> Result<(), AdminError>,
 ) -> Result<(), AdminError> {
     let mut after = None;
@@ -81,7 +81,7 @@ impl Transition {
 /// Prepares a transition.
 pub(super) fn transition(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     id: &str,
     transition: Transition,
 ) -> Result<PreparedWrite, AdminError> {
@@ -107,7 +107,7 @@ pub(super) struct FirstKey {
 /// Prepares accepting a subscription for `period`. A webhook gets `start_position`.
 pub(super) fn accept(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     id: &str,
     period: Period,
     first: &FirstKey,
@@ -140,7 +140,7 @@ pub(super) fn accept(
 /// Checks a transition and returns the subscription, or `None` if it already has the target status.
 fn check_transition(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     id: &str,
     transition: Transition,
 ) -> Result<Option<Resource<SubscriptionRecord>>, AdminError> {
@@ -180,11 +180,11 @@ impl Period {
 /// the ID of the API whether the caller need not accept terms and conditions.
 pub(super) fn transfer(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     id: &str,
     plan: &str,
     terms: &dyn Terms,
-    is_exempt: impl FnOnce(&str) -> Result<bool, AdminError>,
+    is_exempt: impl FnOnce(&ApiId) -> Result<bool, AdminError>,
 ) -> Result<PreparedWrite, AdminError> {
     let stored = lookup::subscription(state, environment, id)?;
     let record = &stored.value;
@@ -234,7 +234,7 @@ pub(super) fn transfer(
 /// Prepares an edit of a stored subscription. The write is empty if nothing changes.
 pub(crate) fn change(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     stored: &Resource<SubscriptionRecord>,
     edit: impl FnOnce(&mut SubscriptionRecord) -> Result<(), AdminError>,
 ) -> Result<PreparedWrite, AdminError> {
@@ -260,7 +260,7 @@ pub(crate) fn change(
 /// Adds a subscription to a write, with the object that edges receive.
 pub(super) fn put(
     write: &mut PreparedWrite,
-    environment: &str,
+    environment: &EnvironmentId,
     mut record: SubscriptionRecord,
     application: &ApplicationRecord,
 ) -> Result<(), AdminError> {

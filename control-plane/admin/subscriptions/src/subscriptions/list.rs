@@ -11,7 +11,7 @@ use tidegate_control_admin_core::{
 };
 use tidegate_model::access::{Action, Permission};
 use tidegate_proto::admin::v1::{ListSubscriptionsRequest, ListSubscriptionsResponse};
-use tidegate_state::{ReadError, Resource, StateReader, SubscriptionRecord, query};
+use tidegate_state::{EnvironmentId, ReadError, Resource, StateReader, SubscriptionRecord, query};
 
 use super::render::{self, Names};
 
@@ -20,7 +20,7 @@ type Subscriptions = query::Page<Resource<SubscriptionRecord>>;
 pub(super) fn list(
     state: &dyn StateReader,
     principal: &Principal<'_>,
-    environment: &str,
+    environment: &EnvironmentId,
     request: &ListSubscriptionsRequest,
     page: &Page,
     revision: u64,
@@ -73,11 +73,11 @@ pub(super) fn list(
                 apis: Visible::Only(apis),
                 applications: Visible::Only(applications),
             } => {
-                let provided = apis
-                    .iter()
-                    .map(|id| query::subscriptions_of_api(state, environment, id, after, size));
+                let provided = apis.iter().map(|id| {
+                    query::subscriptions_of_api(state, environment, &id.into(), after, size)
+                });
                 let consumed = applications.iter().map(|id| {
-                    query::subscriptions_of_application(state, environment, id, after, size)
+                    query::subscriptions_of_application(state, environment, &id.into(), after, size)
                 });
                 merge(provided.chain(consumed), size)?
             }
@@ -116,7 +116,11 @@ fn merge(
         }
     }
     Ok(Subscriptions {
-        next: first.keys().next_back().filter(|_| has_more).cloned(),
+        next: first
+            .keys()
+            .next_back()
+            .filter(|_| has_more)
+            .map(ToString::to_string),
         items: first.into_values().collect(),
     })
 }

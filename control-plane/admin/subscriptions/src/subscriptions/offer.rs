@@ -4,7 +4,7 @@ use tidegate_control_access::{Member, Principal, Target};
 use tidegate_control_admin_core::{AdminError, PlanSummary, PreparedWrite, definition::PlanStage};
 use tidegate_model::access::{Action, Permission};
 use tidegate_proto::admin::v1::PageRevision;
-use tidegate_state::{StateReader, TermsRecord};
+use tidegate_state::{ApiId, EnvironmentId, StateReader, TermsRecord};
 
 /// The terms and conditions of plans. They are documentation pages, which this crate does not know.
 pub trait Terms: std::fmt::Debug + Sync {
@@ -12,8 +12,8 @@ pub trait Terms: std::fmt::Debug + Sync {
     fn current(
         &self,
         state: &dyn StateReader,
-        environment: &str,
-        api_id: &str,
+        environment: &EnvironmentId,
+        api_id: &ApiId,
         plan: &PlanSummary,
     ) -> Result<Option<PageRevision>, AdminError>;
 
@@ -22,7 +22,7 @@ pub trait Terms: std::fmt::Debug + Sync {
         &self,
         state: &dyn StateReader,
         write: &mut PreparedWrite,
-        api: (&str, &str),
+        api: (&EnvironmentId, &ApiId),
         plan: &PlanSummary,
         accepted: &PageRevision,
     ) -> Result<Option<Box<TermsRecord>>, AdminError>;
@@ -38,8 +38,8 @@ impl Terms for NoTerms {
     fn current(
         &self,
         _: &dyn StateReader,
-        _: &str,
-        _: &str,
+        _: &EnvironmentId,
+        _: &ApiId,
         _: &PlanSummary,
     ) -> Result<Option<PageRevision>, AdminError> {
         Ok(None)
@@ -49,7 +49,7 @@ impl Terms for NoTerms {
         &self,
         _: &dyn StateReader,
         _: &mut PreparedWrite,
-        _: (&str, &str),
+        _: (&EnvironmentId, &ApiId),
         _: &PlanSummary,
         _: &PageRevision,
     ) -> Result<Option<Box<TermsRecord>>, AdminError> {

@@ -2,7 +2,8 @@
 
 use tidegate_control_admin_core::{AdminError, Committed, PreparedWrite, Store, WriteCall};
 use tidegate_state::{
-    ApplicationRecord, Applications, Collection as _, ResourceKind, StateReader, SubscriptionStatus,
+    ApplicationId, ApplicationRecord, EnvironmentId, ResourceKind, StateReader, SubscriptionStatus,
+    query,
 };
 
 use super::lifecycle::{for_each_of_application, object, put};
@@ -15,7 +16,7 @@ const OPS_MAX: usize = 1_000;
 pub(crate) fn propagate_application(
     state: &dyn StateReader,
     write: &mut PreparedWrite,
-    environment: &str,
+    environment: &EnvironmentId,
     application: &ApplicationRecord,
 ) -> Result<(), AdminError> {
     for_each_of_application(state, environment, &application.id, |found| {
@@ -39,8 +40,8 @@ pub async fn propagate_remaining(
     store: &Store,
     call: &WriteCall,
     committed: &Committed,
-    environment: &str,
-    application_id: &str,
+    environment: &EnvironmentId,
+    application_id: &ApplicationId,
 ) -> Result<(), AdminError> {
     let mut last = committed.clone();
     for round in 1_u32.. {
@@ -60,12 +61,12 @@ pub async fn propagate_remaining(
 
 fn next_batch(
     state: &dyn StateReader,
-    environment: &str,
-    id: &str,
+    environment: &EnvironmentId,
+    id: &ApplicationId,
 ) -> Result<PreparedWrite, AdminError> {
     let mut write = PreparedWrite::default();
     // The application may have been deleted since, with its subscriptions.
-    if let Some(application) = Applications.get(state, environment, id)? {
+    if let Some(application) = query::application(state, environment, id)? {
         let revision = application.revision;
         write.require_revision(ResourceKind::Application, environment, id, revision);
         propagate_application(state, &mut write, environment, &application.value)?;
@@ -83,7 +84,7 @@ mod tests {
 
     use super::{super::lifecycle::transfer, *};
 
-    const ENVIRONMENT: &str = "DEFAULT";
+    const ENVIRONMENT: &EnvironmentId = &EnvironmentId::from_static("DEFAULT");
 
     /// A state, and the index of its last transaction.
     struct World(MemoryState, u64);
@@ -114,7 +115,7 @@ mod tests {
 
     fn application(client_id: &str) -> ApplicationRecord {
         ApplicationRecord {
-            id: "shop".to_owned(),
+            id: "shop".into(),
             name: "Shop".to_owned(),
             client_id: client_id.to_owned(),
             ..ApplicationRecord::default()
@@ -122,7 +123,7 @@ mod tests {
     }
 
     fn put_application(record: ApplicationRecord) -> Op {
-        let environment = ENVIRONMENT.to_owned();
+        let environment = ENVIRONMENT.clone();
         PutApplication {
             environment,
             record,
@@ -141,18 +142,18 @@ mod tests {
         let plan_objects: Vec<_> = plans.iter().map(plan).collect();
         let document = serde_json::json!({ "plans": plan_objects }).to_string();
         let api = ApiRecord {
-            id: "api".to_owned(),
+            id: "api".into(),
             name: "Api".to_owned(),
             document: document.into(),
-            plan_ids: plans.map(str::to_owned).to_vec(),
+            plan_ids: plans.map(Into::into).to_vec(),
             ..ApiRecord::default()
         };
         let environment = PutEnvironment {
-            id: ENVIRONMENT.to_owned(),
+            id: ENVIRONMENT.clone(),
             api_key_pepper: Bytes::from(vec![1; 32]),
         };
         let put_api = PutApi {
-            environment: ENVIRONMENT.to_owned(),
+            environment: ENVIRONMENT.clone(),
             record: api,
         };
         let mut world = World(MemoryState::new(), 0);
@@ -165,9 +166,9 @@ mod tests {
         let mut write = PreparedWrite::default();
         for number in 0..count {
             let mut record = SubscriptionRecord {
-                id: format!("s{number}"),
-                api_id: "api".to_owned(),
-                plan_id: "one".to_owned(),
+                id: format!("s{number}").into(),
+                api_id: "api".into(),
+                plan_id: "one".into(),
                 application_id: shop.id.clone(),
                 ..SubscriptionRecord::default()
             };
@@ -190,10 +191,10 @@ mod tests {
             written.push(write.ops.len());
             let reply = world.write(write);
             assert!(matches!(reply, Reply::Done { .. }), "{reply:?}");
-            write = next_batch(&world.0, ENVIRONMENT, "shop").unwrap();
+            write = next_batch(&world.0, ENVIRONMENT, &"shop".into()).unwrap();
         }
         assert_eq!(written, [OPS_MAX, OPS_MAX, 501]);
-        for_each_of_application(&world.0, ENVIRONMENT, "shop", |found| {
+        for_each_of_application(&world.0, ENVIRONMENT, &"shop".into(), |found| {
             let expected = blake3::hash(&object(&found.value, &changed)?);
             assert_eq!(found.value.object_hash[..], expected.as_bytes()[..]);
             Ok(())

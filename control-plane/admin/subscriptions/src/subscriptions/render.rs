@@ -9,8 +9,8 @@ use tidegate_proto::admin::v1::{
     SubscriptionStatus as WireStatus,
 };
 use tidegate_state::{
-    Applications, Collection as _, KeyRecord, Resource, StateReader, SubscriptionRecord,
-    SubscriptionStatus, query,
+    ApiId, ApplicationId, EnvironmentId, KeyRecord, PlanId, Resource, StateReader, SubscriptionId,
+    SubscriptionRecord, SubscriptionStatus, query,
 };
 
 use super::webhook;
@@ -18,20 +18,20 @@ use super::webhook;
 /// Cache of the names that the subscriptions in one response refer to.
 pub(super) struct Names<'a> {
     state: &'a dyn StateReader,
-    environment: &'a str,
-    apis: BTreeMap<String, ApiNames>,
-    applications: BTreeMap<String, String>,
+    environment: &'a EnvironmentId,
+    apis: BTreeMap<ApiId, ApiNames>,
+    applications: BTreeMap<ApplicationId, String>,
 }
 
 #[derive(Default)]
 struct ApiNames {
     name: String,
     /// By plan ID.
-    plans: BTreeMap<String, String>,
+    plans: BTreeMap<PlanId, String>,
 }
 
 impl<'a> Names<'a> {
-    pub(crate) fn new(state: &'a dyn StateReader, environment: &'a str) -> Self {
+    pub(crate) fn new(state: &'a dyn StateReader, environment: &'a EnvironmentId) -> Self {
         Self {
             state,
             environment,
@@ -57,7 +57,7 @@ impl<'a> Names<'a> {
         }
         let id = &record.application_id;
         if !self.applications.contains_key(id) {
-            let found = Applications.get(self.state, self.environment, id)?;
+            let found = query::application(self.state, self.environment, id)?;
             let name = found.map(|found| found.value.name);
             self.applications
                 .insert(id.clone(), name.unwrap_or_default());
@@ -76,10 +76,10 @@ pub(super) fn subscription(
     let plan = api.and_then(|api| api.plans.get(&record.plan_id));
     let application = names.applications.get(&record.application_id);
     Ok(Subscription {
-        id: record.id.clone(),
-        api_id: record.api_id.clone(),
-        plan_id: record.plan_id.clone(),
-        application_id: record.application_id.clone(),
+        id: record.id.to_string(),
+        api_id: record.api_id.to_string(),
+        plan_id: record.plan_id.to_string(),
+        application_id: record.application_id.to_string(),
         status: status(record.status()).into(),
         starting_ms: record.starting_ms.unwrap_or_default(),
         ending_ms: record.ending_ms.unwrap_or_default(),
@@ -102,7 +102,7 @@ pub(super) fn subscription(
 /// has it. `seed` is the scoped idempotency key of the call.
 pub(super) fn with_key(
     names: &mut Names<'_>,
-    subscription_id: &str,
+    subscription_id: &SubscriptionId,
     key: &str,
     seed: &str,
 ) -> Result<(SubscriptionRecord, CreateSubscriptionResponse), AdminError> {
@@ -134,10 +134,10 @@ pub(super) fn status(status: SubscriptionStatus) -> WireStatus {
     }
 }
 
-pub(super) fn key(subscription_id: &str, key: &KeyRecord) -> ApiKey {
+pub(super) fn key(subscription_id: &SubscriptionId, key: &KeyRecord) -> ApiKey {
     ApiKey {
         id: key.id.clone(),
-        subscription_id: subscription_id.to_owned(),
+        subscription_id: subscription_id.to_string(),
         created_ms: key.created_ms,
         expires_ms: key.expires_ms.unwrap_or_default(),
         revoked_ms: key.revoked_ms.unwrap_or_default(),

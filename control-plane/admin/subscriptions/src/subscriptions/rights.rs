@@ -7,7 +7,7 @@ use tidegate_control_admin_core::{
     lookup,
 };
 use tidegate_model::access::{Action, Permission};
-use tidegate_state::{Op, SubscriptionRecord, SubscriptionStatus, query};
+use tidegate_state::{EnvironmentId, Op, SubscriptionRecord, SubscriptionStatus, query};
 
 use super::offer::{Terms, is_offered, terms_not_accepted};
 
@@ -28,7 +28,7 @@ impl KindRules for SubscriptionRules {
 fn put_subscription(
     check: &Check<'_>,
     terms: &dyn Terms,
-    environment: &str,
+    environment: &EnvironmentId,
     record: &SubscriptionRecord,
 ) -> Result<(), AdminError> {
     let before =
@@ -77,7 +77,7 @@ fn put_subscription(
 fn is_request(
     check: &Check<'_>,
     terms: &dyn Terms,
-    environment: &str,
+    environment: &EnvironmentId,
     record: &SubscriptionRecord,
 ) -> Result<bool, AdminError> {
     let rewrites_api = |op: &Op| matches!(op, Op::PutApi(op) if op.record.id == record.api_id);

@@ -4,7 +4,7 @@ use tidegate_control_admin_core::{
     AdminError, DraftSummary, PlanSummary, PreparedWrite, lookup, lookup::find_key,
 };
 use tidegate_state::{
-    KeyRecord, Resource, StateReader, SubscriptionRecord, SubscriptionStatus, query,
+    EnvironmentId, KeyRecord, Resource, StateReader, SubscriptionRecord, SubscriptionStatus, query,
 };
 use tidegate_telemetry::clock::now_ms;
 
@@ -19,7 +19,7 @@ const HOLDERS_PAGE: usize = 500;
 /// Prepares a new key, unless an earlier call with the same seed has created it.
 pub(super) fn renew_key(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     id: &str,
     key: &str,
     seed: &str,
@@ -62,7 +62,7 @@ pub(super) enum KeyInvalidation {
 /// response data is the key ID.
 pub(super) fn invalidate_key(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     key: &str,
     invalidation: KeyInvalidation,
 ) -> Result<PreparedWrite, AdminError> {
@@ -103,7 +103,7 @@ impl KeyInvalidation {
 /// Returns the subscriptions that have a key.
 pub(super) fn holders(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     hash: &str,
 ) -> Result<Vec<Resource<SubscriptionRecord>>, AdminError> {
     let mut holders = Vec::new();
@@ -122,7 +122,7 @@ pub(super) fn holders(
 /// Rejects a key that is revoked or expired on another API, so that it cannot become valid again.
 pub(super) fn reject_invalidated_key(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     key: &KeyRecord,
 ) -> Result<(), AdminError> {
     let holders = holders(state, environment, &key.hash)?;

@@ -4,7 +4,7 @@ use std::cmp::Reverse;
 
 use tidegate_control_admin_core::{AdminError, lookup, paging};
 use tidegate_proto::admin::v1::{SearchSubscriptionsRequest, SearchSubscriptionsResponse};
-use tidegate_state::{StateReader, SubscriptionRecord, query};
+use tidegate_state::{EnvironmentId, StateReader, SubscriptionRecord, query};
 
 use super::{render, render::Names};
 
@@ -13,7 +13,7 @@ const PAGE: usize = 500;
 
 pub(super) fn search(
     state: &dyn StateReader,
-    environment: &str,
+    environment: &EnvironmentId,
     request: &SearchSubscriptionsRequest,
     revision: u64,
 ) -> Result<SearchSubscriptionsResponse, AdminError> {
@@ -27,7 +27,8 @@ pub(super) fn search(
             Err(other) => return Err(other),
         },
     };
-    let is_any = |allowed: &[String], id: &String| allowed.is_empty() || allowed.contains(id);
+    let is_any =
+        |allowed: &[String], id: &str| allowed.is_empty() || allowed.iter().any(|one| one == id);
     let matches = |record: &SubscriptionRecord| {
         holder.as_ref().is_none_or(|holder| *holder == record.id)
             && is_any(&request.plans, &record.plan_id)

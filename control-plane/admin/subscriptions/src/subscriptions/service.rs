@@ -20,7 +20,9 @@ use tidegate_proto::admin::v1::{
     SubscriptionActionRequest, TransferSubscriptionRequest, UpdateSubscriptionRequest,
     subscription_service_server,
 };
-use tidegate_state::{StateReader, SubscriptionRecord, SubscriptionStatus};
+use tidegate_state::{
+    EnvironmentId, StateReader, SubscriptionId, SubscriptionRecord, SubscriptionStatus,
+};
 use tonic::{Request, Response, Status};
 
 use super::{
@@ -51,7 +53,7 @@ impl SubscriptionService {
     /// Gives a new subscription its webhook, and returns its signing secret; empty without a webhook.
     pub(super) fn add_webhook(
         &self,
-        environment: &str,
+        environment: &EnvironmentId,
         new: &mut NewSubscription,
         submitted: Option<Submitted>,
     ) -> Result<String, AdminError> {
@@ -71,7 +73,7 @@ impl SubscriptionService {
     pub(super) async fn add_start_positions(
         &self,
         call: &Call,
-        environment: &str,
+        environment: &EnvironmentId,
         all: &mut [NewSubscription],
     ) {
         /// So that one request stays within the size of a log entry, and within its deadline.
@@ -85,7 +87,7 @@ impl SubscriptionService {
                 positions.insert(
                     api.clone(),
                     end_position((&self.store, &self.edges), call, environment, |_, _| {
-                        Ok(Some(name))
+                        Ok(Some(name.into()))
                     })
                     .await,
                 );
@@ -105,7 +107,7 @@ impl SubscriptionService {
         &self,
         call: &Call,
         committed: &Committed,
-        environment: String,
+        environment: EnvironmentId,
         id: String,
     ) -> Result<(SubscriptionRecord, Subscription), AdminError> {
         let target = environment.clone();
@@ -123,7 +125,7 @@ impl SubscriptionService {
     /// Waits briefly for a subscription change to reach the edges.
     async fn wait_for_edges(
         &self,
-        environment: &str,
+        environment: &EnvironmentId,
         stored: &SubscriptionRecord,
         committed: &Committed,
     ) -> Result<(), AdminError> {
@@ -140,8 +142,8 @@ impl SubscriptionService {
         &self,
         call: &WriteCall,
         committed: &Committed,
-        environment: String,
-        id: String,
+        environment: EnvironmentId,
+        id: SubscriptionId,
         key: String,
     ) -> Result<Response<CreateSubscriptionResponse>, Status> {
         let (target, seed) = (environment.clone(), call.seed());
@@ -175,7 +177,7 @@ impl SubscriptionService {
     async fn invalidate_key(
         &self,
         call: WriteCall,
-        environment: String,
+        environment: EnvironmentId,
         key: String,
         invalidation: KeyInvalidation,
     ) -> Result<Response<ApiKey>, Status> {
@@ -191,7 +193,7 @@ impl SubscriptionService {
         };
         let subscription = self.store.read_after(&call, &committed, holder).await?;
         let (stored, _) = self
-            .read_result(&call, &committed, environment, subscription)
+            .read_result(&call, &committed, environment, subscription.into())
             .await?;
         let found = stored.keys.iter().find(|key| key.id == key_id);
         let found = found.ok_or_else(|| AdminError::not_found("API key", &key_id))?;
@@ -311,7 +313,7 @@ impl subscription_service_server::SubscriptionService for SubscriptionService {
             seed: call.seed(),
         };
         let wanted = id.clone();
-        let api_of_webhook = move |state: &dyn StateReader, environment: &str| {
+        let api_of_webhook = move |state: &dyn StateReader, environment: &EnvironmentId| {
             let record = lookup::subscription(state, environment, &wanted)?.value;
             Ok(record.webhook.map(|_| record.api_id))
         };
@@ -326,7 +328,7 @@ impl subscription_service_server::SubscriptionService for SubscriptionService {
             lifecycle::accept(state, &target, &id, period, &first, &start)
         };
         let committed = self.store.write(&call, prepare).await?;
-        self.key_response(&call, &committed, environment, body.id, key)
+        self.key_response(&call, &committed, environment, body.id.into(), key)
             .await
     }
 
@@ -453,8 +455,14 @@ impl subscription_service_server::SubscriptionService for SubscriptionService {
             rotate::renew_key(state, &target, &id, &generated, &seed)
         };
         let committed = self.store.write(&call, prepare).await?;
-        self.key_response(&call, &committed, environment, body.subscription, key)
-            .await
+        self.key_response(
+            &call,
+            &committed,
+            environment,
+            body.subscription.into(),
+            key,
+        )
+        .await
     }
 
     async fn revoke_key(

@@ -14,7 +14,9 @@ use tidegate_sealing::{
     SealingKey,
     webhook::{Credential, SigningSecret},
 };
-use tidegate_state::{SigningSecretRecord, StateReader, SubscriptionRecord, WebhookRecord, level};
+use tidegate_state::{
+    EnvironmentId, SigningSecretRecord, StateReader, SubscriptionRecord, WebhookRecord, level,
+};
 
 const FIELD: &str = "consumer_configuration";
 const BYTES_MAX: usize = 256 * 1024;
@@ -28,7 +30,7 @@ impl Submitted {
     pub(super) fn take(
         field: &mut String,
         keys: &PropertyKeys,
-        environment: &str,
+        environment: &EnvironmentId,
     ) -> Result<Option<Self>, AdminError> {
         if field.is_empty() {
             return Ok(None);

@@ -6,6 +6,7 @@ use std::{
 };
 
 use tidegate_proto::report::v1::{WebhookChange, WebhookReport};
+use tidegate_state::{ApiId, EnvironmentId, PlanId, SubscriptionId};
 use tokio::time::Instant;
 
 /// How long a holder may fail to respond before its leases expire.
@@ -14,10 +15,10 @@ pub(super) const LEASE_TIMEOUT: Duration = Duration::from_secs(10);
 /// An accepted subscription that has not failed, with its lease.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Leased {
-    pub environment: String,
-    pub id: String,
-    pub api_id: String,
-    pub plan_id: String,
+    pub environment: EnvironmentId,
+    pub id: SubscriptionId,
+    pub api_id: ApiId,
+    pub plan_id: PlanId,
     /// Empty if it has no holder yet.
     pub edge_id: String,
     pub process_id: String,
@@ -44,27 +45,35 @@ pub(super) enum Update {
 /// The response of an edge in this round.
 #[derive(Debug)]
 pub(super) struct Report {
-    environment: String,
+    environment: EnvironmentId,
     process_id: String,
-    available_plans: HashSet<String>,
-    active_subscriptions: HashSet<String>,
-    changes: HashMap<String, WebhookChange>,
+    available_plans: HashSet<PlanId>,
+    active_subscriptions: HashSet<SubscriptionId>,
+    changes: HashMap<SubscriptionId, WebhookChange>,
     pub backlogs: HashMap<String, u64>,
-    pub pinned_subscriptions: HashSet<String>,
+    pub pinned_subscriptions: HashSet<SubscriptionId>,
 }
 
 impl Report {
-    pub(super) fn new(environment: String, report: WebhookReport) -> Self {
+    pub(super) fn new(environment: EnvironmentId, report: WebhookReport) -> Self {
         let changes = report.changes.into_iter();
         Self {
             environment,
             process_id: report.process_id,
             backlogs: report.backlogs,
-            pinned_subscriptions: report.pinned_subscriptions.into_iter().collect(),
-            available_plans: report.available_plans.into_iter().collect(),
-            active_subscriptions: report.active_subscriptions.into_iter().collect(),
+            pinned_subscriptions: report
+                .pinned_subscriptions
+                .into_iter()
+                .map(Into::into)
+                .collect(),
+            available_plans: report.available_plans.into_iter().map(Into::into).collect(),
+            active_subscriptions: report
+                .active_subscriptions
+                .into_iter()
+                .map(Into::into)
+                .collect(),
             changes: changes
-                .map(|change| (change.subscription_id.clone(), change))
+                .map(|change| (SubscriptionId::from(&change.subscription_id), change))
                 .collect(),
         }
     }
@@ -183,8 +192,8 @@ mod tests {
     fn leased(id: &str, edge: &str) -> Leased {
         let text = str::to_owned;
         Leased {
-            id: text(id),
-            plan_id: text("push"),
+            id: text(id).into(),
+            plan_id: text("push").into(),
             edge_id: text(edge),
             process_id: text("first"),
             epoch: 2,
@@ -209,7 +218,10 @@ mod tests {
     ) -> Vec<String> {
         let reports = [("a", holder), ("b", Some(ready()))].into_iter();
         let reports = reports.filter_map(|(edge, report)| {
-            Some((edge.to_owned(), Report::new(String::new(), report?)))
+            Some((
+                edge.to_owned(),
+                Report::new(EnvironmentId::default(), report?),
+            ))
         });
         holders.observe(["a"].into_iter(), reports.collect(), now);
         let describe = |(_, update)| match update {

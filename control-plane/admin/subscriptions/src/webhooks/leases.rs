@@ -17,7 +17,9 @@ use tidegate_proto::{
     raft::v1::PeerEdge,
     sync::v1::{WebhooksAsk, answer, ask},
 };
-use tidegate_state::{ResourceKind, StateReader, SubscriptionRecord, level, query};
+use tidegate_state::{
+    ApiId, EnvironmentId, ResourceKind, StateReader, SubscriptionRecord, level, query,
+};
 use tidegate_sync::limits::shorten;
 use tokio::{
     sync::broadcast::{Receiver, error::RecvError},
@@ -167,16 +169,16 @@ impl Leases {
         let mut status = all.status.clone();
         for leased in &all.leased {
             let of_api = status
-                .entry((leased.environment.clone(), leased.api_id.clone()))
+                .entry((leased.environment.to_string(), leased.api_id.to_string()))
                 .or_default();
             match self.holders.reports.get(&leased.edge_id) {
                 Some(report) => of_api.backlogs.extend(
                     report
                         .backlogs
-                        .get(&leased.id)
-                        .map(|backlog| (leased.id.clone(), *backlog)),
+                        .get(leased.id.as_str())
+                        .map(|backlog| (leased.id.to_string(), *backlog)),
                 ),
-                None => of_api.unreported.push(leased.id.clone()),
+                None => of_api.unreported.push(leased.id.to_string()),
             }
         }
         status
@@ -185,7 +187,7 @@ impl Leases {
     /// Returns some edges that receive one of `apis`, which are pairs of environment and ID, and hold no lease.
     async fn candidates(
         &self,
-        apis: BTreeSet<(String, String)>,
+        apis: BTreeSet<(EnvironmentId, ApiId)>,
         holders: &BTreeSet<&str>,
     ) -> Result<Vec<String>, AdminError> {
         let read = move |state: &dyn StateReader| {
@@ -223,7 +225,7 @@ impl Leases {
                 {
                     Ok(answer::Kind::Webhooks(report)) => Some((
                         edge.edge_id.clone(),
-                        Report::new(edge.environment.clone(), report),
+                        Report::new(edge.environment.as_str().into(), report),
                     )),
                     _ => None,
                 }
@@ -302,17 +304,17 @@ fn read_all(state: &dyn StateReader) -> Result<Arc<Subscriptions>, AdminError> {
                 .is_some_and(|webhook| !webhook.is_stopped && !webhook.failure_cause.is_empty())
             {
                 all.status
-                    .entry((environment.clone(), record.api_id))
+                    .entry((environment.to_string(), record.api_id.into()))
                     .or_default()
                     .failed
-                    .push(record.id);
+                    .push(record.id.into());
             }
         })?;
     }
     Ok(all.into())
 }
 
-fn leased_of(environment: &str, record: &SubscriptionRecord) -> Option<Leased> {
+fn leased_of(environment: &EnvironmentId, record: &SubscriptionRecord) -> Option<Leased> {
     let webhook = record
         .webhook
         .as_ref()

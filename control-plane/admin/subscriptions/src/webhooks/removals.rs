@@ -9,7 +9,9 @@ use tidegate_control_admin_core::{AdminError, Store};
 use tidegate_control_distribution::edges::EdgeDirectory;
 use tidegate_model::api::{RABBITMQ, SOLACE};
 use tidegate_proto::sync::v1::broker_ask;
-use tidegate_state::{ResourceKind, StateReader, SubscriptionStatus, query};
+use tidegate_state::{
+    EnvironmentId, ResourceKind, StateReader, SubscriptionId, SubscriptionStatus, query,
+};
 use tokio::{
     sync::{Semaphore, broadcast::error::RecvError},
     time::{Instant, sleep},
@@ -51,12 +53,14 @@ pub async fn remove_closed_queues(store: Store, edges: Arc<EdgeDirectory>) {
             .iter()
             .filter(|event| event.kind == ResourceKind::Subscription)
         {
-            let is_closed =
-                query::subscription(&store.consensus().state(), &event.environment, &event.id)
-                    .is_ok_and(|found| {
-                        found
-                            .is_some_and(|found| found.value.status() == SubscriptionStatus::Closed)
-                    });
+            let is_closed = query::subscription(
+                &store.consensus().state(),
+                &event.environment,
+                &SubscriptionId::from(&event.id),
+            )
+            .is_ok_and(|found| {
+                found.is_some_and(|found| found.value.status() == SubscriptionStatus::Closed)
+            });
             match (is_closed, pending.len() < PENDING_MAX) {
                 (true, true) => pending.push(remove(
                     &store,
@@ -79,13 +83,15 @@ async fn remove(
     store: &Store,
     edges: &EdgeDirectory,
     queries: &Semaphore,
-    environment: String,
+    environment: EnvironmentId,
     id: String,
 ) {
     // Now, because the API may be deleted next.
     let wanted = id.clone();
     let api = match store
-        .read_unbounded(move |state: &dyn StateReader| api_of(state, &environment, &wanted))
+        .read_unbounded(move |state: &dyn StateReader| {
+            api_of(state, &environment, &SubscriptionId::from(&wanted))
+        })
         .await
     {
         Ok(Some(api)) => api,
@@ -119,8 +125,8 @@ async fn remove(
 
 fn api_of(
     state: &dyn StateReader,
-    environment: &str,
-    subscription: &str,
+    environment: &EnvironmentId,
+    subscription: &SubscriptionId,
 ) -> Result<Option<BrokerApi>, AdminError> {
     let Some(found) = query::subscription(state, environment, subscription)? else {
         return Ok(None);

@@ -14,7 +14,9 @@ use tidegate_proto::{
     sync::v1::{DeliveriesAsk, answer, ask},
 };
 use tidegate_sealing::webhook::Credential;
-use tidegate_state::{SigningSecretRecord, StateReader, SubscriptionRecord, WebhookRecord, level};
+use tidegate_state::{
+    EnvironmentId, SigningSecretRecord, StateReader, SubscriptionRecord, WebhookRecord, level,
+};
 use tidegate_telemetry::clock::now_ms;
 use tonic::{Request, Response, Status};
 
@@ -36,7 +38,7 @@ impl WebhookService {
     async fn edit(
         &self,
         call: &WriteCall,
-        environment: String,
+        environment: EnvironmentId,
         id: String,
         edit: impl Fn(
             &dyn StateReader,

@@ -134,7 +134,7 @@ impl Node {
     }
 
     pub(super) fn has(&self, environment: &str) -> bool {
-        query::environment(&self.consensus.state(), environment)
+        query::environment(&self.consensus.state(), &environment.into())
             .unwrap()
             .is_some()
     }

@@ -4,7 +4,7 @@ use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
 use bytes::Bytes;
 use futures::future::join_all;
-use tidegate_state::{Precondition, Reply, ResourceKind, Txn, query};
+use tidegate_state::{EnvironmentId, Precondition, Reply, ResourceKind, Txn, query};
 
 use super::{
     cluster::Cluster,
@@ -20,7 +20,7 @@ async fn batched_writes_get_own_replies() {
     let revisions = join_all(names.iter().map(|name| write(node, name))).await;
     node.consensus.read_index(TIMEOUT).await.unwrap();
     for (name, revision) in names.iter().zip(revisions) {
-        let written = query::environment(&node.consensus.state(), name).unwrap();
+        let written = query::environment(&node.consensus.state(), &name.into()).unwrap();
         assert_eq!(written.unwrap().revision, revision, "{name}");
     }
     cluster.finish().await;
@@ -127,7 +127,7 @@ async fn events_come_in_log_order_on_every_node() {
     let rejected = Txn {
         preconditions: vec![Precondition {
             kind: ResourceKind::Environment,
-            environment: String::new(),
+            environment: EnvironmentId::default(),
             id: "env-1".to_owned(),
             revision: 0,
         }],

@@ -29,7 +29,7 @@ pub(super) async fn until<T>(what: &str, mut condition: impl FnMut() -> Option<T
 
 pub(super) fn put(environment: &str) -> Txn {
     let op = PutEnvironment {
-        id: environment.to_owned(),
+        id: environment.into(),
         api_key_pepper: Bytes::from_static(&[7; 32]),
     };
     Txn {

@@ -14,13 +14,13 @@ use tidegate_control_score::Scorer;
 use tidegate_proto::admin::v1::{ApplyRequest, ApplyResponse, ApplyResult, SourceDocument};
 use tidegate_sealing::SealingKey;
 use tidegate_state::{
-    MemoryState, Op, Reply, Txn, level,
+    EnvironmentId, MemoryState, Op, Reply, Txn, level,
     op::{PutCluster, PutEnvironment, SetFeatureLevel},
 };
 
 use crate::admin::{kinds::KINDS, write_rules::write_rules};
 
-pub(super) const ENV: &str = "DEFAULT";
+pub(super) const ENV: &EnvironmentId = &EnvironmentId::from_static("DEFAULT");
 pub(super) const ADMIN: &str = "admin";
 
 pub(super) struct Cluster {
@@ -55,7 +55,7 @@ impl Cluster {
             }),
             SetFeatureLevel { level }.into(),
             Op::from(PutEnvironment {
-                id: ENV.into(),
+                id: ENV.clone(),
                 api_key_pepper: vec![7; 32].into(),
             }),
         ];
@@ -106,7 +106,7 @@ impl Cluster {
     pub(super) fn principal(&self, user: &str) -> Principal<'_> {
         match user {
             ADMIN => Principal::unrestricted(&self.state),
-            user => Principal::user(&self.state, user).unwrap(),
+            user => Principal::user(&self.state, &user.into()).unwrap(),
         }
     }
 
@@ -149,7 +149,7 @@ impl Cluster {
         };
         let parsed = apply::parse(
             KINDS,
-            ENV.into(),
+            ENV.clone(),
             SealingKey::new(&[7; 32]).unwrap(),
             &request,
             self.index.to_string(),

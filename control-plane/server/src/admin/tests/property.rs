@@ -186,7 +186,7 @@ fn observe(cluster: &Cluster) -> Value {
         "assets": assets.iter().flatten().map(|one| (&one.id, authorization::may_read_asset(state, &bob, ENV, one).unwrap())).collect::<Vec<_>>(),
         "missingGroup": asset(AssetKind::SharedPolicyGroup, "later").filter(|found| [&found.id, &found.alias].contains(&&"later".to_owned())).is_some(),
         "readsSecrets": deployed.filter(|object| object.owner_group.is_some()).map(|object| object.id).collect::<Vec<_>>(),
-        "readable": (["pay", "orders", "moved"].map(|id| bob.may(&Target::api(ENV, id), Permission::Definition, Action::Read).unwrap())),
+        "readable": (["pay", "orders", "moved"].map(|id| bob.may(&Target::api(ENV, &id.into()), Permission::Definition, Action::Read).unwrap())),
     })
 }
 

@@ -165,7 +165,7 @@ fn an_api_keeps_the_group_that_it_runs_when_two_have_its_reference() {
     cluster
         .deploy("ada", &[with(pay, "spec.apiVersion", "2")])
         .unwrap();
-    let live = lookup::live_object(&cluster.state, ENV, "pay")
+    let live = lookup::live_object(&cluster.state, ENV, &"pay".into())
         .unwrap()
         .unwrap();
     assert_eq!(live.groups["guard"], "g");
@@ -326,7 +326,7 @@ fn only_its_members_make_a_group_the_owner_of_a_deployment() {
         "only a member of group:team-a",
     );
     cluster.deploy("ada", &owned("pay")).unwrap();
-    let live = lookup::live_object(&cluster.state, ENV, "pay")
+    let live = lookup::live_object(&cluster.state, ENV, &"pay".into())
         .unwrap()
         .unwrap();
     assert_eq!(live.owner_group.as_deref(), Some("team-a"));

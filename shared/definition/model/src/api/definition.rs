@@ -14,8 +14,7 @@ use super::{
     settings::{self, Analytics, ApiServices, Failover, FlowExecution, ResponseTemplates},
 };
 use crate::{
-    id::ApiId,
-    limits,
+    ApiId, limits,
     read::{JsonCursor, Label, ViolationCollector},
     violation::Violation,
 };

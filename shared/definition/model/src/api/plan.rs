@@ -6,8 +6,7 @@ use serde_json::Value;
 
 use super::flow::Flow;
 use crate::{
-    id::PlanId,
-    limits,
+    PlanId, limits,
     read::{JsonCursor, Label},
 };
 

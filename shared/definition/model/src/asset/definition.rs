@@ -62,7 +62,7 @@ impl Asset {
 pub(super) fn identifier(at: &JsonCursor<'_>, field: &str) -> String {
     let text = at.text(field, limits::NAME).unwrap_or_default();
     if !text.is_empty()
-        && let Err(error) = crate::id::ApiId::parse(text.as_str())
+        && let Err(error) = crate::ApiId::parse(text.as_str())
         && let Some(found) = at.field(field)
     {
         found.fail(format!("an identifier: {error}"));

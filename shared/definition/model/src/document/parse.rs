@@ -1,20 +1,26 @@
 //! Parses a file into documents.
 
 use serde_json::{Map, Value};
+use strum::VariantArray as _;
 
 use super::{
     formats,
     source::{self, SourceOptions},
     types::SourceDocument,
 };
-use crate::{limits::PAGE_SOURCE_BYTES_MAX, violation::Violation};
+use crate::{Kind, limits::PAGE_SOURCE_BYTES_MAX, violation::Violation};
 
 /// Returns the violation for a recognised but unsupported document.
 #[must_use]
 pub fn unsupported(kind: &str, name: &str) -> Violation {
-    let expected = "Api, Application, SharedPolicyGroup, Dictionary, Organization, Notifier, Page, Ruleset, \
-                    RulesetFunction, Alert, Dashboard, Category, Portal, Environment, Group or Role: \
-                    other kinds are not supported yet";
+    let kinds = Kind::VARIANTS
+        .iter()
+        .map(|kind| kind.declaration().manifest);
+    let kinds: Vec<_> = kinds.filter(|name| !name.is_empty()).collect();
+    let expected = format!(
+        "one of {}: other kinds are not supported yet",
+        kinds.join(", ")
+    );
     Violation::new("kind", format!("{kind} {name:?}"), expected)
 }
 
@@ -104,7 +110,7 @@ fn large_pages(content: &[u8]) -> Option<Vec<source::Located>> {
     };
     let documents = source::parse(content, options).ok()?;
     let is_page = |one: &source::Located| {
-        one.value["kind"] == crate::Kind::Page.manifest_kind()
+        one.value["kind"] == Kind::Page.manifest_kind()
             && one.value["apiVersion"] == "tidegate/v1"
     };
     let export = match &documents[..] {

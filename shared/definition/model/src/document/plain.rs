@@ -4,9 +4,7 @@ use serde_json::{Map, Value};
 
 use super::{ExportInfo, formats::native, managed::METADATA, to_yaml, unsupported};
 use crate::{
-    Kind,
-    id::ApiId,
-    limits,
+    ApiId, Kind, limits,
     read::{JsonCursor, ViolationCollector},
     violation::Violation,
 };

@@ -64,7 +64,7 @@ pub fn from_gravitee(api_name: &str, pages: &[Value]) -> (Vec<(String, Page)>, V
             let Ok(name) = free_name(prefix, &page.title, |name| {
                 Ok::<_, Infallible>(names.insert(name.to_owned()))
             });
-            (page.api, page.name, page.parent) = (api_name.to_owned(), name, parent.clone());
+            (page.api, page.name, page.parent) = (api_name.into(), name, parent.clone());
             if page.kind == PageType::Folder && depth < DEPTH_MAX {
                 folders.push_back((below, page.name.clone(), depth + 1));
             }

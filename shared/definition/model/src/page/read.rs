@@ -156,7 +156,7 @@ fn read(at: &JsonCursor<'_>) -> Page {
     Page {
         id: text("id"),
         name: text("name"),
-        api: text("api"),
+        api: text("api").into(),
         kind,
         title,
         parent: text("parent"),

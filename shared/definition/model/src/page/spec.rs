@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 use super::{PAGE, PageType};
+use crate::ApiId;
 
 /// Leaves room for a number within the limit of names.
 const STEM_BYTES_MAX: usize = 480;
@@ -20,9 +21,10 @@ pub struct Page {
     /// Unique in the environment.
     #[serde(skip_serializing_if = "is_default")]
     pub name: String,
-    /// ID or name of its API; empty for a page of the portal.
+    /// Its API; empty for a page of the portal. A manifest may give the name, which is replaced when the page is stored.
     #[serde(skip_serializing_if = "is_default")]
-    pub api: String,
+    #[serde(deserialize_with = "tidegate_id::stored_id")]
+    pub api: ApiId,
     /// What it has.
     #[serde(rename = "type")]
     pub kind: PageType,

@@ -8,6 +8,7 @@ use serde_json::Value;
 use tidegate_control_admin_core::definition::text;
 use tidegate_control_admin_portal::media::hash_of;
 use tidegate_model::media::path;
+use tidegate_state::EnvironmentId;
 
 /// How far before `/media/` the start of a URL is looked for.
 const URL_BYTES_MAX: usize = 512;
@@ -39,7 +40,7 @@ pub(super) struct Hashes(pub BTreeMap<String, String>);
 
 impl Hashes {
     /// Replaces the URLs of the files in the content of a page. One that leads to the file already stays.
-    pub(super) fn relink(&self, environment: &str, content: &str) -> String {
+    pub(super) fn relink(&self, environment: &EnvironmentId, content: &str) -> String {
         let (mut linked, mut rest) = (String::new(), content);
         while let Some((before, after)) = rest.split_once("/media/") {
             let length = after.bytes().take_while(u8::is_ascii_hexdigit).count();
@@ -76,6 +77,6 @@ mod tests {
             "é ![](https://old/apis/a/media/AB) image::http://old/media/ab[] /media/abc /media/";
         let new = path("test", "cd");
         let expected = format!("é ![]({new}) image::{new}[] /media/abc /media/");
-        assert_eq!(hashes.relink("test", content), expected);
+        assert_eq!(hashes.relink(&"test".into(), content), expected);
     }
 }

@@ -11,7 +11,7 @@ use tidegate_model::{
     access::Action,
     page::{Page, from_gravitee},
 };
-use tidegate_state::{Collection as _, StateReader};
+use tidegate_state::{ApiId, Collection as _, EnvironmentId, StateReader};
 
 use super::{
     super::batch::Batch,
@@ -47,7 +47,7 @@ pub(in crate::apply) struct Contents {
 /// One definition, while its entries are taken.
 pub(super) struct Import<'a> {
     pub(crate) state: &'a dyn StateReader,
-    pub(crate) environment: &'a str,
+    pub(crate) environment: &'a EnvironmentId,
     rejected: &'a Rejected,
     /// The contents of the request's earlier documents.
     pub(crate) earlier: &'a [Contents],
@@ -91,7 +91,7 @@ impl Batch<'_> {
         if let Some(cause) = import.obstacle(document) {
             return Ok(vec![left_out(first, &cause)]);
         }
-        let target = pages::target(import.environment, &import.contents.api);
+        let target = pages::target(import.environment, &ApiId::from(&import.contents.api));
         let rights = self.principal.rights(&target)?;
         let may = |action| before.is_none() || rights.allows(pages::PERMISSION, action);
         let is_as_before = before.is_some_and(|before| {

@@ -16,7 +16,7 @@ use tidegate_proto::{
     analytics::v1::{Cell, Dimension, Filter, Measures, RollupQuery, StatusRange, Table},
     sync::v1::{EndpointsAsk, answer, ask},
 };
-use tidegate_state::{Applications, Collection as _, StateReader, query};
+use tidegate_state::{EnvironmentId, StateReader, query};
 use tidegate_wire::analytics::{INTERVAL_MS, measures};
 use tokio::{
     sync::{OnceCell, Semaphore},
@@ -66,14 +66,19 @@ pub(in crate::alerts) struct WatchedApi {
 impl WatchedApi {
     pub(in crate::alerts) fn read(
         state: &dyn StateReader,
-        environment: &str,
+        environment: &EnvironmentId,
         id: &str,
     ) -> Result<Self, AdminError> {
         let api = lookup::api(state, environment, id)?.value;
         let live = query::live(state, environment, "api", id)?;
         Ok(Self {
-            key_prefixes: api.plan_ids.into_iter().chain([api.id.clone()]).collect(),
-            id: api.id,
+            key_prefixes: api
+                .plan_ids
+                .into_iter()
+                .map(String::from)
+                .chain([api.id.to_string()])
+                .collect(),
+            id: api.id.into(),
             name: api.name,
             entitlement: live.map(|live| Entitlement::new(environment, live.value)),
         })
@@ -82,7 +87,7 @@ impl WatchedApi {
 
 pub(in crate::alerts) struct Observer<'a> {
     sources: &'a Sources,
-    environment: &'a str,
+    environment: &'a EnvironmentId,
     edges: &'a KnownEdges,
     /// Limits the queries of the analytics.
     queries: &'a Semaphore,
@@ -98,7 +103,7 @@ pub(in crate::alerts) struct Observer<'a> {
 impl<'a> Observer<'a> {
     pub(in crate::alerts) fn new(
         sources: &'a Sources,
-        environment: &'a str,
+        environment: &'a EnvironmentId,
         edges: &'a KnownEdges,
         queries: &'a Semaphore,
         round_ms: u64,
@@ -281,7 +286,7 @@ impl<'a> Observer<'a> {
     fn query(&self, table: Table, from_ms: u64, to_ms: u64) -> RollupQuery {
         RollupQuery {
             table: table.into(),
-            environments: vec![self.environment.to_owned()],
+            environments: vec![self.environment.to_string()],
             from_ms,
             to_ms,
             ..RollupQuery::default()
@@ -345,7 +350,7 @@ impl<'a> Observer<'a> {
             // After its owner has crashed, a counter has no key and no limit until its next request.
             (Err(clear @ Verdict::Clear(_)), Some(id)) => {
                 let request = GetQuotaRequest {
-                    environment: self.environment.to_owned(),
+                    environment: self.environment.to_string(),
                     key: id.clone(),
                 };
                 let found = self.sources.quotas.get(request).await;
@@ -361,7 +366,7 @@ impl<'a> Observer<'a> {
 
     async fn list(&self, text: &str) -> Observed<ListQuotasResponse> {
         let request = ListQuotasRequest {
-            environment: self.environment.to_owned(),
+            environment: self.environment.to_string(),
             text: text.to_owned(),
             limit: COUNTERS_MAX,
         };
@@ -372,11 +377,14 @@ impl<'a> Observer<'a> {
     /// Names the plan and the application of a quota. The rest of its key may be a client's address or credential.
     async fn describe(&self, quota: Quota) -> Observed<Verdict> {
         let read = move |state: &dyn StateReader| {
-            let (environment, parts) = (&quota.environment, KeyParts::of(&quota.key));
+            let (environment, parts) = (
+                &EnvironmentId::from(&quota.environment),
+                KeyParts::of(&quota.key),
+            );
             let mut detail = format!("{} of {} used", quota.spent, quota.limit);
-            if let Some(api) = query::api_of_plan(state, environment, parts.plan)? {
+            if let Some(api) = query::api_of_plan(state, environment, &parts.plan.into())? {
                 let draft = DraftSummary::of(&api.value)?;
-                let plan = draft.plan_name(parts.plan);
+                let plan = draft.plan_name(&parts.plan.into());
                 detail += &format!(
                     " in plan {} of {}",
                     plan.unwrap_or_default(),
@@ -384,9 +392,9 @@ impl<'a> Observer<'a> {
                 );
             }
             if let Some(id) = parts.subscription
-                && let Some(found) = query::subscription(state, environment, id)?
+                && let Some(found) = query::subscription(state, environment, &id.into())?
                 && let Some(application) =
-                    Applications.get(state, environment, &found.value.application_id)?
+                    query::application(state, environment, &found.value.application_id)?
             {
                 detail += &format!(" by {}", application.value.name);
             }

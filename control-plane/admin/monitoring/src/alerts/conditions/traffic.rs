@@ -185,7 +185,7 @@ mod tests {
     use serde_json::json;
     use tidegate_control_admin_core::entitlement::Entitlement;
     use tidegate_model::alert::Alert;
-    use tidegate_state::LiveRecord;
+    use tidegate_state::{EnvironmentId, LiveRecord};
 
     use super::*;
     use crate::alerts::conditions::edges::{
@@ -258,7 +258,7 @@ mod tests {
             plan_tags: vec![Vec::new().into()],
             ..LiveRecord::default()
         };
-        let serving = known.serving(Some(&Entitlement::new("", live)), None);
+        let serving = known.serving(Some(&Entitlement::new(EnvironmentId::NONE, live)), None);
         let (mut progress, mut reports) = (Progress::default(), Reports::default());
         for (name, report) in [("a", Some((0, 6))), (other, report)] {
             if let Some((lag_ms, intervals)) = report {

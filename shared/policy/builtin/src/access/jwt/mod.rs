@@ -3,6 +3,8 @@
 //! `jsonwebtoken` verifies signatures, except RSA and ES512. Tokens are parsed and their claims
 //! checked here: its header type rejects ES512, unknown algorithms and unused fields of unexpected
 //! types, and its validation reads the system clock. A token cannot choose how it is verified.
+//!
+//! RSA and ES512 call aws-lc-rs: `jsonwebtoken` lacks ES512, and would parse an RSA key for every token.
 
 mod algorithm;
 mod cache;

@@ -1,4 +1,7 @@
 //! `html-json`: extracts text from an HTML body into a JSON object.
+//!
+//! `scraper` matches compound selectors. This policy applies the combinators, because that library is quadratic for `a ~
+//! b`.
 
 mod config;
 mod document;

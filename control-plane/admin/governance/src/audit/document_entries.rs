@@ -1,0 +1,187 @@
+//! The audit entries of writes to documents.
+
+use serde_json::{Value, json};
+use tidegate_control_access::{Membership, Target, decode};
+use tidegate_control_admin_apis::{
+    deployments::Named,
+    review_state::{Review, State},
+    rollouts::RolloutEvent,
+};
+use tidegate_control_admin_core::{AdminError, asset_kinds::asset_kind};
+use tidegate_control_admin_monitoring::stored_alerts::{ALERTS, read_alert};
+use tidegate_control_admin_portal::{media::Media, pages};
+use tidegate_control_distribution::rollouts::Rollout;
+use tidegate_control_notify::outbox::read_notifier;
+use tidegate_model::{Kind, kind::Verb};
+use tidegate_state::{
+    ApiId, Collection as _, DocumentRecord, Documents, EnvironmentId, RolloutSubject, level,
+};
+
+use super::entries::{Draft, Entries, entry};
+
+impl Entries<'_> {
+    pub(super) fn document(
+        &mut self,
+        environment: &EnvironmentId,
+        kind: &str,
+        id: &str,
+        after: Option<&DocumentRecord>,
+    ) -> Result<(), AdminError> {
+        let kind: Kind = kind
+            .parse()
+            .map_err(|_unknown| AdminError::Internal(format!("unknown kind {kind}")))?;
+        let is_event_of_other = matches!(
+            kind,
+            Kind::Review | Kind::Rollout | Kind::AssetRollout | Kind::AlertMute
+        );
+        if kind.declaration().audit.is_empty() && !is_event_of_other {
+            return Ok(());
+        }
+        let documents = Documents {
+            kind: kind.name(),
+            level: level::DOCUMENTS,
+            is_global: environment.is_empty(),
+        };
+        let before = documents
+            .get(self.state, environment, id)?
+            .map(|before| before.value);
+        let Some(record) = after.or(before.as_ref()) else {
+            return Ok(());
+        };
+        if let Some(subject) = Rollout::subject(kind.name(), id) {
+            return self.rollout(environment, subject, record);
+        }
+        let entry = match kind {
+            Kind::Password => {
+                let entry = entry(EnvironmentId::NONE, kind, id, id);
+                self.event(entry, Verb::Changed, json!({}));
+                return Ok(());
+            }
+            Kind::Review => return self.review(environment, &id.into(), &decode(record)?),
+
+            Kind::Page => Draft {
+                api_id: pages::api_of(record)?,
+                ..entry(environment, kind, id, &record.name)
+            },
+            Kind::Alert => Draft {
+                api_id: read_alert(record)?.api.unwrap_or_default().into(),
+                ..entry(environment, kind, id, &record.name)
+            },
+            Kind::AlertMute => return self.mute(environment, id, record),
+            Kind::Media => {
+                let Media { name, api, .. } = decode(record)?;
+                Draft {
+                    api_id: api.unwrap_or_default().into(),
+                    ..entry(environment, kind, id, &name)
+                }
+            }
+            Kind::Notifier => Draft {
+                api_id: read_notifier(record)?.api.unwrap_or_default().into(),
+                ..entry(environment, kind, id, &record.name)
+            },
+            Kind::Membership => membership_entry(&decode(record)?),
+            Kind::Environment => entry(&id.into(), Kind::EnvironmentSettings, id, id),
+            _ => entry(environment, kind, id, &record.name),
+        };
+        let value = |record: &DocumentRecord| {
+            let mut document: Value = decode(record)?;
+            // A login has a record of its own.
+            document
+                .as_object_mut()
+                .map(|fields| fields.shift_remove("lastLoginMs"));
+            Ok::<_, AdminError>(document)
+        };
+        self.change(
+            entry,
+            before.as_ref().map(value).transpose()?,
+            after.map(value).transpose()?,
+        );
+        Ok(())
+    }
+
+    fn mute(
+        &mut self,
+        environment: &EnvironmentId,
+        id: &str,
+        record: &DocumentRecord,
+    ) -> Result<(), AdminError> {
+        let alert = ALERTS
+            .get(self.state, environment, id)?
+            .map(|alert| alert.value)
+            .unwrap_or_default();
+        let entry = Draft {
+            api_id: read_alert(&alert)?.api.unwrap_or_default().into(),
+            ..entry(environment, Kind::Alert, id, &alert.name)
+        };
+        self.event(entry, Verb::MuteChanged, decode(record)?);
+        Ok(())
+    }
+
+    fn rollout(
+        &mut self,
+        environment: &EnvironmentId,
+        subject: RolloutSubject,
+        record: &DocumentRecord,
+    ) -> Result<(), AdminError> {
+        let Some(event) = RolloutEvent::of(self.state, environment, &subject, record)? else {
+            return Ok(());
+        };
+        let details = json!({"deployment": event.deployment, "message": event.message});
+        if subject.asset.is_none() {
+            return self.api_event(environment, &ApiId::from(&subject.id), event.verb, details);
+        }
+        let Named { subject, name, .. } = Named::read(self.state, environment, subject)?;
+        self.event(
+            entry(
+                environment,
+                subject.asset.map_or(Kind::Api, asset_kind),
+                &subject.id,
+                &name,
+            ),
+            event.verb,
+            details,
+        );
+        Ok(())
+    }
+
+    fn review(
+        &mut self,
+        environment: &EnvironmentId,
+        api_id: &ApiId,
+        review: &Review,
+    ) -> Result<(), AdminError> {
+        let event = match review.state {
+            State::Draft => return Ok(()),
+            State::InReview => Verb::ReviewAsked,
+            State::ReviewOk => Verb::ReviewAccepted,
+            State::RequestForChanges => Verb::ReviewRejected,
+        };
+        self.api_event(
+            environment,
+            api_id,
+            event,
+            json!({"message": review.message}),
+        )
+    }
+}
+
+/// Returns an entry whose ID is the member.
+fn membership_entry(Membership { target, member, .. }: &Membership) -> Draft {
+    let entry = entry(
+        target.environment(),
+        Kind::Membership,
+        &member.to_string(),
+        &format!("{member} in {target}"),
+    );
+    match target {
+        Target::Api(_, id) => Draft {
+            api_id: id.clone(),
+            ..entry
+        },
+        Target::Application(_, id) => Draft {
+            application_id: id.clone(),
+            ..entry
+        },
+        _ => entry,
+    }
+}
