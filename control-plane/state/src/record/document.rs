@@ -2,7 +2,7 @@
 
 use bytes::Bytes;
 
-/// A resource of a [`Documents`] collection. The proposer derives ID, name and keys from the
+/// A resource of a [`Documents`](crate::Documents) collection. The proposer derives ID, name and keys from the
 /// content.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
 pub struct DocumentRecord {

@@ -1,6 +1,6 @@
 //! Decides what users may do. The store calls it, on the state that it reads or writes:
 //!
-//! - [`UserCall::check`] applies the method's rule to the resources that the request names.
+//! - `UserCall::check` applies the method's rule to the resources that the request names.
 //! - The [`KindRules`] of a kind check each operation of a write, whichever method has prepared it.
 //! - [`visibility`] has the filters of lists and watches.
 //!

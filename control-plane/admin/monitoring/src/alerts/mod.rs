@@ -1,7 +1,7 @@
 //! Alerts: their kind and rights, their evaluation on the leader, and `AlertService`.
 //!
-//! Every 10 seconds [`evaluator`] gets a verdict for each alert from [`conditions`], and [`transition`] decides what it
-//! changes. [`mod@write`] commits the new status, the history entry and the notifications in one log entry, and only if the
+//! Every 10 seconds `evaluator` gets a verdict for each alert from `conditions`, and `transition` decides what it
+//! changes. `write` commits the new status, the history entry and the notifications in one log entry, and only if the
 //! status is still the one that was read. So an alert fires once, however many leaders evaluate it.
 
 mod conditions;

@@ -1,6 +1,6 @@
 //! The inbox of each user.
 //!
-//! A write only stores its events as one [`Pending`] document. The leader finds the recipients and fills their inboxes
+//! A write only stores its events as one `Pending` document. The leader finds the recipients and fills their inboxes
 //! afterwards, so the cost of a write does not depend on them, and it never conflicts on an inbox.
 
 mod delivery;

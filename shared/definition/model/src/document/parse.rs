@@ -110,8 +110,7 @@ fn large_pages(content: &[u8]) -> Option<Vec<source::Located>> {
     };
     let documents = source::parse(content, options).ok()?;
     let is_page = |one: &source::Located| {
-        one.value["kind"] == Kind::Page.manifest_kind()
-            && one.value["apiVersion"] == "tidegate/v1"
+        one.value["kind"] == Kind::Page.manifest_kind() && one.value["apiVersion"] == "tidegate/v1"
     };
     let export = match &documents[..] {
         [only] => Some(only.value.get("spec").unwrap_or(&only.value)),
