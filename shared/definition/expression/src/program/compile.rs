@@ -512,16 +512,28 @@ fn static_function(
     member: &str,
     arguments: Option<&[Expr]>,
 ) -> Result<Function, CompileError> {
-    find_static(class, member, arguments.map(<[Expr]>::len)).ok_or_else(|| {
-        CompileError::new(
-            at,
-            match arguments {
-                Some(arguments) => format!("{class}.{member} with {} arguments", arguments.len()),
-                None => format!("{class}.{member}"),
-            },
-            format!("a static member of {class} that expressions may use"),
-        )
-    })
+    // As in Spring, a getter can be written as a property.
+    let getter = || {
+        let (first, rest) = member.split_at_checked(1).filter(|_| arguments.is_none())?;
+        let name = first.to_ascii_uppercase() + rest;
+        ["get", "is"]
+            .into_iter()
+            .find_map(|verb| find_static(class, &format!("{verb}{name}"), Some(0)))
+    };
+    find_static(class, member, arguments.map(<[Expr]>::len))
+        .or_else(getter)
+        .ok_or_else(|| {
+            CompileError::new(
+                at,
+                match arguments {
+                    Some(arguments) => {
+                        format!("{class}.{member} with {} arguments", arguments.len())
+                    }
+                    None => format!("{class}.{member}"),
+                },
+                format!("a static member of {class} that expressions may use"),
+            )
+        })
 }
 
 fn unknown_class(at: usize, class: &str) -> CompileError {

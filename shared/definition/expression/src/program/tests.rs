@@ -190,6 +190,10 @@ fn text_methods_follow_java() {
         "T(java.util.Base64).getEncoder().encodeToString('hi'.getBytes())",
         "aGk=",
     );
+    check(
+        "T(java.util.Base64).encoder.encodeToString('ab'.bytes)",
+        "YWI=",
+    );
     check("T(String).join('-', {1, 2})", "1-2");
     check("#xmlEscape('<a>&')", "&lt;a&gt;&amp;");
     check("T(Math).max(1, 2) + T(Math).floorMod(-1, 3)", 4);
