@@ -187,11 +187,7 @@ fn the_pages_of_a_manifest_follow_their_keys_and_the_rights_of_the_caller() -> a
         ["Pets/Specifications", "Pets/Specifications/Welcome"]
     );
     let manifest = admin.ok("export Pets --format gko")?;
-    assert_eq!(
-        manifest.matches("parent: specifications").count(),
-        2,
-        "{manifest}"
-    );
+    assert_eq!(manifest.matches("parent: docs").count(), 2, "{manifest}");
     assert_eq!(applied(&admin, &manifest)?["outcome"], "unchanged");
 
     // The definition is accepted from a caller who may not write its pages.

@@ -6,7 +6,7 @@ use serde_json::{Map, Value, json};
 use tidegate_control_admin_core::definition::text;
 use tidegate_model::page::STORED_MARK;
 
-use super::entries::{FILE_NAME, KEY, TEMPLATE};
+use super::entries::{FILE_NAME, TEMPLATE};
 
 /// Marks an exported page that the draft does not refer to, so that applying the export changes nothing.
 pub(crate) const SEPARATE: &str = "x-tidegate-separate";
@@ -14,7 +14,7 @@ pub(crate) const SEPARATE: &str = "x-tidegate-separate";
 const TRANSLATIONS: &str = "x-tidegate-translations";
 const ATTACHED: &str = "attachedMedia";
 /// The fields that an export derives from the page.
-const CONVERTED: [&str; 22] = [
+const CONVERTED: [&str; 21] = [
     "accessControls",
     ATTACHED,
     "attached_media",
@@ -32,7 +32,6 @@ const CONVERTED: [&str; 22] = [
     "type",
     "visibility",
     FILE_NAME,
-    KEY,
     SEPARATE,
     STORED_MARK,
     TEMPLATE,
