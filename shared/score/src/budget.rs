@@ -3,6 +3,7 @@
 use std::{
     cell::Cell,
     panic::{self, AssertUnwindSafe},
+    thread,
     time::Duration,
 };
 
@@ -10,12 +11,28 @@ use rustix::time::{ClockId, clock_gettime};
 
 /// Reading the clock is a system call.
 const STEPS_PER_CHECK: usize = 4096;
+/// Resolved documents are walked recursively. Only the part that is used takes memory.
+const STACK_BYTES: usize = 256 << 20;
 
 /// Processor time, not elapsed time, so that a busy machine gives the same findings.
 pub(crate) fn thread_time() -> Duration {
     clock_gettime(ClockId::ThreadCPUTime)
         .try_into()
         .unwrap_or_default()
+}
+
+/// Runs recursive work on a thread of its own, and waits for it.
+pub(crate) fn on_large_stack<T: Send>(work: impl FnOnce() -> T + Send) -> Result<T, String> {
+    thread::scope(|scope| {
+        let thread = thread::Builder::new()
+            .name("score".into())
+            .stack_size(STACK_BYTES)
+            .spawn_scoped(scope, work);
+        let thread = thread.map_err(|error| format!("cannot start a thread: {error}"))?;
+        Ok(thread
+            .join()
+            .unwrap_or_else(|cause| panic::resume_unwind(cause)))
+    })
 }
 
 /// The work of a rule was abandoned.
@@ -67,7 +84,7 @@ impl Budget {
         self.deadline.get().saturating_sub(thread_time())
     }
 
-    /// Runs work that does not depend on the user's input, and does not count its time.
+    /// Runs work that is not that of the rule, and does not count its time.
     pub(crate) fn exempt<T>(&self, work: impl FnOnce() -> T) -> T {
         let started = thread_time();
         let result = work();

@@ -9,6 +9,14 @@ pub trait Files: Sync {
     /// # Errors
     /// Why it cannot be read, for people.
     fn read(&self, name: &str) -> Result<String, String>;
+
+    /// Like [`Files::read`], for a file that a ruleset lists in `functions`.
+    ///
+    /// # Errors
+    /// Why it cannot be read, for people.
+    fn read_function(&self, name: &str) -> Result<String, String> {
+        self.read(name)
+    }
 }
 
 /// Allows no file.
@@ -37,6 +45,7 @@ pub(crate) fn join(base: &str, relative: &str) -> Result<String, String> {
         match component {
             Component::CurDir => {}
             Component::ParentDir if joined.file_name().is_some() => drop(joined.pop()),
+            Component::ParentDir if joined.has_root() => {}
             component => joined.push(component),
         }
     }

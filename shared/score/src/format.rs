@@ -79,6 +79,11 @@ impl Formats {
         self.names().any(|known| known == name)
     }
 
+    /// Like [`Formats::has`], for a name as rulesets write it.
+    pub(crate) fn includes(self, written: &str) -> bool {
+        Self::named(written).is_some_and(|format| !self.intersection(format).is_empty())
+    }
+
     pub(crate) fn names(self) -> impl Iterator<Item = &'static str> {
         (0..FORMATS.len())
             .filter(move |position| self.0 >> position & 1 == 1)

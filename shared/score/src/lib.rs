@@ -29,5 +29,5 @@ pub use files::{Files, NoFiles};
 pub use finding::{Finding, Position, Range, Severity};
 pub use lint::LintOptions;
 pub use ruleset::{Ruleset, RulesetError};
-pub use script::check_function;
+pub use script::{check_function, is_module};
 pub use summary::{Summary, mean};

@@ -1,6 +1,6 @@
 //! Runs the rules of a ruleset on a document.
 
-use std::{panic, sync::Arc, thread, time::Duration};
+use std::{sync::Arc, time::Duration};
 
 use indexmap::IndexSet;
 
@@ -19,8 +19,6 @@ use crate::{
 };
 
 const FINDINGS_MAX: usize = 100_000;
-/// Resolved documents are walked recursively. Only the part that is used takes memory.
-const STACK_BYTES: usize = 256 << 20;
 
 /// Limits and switches of a run. Times are processor time.
 #[derive(Clone, Copy, Debug)]
@@ -48,6 +46,7 @@ struct Run<'a> {
     inventory: Arc<Inventory>,
     findings: IndexSet<Finding, ahash::RandomState>,
     validators: ValidatorCache,
+    sandbox: Sandbox,
 }
 
 impl Ruleset {
@@ -65,6 +64,7 @@ impl Ruleset {
                 inventory: Arc::new(Inventory::new(Document::parse(name, text), files)),
                 findings: IndexSet::default(),
                 validators: ValidatorCache::default(),
+                sandbox: Sandbox::default(),
             };
             run.report_syntax();
             if run.inventory.main().fatal_issue().is_none() {
@@ -81,22 +81,8 @@ impl Ruleset {
             });
             findings
         };
-        thread::scope(|scope| {
-            match thread::Builder::new()
-                .name("score".into())
-                .stack_size(STACK_BYTES)
-                .spawn_scoped(scope, work)
-            {
-                Ok(thread) => thread
-                    .join()
-                    .unwrap_or_else(|cause| panic::resume_unwind(cause)),
-                Err(error) => vec![Finding::error(
-                    "parser",
-                    name,
-                    format!("cannot start a thread: {error}"),
-                )],
-            }
-        })
+        budget::on_large_stack(work)
+            .unwrap_or_else(|cause| vec![Finding::error("parser", name, cause)])
     }
 }
 
@@ -163,6 +149,7 @@ impl Run<'_> {
                 ),
                 Err(_) => format!("it took more than {limit:.1?}"),
             };
+            self.sandbox.reset();
             self.findings.insert(Finding::error(
                 code,
                 name,
@@ -196,7 +183,10 @@ impl Run<'_> {
         } else {
             Occurrences::First
         };
-        let (mut result, mut sandbox) = (Ok(()), Sandbox::new(code, rule, &inventory));
+        if has_script {
+            self.sandbox.start_rule(rule.for_scripts(code));
+        }
+        let mut result = Ok(());
         for json_path in rule.paths(self.ruleset.formats.intersection(inventory.formats)) {
             json_path.select(root, occurrences, budget, &mut |path, value| {
                 for action in rule.then.iter() {
@@ -214,7 +204,7 @@ impl Run<'_> {
                         result = match &action.function {
                             Function::Native(function) => function(input, &mut call),
                             Function::Script(script, options) => {
-                                sandbox.call(script, input, options, &mut call)
+                                self.sandbox.call(script, input, options, &mut call)
                             }
                         };
                         for violation in call.violations {

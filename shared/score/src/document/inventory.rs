@@ -122,16 +122,19 @@ impl Inventory {
             value: &document.root,
             missing: path,
         };
+        let follows = is_resolved && self.leaves_main_text(path);
         loop {
-            let next = found.missing.first().and_then(|key| found.value.get(key));
-            // Spectral stays at a reference with siblings, as far as they have the path.
-            let stays =
-                next.is_some() || (found.missing.is_empty() && found.value.child(1).is_some());
+            // Behind a reference, Spectral reports a `$ref` that remains at its object.
+            let key = found
+                .missing
+                .first()
+                .filter(|key| !follows || *key != "$ref");
+            let next = key.and_then(|key| found.value.get(key));
             let target = found
                 .value
                 .address()
                 .and_then(|address| self.replaced.get(&address));
-            if let Some((number, path)) = target.filter(|_| is_resolved && !stays) {
+            if let Some((number, path)) = target.filter(|_| follows) {
                 let document = &self.documents[*number];
                 let Some(value) = document.root.at(path) else {
                     return found;
@@ -149,6 +152,20 @@ impl Inventory {
                 return found;
             }
         }
+    }
+
+    /// Returns whether a path passes through a reference, or ends at one that has no siblings. As in Spectral, only then
+    /// are references followed.
+    fn leaves_main_text(&self, path: &[String]) -> bool {
+        let (mut written, mut resolved) = (&self.main().root, &self.resolved);
+        for key in path {
+            match (written.get(key), resolved.get(key)) {
+                (_, None) => break,
+                (None, Some(_)) => return true,
+                (Some(next), Some(next_resolved)) => (written, resolved) = (next, next_resolved),
+            }
+        }
+        written.has("$ref") && written.child(1).is_none()
     }
 }
 

@@ -182,15 +182,15 @@ fn casing(options: &Value) -> Compiled {
     )?;
     let separator = options.optional(
         "separator",
-        "an object whose char is one character",
+        "an object whose char is one character or empty",
         |separator| {
             let character = separator
                 .text("char")
-                .filter(|text| text.chars().count() == 1)?;
+                .filter(|text| text.chars().count() <= 1)?;
             Some((regex::escape(character), separator.is_true("allowLeading")))
         },
     )?;
-    let source = match separator {
+    let source = match separator.filter(|(character, _)| !character.is_empty()) {
         None => format!("^{part}$"),
         Some((separator, false)) => format!("^{part}({separator}{part})*$"),
         Some((separator, true)) => {

@@ -52,7 +52,11 @@ impl JsonPath {
             }
             let step = if eat(&mut rest, "^") {
                 PathStep::Parent
-            } else if eat(&mut rest, "..") {
+            } else if eat(&mut rest, "...")
+                || eat(&mut rest, "..")
+                || (rest.starts_with(".[") && eat(&mut rest, "."))
+            {
+                // Spectral reads all three alike.
                 match rest {
                     "" | "^" | "~" => PathStep::Containers,
                     _ => PathStep::Descendant(selector(&mut rest)?),
@@ -64,9 +68,28 @@ impl JsonPath {
             };
             path.steps.push(step);
         }
+        if !source.contains("...") {
+            path.merge_deep_wildcard();
+        }
         match path.steps.len() > STEPS_MAX {
             true => Err(format!("a path may have at most {STEPS_MAX} steps")),
             false => Ok(path),
+        }
+    }
+
+    /// Spectral reads `..*.a` as `..a`, which also finds an `a` directly below. It does not where a path has a further `..`.
+    fn merge_deep_wildcard(&mut self) {
+        let mut deep =
+            (0..self.steps.len()).filter(|at| matches!(self.steps[*at], PathStep::Descendant(_)));
+        if let (Some(at), None) = (deep.next(), deep.next())
+            && let [
+                PathStep::Descendant(wildcard @ Selector::All),
+                PathStep::Child(selector),
+                ..,
+            ] = &mut self.steps[at..]
+        {
+            std::mem::swap(wildcard, selector);
+            self.steps.remove(at + 1);
         }
     }
 

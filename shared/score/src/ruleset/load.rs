@@ -1,12 +1,16 @@
 //! Reads a ruleset, its functions and the rulesets that it extends.
 
-use std::sync::Arc;
+use std::{cell::Cell, sync::Arc, time::Duration};
 
 use indexmap::IndexMap;
 
 use super::{Ruleset, RulesetError, field::Field, overrides::Override, rule::Scope};
 use crate::{
-    Files, Severity, builtin, document::Document, files, format::Formats, script::Script,
+    Files, Position, Severity, builtin,
+    document::Document,
+    files,
+    format::Formats,
+    script::{self, Bundle, Condition, Script},
     value::Value,
 };
 
@@ -26,6 +30,11 @@ const FIELDS: [&str; 11] = [
 /// Counted each time that one is extended.
 const RULESETS_MAX: usize = 100;
 const FUNCTIONS_MAX: usize = 100;
+const FUNCTION_BYTES_MAX: usize = 256 << 10;
+/// The processor time for evaluating all rulesets in JavaScript.
+const MODULES_TIME: Duration = Duration::from_secs(5);
+/// `spectral.mjs` gives the built-in rulesets their names in this field.
+const BUILTIN_FIELD: &str = "x-tidegate-builtin";
 /// Names from before Spectral 6.
 const RENAMED: [(&str, &str); 7] = [
     ("operation-2xx-response", "operation-success-response"),
@@ -45,10 +54,11 @@ pub(super) struct Loader<'a> {
     /// The rulesets that are being read. One that extends them again is skipped.
     open: Vec<String>,
     loaded: usize,
+    modules_time: Cell<Duration>,
 }
 
 impl Ruleset {
-    /// Compiles a ruleset in YAML or JSON. What it extends, and its functions, are relative to `name`.
+    /// Compiles a ruleset in YAML or JSON, or in JavaScript if `name` is that of a module. What it extends, and its functions, are relative to `name`.
     ///
     /// # Errors
     /// It is invalid, or names a file that cannot be read.
@@ -57,8 +67,17 @@ impl Ruleset {
             files,
             open: Vec::new(),
             loaded: 0,
+            modules_time: Cell::new(MODULES_TIME),
         }
         .load(name, text, false)
+    }
+
+    /// Returns the number of its rules that are on.
+    pub fn enabled_rules(&self) -> usize {
+        self.rules
+            .values()
+            .filter(|rule| rule.is_enabled && rule.severity.is_some())
+            .count()
     }
 
     /// Returns whether it extends a built-in ruleset such as `spectral:oas`, directly or not.
@@ -68,7 +87,7 @@ impl Ruleset {
 
     /// Returns whether it, or one of its rules, names a format such as `oas3`.
     pub fn has_format(&self, format: &str) -> bool {
-        Formats::named(format).is_some_and(|format| !self.formats.intersection(format).is_empty())
+        self.formats.includes(format)
     }
 
     pub(super) fn empty(name: &str) -> Self {
@@ -93,8 +112,48 @@ impl Ruleset {
 
 impl Loader<'_> {
     fn load(&mut self, name: &str, text: &str, is_builtin: bool) -> Result<Ruleset, RulesetError> {
+        if script::is_module(name) {
+            return self.load_module(name, text);
+        }
         let document = Document::parse(name, text);
         let root = Field::root(&document)?;
+        let scope = Scope {
+            is_builtin,
+            ..self.scripts(&root)?
+        };
+        self.read(&root, scope)
+    }
+
+    fn load_module(&mut self, name: &str, text: &str) -> Result<Ruleset, RulesetError> {
+        let error = |message| RulesetError {
+            file: name.to_owned(),
+            position: Position::default(),
+            field: String::new(),
+            message,
+        };
+        let mut bundle = Bundle::default();
+        bundle.add(name, text, self.files).map_err(error)?;
+        let bundle = Arc::new(bundle);
+        let json = script::ruleset_definition(&bundle, name, &self.modules_time).map_err(error)?;
+        let document = Document::parse(name, &json);
+        let scope = Scope {
+            is_builtin: true,
+            module: Some((bundle, name)),
+            ..Scope::default()
+        };
+        let read = Field::root(&document).and_then(|root| self.read(&root, scope));
+        // A place in the JSON says nothing about the module.
+        read.map_err(|found| RulesetError {
+            position: Position::default(),
+            ..found
+        })
+    }
+
+    fn read<'a>(
+        &mut self,
+        root: &Field<'a>,
+        mut scope: Scope<'a>,
+    ) -> Result<Ruleset, RulesetError> {
         root.allow(&FIELDS)?;
         if !["extends", "rules", "overrides"]
             .iter()
@@ -102,14 +161,16 @@ impl Loader<'_> {
         {
             return Err(root.error("expected extends, rules or overrides"));
         }
-        self.open.push(name.to_owned());
-        let mut scope = Scope {
-            is_builtin,
-            ..self.scripts(&root)?
-        };
+        self.open.push(root.document.name.clone());
         scope.documentation_url = root.optional("documentationUrl", Field::text)?;
-        scope.add(&root)?;
-        let mut ruleset = self.extended(&root)?;
+        scope.add(root)?;
+        let mut ruleset = self.extended(root, &scope)?;
+        ruleset.builtins.extend(
+            root.value
+                .text(BUILTIN_FIELD)
+                .filter(|_| scope.module.is_some())
+                .map(str::to_owned),
+        );
         ruleset.formats = ruleset.formats.union(scope.formats.unwrap_or_default());
         for entry in root.get_or_null("rules").members()? {
             let renamed = RENAMED
@@ -122,12 +183,12 @@ impl Loader<'_> {
                 return Err(entry.error("no extended ruleset has this rule"));
             }
         }
-        let [duplicate_keys, non_string_keys] = parser_options(&root)?;
+        let [duplicate_keys, non_string_keys] = parser_options(root)?;
         ruleset.duplicate_keys = duplicate_keys.unwrap_or(ruleset.duplicate_keys);
         ruleset.non_string_keys = non_string_keys.unwrap_or(ruleset.non_string_keys);
         // As in Spectral, the overrides of an extended ruleset do not count.
         if self.open.len() == 1 {
-            ruleset.overrides = Override::read_all(&root, &scope, &ruleset, self)?;
+            ruleset.overrides = Override::read_all(root, &scope, &ruleset, self)?;
         }
         self.open.pop();
         Ok(ruleset)
@@ -137,9 +198,9 @@ impl Loader<'_> {
         let folder = root
             .optional("functionsDir", Field::text)?
             .unwrap_or("functions");
-        let mut scope = Scope::default();
+        let (mut bundle, mut modules) = (Bundle::default(), Vec::new());
         for entry in root.get_or_null("functions").items() {
-            if scope.scripts.len() >= FUNCTIONS_MAX {
+            if modules.len() >= FUNCTIONS_MAX {
                 return Err(entry.error(format!(
                     "a ruleset may have at most {FUNCTIONS_MAX} functions"
                 )));
@@ -147,31 +208,53 @@ impl Loader<'_> {
             let name = entry.text()?;
             let file = files::join(&root.document.name, &format!("{folder}/{name}.js"))
                 .map_err(|cause| entry.error(cause))?;
-            let script = self
+            let added = self
                 .files
-                .read(&file)
-                .and_then(|source| Script::new(name, &source));
-            scope.scripts.insert(
-                name,
-                Arc::new(script.map_err(|cause| entry.error(format!("{file}: {cause}")))?),
-            );
+                .read_function(&file)
+                .and_then(|source| match source.len() {
+                    ..=FUNCTION_BYTES_MAX => bundle.add(&file, &source, self.files),
+                    _ => Err(format!(
+                        "a function may have at most {FUNCTION_BYTES_MAX} bytes"
+                    )),
+                });
+            added.map_err(|cause| entry.error(format!("{file}: {cause}")))?;
+            modules.push((name, file));
         }
-        Ok(scope)
+        let bundle = Arc::new(bundle);
+        let scripts = modules.into_iter().map(|(name, module)| {
+            (
+                name,
+                Arc::new(Script {
+                    name: format!("{name}.js"),
+                    bundle: Arc::clone(&bundle),
+                    module,
+                    index: None,
+                }),
+            )
+        });
+        Ok(Scope {
+            scripts: scripts.collect(),
+            ..Scope::default()
+        })
     }
 
     /// Returns the rules of `extends`.
-    pub(super) fn extended(&mut self, parent: &Field<'_>) -> Result<Ruleset, RulesetError> {
+    pub(super) fn extended<'a>(
+        &mut self,
+        parent: &Field<'a>,
+        scope: &Scope<'a>,
+    ) -> Result<Ruleset, RulesetError> {
         let mut ruleset = Ruleset::empty(&parent.document.name);
         for entry in parent.get_or_null("extends").items() {
             let (target, mode) = match &entry.items()[..] {
-                [target] => (target.text()?, None),
-                [target, mode] => (target.text()?, Some(mode.clone())),
+                [target] => (target.clone(), None),
+                [target, mode] => (target.clone(), Some(mode.clone())),
                 _ => {
                     return Err(entry
                         .error("expected a name, or a name and one of recommended, all and off"));
                 }
             };
-            let Some(mut extended) = self.open_extended(target, &entry)? else {
+            let Some(mut extended) = self.open_extended(&target, scope)? else {
                 continue;
             };
             if let Some(mode) = mode {
@@ -194,35 +277,56 @@ impl Loader<'_> {
         Ok(ruleset)
     }
 
-    fn open_extended(
+    fn open_extended<'a>(
         &mut self,
-        target: &str,
-        entry: &Field<'_>,
+        entry: &Field<'a>,
+        scope: &Scope<'a>,
     ) -> Result<Option<Ruleset>, RulesetError> {
         self.loaded += 1;
         if self.loaded > RULESETS_MAX {
             return Err(entry.error(format!("at most {RULESETS_MAX} rulesets may be extended")));
         }
+        if entry.value.is_object() && scope.module.is_some() {
+            let scope = Scope {
+                is_builtin: true,
+                module: scope.module.clone(),
+                ..Scope::default()
+            };
+            return self.read(entry, scope).map(Some);
+        }
+        let target = entry.text()?;
         if let Some(text) = builtin::ruleset(target) {
             let mut builtin = self.load(target, text, true)?;
             builtin.builtins.push(target.to_owned());
             return Ok(Some(builtin));
-        } else if [".js", ".mjs", ".cjs", ".ts"]
-            .iter()
-            .any(|ending| target.ends_with(ending))
-            || target.starts_with('@')
-        {
-            return Err(entry.error("rulesets in JavaScript and npm packages are not supported: use one in YAML or JSON"));
         }
-        let name = files::join(&entry.document.name, target).map_err(|cause| entry.error(cause))?;
+        let (name, text) = self
+            .find(&entry.document.name, target)
+            .map_err(|cause| entry.error(cause))?;
         if self.open.contains(&name) {
             return Ok(None);
         }
-        let text = self
-            .files
-            .read(&name)
-            .map_err(|cause| entry.error(format!("{name}: {cause}")))?;
         self.load(&name, &text, false).map(Some)
+    }
+
+    /// Returns the name and the text of what the ruleset `base` extends: a file, or else a package.
+    fn find(&self, base: &str, target: &str) -> Result<(String, String), String> {
+        let name = files::join(base, target)?;
+        if self.open.contains(&name) {
+            return Ok((name, String::new()));
+        }
+        if std::path::Path::new(target)
+            .extension()
+            .is_some_and(|extension| extension == "ts")
+        {
+            return Err("rulesets in TypeScript are not supported: compile it first".to_owned());
+        }
+        match self.files.read(&name) {
+            Ok(text) => Ok((name, text)),
+            Err(cause) if target.starts_with(['.', '/']) => Err(format!("{name}: {cause}")),
+            Err(cause) => script::package_file(base, target, Condition::Require, self.files)
+                .map_err(|as_package| format!("{name}: {cause}; and {as_package}")),
+        }
     }
 }
 

@@ -70,7 +70,7 @@ impl Override {
                     .iter()
                     .map(pattern)
                     .collect::<Result<_, _>>()?,
-                extended: loader.extended(&entry)?,
+                extended: loader.extended(&entry, &scope)?,
                 changes: Vec::new(),
                 parser_options: parser_options(&entry)?,
             };

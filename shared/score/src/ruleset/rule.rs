@@ -8,7 +8,12 @@ use super::{
     field::Field,
 };
 use crate::{
-    Severity, builtin, call::Native, format::Formats, functions, path::JsonPath, script::Script,
+    Severity, builtin,
+    call::Native,
+    format::Formats,
+    functions,
+    path::JsonPath,
+    script::{Bundle, Script},
     value::Value,
 };
 
@@ -77,6 +82,14 @@ impl Rule {
     pub(crate) fn paths(&self, formats: Formats) -> Vec<&JsonPath> {
         Given::paths(&self.given, formats)
     }
+
+    /// Returns what custom functions get as `context.rule`.
+    pub(crate) fn for_scripts(&self, name: &str) -> Value {
+        Value::from(&serde_json::json!({
+        "name": name, "description": self.description, "message": self.message, "severity": self.severity,
+        "resolved": self.is_resolved, "definition": {"severity": self.severity},
+        }))
+    }
 }
 
 /// What the rules of one file can use.
@@ -87,6 +100,8 @@ pub(super) struct Scope<'a> {
     pub(super) formats: Option<Formats>,
     pub(super) documentation_url: Option<&'a str>,
     pub(super) is_builtin: bool,
+    /// The modules and the file of a ruleset in JavaScript.
+    pub(super) module: Option<(Arc<Bundle>, &'a str)>,
 }
 
 /// An entry of `rules`.
@@ -163,6 +178,11 @@ impl Scope<'_> {
             action.require("function")?,
             action.get_or_null("functionOptions"),
         );
+        let target = target.unwrap_or(Target::Value);
+        if let Some(script) = self.module_function(function.value) {
+            let function = Function::Script(Arc::new(script), Value::Null);
+            return Ok(Action { target, function });
+        }
         let name = function.text()?;
         let function = if let Some(script) = self.scripts.get(name) {
             Function::Script(Arc::clone(script), options.value.clone())
@@ -179,9 +199,17 @@ impl Scope<'_> {
                 option => options.get_or_null(option).error(error.message),
             })?)
         };
-        Ok(Action {
-            target: target.unwrap_or(Target::Value),
-            function,
+        Ok(Action { target, function })
+    }
+
+    /// Reads a custom function as `ruleset.mjs` describes it.
+    fn module_function(&self, described: &Value) -> Option<Script> {
+        let (bundle, module) = self.module.as_ref()?;
+        Some(Script {
+            name: described.text("name")?.to_owned(),
+            bundle: Arc::clone(bundle),
+            module: (*module).to_owned(),
+            index: Some(described.get("index")?.to_text().parse().ok()?),
         })
     }
 }

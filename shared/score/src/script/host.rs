@@ -2,14 +2,25 @@
 
 use std::{cell::RefCell, collections::HashMap, rc::Rc, sync::Arc, time::Duration};
 
-use rquickjs::{Ctx, Exception, Function, Object, Result, function::Opt};
+use rquickjs::{
+    Ctx, Exception, Object, Result,
+    function::{Func, Opt},
+};
+use url::{Url, quirks};
 
-use super::convert::{self, Converter};
+use super::{
+    bundle::PROVIDED,
+    convert::{self, Converter},
+    engine::Deadline,
+    loader::{self, Modules},
+};
 use crate::{
     budget,
     budget::Budget,
+    builtin,
     call::{Call, Native},
-    document::Inventory,
+    document::{Document, Inventory},
+    format::Formats,
     functions,
     schema::ValidatorCache,
     value::{Segment, Value},
@@ -17,13 +28,82 @@ use crate::{
 
 const CACHED_FUNCTIONS_MAX: usize = 100;
 
-/// `deadline` is in the time of `budget::thread_time`.
 pub(super) fn host<'js>(
     ctx: &Ctx<'js>,
+    modules: Modules,
     inventory: &Arc<Inventory>,
-    deadline: Duration,
+    deadline: &Deadline,
 ) -> Result<Object<'js>> {
     let host = Object::new(ctx.clone())?;
+    add_modules(&host, modules)?;
+    add_document(&host, inventory)?;
+    add_core_functions(&host, inventory, Rc::clone(deadline))?;
+    let parse_query = |query: String| {
+        Vec::from_iter(
+            url::form_urlencoded::parse(query.as_bytes())
+                .map(|(key, value)| vec![key.into_owned(), value.into_owned()]),
+        )
+    };
+    host.set("parseQuery", Func::new(parse_query))?;
+    host.set(
+        "parseUrl",
+        Func::new(|text: String, base: Option<String>| url_parts(&text, base.as_deref())),
+    )?;
+    Ok(host)
+}
+
+fn add_modules<'js>(host: &Object<'js>, modules: Modules) -> Result<()> {
+    let compiler = modules.clone();
+    host.set(
+        "resolve",
+        Func::new(move |ctx: Ctx<'js>, importer: String, specifier: String| {
+            modules.name_of(&ctx, &importer, &specifier)
+        }),
+    )?;
+    host.set(
+        "compile",
+        Func::new(move |ctx: Ctx<'js>, name: String| compiler.compile(&ctx, &name)),
+    )?;
+    host.set(
+        "namespace",
+        Func::new(|ctx: Ctx<'js>, name: String| loader::namespace(&ctx, &name)),
+    )?;
+    host.set(
+        "isProvided",
+        Func::new(|name: String| PROVIDED.contains(&&*name)),
+    )?;
+    let ruleset = |ctx: Ctx<'js>, name: String| {
+        let document = Document::parse(&name, builtin::ruleset(&name).unwrap_or_default());
+        Converter::default().convert(&ctx, &document.root)
+    };
+    host.set("ruleset", Func::new(ruleset))
+}
+
+/// Returns the parts in the order of `URL_PARTS` in `node.mjs`.
+fn url_parts(text: &str, base: Option<&str>) -> Option<Vec<String>> {
+    let base = base.map(Url::parse).transpose().ok()?;
+    let url = Url::options().base_url(base.as_ref()).parse(text).ok()?;
+    let parts = [
+        quirks::protocol,
+        quirks::username,
+        quirks::password,
+        quirks::host,
+        quirks::hostname,
+        quirks::port,
+        quirks::pathname,
+        quirks::search,
+        quirks::hash,
+    ];
+    let parts = parts.map(|part| part(&url).to_owned());
+    Some(
+        [url.to_string(), quirks::origin(&url)]
+            .into_iter()
+            .chain(parts)
+            .collect(),
+    )
+}
+
+fn add_document<'js>(host: &Object<'js>, inventory: &Arc<Inventory>) -> Result<()> {
     let documents = Arc::clone(inventory);
     let document = move |ctx: Ctx<'js>, is_resolved: bool| {
         Converter::default().convert(
@@ -35,10 +115,29 @@ pub(super) fn host<'js>(
             },
         )
     };
-    host.set("document", Function::new(ctx.clone(), document)?)?;
+    host.set("document", Func::new(document))?;
     host.set("source", &*inventory.main().name)?;
-    host.set("formats", Vec::from_iter(inventory.formats.names()))?;
+    let (documents, formats) = (Arc::clone(inventory), inventory.formats);
+    let locate = move |path: Vec<String>, is_resolved: bool| {
+        let found = documents.locate(&path, is_resolved);
+        [vec![found.document.name.clone()], found.path].concat()
+    };
+    host.set("locate", Func::new(locate))?;
+    host.set(
+        "hasFormat",
+        Func::new(move |name: String| formats.includes(&name)),
+    )?;
+    let is_of_format = |name: String, json: Opt<Option<String>>| {
+        Formats::detect(&convert::parse(json).unwrap_or_default()).includes(&name)
+    };
+    host.set("isOfFormat", Func::new(is_of_format))
+}
 
+fn add_core_functions<'js>(
+    host: &Object<'js>,
+    inventory: &Arc<Inventory>,
+    deadline: Deadline,
+) -> Result<()> {
     let (inventory, compiled) = (
         Arc::clone(inventory),
         RefCell::new(HashMap::<_, Rc<Native>>::new()),
@@ -65,7 +164,7 @@ pub(super) fn host<'js>(
                     .into(),
             );
         }
-        let limit = deadline.saturating_sub(budget::thread_time());
+        let limit = deadline.get().saturating_sub(budget::thread_time());
         run(
             &compiled[&key],
             convert::parse(input).as_ref(),
@@ -75,8 +174,7 @@ pub(super) fn host<'js>(
         )
         .map_err(|cause| throw(&cause))
     };
-    host.set("core", Function::new(ctx.clone(), core)?)?;
-    Ok(host)
+    host.set("core", Func::new(core))
 }
 
 /// Runs a core function, and returns its violations as JSON.

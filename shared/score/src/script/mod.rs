@@ -1,8 +1,19 @@
-//! Custom functions in JavaScript. Each rule gets an engine of its own, without I/O.
+//! Custom functions and rulesets in JavaScript.
+//!
+//! A [`Bundle`] has the sources of all modules that a ruleset imports, and is collected when the ruleset is loaded. The
+//! engine gets only that bundle and the document, so it does no I/O. The `.mjs` files here run inside the engine.
 
+mod bundle;
 mod convert;
+mod engine;
 mod host;
+mod loader;
+mod resolve;
 mod sandbox;
 
-pub use sandbox::check_function;
-pub(crate) use sandbox::{Sandbox, Script};
+pub(crate) use self::{
+    bundle::Bundle,
+    resolve::{Condition, package_file},
+    sandbox::{Sandbox, Script, ruleset_definition},
+};
+pub use self::{bundle::is_module, sandbox::check_function};

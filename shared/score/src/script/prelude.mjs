@@ -1,11 +1,9 @@
-// Runs before a custom function. It imitates the modules of Spectral that functions import, and checks their results.
+// Runs before any script. It provides `require`, the context of a call, and checks what a function returns.
 
-const RESULTS_MAX = 1000;
+const RESULTS_MAX = 10_000;
 const MESSAGE_LENGTH_MAX = 4096;
-const CORE_FUNCTIONS =
-  "alphabetical casing defined enumeration falsy length or pattern schema truthy undefined unreferencedReusableObject xor";
-const FORMATS =
-  "oas2 oas3 oas3_0 oas3_1 oas3_2 aas2 aas2_0 aas2_1 aas2_2 aas2_3 aas2_4 aas2_5 aas2_6 aas3 aas3_0 aas3_1";
+const NODE_GLOBALS =
+  "Buffer TextDecoder TextEncoder URL URLSearchParams process structuredClone";
 
 function once(compute) {
   let value;
@@ -15,39 +13,69 @@ function once(compute) {
   };
 }
 
-function byName(names, create) {
-  return Object.fromEntries(
-    names.split(" ").map((name) => [name, create(name)]),
-  );
+/** Adds properties that are computed when they are first read. */
+function withLazy(object, getters) {
+  for (const [name, compute] of Object.entries(getters)) {
+    const set = (value) =>
+      Object.defineProperty(object, name, { value, writable: true });
+    Object.defineProperty(object, name, {
+      get: once(compute),
+      set,
+      configurable: true,
+    });
+  }
+  return object;
 }
 
-function createModules(host) {
-  const functions = byName(
-    CORE_FUNCTIONS,
-    (name) => (input, options, context) =>
-      JSON.parse(
-        host.core(
-          name,
-          JSON.stringify(options ?? null),
-          (context?.path ?? []).map(String),
-          JSON.stringify(input),
-        ),
-      ),
-  );
-  const createRulesetFunction =
-    ({ input: schema, errorOnInvalidInput }, check) =>
-    (input, options, context) => {
-      const errors = schema ? functions.schema(input, { schema }, context) : [];
-      if (errors.length === 0) return check(input, options, context);
-      return errorOnInvalidInput ? errors : [];
-    };
-  return {
-    "@stoplight/spectral-core": { createRulesetFunction },
-    "@stoplight/spectral-functions": functions,
-    "@stoplight/spectral-formats": byName(FORMATS, (name) => ({
-      name: name.replace("_", ""),
-    })),
+/** Returns the function that evaluates a module once, by its resolved name. */
+function createLoader(host, spectral) {
+  const modules = new Map();
+  const load = (name) => {
+    if (!modules.has(name)) {
+      const module = { exports: {} };
+      modules.set(name, module);
+      try {
+        const require = (specifier) => load(host.resolve(name, specifier));
+        const run = host.compile(name);
+        if (run) run.call(module.exports, module, module.exports, require);
+        else if (host.isProvided(name)) module.exports = spectral()(name);
+        else module.exports = host.namespace(name);
+      } catch (error) {
+        modules.delete(name);
+        throw error;
+      }
+    }
+    return modules.get(name).exports;
   };
+  return load;
+}
+
+function createContext(host, load) {
+  const [unresolved, resolved] = [false, true].map((isResolved) =>
+    once(() => host.document(isResolved)),
+  );
+  const formats = once(() => {
+    const all = Object.values(load("@stoplight/spectral-formats"));
+    return new Set(all.filter(({ name }) => host.hasFormat(name)));
+  });
+  const source = host.source;
+  const parserResult = () => ({ data: unresolved(), diagnostics: [] });
+  const document = withLazy(
+    { source },
+    { data: unresolved, formats, parserResult },
+  );
+  const findAssociatedItemForPath = (path, isResolved) => {
+    const [name, ...found] = host.locate(path.map(String), !!isResolved);
+    const holder = name === source ? document : { source: name };
+    return { document: holder, path: found };
+  };
+  const graph = () =>
+    host.namespace("tidegate:graph").createGraph(source, unresolved());
+  const documentInventory = withLazy(
+    { document, source, findAssociatedItemForPath },
+    { unresolved, resolved, formats, graph },
+  );
+  return { document, documentInventory };
 }
 
 function checked(results, path) {
@@ -56,42 +84,54 @@ function checked(results, path) {
     throw new TypeError("it must return an array, or nothing");
   if (results.length > RESULTS_MAX)
     throw new RangeError(`it returned more than ${RESULTS_MAX} results`);
+  // As in Spectral, a key may be escaped as in a JSON pointer.
+  const key = (written) =>
+    String(written).replaceAll("~1", "/").replaceAll("~0", "~");
   return results.map((result) => {
     const at = result?.path ?? path;
     if (typeof result?.message !== "string" || !Array.isArray(at))
       throw new TypeError("a result needs a message, and its path is an array");
-    return [result.message.slice(0, MESSAGE_LENGTH_MAX), ...at.map(String)];
+    return [result.message.slice(0, MESSAGE_LENGTH_MAX), ...at.map(key)];
   });
 }
 
-/** Sets the globals. Returns the modules, and the function that makes a call. */
-export function install(host, rule) {
-  const modules = createModules(host);
-  globalThis.console = byName("debug error info log warn", () => () => {});
-  globalThis.require = (name) => {
-    if (Object.hasOwn(modules, name)) return modules[name];
-    throw new ReferenceError(`could not load module '${name}'`);
+/** Sets the globals, and returns the functions that Rust calls. */
+export function install(host) {
+  const node = once(() => host.namespace("tidegate:node").createGlobals(host));
+  const spectral = once(() =>
+    host.namespace("tidegate:spectral").createModules(host, node),
+  );
+  const load = createLoader(host, spectral);
+  const { document, documentInventory } = createContext(host, load);
+  const exportOf = (name) => load(name)?.default ?? load(name);
+  let described;
+  const describe = (name) => {
+    described ??= host.namespace("tidegate:ruleset").describe(exportOf(name));
+    return described;
   };
-  const formats = new Set(
-    Object.values(modules["@stoplight/spectral-formats"]).filter(({ name }) =>
-      host.formats.includes(name),
-    ),
-  );
-  const [unresolved, resolved] = [false, true].map((isResolved) =>
-    once(() => host.document(isResolved)),
-  );
-  const document = Object.defineProperty(
-    { source: host.source, formats },
-    "data",
-    { get: unresolved },
-  );
-  const documentInventory = Object.defineProperties(
-    { document, source: host.source, formats },
-    { unresolved: { get: unresolved }, resolved: { get: resolved } },
-  );
-  const call = async (check, input, options, path) => {
-    const context = { path: [...path], document, documentInventory, rule };
-    return checked(await check(input, options, context), path);
+
+  const silent = () => {};
+  Object.assign(globalThis, {
+    global: globalThis,
+    console: new Proxy({}, { get: () => silent }),
+    require: (specifier) => load(host.resolve("", specifier)),
+    __tidegateLoad: load,
+  });
+  for (const name of NODE_GLOBALS.split(" "))
+    withLazy(globalThis, { [name]: () => node()[name] });
+
+  return {
+    definition: (name) => describe(name).definition,
+    function: (name, index) =>
+      index === undefined ? exportOf(name) : describe(name).functions[index],
+    valueAt: (isResolved, path) =>
+      path.reduce(
+        (value, key) => value?.[key],
+        documentInventory[isResolved ? "resolved" : "unresolved"],
+      ),
+    call: async (check, input, options, path, rule) => {
+      const context = { path: [...path], document, documentInventory, rule };
+      return checked(await check(input, options, context), path);
+    },
   };
-  return { modules, call };
 }

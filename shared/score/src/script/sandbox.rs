@@ -1,57 +1,50 @@
 //! Loads and calls custom functions.
 
-use std::{collections::HashMap, sync::Arc, time::Duration};
+use std::{cell::Cell, sync::Arc, time::Duration};
 
-use rquickjs::{
-    CatchResultExt as _, CaughtError, Coerced, Context, Ctx, Error, Exception, Function, Module,
-    Object, Persistent, Promise, Runtime, Value as Js,
-};
+use rquickjs::{Ctx, Exception, Function, Object, Promise, Value as Js};
 
 use super::{
+    bundle::Bundle,
     convert::{self, Converter},
-    host::host,
+    engine::Engine,
 };
 use crate::{
     NoFiles, budget,
     call::Call,
     document::{Document, Inventory},
-    ruleset::Rule,
     value::Value,
 };
 
-/// The maximum size of a function's source.
-const FUNCTION_BYTES_MAX: usize = 256 << 10;
-/// Each byte of the document adds `MEMORY_PER_BYTE`, for its copies.
-const MEMORY_BYTES_MAX: usize = 64 << 20;
-const MEMORY_PER_BYTE: usize = 16;
-const STACK_BYTES_MAX: usize = 1 << 20;
-const ERROR_BYTES_MAX: usize = 500;
-/// What a stack trace calls a CommonJS module.
-const EVAL_NAME: &str = "eval_script";
 /// The processor time of [`check_function`].
-const LOAD_TIME: Duration = Duration::from_secs(1);
+const CHECK_TIME: Duration = Duration::from_secs(1);
+/// The processor time for evaluating a ruleset in JavaScript again, for a document.
+const START_TIME: Duration = Duration::from_secs(10);
 
+/// A custom function.
 #[derive(Debug)]
 pub(crate) struct Script {
-    name: String,
-    source: String,
+    /// For messages.
+    pub(crate) name: String,
+    pub(crate) bundle: Arc<Bundle>,
+    /// The module that exports it, or that exports its ruleset.
+    pub(crate) module: String,
+    /// Its position among the functions of that ruleset.
+    pub(crate) index: Option<usize>,
 }
 
 impl Script {
-    pub(crate) fn new(name: &str, source: &str) -> Result<Self, String> {
-        if source.len() > FUNCTION_BYTES_MAX {
-            return Err(format!(
-                "a function may have at most {FUNCTION_BYTES_MAX} bytes"
-            ));
-        }
-        Ok(Self {
-            name: format!("{name}.js"),
-            source: source.trim_start_matches('\u{feff}').to_owned(),
-        })
-    }
-
-    fn describe<'js>(&self, ctx: &Ctx<'js>, error: CaughtError<'js>) -> String {
-        describe(ctx, error).replace(EVAL_NAME, &self.name)
+    fn function<'js>(
+        &self,
+        ctx: &Ctx<'js>,
+        prelude: &Object<'js>,
+    ) -> rquickjs::Result<Function<'js>> {
+        let exported: Js<'js> = prelude
+            .get::<_, Function<'js>>("function")?
+            .call((&*self.module, self.index))?;
+        exported
+            .into_function()
+            .ok_or_else(|| Exception::throw_type(ctx, "its default export must be a function"))
     }
 }
 
@@ -60,40 +53,67 @@ impl Script {
 /// # Errors
 /// Why every rule that calls it would fail, such as a syntax error with its line.
 pub fn check_function(name: &str, source: &str) -> Result<(), String> {
-    let script = Script::new(name, source)?;
-    let inventory = Arc::new(Inventory::new(Document::parse("", "{}"), &NoFiles));
-    let mut engine = Engine::start(&inventory, &Value::from(&serde_json::json!({})), LOAD_TIME)?;
-    engine.context.clone().with(|ctx| {
-        let loaded = engine.function(&ctx, &script).catch(&ctx);
-        loaded
-            .map(drop)
-            .map_err(|error| script.describe(&ctx, error))
-    })
+    let (module, mut bundle) = (format!("{name}.js"), Bundle::default());
+    bundle.add(&module, source, &NoFiles)?;
+    let script = Script {
+        name: module.clone(),
+        bundle: Arc::new(bundle),
+        module,
+        index: None,
+    };
+    budget::on_large_stack(|| {
+        without_document(&script.bundle)?.run(CHECK_TIME, |ctx, prelude| {
+            script.function(ctx, &prelude).map(drop)
+        })
+    })?
 }
 
-/// The fields are dropped in this order: values before their engine.
-struct Engine {
-    functions: HashMap<String, Persistent<Function<'static>>>,
-    call: Persistent<Function<'static>>,
-    context: Context,
+/// Evaluates a ruleset in JavaScript, and returns it as JSON. The processor time that this takes is deducted from `time`.
+pub(crate) fn ruleset_definition(
+    bundle: &Arc<Bundle>,
+    module: &str,
+    time: &Cell<Duration>,
+) -> Result<String, String> {
+    let limit = time.get();
+    let (definition, used) = budget::on_large_stack(|| {
+        let definition = without_document(bundle).and_then(|engine| {
+            engine.run(limit, |_, prelude| {
+                prelude
+                    .get::<_, Function<'_>>("definition")?
+                    .call((module,))
+            })
+        });
+        (definition, budget::thread_time())
+    })?;
+    time.set(limit.saturating_sub(used));
+    definition
 }
 
-/// The engine of one rule, which starts with the first call.
-pub(crate) struct Sandbox<'a> {
-    code: &'a str,
-    rule: &'a Rule,
-    inventory: &'a Arc<Inventory>,
-    engine: Option<Engine>,
+fn without_document(bundle: &Arc<Bundle>) -> Result<Engine, String> {
+    Engine::start(
+        bundle,
+        &Arc::new(Inventory::new(Document::parse("", "{}"), &NoFiles)),
+    )
 }
 
-impl<'a> Sandbox<'a> {
-    pub(crate) fn new(code: &'a str, rule: &'a Rule, inventory: &'a Arc<Inventory>) -> Self {
-        Self {
-            code,
-            rule,
-            inventory,
-            engine: None,
-        }
+/// The engines that check one document. A function from a file gets a new engine for each rule. The functions of a ruleset in
+/// JavaScript share one until a rule fails, because its modules may take long to load.
+#[derive(Default)]
+pub(crate) struct Sandbox {
+    engines: Vec<(Arc<Bundle>, Engine)>,
+    of_rule: Option<Engine>,
+    /// What functions get as `context.rule`.
+    rule: Value,
+}
+
+impl Sandbox {
+    pub(crate) fn start_rule(&mut self, rule: Value) {
+        (self.of_rule, self.rule) = (None, rule);
+    }
+
+    /// Drops the engines, which an interrupted function may have left in any state.
+    pub(crate) fn reset(&mut self) {
+        *self = Self::default();
     }
 
     pub(crate) fn call(
@@ -103,171 +123,77 @@ impl<'a> Sandbox<'a> {
         options: &Value,
         call: &mut Call<'_>,
     ) -> Result<(), String> {
-        let engine = match &mut self.engine {
-            Some(engine) => engine,
-            absent => {
-                let Rule {
-                    description,
-                    message,
-                    severity,
-                    is_resolved,
-                    ..
-                } = self.rule;
-                let rule = serde_json::json!({
-                    "name": self.code, "description": description, "message": message, "severity": severity, "resolved": is_resolved,
-                });
-                absent.insert(Engine::start(
-                    self.inventory,
-                    &Value::from(&rule),
-                    call.budget.left(),
-                )?)
-            }
+        let rule = self.rule.clone();
+        let is_resolved = rule.is_true("resolved");
+        let root = if is_resolved {
+            &call.inventory.resolved
+        } else {
+            &call.inventory.main().root
         };
-        let results = engine.context.clone().with(|ctx| {
-            let mut run = || -> rquickjs::Result<Vec<Vec<String>>> {
-                let mut converter = Converter::default();
-                let (input, options) = (
-                    converter.optional(&ctx, input)?,
-                    converter.convert(&ctx, options)?,
-                );
+        // A shared engine has one copy of the document. Its functions compare objects by identity, as they can in Spectral.
+        let is_in_copy = script.index.is_some()
+            && input.is_some_and(|input| {
+                input.address().is_some()
+                    && call
+                        .path
+                        .iter()
+                        .try_fold(root, |value, key| value.get(&key.to_string()))
+                        .is_some_and(|found| found.is_same(input))
+            });
+        let results = self
+            .engine(script, call)?
+            .run(call.budget.left(), |ctx, prelude| {
+                let (mut converter, path) = (Converter::default(), convert::path(ctx, call.path)?);
+                let input = match is_in_copy {
+                    true => prelude
+                        .get::<_, Function<'_>>("valueAt")?
+                        .call((is_resolved, path.clone()))?,
+                    false => converter.optional(ctx, input)?,
+                };
                 let arguments = (
-                    engine.function(&ctx, script)?,
+                    script.function(ctx, &prelude)?,
                     input,
-                    options,
-                    convert::path(&ctx, call.path)?,
+                    converter.convert(ctx, options)?,
+                    path,
+                    converter.convert(ctx, &rule)?,
                 );
-                engine
-                    .call
-                    .clone()
-                    .restore(&ctx)?
-                    .call::<_, Promise<'_>>(arguments)?
-                    .finish()
-            };
-            run()
-                .catch(&ctx)
-                .map_err(|error| format!("{}: {}", script.name, script.describe(&ctx, error)))
-        });
+                let promise: Promise<'_> =
+                    prelude.get::<_, Function<'_>>("call")?.call(arguments)?;
+                promise.finish::<Vec<Vec<String>>>()
+            });
         // An interrupted function has failed with a less useful message.
         call.budget.check();
-        for mut result in results?.into_iter().filter(|result| !result.is_empty()) {
+        let results = results.map_err(|cause| format!("{}: {cause}", script.name))?;
+        for mut result in results.into_iter().filter(|result| !result.is_empty()) {
             let message = result.remove(0);
             call.report_from_root(result, message);
         }
         Ok(())
     }
-}
 
-impl Engine {
-    fn start(inventory: &Arc<Inventory>, rule: &Value, limit: Duration) -> Result<Self, String> {
-        let runtime = Runtime::new().map_err(|error| error.to_string())?;
-        runtime.set_memory_limit(MEMORY_BYTES_MAX + MEMORY_PER_BYTE * inventory.bytes());
-        runtime.set_max_stack_size(STACK_BYTES_MAX);
-        let deadline = budget::thread_time() + limit;
-        runtime.set_interrupt_handler(Some(Box::new(move || budget::thread_time() >= deadline)));
-        let context = Context::full(&runtime).map_err(|error| error.to_string())?;
-        let call = context.with(|ctx| {
-            let install = || {
-                let install: Function<'_> =
-                    evaluate(&ctx, "prelude", include_str!("prelude.mjs"))?.get("install")?;
-                let installed: Object<'_> = install.call((
-                    host(&ctx, inventory, deadline)?,
-                    Converter::default().convert(&ctx, rule)?,
-                ))?;
-                // A module that is loaded is found by its name, and there is no loader for any other.
-                for module in installed
-                    .get::<_, Object<'_>>("modules")?
-                    .props::<String, Object<'_>>()
-                {
-                    let (name, exports) = module?;
-                    let export = |key: String| {
-                        format!("const _{key} = all.{key}; export {{ _{key} as {key} }};")
-                    };
-                    let exports: String = exports
-                        .keys()
-                        .map(|key| key.map(export))
-                        .collect::<rquickjs::Result<_>>()?;
-                    evaluate(
-                        &ctx,
-                        &name,
-                        &format!("const all = require({name:?}); export default all; {exports}"),
-                    )?;
-                }
-                Ok(Persistent::save(
-                    &ctx,
-                    installed.get::<_, Function<'_>>("call")?,
-                ))
-            };
-            install().catch(&ctx).map_err(|error| describe(&ctx, error))
-        })?;
-        Ok(Self {
-            functions: HashMap::new(),
-            call,
-            context,
-        })
-    }
-
-    /// Returns what an ES module or a CommonJS module exports.
-    fn function<'js>(
-        &mut self,
-        ctx: &Ctx<'js>,
-        script: &Script,
-    ) -> rquickjs::Result<Function<'js>> {
-        if let Some(function) = self.functions.get(&script.name) {
-            return function.clone().restore(ctx);
+    fn engine(&mut self, script: &Script, call: &Call<'_>) -> Result<&Engine, String> {
+        let start = || Engine::start(&script.bundle, call.inventory);
+        if script.index.is_none() {
+            return Ok(match &mut self.of_rule {
+                Some(engine) => engine,
+                absent => absent.insert(start()?),
+            });
         }
-        let exported: Js<'js> = if script.source.contains("export default")
-            || script.source.contains("as default")
-        {
-            evaluate(ctx, &script.name, &script.source)?.get("default")?
-        } else {
-            let mut options = rquickjs::context::EvalOptions::default();
-            options.strict = false;
-            let wrapped = format!(
-                "((module) => {{ ((exports) => {{ {}\n}})(module.exports); return module.exports?.default ?? module.exports }})({{ exports: {{}} }})",
-                script.source
-            );
-            ctx.eval_with_options(wrapped, options)?
-        };
-        let function = exported
-            .into_function()
-            .ok_or_else(|| Exception::throw_type(ctx, "its default export must be a function"))?;
-        self.functions
-            .insert(script.name.clone(), Persistent::save(ctx, function.clone()));
-        Ok(function)
-    }
-}
-
-fn evaluate<'js>(ctx: &Ctx<'js>, name: &str, source: &str) -> rquickjs::Result<Object<'js>> {
-    let (module, evaluated) = Module::declare(ctx.clone(), name, source)?.eval()?;
-    evaluated.finish::<()>()?;
-    module.namespace()
-}
-
-fn describe<'js>(ctx: &Ctx<'js>, error: CaughtError<'js>) -> String {
-    let text = |value: Js<'js>| {
-        value
-            .get::<Coerced<String>>()
-            .catch(ctx)
-            .map_or_else(|_| "it threw a value".to_owned(), |text| text.0)
-    };
-    let mut text = match error {
-        CaughtError::Error(Error::WouldBlock) => "its promise is never settled".to_owned(),
-        CaughtError::Error(Error::Allocation) => "out of memory".to_owned(),
-        CaughtError::Error(error) => error.to_string(),
-        CaughtError::Value(value) if value.is_null() => "out of memory".to_owned(),
-        CaughtError::Value(value) => text(value),
-        CaughtError::Exception(exception) => {
-            let stack = exception.stack().unwrap_or_default();
-            let place = stack
-                .lines()
-                .find(|line| line.contains(".js:") || line.contains(EVAL_NAME))
-                .unwrap_or_default()
-                .trim();
-            format!("{} {place}", text(exception.into_value()))
-                .trim_end()
-                .to_owned()
+        let position = self
+            .engines
+            .iter()
+            .position(|(bundle, _)| Arc::ptr_eq(bundle, &script.bundle));
+        if position.is_none() {
+            // Loading the modules is not the work of the rule that happens to come first.
+            let engine = call.budget.exempt(|| {
+                let engine = start()?;
+                engine.run(START_TIME, |ctx, prelude| {
+                    script.function(ctx, &prelude).map(drop)
+                })?;
+                Ok::<_, String>(engine)
+            })?;
+            self.engines.push((Arc::clone(&script.bundle), engine));
         }
-    };
-    text.truncate(text.floor_char_boundary(ERROR_BYTES_MAX));
-    text
+        Ok(&self.engines[position.unwrap_or(self.engines.len() - 1)].1)
+    }
 }

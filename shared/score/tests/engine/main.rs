@@ -1,5 +1,7 @@
 //! Rulesets, references, custom functions and limits, through the public interface.
 
+mod javascript;
+
 use std::time::Duration;
 
 use tidegate_score::{Files, Finding, LintOptions, Ruleset, Severity};
@@ -39,7 +41,7 @@ fn places(findings: &[Finding]) -> Vec<String> {
 
 #[test]
 fn a_mistake_in_a_correct_document_is_its_only_finding() -> anyhow::Result<()> {
-    let oas3 = include_str!("documents/shop.oas3.yaml");
+    let oas3 = include_str!("../documents/shop.oas3.yaml");
     for (document, right, wrong, expected) in [
         (
             oas3,
@@ -60,19 +62,19 @@ fn a_mistake_in_a_correct_document_is_its_only_finding() -> anyhow::Result<()> {
             "oas3-operation-security-defined #/security/0/login/0",
         ),
         (
-            include_str!("documents/shop.oas2.yaml"),
+            include_str!("../documents/shop.oas2.yaml"),
             "[https]",
             "[ftp]",
             "oas2-schema #/schemes/0",
         ),
         (
-            include_str!("documents/shop.aas3.yaml"),
+            include_str!("../documents/shop.aas3.yaml"),
             "action: receive",
             "action: eat",
             "asyncapi-3-document-resolved #/operations/followOrders/action",
         ),
         (
-            include_str!("documents/shop.arazzo.yaml"),
+            include_str!("../documents/shop.arazzo.yaml"),
             "$inputs.sku",
             "$inputs.id",
             "arazzo-step-parameters-validation #/workflows/0/steps/0/parameters/0",
