@@ -34,13 +34,16 @@ test("the list, the wizard and the import", async ({ page, system }) => {
 
   await page.goto(system.url("import-api"));
   const documents = [system.api("refunds", { costCentre: 7 }), system.api("accounts", { apiVersion: "2.0" })];
-  await page.locator("input[type=file]").setInputFiles(
-    documents.map((document, index) => ({
-      name: `api-${index + 1}.json`,
-      mimeType: "application/json",
-      buffer: Buffer.from(JSON.stringify(document)),
-    })),
-  );
+  await page
+    .locator("input[type=file]")
+    .first()
+    .setInputFiles(
+      documents.map((document, index) => ({
+        name: `api-${index + 1}.json`,
+        mimeType: "application/json",
+        buffer: Buffer.from(JSON.stringify(document)),
+      })),
+    );
   await page.getByText("Changes", { exact: true }).click();
   await capture(page, "import-api");
 });

@@ -1,4 +1,4 @@
-import { readFile } from "node:fs/promises";
+import { mkdir, readFile, writeFile } from "node:fs/promises";
 import type { Page } from "@playwright/test";
 import { expect, expectAccessible, test } from "./fixtures";
 
@@ -106,11 +106,14 @@ test("the wizard creates message and Kafka APIs, which the list finds", async ({
 test("files and descriptions of APIs are imported after a preview", async ({ page, system }) => {
   await page.goto(system.url("import-api"));
   const choose = (spec: object) =>
-    page.locator("input[type=file]").setInputFiles({
-      name: "api.json",
-      mimeType: "application/json",
-      buffer: Buffer.from(JSON.stringify(system.api("apis-imported", spec))),
-    });
+    page
+      .locator("input[type=file]")
+      .first()
+      .setInputFiles({
+        name: "api.json",
+        mimeType: "application/json",
+        buffer: Buffer.from(JSON.stringify(system.api("apis-imported", spec))),
+      });
   await choose({ type: "tunnel" });
   await expect(page.getByRole("alert")).toContainText("tunnel");
   await choose({ costCentre: 7 });
@@ -226,4 +229,21 @@ test("forms show errors, and keep unknown fields and encrypted values", async ({
     return (await system.call("/apis-edited", { method: "OPTIONS", headers })).status;
   };
   expect([await preflight("https://shop.example"), await preflight("https://other.example")]).toEqual([200, 418]);
+});
+
+test("a folder is imported with the files that its document refers to", async ({ page, system }, info) => {
+  const folder = info.outputPath("depot");
+  await mkdir(`${folder}/parts`, { recursive: true });
+  await writeFile(`${folder}/parts/list.yaml`, "get: {summary: All parcels, responses: {default: {description: any}}}");
+  await writeFile(
+    `${folder}/depot.yaml`,
+    "openapi: 3.1.0\ninfo: {title: Imported depot, version: '1'}\nservers: [{url: 'http://127.0.0.1:9/apis-depot'}]\npaths: {/parcels: {$ref: parts/list.yaml}}",
+  );
+  await page.goto(system.url("import-api"));
+  await page.locator("input[name=folder][type=file]").setInputFiles(folder);
+  await expect(page.getByRole("combobox", { name: "Document" })).toHaveValue("depot/depot.yaml");
+  await expectAccessible(page);
+  await button(page, "Create API").click();
+  await expect(heading(page, "Imported depot")).toBeVisible();
+  expect(await system.run(["page", "show", "Imported depot 1 OpenAPI"])).toContain("All parcels");
 });

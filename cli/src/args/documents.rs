@@ -9,6 +9,9 @@ use crate::commands::kinds::{self, Kind};
 pub(crate) struct ImportArgs {
     /// OpenAPI 3, Swagger 2.0, WSDL 1.1 or AsyncAPI 2 or 3 document, or - for standard input
     pub file: PathBuf,
+    /// Update the draft of this API from the document, and show the difference
+    #[arg(long, value_name = "API")]
+    pub update: Option<String>,
     /// Context path of the API; defaults to the path of an OpenAPI server, or to the name
     #[arg(long, value_name = "PATH")]
     pub context_path: Option<String>,

@@ -2,8 +2,8 @@
 
 use serde_json::Value;
 use tidegate_proto::admin::v1::{
-    ApplyRequest, ApplyResponse, ApplyResult, TextDocument, api_service_client::ApiServiceClient,
-    apply_result::Outcome,
+    ApplyRequest, ApplyResponse, ApplyResult, Notice, TextDocument,
+    api_service_client::ApiServiceClient, apply_result::Outcome,
 };
 
 use super::{
@@ -231,6 +231,17 @@ fn sentence(result: &ApplyResult, dry_run: bool) -> String {
         text.push_str(" (dry run)");
     }
     text
+}
+
+/// Adds what an import has noticed to the result of its API.
+pub(super) fn add_notices(response: &mut ApplyResponse, notices: Vec<tidegate_model::Notice>) {
+    if let Some(api) = response.results.first_mut() {
+        api.notices.extend(notices.into_iter().map(|notice| Notice {
+            code: notice.code.to_owned(),
+            path: notice.path,
+            message: notice.message,
+        }));
+    }
 }
 
 fn values(response: &ApplyResponse) -> Value {

@@ -2,10 +2,10 @@
 
 use tidegate_import::{Imported, Options};
 use tidegate_model::{OPENAPI_BYTES_MAX, OpenapiImport};
-use tidegate_proto::admin::v1::{ApplyMode, ApplyRequest, Notice, SourceDocument};
+use tidegate_proto::admin::v1::{ApplyMode, ApplyRequest, SourceDocument};
 use tidegate_wire::status::violations_status;
 
-use super::{apply, idempotency::idempotency_key, sources};
+use super::{apply, idempotency::idempotency_key, import_update, parts::Parts, sources};
 use crate::{
     args::{Global, ImportArgs},
     failure::Failure,
@@ -24,11 +24,14 @@ pub(super) async fn run(global: &Global, args: ImportArgs) -> Result<(), Failure
         },
         with_documentation: args.documentation.choice(),
     };
+    if let Some(api) = args.update {
+        return import_update::run(global, api, (&name, &content), options, args.dry_run).await;
+    }
     let Imported {
         definition,
         page,
         notices,
-    } = tidegate_import::import(&name, &content, &options)
+    } = tidegate_import::import(&name, &content, &options, &Parts::default())
         .map_err(|violations| Failure::from(violations_status(&violations)))?;
     let documents = [definition].into_iter().chain(page);
     let documents = documents.map(|document| SourceDocument {
@@ -44,13 +47,7 @@ pub(super) async fn run(global: &Global, args: ImportArgs) -> Result<(), Failure
         ..ApplyRequest::default()
     };
     let mut response = apply::send(global, request).await?;
-    if let Some(api) = response.results.first_mut() {
-        api.notices.extend(notices.into_iter().map(|notice| Notice {
-            code: notice.code.to_owned(),
-            path: notice.path,
-            message: notice.message,
-        }));
-    }
+    apply::add_notices(&mut response, notices);
     apply::print(global, &response, args.dry_run)?;
     if output::is_stderr_terminal()
         && !args.dry_run

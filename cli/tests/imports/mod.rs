@@ -4,5 +4,6 @@ mod asyncapi;
 mod exports;
 mod grpc;
 mod inline;
+mod parts;
 pub(crate) mod publish;
 mod wsdl;

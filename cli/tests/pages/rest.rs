@@ -107,9 +107,10 @@ fn check_metadata(rest: &Rest<'_>, visitor: &Visitor, id: &str) -> anyhow::Resul
         &json!({"name": "Mail", "value": "b@example.org"}),
     )?
     .json(200)?;
-    assert_eq!(
-        read(visitor, id, "")?.content.trim(),
-        "<p>b@example.org</p>"
+    assert!(
+        read(visitor, id, "")?
+            .content
+            .contains(">b@example.org</a>")
     );
     let sorted = rest.get("/apis/Shop/metadata?sortBy=-key")?.json(200)?;
     assert_eq!(sorted["data"][0]["key"], "team");

@@ -15,7 +15,11 @@ use super::{files, folder};
 use crate::{
     args::{Format, Global, PageCommand, PageUpload},
     commands::{
-        apis::MESSAGE_BYTES_MAX, apply, export, idempotency::idempotency_key, kinds::Kind,
+        apis::MESSAGE_BYTES_MAX,
+        apply, export,
+        idempotency::idempotency_key,
+        kinds::{Kind, KindClient as _},
+        parts::Parts,
         plain_client::PlainClient,
     },
     connection::{self, Cluster},
@@ -87,6 +91,7 @@ async fn upload(global: &Global, args: PageUpload) -> Result<(), Failure> {
     let (content, source) = (files::read(&args.file)?, args.file.display().to_string());
     let kind = files::type_of(&args.file, &content)
         .map_err(|found| Failure::failed(found.in_source(&source).to_string()))?;
+    let content = Parts::default().bundled(&args.file, kind, content)?;
     let request = GetResourceRequest {
         environment: global.environment.clone(),
         kind: PAGE.name().to_owned(),
@@ -105,7 +110,7 @@ async fn upload(global: &Global, args: PageUpload) -> Result<(), Failure> {
         Err(status) if status.code() == Code::NotFound => (json!({"name": args.name}), None),
         Err(status) => return Err(status.into()),
     };
-    for (field, value) in files::settings(&source, kind, &content)?.0 {
+    for (field, value) in super::front_matter::settings(&source, kind, &content)?.0 {
         page[field] = value;
     }
     for (field, value) in [
@@ -144,6 +149,22 @@ pub(super) async fn tree(
         .into_iter()
         .map(|one| Ok((parse(&one.document)?, one)))
         .collect()
+}
+
+/// Returns the OpenAPI and AsyncAPI pages of an API, with their content.
+pub(in crate::commands) async fn description_pages(
+    global: &Global,
+    api: String,
+) -> Result<Vec<Value>, Failure> {
+    let mut pages = Vec::new();
+    for (page, _) in tree(global, api)
+        .await?
+        .into_iter()
+        .filter(|(page, _)| page.kind.is_description())
+    {
+        pages.push(CLIENT.get(global, page.id).await?);
+    }
+    Ok(pages)
 }
 
 async fn list(global: &Global, api: String) -> Result<(), Failure> {

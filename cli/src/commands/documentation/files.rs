@@ -11,26 +11,20 @@ use tidegate_model::{
     Violation,
     limits::PAGE_BYTES_MAX,
     page::{DEPTH_MAX, PageType, is_language, parse_description},
-    parse_value, text,
+    text,
 };
-use tidegate_pages::front_matter;
 
-use crate::{commands::sources, failure::Failure, output};
+use super::front_matter::{RESTRICTIONS, settings};
+use crate::{
+    commands::{parts::Parts, sources},
+    failure::Failure,
+    output,
+};
 
 /// What one apply request can have.
 const PAGES_MAX: usize = 500;
 /// Maximum number of files and folders of any type that are looked at.
 const ENTRIES_MAX: usize = 20_000;
-/// The fields that front matter can set. Its others belong to other tools.
-const SETTINGS: [&str; 7] = [
-    "title",
-    "order",
-    "homepage",
-    "published",
-    "visibility",
-    "access",
-    "template",
-];
 const TEXT_EXTENSIONS: [(&str, PageType); 4] = [
     ("md", PageType::Markdown),
     ("markdown", PageType::Markdown),
@@ -59,6 +53,14 @@ pub(super) struct Text {
     pub settings: Map<String, Value>,
 }
 
+/// The state of the search for pages.
+struct Search {
+    entries_left: usize,
+    /// Files in YAML or JSON that are no pages.
+    others: Vec<PathBuf>,
+    parts: Parts,
+}
+
 /// Reads a file as text, without byte order mark and carriage returns.
 pub(super) fn read(file: &Path) -> Result<String, Failure> {
     // UTF-16 and carriage returns take more bytes than the stored text.
@@ -78,8 +80,22 @@ pub(super) fn type_of(file: &Path, content: &str) -> Result<PageType, Violation>
 
 /// Returns the pages of a folder, each folder before what it has. A folder without pages is left out.
 pub(super) fn collect(folder: &Path) -> Result<Vec<Source>, Failure> {
-    let mut entries_left = ENTRIES_MAX;
-    let sources = walk(folder, "", &mut entries_left)?;
+    let mut search = Search {
+        entries_left: ENTRIES_MAX,
+        others: Vec::new(),
+        parts: Parts::default(),
+    };
+    let sources = walk(folder, "", &mut search)?;
+    for file in search
+        .others
+        .iter()
+        .filter(|file| !search.parts.contains(file))
+    {
+        output::note(&format!(
+            "{} is not a page: it is neither OpenAPI nor AsyncAPI",
+            file.display()
+        ));
+    }
     match sources.len() {
         0 => Err(Failure::usage(format!(
             "{} has no Markdown, AsciiDoc, OpenAPI or AsyncAPI file",
@@ -99,7 +115,8 @@ pub(super) fn is_index(name: &str) -> bool {
         .is_some_and(|(stem, _)| ["index", "readme"].contains(&stem.to_lowercase().as_str()))
 }
 
-fn walk(folder: &Path, prefix: &str, entries_left: &mut usize) -> Result<Vec<Source>, Failure> {
+/// Lists the visible entries of a folder, in the order of their pages.
+fn entries(folder: &Path, search: &mut Search) -> Result<Vec<(String, PathBuf)>, Failure> {
     let explain = |error| Failure::failed(format!("cannot read {}: {error}", folder.display()));
     let mut names = Vec::new();
     for entry in fs::read_dir(folder).map_err(explain)? {
@@ -109,7 +126,7 @@ fn walk(folder: &Path, prefix: &str, entries_left: &mut usize) -> Result<Vec<Sou
                 folder.display()
             ))
         };
-        *entries_left = entries_left.checked_sub(1).ok_or_else(too_many)?;
+        search.entries_left = search.entries_left.checked_sub(1).ok_or_else(too_many)?;
         let entry = entry.map_err(explain)?;
         let name = entry.file_name().to_string_lossy().into_owned();
         // A link could publish any file of this machine.
@@ -125,15 +142,20 @@ fn walk(folder: &Path, prefix: &str, entries_left: &mut usize) -> Result<Vec<Sou
             name.clone(),
         )
     });
+    Ok(names)
+}
+
+fn walk(folder: &Path, prefix: &str, search: &mut Search) -> Result<Vec<Source>, Failure> {
+    let names = entries(folder, search)?;
     let (mut sources, mut translations, mut order) = (Vec::new(), Vec::new(), 0);
     for (name, file) in &names {
         let (path, mut below) = (format!("{prefix}{name}"), Vec::new());
         let found = match file.is_dir() {
             true => {
-                below = walk(file, &format!("{path}/"), entries_left)?;
+                below = walk(file, &format!("{path}/"), search)?;
                 (!below.is_empty()).then(|| (PageType::Folder, Text::default()))
             }
-            false => page(file)?,
+            false => page(file, search)?,
         };
         let Some((kind, text)) = found else { continue };
         if prefix.matches('/').count() > DEPTH_MAX {
@@ -165,6 +187,17 @@ fn walk(folder: &Path, prefix: &str, entries_left: &mut usize) -> Result<Vec<Sou
     }
     for (path, language, text) in translations {
         if let Some(source) = sources.iter_mut().find(|source| source.path == path) {
+            let differs = |field: &&str| {
+                text.settings
+                    .get(*field)
+                    .is_some_and(|own| source.text.settings.get(*field) != Some(own))
+            };
+            if let Some(field) = RESTRICTIONS.into_iter().find(differs) {
+                return Err(Failure::failed(format!(
+                    "{}: its translation {language} sets `{field}`, which only the original can",
+                    source.file.display()
+                )));
+            }
             source.translations.insert(language, text);
         }
     }
@@ -172,7 +205,7 @@ fn walk(folder: &Path, prefix: &str, entries_left: &mut usize) -> Result<Vec<Sou
 }
 
 /// Reads a file if it is a page.
-fn page(file: &Path) -> Result<Option<(PageType, Text)>, Failure> {
+fn page(file: &Path, search: &mut Search) -> Result<Option<(PageType, Text)>, Failure> {
     let mut extensions = TEXT_EXTENSIONS
         .iter()
         .map(|(extension, _)| *extension)
@@ -191,12 +224,11 @@ fn page(file: &Path) -> Result<Option<(PageType, Text)>, Failure> {
             return Err(Failure::failed(found.in_source(source).to_string()));
         }
         Err(_) => {
-            output::note(&format!(
-                "{source} is not a page: it is neither OpenAPI nor AsyncAPI"
-            ));
+            search.others.push(file.to_owned());
             return Ok(None);
         }
     };
+    let content = search.parts.bundled(file, kind, content)?;
     let (settings, body) = settings(&source, kind, &content)?;
     let title = match kind {
         _ if settings.contains_key("title") => settings["title"].as_str().map(str::to_owned),
@@ -216,25 +248,6 @@ fn page(file: &Path) -> Result<Option<(PageType, Text)>, Failure> {
             settings,
         },
     )))
-}
-
-/// Returns the fields of a page that the front matter of `content` sets, and the rest of the content.
-pub(super) fn settings<'a>(
-    source: &str,
-    kind: PageType,
-    content: &'a str,
-) -> Result<(Map<String, Value>, &'a str), Failure> {
-    let Some((yaml, body)) = front_matter(content).filter(|_| kind == PageType::Markdown) else {
-        return Ok((Map::new(), content));
-    };
-    // With its first line, so that errors have the lines of the file.
-    let parsed = parse_value(source, format!("---\n{yaml}").as_bytes());
-    let parsed = parsed.map_err(|found| Failure::failed(found.to_string()))?;
-    let fields = parsed.as_object().into_iter().flatten();
-    let fields = fields.map(|(field, value)| (field.to_lowercase(), value.clone()));
-    let own =
-        fields.filter(|(field, value)| SETTINGS.contains(&field.as_str()) && !value.is_null());
-    Ok((own.collect(), body))
 }
 
 fn heading(body: &str, mark: &str) -> Option<String> {

@@ -4,5 +4,6 @@ mod attachments;
 mod commands;
 mod files;
 mod folder;
+mod front_matter;
 
-pub(super) use self::commands::{KIND, print_accepted_terms, run};
+pub(super) use self::commands::{KIND, description_pages, print_accepted_terms, run};

@@ -6,7 +6,7 @@ import { notifySuccess, refresh, useEnvironment } from "@/client/calls";
 import { ActionButton } from "@/ui/ActionButton";
 import { Section } from "@/ui/Page";
 import { ErrorAlert } from "@/ui/QueryState";
-import { type Format, importDescription } from "./openapi";
+import { type Description, type Format, importDescription } from "./openapi";
 
 const TEXTS: Record<Format, { result: string; target: string; example: string; validation: string; page: string }> = {
   OpenAPI: {
@@ -33,10 +33,11 @@ const TEXTS: Record<Format, { result: string; target: string; example: string; v
   },
 };
 
-type Props = { format: Format; text: string; denied?: string; onCreated(id: string): void };
+type Props = { description: Description; denied?: string; onCreated(id: string): void };
 
 /** The options for a document that describes an API, and the button that creates that API. */
-export function DescriptionImport({ format, text, denied, onCreated }: Props): ReactNode {
+export function DescriptionImport({ description, denied, onCreated }: Props): ReactNode {
+  const { format } = description;
   const [environment, texts] = [useEnvironment(), TEXTS[format]];
   const [contextPath, setContextPath] = useState("");
   const [target, setTarget] = useState("");
@@ -44,7 +45,7 @@ export function DescriptionImport({ format, text, denied, onCreated }: Props): R
   const [withDocumentation, setWithDocumentation] = useState(true);
   const write = useMutation({
     mutationFn: () =>
-      importDescription(environment, text, {
+      importDescription(environment, description, {
         withOASValidationPolicy: validates,
         withDocumentation,
         contextPath: contextPath.trim(),

@@ -1,6 +1,6 @@
 import { ApiService } from "@admin/api_pb";
-import { FileInput, Group, Stack, Textarea } from "@mantine/core";
-import { IconUpload } from "@tabler/icons-react";
+import { FileInput, Group, NativeSelect, Stack, Textarea } from "@mantine/core";
+import { IconFolder, IconUpload } from "@tabler/icons-react";
 import { useMutation } from "@tanstack/react-query";
 import { type ReactNode, useState } from "react";
 import { useNavigate } from "react-router";
@@ -14,17 +14,28 @@ import { usePaths } from "@/ui/paths";
 import { ErrorAlert } from "@/ui/QueryState";
 import { DescriptionImport } from "./DescriptionImport";
 import { ImportResults } from "./ImportResults";
-import { formatOf, textOf } from "./openapi";
+import { descriptionsIn, textOf } from "./openapi";
 
 /** The limit of a request, and of an OpenAPI document. */
 const BYTES_MAX = 32 << 20;
+const FILES_MAX = 2000;
+/** The files of a folder that are read: those of these types, unless they are hidden or belong to a package. */
+const TYPES = /\.(avsc|json|md|proto|txt|wsdl|xml|xsd|ya?ml)$/i;
+const SKIPPED = /\/(\.|node_modules\/)/;
+
+const FOLDER_INPUT = { webkitdirectory: "", name: "folder" };
 
 type Source = { name: string; content: Uint8Array };
 
 async function read(files: File[]): Promise<Source[]> {
+  if (files.length === 0) throw new Error("The folder has no JSON, YAML or WSDL file.");
+  if (files.length > FILES_MAX) throw new Error(`An import is limited to ${FILES_MAX} files.`);
   if (files.reduce((sum, { size }) => sum + size, 0) > BYTES_MAX) throw new Error("An import is limited to 32 MiB.");
   return Promise.all(
-    files.map(async (file) => ({ name: file.name, content: new Uint8Array(await file.arrayBuffer()) })),
+    files.map(async (file) => ({
+      name: file.webkitRelativePath || file.name,
+      content: new Uint8Array(await file.arrayBuffer()),
+    })),
   );
 }
 
@@ -33,16 +44,20 @@ export function Component(): ReactNode {
   const denied = useRights("environment").denied("API", "C");
   const [files, setFiles] = useState<File[]>([]);
   const [text, setText] = useState("");
+  const [folder, setFolder] = useState<File[]>([]);
+  const [chosenName, setChosenName] = useState("");
   const preview = useMutation({
     mutationFn: async (chosen: File[]) => {
       const documents = await read(chosen);
-      const described = documents.map(({ content }) => textOf(content)).find(formatOf);
-      const format = described === undefined ? undefined : formatOf(described);
-      if (format && documents.length > 1) throw new Error(`Import the ${format} document on its own.`);
-      const response = format
-        ? undefined
-        : await call(ApiService.method.apply, { documents, dryRun: true }, environment);
-      return { documents, described, format, results: response?.results };
+      const descriptions = descriptionsIn(
+        Object.fromEntries(documents.map(({ name, content }) => [name, textOf(content)])),
+      );
+      const manifests = documents.filter(({ name }) => !chosen[0]?.webkitRelativePath || /\.(json|ya?ml)$/i.test(name));
+      const response =
+        descriptions.length > 0
+          ? undefined
+          : await call(ApiService.method.apply, { documents: manifests, dryRun: true }, environment);
+      return { documents: manifests, descriptions, results: response?.results };
     },
   });
   const open = (id: string) => void navigate(path("apis", id), AFTER_SAVE);
@@ -58,15 +73,23 @@ export function Component(): ReactNode {
   const choose = (chosen: File[]) => {
     reset();
     setFiles(chosen);
+    setFolder([]);
     if (chosen.length > 0) preview.mutate(chosen);
   };
-  const { documents, described, format, results } = preview.data ?? {};
+  const chooseFolder = (chosen: File[]) => {
+    choose([]);
+    setFolder(chosen);
+    if (chosen.length > 0)
+      preview.mutate(chosen.filter(({ webkitRelativePath: path }) => TYPES.test(path) && !SKIPPED.test(path)));
+  };
+  const { documents, descriptions = [], results } = preview.data ?? {};
+  const description = descriptions.find(({ fileName }) => fileName === chosenName) ?? descriptions[0];
   return (
     <Page title="Import an API" parents={[["APIs", path("apis")]]}>
       <Stack maw={880}>
         <Section
           title="Source"
-          description="Tidegate YAML, Gravitee exports and Kubernetes manifests, or one OpenAPI, WSDL or AsyncAPI document."
+          description="Tidegate YAML, Gravitee exports and Kubernetes manifests, or one OpenAPI, WSDL or AsyncAPI document with the files that it refers to."
         >
           <FileInput
             multiple
@@ -78,7 +101,28 @@ export function Component(): ReactNode {
             value={files}
             onChange={choose}
           />
-          {files.length === 0 && (
+          <FileInput
+            multiple
+            clearable
+            clearButtonProps={{ "aria-label": "Remove the folder" }}
+            label="Or a folder"
+            placeholder="Choose a folder"
+            leftSection={<IconFolder size={16} aria-hidden />}
+            fileInputProps={FOLDER_INPUT}
+            valueComponent={() => folder[0]?.webkitRelativePath.split("/")[0]}
+            value={folder}
+            onChange={chooseFolder}
+          />
+          {description && Object.keys(description.files).length > 0 && (
+            <NativeSelect
+              label="Document"
+              description="The other files are read only where this one refers to them."
+              data={descriptions.map(({ fileName }) => fileName)}
+              value={description.fileName}
+              onChange={(event) => setChosenName(event.currentTarget.value)}
+            />
+          )}
+          {files.length + folder.length === 0 && (
             <>
               <Textarea
                 label="Or paste the text"
@@ -106,7 +150,7 @@ export function Component(): ReactNode {
           )}
           <ErrorAlert error={preview.error} />
         </Section>
-        {described && format && <DescriptionImport format={format} text={described} denied={denied} onCreated={open} />}
+        {description && <DescriptionImport description={description} denied={denied} onCreated={open} />}
         {results && (
           <Section
             title={write.data ? "Imported" : "Preview"}

@@ -31,18 +31,32 @@ export function formatOf(text: string): Format | undefined {
   return has("asyncapi") ? "AsyncAPI" : undefined;
 }
 
+/** A document that describes an API, and the texts of the other files by their paths. */
+export type Description = { format: Format; fileName: string; payload: string; files: Record<string, string> };
+
+/** Returns the texts that can be imported by themselves. A schema, or WSDL without a service, is only a part of one. */
+export function descriptionsIn(texts: Record<string, string>): Description[] {
+  const all = Object.entries(texts);
+  return all.flatMap(([fileName, payload]) => {
+    const format = formatOf(payload);
+    if (!format || (format === "WSDL" && all.length > 1 && !/<([\w.-]+:)?service[\s>]/.test(payload))) return [];
+    const { [fileName]: _, ...files } = texts;
+    return [{ format, fileName, payload, files }];
+  });
+}
+
 export const isOpenapi = (text: string): boolean => formatOf(text) === "OpenAPI";
 
 /** Creates a stopped API without plans, and returns its ID and what was left out. */
 export async function importDescription(
   environment: string,
-  payload: string,
+  { fileName, payload, files }: Description,
   options: { withOASValidationPolicy: boolean; withDocumentation: boolean; contextPath: string; target: string },
 ): Promise<{ id: string; notice: string }> {
   const response = await fetch(`/management/v2/environments/${encodeURIComponent(environment)}/apis/_import/swagger`, {
     method: "POST",
     headers: { "Content-Type": "application/json", "X-Xsrf-Token": session.get().current?.csrfToken ?? "" },
-    body: JSON.stringify({ payload, ...options }),
+    body: JSON.stringify({ fileName, payload, files, ...options }),
     signal: AbortSignal.timeout(TIMEOUT_MS),
   }).catch(() => {
     throw new Error("The control plane cannot be reached.");

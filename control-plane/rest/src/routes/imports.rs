@@ -1,5 +1,7 @@
 //! Creates APIs from an export, an OpenAPI, WSDL or AsyncAPI document, or another API.
 
+use std::collections::BTreeMap;
+
 use http::Method;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -85,9 +87,15 @@ paths: {/: {get: {responses: {'200': {description: All pets}}}}}
 #[derive(Debug, Deserialize, JsonSchema)]
 #[schemars(example = json!({"payload": OPENAPI_EXAMPLE}))]
 struct DescribedApi {
-    /// The document as text: OpenAPI 3 or Swagger 2.0, or AsyncAPI 2 or 3, in JSON or YAML, of at most 32 MiB; or
-    /// WSDL 1.1, of at most 2 MiB.
+    /// The document as text: OpenAPI 3 or Swagger 2.0, or AsyncAPI 2 or 3, in JSON or YAML; or WSDL 1.1. With its
+    /// `files` it may have 32 MiB.
     payload: String,
+    /// The path of the document, to which its references are relative.
+    #[serde(default, rename = "fileName")]
+    file_name: Option<String>,
+    /// The texts of the files that it refers to, by their paths. The node reads no other file.
+    #[serde(default)]
+    files: BTreeMap<String, String>,
     /// Context path of the API. Defaults to the path of an OpenAPI server, or to the name.
     #[serde(default, rename = "contextPath")]
     context_path: Option<String>,
@@ -162,7 +170,8 @@ async fn import_from_openapi(
     // Documents can be large, so parse them off the runtime's worker threads.
     let read = tokio::task::spawn_blocking(move || {
         let _permit = permit;
-        tidegate_import::import("payload", body.payload.as_bytes(), &options)
+        let name = body.file_name.as_deref().unwrap_or("payload");
+        tidegate_import::import(name, body.payload.as_bytes(), &options, &body.files)
     });
     let read = read.await.map_err(|error| internal(&error))?;
     let Imported {

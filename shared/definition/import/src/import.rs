@@ -2,13 +2,15 @@
 
 use serde_json::Value;
 use tidegate_model::{
-    OPENAPI_BYTES_MAX, Violation,
+    Notice, OPENAPI_BYTES_MAX, Violation,
     document::{SOURCE_BYTES_MAX, SourceOptions, parse_values},
     import_openapi, page, text,
 };
 
 use crate::{
     asyncapi,
+    bundle::{Bundled, Files, bundle},
+    encoding::from_declared_encoding,
     imported::{Imported, Options},
     wsdl,
 };
@@ -21,13 +23,67 @@ const ASYNCAPI: SourceOptions = SourceOptions {
 };
 
 /// Imports a document of at most [`OPENAPI_BYTES_MAX`]: OpenAPI as an HTTP proxy, WSDL as a REST API in front of
-/// the SOAP service, and AsyncAPI as a message API. `name` is its name in violations.
+/// the SOAP service, and AsyncAPI as a message API. `name` is its name in violations, and the files that it refers to are relative to it.
 ///
 /// # Errors
 /// The document is invalid, with line and column for its syntax, or describes nothing that a gateway can serve.
-pub fn import(name: &str, content: &[u8], options: &Options) -> Result<Imported, Vec<Violation>> {
-    let converted = wsdl::from_declared_encoding(content);
+pub fn import(
+    name: &str,
+    content: &[u8],
+    options: &Options,
+    files: &dyn Files,
+) -> Result<Imported, Vec<Violation>> {
+    let converted = from_declared_encoding(content);
     let content = converted.as_ref().map_or(content, String::as_bytes);
+    let Bundled { text, remote } = bundle(
+        name,
+        text::decode(content).as_deref().unwrap_or_default(),
+        files,
+    )
+    .map_err(|found| vec![found])?;
+    let mut imported = match text {
+        Some(text) => import_one(
+            &format!("{name} (with its files)"),
+            text.as_bytes(),
+            options,
+        )?,
+        None => import_one(name, content, options)?,
+    };
+    // The import of AsyncAPI reports those that it needs.
+    if imported.definition["type"] == "proxy" {
+        imported
+            .notices
+            .extend(check_remote(name, &remote, options)?);
+    }
+    Ok(imported)
+}
+
+/// Rejects a reference to a URL, unless it is a schema that nothing validates against.
+fn check_remote(
+    name: &str,
+    remote: &[(String, bool)],
+    options: &Options,
+) -> Result<Option<Notice>, Vec<Violation>> {
+    if let Some((url, _)) = remote
+        .iter()
+        .find(|(_, is_schema)| !is_schema || options.definition.with_validation)
+    {
+        let expected =
+            "the relative path of a file that comes with the document: nothing is fetched";
+        return Err(vec![
+            Violation::new("$ref", format!("{url:?}"), expected).in_source(name),
+        ]);
+    }
+    Ok(remote.first().map(|(url, _)| {
+        Notice::new(
+            "not-fetched",
+            "$ref",
+            format!("schemas outside the document, such as {url:?}, are not fetched"),
+        )
+    }))
+}
+
+fn import_one(name: &str, content: &[u8], options: &Options) -> Result<Imported, Vec<Violation>> {
     let decoded = text::decode(content);
     let text = decoded.as_deref().unwrap_or_default();
     let is_xml = text.trim_start().starts_with('<') || content.starts_with(b"<");

@@ -1,16 +1,22 @@
-//! Builds API definitions from OpenAPI, WSDL and AsyncAPI documents. Nothing is fetched.
+//! Builds API definitions from OpenAPI, WSDL and AsyncAPI documents. Nothing is fetched, and other files come
+//! through [`Files`].
 //!
 //! No such document says who may call the API, so a definition has no plans. It is not validated yet.
 
 #![warn(missing_docs)]
 
 mod asyncapi;
+mod bundle;
+mod encoding;
 mod import;
 mod imported;
 mod page;
 #[cfg(test)]
 mod tests;
+mod update;
 mod wsdl;
 
+pub use bundle::{Bundled, Files, NoFiles, bundle};
 pub use import::import;
 pub use imported::{Imported, Options};
+pub use update::{options_of, update};

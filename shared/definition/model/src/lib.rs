@@ -62,7 +62,7 @@ pub use kind::Kind;
 pub use openapi::{OPENAPI_BYTES_MAX, OpenapiImport, import_openapi, openapi, parse_openapi};
 pub use schedule::{Schedule, ScheduleError};
 pub use secret::Secret;
-pub use slug::slug;
+pub use slug::{path_slug, slug};
 pub use status_range::StatusRange;
 pub use tags::{TagError, TagSelector};
 pub use tidegate_id::{

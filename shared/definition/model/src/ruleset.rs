@@ -12,13 +12,18 @@ use crate::{
 const RULESET_BYTES_MAX: usize = 512 * 1024;
 const FUNCTION_BYTES_MAX: usize = 256 * 1024;
 const FUNCTION_NAME_BYTES_MAX: usize = 100;
+const FILES_MAX: usize = 2_000;
+/// With the payload and escapes, it must fit into a manifest.
+const FILES_BYTES_MAX: usize = 3 << 20;
 
 /// A Spectral ruleset that scores the APIs of an environment.
 pub const RULESET: PlainKind = PlainKind {
     kind: Kind::Ruleset,
     validate: |spec| {
         validate(spec, RULESET_BYTES_MAX, |at| {
-            at.reject_unknown_fields(&["description", "format", "payload"]);
+            at.reject_unknown_fields(&["description", "fileName", "files", "format", "payload"]);
+            at.text("fileName", limits::SHORT_TEXT);
+            check_files(at);
             at.text("description", limits::SHORT_TEXT);
             at.optional_label::<RulesetFormat>("format");
         })
@@ -89,6 +94,23 @@ pub fn function_file(name: &str) -> Result<String, Violation> {
     }
     let expected = format!("1 to {FUNCTION_NAME_BYTES_MAX} letters, digits, '-', '_', '.' or '$'");
     Err(Violation::new("name", format!("{name:?}"), expected))
+}
+
+/// `files` has what the ruleset extends and imports, by the path from its own folder.
+fn check_files(at: &JsonCursor<'_>) {
+    let Some(files) = at.field("files") else {
+        return;
+    };
+    let texts = files.value().as_object().and_then(|all| {
+        all.iter()
+            .map(|(name, text)| Some(name.len() + text.as_str()?.len()))
+            .collect::<Option<Vec<_>>>()
+    });
+    if texts.is_none_or(|sizes| {
+        sizes.len() > FILES_MAX || sizes.iter().sum::<usize>() > FILES_BYTES_MAX
+    }) {
+        files.fail(format!("the texts of at most {FILES_MAX} files by their paths, of {FILES_BYTES_MAX} bytes together"));
+    }
 }
 
 fn validate(spec: &Value, bytes_max: usize, read: fn(&JsonCursor<'_>)) -> Vec<Violation> {

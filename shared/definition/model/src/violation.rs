@@ -4,6 +4,7 @@ use std::fmt;
 
 /// Maximum number of characters of an offending value shown to the user.
 const VALUE_CHARACTERS_MAX: usize = 80;
+const REASON_CHARACTERS_MAX: usize = 1000;
 
 /// A validation error.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -27,9 +28,17 @@ impl Violation {
     ) -> Self {
         Self {
             path: path.into(),
-            value: truncate(&value.to_string()),
+            value: truncate(&value.to_string(), VALUE_CHARACTERS_MAX),
             expected: expected.into(),
             source: String::new(),
+        }
+    }
+
+    /// Creates a violation whose value is the reason why it is invalid, which may be longer than a quoted value.
+    pub fn with_reason(path: impl Into<String>, reason: &str, expected: impl Into<String>) -> Self {
+        Self {
+            value: truncate(reason, REASON_CHARACTERS_MAX),
+            ..Self::new(path, "", expected)
         }
     }
 
@@ -91,8 +100,8 @@ impl Notice {
 }
 
 /// Truncates a value for use in a message.
-fn truncate(value: &str) -> String {
-    match value.char_indices().nth(VALUE_CHARACTERS_MAX) {
+fn truncate(value: &str, characters_max: usize) -> String {
+    match value.char_indices().nth(characters_max) {
         Some((end, _)) => format!("{}…", &value[..end]),
         None => value.to_owned(),
     }

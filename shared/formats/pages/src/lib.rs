@@ -5,6 +5,8 @@
 #![warn(missing_docs)]
 
 mod asciidoc;
+mod front_matter;
+mod github;
 mod links;
 mod markdown;
 mod marks;
@@ -15,8 +17,8 @@ mod tests;
 mod unclosed;
 
 pub use self::{
+    front_matter::{front_matter, misplaced_setting},
     links::{Links, path_segment, relative_path},
-    markdown::front_matter,
     render::{evaluated, references, render},
     template::{TemplateError, Variables},
 };

@@ -3,9 +3,9 @@
 use std::{borrow::Cow, collections::HashMap};
 
 use ammonia::{Builder, UrlRelative, UrlRelativeEvaluate};
-use pulldown_cmark::{Event, Options, Parser, Tag, TagEnd, html::push_html};
+use pulldown_cmark::{Event, Options, Parser, Tag, TagEnd, TextMergeStream, html::push_html};
 
-use crate::{links::ID_PREFIX, unclosed::has_few_copies};
+use crate::{front_matter::front_matter, github, links::ID_PREFIX, unclosed::has_few_copies};
 
 /// Returns the URL for a relative link, or `None` to keep the link.
 pub(crate) type Resolve<'a> = &'a (dyn Fn(&str) -> Option<String> + Sync);
@@ -16,61 +16,63 @@ const DEPTH_MAX: usize = 100;
 const TAGS_MAX: usize = 10_000;
 const OPTIONS: Options = Options::ENABLE_TABLES
     .union(Options::ENABLE_FOOTNOTES)
-    .union(Options::ENABLE_STRIKETHROUGH);
+    .union(Options::ENABLE_STRIKETHROUGH)
+    .union(Options::ENABLE_TASKLISTS)
+    .union(Options::ENABLE_GFM);
+/// A noncharacter that marks the `name` of an anchor, which becomes its `id` after sanitising.
+const ANCHOR: char = '\u{fdd1}';
 
 /// Returns the HTML of `source`, without its front matter. Beyond the limits, that is its source as preformatted text.
 pub(crate) fn html(source: &str, resolve: Resolve<'_>) -> String {
     let source = source.trim_start_matches('\u{feff}');
     let body = front_matter(source).map_or(source, |(_, body)| body);
-    let mut events = Vec::from_iter(Parser::new_ext(body, OPTIONS));
+    let mut events = Vec::from_iter(TextMergeStream::new(Parser::new_ext(body, OPTIONS)));
     let preformatted = || format!("<pre>{}</pre>", ammonia::clean_text(source));
     if !is_within_limits(&events) {
         return preformatted();
     }
     name_headings(&mut events);
     let mut html = String::new();
-    push_html(&mut html, events.into_iter());
+    push_html(&mut html, github::extended(events).into_iter());
     if !has_few_copies(&html) {
         return preformatted();
     }
+    sanitised(&html, resolve)
+}
+
+fn sanitised(html: &str, resolve: Resolve<'_>) -> String {
     let mut sanitiser = Builder::default();
-    for tag in ["h1", "h2", "h3", "h4", "h5", "h6", "div", "a"] {
-        sanitiser.add_tag_attributes(tag, ["id"].as_slice());
-    }
     sanitiser
+        .add_generic_attributes(["id"].as_slice())
+        .add_tag_attributes("a", ["name"].as_slice())
         .add_tag_attributes("code", ["class"].as_slice())
+        .add_tag_attributes("blockquote", ["class"].as_slice())
         .add_tag_attributes("th", ["style"].as_slice())
         .add_tag_attributes("td", ["style"].as_slice())
+        // Any input is the box of a task.
+        .add_tags(["input"].as_slice())
+        .add_tag_attributes("input", ["checked"].as_slice())
+        .set_tag_attribute_value("input", "type", "checkbox")
+        .set_tag_attribute_value("input", "disabled", "")
+        .set_tag_attribute_value("input", "aria-label", "Done")
         .filter_style_properties(["text-align"].into())
-        .attribute_filter(|_tag, name, value| {
-            let is_language =
-                value.starts_with("language-") && !value.contains(char::is_whitespace);
-            (name != "class" || is_language).then_some(value.into())
+        .attribute_filter(|tag, name, value| match name {
+            "class" => {
+                let prefix = if tag == "code" {
+                    "language-"
+                } else {
+                    "markdown-alert-"
+                };
+                (value.starts_with(prefix) && !value.contains(char::is_whitespace))
+                    .then_some(value.into())
+            }
+            "name" => Some(format!("{ANCHOR}{value}").into()),
+            _ => Some(value.into()),
         })
         .id_prefix(Some(ID_PREFIX))
         .url_relative(UrlRelative::Custom(Box::new(Relative(resolve))));
-    sanitiser.clean(&html).to_string()
-}
-
-/// Splits Markdown into its YAML front matter and the rest.
-#[must_use]
-pub fn front_matter(source: &str) -> Option<(&str, &str)> {
-    let mut lines = source.split_inclusive('\n');
-    let start = lines.next().filter(|line| line.trim_end() == "---")?.len();
-    // Otherwise the first line is a horizontal rule.
-    let is_content = |line: &&str| !line.trim().is_empty() && !line.starts_with('#');
-    let (key, _) = lines.clone().find(is_content)?.split_once(':')?;
-    if key.trim().contains(char::is_whitespace) {
-        return None;
-    }
-    let mut end = start;
-    for line in lines {
-        if line.trim_end() == "---" {
-            return Some((&source[start..end], &source[end + line.len()..]));
-        }
-        end += line.len();
-    }
-    None
+    let clean = sanitiser.clean(html).to_string();
+    clean.replace(&format!(" name=\"{ANCHOR}"), &format!(" id=\"{ID_PREFIX}"))
 }
 
 struct Relative<'a>(Resolve<'a>);

@@ -11,6 +11,8 @@ use crate::marks::{Mark, SPLIT, marks};
 
 /// Maximum number of interpolations and directives in a page. The lexer scans the rest of the page for each.
 const CONSTRUCTS_MAX: usize = 500;
+/// Maximum number of metadata values whose templates are evaluated.
+const METADATA_TEMPLATES_MAX: usize = 32;
 /// Starts the variables by which a failed template is traced.
 const PROBE: &str = "_at";
 
@@ -69,10 +71,30 @@ impl Variables {
         if let (Json::Object(api), Json::Object(more)) = (&mut api, more) {
             api.extend(more);
         }
-        Self {
+        let mut variables = Self {
             api: Value::from(&api),
             now_ms,
+        };
+        // As in Gravitee, a value of the metadata is a template too. It sees the other values as they are written.
+        let values = api["metadata"]
+            .as_object_mut()
+            .into_iter()
+            .flat_map(Map::values_mut);
+        let templates = values.filter(|value| {
+            value
+                .as_str()
+                .is_some_and(|text| text.contains("${") || text.contains("<#"))
+        });
+        let mut has_changed = false;
+        for value in templates.take(METADATA_TEMPLATES_MAX) {
+            if let Ok(Cow::Owned(text)) = variables.evaluate(value.as_str().unwrap_or_default()) {
+                (*value, has_changed) = (text.into(), true);
+            }
         }
+        if has_changed {
+            variables.api = Value::from(&api);
+        }
+        variables
     }
 
     /// Returns `source` with its template evaluated.

@@ -178,3 +178,79 @@ fn a_value_stays_a_string_in_a_description() {
         json!({"title": "Shop \"A\"", "summary": "${api.none}", "version": "1.10"})
     );
 }
+
+#[test]
+fn markdown_has_the_extensions_of_github() {
+    for (source, expected) in [
+        (
+            "[fees](#feeTable)\n\n## <a name=\"feeTable\"></a>Costs",
+            r##"href="#doc-feeTable""##,
+        ),
+        (
+            "## <a name=\"feeTable\"></a>Costs",
+            r#"<a id="doc-feeTable""#,
+        ),
+        (
+            "See https://shop.test/a_b_c.",
+            r#"href="https://shop.test/a_b_c""#,
+        ),
+        ("(www.shop.test)", r#"href="http://www.shop.test""#),
+        (
+            "`https://shop.test` and file.md",
+            "<code>https://shop.test</code> and file.md",
+        ),
+        ("[https://shop.test](/a)", ">https://shop.test</a></p>"),
+        ("- [x] insured", "checked"),
+        ("<input type=password autofocus>", r#"type="checkbox""#),
+        (
+            "> [!WARNING]\n> Prices change.",
+            "<blockquote class=\"markdown-alert-warning\">\n<p><strong>Warning</strong></p>",
+        ),
+    ] {
+        let html = rendered("markdown", source);
+        assert!(
+            html.contains(expected) && !html.contains("autofocus"),
+            "{source}: {html}"
+        );
+    }
+}
+
+#[test]
+fn a_restriction_is_read_or_noticed() {
+    for read in [
+        "\n \n---\nvisibility: private\n---\n",
+        "---\nvisibility: private\n...\n",
+    ] {
+        assert_eq!(front_matter(read), Some(("visibility: private\n", "")));
+    }
+    for almost in [
+        "---\nvisibility: private\n\n# No end",
+        "--\nvisibility: private\n--",
+        "+++\npublished = false\n+++",
+        "—\nVisibility: \"PRIVATE\"\n—",
+        "<!-- licence -->\n\n---\naccess:\n  groups: [a]\n---",
+        "visibility: private\n\n# Title",
+        "---\nmy title: a\nvisibility: private\n---",
+        "= Title\n:visibility: private",
+    ] {
+        assert!(
+            front_matter(almost).is_none() && misplaced_setting(almost).is_some(),
+            "{almost}"
+        );
+    }
+    for text in [
+        "# Title\n\nvisibility: private",
+        "---\n```yaml\nvisibility: private\n```",
+        "---\nAccess:\n- by key",
+    ] {
+        assert_eq!(misplaced_setting(text), None, "{text}");
+    }
+}
+
+#[test]
+fn metadata_values_are_templates() {
+    let metadata = json!([{"key": "help", "value": "the team of ${api.name}"}, {"key": "broken", "value": "${api.nothing}"}]);
+    let variables = Variables::new(&json!({"name": "Desk", "metadata": metadata}), json!({}), 0);
+    let page = variables.evaluate("${api.metadata['help']} ${api.metadata['broken']}");
+    assert_eq!(page.unwrap(), "the team of Desk ${api.nothing}");
+}

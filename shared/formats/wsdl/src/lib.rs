@@ -1,10 +1,13 @@
 //! WSDL 1.1 services as REST operations, and the conversion of their SOAP messages from and to JSON.
 //!
-//! [`Wsdl::parse`] reads one self-contained document: nothing is fetched. Its types say which values are numbers, lists
+//! [`Wsdl::parse`] reads one self-contained document: nothing is fetched, and [`bundle()`] makes one of several files.
+//! Its types say which values are numbers, lists
 //! and attributes, in which order elements are written, and in which namespace.
 
 #![warn(missing_docs)]
 
+mod bundle;
+mod compact;
 mod decode;
 mod definitions;
 mod encode;
@@ -17,6 +20,8 @@ mod tests;
 mod types;
 mod xml;
 
+pub use bundle::bundle;
+pub use compact::compact;
 pub use decode::Reply;
 pub use error::{MessageError, WsdlError};
 pub use scalar::Scalar;

@@ -3,7 +3,7 @@
 use crate::{Complex, Enumeration, Scalar, Type};
 
 /// Maximum size of a document in bytes. It must fit into a definition.
-pub const WSDL_BYTES_MAX: usize = 2 * 1024 * 1024;
+pub const WSDL_BYTES_MAX: usize = 32 * 1024 * 1024;
 /// The field of a request with the SOAP headers of its operation.
 pub const HEADER_KEY: &str = "soapHeader";
 

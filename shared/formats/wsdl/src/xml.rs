@@ -89,7 +89,7 @@ fn check_limits(text: &str) -> Result<(), WsdlError> {
     }
 }
 
-pub(crate) fn local<'d>(node: Node<'d, 'd>) -> &'d str {
+pub(crate) fn local<'d>(node: Node<'_, 'd>) -> &'d str {
     node.tag_name().name()
 }
 

@@ -7,8 +7,7 @@ use std::borrow::Cow;
 
 use jsonschema::Validator;
 use schemars::JsonSchema;
-use serde::de::DeserializeOwned;
-use serde::{Deserialize, Deserializer};
+use serde::{Deserialize, Deserializer, de::DeserializeOwned};
 use serde_json::{Map, Value};
 use tidegate_model::{Notice, Violation, validate::unknown_security_setting};
 use tidegate_policy::{ConfigError, coerce_scalars, read_configuration, resolved};
@@ -30,7 +29,8 @@ pub(crate) fn check(configuration: &Value, schema: &Value, path: &str) -> Findin
     let configuration = match normalized(configuration) {
         Ok(configuration) => coerce_scalars(schema, &configuration),
         Err(reason) => {
-            let violation = Violation::new(path, reason, "an object, or JSON text of one");
+            let violation =
+                Violation::with_reason(path, &reason.to_string(), "an object, or JSON text of one");
             findings.violations.push(violation);
             return findings;
         }

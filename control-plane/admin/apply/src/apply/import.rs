@@ -1,6 +1,6 @@
 //! Turns a document that describes an API into the documents of an apply request.
 
-use tidegate_import::Options;
+use tidegate_import::{NoFiles, Options};
 use tidegate_model::{
     OpenapiImport, Violation,
     document::{SourceDocument, parse_source},
@@ -23,7 +23,7 @@ pub(super) fn documents(
         },
         with_documentation: options.with_documentation,
     };
-    let imported = tidegate_import::import(name, content, &options)?;
+    let imported = tidegate_import::import(name, content, &options, &NoFiles)?;
     let mut documents = Vec::new();
     for document in [imported.definition].into_iter().chain(imported.page) {
         documents.extend(parse_source(name, document.to_string().as_bytes())?);

@@ -64,10 +64,12 @@ pub(super) fn check_template(
         return Ok(());
     };
     for (path, content) in page.contents() {
-        variables.evaluate(content).map_err(|error| Violation {
-            // It would be cut short otherwise.
-            value: error.to_string(),
-            ..Violation::new(path, "", "a valid template, or template: none")
+        variables.evaluate(content).map_err(|error| {
+            Violation::with_reason(
+                path,
+                &error.to_string(),
+                "a valid template, or template: none",
+            )
         })?;
     }
     Ok(())

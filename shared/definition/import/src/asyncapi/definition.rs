@@ -3,7 +3,7 @@
 use std::collections::HashSet;
 
 use serde_json::{Value, json};
-use tidegate_model::{Notice, Violation, document::SOURCE_BYTES_MAX, page::PageType, slug};
+use tidegate_model::{Notice, Violation, document::SOURCE_BYTES_MAX, page::PageType, path_slug};
 
 use super::{
     address::Route,
@@ -81,7 +81,7 @@ fn definition(
     let path = options
         .context_path
         .clone()
-        .unwrap_or_else(|| format!("/{}", slug(name)));
+        .unwrap_or_else(|| format!("/{}", path_slug(name)));
     let entrypoints =
         ["http-post", "http-get", "sse", "websocket"].map(|kind| json!({"type": kind}));
     let mut definition = json!({

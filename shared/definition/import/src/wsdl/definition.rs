@@ -1,28 +1,36 @@
 //! Builds the definition: an import of the OpenAPI description, and a flow that converts to SOAP.
 
 use serde_json::{Map, Value, json};
-use tidegate_model::{OpenapiImport, Violation, import_openapi, page::PageType, slug};
-use tidegate_wsdl::{Operation, Wsdl};
+use tidegate_model::{OpenapiImport, Violation, import_openapi, page::PageType, path_slug};
+use tidegate_wsdl::{Operation, Wsdl, WsdlError, compact};
 
 use super::openapi::describe;
 use crate::{Imported, Options, page::page};
+
+/// A larger document is stored without its documentation and white space.
+const VERBATIM_BYTES_MAX: usize = 2 << 20;
 
 pub(crate) fn import(
     name: &str,
     text: &str,
     options: &Options,
 ) -> Result<Imported, Vec<Violation>> {
-    let wsdl = Wsdl::parse(text).map_err(|error| {
+    let located = |error: WsdlError| {
         let source = format!("{name}:{}:{}", error.line, error.column);
         vec![Violation::new("", error.found, error.expected).in_source(source)]
-    })?;
+    };
+    let wsdl = Wsdl::parse(text).map_err(located)?;
+    let compacted = (text.len() > VERBATIM_BYTES_MAX)
+        .then(|| compact(text))
+        .transpose()
+        .map_err(located)?;
     let given = &options.definition;
     let addresses = match &given.target {
         Some(target) => vec![target.as_str()],
         None => addresses(&wsdl).map_err(|violation| vec![violation])?,
     };
     let context_path = given.context_path.clone();
-    let context_path = context_path.unwrap_or_else(|| format!("/{}", slug(&wsdl.name)));
+    let context_path = context_path.unwrap_or_else(|| format!("/{}", path_slug(&wsdl.name)));
     let description = format!("{:#}\n", describe(&wsdl, &context_path));
     let import = OpenapiImport {
         context_path: Some(context_path),
@@ -44,7 +52,8 @@ pub(crate) fn import(
         let group = json!({"name": group, "type": "http-proxy", "endpoints": [endpoint]});
         push(&mut definition["endpointGroups"], group);
     }
-    let configuration = json!({"endpoints": endpoints, "wsdl": text});
+    let configuration =
+        json!({"endpoints": endpoints, "wsdl": compacted.as_deref().unwrap_or(text)});
     // It comes last, so that the steps of all other flows see the client's request.
     let flow = json!({
         "name": "SOAP",

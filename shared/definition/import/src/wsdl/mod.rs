@@ -1,8 +1,6 @@
 //! WSDL 1.1, as a REST API in front of the SOAP service.
 
 mod definition;
-mod encoding;
 mod openapi;
 
 pub(crate) use definition::import;
-pub(crate) use encoding::from_declared_encoding;

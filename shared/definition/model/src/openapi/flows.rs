@@ -4,8 +4,8 @@ use std::collections::HashSet;
 
 use serde_json::{Value, json};
 
-use super::{METHODS, parse::dereference};
-use crate::{limits, read::JsonCursor};
+use super::METHODS;
+use crate::{limits, read::JsonCursor, reference::follow};
 
 /// A method and a path.
 struct Operation {
@@ -36,7 +36,13 @@ pub(super) fn operation_flows(root: &JsonCursor<'_>) -> Vec<Value> {
             paths.fail(format!("paths of at most {} bytes", limits::URL));
             return Vec::new();
         }
-        let item = dereference(root.value(), item.value());
+        let item = match follow(root.value(), item.value()) {
+            Ok((found, _)) => found,
+            Err(cause) => {
+                item.fail(format!("a path item: {cause}"));
+                continue;
+            }
+        };
         let segments = segments(path);
         for &method in METHODS.iter().filter(|method| !item[**method].is_null()) {
             if seen.insert((method, segments.clone())) {

@@ -11,7 +11,7 @@ use crate::{
     document::{SOURCE_BYTES_MAX, parse_value},
     limits,
     read::{JsonCursor, ViolationCollector},
-    slug::slug,
+    slug::path_slug,
     text,
     violation::Violation,
 };
@@ -213,7 +213,7 @@ fn paths(root: &JsonCursor<'_>, import: &OpenapiImport, target: &str, name: &str
         .split_once("://")
         .and_then(|(_, rest)| rest.split_once('/'));
     match path.map_or("", |(_, path)| path.trim_matches('/')) {
-        "" => json!([{"path": format!("/{}", slug(name))}]),
+        "" => json!([{"path": format!("/{}", path_slug(name))}]),
         path => json!([{"path": format!("/{path}")}]),
     }
 }

@@ -11,7 +11,7 @@ use crate::{
 };
 
 /// Whether the definitions of a namespace are known without a schema.
-pub(super) fn is_builtin(namespace: &str) -> bool {
+pub(crate) fn is_builtin(namespace: &str) -> bool {
     // Drafts of XML Schema had other years.
     (namespace.starts_with("http://www.w3.org/") && namespace.ends_with("/XMLSchema"))
         || namespace == roxmltree::NS_XML_URI
@@ -94,7 +94,6 @@ fn check_import(node: Node<'_, '_>, inline: &HashSet<&str>) -> Result<(), WsdlEr
         return Ok(());
     };
     let found = format!("an import of {:?}", shortened(location));
-    let expected =
-        "a single document: nothing is fetched, so copy the imported definitions into it";
+    let expected = "an import or include of a local file: nothing is fetched or redefined";
     Err(WsdlError::at(node, found, expected))
 }

@@ -4,5 +4,5 @@ mod complex;
 mod globals;
 mod reader;
 
-pub(crate) use globals::Globals;
+pub(crate) use globals::{Globals, is_builtin};
 pub(crate) use reader::Reader;

@@ -1,21 +1,24 @@
 //! Collects the violations of steps, plans and resources.
 
 use serde_json::Value;
-use tidegate_model::api::{Flow, Plan, Resource, Selector, Step};
-use tidegate_model::{Notice, Violation};
+use tidegate_model::{
+    Notice, Violation,
+    api::{Flow, Plan, Resource, Selector, Step},
+};
 use tidegate_policy::{CompileContext, Phase, RegisteredPolicy};
 
-use super::expressions;
-use super::flows::phases;
-use super::resources::find_missing;
-use crate::compile::{
-    collect_errors, compile_condition, configuration_violation, step_violations, undeployable_step,
+use super::{expressions, flows::phases, resources::find_missing};
+use crate::{
+    compile::{
+        collect_errors, compile_condition, configuration_violation, step_violations,
+        undeployable_step,
+    },
+    configuration::{check, normalized},
+    limits::counting::exact_but_open,
+    registry::{find, find_security, nearest},
+    resources::find_resource,
+    validation::oas_validation,
 };
-use crate::configuration::{check, normalized};
-use crate::limits::counting::exact_but_open;
-use crate::registry::{find, find_security, nearest};
-use crate::resources::find_resource;
-use crate::validation::oas_validation;
 
 pub(super) struct Findings<'a> {
     pub(super) api: &'a str,
@@ -213,7 +216,8 @@ impl Findings<'_> {
         if let Some(Err(reason)) = content.map(oas_validation::check_description) {
             let path = format!("{path}.configuration.content");
             let expected = "an OpenAPI description";
-            self.violations.push(Violation::new(path, reason, expected));
+            self.violations
+                .push(Violation::with_reason(path, &reason, expected));
         }
     }
 

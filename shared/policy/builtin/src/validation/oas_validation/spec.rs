@@ -209,8 +209,7 @@ impl Compiler<'_> {
     }
 
     fn operation(&self, item: &Value, at: &str, method: &str) -> Result<Operation, String> {
-        let pointer = format!("{at}/{method}");
-        let operation = &item[method];
+        let (operation, pointer) = self.follow(format!("{at}/{method}"))?;
         let mut parameters = self.parameters(item, at)?;
         for own in self.parameters(operation, &pointer)? {
             parameters.retain(|known| known.name != own.name || known.location != own.location);

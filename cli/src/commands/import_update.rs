@@ -1,0 +1,137 @@
+//! `import --update`: updates the draft of an API, and its page, from a newer document.
+
+use serde_json::{Value, json};
+use tidegate_import::{Imported, Options};
+use tidegate_model::{Notice, Violation, page::PAGE};
+use tidegate_proto::admin::v1::{
+    ApplyRequest, GetApiRequest, TextDocument, api_service_client::ApiServiceClient,
+};
+use tidegate_wire::status::violations_status;
+
+use super::{
+    apis::MESSAGE_BYTES_MAX, apply, documentation, export, idempotency::idempotency_key,
+    parts::Parts,
+};
+use crate::{
+    args::{Format, Global},
+    connection,
+    failure::{Failure, if_permitted},
+    output,
+};
+
+pub(super) async fn run(
+    global: &Global,
+    api: String,
+    (name, content): (&str, &[u8]),
+    given: Options,
+    dry_run: bool,
+) -> Result<(), Failure> {
+    let mut apis = ApiServiceClient::new(connection::connect(global).await?)
+        .max_decoding_message_size(MESSAGE_BYTES_MAX);
+    let api = apis
+        .get_api(GetApiRequest {
+            environment: global.environment.clone(),
+            api,
+        })
+        .await?
+        .into_inner();
+    let mut draft: Value = serde_json::from_slice(&api.document)
+        .map_err(|_unreadable| Failure::failed("you may not read the definition of this API"))?;
+    let pages = if_permitted(documentation::description_pages(global, api.id.clone()).await)?
+        .unwrap_or_default();
+    let options = Options {
+        definition: tidegate_import::options_of(&draft, &given.definition),
+        with_documentation: given.with_documentation.or(Some(!pages.is_empty())),
+    };
+    let invalid = |violations: Vec<Violation>| Failure::from(violations_status(&violations));
+    let Imported {
+        definition,
+        page,
+        mut notices,
+    } = tidegate_import::import(name, content, &options, &Parts::default()).map_err(invalid)?;
+    notices.extend(
+        tidegate_import::update(&mut draft, &definition, &given.definition)
+            .map_err(|found| invalid(vec![found.in_source(name)]))?,
+    );
+    let page = page
+        .map(|page| page_manifest(page, &api.id, pages, &mut notices))
+        .transpose()?
+        .flatten();
+    let documents = [draft.to_string()]
+        .into_iter()
+        .chain(page)
+        .map(|text| TextDocument {
+            name: name.to_owned(),
+            text,
+        });
+    let request = ApplyRequest {
+        environment: global.environment.clone(),
+        text_documents: documents.collect(),
+        if_match: api.etag,
+        dry_run: true,
+        ..ApplyRequest::default()
+    };
+    let mut response = apply::send(global, request.clone()).await?;
+    let diffs = Vec::from_iter(response.results.iter().map(|result| result.diff.clone()));
+    if !dry_run {
+        response = apply::send(
+            global,
+            ApplyRequest {
+                dry_run,
+                idempotency_key: idempotency_key(),
+                ..request
+            },
+        )
+        .await?;
+    }
+    for (result, diff) in response.results.iter_mut().zip(diffs) {
+        if matches!(global.output, Format::Table | Format::Wide) && !diff.is_empty() {
+            output::line(diff.trim_end())?;
+        }
+        result.diff = diff;
+    }
+    apply::add_notices(&mut response, notices);
+    apply::print(global, &response, dry_run)
+}
+
+/// Returns the API's page of that type with the new content, or else the new page.
+fn page_manifest(
+    mut new: Value,
+    api_id: &str,
+    mut stored: Vec<Value>,
+    notices: &mut Vec<Notice>,
+) -> Result<Option<String>, Failure> {
+    stored.retain(|page| page["document"]["type"] == new["spec"]["type"]);
+    // An import names its page after the API and its type.
+    let is_imported = |page: &Value| {
+        page["name"]
+            .as_str()
+            .is_some_and(|name| name.ends_with(" OpenAPI") || name.ends_with(" AsyncAPI"))
+    };
+    if stored.iter().any(is_imported) {
+        stored.retain(is_imported);
+    }
+    match &mut stored[..] {
+        [] => {
+            new["spec"]["api"] = json!(api_id);
+            Ok(Some(new.to_string()))
+        }
+        [page] => {
+            page["document"]["content"] = new["spec"]["content"].take();
+            export::manifest(
+                &PAGE,
+                &page["document"],
+                page["etag"].as_str().map(str::to_owned),
+            )
+            .map(Some)
+        }
+        _ => {
+            notices.push(Notice::new(
+                "no-documentation",
+                "",
+                "the API has several pages of this type: update one with `tidegate page upload`",
+            ));
+            Ok(None)
+        }
+    }
+}
