@@ -198,7 +198,10 @@ pub(crate) fn note(text: &str) {
 
 /// Prints why a command failed.
 pub(crate) fn print_error(failure: &Failure) {
-    note(&format!("error: {failure}"));
+    // Without a message, the exit code says it all.
+    if !failure.to_string().is_empty() {
+        note(&format!("error: {failure}"));
+    }
 }
 
 /// Returns whether standard error is a terminal, so that progress is worth showing.

@@ -54,7 +54,17 @@ pub(crate) struct Cli {
 impl Cli {
     /// Parses the arguments of the process, and exits on a usage error.
     pub(crate) fn from_command_line() -> Self {
-        let matches = Self::command().get_matches();
+        let mut arguments = Vec::from_iter(std::env::args_os());
+        if let Some(at) = arguments.iter().position(|argument| argument == "score") {
+            let start = Self::command()
+                .ignore_errors(true)
+                .try_get_matches_from(&arguments[..=at]);
+            if start.is_ok_and(|start| start.subcommand_name() == Some("score")) {
+                let own = super::score::with_output_files(arguments.split_off(at));
+                arguments.extend(own);
+            }
+        }
+        let matches = Self::command().get_matches_from(arguments);
         let mut cli = Self::from_arg_matches(&matches)
             .unwrap_or_else(|error| error.format(&mut Self::command()).exit());
         cli.global.has_explicit_timeout =

@@ -48,6 +48,8 @@ pub(crate) use pages::{PageCommand, PageFolder, PageUpload};
 pub(crate) use reviews::{ReviewArgs, ReviewCommand};
 pub(crate) use roles::{GroupCommand, NewRole, RoleCommand};
 pub(crate) use rollouts::{RolloutCommand, StrategyArgs};
-pub(crate) use score::{FindingsFormat, RulesetArgs, RulesetCommand, ScoreArgs};
+pub(crate) use score::{
+    Encoding, FindingsFormat, OutputFile, RulesetArgs, RulesetCommand, ScoreArgs,
+};
 pub(crate) use users::{LinkArgs, LoginArgs, NewUser, UserCommand};
 pub(crate) use webhooks::{WebhookArgs, WebhookCommand};

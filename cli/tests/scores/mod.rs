@@ -1,5 +1,6 @@
 //! Scores on a cluster: rulesets, pages, the minimum score and Gravitee's routes.
 
+mod command_line;
 mod gate;
 mod inputs;
 mod pages;

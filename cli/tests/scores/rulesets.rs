@@ -165,7 +165,7 @@ fn invalid_rulesets_and_functions_are_rejected_with_their_line() -> anyhow::Resu
             "rules: {}\nfunctions: [absent]".to_owned(),
             "no such function",
         ),
-        ("Ruleset", format!("extends: {local}"), "only built-in ones"),
+        ("Ruleset", format!("extends: {local}"), "not in `files`"),
         (
             "Ruleset",
             "#".repeat(512 * 1024 + 1),
@@ -204,4 +204,28 @@ fn invalid_rulesets_and_functions_are_rejected_with_their_line() -> anyhow::Resu
         &admin.apply_line(&many.collect::<String>())?,
         "at most 32 rulesets",
     )
+}
+
+#[test]
+fn upload_stores_what_a_ruleset_extends_and_imports() -> anyhow::Result<()> {
+    let system = start()?;
+    let admin = Caller::admin(&system)?;
+    admin.apply(&(clean("Shop") + &page("Orders", "Shop", OPENAPI)), "")?;
+    let check = system.write("check.js", "module.exports = () => [{ message: 'found' }]")?;
+    system.write("base.mjs", "import check from './check.js'; export default { rules: { own: { given: '$.info', then: { function: check } } } }")?;
+    let file = system.write("house.yaml", "extends: [./base.mjs]\nrules: {own: error}")?;
+    assert_eq!(
+        admin.json(&format!("ruleset try house {file} --api Shop"))?[0]["code"],
+        "own"
+    );
+    admin.ok(&format!("ruleset upload house {file}"))?;
+    std::fs::remove_file(check)?;
+    assert_eq!(rules(&admin, "Shop")?, ["own"]);
+    // A ruleset without files replaces it whole.
+    admin.ok(&format!(
+        "ruleset upload house {}",
+        system.write("house.yaml", "rules: {}")?
+    ))?;
+    assert!(!admin.ok("export ruleset house")?.contains("check.js"));
+    Ok(())
 }

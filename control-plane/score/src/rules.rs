@@ -39,7 +39,14 @@ struct Source {
     name: String,
     format: Option<RulesetFormat>,
     payload: String,
+    /// Its extension tells the language.
+    file_name: String,
+    /// What it extends and imports, by the path from its own folder.
+    files: BTreeMap<String, String>,
 }
+
+/// What one ruleset may read.
+struct StoredFiles<'a>(&'a Source, &'a Functions);
 
 /// Sources by file name.
 #[derive(Debug, Default)]
@@ -80,12 +87,8 @@ impl Rules {
     /// Adds or replaces a ruleset, given as its valid document.
     #[must_use]
     pub fn with_ruleset(mut self, id: &str, document: &Value) -> Self {
-        let source = Source {
-            name: document["name"].as_str().unwrap_or(id).to_owned(),
-            format: RulesetFormat::of(document),
-            payload: payload(document),
-        };
-        self.rulesets.insert(id.to_owned(), source);
+        self.rulesets
+            .insert(id.to_owned(), Source::of(id, document));
         self.changed()
     }
 
@@ -112,15 +115,23 @@ impl Rules {
     /// # Errors
     /// Names the line, the field and the cause.
     pub fn check(&self, document: &Value) -> Result<(), Violation> {
-        let loaded = Ruleset::load("ruleset", &payload(document), &self.functions);
+        let loaded = Source::of("", document).compile(&self.functions);
         loaded.map(drop).map_err(|error| {
             let (line, column) = (error.position.line + 1, error.position.character + 1);
+            let place = match document["files"].get(&error.file) {
+                Some(_) => format!("{}, ", error.file),
+                None => String::new(),
+            };
             let field = match error.field.as_str() {
                 "" => String::new(),
                 field => format!("{field}: "),
             };
             let expected = format!("a valid ruleset: {field}{}", error.message);
-            Violation::new("payload", format!("line {line}, column {column}"), expected)
+            Violation::new(
+                "payload",
+                format!("{place}line {line}, column {column}"),
+                expected,
+            )
         })
     }
 
@@ -140,8 +151,18 @@ impl Rules {
             }
             let digest = |source: &Source| {
                 let format = source.format.map_or("", RulesetFormat::name);
-                let text = format!("{format}\n{}", source.payload);
-                blake3::keyed_hash(functions.finalize().as_bytes(), text.as_bytes())
+                let mut digest = Hasher::new_keyed(functions.finalize().as_bytes());
+                let files = source
+                    .files
+                    .iter()
+                    .flat_map(|(name, text)| [name.as_str(), text]);
+                for text in [format, &source.payload, &source.file_name]
+                    .into_iter()
+                    .chain(files)
+                {
+                    digest.update(blake3::hash(text.as_bytes()).as_bytes());
+                }
+                digest.finalize()
             };
             self.rulesets.values().map(digest).collect()
         })
@@ -153,7 +174,7 @@ impl Rules {
                 name: source.name.clone(),
                 format: source.format,
                 digest: *digest,
-                ruleset: Ruleset::load("ruleset", &source.payload, &self.functions),
+                ruleset: source.compile(&self.functions),
             };
             self.rulesets
                 .values()
@@ -191,17 +212,46 @@ impl Rules {
     }
 }
 
-impl Files for Functions {
-    /// Ignores the folder, so that a ruleset can keep its `functionsDir`.
+impl Source {
+    fn of(id: &str, document: &Value) -> Self {
+        let files = document["files"].as_object().into_iter().flatten();
+        Self {
+            name: document["name"].as_str().unwrap_or(id).to_owned(),
+            format: RulesetFormat::of(document),
+            payload: payload(document),
+            file_name: document["fileName"]
+                .as_str()
+                .unwrap_or("ruleset")
+                .to_owned(),
+            files: files
+                .map(|(name, text)| (name.clone(), normalized(text.as_str().unwrap_or_default())))
+                .collect(),
+        }
+    }
+
+    fn compile(&self, functions: &Functions) -> Result<Ruleset, RulesetError> {
+        Ruleset::load(
+            &self.file_name,
+            &self.payload,
+            &StoredFiles(self, functions),
+        )
+    }
+}
+
+impl Files for StoredFiles<'_> {
     fn read(&self, name: &str) -> Result<String, String> {
+        let missing =
+            || "it is not in `files`: store the ruleset with `tidegate ruleset upload`".to_owned();
+        self.0.files.get(name).cloned().ok_or_else(missing)
+    }
+
+    /// For the functions of the environment it ignores the folder, so that a ruleset can keep its `functionsDir`.
+    fn read_function(&self, name: &str) -> Result<String, String> {
         let file = name.rsplit('/').next().unwrap_or(name);
-        self.0.get(file).cloned().ok_or_else(|| {
-            match file.ends_with(".js") {
-                true => "the environment has no such function: store it first",
-                false => "a stored ruleset can extend only built-in ones: store this one by itself",
-            }
-            .to_owned()
-        })
+        let found = self.0.files.get(name).or_else(|| self.1.0.get(file));
+        found
+            .cloned()
+            .ok_or_else(|| "the environment has no such function: store it first".to_owned())
     }
 }
 

@@ -83,6 +83,9 @@ pub const WEBHOOK_POSITIONS: u32 = 6;
 /// Level from which deployments of message APIs state the scope of their consumer groups.
 pub const GROUP_SCOPES: u32 = 6;
 
+/// Level that introduces rulesets in JavaScript, and those with files of their own.
+pub const RULESET_FILES: u32 = 6;
+
 /// Stops the replica when the transaction is of a newer release.
 pub(crate) fn check_release(min_level: u32) -> Result<(), ApplyError> {
     if min_level > SUPPORTED {

@@ -1,42 +1,102 @@
 //! Scores the documents, prints the findings and chooses the exit code.
 
-use std::collections::HashSet;
+use std::{
+    collections::HashSet,
+    fs,
+    io::{self, IsTerminal as _},
+    path::Path,
+};
 
 use serde_json::json;
-use tidegate_score::{Files as _, Finding, LintOptions, Severity, Summary};
+use tidegate_score::{Finding, LintOptions, Severity, Summary};
 
 use super::{
     cluster,
     files::{self, Disk, STDIN},
-    formats,
+    formats, patterns, reports,
 };
 use crate::{
-    args::{FindingsFormat, Format, Global, ScoreArgs},
+    args::{FindingsFormat, Format, Global, OutputFile, ScoreArgs},
     failure::Failure,
     output,
 };
 
 pub(crate) async fn run(global: &Global, args: &ScoreArgs) -> Result<(), Failure> {
-    let (findings, score) = match &args.api {
+    let destinations = destinations(args)?;
+    let (mut findings, score) = match &args.api {
         Some(api) => cluster::findings(cluster::report(global, api).await?),
         None if args.all => return cluster::list(global).await,
         None => lint(args)?,
     };
-    print(global.output, args, findings, score)
+    findings.retain(|finding| !args.display_only_failures || fails(args, finding));
+    for (format, file) in destinations {
+        let text = || {
+            render(
+                format.unwrap_or(FindingsFormat::Stylish),
+                args,
+                &findings,
+                score,
+            )
+        };
+        match (file, format, global.output) {
+            (Some(file), ..) => fs::write(file, text()).map_err(|error| {
+                Failure::usage(format!("cannot write {}: {error}", file.display()))
+            })?,
+            (None, None, Format::Json | Format::Yaml) => {
+                output::one(global.output, &json!(findings))?
+            }
+            (None, ..) => output::raw(text().as_bytes())?,
+        }
+    }
+    match findings
+        .iter()
+        .filter(|finding| fails(args, finding))
+        .count()
+    {
+        0 => Ok(()),
+        _ if args.quiet => Err(Failure::failed("")),
+        failing => Err(Failure::failed(format!(
+            "{} at or above --fail-severity",
+            formats::counted(failing, "finding")
+        ))),
+    }
 }
 
 /// Returns the findings and the mean score of files.
 fn lint(args: &ScoreArgs) -> Result<(Vec<Finding>, u32), Failure> {
+    if args.resolver.is_some() {
+        return Err(Failure::usage(
+            "--resolver is not supported: only references to local files are followed",
+        ));
+    }
     let ruleset = files::ruleset(args.ruleset.as_deref())?;
+    let progress = |text: String| {
+        if args.verbose && !args.quiet {
+            output::note(&text);
+        }
+    };
+    progress(format!(
+        "the ruleset has {} on",
+        formats::counted(ruleset.enabled_rules(), "rule")
+    ));
+    let no_documents = || Failure::usage("name the documents, or --api, or --all");
+    let documents = match args.files.is_empty() {
+        true if io::stdin().is_terminal() => return Err(no_documents()),
+        true => [STDIN.to_owned()].into(),
+        false => patterns::documents(&args.files)?,
+    };
     let options = LintOptions {
         ignores_unknown_format: args.ignore_unknown_format,
         ..LintOptions::default()
     };
     let (mut findings, mut scores) = (Vec::new(), Vec::new());
-    for file in files::documents(&args.files)? {
-        let text = Disk
-            .read(&file)
+    for file in documents {
+        progress(format!("checking {file}"));
+        let text = files::document(&file, args.encoding)
             .map_err(|cause| Failure::usage(format!("{file}: {cause}")))?;
+        if args.files.is_empty() && text.is_empty() {
+            return Err(no_documents());
+        }
         let name = if file == STDIN {
             files::absolute(&args.stdin_filepath)
         } else {
@@ -57,37 +117,83 @@ fn lint(args: &ScoreArgs) -> Result<(Vec<Finding>, u32), Failure> {
     Ok((findings, tidegate_score::mean(scores).unwrap_or_default()))
 }
 
-fn print(
-    format: Format,
-    args: &ScoreArgs,
-    mut findings: Vec<Finding>,
-    score: u32,
-) -> Result<(), Failure> {
-    let threshold = Severity::from(args.fail_severity as u8);
-    let is_junit = matches!(args.format, Some(FindingsFormat::Junit));
-    // JUnit has only tests that fail.
-    findings.retain(|finding| {
-        finding.severity <= threshold || !(args.display_only_failures || is_junit)
-    });
-    match (args.format, format) {
-        (Some(FindingsFormat::Json), _) => output::one(Format::Json, &json!(findings))?,
-        (None, Format::Json | Format::Yaml) => output::one(format, &json!(findings))?,
-        (Some(FindingsFormat::Sarif), _) => output::one(Format::Json, &formats::sarif(&findings))?,
-        (Some(FindingsFormat::Junit), _) => output::line(&formats::junit(&findings))?,
-        (Some(FindingsFormat::GithubActions), _) => {
-            output::raw(formats::github_actions(&findings).as_bytes())?
-        }
-        _ => output::line(&formats::stylish(&findings, score))?,
+/// A format and its file. `None` is the default format, or standard output.
+type Destination<'a> = (Option<FindingsFormat>, Option<&'a Path>);
+
+fn destinations(args: &ScoreArgs) -> Result<Vec<Destination<'_>>, Failure> {
+    let mut formats = Vec::from_iter(args.format.iter().copied().map(Some));
+    formats.extend(args.format.is_empty().then_some(None));
+    let mut destinations = Vec::from_iter(formats.into_iter().map(|format| (format, None)));
+    for OutputFile { format, path } in &args.output_file {
+        let is_only = destinations.len() == 1;
+        let found = destinations.iter_mut().find(|(own, file)| {
+            file.is_none()
+                && format.map_or(is_only, |format| {
+                    own.unwrap_or(FindingsFormat::Stylish) == format
+                })
+        });
+        let unpaired = || {
+            Failure::usage(format!(
+                "{} is the file of no --format: with several formats, write --output.FORMAT FILE",
+                path.display()
+            ))
+        };
+        found.ok_or_else(unpaired)?.1 = Some(path.as_path());
     }
-    match findings
+    match destinations
         .iter()
-        .filter(|finding| finding.severity <= threshold)
+        .filter(|(_, file)| file.is_none())
         .count()
     {
-        0 => Ok(()),
-        failing => Err(Failure::failed(format!(
-            "{} at or above --fail-severity",
-            formats::counted(failing, "finding")
-        ))),
+        0 | 1 => Ok(destinations),
+        _ => Err(Failure::usage(
+            "only one format can go to standard output: give the others --output.FORMAT FILE",
+        )),
     }
+}
+
+fn render(format: FindingsFormat, args: &ScoreArgs, findings: &[Finding], score: u32) -> String {
+    let failing = || {
+        Vec::from_iter(
+            findings
+                .iter()
+                .filter(|finding| fails(args, finding))
+                .cloned(),
+        )
+    };
+    let with_links = || {
+        let link = |finding: &Finding| match finding
+            .documentation_url
+            .as_ref()
+            .filter(|_| args.show_documentation_url)
+        {
+            Some(url) => Finding {
+                message: format!("{} {url}", finding.message),
+                ..finding.clone()
+            },
+            None => finding.clone(),
+        };
+        Vec::from_iter(findings.iter().map(link))
+    };
+    match format {
+        FindingsFormat::Stylish | FindingsFormat::Pretty => {
+            formats::stylish(&with_links(), score) + "\n"
+        }
+        FindingsFormat::Text => formats::text(&with_links()),
+        FindingsFormat::Json => output::pretty(&json!(findings)) + "\n",
+        FindingsFormat::Sarif => output::pretty(&formats::sarif(findings)) + "\n",
+        FindingsFormat::CodeClimate | FindingsFormat::Gitlab => {
+            output::pretty(&formats::code_climate(findings)) + "\n"
+        }
+        // JUnit has only tests that fail.
+        FindingsFormat::Junit => formats::junit(&failing()) + "\n",
+        FindingsFormat::GithubActions => formats::github_actions(findings),
+        FindingsFormat::Teamcity => formats::teamcity(findings),
+        FindingsFormat::Markdown => reports::markdown(&with_links(), score),
+        FindingsFormat::Html => reports::html(&with_links(), score),
+    }
+}
+
+fn fails(args: &ScoreArgs, finding: &Finding) -> bool {
+    finding.severity <= Severity::from(args.fail_severity as u8)
 }

@@ -1,13 +1,10 @@
 //! Finds and reads the documents and the ruleset.
 
-use std::{
-    collections::BTreeSet,
-    path::{Path, PathBuf},
-};
+use std::path::{Path, PathBuf};
 
 use tidegate_score::{Files, Ruleset};
 
-use crate::failure::Failure;
+use crate::{args::Encoding, failure::Failure};
 
 pub(super) const STDIN: &str = "-";
 const DOCUMENT_BYTES_MAX: usize = 64 << 20;
@@ -21,15 +18,22 @@ pub(super) struct Disk;
 
 impl Files for Disk {
     fn read(&self, name: &str) -> Result<String, String> {
-        let bytes = match name {
-            STDIN => tidegate_input::read_stdin(DOCUMENT_BYTES_MAX),
-            _ => tidegate_input::read_bytes(Path::new(name), DOCUMENT_BYTES_MAX),
-        };
-        let bytes = bytes.map_err(|error| error.to_string())?;
-        Ok(tidegate_model::text::decode(&bytes)
-            .map_err(|error| error.to_string())?
-            .into_owned())
+        decoded(&bytes(name)?)
     }
+}
+
+fn bytes(name: &str) -> Result<Vec<u8>, String> {
+    let read = match name {
+        STDIN => tidegate_input::read_stdin(DOCUMENT_BYTES_MAX),
+        _ => tidegate_input::read_bytes(Path::new(name), DOCUMENT_BYTES_MAX),
+    };
+    read.map_err(|error| error.to_string())
+}
+
+fn decoded(bytes: &[u8]) -> Result<String, String> {
+    tidegate_model::text::decode(bytes)
+        .map(String::from)
+        .map_err(|error| error.to_string())
 }
 
 /// Spectral names every file by its absolute path.
@@ -51,53 +55,49 @@ pub(super) fn absolute(path: &Path) -> String {
     normalized.to_string_lossy().into_owned()
 }
 
-/// Returns the files that the arguments name. A pattern must match at least one.
-pub(super) fn documents(arguments: &[String]) -> Result<BTreeSet<String>, Failure> {
-    let mut names = BTreeSet::new();
-    for argument in arguments {
-        if argument == STDIN {
-            names.insert(STDIN.to_owned());
-        } else if Path::new(argument).exists() {
-            names.insert(absolute(Path::new(argument)));
-        } else {
-            let matches = glob::glob(argument)
-                .map_err(|error| Failure::usage(format!("{argument}: {error}")))?;
-            let mut files = matches.flatten().filter(|path| path.is_file()).peekable();
-            files
-                .peek()
-                .ok_or_else(|| Failure::usage(format!("no file matches {argument}")))?;
-            names.extend(files.map(|path| absolute(&path)));
+/// Reads a document. Without an encoding it is UTF-8, or UTF-16 with a byte order mark.
+pub(super) fn document(name: &str, encoding: Encoding) -> Result<String, String> {
+    match encoding {
+        Encoding::Utf8 => Disk.read(name),
+        Encoding::Latin1 => Ok(bytes(name)?.into_iter().map(char::from).collect()),
+        Encoding::Utf16le => {
+            let bytes = bytes(name)?;
+            decoded(
+                &[
+                    b"\xff\xfe",
+                    bytes.strip_prefix(b"\xff\xfe").unwrap_or(&bytes),
+                ]
+                .concat(),
+            )
         }
     }
-    Ok(names)
+}
+
+/// Returns the path and the text of a ruleset. For the name of an installed package, that is a ruleset which extends it.
+pub(super) fn ruleset_source(named: &Path) -> Result<(PathBuf, String), Failure> {
+    let here = PathBuf::from(absolute(Path::new(".spectral.yaml")));
+    let is_installed = |folder: &Path| folder.join("node_modules").join(named).exists();
+    if !named.exists() && here.ancestors().any(is_installed) {
+        return Ok((here, format!("extends: [{}]\n", serde_json::json!(named))));
+    }
+    let path = absolute(named);
+    let text = Disk
+        .read(&path)
+        .map_err(|cause| Failure::usage(format!("{}: {cause}", named.display())))?;
+    Ok((path.into(), text))
 }
 
 pub(super) fn ruleset(named: Option<&Path>) -> Result<Ruleset, Failure> {
     let mut candidates = RULESET_NAMES.iter().flat_map(|name| {
         RULESET_EXTENSIONS.map(|ending| PathBuf::from(format!("{name}.{ending}")))
     });
-    let loaded = match named
+    let (path, text) = match named
         .map(Path::to_owned)
         .or_else(|| candidates.find(|path| path.is_file()))
     {
-        None => Ruleset::load("", DEFAULT_RULESET, &Disk),
-        Some(path)
-            if path
-                .extension()
-                .is_some_and(|ending| ending == "js" || ending == "mjs") =>
-        {
-            return Err(Failure::usage(format!(
-                "{}: rulesets in JavaScript are not supported: use YAML or JSON",
-                path.display()
-            )));
-        }
-        Some(path) => {
-            let name = absolute(&path);
-            let text = Disk
-                .read(&name)
-                .map_err(|cause| Failure::usage(format!("{}: {cause}", path.display())))?;
-            Ruleset::load(&name, &text, &Disk)
-        }
+        None => (PathBuf::new(), DEFAULT_RULESET.to_owned()),
+        Some(path) => ruleset_source(&path)?,
     };
-    loaded.map_err(|error| Failure::usage(format!("invalid ruleset: {error}")))
+    Ruleset::load(&path.to_string_lossy(), &text, &Disk)
+        .map_err(|error| Failure::usage(format!("invalid ruleset: {error}")))
 }

@@ -1,4 +1,4 @@
-//! Spectral's output formats.
+//! Spectral's output formats for terminals and CI servers.
 
 use std::{collections::BTreeMap, env, fmt::Display, path::Path};
 
@@ -7,6 +7,8 @@ use tidegate_score::{Finding, Summary};
 
 use crate::output::printable;
 
+pub(super) const LEVELS: [&str; 4] = ["error", "warning", "information", "hint"];
+
 pub(super) fn counted(count: impl Display + Copy, noun: &str) -> String {
     match count.to_string().as_str() {
         "1" => format!("1 {noun}"),
@@ -14,12 +16,12 @@ pub(super) fn counted(count: impl Display + Copy, noun: &str) -> String {
     }
 }
 
-fn level(finding: &Finding, names: [&'static str; 4]) -> &'static str {
+pub(super) fn level(finding: &Finding, names: [&'static str; 4]) -> &'static str {
     names[usize::from(u8::from(finding.severity))]
 }
 
 /// Code review tools need paths within the repository.
-fn relative(source: &str) -> String {
+pub(super) fn relative(source: &str) -> String {
     let inside = env::current_dir()
         .ok()
         .and_then(|folder| Path::new(source).strip_prefix(folder).ok());
@@ -29,7 +31,7 @@ fn relative(source: &str) -> String {
 }
 
 /// Returns the first and the last line and column, from 1.
-fn region(Finding { range, .. }: &Finding) -> [u32; 4] {
+pub(super) fn region(Finding { range, .. }: &Finding) -> [u32; 4] {
     [
         range.start.line,
         range.start.character,
@@ -39,7 +41,7 @@ fn region(Finding { range, .. }: &Finding) -> [u32; 4] {
     .map(|number| number.saturating_add(1))
 }
 
-fn by_file(findings: &[Finding]) -> impl Iterator<Item = &[Finding]> {
+pub(super) fn by_file(findings: &[Finding]) -> impl Iterator<Item = &[Finding]> {
     findings.chunk_by(|left, right| left.source == right.source)
 }
 
@@ -60,10 +62,7 @@ pub(super) fn stylish(findings: &[Finding], score: u32) -> String {
             .unwrap_or_default();
         for finding @ Finding { code, message, .. } in file {
             let ([line, column, ..], path) = (region(finding), finding.dotted_path());
-            let (place, level) = (
-                format!("{line}:{column}"),
-                level(finding, ["error", "warning", "information", "hint"]),
-            );
+            let (place, level) = (format!("{line}:{column}"), level(finding, LEVELS));
             lines.push(printable(
                 format!("  {place:place_width$} {level:11}  {code:code_width$}  {message}  {path}")
                     .trim_end(),
@@ -173,4 +172,59 @@ pub(super) fn github_actions(findings: &[Finding]) -> String {
         )
     };
     findings.iter().map(command).collect()
+}
+
+/// One line for each finding.
+pub(super) fn text(findings: &[Finding]) -> String {
+    let line = |finding: &Finding| {
+        let ([line, column, ..], level) = (region(finding), level(finding, LEVELS));
+        printable(&format!(
+            "{}:{line}:{column} {level} {} \"{}\"",
+            finding.source, finding.code, finding.message
+        )) + "\n"
+    };
+    findings.iter().map(line).collect()
+}
+
+pub(super) fn teamcity(findings: &[Finding]) -> String {
+    let escape = |text: &str| {
+        ["|", "'", "[", "]"]
+            .iter()
+            .fold(printable(text), |text, special| {
+                text.replace(special, &format!("|{special}"))
+            })
+    };
+    let messages = |finding: &Finding| {
+        let (code, file, line) = (
+            escape(&finding.code),
+            escape(&finding.source),
+            region(finding)[0],
+        );
+        let message = escape(&format!(
+            "{} -- {}",
+            level(finding, LEVELS),
+            finding.message
+        ));
+        format!(
+            "##teamcity[inspectionType category='openapi' id='{code}' name='{code}' description='{message}']\n\
+   ##teamcity[inspection typeId='{code}' file='{file}' line='{line}' message='{message}']\n"
+        )
+    };
+    findings.iter().map(messages).collect()
+}
+
+/// GitLab's format too. Positions and fingerprints are Spectral's, so that known findings stay known.
+pub(super) fn code_climate(findings: &[Finding]) -> Value {
+    let issue = |finding: &Finding| {
+        let [begin, end] = [finding.range.start, finding.range.end]
+            .map(|at| json!({"line": at.line, "column": at.character}));
+        let path = relative(&finding.source);
+        json!({
+         "type": "issue", "check_name": finding.code, "description": finding.message, "categories": ["Style"],
+         "location": {"path": path, "positions": {"begin": begin, "end": end}},
+         "severity": level(finding, ["critical", "major", "minor", "info"]),
+         "fingerprint": format!("{path}:{}:{}", finding.path.join("."), finding.code),
+        })
+    };
+    findings.iter().map(issue).collect()
 }

@@ -4,6 +4,9 @@ mod cluster;
 mod command;
 mod files;
 mod formats;
+mod patterns;
+mod reports;
+mod ruleset_sources;
 mod rulesets;
 
 pub(super) use command::run;

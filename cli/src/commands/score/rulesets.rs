@@ -1,16 +1,13 @@
 //! The kinds of rulesets and their functions, and `ruleset upload|try`.
 
-use std::{collections::BTreeMap, sync::Mutex};
-
 use serde_json::{Value, json};
 use tidegate_model::ruleset::{RULESET, RULESET_FUNCTION};
 use tidegate_proto::admin::v1::{ScoreSummary, TryRulesetRequest, TryRulesetResponse};
-use tidegate_score::{Files, Ruleset};
 
 use super::{
     cluster,
-    files::Disk,
     formats::{counted, stylish},
+    ruleset_sources::Sources,
 };
 use crate::{
     args::{Format, Global, RulesetArgs, RulesetCommand},
@@ -68,29 +65,6 @@ pub(crate) async fn run(global: &Global, command: RulesetCommand) -> Result<(), 
     }
 }
 
-/// Keeps the functions that a ruleset reads, by file name.
-#[derive(Default)]
-struct Functions(Mutex<BTreeMap<String, String>>);
-
-impl Files for Functions {
-    fn read(&self, name: &str) -> Result<String, String> {
-        let text = Disk.read(name)?;
-        let file = name.rsplit('/').next().filter(|file| file.ends_with(".js"));
-        if let (Some(file), Ok(mut functions)) = (file, self.0.lock()) {
-            functions.insert(file.to_owned(), text.clone());
-        }
-        Ok(text)
-    }
-}
-
-/// Returns the text of a valid ruleset, and its functions.
-fn read(args: &RulesetArgs) -> Result<(String, BTreeMap<String, String>), Failure> {
-    let (name, functions) = (args.file.display().to_string(), Functions::default());
-    let text = Disk.read(&name).map_err(Failure::usage)?;
-    Ruleset::load(&name, &text, &functions).map_err(|error| Failure::usage(error.to_string()))?;
-    Ok((text, functions.0.into_inner().unwrap_or_default()))
-}
-
 /// Returns the stored ruleset of this name, or a new one, with the format of the arguments if they have one.
 async fn settings(global: &Global, args: &RulesetArgs) -> Result<Value, Failure> {
     let stored = RULESETS
@@ -109,26 +83,37 @@ async fn settings(global: &Global, args: &RulesetArgs) -> Result<Value, Failure>
 }
 
 async fn upload(global: &Global, args: &RulesetArgs) -> Result<(), Failure> {
-    let (payload, functions) = read(args)?;
+    let sources = Sources::read(&args.file)?;
     let mut documents = Vec::new();
-    for (name, source) in functions {
+    for (name, source) in sources.functions {
         documents.push(FUNCTIONS.source(&name, &json!({"name": name, "payload": source}))?);
     }
     let mut ruleset = settings(global, args).await?;
-    ruleset["payload"] = payload.into();
+    ruleset["payload"] = sources.payload.into();
+    if let Value::Object(fields) = &mut ruleset {
+        fields.retain(|field, _| field != "fileName" && field != "files");
+        if let Some(files) = sources.files {
+            fields.extend([
+                ("fileName".to_owned(), sources.file_name.into()),
+                ("files".to_owned(), json!(files)),
+            ]);
+        }
+    }
     documents.push(RULESETS.source(&args.file.display().to_string(), &ruleset)?);
     apply::store(global, documents).await
 }
 
 async fn try_out(global: &Global, args: RulesetArgs, api: Option<String>) -> Result<(), Failure> {
-    let (payload, functions) = read(&args)?;
+    let sources = Sources::read(&args.file)?;
     let settings = settings(global, &args).await?;
     let request = TryRulesetRequest {
         environment: global.environment.clone(),
         ruleset: args.name,
         format: settings["format"].as_str().unwrap_or_default().to_owned(),
-        payload,
-        functions: functions.into_iter().collect(),
+        payload: sources.payload,
+        functions: sources.functions.into_iter().collect(),
+        file_name: sources.file_name,
+        files: sources.files.into_iter().flatten().collect(),
         api: api.unwrap_or_default(),
     };
     let mut client = cluster::client(global).await?;

@@ -14,7 +14,7 @@ use tidegate_model::{
     document::PlainKind,
     ruleset::{RULESET, RULESET_FUNCTION, RulesetFormat, function_file},
 };
-use tidegate_state::{DocumentRecord, Documents, EnvironmentId, StateReader};
+use tidegate_state::{DocumentRecord, Documents, EnvironmentId, StateReader, level};
 
 pub struct Rulesets;
 
@@ -39,10 +39,21 @@ impl PlainHooks for Rulesets {
         if let Some(format) = RulesetFormat::of(ruleset) {
             ruleset["format"] = format.name().into();
         }
-        if compiles {
-            Rules::read(request.state, request.environment)?.check(ruleset)?;
+        if !compiles {
+            return Ok(());
         }
-        Ok(())
+        if ["files", "fileName"]
+            .iter()
+            .any(|field| ruleset.get(field).is_some())
+        {
+            resource::check_level(request.state, "a ruleset with files", level::RULESET_FILES)?;
+        }
+        let checked = Rules::read(request.state, request.environment)?.check(ruleset);
+        // A violation would let the request go on to further rulesets that loop.
+        checked.map_err(|found| match found.expected.contains("interrupted") {
+            true => AdminError::precondition("FUNCTION_TIMEOUT", found.to_string()),
+            false => found.into(),
+        })
     }
 }
 
@@ -120,7 +131,8 @@ fn needs_compiling(
     collection: Documents<'_>,
     limit: usize,
 ) -> Result<bool, AdminError> {
-    if before.is_some_and(|before| before["payload"] == after["payload"]) {
+    let sources = ["payload", "fileName", "files"];
+    if before.is_some_and(|before| sources.iter().all(|field| before[field] == after[field])) {
         return Ok(false);
     }
     let action = before.map_or(Action::Create, |_| Action::Update);

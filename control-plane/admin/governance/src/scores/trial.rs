@@ -1,6 +1,7 @@
 //! Trials of rulesets that are not stored.
 
-use serde_json::json;
+use serde_json::{Value, json};
+use tidegate_control_access::decode;
 use tidegate_control_admin_core::{AdminError, lookup::existing, resource, resource::plain::Plain};
 use tidegate_control_score::{FUNCTIONS_MAX, Rules, overview};
 use tidegate_model::{
@@ -30,7 +31,22 @@ pub(super) fn rules(
         ));
     }
     let format = Some(&request.format).filter(|format| !format.is_empty());
-    let ruleset = json!({"format": format, "payload": request.payload});
+    let replaced = existing(resource::find(
+        state,
+        environment,
+        Plain(&Rulesets),
+        &request.ruleset,
+    ))?;
+    let mut ruleset = json!({"format": format, "payload": request.payload, "fileName": request.file_name, "files": request.files});
+    if request.file_name.is_empty() {
+        let stored: Option<Value> = replaced
+            .as_ref()
+            .map(|stored| decode(&stored.value))
+            .transpose()?;
+        let mut stored = stored.unwrap_or_else(|| json!({}));
+        (ruleset["fileName"], ruleset["files"]) =
+            (stored["fileName"].take(), stored["files"].take());
+    }
     let mut violations = (RULESET.validate)(&ruleset);
     let mut rules = Rules::read(state, environment)?;
     for (name, source) in &request.functions {
@@ -47,12 +63,6 @@ pub(super) fn rules(
         return Err(AdminError::Invalid(violations));
     }
     rules.check(&ruleset)?;
-    let replaced = existing(resource::find(
-        state,
-        environment,
-        Plain(&Rulesets),
-        &request.ruleset,
-    ))?;
     // No stored ruleset has the empty ID.
     let id = replaced.map(|stored| stored.value.id).unwrap_or_default();
     Ok(rules.with_ruleset(&id, &ruleset))
