@@ -16,6 +16,7 @@ use rquickjs::{
     CatchResultExt, CaughtError, Context, Ctx, Exception, Function, Object, Runtime, Value,
     context::EvalOptions,
 };
+use rustix::time::{ClockId, clock_gettime};
 use tidegate_expression::{TimeAndRandom, limits::TEXT_BYTES_MAX};
 use tidegate_pattern::{Pattern, ReplaceError};
 
@@ -25,7 +26,7 @@ const MEMORY_BYTES_MAX: usize = 32 * 1024 * 1024;
 /// Maximum stack size of a script in bytes.
 const STACK_BYTES_MAX: usize = 256 * 1024;
 
-/// Maximum run time of a script. Few threads are available for scripts.
+/// Maximum processor time of a script, so that a busy machine does not fail it. Few threads are available for scripts.
 const TIME_MAX: Duration = Duration::from_millis(100);
 
 /// Maximum number of interrupt polls, which occur about every ten thousand steps. This bound does
@@ -83,9 +84,12 @@ pub(super) fn run(
             Arc::clone(time_and_random),
             time_and_random.nanos(),
         );
+        let used_before = thread_time();
         Rc::new(move || {
             let elapsed = Duration::from_nanos(time_and_random.nanos().saturating_sub(started));
-            calls.get().is_some() || elapsed > TIME_MAX
+            // Reading the processor time is a system call.
+            calls.get().is_some()
+                || (elapsed > TIME_MAX && thread_time().saturating_sub(used_before) > TIME_MAX)
         })
     };
     let collected = with_engine(Rc::clone(&must_stop), |ctx| {
@@ -160,6 +164,12 @@ fn with_engine<T>(
     })));
     let context = Context::full(&runtime).map_err(text)?;
     context.with(|ctx| work(&ctx))
+}
+
+fn thread_time() -> Duration {
+    clock_gettime(ClockId::ThreadCPUTime)
+        .try_into()
+        .unwrap_or_default()
 }
 
 fn text(error: impl std::fmt::Display) -> String {

@@ -162,7 +162,7 @@ fn nothing_survives_a_run() {
     }
 }
 
-/// A clock that advances one millisecond on each read.
+/// A clock that advances one second on each read, as on a machine that is very busy.
 #[derive(Debug, Default)]
 struct Ticking(AtomicU64);
 
@@ -172,12 +172,27 @@ impl TimeAndRandom for Ticking {
     }
 
     fn nanos(&self) -> u64 {
-        self.0.fetch_add(1_000_000, Ordering::Relaxed)
+        self.0.fetch_add(1_000_000_000, Ordering::Relaxed)
     }
 
     fn random(&self) -> u64 {
         0
     }
+}
+
+#[test]
+fn waiting_for_the_processor_does_not_count_as_run_time() {
+    let mut services = services();
+    services.time_and_random = Arc::new(Ticking::default());
+    let configuration = json!({"onRequestScript": "for (var i = 0; i < 20000; i++) {}"});
+    let outcome = run_with(
+        "javascript",
+        &configuration,
+        Phase::Request,
+        &mut exchange(),
+        &services,
+    );
+    assert!(outcome.is_continue());
 }
 
 #[test]
