@@ -2,6 +2,7 @@
 
 use serde_json::Value;
 
+use crate::schema::{Shape::Text, flag, integer, object};
 use crate::{
     Kind, Violation,
     document::PlainKind,
@@ -14,7 +15,6 @@ use crate::{
 /// Categories per environment.
 pub const CATEGORIES_MAX: usize = 200;
 const KEY_BYTES_MAX: usize = 64;
-const ORDER_MAX: u32 = 1_000_000;
 
 /// The names and the validation of the kind.
 pub const CATEGORY: PlainKind = PlainKind {
@@ -57,8 +57,8 @@ impl Category {
             description: at
                 .text("description", limits::SHORT_TEXT)
                 .unwrap_or_default(),
-            order: at.unsigned("order", 0..=ORDER_MAX, 0),
-            hidden: at.flag("hidden", false),
+            order: at.number(category::order),
+            hidden: at.is_set(category::hidden),
             picture: read_hash(at, "picture"),
         }
     }
@@ -84,7 +84,22 @@ fn read_key(at: &JsonCursor<'_>) -> Option<String> {
 fn validate(spec: &Value) -> Vec<Violation> {
     let collector = ViolationCollector::default();
     let at = JsonCursor::root(spec, &collector);
-    at.reject_unknown_fields(&["key", "description", "order", "hidden", "picture"]);
+    at.reject_undeclared(category::SHAPE);
     Category::read_at(&at);
     collector.finish(()).err().unwrap_or_default()
+}
+
+object! {
+    category {
+        /// The name in URLs and in the `categories` of APIs: letters, digits, `-` and `_`. By default it is made from the name.
+        key: Text,
+        /// The text that the portal shows.
+        description: Text,
+        /// The position in lists. Lower ones come first.
+        order: integer(0..=1_000_000, 0),
+        /// Whether the portal leaves the category out.
+        hidden: flag(false),
+        /// The hash of an uploaded image.
+        picture: Text,
+    }
 }

@@ -2,6 +2,10 @@
 
 use serde_json::Value;
 
+use crate::schema::{
+    Shape::{Integer, List, Scalar, Text},
+    TEXTS, object, one_of,
+};
 use crate::{
     Kind, StatusRange, Violation,
     document::PlainKind,
@@ -18,7 +22,7 @@ pub const DASHBOARD: PlainKind = PlainKind {
     validate: |spec| {
         let collector = ViolationCollector::default();
         let at = JsonCursor::root(spec, &collector);
-        at.reject_unknown_fields(&["description", "filter", "widgets"]);
+        at.reject_undeclared(dashboard::SHAPE);
         Dashboard::read_at(&at);
         collector.finish(()).err().unwrap_or_default()
     },
@@ -178,9 +182,7 @@ impl Dashboard {
 impl Widget {
     fn read(at: &JsonCursor<'_>, inherited: &Filter) -> Option<Self> {
         at.fields()?;
-        at.reject_unknown_fields(&[
-            "title", "type", "metric", "groupBy", "limit", "width", "filter",
-        ]);
+        at.reject_undeclared(widget::SHAPE);
         if at.field("type").is_none() {
             at.missing("type", &WidgetType::names());
         }
@@ -238,17 +240,7 @@ impl Filter {
     /// Reads the field `filter` of `parent`. A list that it lacks is that of `inherited`.
     fn read(parent: &JsonCursor<'_>, inherited: &Self) -> Self {
         let at = parent.part("filter");
-        at.reject_unknown_fields(&[
-            "apis",
-            "applications",
-            "plans",
-            "statuses",
-            "entrypoints",
-            "edges",
-            "regions",
-            "mappedPaths",
-            "errorKeys",
-        ]);
+        at.reject_undeclared(traffic::SHAPE);
         let list = |name, inherited: &[String]| match at.field(name) {
             Some(_) => at.texts(name, FILTER_ITEMS_MAX, limits::NAME),
             None => inherited.to_vec(),
@@ -267,6 +259,55 @@ impl Filter {
             mapped_paths: list("mappedPaths", &inherited.mapped_paths),
             error_keys: list("errorKeys", &inherited.error_keys),
         }
+    }
+}
+
+object! {
+    dashboard {
+        /// What the dashboard is for.
+        description: Text,
+        /// The traffic that all widgets show.
+        filter: traffic::SHAPE,
+        /// The charts, tables and numbers, in their order.
+        widgets: List(&widget::SHAPE),
+    }
+
+    widget {
+        /// The heading.
+        title: Text,
+        /// How the widget is drawn.
+        r#type: one_of::<WidgetType>().required(),
+        /// What it shows.
+        metric: one_of::<Metric>().or("REQUESTS"),
+        /// What tells its lines, slices or rows apart. `PIE` and `TABLE` require it, and `NUMBER` cannot have it.
+        groupBy: one_of::<GroupBy>(),
+        /// The number of groups.
+        limit: Integer(1, 20),
+        /// The width, of 12 columns.
+        width: Integer(1, 12),
+        /// Lists that replace those of the same name in the dashboard's filter.
+        filter: traffic::SHAPE,
+    }
+
+    traffic {
+        /// The IDs or names of APIs.
+        apis: TEXTS,
+        /// The IDs or names of applications.
+        applications: TEXTS,
+        /// The IDs of plans.
+        plans: TEXTS,
+        /// Statuses such as `404`, or classes such as `5xx`.
+        statuses: List(&Scalar),
+        /// The types of entrypoints.
+        entrypoints: TEXTS,
+        /// The names of edges.
+        edges: TEXTS,
+        /// The regions of edges.
+        regions: TEXTS,
+        /// Path mappings.
+        mappedPaths: TEXTS,
+        /// Error keys.
+        errorKeys: TEXTS,
     }
 }
 

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use crate::schema::{Shape::Text, object};
 use crate::{
     Kind,
     document::PlainKind,
@@ -18,7 +19,7 @@ pub const MEDIA_MANIFEST: PlainKind = PlainKind {
     validate: |spec| {
         let collector = ViolationCollector::default();
         let at = JsonCursor::root(spec, &collector);
-        at.reject_unknown_fields(&["api", "data"]);
+        at.reject_undeclared(media::SHAPE);
         at.text("api", limits::NAME);
         at.required_text("data", 2 * MEDIA_BYTES_MAX);
         collector.finish(()).err().unwrap_or_default()
@@ -132,6 +133,15 @@ fn text_type(content: &[u8]) -> Option<&'static str> {
 #[must_use]
 pub fn is_raster_image(content_type: &str) -> bool {
     RASTER_TYPES.contains(&content_type)
+}
+
+object! {
+    media {
+        /// The ID or name of the API that has the file. Without it the file belongs to the environment.
+        api: Text,
+        /// The content in base64.
+        data: Text.required(),
+    }
 }
 
 #[cfg(test)]

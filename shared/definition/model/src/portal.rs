@@ -3,6 +3,10 @@
 use serde_json::Value;
 use url::Url;
 
+use crate::schema::{
+    Shape::{List, Text},
+    TEXTS, flag, object,
+};
 use crate::{
     Kind, TagSelector, Violation,
     api::{HttpPath, KafkaListener},
@@ -27,15 +31,7 @@ pub const PORTAL: PlainKind = PlainKind {
     validate: |spec| {
         let collector = ViolationCollector::default();
         let at = JsonCursor::root(spec, &collector);
-        at.reject_unknown_fields(&[
-            "title",
-            "description",
-            "logo",
-            "primaryColor",
-            "headerColor",
-            "loginRequired",
-            "gateways",
-        ]);
+        at.reject_undeclared(portal::SHAPE);
         Portal::read_at(&at);
         collector.finish(()).err().unwrap_or_default()
     },
@@ -105,7 +101,7 @@ impl Portal {
             logo: read_hash(at, "logo"),
             primary_color: read_color(at, "primaryColor"),
             header_color: read_color(at, "headerColor"),
-            login_required: at.flag("loginRequired", false),
+            login_required: at.is_set(portal::loginRequired),
             gateways: gateways.iter().filter_map(Gateway::read).collect(),
         }
     }
@@ -115,7 +111,7 @@ impl Gateway {
     fn read(at: &JsonCursor<'_>) -> Option<Self> {
         const ADDRESSES: [&str; 3] = ["url", "kafka", "kafkaPlain"];
         at.fields()?;
-        at.reject_unknown_fields(&["tags", "url", "apiKeyHeader", "kafka", "kafkaPlain"]);
+        at.reject_undeclared(gateway::SHAPE);
         if ADDRESSES.iter().all(|name| at.field(name).is_none()) {
             at.missing("url", "at least one of url, kafka and kafkaPlain");
         }
@@ -239,6 +235,38 @@ fn read_with<T>(
         field.fail(expected);
     }
     parsed
+}
+
+object! {
+    portal {
+        /// The heading of the portal.
+        title: Text,
+        /// The text below the heading.
+        description: Text,
+        /// The hash of an uploaded image.
+        logo: Text,
+        /// The colour of buttons and links, as `#rrggbb`.
+        primaryColor: Text,
+        /// The colour of the header, as `#rrggbb`.
+        headerColor: Text,
+        /// Whether anonymous visitors see only the login.
+        loginRequired: flag(false),
+        /// The public addresses of the edges, in the order of preference.
+        gateways: List(&gateway::SHAPE),
+    }
+
+    gateway {
+        /// The sharding tags of these edges.
+        tags: TEXTS,
+        /// The base URL for HTTP clients.
+        url: Text,
+        /// The header of API keys, if the edges have changed it.
+        apiKeyHeader: Text,
+        /// The bootstrap server for Kafka clients with TLS, such as `{host}.kafka.example.org:9092`.
+        kafka: Text,
+        /// The bootstrap server for Kafka clients without TLS.
+        kafkaPlain: Text,
+    }
 }
 
 #[cfg(test)]

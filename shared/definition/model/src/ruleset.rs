@@ -2,6 +2,10 @@
 
 use serde_json::Value;
 
+use crate::schema::{
+    Shape::{Map, Text},
+    object, one_of,
+};
 use crate::{
     Kind, Violation,
     document::PlainKind,
@@ -21,7 +25,7 @@ pub const RULESET: PlainKind = PlainKind {
     kind: Kind::Ruleset,
     validate: |spec| {
         validate(spec, RULESET_BYTES_MAX, |at| {
-            at.reject_unknown_fields(&["description", "fileName", "files", "format", "payload"]);
+            at.reject_undeclared(ruleset::SHAPE);
             at.text("fileName", limits::SHORT_TEXT);
             check_files(at);
             at.text("description", limits::SHORT_TEXT);
@@ -35,7 +39,7 @@ pub const RULESET_FUNCTION: PlainKind = PlainKind {
     kind: Kind::RulesetFunction,
     validate: |spec| {
         validate(spec, FUNCTION_BYTES_MAX, |at| {
-            at.reject_unknown_fields(&["payload"]);
+            at.reject_undeclared(ruleset_function::SHAPE);
         })
     },
 };
@@ -127,4 +131,24 @@ fn validate(spec: &Value, bytes_max: usize, read: fn(&JsonCursor<'_>)) -> Vec<Vi
         ));
     }
     collector.finish(()).err().unwrap_or_default()
+}
+
+object! {
+    ruleset {
+        /// What the ruleset is for.
+        description: Text,
+        /// The name of its file, whose extension says whether the payload is JavaScript.
+        fileName: Text,
+        /// The texts of the files that it extends and imports, by their relative paths.
+        files: Map(&Text),
+        /// The only documents that it checks. By default it checks all pages.
+        format: one_of::<RulesetFormat>(),
+        /// The Spectral ruleset.
+        payload: Text.required(),
+    }
+
+    ruleset_function {
+        /// The JavaScript module. The resource is named after its file.
+        payload: Text.required(),
+    }
 }

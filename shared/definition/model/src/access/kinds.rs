@@ -3,6 +3,10 @@
 use serde_json::Value;
 
 use super::{ROLE_NAME_BYTES_MAX, Role, USER};
+use crate::schema::{
+    Shape::{self, Any, Map, Text},
+    TEXTS, flag, integer, object, one_of,
+};
 use crate::{
     Kind, Violation,
     document::PlainKind,
@@ -10,6 +14,7 @@ use crate::{
     read::{JsonCursor, ViolationCollector},
     rollout::Strategy,
 };
+use crate::{permission::Scope, rollout::strategy::strategy};
 
 const DESCRIPTION_CHARS_MAX: usize = 1024;
 const REVIEWERS_MAX: usize = 100;
@@ -18,13 +23,9 @@ const REVIEWERS_MAX: usize = 100;
 pub const ROLE: PlainKind = PlainKind {
     kind: Kind::Role,
     validate: |spec| {
-        validate(
-            spec,
-            &["description", "scope", "permissions", "tags"],
-            |at| {
-                Role::read_at("", at);
-            },
-        )
+        validate(spec, role::SHAPE, |at| {
+            Role::read_at("", at);
+        })
     },
 };
 
@@ -32,7 +33,7 @@ pub const ROLE: PlainKind = PlainKind {
 pub const GROUP: PlainKind = PlainKind {
     kind: Kind::UserGroup,
     validate: |spec| {
-        validate(spec, &["description", "apiRole"], |at| {
+        validate(spec, user_group::SHAPE, |at| {
             at.text("apiRole", ROLE_NAME_BYTES_MAX);
         })
     },
@@ -42,33 +43,22 @@ pub const GROUP: PlainKind = PlainKind {
 pub const ENVIRONMENT: PlainKind = PlainKind {
     kind: Kind::Environment,
     validate: |spec| {
-        validate(
-            spec,
-            &[
-                "description",
-                "review",
-                "minimumScore",
-                "mediaLimit",
-                "rollout",
-                "reviewers",
-            ],
-            |at| {
-                at.flag("review", false);
-                read_minimum_score(at);
-                read_media_limit(at);
-                read_reviewers(at);
-                if let Some(strategy) = at.field("rollout").filter(|it| it.fields().is_some()) {
-                    Strategy::read(&strategy);
-                }
-            },
-        )
+        validate(spec, environment::SHAPE, |at| {
+            at.is_set(environment::review);
+            read_minimum_score(at);
+            read_media_limit(at);
+            read_reviewers(at);
+            if let Some(strategy) = at.field("rollout").filter(|it| it.fields().is_some()) {
+                Strategy::read(&strategy);
+            }
+        })
     },
 };
 
 /// Returns whether the valid document of an environment turns API review on.
 #[must_use]
 pub fn requires_review(environment: &Value) -> bool {
-    JsonCursor::root(environment, &ViolationCollector::default()).flag("review", false)
+    JsonCursor::root(environment, &ViolationCollector::default()).is_set(environment::review)
 }
 
 /// Returns who alone may decide the reviews of an environment: users and `group:NAME`, in lower case. Empty for all who
@@ -96,7 +86,7 @@ pub fn minimum_score(environment: &Value) -> u32 {
 }
 
 fn read_minimum_score(at: &JsonCursor<'_>) -> u32 {
-    at.unsigned("minimumScore", 0..=100, 0)
+    at.number(environment::minimumScore)
 }
 
 /// Returns the limit on the total size of an environment's uploaded files, in bytes.
@@ -108,7 +98,7 @@ pub fn media_bytes_max(environment: &Value) -> u64 {
 
 /// In MiB. Every node stores the files, and every backup has them.
 fn read_media_limit(at: &JsonCursor<'_>) -> u32 {
-    at.unsigned("mediaLimit", 0..=1024, 256)
+    at.number(environment::mediaLimit)
 }
 
 /// Returns the role that a group gets in an API whose definition lists it, in upper case.
@@ -119,11 +109,46 @@ pub fn default_api_role(group: &Value) -> String {
     role.as_deref().unwrap_or(USER).to_uppercase()
 }
 
-fn validate(spec: &Value, fields: &[&str], read: fn(&JsonCursor<'_>)) -> Vec<Violation> {
+fn validate(spec: &Value, object: Shape, read: fn(&JsonCursor<'_>)) -> Vec<Violation> {
     let collector = ViolationCollector::default();
     let at = JsonCursor::root(spec, &collector);
-    at.reject_unknown_fields(fields);
+    at.reject_undeclared(object);
     at.text("description", DESCRIPTION_CHARS_MAX);
     read(&at);
     collector.finish(()).err().unwrap_or_default()
+}
+
+object! {
+    role {
+        /// What the role is for.
+        description: Text,
+        /// Where the role can be held.
+        scope: one_of::<Scope>().required(),
+        /// For each permission of that scope, some of the letters `C`, `R`, `U` and `D`: create, read, update and delete.
+        permissions: Map(&Any),
+        /// The sharding tags to which an environment role or API role confines its holders.
+        tags: TEXTS,
+    }
+
+    user_group {
+        /// What the group is for.
+        description: Text,
+        /// The role that the group gets in an API whose definition lists it.
+        apiRole: Text.or(USER),
+    }
+
+    environment {
+        /// What the environment is for.
+        description: Text,
+        /// Whether a draft needs an accepted review before it is deployed.
+        review: flag(false),
+        /// The score, in percent, that an API needs to be deployed.
+        minimumScore: integer(0..=100, 0),
+        /// The limit on all uploaded files, in MiB.
+        mediaLimit: integer(0..=1024, 256),
+        /// The strategy of every deployment of an API that names none.
+        rollout: strategy::SHAPE,
+        /// The only users, and groups as `group:NAME`, who can decide reviews. By default all with the permission can.
+        reviewers: TEXTS,
+    }
 }

@@ -4,6 +4,10 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use super::{MEMBER_NAME_BYTES_MAX, ROLE_NAME_BYTES_MAX};
+use crate::schema::{
+    Shape::{self, Flag, List, Text},
+    TEXTS, object,
+};
 use crate::{
     Kind, Violation,
     document::PlainKind,
@@ -18,25 +22,13 @@ pub const ROLES_MAX: usize = 16;
 /// The account of a user, without a password.
 pub const USER_MANIFEST: PlainKind = PlainKind {
     kind: Kind::User,
-    validate: |spec| {
-        validate(
-            spec,
-            &["displayName", "email", "disabled", "link"],
-            UserSpec::read_at,
-        )
-    },
+    validate: |spec| validate(spec, user::SHAPE, UserSpec::read_at),
 };
 
 /// All members of one target.
 pub const MEMBERS: PlainKind = PlainKind {
     kind: Kind::Members,
-    validate: |spec| {
-        validate(
-            spec,
-            &["target", "environment", "members"],
-            MembersSpec::read_at,
-        )
-    },
+    validate: |spec| validate(spec, members::SHAPE, MembersSpec::read_at),
 };
 
 /// Identifies the person at the OpenID provider who logs in to an account.
@@ -75,7 +67,7 @@ impl UserSpec {
             email: at.text("email", limits::NAME),
             disabled: at.field("disabled").map(|_| at.flag("disabled", false)),
             link: link.map(|link| {
-                link.reject_unknown_fields(&["claim", "value"]);
+                link.reject_undeclared(account_link::SHAPE);
                 AccountLink {
                     claim: link.required_text("claim", limits::NAME),
                     value: link.required_text("value", limits::NAME),
@@ -187,7 +179,7 @@ impl MembersSpec {
 
 fn read_member(at: &JsonCursor<'_>) -> Option<MemberSpec> {
     at.fields()?;
-    at.reject_unknown_fields(&["user", "group", "roles"]);
+    at.reject_undeclared(member::SHAPE);
     let [user, group] = ["user", "group"].map(|field| at.text(field, MEMBER_NAME_BYTES_MAX));
     if user.is_some() == group.is_some() {
         at.fail("either user or group");
@@ -199,12 +191,51 @@ fn read_member(at: &JsonCursor<'_>) -> Option<MemberSpec> {
     })
 }
 
-fn validate<T>(spec: &Value, fields: &[&str], read: fn(&JsonCursor<'_>) -> T) -> Vec<Violation> {
+fn validate<T>(spec: &Value, object: Shape, read: fn(&JsonCursor<'_>) -> T) -> Vec<Violation> {
     let collector = ViolationCollector::default();
     let at = JsonCursor::root(spec, &collector);
-    at.reject_unknown_fields(fields);
+    at.reject_undeclared(object);
     read(&at);
     collector.finish(()).err().unwrap_or_default()
+}
+
+object! {
+    user {
+        /// The name that the console and the portal show. An absent field leaves the account as it is.
+        displayName: Text,
+        /// The e-mail address.
+        email: Text,
+        /// Whether the user is locked out.
+        disabled: Flag,
+        /// Who logs in to the account through the OpenID provider.
+        link: account_link::SHAPE,
+    }
+
+    account_link {
+        /// The name of a claim, such as `sub`.
+        claim: Text.required(),
+        /// The value of that claim.
+        value: Text.required(),
+    }
+
+    members {
+        /// What they are members of: `organization`, `environment`, `all-apis`, or `KIND/NAME` with the kind `group`, `api`,
+        /// `application`, `shared-policy-group` or `dictionary`.
+        target: Text.required(),
+        /// The only environment in which the manifest has an effect.
+        environment: Text,
+        /// The members. The list can be empty.
+        members: List(&member::SHAPE).required(),
+    }
+
+    member {
+        /// The name of a user. An entry has either this field or `group`.
+        user: Text,
+        /// The name of a group.
+        group: Text,
+        /// The roles. By default the member has the default role of the target.
+        roles: TEXTS,
+    }
 }
 
 #[cfg(test)]

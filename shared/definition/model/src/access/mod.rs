@@ -1,8 +1,8 @@
 //! Permissions, roles, groups and the settings of environments.
 
 mod built_in;
-mod kinds;
-mod manifests;
+pub(crate) mod kinds;
+pub(crate) mod manifests;
 mod name;
 mod role;
 

@@ -5,6 +5,10 @@ use std::{fmt, ops::RangeInclusive, time::Duration};
 use serde_json::Value;
 
 use super::definition::{format_duration, read_duration};
+use crate::schema::{
+    Shape::{Integer, List, Scalar, Text},
+    integer, object, one_of,
+};
 use crate::{
     StatusRange,
     read::{JsonCursor, Label},
@@ -151,7 +155,7 @@ impl Condition {
         let kind = at.optional_label::<Type>("type")?;
         at.reject_unknown_fields(kind.fields());
         let window = || read_duration(&at, "window", &WINDOW).unwrap_or(WINDOW_DEFAULT);
-        let min_requests = || at.integer("minRequests", 1..=COUNT_MAX, 1).unsigned_abs();
+        let min_requests = || at.signed(alert_condition::minRequests).unsigned_abs();
         let percent = || read_above(&at, 100.0, "a percentage from 0 to less than 100");
         Some(match kind {
             Type::ErrorRate => Self::ErrorRate {
@@ -163,7 +167,7 @@ impl Condition {
             Type::Latency => Self::Latency {
                 window: window(),
                 above: read_above(&at, LATENCY_MS_MAX, "milliseconds from 0 to under an hour"),
-                percentile: u8::try_from(at.unsigned("percentile", 1..=100, 95)).ok()?,
+                percentile: u8::try_from(at.number(alert_condition::percentile)).ok()?,
                 min_requests: min_requests(),
             },
             Type::RequestCount => read_request_count(&at, window()),
@@ -267,5 +271,24 @@ impl fmt::Display for Condition {
         self.window().map_or(Ok(()), |window| {
             write!(f, " in {}", format_duration(window))
         })
+    }
+}
+
+object! {
+    alert_condition {
+        /// What is measured. Each of the other fields applies only to some types.
+        r#type: one_of::<Type>().required(),
+        /// The time over which traffic is counted, from `10s` to `1h`.
+        window: Text.or("5m"),
+        /// The condition holds above this value: a percentage, milliseconds, or a number of requests or messages.
+        above: Scalar,
+        /// For `REQUEST_COUNT`: the condition holds below this number.
+        below: Integer(1, COUNT_MAX),
+        /// For `LATENCY`: the percentile.
+        percentile: integer(1..=100, 95),
+        /// For `ERROR_RATE` and `LATENCY`: with fewer requests the condition does not hold.
+        minRequests: integer(1..=COUNT_MAX, 1),
+        /// For `ERROR_RATE` and `REQUEST_COUNT`: the statuses or classes that count, such as `429` or `5xx`.
+        statuses: List(&Scalar),
     }
 }

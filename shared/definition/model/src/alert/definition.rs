@@ -5,6 +5,11 @@ use std::{ops::RangeInclusive, time::Duration};
 use serde_json::Value;
 
 use super::Condition;
+use super::condition::alert_condition;
+use crate::schema::{
+    Shape::{Scalar, Text},
+    TEXTS, flag, object, one_of,
+};
 use crate::{
     Kind, Violation,
     document::PlainKind,
@@ -24,17 +29,7 @@ pub const ALERT: PlainKind = PlainKind {
     validate: |spec| {
         let collector = ViolationCollector::default();
         let at = JsonCursor::root(spec, &collector);
-        at.reject_unknown_fields(&[
-            "description",
-            "enabled",
-            "severity",
-            "api",
-            "region",
-            "repeatEvery",
-            "condition",
-            "dampening",
-            "notifiers",
-        ]);
+        at.reject_undeclared(alert::SHAPE);
         Alert::read_at(&at);
         collector.finish(()).err().unwrap_or_default()
     },
@@ -136,13 +131,13 @@ impl Alert {
             region.fail("no region: an edge of any region may deliver a webhook");
         }
         let dampening = at.part("dampening");
-        dampening.reject_unknown_fields(&["for", "resolveAfter"]);
+        dampening.reject_undeclared(dampening::SHAPE);
         let delay = |name| read_duration(&dampening, name, &DAMPENING).unwrap_or_default();
         Some(Self {
             description: at
                 .text("description", limits::SHORT_TEXT)
                 .unwrap_or_default(),
-            enabled: at.flag("enabled", true),
+            enabled: at.is_set(alert::enabled),
             severity: at.label("severity", Severity::Warning),
             api: api.map(|_| at.required_text("api", limits::NAME)),
             region: region.map(|_| at.required_text("region", limits::NAME)),
@@ -203,4 +198,34 @@ pub(super) fn format_duration(duration: Duration) -> String {
         }
     }
     parts.concat()
+}
+
+object! {
+    alert {
+        /// The text for the recipients.
+        description: Text,
+        /// Whether the alert is evaluated.
+        enabled: flag(true),
+        /// How urgent it is.
+        severity: one_of::<Severity>().or("WARNING"),
+        /// The ID or name of the API that it watches. By default it watches the whole environment.
+        api: Text,
+        /// The region whose edges it watches. By default it watches all.
+        region: Text,
+        /// How often it is notified again while it fires, such as `1h`.
+        repeatEvery: Text,
+        /// When it fires.
+        condition: alert_condition::SHAPE.required(),
+        /// How long a change of the condition must last.
+        dampening: dampening::SHAPE,
+        /// The notifiers that report it, whatever events they select.
+        notifiers: TEXTS,
+    }
+
+    dampening {
+        /// How long the condition must hold before the alert fires, such as `2m`.
+        r#for: Scalar,
+        /// How long it must be over before the alert resolves.
+        resolveAfter: Scalar,
+    }
 }

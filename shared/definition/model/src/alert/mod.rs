@@ -1,7 +1,7 @@
 //! The manifest `Alert`: a condition on traffic, endpoints, quotas or edges, and who is notified of it.
 
 mod condition;
-mod definition;
+pub(crate) mod definition;
 #[cfg(test)]
 mod tests;
 

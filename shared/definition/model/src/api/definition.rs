@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use serde_json::Value;
 
+use super::fields::api;
 use super::{
     endpoint::EndpointGroup,
     flow::Flow,
@@ -112,26 +113,26 @@ impl Api {
 
     pub(crate) fn read(at: &JsonCursor<'_>) -> Option<Self> {
         at.fields()?;
-        if at.field("type").is_none() {
-            at.missing("type", &ApiKind::names());
+        if at.field(&api::r#type).is_none() {
+            at.missing(&api::r#type, &ApiKind::names());
         }
-        let kind = at.optional_label("type").unwrap_or(ApiKind::Proxy);
-        let plans = at.list("plans", limits::PLANS);
+        let kind = at.optional_label(&api::r#type).unwrap_or(ApiKind::Proxy);
+        let plans = at.list(&api::plans, limits::PLANS);
         Some(Self {
             id: read_id(at)?,
-            name: at.resource_name(at.required_text("name", limits::NAME)),
-            version: at.text("apiVersion", limits::NAME).unwrap_or_default(),
+            name: at.resource_name(at.required_text(&api::name, limits::NAME)),
+            version: at.text(&api::apiVersion, limits::NAME).unwrap_or_default(),
             kind,
             tags: at
-                .texts("tags", limits::TAGS, limits::NAME)
+                .texts(&api::tags, limits::TAGS, limits::NAME)
                 .into_iter()
                 .collect(),
-            properties: read_each(at, "properties", limits::PROPERTIES, Property::read),
-            resources: read_each(at, "resources", limits::RESOURCES, Resource::read),
-            listeners: read_each(at, "listeners", limits::LISTENERS, Listener::read),
+            properties: read_each(at, &api::properties, limits::PROPERTIES, Property::read),
+            resources: read_each(at, &api::resources, limits::RESOURCES, Resource::read),
+            listeners: read_each(at, &api::listeners, limits::LISTENERS, Listener::read),
             endpoint_groups: read_each(
                 at,
-                "endpointGroups",
+                &api::endpointGroups,
                 limits::ENDPOINT_GROUPS,
                 EndpointGroup::read,
             ),
@@ -140,22 +141,22 @@ impl Api {
                 .enumerate()
                 .filter_map(|(i, plan)| Plan::read(plan, i))
                 .collect(),
-            flows: read_each(at, "flows", limits::FLOWS, Flow::read),
+            flows: read_each(at, &api::flows, limits::FLOWS, Flow::read),
             flow_execution: at
-                .field("flowExecution")
+                .field(&api::flowExecution)
                 .map(|at| FlowExecution::read(&at))
                 .unwrap_or_default(),
             response_templates: at
-                .field("responseTemplates")
+                .field(&api::responseTemplates)
                 .map(|at| settings::read_response_templates(&at))
                 .unwrap_or_default(),
             services: at
-                .field("services")
+                .field(&api::services)
                 .map(|at| ApiServices::read(&at))
                 .unwrap_or_default(),
-            failover: at.field("failover").and_then(|at| Failover::read(&at)),
+            failover: at.field(&api::failover).and_then(|at| Failover::read(&at)),
             analytics: at
-                .field("analytics")
+                .field(&api::analytics)
                 .map(|at| Analytics::read(&at))
                 .unwrap_or_default(),
         })
@@ -173,10 +174,10 @@ fn read_each<T>(
 
 fn read_id(at: &JsonCursor<'_>) -> Option<ApiId> {
     let text = at
-        .text("id", limits::NAME)
+        .text(&api::id, limits::NAME)
         .unwrap_or_else(|| UNASSIGNED.to_owned());
     let id = ApiId::parse(text);
-    if let (Err(error), Some(field)) = (&id, at.field("id")) {
+    if let (Err(error), Some(field)) = (&id, at.field(&api::id)) {
         field.fail(format!("an identifier: {error}"));
     }
     id.ok()

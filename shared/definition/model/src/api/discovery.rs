@@ -1,6 +1,7 @@
 //! Service discovery configuration of endpoint groups. Source: Gravitee APIM 4.6; the Kubernetes
 //! and DNS providers are Tidegate's own.
 
+use super::fields::{consul, dns, kubernetes};
 use super::{
     EndpointGroup, HttpEndpointConfiguration, Service, SslOptions, TcpEndpointConfiguration,
 };
@@ -20,9 +21,9 @@ pub const KUBERNETES_DISCOVERY: &str = "kubernetes-service-discovery";
 pub const DNS_DISCOVERY: &str = "dns-service-discovery";
 
 /// Default address of the local Consul agent.
-const CONSUL_URL: &str = "http://localhost:8500";
+const CONSUL_URL: &str = consul::url.default_text();
 /// The address of the API server inside of a cluster.
-const KUBERNETES_URL: &str = "https://kubernetes.default.svc";
+const KUBERNETES_URL: &str = kubernetes::url.default_text();
 /// Service account files that Kubernetes mounts into every pod.
 const KUBERNETES_TOKEN: &str = "/var/run/secrets/kubernetes.io/serviceaccount/token";
 const KUBERNETES_CA: &str = "/var/run/secrets/kubernetes.io/serviceaccount/ca.crt";
@@ -154,11 +155,15 @@ impl Service {
                 None
             }
         };
-        let path = at.text("path", limits::URL).unwrap_or_default();
+        let path = at.text(&consul::path, limits::URL).unwrap_or_default();
         if !path.is_empty() && !path.starts_with('/') {
-            collector.report_text(at.path_of("path"), &path, "a path that begins with /");
+            collector.report_text(
+                at.path_of(&consul::path),
+                &path,
+                "a path that begins with /",
+            );
         }
-        let (secured, host) = (at.flag("secured", false), non_blank(&at, "host"));
+        let (secured, host) = (at.is_set(consul::secured), non_blank(&at, &consul::host));
         match (source, collector.finish(())) {
             (Some(source), Ok(())) => Ok(DiscoveryConfiguration {
                 source,
@@ -221,13 +226,13 @@ impl EndpointGroup {
 
 impl ConsulDiscovery {
     fn read(at: &JsonCursor<'_>) -> Self {
-        let token = non_blank(at, "acl").or_else(|| non_blank(at, "token"));
+        let token = non_blank(at, &consul::acl).or_else(|| non_blank(at, &consul::token));
         Self {
             url: url(at, CONSUL_URL),
-            service: at.required_text("service", limits::SHORT_TEXT),
-            datacenter: non_blank(at, "dc"),
+            service: at.required_text(&consul::service, limits::SHORT_TEXT),
+            datacenter: non_blank(at, &consul::dc),
             token: token.map(Secret::new),
-            tags: at.texts("tags", limits::TAGS, limits::NAME),
+            tags: at.texts(&consul::tags, limits::TAGS, limits::NAME),
             ssl: ssl(at),
         }
     }
@@ -249,11 +254,14 @@ impl KubernetesDiscovery {
         let is_in_cluster = url == KUBERNETES_URL;
         let in_cluster_default = |file: &str| is_in_cluster.then(|| file.to_owned());
         Self {
-            namespace: non_blank(at, "namespace").unwrap_or_else(|| "default".to_owned()),
-            service: at.required_text("service", limits::SHORT_TEXT),
-            port: non_blank(at, "port"),
-            token_file: non_blank(at, "tokenFile").or_else(|| in_cluster_default(KUBERNETES_TOKEN)),
-            ca_file: non_blank(at, "caFile").or_else(|| in_cluster_default(KUBERNETES_CA)),
+            namespace: non_blank(at, &kubernetes::namespace)
+                .unwrap_or_else(|| kubernetes::namespace.default_text().to_owned()),
+            service: at.required_text(&kubernetes::service, limits::SHORT_TEXT),
+            port: non_blank(at, &kubernetes::port),
+            token_file: non_blank(at, &kubernetes::tokenFile)
+                .or_else(|| in_cluster_default(KUBERNETES_TOKEN)),
+            ca_file: non_blank(at, &kubernetes::caFile)
+                .or_else(|| in_cluster_default(KUBERNETES_CA)),
             ssl: ssl(at),
             url,
         }
@@ -262,18 +270,18 @@ impl KubernetesDiscovery {
 
 impl DnsDiscovery {
     fn read(at: &JsonCursor<'_>) -> Self {
-        let records = at.label("type", DnsRecords::default());
+        let records = at.label(&dns::r#type, DnsRecords::default());
         let port = at
-            .field("port")
-            .map(|_given| at.unsigned("port", 1..=65_535, 1));
+            .field(&dns::port)
+            .map(|_given| at.unsigned(&dns::port, 1..=65_535, 1));
         if port.is_none() && records != DnsRecords::Srv {
-            at.missing("port", "a port from 1 to 65535");
+            at.missing(&dns::port, "a port from 1 to 65535");
         }
         Self {
-            name: at.required_text("name", limits::SHORT_TEXT),
+            name: at.required_text(&dns::name, limits::SHORT_TEXT),
             records,
             port: port.and_then(|port| u16::try_from(port).ok()),
-            servers: at.texts("servers", NAME_SERVERS_MAX, limits::SHORT_TEXT),
+            servers: at.texts(&dns::servers, NAME_SERVERS_MAX, limits::SHORT_TEXT),
         }
     }
 }
@@ -285,13 +293,13 @@ fn non_blank(at: &JsonCursor<'_>, name: &str) -> Option<String> {
 
 /// Reads a provider URL and strips trailing slashes. A URL with an expression is not validated.
 fn url(at: &JsonCursor<'_>, default: &str) -> String {
-    let Some(url) = non_blank(at, "url") else {
+    let Some(url) = non_blank(at, &consul::url) else {
         return default.to_owned();
     };
     let is_http = url.starts_with("http://") || url.starts_with("https://");
     if !is_http && !url.contains('{') {
         let expected = "a URL that begins with http:// or https://";
-        if let Some(at) = at.field("url") {
+        if let Some(at) = at.field(&consul::url) {
             at.fail(expected);
         }
     }
@@ -300,7 +308,9 @@ fn url(at: &JsonCursor<'_>, default: &str) -> String {
 
 fn ssl(at: &JsonCursor<'_>) -> SslOptions {
     let empty = Value::Null;
-    let part = at.field("ssl").filter(|part| part.fields().is_some());
+    let part = at
+        .field(&consul::ssl)
+        .filter(|part| part.fields().is_some());
     SslOptions::read(&part.unwrap_or_else(|| at.replaced_by(&empty)))
 }
 

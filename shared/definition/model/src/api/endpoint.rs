@@ -2,6 +2,7 @@
 
 use serde_json::Value;
 
+use super::fields::{endpoint, endpoint_services, group, service};
 use super::http_configuration::HttpEndpointConfiguration;
 use crate::{
     limits,
@@ -101,17 +102,17 @@ impl EndpointGroup {
     pub(crate) fn read(at: &JsonCursor<'_>) -> Option<Self> {
         at.fields()?;
         let balancer = at
-            .field("loadBalancer")
+            .field(&group::loadBalancer)
             .filter(|balancer| balancer.fields().is_some());
         Some(Self {
-            name: at.required_text("name", limits::NAME),
-            kind: at.required_text("type", limits::NAME),
+            name: at.required_text(&group::name, limits::NAME),
+            kind: at.required_text(&group::r#type, limits::NAME),
             load_balancer: balancer
-                .map(|balancer| balancer.label("type", LoadBalancer::default()))
+                .map(|balancer| balancer.label(&group::r#type, LoadBalancer::default()))
                 .unwrap_or_default(),
-            shared_configuration: at.object("sharedConfiguration"),
+            shared_configuration: at.object(&group::sharedConfiguration),
             endpoints: at
-                .list("endpoints", limits::ENDPOINTS)
+                .list(&group::endpoints, limits::ENDPOINTS)
                 .iter()
                 .filter_map(Endpoint::read)
                 .collect(),
@@ -130,16 +131,16 @@ impl EndpointGroup {
 impl Endpoint {
     fn read(at: &JsonCursor<'_>) -> Option<Self> {
         at.fields()?;
-        let weight = at.integer("weight", i64::from(i32::MIN)..=i64::from(i32::MAX), 1);
+        let weight = at.signed(endpoint::weight);
         Some(Self {
-            name: at.required_text("name", limits::NAME),
-            kind: at.required_text("type", limits::NAME),
+            name: at.required_text(&endpoint::name, limits::NAME),
+            kind: at.required_text(&endpoint::r#type, limits::NAME),
             weight: u32::try_from(weight.max(1)).unwrap_or(1),
-            secondary: at.flag("secondary", false),
-            tenants: at.texts("tenants", limits::TAGS, limits::NAME),
-            inherit_configuration: at.flag("inheritConfiguration", false),
-            configuration: at.object("configuration"),
-            shared_configuration_override: at.object("sharedConfigurationOverride"),
+            secondary: at.is_set(endpoint::secondary),
+            tenants: at.texts(&endpoint::tenants, limits::TAGS, limits::NAME),
+            inherit_configuration: at.is_set(endpoint::inheritConfiguration),
+            configuration: at.object(&endpoint::configuration),
+            shared_configuration_override: at.object(&endpoint::sharedConfigurationOverride),
             services: EndpointServices::read(at),
         })
     }
@@ -199,7 +200,7 @@ impl Endpoint {
 
 impl EndpointServices {
     fn read(at: &JsonCursor<'_>) -> Self {
-        let Some(services) = at.field("services") else {
+        let Some(services) = at.field(&group::services) else {
             return Self::default();
         };
         if services.fields().is_none() {
@@ -207,10 +208,10 @@ impl EndpointServices {
         }
         Self {
             health_check: services
-                .field("healthCheck")
+                .field(&endpoint_services::healthCheck)
                 .and_then(|at| Service::read(&at)),
             discovery: services
-                .field("discovery")
+                .field(&endpoint_services::discovery)
                 .and_then(|at| Service::read(&at)),
         }
     }
@@ -220,10 +221,10 @@ impl Service {
     pub(crate) fn read(at: &JsonCursor<'_>) -> Option<Self> {
         at.fields()?;
         Some(Self {
-            kind: at.required_text("type", limits::NAME),
-            enabled: at.flag("enabled", true),
-            override_configuration: at.flag("overrideConfiguration", false),
-            configuration: at.object("configuration"),
+            kind: at.required_text(&service::r#type, limits::NAME),
+            enabled: at.is_set(service::enabled),
+            override_configuration: at.is_set(service::overrideConfiguration),
+            configuration: at.object(&service::configuration),
         })
     }
 }

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use serde_json::Value;
 
+use super::fields::{flow, selector, step};
 use crate::{
     limits,
     read::{JsonCursor, Label},
@@ -127,22 +128,22 @@ impl Flow {
                 .collect::<Vec<_>>()
         };
         Some(Self {
-            id: at.text("id", limits::NAME).unwrap_or_default(),
-            name: at.text("name", limits::NAME).unwrap_or_default(),
-            enabled: at.flag("enabled", true),
+            id: at.text(&flow::id, limits::NAME).unwrap_or_default(),
+            name: at.text(&flow::name, limits::NAME).unwrap_or_default(),
+            enabled: at.is_set(flow::enabled),
             selectors: at
-                .list("selectors", limits::SELECTORS)
+                .list(&flow::selectors, limits::SELECTORS)
                 .iter()
                 .filter_map(Selector::read)
                 .collect(),
-            request: steps("request"),
-            response: steps("response"),
-            publish: steps("publish"),
-            subscribe: steps("subscribe"),
-            connect: steps("connect"),
-            interact: steps("interact"),
+            request: steps(&flow::request),
+            response: steps(&flow::response),
+            publish: steps(&flow::publish),
+            subscribe: steps(&flow::subscribe),
+            connect: steps(&flow::connect),
+            interact: steps(&flow::interact),
             tags: at
-                .texts("tags", limits::TAGS, limits::NAME)
+                .texts(&flow::tags, limits::TAGS, limits::NAME)
                 .into_iter()
                 .collect(),
         })
@@ -164,9 +165,9 @@ impl Flow {
 impl Selector {
     fn read(at: &JsonCursor<'_>) -> Option<Self> {
         at.fields()?;
-        let Some(kind) = at.text("type", limits::NAME) else {
-            if at.field("type").is_none() {
-                at.missing("type", "http, channel or condition");
+        let Some(kind) = at.text(&selector::r#type, limits::NAME) else {
+            if at.field(&selector::r#type).is_none() {
+                at.missing(&selector::r#type, "http, channel or condition");
             }
             return None;
         };
@@ -174,28 +175,24 @@ impl Selector {
         let items = |name| at.texts(name, limits::SELECTOR_ITEMS, limits::SHORT_TEXT);
         Some(match kind.to_ascii_lowercase().as_str() {
             "http" => Self::Http {
-                path: at
-                    .text("path", limits::URL)
-                    .unwrap_or_else(|| "/".to_owned()),
-                path_operator: operator("pathOperator"),
-                methods: items("methods")
+                path: at.text_or_default(selector::path, limits::URL),
+                path_operator: operator(&selector::pathOperator),
+                methods: items(&selector::methods)
                     .iter()
                     .map(|method| method.to_ascii_uppercase())
                     .collect(),
             },
             "channel" => Self::Channel {
-                channel: at
-                    .text("channel", limits::URL)
-                    .unwrap_or_else(|| "/".to_owned()),
-                channel_operator: operator("channelOperator"),
-                operations: items("operations")
+                channel: at.text_or_default(selector::channel, limits::URL),
+                channel_operator: operator(&selector::channelOperator),
+                operations: items(&selector::operations)
                     .iter()
                     .map(|name| name.to_ascii_lowercase())
                     .collect(),
-                entrypoints: items("entrypoints"),
+                entrypoints: items(&selector::entrypoints),
             },
             "condition" => Self::Condition {
-                condition: at.required_text("condition", limits::LONG_TEXT),
+                condition: at.required_text(&selector::condition, limits::LONG_TEXT),
             },
             _ => Self::Other(at.value().clone()),
         })
@@ -221,15 +218,15 @@ impl Step {
         at.fields()?;
         // The Kubernetes operator uses a reference instead of the configuration, regardless of the
         // step's `policy`.
-        if let Some(reference) = at.field("sharedPolicyGroupRef") {
-            let name = reference.required_text("name", limits::NAME);
+        if let Some(reference) = at.field(&step::sharedPolicyGroupRef) {
+            let name = reference.required_text(&step::name, limits::NAME);
             return Some(Self {
                 policy: SHARED_POLICY_GROUP.to_owned(),
                 configuration: serde_json::json!({ GROUP_REFERENCE: name }),
                 ..Self::read_named(at, String::new())
             });
         }
-        let policy = at.required_text("policy", limits::NAME);
+        let policy = at.required_text(&step::policy, limits::NAME);
         Some(Self::read_named(at, policy))
     }
 
@@ -246,14 +243,14 @@ impl Step {
     fn read_named(at: &JsonCursor<'_>, policy: String) -> Self {
         Self {
             policy,
-            name: at.text("name", limits::NAME).unwrap_or_default(),
+            name: at.text(&step::name, limits::NAME).unwrap_or_default(),
             description: at
-                .text("description", limits::LONG_TEXT)
+                .text(&step::description, limits::LONG_TEXT)
                 .unwrap_or_default(),
-            enabled: at.flag("enabled", true),
-            configuration: at.object("configuration"),
-            condition: expression(at, "condition"),
-            message_condition: expression(at, "messageCondition"),
+            enabled: at.is_set(step::enabled),
+            configuration: at.object(&step::configuration),
+            condition: expression(at, &step::condition),
+            message_condition: expression(at, &step::messageCondition),
         }
     }
 }

@@ -1,6 +1,7 @@
 //! The configurations of health checks: `http-health-check` as in Gravitee, and `tcp-health-check`, which is Tidegate's
 //! own.
 
+use super::fields::{check, header, http_check};
 use super::{endpoint::Service, http_configuration::EndpointHeader};
 use crate::{
     limits,
@@ -14,9 +15,6 @@ pub const HTTP_HEALTH_CHECK: &str = "http-health-check";
 
 /// Type of the TCP connect health check.
 pub const TCP_HEALTH_CHECK: &str = "tcp-health-check";
-
-/// Maximum success or failure threshold.
-const THRESHOLD_MAX: u32 = 1_000;
 
 /// Schedule and thresholds of a health check.
 #[derive(Clone, Debug, PartialEq)]
@@ -87,19 +85,23 @@ impl Service {
 
 impl HealthCheckRule {
     fn read(at: &JsonCursor<'_>, collector: &ViolationCollector) -> Option<Self> {
-        let schedule = at.required_text("schedule", limits::SHORT_TEXT);
+        let schedule = at.required_text(&check::schedule, limits::SHORT_TEXT);
         let schedule = match Schedule::parse(&schedule) {
             Ok(schedule) => Some(schedule),
             Err(error) => {
                 if !schedule.is_empty() {
-                    collector.report_text(at.path_of("schedule"), &schedule, error.to_string());
+                    collector.report_text(
+                        at.path_of(&check::schedule),
+                        &schedule,
+                        error.to_string(),
+                    );
                 }
                 None
             }
         };
         Some(Self {
-            success_threshold: at.unsigned("successThreshold", 1..=THRESHOLD_MAX, 2),
-            failure_threshold: at.unsigned("failureThreshold", 1..=THRESHOLD_MAX, 2),
+            success_threshold: at.number(check::successThreshold),
+            failure_threshold: at.number(check::failureThreshold),
             schedule: schedule?,
         })
     }
@@ -108,32 +110,35 @@ impl HealthCheckRule {
 impl HealthCheckConfiguration {
     fn read(at: &JsonCursor<'_>, collector: &ViolationCollector) -> Option<Self> {
         let rule = HealthCheckRule::read(at, collector);
-        let method = at.text("method", limits::NAME);
-        let method = method.unwrap_or_else(|| "GET".to_owned());
+        let method = at.text_or_default(http_check::method, limits::NAME);
         if method.is_empty() || !method.bytes().all(|byte| byte.is_ascii_alphabetic()) {
-            collector.report_text(at.path_of("method"), &method, "an HTTP method");
+            collector.report_text(at.path_of(&http_check::method), &method, "an HTTP method");
         }
         let header = |at: &JsonCursor<'_>| {
             at.fields()?;
             Some(EndpointHeader {
-                name: at.required_text("name", limits::SHORT_TEXT),
-                value: at.text("value", limits::LONG_TEXT).unwrap_or_default(),
+                name: at.required_text(&header::name, limits::SHORT_TEXT),
+                value: at
+                    .text(&header::value, limits::LONG_TEXT)
+                    .unwrap_or_default(),
             })
         };
-        let assertion = at.text("assertion", limits::LONG_TEXT);
+        let assertion = at.text(&http_check::assertion, limits::LONG_TEXT);
         Some(Self {
             method,
-            target: at.required_text("target", limits::URL),
-            override_endpoint_path: at.flag("overrideEndpointPath", true),
+            target: at.required_text(&http_check::target, limits::URL),
+            override_endpoint_path: at.is_set(http_check::overrideEndpointPath),
             headers: at
-                .list("headers", limits::ENDPOINT_HEADERS)
+                .list(&http_check::headers, limits::ENDPOINT_HEADERS)
                 .iter()
                 .filter_map(header)
                 .collect(),
-            body: at.text("body", limits::LONG_TEXT).unwrap_or_default(),
+            body: at
+                .text(&http_check::body, limits::LONG_TEXT)
+                .unwrap_or_default(),
             assertion: assertion
                 .filter(|assertion| !assertion.trim().is_empty())
-                .unwrap_or_else(|| "{#response.status == 200}".to_owned()),
+                .unwrap_or_else(|| http_check::assertion.default_text().to_owned()),
             rule: rule?,
         })
     }

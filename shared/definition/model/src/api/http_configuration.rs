@@ -2,23 +2,12 @@
 
 use serde_json::Value;
 
+use super::fields::{header, http, http_address, http_connection, proxy, ssl, store};
 use crate::{
     limits,
     read::{JsonCursor, Label},
     secret::Secret,
 };
-
-/// Maximum configurable duration in milliseconds: one day.
-const DURATION_MS_MAX: u32 = 86_400_000;
-/// Maximum connection pool size per endpoint.
-const CONNECTIONS_MAX: u32 = 65_536;
-const CONNECT_TIMEOUT_MS: u32 = 3_000;
-const READ_TIMEOUT_MS: u32 = 10_000;
-const IDLE_TIMEOUT_MS: u32 = 60_000;
-const KEEP_ALIVE_TIMEOUT_MS: u32 = 30_000;
-const CONNECTIONS: u32 = 20;
-const HTTP2_FRAME_BYTES: u32 = 16_384;
-const HTTP2_FRAME_BYTES_MAX: u32 = 16_777_215;
 
 /// Everything an `http-proxy` endpoint needs to reach its backend.
 #[derive(Clone, Debug, PartialEq)]
@@ -245,50 +234,47 @@ impl HttpEndpointConfiguration {
         let header = |at: &JsonCursor<'_>| {
             at.fields()?;
             Some(EndpointHeader {
-                name: at.required_text("name", limits::SHORT_TEXT),
-                value: at.text("value", limits::LONG_TEXT).unwrap_or_default(),
+                name: at.required_text(&header::name, limits::SHORT_TEXT),
+                value: at
+                    .text(&header::value, limits::LONG_TEXT)
+                    .unwrap_or_default(),
             })
         };
         let empty = Value::Null;
         let part = |name: &str| shared.field(name).filter(|part| part.fields().is_some());
         let or_empty = |name: &str| part(name).unwrap_or_else(|| shared.replaced_by(&empty));
         Self {
-            target: own.required_text("target", limits::URL),
-            http: HttpOptions::read(&or_empty("http")),
+            target: own.required_text(&http_address::target, limits::URL),
+            http: HttpOptions::read(&or_empty(&http_connection::http)),
             headers: shared
-                .list("headers", limits::ENDPOINT_HEADERS)
+                .list(&http_connection::headers, limits::ENDPOINT_HEADERS)
                 .iter()
                 .filter_map(header)
                 .collect(),
-            proxy: part("proxy")
+            proxy: part(&http_connection::proxy)
                 .map(|proxy| HttpProxy::read(&proxy))
                 .unwrap_or_default(),
-            ssl: SslOptions::read(&or_empty("ssl")),
+            ssl: SslOptions::read(&or_empty(&http_connection::ssl)),
         }
     }
 }
 
 impl HttpOptions {
     fn read(at: &JsonCursor<'_>) -> Self {
-        let duration = |name, default| at.unsigned(name, 0..=DURATION_MS_MAX, default);
         Self {
-            version: at.label("version", HttpVersion::default()),
-            connect_timeout_ms: duration("connectTimeout", CONNECT_TIMEOUT_MS),
-            read_timeout_ms: duration("readTimeout", READ_TIMEOUT_MS),
-            idle_timeout_ms: duration("idleTimeout", IDLE_TIMEOUT_MS),
-            keep_alive: at.flag("keepAlive", true),
-            keep_alive_timeout_ms: duration("keepAliveTimeout", KEEP_ALIVE_TIMEOUT_MS),
-            pipelining: at.flag("pipelining", false),
-            max_concurrent_connections: at.unsigned(
-                "maxConcurrentConnections",
-                1..=CONNECTIONS_MAX,
-                CONNECTIONS,
-            ),
-            use_compression: at.flag("useCompression", true),
-            propagate_client_accept_encoding: at.flag("propagateClientAcceptEncoding", false),
-            propagate_client_host: at.flag("propagateClientHost", false),
-            follow_redirects: at.flag("followRedirects", false),
-            clear_text_upgrade: at.flag("clearTextUpgrade", true),
+            version: at.label(&http::version, HttpVersion::default()),
+            connect_timeout_ms: at.number(http::connectTimeout),
+            read_timeout_ms: at.number(http::readTimeout),
+            idle_timeout_ms: at.number(http::idleTimeout),
+            keep_alive: at.is_set(http::keepAlive),
+            keep_alive_timeout_ms: at.number(http::keepAliveTimeout),
+            pipelining: at.is_set(http::pipelining),
+            max_concurrent_connections: at.number(http::maxConcurrentConnections),
+            use_compression: at.is_set(http::useCompression),
+            propagate_client_accept_encoding: at.is_set(http::propagateClientAcceptEncoding),
+            propagate_client_host: at.is_set(http::propagateClientHost),
+            follow_redirects: at.is_set(http::followRedirects),
+            clear_text_upgrade: at.is_set(http::clearTextUpgrade),
             http2: Http2Options::read(at),
         }
     }
@@ -296,40 +282,38 @@ impl HttpOptions {
 
 impl Http2Options {
     fn read(at: &JsonCursor<'_>) -> Self {
-        let setting = |name| {
-            let number = at.integer(name, -1..=i64::from(i32::MAX), -1);
+        let setting = |field| {
+            let number = at.signed(field);
             u32::try_from(number).ok().filter(|number| *number > 0)
         };
         Self {
-            multiplexing_limit: setting("http2MultiplexingLimit"),
-            connection_window_bytes: setting("http2ConnectionWindowSize"),
-            stream_window_bytes: setting("http2StreamWindowSize"),
-            max_frame_bytes: at.unsigned(
-                "http2MaxFrameSize",
-                HTTP2_FRAME_BYTES..=HTTP2_FRAME_BYTES_MAX,
-                HTTP2_FRAME_BYTES,
-            ),
+            multiplexing_limit: setting(http::http2MultiplexingLimit),
+            connection_window_bytes: setting(http::http2ConnectionWindowSize),
+            stream_window_bytes: setting(http::http2StreamWindowSize),
+            max_frame_bytes: at.number(http::http2MaxFrameSize),
         }
     }
 }
 
 impl HttpProxy {
     pub(crate) fn read(at: &JsonCursor<'_>) -> Self {
-        if !at.flag("enabled", false) {
+        if !at.is_set(proxy::enabled) {
             return Self::Direct;
         }
-        if at.flag("useSystemProxy", false) {
+        if at.is_set(proxy::useSystemProxy) {
             return Self::System;
         }
-        if at.field("port").is_none() {
-            at.missing("port", "a port from 1 to 65535");
+        if at.field(&proxy::port).is_none() {
+            at.missing(&proxy::port, "a port from 1 to 65535");
         }
         Self::Server {
-            kind: at.label("type", ProxyKind::default()),
-            host: at.required_text("host", limits::SHORT_TEXT),
-            port: u16::try_from(at.unsigned("port", 1..=65_535, 1)).unwrap_or(1),
-            username: at.text("username", limits::SHORT_TEXT),
-            password: at.text("password", limits::SHORT_TEXT).map(Secret::new),
+            kind: at.label(&proxy::r#type, ProxyKind::default()),
+            host: at.required_text(&proxy::host, limits::SHORT_TEXT),
+            port: u16::try_from(at.unsigned(&proxy::port, 1..=65_535, 1)).unwrap_or(1),
+            username: at.text(&proxy::username, limits::SHORT_TEXT),
+            password: at
+                .text(&proxy::password, limits::SHORT_TEXT)
+                .map(Secret::new),
         }
     }
 }
@@ -342,10 +326,10 @@ impl SslOptions {
                 .filter(|store| store.fields().is_some())
         };
         Self {
-            hostname_verifier: at.flag("hostnameVerifier", true),
-            trust_all: at.flag("trustAll", false),
-            trust_store: store("trustStore", "truststore").and_then(|at| TrustStore::read(&at)),
-            key_store: store("keyStore", "keystore").and_then(|at| KeyStore::read(&at)),
+            hostname_verifier: at.is_set(ssl::hostnameVerifier),
+            trust_all: at.is_set(ssl::trustAll),
+            trust_store: store(&ssl::trustStore, "truststore").and_then(|at| TrustStore::read(&at)),
+            key_store: store(&ssl::keyStore, "keystore").and_then(|at| KeyStore::read(&at)),
         }
     }
 }
@@ -368,26 +352,28 @@ fn source(at: &JsonCursor<'_>, path: &str, content: &str) -> Option<StoreSource>
 
 impl TrustStore {
     fn read(at: &JsonCursor<'_>) -> Option<Self> {
-        let StoreLabel::Some(format) = at.label("type", StoreLabel::None) else {
+        let StoreLabel::Some(format) = at.label(&store::r#type, StoreLabel::None) else {
             return None;
         };
         Some(Self {
             format,
-            source: source(at, "path", "content")?,
-            password: at.text("password", limits::SHORT_TEXT).map(Secret::new),
-            alias: at.text("alias", limits::SHORT_TEXT),
+            source: source(at, &store::path, &store::content)?,
+            password: at
+                .text(&store::password, limits::SHORT_TEXT)
+                .map(Secret::new),
+            alias: at.text(&store::alias, limits::SHORT_TEXT),
         })
     }
 }
 
 impl KeyStore {
     fn read(at: &JsonCursor<'_>) -> Option<Self> {
-        let StoreLabel::Some(format) = at.label("type", StoreLabel::None) else {
+        let StoreLabel::Some(format) = at.label(&store::r#type, StoreLabel::None) else {
             return None;
         };
         if format == StoreFormat::Pem {
-            let certificate = source(at, "certPath", "certContent");
-            let key = source(at, "keyPath", "keyContent");
+            let certificate = source(at, &store::certPath, &store::certContent);
+            let key = source(at, &store::keyPath, &store::keyContent);
             return Some(Self::Pem {
                 certificate: certificate?,
                 key: key?,
@@ -395,10 +381,14 @@ impl KeyStore {
         }
         Some(Self::Archive {
             format,
-            source: source(at, "path", "content")?,
-            password: at.text("password", limits::SHORT_TEXT).map(Secret::new),
-            key_password: at.text("keyPassword", limits::SHORT_TEXT).map(Secret::new),
-            alias: at.text("alias", limits::SHORT_TEXT),
+            source: source(at, &store::path, &store::content)?,
+            password: at
+                .text(&store::password, limits::SHORT_TEXT)
+                .map(Secret::new),
+            key_password: at
+                .text(&store::keyPassword, limits::SHORT_TEXT)
+                .map(Secret::new),
+            alias: at.text(&store::alias, limits::SHORT_TEXT),
         })
     }
 }

@@ -1,5 +1,8 @@
 //! The typed configuration of a `native-kafka` endpoint. Source: Gravitee APIM 4.6.
 
+use super::fields::{
+    kafka_address, mechanism, native_kafka_connection, native_kafka_sasl, native_kafka_security,
+};
 use super::{
     Endpoint, EndpointGroup, SslOptions,
     kafka_oauth::{SaslExtension, read_extensions, read_scopes},
@@ -108,7 +111,7 @@ pub enum UnsupportedMechanism {
 
 /// SASL mechanism names as written in a definition.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Mechanism {
+pub(super) enum Mechanism {
     None,
     Password(PasswordMechanism),
     OAuthBearer,
@@ -191,13 +194,16 @@ impl Endpoint {
 impl KafkaEndpointConfiguration {
     fn read(own: &JsonCursor<'_>, shared: &JsonCursor<'_>) -> Self {
         let bootstrap_servers = read_bootstrap_servers(own);
-        let security = shared.part("security");
-        let protocol = security.label("protocol", SecurityProtocol::default());
+        let security = shared.part(&native_kafka_connection::security);
+        let protocol = security.label(
+            &native_kafka_security::protocol,
+            SecurityProtocol::default(),
+        );
         Self {
             bootstrap_servers,
             tls: protocol
                 .uses_tls()
-                .then(|| SslOptions::read(&security.part("ssl"))),
+                .then(|| SslOptions::read(&security.part(&native_kafka_security::ssl))),
             sasl: if protocol.uses_sasl() {
                 KafkaSasl::read(&security)
             } else {
@@ -209,11 +215,11 @@ impl KafkaEndpointConfiguration {
 
 /// Reads `bootstrapServers`, and checks it unless it has expressions.
 pub(super) fn read_bootstrap_servers(own: &JsonCursor<'_>) -> String {
-    let text = own.required_text("bootstrapServers", limits::LONG_TEXT);
+    let text = own.required_text(&kafka_address::bootstrapServers, limits::LONG_TEXT);
     let is_literal = !text.is_empty() && !text.contains("{#");
     if is_literal
         && let Err(expected) = bootstrap_servers(&text)
-        && let Some(at) = own.field("bootstrapServers")
+        && let Some(at) = own.field(&kafka_address::bootstrapServers)
     {
         at.fail(expected);
     }
@@ -222,46 +228,51 @@ pub(super) fn read_bootstrap_servers(own: &JsonCursor<'_>) -> String {
 
 impl KafkaSasl {
     pub(super) fn read(security: &JsonCursor<'_>) -> Self {
-        let Some(sasl) = part(security, "sasl") else {
+        let Some(sasl) = part(security, &native_kafka_security::sasl) else {
             security.missing(
-                "sasl",
+                &native_kafka_security::sasl,
                 "an object with a mechanism, for a protocol with SASL",
             );
             return Self::None;
         };
-        let Some(at) = part(&sasl, "mechanism") else {
-            sasl.missing("mechanism", "an object with the type of a mechanism");
+        let Some(at) = part(&sasl, &native_kafka_sasl::mechanism) else {
+            sasl.missing(
+                &native_kafka_sasl::mechanism,
+                "an object with the type of a mechanism",
+            );
             return Self::None;
         };
         let secret = |name| Secret::new(at.required_text(name, limits::LONG_TEXT));
-        match at.label("type", Mechanism::None) {
+        match at.label(&mechanism::r#type, Mechanism::None) {
             Mechanism::None => Self::None,
             Mechanism::Password(mechanism) => Self::Password {
                 mechanism,
-                username: at.required_text("username", limits::LONG_TEXT),
-                password: secret("password"),
+                username: at.required_text(&mechanism::username, limits::LONG_TEXT),
+                password: secret(&mechanism::password),
             },
             Mechanism::OAuthBearer => Self::OAuthBearer {
-                token_url: at.required_text("tokenUrl", limits::URL),
-                client_id: at.required_text("clientId", limits::LONG_TEXT),
-                client_secret: secret("clientSecret"),
-                scope: at.text("scope", limits::LONG_TEXT),
+                token_url: at.required_text(&mechanism::tokenUrl, limits::URL),
+                client_id: at.required_text(&mechanism::clientId, limits::LONG_TEXT),
+                client_secret: secret(&mechanism::clientSecret),
+                scope: at.text(&mechanism::scope, limits::LONG_TEXT),
                 scopes: read_scopes(&at),
                 extensions: read_extensions(&at),
             },
             Mechanism::OAuthBearerToken => Self::OAuthBearerToken {
-                token: secret("token"),
+                token: secret(&mechanism::token),
                 extensions: read_extensions(&at),
             },
             Mechanism::DelegateToBroker => Self::DelegateToBroker,
             Mechanism::Other(UnsupportedMechanism::AwsMskIam)
-                if at.field("accessKey").is_some() =>
+                if at.field(&mechanism::accessKey).is_some() =>
             {
                 Self::AwsMskIam {
-                    access_key: at.required_text("accessKey", limits::LONG_TEXT),
-                    secret_key: secret("secretKey"),
-                    session_token: at.text("sessionToken", limits::LONG_TEXT).map(Secret::new),
-                    region: at.text("region", limits::SHORT_TEXT),
+                    access_key: at.required_text(&mechanism::accessKey, limits::LONG_TEXT),
+                    secret_key: secret(&mechanism::secretKey),
+                    session_token: at
+                        .text(&mechanism::sessionToken, limits::LONG_TEXT)
+                        .map(Secret::new),
+                    region: at.text(&mechanism::region, limits::SHORT_TEXT),
                 }
             }
             Mechanism::Other(mechanism) => Self::Other(mechanism),

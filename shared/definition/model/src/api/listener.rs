@@ -2,6 +2,7 @@
 
 use serde_json::Value;
 
+use super::fields::{cors, dead_letters, entrypoint, http_path, listener};
 use crate::{
     limits,
     read::{JsonCursor, Label},
@@ -204,26 +205,34 @@ impl Listener {
     pub(crate) fn read(at: &JsonCursor<'_>) -> Option<Self> {
         at.fields()?;
         let Some(kind) = at.optional_label::<ListenerKind>("type") else {
-            if at.field("type").is_none() {
-                at.missing("type", &ListenerKind::names());
+            if at.field(&listener::r#type).is_none() {
+                at.missing(&listener::r#type, &ListenerKind::names());
             }
             return None;
         };
-        let servers = at.texts("servers", limits::LISTENER_ITEMS, limits::SHORT_TEXT);
+        let servers = at.texts(
+            &listener::servers,
+            limits::LISTENER_ITEMS,
+            limits::SHORT_TEXT,
+        );
         let entrypoints: Vec<_> = at
-            .list("entrypoints", limits::ENTRYPOINTS)
+            .list(&listener::entrypoints, limits::ENTRYPOINTS)
             .iter()
             .filter_map(Entrypoint::read)
             .collect();
         Some(match kind {
             ListenerKind::Http => Self::Http(HttpListener {
                 paths: at
-                    .list("paths", limits::PATHS)
+                    .list(&listener::paths, limits::PATHS)
                     .iter()
                     .filter_map(HttpPath::read)
                     .collect(),
-                path_mappings: at.texts("pathMappings", limits::LISTENER_ITEMS, limits::URL),
-                cors: at.field("cors").and_then(|cors| Cors::read(&cors)),
+                path_mappings: at.texts(
+                    &listener::pathMappings,
+                    limits::LISTENER_ITEMS,
+                    limits::URL,
+                ),
+                cors: at.field(&listener::cors).and_then(|cors| Cors::read(&cors)),
                 servers,
                 entrypoints,
             }),
@@ -232,13 +241,13 @@ impl Listener {
                 entrypoints,
             }),
             ListenerKind::Tcp => Self::Tcp(TcpListener {
-                hosts: at.texts("hosts", limits::PATHS, limits::SHORT_TEXT),
+                hosts: at.texts(&listener::hosts, limits::PATHS, limits::SHORT_TEXT),
                 servers,
                 entrypoints,
             }),
             ListenerKind::Kafka => Self::Kafka(KafkaListener {
-                host: at.required_text("host", limits::SHORT_TEXT),
-                port: u16::try_from(at.unsigned("port", 1..=65_535, 0))
+                host: at.required_text(&listener::host, limits::SHORT_TEXT),
+                port: u16::try_from(at.unsigned(&listener::port, 1..=65_535, 0))
                     .ok()
                     .filter(|port| *port > 0),
                 servers,
@@ -251,13 +260,13 @@ impl Listener {
 impl HttpPath {
     fn read(at: &JsonCursor<'_>) -> Option<Self> {
         at.fields()?;
-        let path = at.text("path", limits::URL).unwrap_or_default();
+        let path = at.text(&http_path::path, limits::URL).unwrap_or_default();
         Some(Self {
             path: normalize_path(&path),
             host: at
-                .text("host", limits::SHORT_TEXT)
+                .text(&http_path::host, limits::SHORT_TEXT)
                 .filter(|host| !host.trim().is_empty()),
-            override_access: at.flag("overrideAccess", false),
+            override_access: at.is_set(http_path::overrideAccess),
         })
     }
 }
@@ -278,19 +287,19 @@ pub fn normalize_path(path: &str) -> String {
 impl Cors {
     fn read(at: &JsonCursor<'_>) -> Option<Self> {
         at.fields()?;
-        if !at.flag("enabled", false) {
+        if !at.is_set(cors::enabled) {
             return None;
         }
         let list = |name| at.texts(name, limits::LISTENER_ITEMS, limits::SHORT_TEXT);
-        let max_age = at.integer("maxAge", -1..=i64::from(u32::MAX), -1);
+        let max_age = at.signed(cors::maxAge);
         Some(Self {
-            allow_origin: list("allowOrigin"),
-            allow_headers: list("allowHeaders"),
-            allow_methods: list("allowMethods"),
-            expose_headers: list("exposeHeaders"),
+            allow_origin: list(&cors::allowOrigin),
+            allow_headers: list(&cors::allowHeaders),
+            allow_methods: list(&cors::allowMethods),
+            expose_headers: list(&cors::exposeHeaders),
             max_age_seconds: u32::try_from(max_age).ok(),
-            allow_credentials: at.flag("allowCredentials", false),
-            run_policies: at.flag("runPolicies", false),
+            allow_credentials: at.is_set(cors::allowCredentials),
+            run_policies: at.is_set(cors::runPolicies),
         })
     }
 }
@@ -298,15 +307,16 @@ impl Cors {
 impl Entrypoint {
     fn read(at: &JsonCursor<'_>) -> Option<Self> {
         at.fields()?;
-        let dead_letter = at.field("dlq");
+        let dead_letter = at.field(&entrypoint::dlq);
         Some(Self {
-            kind: at.required_text("type", limits::NAME),
-            qos: at.label("qos", Qos::default()),
+            kind: at.required_text(&entrypoint::r#type, limits::NAME),
+            qos: at.label(&entrypoint::qos, Qos::default()),
             dead_letter_on: dead_letter
                 .as_ref()
                 .map_or(Value::Null, |dlq| dlq.value()["on"].clone()),
-            dead_letter_endpoint: dead_letter.and_then(|dlq| dlq.text("endpoint", limits::NAME)),
-            configuration: at.object("configuration"),
+            dead_letter_endpoint: dead_letter
+                .and_then(|dlq| dlq.text(&dead_letters::endpoint, limits::NAME)),
+            configuration: at.object(&entrypoint::configuration),
         })
     }
 }

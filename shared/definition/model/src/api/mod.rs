@@ -6,6 +6,7 @@
 mod definition;
 mod discovery;
 mod endpoint;
+pub(crate) mod fields;
 mod flow;
 mod health_check;
 mod http_configuration;

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use serde_json::Value;
 
+use super::fields::{plan, plan_security};
 use super::flow::Flow;
 use crate::{
     PlanId, limits,
@@ -132,22 +133,22 @@ impl Plan {
         at.fields()?;
         Some(Self {
             id: read_id(at, index)?,
-            cross_id: at.text("crossId", limits::NAME),
-            name: at.required_text("name", limits::NAME),
-            mode: at.label("mode", PlanMode::default()),
+            cross_id: at.text(&plan::crossId, limits::NAME),
+            name: at.required_text(&plan::name, limits::NAME),
+            mode: at.label(&plan::mode, PlanMode::default()),
             security: at
-                .field("security")
+                .field(&plan::security)
                 .and_then(|security| PlanSecurity::read(&security)),
-            status: at.label("status", PlanStatus::default()),
+            status: at.label(&plan::status, PlanStatus::default()),
             selection_rule: at
-                .text("selectionRule", limits::LONG_TEXT)
+                .text(&plan::selectionRule, limits::LONG_TEXT)
                 .filter(|rule| !rule.trim().is_empty()),
             tags: at
-                .texts("tags", limits::TAGS, limits::NAME)
+                .texts(&plan::tags, limits::TAGS, limits::NAME)
                 .into_iter()
                 .collect(),
             flows: at
-                .list("flows", limits::FLOWS)
+                .list(&plan::flows, limits::FLOWS)
                 .iter()
                 .filter_map(Flow::read)
                 .collect(),
@@ -157,10 +158,10 @@ impl Plan {
 
 fn read_id(at: &JsonCursor<'_>, index: usize) -> Option<PlanId> {
     let text = at
-        .text("id", limits::NAME)
+        .text(&plan::id, limits::NAME)
         .unwrap_or_else(|| format!("{}-{index}", super::UNASSIGNED));
     let id = PlanId::parse(text);
-    if let (Err(error), Some(field)) = (&id, at.field("id")) {
+    if let (Err(error), Some(field)) = (&id, at.field(&plan::id)) {
         field.fail(format!("an identifier: {error}"));
     }
     id.ok()
@@ -169,12 +170,12 @@ fn read_id(at: &JsonCursor<'_>, index: usize) -> Option<PlanId> {
 impl PlanSecurity {
     fn read(at: &JsonCursor<'_>) -> Option<Self> {
         at.fields()?;
-        let configuration = at.object("configuration");
-        if at.field("type").is_none() {
-            at.missing("type", &SecurityKind::names());
+        let configuration = at.object(&plan_security::configuration);
+        if at.field(&plan_security::r#type).is_none() {
+            at.missing(&plan_security::r#type, &SecurityKind::names());
         }
         Some(Self {
-            kind: at.optional_label("type")?,
+            kind: at.optional_label(&plan_security::r#type)?,
             configuration,
         })
     }

@@ -1,5 +1,6 @@
 //! A property of an API.
 
+use super::fields::property;
 use crate::{limits, read::JsonCursor};
 
 /// A value that expressions can read.
@@ -19,7 +20,7 @@ impl std::fmt::Debug for Property {
     fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         formatter
             .debug_struct("Property")
-            .field("key", &self.key)
+            .field(&property::key, &self.key)
             .finish_non_exhaustive()
     }
 }
@@ -28,10 +29,12 @@ impl Property {
     pub(super) fn read(at: &JsonCursor<'_>) -> Option<Self> {
         at.fields()?;
         Some(Self {
-            key: at.required_text("key", limits::NAME),
-            value: at.text("value", limits::LONG_TEXT).unwrap_or_default(),
-            encrypted: at.flag("encrypted", false),
-            dynamic: at.flag("dynamic", false),
+            key: at.required_text(&property::key, limits::NAME),
+            value: at
+                .text(&property::value, limits::LONG_TEXT)
+                .unwrap_or_default(),
+            encrypted: at.is_set(property::encrypted),
+            dynamic: at.is_set(property::dynamic),
         })
     }
 }

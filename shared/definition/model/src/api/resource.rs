@@ -2,6 +2,7 @@
 
 use serde_json::Value;
 
+use super::fields::resource;
 use crate::{limits, read::JsonCursor};
 
 /// A named resource used by policies, such as a cache or an OAuth2 server.
@@ -21,7 +22,7 @@ impl Resource {
     pub(super) fn read(at: &JsonCursor<'_>) -> Option<Self> {
         at.fields()?;
         // A Kubernetes reference is resolved by the operator, so its plugin type is unknown here.
-        let is_reference = at.field("ref").is_some();
+        let is_reference = at.field(&resource::r#ref).is_some();
         let text = |name| {
             if is_reference {
                 at.text(name, limits::NAME).unwrap_or_default()
@@ -30,10 +31,10 @@ impl Resource {
             }
         };
         Some(Self {
-            name: text("name"),
-            kind: text("type"),
-            enabled: at.flag("enabled", true),
-            configuration: at.object("configuration"),
+            name: text(&resource::name),
+            kind: text(&resource::r#type),
+            enabled: at.is_set(resource::enabled),
+            configuration: at.object(&resource::configuration),
         })
     }
 }

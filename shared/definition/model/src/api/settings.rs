@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use serde_json::Value;
 
 use super::endpoint::Service;
+use super::fields::{analytics, api_services, failover, flow_execution, response_template};
 use crate::{
     limits,
     read::{JsonCursor, Label},
@@ -106,8 +107,8 @@ impl FlowExecution {
             return Self::default();
         }
         Self {
-            mode: at.label("mode", FlowMode::default()),
-            match_required: at.flag("matchRequired", false),
+            mode: at.label(&flow_execution::mode, FlowMode::default()),
+            match_required: at.is_set(flow_execution::matchRequired),
         }
     }
 }
@@ -115,15 +116,15 @@ impl FlowExecution {
 impl Failover {
     pub(crate) fn read(at: &JsonCursor<'_>) -> Option<Self> {
         at.fields()?;
-        let duration = |name, default| at.unsigned(name, 1..=86_400_000, default);
+
         Some(Self {
-            enabled: at.flag("enabled", false),
-            max_retries: at.unsigned("maxRetries", 0..=100, 2),
-            slow_call_duration_ms: duration("slowCallDuration", 2000),
-            open_state_duration_ms: duration("openStateDuration", 10_000),
-            max_failures: at.unsigned("maxFailures", 1..=10_000, 5),
-            per_subscription: at.flag("perSubscription", true),
-            idempotent_only: at.flag("idempotentOnly", false),
+            enabled: at.is_set(failover::enabled),
+            max_retries: at.number(failover::maxRetries),
+            slow_call_duration_ms: at.number(failover::slowCallDuration),
+            open_state_duration_ms: at.number(failover::openStateDuration),
+            max_failures: at.number(failover::maxFailures),
+            per_subscription: at.is_set(failover::perSubscription),
+            idempotent_only: at.is_set(failover::idempotentOnly),
         })
     }
 }
@@ -134,10 +135,10 @@ impl Analytics {
             return Self::default();
         }
         Self {
-            enabled: at.flag("enabled", true),
-            logging: at.object("logging"),
-            message_sampling: at.object("messageSampling"),
-            tracing: at.object("tracing"),
+            enabled: at.is_set(analytics::enabled),
+            logging: at.object(&analytics::logging),
+            message_sampling: at.object(&analytics::messageSampling),
+            tracing: at.object(&analytics::tracing),
         }
     }
 }
@@ -148,7 +149,7 @@ impl ApiServices {
             return Self::default();
         }
         let dynamic_property = at
-            .field("dynamicProperty")
+            .field(&api_services::dynamicProperty)
             .and_then(|at| Service::read(&at));
         Self { dynamic_property }
     }
@@ -179,7 +180,7 @@ impl ResponseTemplate {
     fn read(at: &JsonCursor<'_>) -> Option<Self> {
         at.fields()?;
         let headers = at
-            .field("headers")
+            .field(&response_template::headers)
             .map(|headers| headers.entries())
             .unwrap_or_default();
         if headers.len() > limits::TEMPLATE_ITEMS {
@@ -188,13 +189,13 @@ impl ResponseTemplate {
         let header =
             |(name, at): (&str, JsonCursor<'_>)| Some((name.to_owned(), at.as_text(limits::URL)?));
         let status = at
-            .field("status")
-            .map(|_| at.unsigned("status", 100..=599, 500));
+            .field(&response_template::status)
+            .map(|_| at.unsigned(&response_template::status, 100..=599, 500));
         Some(Self {
             status: status.and_then(|status| u16::try_from(status).ok()),
             headers: headers.into_iter().filter_map(header).collect(),
-            body: at.text("body", limits::LONG_TEXT),
-            propagate_error_key_to_logs: at.flag("propagateErrorKeyToLogs", false),
+            body: at.text(&response_template::body, limits::LONG_TEXT),
+            propagate_error_key_to_logs: at.is_set(response_template::propagateErrorKeyToLogs),
         })
     }
 }

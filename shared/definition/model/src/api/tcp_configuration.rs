@@ -2,6 +2,7 @@
 
 use serde_json::Value;
 
+use super::fields::{tcp, tcp_address, tcp_connection, tcp_target};
 use super::{Endpoint, EndpointGroup, HttpProxy, SslOptions};
 use crate::{limits, read::JsonCursor, violation::Violation};
 
@@ -10,15 +11,6 @@ static EMPTY: Value = Value::Null;
 
 /// The connector of TCP proxy APIs.
 pub const TCP_PROXY: &str = "tcp-proxy";
-
-const CONNECT_TIMEOUT_MS: u32 = 3_000;
-const RECONNECT_ATTEMPTS: u32 = 3;
-const RECONNECT_INTERVAL_MS: u32 = 1_000;
-/// Maximum timeout or interval in milliseconds: one day.
-const DURATION_MS_MAX: u32 = 86_400_000;
-/// Maximum number of reconnect attempts. With their intervals they must finish before a client
-/// gives up.
-const ATTEMPTS_MAX: u32 = 20;
 
 /// How a backend is reached over TCP.
 #[derive(Clone, Debug, PartialEq)]
@@ -64,34 +56,30 @@ impl Endpoint {
 
 impl TcpEndpointConfiguration {
     pub(super) fn read(own: &JsonCursor<'_>, shared: &JsonCursor<'_>) -> Self {
-        let target = part(own, "target");
+        let target = part(own, &tcp_address::target);
         if target.is_none() {
-            own.missing("target", "an object with host and port");
+            own.missing(&tcp_address::target, "an object with host and port");
         }
         let target = target.unwrap_or_else(|| own.replaced_by(&EMPTY));
-        if target.field("port").is_none() {
-            target.missing("port", "a port from 1 to 65535");
+        if target.field(&tcp_target::port).is_none() {
+            target.missing(&tcp_target::port, "a port from 1 to 65535");
         }
-        let tcp = part(shared, "tcp").unwrap_or_else(|| shared.replaced_by(&EMPTY));
-        let duration = |name, default| tcp.unsigned(name, 0..=DURATION_MS_MAX, default);
+        let tcp = part(shared, &tcp_connection::tcp).unwrap_or_else(|| shared.replaced_by(&EMPTY));
+
         Self {
-            host: target.required_text("host", limits::SHORT_TEXT),
-            port: u16::try_from(target.unsigned("port", 1..=65_535, 1)).unwrap_or(1),
-            secured: target.flag("secured", false),
-            connect_timeout_ms: duration("connectTimeout", CONNECT_TIMEOUT_MS),
-            reconnect_attempts: tcp.unsigned(
-                "reconnectAttempts",
-                0..=ATTEMPTS_MAX,
-                RECONNECT_ATTEMPTS,
-            ),
-            reconnect_interval_ms: duration("reconnectInterval", RECONNECT_INTERVAL_MS),
-            idle_timeout_ms: duration("idleTimeout", 0),
-            read_idle_timeout_ms: duration("readIdleTimeout", 0),
-            write_idle_timeout_ms: duration("writeIdleTimeout", 0),
+            host: target.required_text(&tcp_target::host, limits::SHORT_TEXT),
+            port: u16::try_from(target.unsigned(&tcp_target::port, 1..=65_535, 1)).unwrap_or(1),
+            secured: target.is_set(tcp_target::secured),
+            connect_timeout_ms: tcp.number(tcp::connectTimeout),
+            reconnect_attempts: tcp.number(tcp::reconnectAttempts),
+            reconnect_interval_ms: tcp.number(tcp::reconnectInterval),
+            idle_timeout_ms: tcp.number(tcp::idleTimeout),
+            read_idle_timeout_ms: tcp.number(tcp::readIdleTimeout),
+            write_idle_timeout_ms: tcp.number(tcp::writeIdleTimeout),
             ssl: SslOptions::read(
-                &part(shared, "ssl").unwrap_or_else(|| shared.replaced_by(&EMPTY)),
+                &part(shared, &tcp_connection::ssl).unwrap_or_else(|| shared.replaced_by(&EMPTY)),
             ),
-            proxy: part(shared, "proxy")
+            proxy: part(shared, &tcp_connection::proxy)
                 .map(|proxy| HttpProxy::read(&proxy))
                 .unwrap_or_default(),
         }

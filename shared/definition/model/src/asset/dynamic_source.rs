@@ -5,6 +5,7 @@
 
 use serde_json::Value;
 
+use crate::api::fields::{HTTP_DYNAMIC_PROPERTIES, dynamic_properties};
 use crate::{
     api::Service,
     limits,
@@ -13,10 +14,8 @@ use crate::{
     violation::Violation,
 };
 
-/// Type of the dynamic property service.
-pub const HTTP_DYNAMIC_PROPERTIES: &str = "http-dynamic-properties";
 /// Default schedule of the dynamic property service.
-const SCHEDULE_DEFAULT: &str = "*/30 * * * * *";
+const SCHEDULE_DEFAULT: &str = dynamic_properties::schedule.default_text();
 /// Maximum number of request headers.
 const HEADERS_MAX: usize = 50;
 
@@ -121,7 +120,7 @@ impl DynamicValueSource {
             Unit::Hours => 3_600_000,
             Unit::Days => 86_400_000,
         };
-        let rate = trigger.unsigned("rate", 1..=1_000_000, 1);
+        let rate = trigger.number(super::fields::trigger::rate);
         let period = u64::from(rate) * unit;
         if period < Self::PERIOD_MIN_MS
             && let Some(rate) = trigger.field("rate")

@@ -6,15 +6,17 @@
 mod definition;
 mod dictionary;
 mod dynamic_source;
+pub(crate) mod fields;
 mod group;
 mod kind;
 mod organization;
 #[cfg(test)]
 mod tests;
 
+pub use crate::api::fields::HTTP_DYNAMIC_PROPERTIES;
 pub use definition::{Asset, ENTRIES_BYTES_MAX};
 pub use dictionary::{Dictionary, DictionarySource};
-pub use dynamic_source::{DynamicValueSource, FetchSchedule, HTTP_DYNAMIC_PROPERTIES};
+pub use dynamic_source::{DynamicValueSource, FetchSchedule};
 pub use group::{GroupPhase, SharedPolicyGroup};
 pub use kind::{AssetKind, UnknownAssetKind};
 pub use organization::{ORGANIZATION_ID, Organization};

@@ -3,7 +3,7 @@
 
 use serde_json::{Map, Value, json};
 
-use super::fields::{self, API};
+use super::fields;
 use crate::{
     api::{FlowMode, PathOperator},
     read::{Label, field_path, is_same_label, object_in_text},
@@ -56,7 +56,10 @@ pub(super) fn canonicalise(document: &mut JsonObject, notices: &mut Vec<Notice>)
     visit(document, &mut |part, fields, path| {
         canonicalise_part(part, fields, path, notices)
     });
-    notices.extend(fields::unknown_field_notices(document, API));
+    notices.extend(fields::unknown_field_notices(
+        document,
+        crate::api::fields::api::SHAPE,
+    ));
 }
 
 /// Makes a shared policy group canonical.

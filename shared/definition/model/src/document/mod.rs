@@ -5,10 +5,11 @@
 //! lists, plugin configuration as objects, and unknown fields preserved.
 
 mod canonical;
+pub(crate) mod consumer_fields;
 mod fields;
 mod formats;
 mod managed;
-mod message_fields;
+
 mod parse;
 mod plain;
 mod resource;

@@ -2,7 +2,12 @@
 
 use serde_json::Value;
 
+use super::webhook::notifier_webhook;
 use super::{Event, EventType, Named, Webhook};
+use crate::schema::{
+    Shape::{self, List, Text},
+    TEXTS, flag, object, one_of,
+};
 use crate::{
     Kind, Violation,
     document::PlainKind,
@@ -11,6 +16,7 @@ use crate::{
 };
 
 const FILTER_ITEMS_MAX: usize = 500;
+const EVENT: Shape = one_of::<EventType>();
 const RECIPIENTS_MAX: usize = 50;
 /// RFC 5321 §4.5.3.1.3, without the brackets.
 const ADDRESS_CHARS_MAX: usize = 254;
@@ -21,16 +27,7 @@ pub const NOTIFIER: PlainKind = PlainKind {
     validate: |spec| {
         let collector = ViolationCollector::default();
         let at = JsonCursor::root(spec, &collector);
-        at.reject_unknown_fields(&[
-            "api",
-            "events",
-            "apis",
-            "applications",
-            "onlyWhenNamed",
-            "suspended",
-            "email",
-            "webhook",
-        ]);
+        at.reject_undeclared(notifier::SHAPE);
         Notifier::read_at(&at);
         collector.finish(()).err().unwrap_or_default()
     },
@@ -83,7 +80,7 @@ impl Notifier {
             }
             event
         };
-        let only_when_named = at.flag("onlyWhenNamed", false);
+        let only_when_named = at.is_set(notifier::onlyWhenNamed);
         for list in ["events", "apis", "applications"].map(|name| at.field(name)) {
             let has_items = |list: &JsonCursor<'_>| list.value().get(0).is_some();
             if let Some(list) = list.filter(|list| only_when_named && has_items(list)) {
@@ -100,7 +97,7 @@ impl Notifier {
         Some(Self {
             api,
             only_when_named,
-            is_suspended: at.flag("suspended", false),
+            is_suspended: at.is_set(notifier::suspended),
             events: at
                 .list("events", FILTER_ITEMS_MAX)
                 .into_iter()
@@ -140,7 +137,7 @@ fn read_channel(at: &JsonCursor<'_>) -> Option<Channel> {
     match (at.field("email"), at.field("webhook")) {
         (Some(email), None) => {
             email.fields()?;
-            email.reject_unknown_fields(&["to"]);
+            email.reject_undeclared(notifier_email::SHAPE);
             let recipients = email.list("to", RECIPIENTS_MAX);
             if recipients.is_empty() {
                 email.missing("to", "a list of e-mail addresses");
@@ -178,6 +175,32 @@ fn read_address(at: &JsonCursor<'_>) -> Option<String> {
         at.fail("one e-mail address, such as team@example.org");
     }
     Some(address)
+}
+
+object! {
+    notifier {
+        /// The ID or name of the API that the notifier belongs to, and whose events alone it gets.
+        api: Text,
+        /// The events to report. By default all are, except broadcasts.
+        events: List(&EVENT),
+        /// The IDs or names of the APIs whose events are reported. By default all are.
+        apis: TEXTS,
+        /// The same for applications.
+        applications: TEXTS,
+        /// Whether the notifier reports only the alerts that name it.
+        onlyWhenNamed: flag(false),
+        /// Whether the notifier sends nothing.
+        suspended: flag(false),
+        /// The recipients of e-mail. A notifier has either this field or `webhook`.
+        email: notifier_email::SHAPE,
+        /// The URL that gets the events, and the form of its requests.
+        webhook: notifier_webhook::SHAPE,
+    }
+
+    notifier_email {
+        /// The addresses.
+        to: TEXTS.required(),
+    }
 }
 
 #[cfg(test)]

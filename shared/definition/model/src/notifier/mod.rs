@@ -1,6 +1,6 @@
 //! Notifiers, which tell people and systems about events.
 
-mod definition;
+pub(crate) mod definition;
 mod event;
 mod webhook;
 

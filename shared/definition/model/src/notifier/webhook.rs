@@ -5,6 +5,10 @@ use std::collections::BTreeMap;
 use serde_json::{Value, json};
 use url::Url;
 
+use crate::schema::{
+    Shape::{Any, Map, Text},
+    object,
+};
 use crate::{Secret, limits, read::JsonCursor, webhook::read_url};
 
 const ENTRIES_MAX: usize = 20;
@@ -51,7 +55,7 @@ impl Webhook {
 
     pub(super) fn read(at: &JsonCursor<'_>) -> Option<Self> {
         at.fields()?;
-        at.reject_unknown_fields(&["url", "secret", "secrets", "headers", "body"]);
+        at.reject_undeclared(notifier_webhook::SHAPE);
         let secrets = BTreeMap::from_iter(
             read_texts(at, "secrets").map(|(name, value)| (name, Secret::new(value))),
         );
@@ -91,4 +95,19 @@ fn read_texts(at: &JsonCursor<'_>, name: &str) -> impl Iterator<Item = (String, 
         .into_iter()
         .filter_map(|(name, value)| Some((name.to_owned(), value.as_text(VALUE_CHARS_MAX)?)));
     Vec::from_iter(texts).into_iter()
+}
+
+object! {
+    notifier_webhook {
+        /// The URL that gets the events.
+        url: Text.required(),
+        /// The secret that signs the requests. It is required unless there are `secrets`, `headers` or a `body`.
+        secret: Text,
+        /// Values that the templates read as `secrets`. They are stored encrypted.
+        secrets: Map(&Text),
+        /// Further headers, each with a template for its value.
+        headers: Map(&Text),
+        /// A JSON document whose strings are templates. By default the body is the event.
+        body: Any,
+    }
 }

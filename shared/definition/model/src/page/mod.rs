@@ -4,7 +4,7 @@ mod gravitee;
 mod import;
 mod kind;
 mod metadata;
-mod read;
+pub(crate) mod read;
 mod spec;
 #[cfg(test)]
 mod tests;

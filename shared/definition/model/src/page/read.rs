@@ -5,6 +5,10 @@ use std::collections::BTreeMap;
 use serde_json::Value;
 
 use super::{Access, Attachment, Page, PageType, TemplateMode, Translation, Visibility};
+use crate::schema::{
+    Shape::{Any, List, Map, Text},
+    TEXTS, choice, flag, integer, object, one_of,
+};
 use crate::{
     Kind, Violation,
     document::PlainKind,
@@ -26,24 +30,6 @@ pub const PAGE: PlainKind = PlainKind {
     kind: Kind::Page,
     validate,
 };
-
-const FIELDS: &[&str] = &[
-    "api",
-    "type",
-    "title",
-    "parent",
-    "fileName",
-    "order",
-    "homepage",
-    "published",
-    "visibility",
-    "access",
-    "template",
-    "configuration",
-    "attachedMedia",
-    "content",
-    "translations",
-];
 
 impl Label for Visibility {
     const LABELS: &'static [(&'static str, Self)] =
@@ -79,7 +65,7 @@ pub fn is_language(text: &str) -> bool {
 fn validate(spec: &Value) -> Vec<Violation> {
     let collector = ViolationCollector::default();
     let at = JsonCursor::root(spec, &collector);
-    at.reject_unknown_fields(FIELDS);
+    at.reject_undeclared(page::SHAPE);
     let page = read(&at);
     if !collector.has_violation_under("type") {
         for (path, content) in page.contents() {
@@ -139,7 +125,7 @@ fn read(at: &JsonCursor<'_>) -> Page {
         at.missing("type", &PageType::names());
     }
     let kind = at.label("type", PageType::Markdown);
-    let homepage = at.flag("homepage", false);
+    let homepage = at.is_set(page::homepage);
     if let Some(field) = at
         .field("homepage")
         .filter(|_| homepage && kind == PageType::Folder)
@@ -161,7 +147,7 @@ fn read(at: &JsonCursor<'_>) -> Page {
         title,
         parent: text("parent"),
         file_name: text("fileName"),
-        order: at.unsigned("order", 0..=i32::MAX.unsigned_abs(), 0),
+        order: at.number(page::order),
         homepage,
         published: at.flag("published", kind == PageType::Folder),
         visibility: at.label("visibility", Visibility::Public),
@@ -178,7 +164,7 @@ fn read(at: &JsonCursor<'_>) -> Page {
 }
 
 fn access(at: &JsonCursor<'_>) -> Access {
-    at.reject_unknown_fields(&["groups", "roles", "exclude"]);
+    at.reject_undeclared(page_access::SHAPE);
     let names = |field, case: fn(&str) -> String| {
         let names = at.texts(field, ITEMS_MAX, limits::NAME);
         Vec::from_iter(names.iter().map(|name| case(name.trim())))
@@ -186,12 +172,12 @@ fn access(at: &JsonCursor<'_>) -> Access {
     Access {
         groups: names("groups", str::to_lowercase),
         roles: names("roles", str::to_uppercase),
-        exclude: at.flag("exclude", false),
+        exclude: at.is_set(page_access::exclude),
     }
 }
 
 fn attachment(at: &JsonCursor<'_>) -> Attachment {
-    at.reject_unknown_fields(&["name", "hash"]);
+    at.reject_undeclared(attachment::SHAPE);
     let hash = at.required_text("hash", limits::NAME);
     Attachment {
         name: at.required_text("name", limits::NAME),
@@ -232,7 +218,7 @@ fn translations(at: &JsonCursor<'_>) -> BTreeMap<String, Translation> {
         if !is_language(language) {
             field.fail("a language of two letters as its key, such as fr");
         }
-        field.reject_unknown_fields(&["title", "content"]);
+        field.reject_undeclared(translation::SHAPE);
         let translation = Translation {
             title: field.text("title", limits::NAME).unwrap_or_default(),
             content: field.text("content", usize::MAX).unwrap_or_default(),
@@ -255,4 +241,62 @@ fn entries<'a>(at: &JsonCursor<'a>) -> Vec<(&'a str, JsonCursor<'a>)> {
         return Vec::new();
     }
     entries
+}
+
+object! {
+    page {
+        /// The ID or name of its API, which cannot change. Without it the page belongs to the portal.
+        api: Text,
+        /// The format of the content.
+        r#type: one_of::<PageType>().required(),
+        /// What readers see. By default it is the name.
+        title: Text,
+        /// The ID or name of its folder, which can come later in the same `apply`.
+        parent: Text,
+        /// What relative links call the page, beside its title.
+        fileName: Text,
+        /// The position in its folder. Equal ones are sorted by title.
+        order: integer(0..=2_147_483_647, 0),
+        /// Whether it is the home page. Setting this clears it on the previous one.
+        homepage: flag(false),
+        /// Whether the portal shows it. The default is false, and true for a folder. A folder without a visible page is hidden.
+        published: crate::schema::Shape::Flag,
+        /// Whether readers must be logged in.
+        visibility: choice::<Visibility>(),
+        /// The groups and roles that can read it.
+        access: page_access::SHAPE,
+        /// Whether the content is a template, and whether its errors are reported when it is stored.
+        template: choice::<TemplateMode>(),
+        /// The options of the OpenAPI viewer.
+        configuration: Map(&Any),
+        /// Stored files. Those that the content does not link to are listed below the page.
+        attachedMedia: List(&attachment::SHAPE),
+        /// The source.
+        content: Text,
+        /// The page in other languages, by codes of two letters.
+        translations: Map(&translation::SHAPE),
+    }
+
+    page_access {
+        /// The groups whose users can read the page.
+        groups: TEXTS,
+        /// The roles, in the API or the environment, whose holders can read it.
+        roles: TEXTS,
+        /// Whether only the users with none of those can read it instead.
+        exclude: flag(false),
+    }
+
+    attachment {
+        /// The name that links use.
+        name: Text.required(),
+        /// The hash of the stored file.
+        hash: Text.required(),
+    }
+
+    translation {
+        /// The title. By default it is that of the page.
+        title: Text,
+        /// The source. By default it is that of the page.
+        content: Text,
+    }
 }

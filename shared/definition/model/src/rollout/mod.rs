@@ -1,6 +1,6 @@
 //! The strategy of a rollout: its waves and its gates.
 
-mod strategy;
+pub(crate) mod strategy;
 #[cfg(test)]
 mod tests;
 mod wave;

@@ -4,26 +4,19 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use super::WaveSpec;
+use crate::schema::{
+    Shape::{Scalar, Text},
+    TEXTS, flag, integer, object,
+};
 use crate::{
     Violation,
     read::{JsonCursor, ViolationCollector},
 };
 
-const FIELDS: &[&str] = &[
-    "waves",
-    "soak",
-    "approval",
-    "maxErrorRate",
-    "maxP99Ratio",
-    "minRequests",
-    "allowFailures",
-    "allowClientErrors",
-];
 const WAVES_MAX: usize = 20;
 const TEXT_CHARS_MAX: usize = 160;
 const SOAK_SECONDS_DEFAULT: u32 = 60;
 const SOAK_SECONDS_MAX: u32 = 7 * 24 * 60 * 60;
-const MIN_REQUESTS_DEFAULT: u32 = 20;
 
 /// How a deployment reaches the edges.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -61,7 +54,7 @@ impl Strategy {
     }
 
     pub(crate) fn read(at: &JsonCursor<'_>) -> Self {
-        at.reject_unknown_fields(FIELDS);
+        at.reject_undeclared(strategy::SHAPE);
         let expected = "a duration in whole seconds, such as 30s or 10m, of at most 7 days";
         let soak_seconds = read_field(at, "soak", expected, |value| {
             let duration = humantime::parse_duration(&value.as_str()?.to_lowercase()).ok()?;
@@ -81,12 +74,12 @@ impl Strategy {
         Self {
             waves: read_waves(at),
             soak_seconds: soak_seconds.unwrap_or(SOAK_SECONDS_DEFAULT),
-            approval: at.flag("approval", false),
+            approval: at.is_set(strategy::approval),
             max_error_rate,
             max_p99_ratio,
-            min_requests: at.unsigned("minRequests", 1..=1_000_000_000, MIN_REQUESTS_DEFAULT),
-            allow_failures: at.flag("allowFailures", false),
-            allow_client_errors: at.flag("allowClientErrors", false),
+            min_requests: at.number(strategy::minRequests),
+            allow_failures: at.is_set(strategy::allowFailures),
+            allow_client_errors: at.is_set(strategy::allowClientErrors),
         }
     }
 }
@@ -132,4 +125,25 @@ fn read_waves(at: &JsonCursor<'_>) -> Vec<WaveSpec> {
         waves.push(WaveSpec::ALL);
     }
     waves
+}
+
+object! {
+    strategy {
+        /// The edges of each wave, such as `10%`, `region=eu-west` or `tag=canary:50%`. A last wave `100%` is added.
+        waves: TEXTS.required(),
+        /// How long each wave is watched, up to 7 days.
+        soak: Text.or("1m"),
+        /// Whether the rollout pauses before each further wave.
+        approval: flag(false),
+        /// The highest share of failed exchanges on the new version, such as `5%`.
+        maxErrorRate: Text,
+        /// The highest p99 latency on the new version, as a multiple of that on the old one.
+        maxP99Ratio: Scalar,
+        /// The number of requests that a gate on traffic needs.
+        minRequests: integer(1..=1_000_000_000, 20),
+        /// Whether clearly more failures than on the old version pass.
+        allowFailures: flag(false),
+        /// Whether clearly more rejections, client errors and abandoned requests pass, and traffic that vanishes.
+        allowClientErrors: flag(false),
+    }
 }

@@ -5,6 +5,7 @@ use super::{
     options::{MockOptions, MqttOptions, RabbitMqOptions},
     server::{BrokerServer, TextField},
 };
+use crate::api::fields::{kafka_connection, kafka_consumer, solace_producer};
 use crate::{
     Violation,
     api::{Endpoint, EndpointGroup, Qos},
@@ -95,13 +96,14 @@ impl Endpoint {
         };
         let side = |name| {
             let at = shared.part(name);
-            (self.kind == MOCK || at.flag("enabled", false)).then(|| read_topics(&at, topics))
+            (self.kind == MOCK || at.is_set(kafka_consumer::enabled))
+                .then(|| read_topics(&at, topics))
         };
         let endpoint = MessageEndpoint {
             connector,
-            consumer: side("consumer"),
-            producer: side("producer"),
-            security_path: shared.path_of("security"),
+            consumer: side(&kafka_connection::consumer),
+            producer: side(&kafka_connection::producer),
+            security_path: shared.path_of(&kafka_connection::security),
         };
         collector.finish(endpoint)
     }
@@ -134,8 +136,8 @@ fn read_connector(
         ),
         SOLACE => {
             let mode = shared
-                .part("producer")
-                .text("deliveryMode", crate::limits::NAME);
+                .part(&kafka_connection::producer)
+                .text(&solace_producer::deliveryMode, crate::limits::NAME);
             let is_persistent = mode.is_some_and(|mode| mode.eq_ignore_ascii_case("persistent"));
             let server = BrokerServer::at_url(own, shared);
             (

@@ -1,5 +1,6 @@
 //! The entrypoints of an HTTP listener.
 
+use crate::api::fields::{http_get, http_post, sse, websocket, websocket_side};
 use crate::{
     Violation,
     api::Entrypoint,
@@ -14,8 +15,6 @@ pub const HTTP_POST: &str = "http-post";
 pub const SSE: &str = "sse";
 /// Publishing and subscribing over a WebSocket.
 pub const WEBSOCKET: &str = "websocket";
-
-const HOUR_MS: u32 = 3_600_000;
 
 /// An entrypoint with its configuration.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -78,33 +77,33 @@ impl Entrypoint {
             format!("{path}.configuration"),
             &collector,
         );
-        let is_enabled = |side| at.part(side).flag("enabled", true);
+        let is_enabled = |side| at.part(side).is_set(websocket_side::enabled);
         let entrypoint = match self.kind.as_str() {
             HTTP_GET => MessageEntrypoint::HttpGet(HttpGetOptions {
-                count_max: at.unsigned("messagesLimitCount", 1..=100_000, 500),
-                duration_ms: at.unsigned("messagesLimitDurationMs", 1..=HOUR_MS, 5000),
-                shows_headers: at.flag("headersInPayload", false),
-                shows_metadata: at.flag("metadataInPayload", false),
+                count_max: at.number(http_get::messagesLimitCount),
+                duration_ms: at.number(http_get::messagesLimitDurationMs),
+                shows_headers: at.is_set(http_get::headersInPayload),
+                shows_metadata: at.is_set(http_get::metadataInPayload),
             }),
             HTTP_POST => {
-                const EMPTY_FLOW: &str = "produceEmptyMessageFlowWhenCalled";
-                if let Some(field) = at.field(EMPTY_FLOW).filter(|_| at.flag(EMPTY_FLOW, false)) {
+                let empty_flow = http_post::produceEmptyMessageFlowWhenCalled;
+                if let Some(field) = at.field(&empty_flow).filter(|_| at.is_set(empty_flow)) {
                     field.fail("false: no policy creates messages");
                 }
                 MessageEntrypoint::HttpPost {
-                    request_headers_to_message: at.flag("requestHeadersToMessage", false),
-                    takes_tombstones: at.flag("tombstones", false),
+                    request_headers_to_message: at.is_set(http_post::requestHeadersToMessage),
+                    takes_tombstones: at.is_set(http_post::tombstones),
                 }
             }
             SSE => MessageEntrypoint::Sse(SseOptions {
-                heartbeat_ms: at.unsigned("heartbeatIntervalInMs", 2000..=HOUR_MS, 5000),
-                shows_headers: at.flag("headersAsComment", false),
-                shows_metadata: at.flag("metadataAsComment", false),
+                heartbeat_ms: at.number(sse::heartbeatIntervalInMs),
+                shows_headers: at.is_set(sse::headersAsComment),
+                shows_metadata: at.is_set(sse::metadataAsComment),
             }),
             WEBSOCKET => MessageEntrypoint::WebSocket {
-                publishes: is_enabled("publisher"),
-                subscribes: is_enabled("subscriber"),
-                takes_tombstones: at.flag("tombstones", false),
+                publishes: is_enabled(&websocket::publisher),
+                subscribes: is_enabled(&websocket::subscriber),
+                takes_tombstones: at.is_set(websocket::tombstones),
             },
             other => {
                 let expected = "http-get, http-post, sse or websocket";

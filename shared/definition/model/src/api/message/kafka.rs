@@ -1,6 +1,10 @@
 //! The settings of a `kafka` endpoint.
 
 use super::server::{TextField, read_ssl};
+use crate::api::fields::{
+    kafka_address, kafka_connection, kafka_consumer, kafka_producer, kafka_sasl, kafka_security,
+    mechanism,
+};
 use crate::{
     api::{
         KafkaSasl, PasswordMechanism, SslOptions,
@@ -40,20 +44,22 @@ pub struct KafkaOptions {
 }
 
 /// Where a consumer starts in a partition without a committed offset.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum OffsetReset {
     /// At the oldest record.
     Earliest,
     /// After the newest record.
+    #[default]
     Latest,
     /// Nowhere: it fails.
     None,
 }
 
 /// Which records of transactions a consumer reads.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum IsolationLevel {
     /// All, as soon as they are written.
+    #[default]
     ReadUncommitted,
     /// Those of committed transactions.
     ReadCommitted,
@@ -118,13 +124,17 @@ impl Label for Compression {
 
 impl KafkaOptions {
     pub(super) fn read(own: &JsonCursor<'_>, shared: &JsonCursor<'_>) -> Self {
-        let (security, consumer) = (shared.part("security"), shared.part("consumer"));
-        let protocol = security.label("protocol", SecurityProtocol::default());
-        let sasl = security.part("sasl");
-        let has_jaas = sasl.field("mechanism").is_none() && sasl.field("saslMechanism").is_some();
+        let (security, consumer) = (
+            shared.part(&kafka_connection::security),
+            shared.part(&kafka_connection::consumer),
+        );
+        let protocol = security.label(&kafka_security::protocol, SecurityProtocol::default());
+        let sasl = security.part(&kafka_security::sasl);
+        let has_jaas = sasl.field(&kafka_sasl::mechanism).is_none()
+            && sasl.field(&kafka_sasl::saslMechanism).is_some();
         Self {
             bootstrap_servers: TextField {
-                path: own.path_of("bootstrapServers"),
+                path: own.path_of(&kafka_address::bootstrapServers),
                 source: crate::Secret::new(read_bootstrap_servers(own)),
             },
             tls: protocol.uses_tls().then(|| read_ssl(&security)),
@@ -134,17 +144,18 @@ impl KafkaOptions {
                 KafkaSasl::None
             },
             jaas: (protocol.uses_sasl() && has_jaas).then(|| read_jaas(&sasl)),
-            topic_pattern: TextField::optional(&consumer, "topicPattern")
+            topic_pattern: TextField::optional(&consumer, &kafka_consumer::topicPattern)
                 .or_else(|| TextField::optional(&consumer, "topics.pattern")),
-            offset_reset: consumer.label("autoOffsetReset", OffsetReset::Latest),
-            isolation_level: consumer.label("isolationLevel", IsolationLevel::ReadUncommitted),
-            group_scope: consumer.optional_label("groupScope"),
-            encodes_ids: consumer.flag("encodeMessageId", true),
-            checks_topics: consumer.flag("checkTopicExistence", false),
-            removes_confluent_header: consumer.flag("removeConfluentHeader", false),
+            offset_reset: consumer.label(&kafka_consumer::autoOffsetReset, OffsetReset::default()),
+            isolation_level: consumer
+                .label(&kafka_consumer::isolationLevel, IsolationLevel::default()),
+            group_scope: consumer.optional_label(&kafka_consumer::groupScope),
+            encodes_ids: consumer.is_set(kafka_consumer::encodeMessageId),
+            checks_topics: consumer.is_set(kafka_consumer::checkTopicExistence),
+            removes_confluent_header: consumer.is_set(kafka_consumer::removeConfluentHeader),
             compression: shared
-                .part("producer")
-                .label("compressionType", Compression("none"))
+                .part(&kafka_connection::producer)
+                .label(&kafka_producer::compressionType, Compression("none"))
                 .0,
         }
     }
@@ -153,7 +164,10 @@ impl KafkaOptions {
 fn read_sasl(security: &JsonCursor<'_>) -> KafkaSasl {
     let sasl = KafkaSasl::read(security);
     if matches!(sasl, KafkaSasl::DelegateToBroker | KafkaSasl::Other(_))
-        && let Some(at) = security.part("sasl").part("mechanism").field("type")
+        && let Some(at) = security
+            .part(&kafka_security::sasl)
+            .part(&kafka_sasl::mechanism)
+            .field(&mechanism::r#type)
     {
         at.fail("PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER, OAUTHBEARER_TOKEN, or AWS_MSK_IAM with an accessKey");
     }
@@ -161,15 +175,18 @@ fn read_sasl(security: &JsonCursor<'_>) -> KafkaSasl {
 }
 
 fn read_jaas(sasl: &JsonCursor<'_>) -> (PasswordMechanism, TextField) {
-    let jaas = TextField::required(sasl, "saslJaasConfig");
+    let jaas = TextField::required(sasl, &kafka_sasl::saslJaasConfig);
     if jaas
         .literal()
         .is_some_and(|text| jaas_credentials(text).is_none())
-        && let Some(at) = sasl.field("saslJaasConfig")
+        && let Some(at) = sasl.field(&kafka_sasl::saslJaasConfig)
     {
         at.fail("a login module with a username and a password");
     }
-    (sasl.label("saslMechanism", PasswordMechanism::Plain), jaas)
+    (
+        sasl.label(&kafka_sasl::saslMechanism, PasswordMechanism::Plain),
+        jaas,
+    )
 }
 
 /// Returns the user name and the password of a JAAS entry such as `Module required username="a" password="b";`.

@@ -1,9 +1,11 @@
 //! The settings of the `mqtt5`, `rabbitmq` and `mock` endpoints.
 
 use super::server::TextField;
+use crate::api::fields::{
+    exchange, header, mock, mqtt_connection, mqtt_producer, rabbitmq_connection, rabbitmq_consumer,
+    rabbitmq_producer,
+};
 use crate::{limits, read::JsonCursor};
-
-const DAY_SECONDS: u32 = 86_400;
 
 /// The settings of an `mqtt5` endpoint.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -64,18 +66,16 @@ pub struct MockOptions {
 impl MqttOptions {
     pub(super) fn read(shared: &JsonCursor<'_>) -> Self {
         // -1 stands for no expiry.
-        let seconds = |at: &JsonCursor<'_>, name, default| {
-            u32::try_from(at.integer(name, -1..=u32::MAX.into(), default)).ok()
-        };
-        let producer = shared.part("producer");
+        let seconds = |at: &JsonCursor<'_>, field| u32::try_from(at.signed(field)).ok();
+        let producer = shared.part(&mqtt_connection::producer);
         Self {
-            session_expiry: seconds(shared, "sessionExpiryInterval", DAY_SECONDS.into())
+            session_expiry: seconds(shared, mqtt_connection::sessionExpiryInterval)
                 .unwrap_or(u32::MAX),
-            reconnect_attempts: shared.unsigned("reconnectAttempts", 0..=10, 3),
-            retained: producer.flag("retained", false),
-            message_expiry: seconds(&producer, "messageExpiryInterval", -1),
+            reconnect_attempts: shared.number(mqtt_connection::reconnectAttempts),
+            retained: producer.is_set(mqtt_producer::retained),
+            message_expiry: seconds(&producer, mqtt_producer::messageExpiryInterval),
             response_topic: producer
-                .text("responseTopic", limits::URL)
+                .text(&mqtt_producer::responseTopic, limits::URL)
                 .filter(|topic| !topic.is_empty()),
         }
     }
@@ -84,21 +84,23 @@ impl MqttOptions {
 impl RabbitMqOptions {
     pub(super) fn read(shared: &JsonCursor<'_>) -> Self {
         let exchange = |side| {
-            let at = shared.part(side).part("exchange");
+            let at = shared.part(side).part(&rabbitmq_consumer::exchange);
             AmqpExchange {
-                name: TextField::optional(&at, "name"),
+                name: TextField::optional(&at, &exchange::name),
                 kind: at
-                    .text("type", 255)
-                    .map_or_else(|| "topic".to_owned(), |kind| kind.to_ascii_lowercase()),
-                durable: at.flag("durable", true),
-                auto_delete: at.flag("autoDelete", false),
+                    .text_or_default(exchange::r#type, 255)
+                    .to_ascii_lowercase(),
+                durable: at.is_set(exchange::durable),
+                auto_delete: at.is_set(exchange::autoDelete),
             }
         };
         Self {
-            consumer: exchange("consumer"),
-            producer: exchange("producer"),
-            queue: TextField::optional(&shared.part("consumer"), "queue"),
-            is_mandatory: shared.part("producer").flag("mandatory", false),
+            consumer: exchange(&rabbitmq_connection::consumer),
+            producer: exchange(&rabbitmq_connection::producer),
+            queue: TextField::optional(&shared.part(&rabbitmq_connection::consumer), "queue"),
+            is_mandatory: shared
+                .part(&rabbitmq_connection::producer)
+                .is_set(rabbitmq_producer::mandatory),
         }
     }
 }
@@ -108,8 +110,8 @@ impl MockOptions {
         let pairs = |name| {
             let pair = |at: &JsonCursor<'_>| {
                 (
-                    at.required_text("name", limits::NAME),
-                    at.text("value", limits::URL).unwrap_or_default(),
+                    at.required_text(&header::name, limits::NAME),
+                    at.text(&header::value, limits::URL).unwrap_or_default(),
                 )
             };
             own.list(name, limits::ENDPOINT_HEADERS)
@@ -118,13 +120,11 @@ impl MockOptions {
                 .collect()
         };
         Self {
-            interval_ms: own.unsigned("messageInterval", 0..=DAY_SECONDS * 1000, 1000),
-            content: own
-                .text("messageContent", limits::LONG_TEXT)
-                .unwrap_or_else(|| "mock message".to_owned()),
-            count: u64::try_from(own.integer("messageCount", -1..=i64::MAX, -1)).ok(),
-            headers: pairs("headers"),
-            metadata: pairs("metadata"),
+            interval_ms: own.number(mock::messageInterval),
+            content: own.text_or_default(mock::messageContent, limits::LONG_TEXT),
+            count: u64::try_from(own.signed(mock::messageCount)).ok(),
+            headers: pairs(&mock::headers),
+            metadata: pairs(&mock::metadata),
         }
     }
 }

@@ -2,6 +2,9 @@
 
 use serde_json::Value;
 
+use crate::api::fields::{
+    broker_login, broker_security, rabbitmq_address, rabbitmq_connection, solace_address,
+};
 use crate::{Secret, api::SslOptions, limits, read::JsonCursor};
 
 /// Older names of the fields of a store, with the current ones. `key` and `certificateChain` hold PEM.
@@ -69,34 +72,39 @@ impl TextField {
 
 impl BrokerServer {
     pub(super) fn at_host(own: &JsonCursor<'_>, shared: &JsonCursor<'_>) -> Self {
-        let port = TextField::optional(own, "serverPort");
+        let port = TextField::optional(own, &rabbitmq_address::serverPort);
         if port.as_ref().is_some_and(|port| port.literal().is_some()) {
-            own.integer("serverPort", -1..=65_535, -1);
+            own.integer(&rabbitmq_address::serverPort, -1..=65_535, -1);
         }
         Self {
             port,
-            virtual_host: TextField::optional(own, "virtualHost"),
-            ..Self::secured(TextField::required(own, "serverHost"), shared)
+            virtual_host: TextField::optional(own, &rabbitmq_address::virtualHost),
+            ..Self::secured(
+                TextField::required(own, &rabbitmq_address::serverHost),
+                shared,
+            )
         }
     }
 
     pub(super) fn at_url(own: &JsonCursor<'_>, shared: &JsonCursor<'_>) -> Self {
         Self {
-            virtual_host: TextField::optional(own, "vpnName"),
-            ..Self::secured(TextField::required(own, "url"), shared)
+            virtual_host: TextField::optional(own, &solace_address::vpnName),
+            ..Self::secured(TextField::required(own, &solace_address::url), shared)
         }
     }
 
     fn secured(address: TextField, shared: &JsonCursor<'_>) -> Self {
-        let security = shared.part("security");
-        let auth = security.part("auth");
+        let security = shared.part(&rabbitmq_connection::security);
+        let auth = security.part(&broker_security::auth);
         Self {
             address,
             port: None,
             virtual_host: None,
-            username: TextField::optional(&auth, "username"),
-            password: TextField::optional(&auth, "password"),
-            ssl: security.field("ssl").map(|_| read_ssl(&security)),
+            username: TextField::optional(&auth, &broker_login::username),
+            password: TextField::optional(&auth, &broker_login::password),
+            ssl: security
+                .field(&broker_security::ssl)
+                .map(|_| read_ssl(&security)),
         }
     }
 
@@ -113,7 +121,7 @@ impl BrokerServer {
 
 /// Reads `security.ssl`, whose stores may have the older field names.
 pub(super) fn read_ssl(security: &JsonCursor<'_>) -> SslOptions {
-    let at = security.part("ssl");
+    let at = security.part(&broker_security::ssl);
     let mut ssl = at.value().clone();
     let stores = ssl
         .as_object_mut()

@@ -1,5 +1,6 @@
 //! The `webhook` entrypoint of a subscription listener.
 
+use crate::api::fields::{webhook, webhook_http};
 use crate::{
     Violation,
     api::{Api, Entrypoint, HttpProxy, Listener, Qos},
@@ -107,30 +108,33 @@ impl Entrypoint {
             }
         };
         let mut fails_on = vec![FailureClass::ClientError];
-        for (name, class) in [
+        for (flag, class) in [
             (
-                "interruptConsumptionOnServerError",
+                webhook::interruptConsumptionOnServerError,
                 FailureClass::ServerError,
             ),
-            ("interruptConsumptionOnException", FailureClass::Exception),
+            (
+                webhook::interruptConsumptionOnException,
+                FailureClass::Exception,
+            ),
         ] {
             let would_lose = self.qos == Qos::AtLeastOnce && !dead_letter_on.contains(&class);
-            if at.flag(name, true) {
+            if at.is_set(flag) {
                 fails_on.push(class);
-            } else if let Some(field) = at.field(name).filter(|_| would_lose) {
+            } else if let Some(field) = at.field(&flag).filter(|_| would_lose) {
                 field.fail("true, or a dlq: at-least-once cannot skip messages");
             }
         }
-        let http = at.part("http");
-        let millis = |name, default| http.unsigned(name, 1..=3_600_000, default);
-        let concurrency = http.unsigned("maxConcurrentConnections", 1..=20, 5);
+        let http = at.part(&webhook::http);
+
+        let concurrency = http.number(webhook_http::maxConcurrentConnections);
         let options = WebhookOptions {
             qos: self.qos,
-            connect_timeout_ms: millis("connectTimeout", 3000),
-            read_timeout_ms: millis("readTimeout", 10_000),
-            idle_timeout_ms: millis("idleTimeout", 60_000),
+            connect_timeout_ms: http.number(webhook_http::connectTimeout),
+            read_timeout_ms: http.number(webhook_http::readTimeout),
+            idle_timeout_ms: http.number(webhook_http::idleTimeout),
             concurrency: if self.qos.is_strict() { 1 } else { concurrency },
-            proxy: HttpProxy::read(&at.part("proxy")),
+            proxy: HttpProxy::read(&at.part(&webhook::proxy)),
             dead_letter_endpoint: self.dead_letter_endpoint.clone(),
             dead_letter_on,
             fails_on,

@@ -7,6 +7,7 @@ use super::{
     super::{ApplicationDocument, ObjectName, SourceDocument, fields, yaml},
     native,
 };
+use crate::document::consumer_fields::application;
 use crate::{
     limits,
     read::{JsonCursor, ViolationCollector},
@@ -60,7 +61,7 @@ pub(super) fn read(document: &Map<String, Value>) -> Result<SourceDocument, Vec<
 /// Returns notices for application fields that Tidegate does not support.
 fn left_out(spec: &Value) -> Vec<Notice> {
     let spec = spec.as_object();
-    let unknown = spec.map(|spec| fields::unknown_field_notices(spec, fields::APPLICATION));
+    let unknown = spec.map(|spec| fields::unknown_field_notices(spec, application::SHAPE));
     let message =
         "left out: an application has a name, a description, a client id and a certificate";
     let paths = unknown.into_iter().flatten().map(|notice| notice.path);

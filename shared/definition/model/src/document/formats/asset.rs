@@ -10,6 +10,7 @@ use super::super::{
 use super::fields::JsonObject;
 use super::native;
 use crate::asset::AssetKind;
+use crate::asset::fields::{dictionary, organization, shared_policy_group};
 use crate::document::parse::take_text;
 use crate::read::{ViolationCollector, is_same_label};
 use crate::slug::slug;
@@ -88,11 +89,11 @@ pub(super) fn read(
     let shape = match kind {
         AssetKind::SharedPolicyGroup => {
             canonical::canonicalise_group(&mut document, &mut notices);
-            fields::SHARED_POLICY_GROUP
+            shared_policy_group::SHAPE
         }
         AssetKind::Dictionary => {
             lower(&mut document, "type");
-            fields::DICTIONARY
+            dictionary::SHAPE
         }
         AssetKind::Organization => {
             take_flow_mode(&mut document);
@@ -100,7 +101,7 @@ pub(super) fn read(
                 v2::convert_organization(&mut document, &mut notices)?;
             }
             canonical::canonicalise_flows(&mut document, &mut notices);
-            fields::ORGANIZATION
+            organization::SHAPE
         }
     };
     notices.extend(fields::unknown_field_notices(&document, shape));

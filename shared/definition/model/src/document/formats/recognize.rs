@@ -138,6 +138,13 @@ pub(super) fn finish(
     }
     let started = started.or_else(|| take_state(&mut document));
     canonical::canonicalise(&mut document, &mut notices);
+    if document
+        .get("state")
+        .is_some_and(|state| !state.is_null() && state != "")
+    {
+        let message = "neither started nor stopped; it is kept but has no effect";
+        notices.push(Notice::new("unknown-field", "state", message));
+    }
     let text = |name: &str| {
         document
             .get(name)

@@ -7,6 +7,7 @@ use super::{
     super::{ObjectName, SourceDocument, SubscriptionDocument, fields},
     fields::JsonObject,
 };
+use crate::document::consumer_fields::subscription;
 use crate::{
     limits,
     read::{JsonCursor, ViolationCollector},
@@ -61,7 +62,7 @@ fn timestamp_ms(at: &JsonCursor<'_>) -> Option<u64> {
 fn left_out(spec: &Value) -> Vec<Notice> {
     let unknown = spec
         .as_object()
-        .map(|spec| fields::unknown_field_notices(spec, fields::SUBSCRIPTION));
+        .map(|spec| fields::unknown_field_notices(spec, subscription::SHAPE));
     let to_notice = |notice: Notice| {
         let message = match notice.path.as_str() {
             "apiKeys" => {

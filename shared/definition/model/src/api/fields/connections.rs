@@ -1,0 +1,146 @@
+//! The connections to HTTP and TCP endpoints: timeouts, proxies and TLS.
+
+use super::root::DAY_MS;
+use crate::{
+    api::{HttpVersion, ProxyKind},
+    schema::{
+        Shape::{self, Integer, List, Scalar, Text, Words},
+        choice, flag, integer, object,
+    },
+};
+
+const STORE_FORMAT: Shape = Words(&["PEM", "PKCS12", "JKS", "NONE"]);
+
+object! {
+    http_connection {
+        /// The protocol, the timeouts and the connection pool. A timeout of 0 means no limit.
+        http: http::SHAPE,
+        /// Headers that are set on every request, after all policies.
+        headers: List(&header::SHAPE),
+        /// The proxy between the edge and the endpoint.
+        proxy: proxy::SHAPE,
+        /// The TLS settings.
+        ssl: ssl::SHAPE,
+    }
+
+    http {
+        /// The protocol. HTTP/2 is negotiated by ALPN, and without TLS it is used by prior knowledge.
+        version: choice::<HttpVersion>(),
+        /// Milliseconds for the DNS lookup, the connection and the TLS handshake.
+        connectTimeout: integer(0..=DAY_MS, 3000),
+        /// Milliseconds until the response headers. After that the client gets 504 `REQUEST_TIMEOUT`.
+        readTimeout: integer(0..=DAY_MS, 10_000),
+        /// Milliseconds without a byte of the response's body.
+        idleTimeout: integer(0..=DAY_MS, 60_000),
+        /// Whether connections are reused.
+        keepAlive: flag(true),
+        /// Milliseconds for which an idle connection stays open. An endpoint's `Keep-Alive: timeout=N` shortens that to N − 1 s
+        /// (0.5 s for 1).
+        keepAliveTimeout: integer(0..=DAY_MS, 30_000),
+        /// The connections of the whole edge, with at least one for each worker. Health checks have their own.
+        maxConcurrentConnections: integer(1..=65_536, 20),
+        /// While this is true, the edge requests uncompressed content and ignores `propagateClientAcceptEncoding`.
+        useCompression: flag(true),
+        /// Whether the client's `Accept-Encoding` is forwarded.
+        propagateClientAcceptEncoding: flag(false),
+        /// Whether the endpoint gets the client's `Host`, instead of that of `target`. A `Host` set by a policy is always sent.
+        propagateClientHost: flag(false),
+        /// Whether the edge follows up to 16 redirects of `GET` and `HEAD`, and 303 of any method. Another origin gets no
+        /// credentials, and none of the configured `headers`. A redirect to a host that the client has named is returned to it.
+        followRedirects: flag(false),
+        /// The number of HTTP/2 streams on one connection. With -1 the edge chooses.
+        http2MultiplexingLimit: integer(-1..=2_147_483_647, -1),
+        /// The flow-control window of an HTTP/2 connection, in bytes. With -1 the edge chooses.
+        http2ConnectionWindowSize: integer(-1..=2_147_483_647, -1),
+        /// The flow-control window of an HTTP/2 stream, in bytes. With -1 the edge chooses.
+        http2StreamWindowSize: integer(-1..=2_147_483_647, -1),
+        /// The largest HTTP/2 frame, in bytes.
+        http2MaxFrameSize: integer(16_384..=16_777_215, 16_384),
+        /// A setting of Gravitee, which has no effect.
+        pipelining: flag(false),
+        /// A setting of Gravitee, which has no effect.
+        clearTextUpgrade: flag(true),
+    }
+
+    header {
+        /// The name.
+        name: Text.required(),
+        /// The value.
+        value: Scalar,
+    }
+
+    tcp_connection {
+        /// The timeouts and retries.
+        tcp: tcp::SHAPE,
+        /// A SOCKS proxy between the edge and the endpoint.
+        proxy: proxy::SHAPE,
+        /// The TLS settings, for a target that is `secured`.
+        ssl: ssl::SHAPE,
+    }
+
+    tcp {
+        /// Milliseconds for one attempt, with its TLS handshake. With 0 only the limit of 30 s for all attempts applies.
+        connectTimeout: integer(0..=DAY_MS, 3000),
+        /// The number of rounds over all endpoints after the first.
+        reconnectAttempts: integer(0..=20, 3),
+        /// Milliseconds before each of those rounds.
+        reconnectInterval: integer(0..=DAY_MS, 1000),
+        /// Milliseconds without a byte in either direction, after which the connection is closed. With 0 there is no limit.
+        idleTimeout: integer(0..=DAY_MS, 0),
+        /// The same for bytes from the endpoint.
+        readIdleTimeout: integer(0..=DAY_MS, 0),
+        /// The same for bytes to the endpoint.
+        writeIdleTimeout: integer(0..=DAY_MS, 0),
+    }
+
+    proxy {
+        /// Whether a proxy is used.
+        enabled: flag(false),
+        /// Whether it is the edge's `--system-proxy`, instead of the one that the other fields name.
+        useSystemProxy: flag(false),
+        /// The protocol of the proxy.
+        r#type: choice::<ProxyKind>(),
+        /// The name or address of the proxy.
+        host: Text,
+        /// The port of the proxy.
+        port: Integer(1, 65_535),
+        /// The user name, if the proxy requires one.
+        username: Text,
+        /// The password of that user.
+        password: Text,
+    }
+
+    ssl tolerating ["truststore", "keystore"] {
+        /// Whether the server's certificate must name its host.
+        hostnameVerifier: flag(true),
+        /// Whether any certificate is accepted.
+        trustAll: flag(false),
+        /// The trusted certificates. By default they are those of the system.
+        trustStore: store::SHAPE,
+        /// The certificate that the edge presents, with its key.
+        keyStore: store::SHAPE,
+    }
+
+    store {
+        /// The format of the store.
+        r#type: STORE_FORMAT.or("NONE"),
+        /// The file of the store on the edge. It is reloaded when it changes.
+        path: Text,
+        /// The store itself, instead of `path`: PEM text, or another format in base64.
+        content: Text,
+        /// The password of the store.
+        password: Text,
+        /// The entry to use.
+        alias: Text,
+        /// The password of the key in a key store.
+        keyPassword: Text,
+        /// The file with the certificate chain of a PEM key store.
+        certPath: Text,
+        /// The chain itself, instead of `certPath`.
+        certContent: Text,
+        /// The file with the key of a PEM key store.
+        keyPath: Text,
+        /// The key itself, instead of `keyPath`.
+        keyContent: Text,
+    }
+}

@@ -1,0 +1,115 @@
+//! Endpoint groups and endpoints.
+
+use super::{
+    http_connection, kafka_address, kafka_connection, mock, mqtt_address, mqtt_connection,
+    native_kafka_connection, rabbitmq_address, rabbitmq_connection, service, solace_address,
+    solace_connection, tcp_connection,
+};
+use crate::{
+    api::{
+        HTTP_PROXY, KAFKA, LoadBalancer, MOCK, MQTT5, NATIVE_KAFKA, RABBITMQ, SOLACE, TCP_PROXY,
+    },
+    schema::{
+        Shape::{self, ByType, Integer, List, Text, Words},
+        TEXTS, choice, flag, integer, object,
+    },
+};
+
+const CONNECTOR: Shape = Words(&[
+    HTTP_PROXY,
+    TCP_PROXY,
+    NATIVE_KAFKA,
+    KAFKA,
+    MQTT5,
+    RABBITMQ,
+    SOLACE,
+    MOCK,
+]);
+const CONNECTION: Shape = ByType(&[
+    (HTTP_PROXY, http_connection::SHAPE),
+    (TCP_PROXY, tcp_connection::SHAPE),
+    (NATIVE_KAFKA, native_kafka_connection::SHAPE),
+    (KAFKA, kafka_connection::SHAPE),
+    (MQTT5, mqtt_connection::SHAPE),
+    (RABBITMQ, rabbitmq_connection::SHAPE),
+    (SOLACE, solace_connection::SHAPE),
+]);
+
+object! {
+    group {
+        /// The name, which is unique among all groups and endpoints of the API.
+        name: Text.required(),
+        /// The protocol of all its endpoints.
+        r#type: CONNECTOR.required(),
+        /// The backends.
+        endpoints: List(&endpoint::SHAPE),
+        /// How an endpoint is chosen.
+        loadBalancer: load_balancer::SHAPE,
+        /// The connection settings of the endpoints that have `inheritConfiguration: true`, and of discovered ones.
+        sharedConfiguration: CONNECTION,
+        /// The health check and the discovery of the group.
+        services: endpoint_services::SHAPE,
+    }
+
+    load_balancer {
+        /// The algorithm. The weighted ones use the `weight` of each endpoint.
+        r#type: choice::<LoadBalancer>(),
+    }
+
+    endpoint {
+        /// The name, which is unique among all groups and endpoints of the API.
+        name: Text.required(),
+        /// The type of its group.
+        r#type: CONNECTOR.required(),
+        /// The address of the backend.
+        configuration: ByType(&[
+            (HTTP_PROXY, http_address::SHAPE),
+            (TCP_PROXY, tcp_address::SHAPE),
+            (NATIVE_KAFKA, kafka_address::SHAPE),
+            (KAFKA, kafka_address::SHAPE),
+            (MQTT5, mqtt_address::SHAPE),
+            (RABBITMQ, rabbitmq_address::SHAPE),
+            (SOLACE, solace_address::SHAPE),
+            (MOCK, mock::SHAPE),
+        ]),
+        /// Whether the group's `sharedConfiguration` applies, instead of `sharedConfigurationOverride`.
+        inheritConfiguration: flag(false),
+        /// The endpoint's own connection settings. They are never merged with those of the group.
+        sharedConfigurationOverride: CONNECTION,
+        /// Its share of the requests. A value below 1 counts as 1.
+        weight: integer(-2_147_483_648..=2_147_483_647, 1),
+        /// Whether the endpoint is used only while no other one is healthy.
+        secondary: flag(false),
+        /// The tenants whose edges use the endpoint. By default all do.
+        tenants: TEXTS,
+        /// The endpoint's own health check.
+        services: endpoint_services::SHAPE,
+    }
+
+    endpoint_services {
+        /// Takes endpoints out of use while they fail. Its type is `http-health-check` or `tcp-health-check`.
+        healthCheck: service::SHAPE,
+        /// Finds further endpoints of a group in Consul, Kubernetes or DNS.
+        discovery: service::SHAPE,
+    }
+
+    http_address {
+        /// The URL of the backend, with the scheme `http`, `https`, `ws`, `wss`, `grpc` or `grpcs`. Its expressions are
+        /// evaluated once, at deployment.
+        target: Text.required(),
+    }
+
+    tcp_address {
+        /// The backend.
+        target: tcp_target::SHAPE.required(),
+    }
+
+    tcp_target {
+        /// The name or address.
+        host: Text.required(),
+        /// The port.
+        port: Integer(1, 65_535).required(),
+        /// Whether the backend uses TLS.
+        secured: flag(false),
+    }
+}

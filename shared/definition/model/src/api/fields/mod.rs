@@ -1,0 +1,14 @@
+//! The schema of an API definition. Sources: Gravitee APIM 4.6, and Tidegate's extensions.
+
+mod brokers;
+mod connections;
+mod endpoints;
+mod flows;
+mod listeners;
+mod root;
+mod services;
+
+pub use self::services::HTTP_DYNAMIC_PROPERTIES;
+pub(crate) use self::{
+    brokers::*, connections::*, endpoints::*, flows::*, listeners::*, root::*, services::*,
+};

@@ -1,0 +1,121 @@
+//! The notation in which kinds declare their fields.
+
+use std::ops::RangeInclusive;
+
+use super::{DefaultValue, Field, Shape};
+use crate::read::Label;
+
+pub(crate) const TEXTS: Shape = Shape::List(&Shape::Text);
+
+/// Declares objects. Each becomes a module with the constant `SHAPE`, and a constant for each field that has the field's own
+/// name. The value of a field is a [`Shape`] or a [`Field`], and its doc comment is its description.
+macro_rules! object {
+    ($($name:ident $(tolerating [$($tolerated:literal),+])? { $($(#[doc = $doc:literal])+ $field:ident: $value:expr,)* })+) => {$(
+        #[allow(non_upper_case_globals, reason = "a field's constant can be found by its name in documents")]
+        pub(crate) mod $name {
+            use super::*;
+
+            $(pub(crate) const $field: $crate::schema::Field = $value.field().named(stringify!($field), concat!($($doc),+));)*
+            pub(crate) const SHAPE: $crate::schema::Shape = $crate::schema::Shape::Object(&$crate::schema::Object {
+                name: stringify!($name),
+                fields: &[$($field),*],
+                tolerated: &[$($($tolerated),+)?],
+            });
+        }
+    )+};
+}
+pub(crate) use object;
+
+pub(crate) const fn flag(default: bool) -> Field {
+    Field {
+        default: DefaultValue::Flag(default),
+        ..Shape::Flag.field()
+    }
+}
+
+pub(crate) const fn integer(range: RangeInclusive<i64>, default: i64) -> Field {
+    Field {
+        default: DefaultValue::Integer(default),
+        ..Shape::Integer(*range.start(), *range.end()).field()
+    }
+}
+
+/// A name of the enum `L`, which gives the default too.
+pub(crate) const fn choice<L: Label + Default>() -> Field {
+    Field {
+        default: DefaultValue::Label(|| L::default().label()),
+        ..one_of::<L>().field()
+    }
+}
+
+/// A name of the enum `L`.
+pub(crate) const fn one_of<L: Label>() -> Shape {
+    Shape::Choice(|| {
+        L::LABELS
+            .iter()
+            .map(|(name, _)| *name)
+            .filter(|name| !name.is_empty())
+            .collect()
+    })
+}
+
+impl Shape {
+    pub(crate) const fn field(self) -> Field {
+        Field {
+            name: "",
+            description: "",
+            shape: self,
+            default: DefaultValue::None,
+            is_required: false,
+        }
+    }
+
+    pub(crate) const fn required(self) -> Field {
+        Field {
+            is_required: true,
+            ..self.field()
+        }
+    }
+
+    pub(crate) const fn or(self, default: &'static str) -> Field {
+        Field {
+            default: DefaultValue::Text(default),
+            ..self.field()
+        }
+    }
+
+    /// Allows any further field in an object.
+    pub(crate) const fn open(self) -> Self {
+        match self {
+            Self::Object(object) => Self::Open(object),
+            other => other,
+        }
+    }
+}
+
+impl Field {
+    pub(crate) const fn field(self) -> Self {
+        self
+    }
+
+    /// `name` can be a raw identifier.
+    pub(crate) const fn named(self, name: &'static str, description: &'static str) -> Self {
+        let name = match name.as_bytes() {
+            [b'r', b'#', ..] => name.split_at(2).1,
+            _ => name,
+        };
+        Self {
+            name,
+            description: description.trim_ascii_start(),
+            ..self
+        }
+    }
+
+    /// Returns the default of a string; empty if it has none.
+    pub(crate) const fn default_text(self) -> &'static str {
+        match self.default {
+            DefaultValue::Text(text) => text,
+            _ => "",
+        }
+    }
+}

@@ -1,0 +1,142 @@
+//! Generates the manual's references of fields and permissions.
+
+use std::{collections::HashMap, env, fmt::Write as _, fs, path::Path};
+
+use tidegate_model::{
+    access::Scope,
+    manifests::{METADATA, SPECS},
+    schema::{Registry, Shape},
+};
+
+fn check(name: &str, page: &str) -> std::io::Result<()> {
+    let path =
+        Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("../../../docs/reference/{name}.md"));
+    let page = format!("<!-- Generated from `tidegate-model` by `make fix`. -->\n\n{page}");
+    if env::var_os("UPDATE_GENERATED").is_some() {
+        fs::write(&path, &page)?;
+    }
+    assert!(
+        fs::read_to_string(path)? == page,
+        "{name}.md is out of date: run `make fix`"
+    );
+    Ok(())
+}
+
+/// Each object gets one section, under the first path that leads to it.
+#[derive(Default)]
+struct Sections {
+    anchors: HashMap<&'static str, String>,
+    pending: Vec<(String, Shape)>,
+}
+
+impl Sections {
+    /// Returns the type of a field, with links to the sections of its objects.
+    fn link(&mut self, path: &str, shape: Shape, text: &str) -> String {
+        match shape {
+            Shape::Object(object) | Shape::Open(object) => {
+                let anchor = self.anchors.entry(object.name).or_insert_with(|| {
+                    self.pending.push((path.to_owned(), shape));
+                    path.replace('.', "").to_lowercase()
+                });
+                format!("[{text}](#{anchor})")
+            }
+            Shape::List(item) | Shape::Map(item) => self.link(path, *item, text),
+            Shape::ByType(shapes) => {
+                let link = |(name, shape): &(&str, Shape)| {
+                    self.link(&format!("{path}.{name}"), *shape, name)
+                };
+                format!(
+                    "by `type`: {}",
+                    Vec::from_iter(shapes.iter().map(link)).join(", ")
+                )
+            }
+            Shape::Plugin(Registry::Policies) => "by [`policy`](../policies/README.md)".to_owned(),
+            Shape::Plugin(Registry::Security) => "by [`type`](../access.md)".to_owned(),
+            Shape::Plugin(Registry::Resources) => {
+                "by [`type`](../policies/resources.md)".to_owned()
+            }
+            Shape::Choice(_) | Shape::Words(_) => text.replace(
+                &shape.describe(),
+                &format!("`{}`", shape.choices().join("`, `")),
+            ),
+            _ => text.to_owned(),
+        }
+    }
+
+    fn table(&mut self, path: &str, shape: Shape) -> Result<String, std::fmt::Error> {
+        let mut table =
+            "| Field | Type | Default | Meaning |\n| --- | --- | --- | --- |\n".to_owned();
+        for field in shape.fields() {
+            let kind = self.link(
+                &format!("{path}.{}", field.name),
+                field.shape,
+                &field.shape.describe(),
+            );
+            let default = match field.default.to_json() {
+                _ if field.is_required => "required".to_owned(),
+                serde_json::Value::Null => String::new(),
+                serde_json::Value::String(text) => format!("`{text}`"),
+                other => format!("`{other}`"),
+            };
+            writeln!(
+                table,
+                "| `{}` | {kind} | {default} | {} |",
+                field.name, field.description
+            )?;
+        }
+        Ok(table)
+    }
+}
+
+#[test]
+fn the_reference_of_fields_is_current() {
+    let mut page = "# Fields of manifests\n\nA manifest has `apiVersion: tidegate/v1`, a `kind`, `metadata` and a `spec`. This page lists \
+                    the fields of `spec` for each kind.\nEach heading is also an argument of `tidegate explain`.\n\n"
+        .to_owned();
+    let mut sections = Sections::default();
+    writeln!(
+        page,
+        "Every kind has this `metadata`:\n\n{}",
+        sections.table("", METADATA.shape).unwrap()
+    )
+    .unwrap();
+    for (kind, spec) in SPECS {
+        let name = kind.manifest_kind();
+        writeln!(
+            page,
+            "## {name}\n\n{}\n\n{}",
+            spec.description,
+            sections.table(name, spec.shape).unwrap()
+        )
+        .unwrap();
+        while !sections.pending.is_empty() {
+            for (path, shape) in std::mem::take(&mut sections.pending) {
+                writeln!(
+                    page,
+                    "### {path}\n\n{}",
+                    sections.table(&path, shape).unwrap()
+                )
+                .unwrap();
+            }
+        }
+    }
+    check("fields", &format!("{}\n", page.trim_end())).unwrap();
+}
+
+#[test]
+fn the_reference_of_permissions_is_current() {
+    let mut page = "# Permissions\n\nA [role](../users.md) has one scope, and gives some of the letters `C`, `R`, `U` and `D` for each \
+                    permission of that scope.\nThe names are Gravitee's, and those of features that Tidegate lacks have no effect.\n\n\
+                    | Scope | Permissions |\n| --- | --- |\n"
+        .to_owned();
+    for scope in [
+        Scope::Organization,
+        Scope::Environment,
+        Scope::Api,
+        Scope::Application,
+    ] {
+        let names = Vec::from_iter(scope.permissions().iter().map(|name| format!("`{name}`")));
+        writeln!(page, "| `{}` | {} |", scope.name(), names.join(", ")).unwrap();
+    }
+    check("permissions", &page).unwrap();
+}
