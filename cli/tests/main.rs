@@ -16,6 +16,7 @@ mod definitions;
 mod dev;
 mod dynamic_values;
 mod edges;
+mod editor;
 mod encrypted_properties;
 mod environments;
 mod extra_node;

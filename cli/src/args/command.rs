@@ -272,10 +272,15 @@ pub(crate) enum Command {
     /// Upload, list, download or delete images and attachments
     #[command(subcommand)]
     Media(MediaCommand),
-    /// List or document policies and plan security types
+    /// Document a field or a policy, or list the policies
     Explain {
-        /// Policy name or plan security type; `-o json` prints the JSON Schema
+        /// Field such as api.listeners.paths, policy, or plan security type; for the last two, `-o json` prints the JSON Schema
         name: Option<String>,
+    },
+    /// Print the JSON Schema of manifests, for editors
+    Schema {
+        /// Kind such as api; by default the schema covers all kinds
+        kind: Option<String>,
     },
     /// Print a shell completion script
     Completion {

@@ -89,6 +89,7 @@ async fn dispatch(global: &Global, command: Command) -> Result<(), Failure> {
         Command::Page(command) => documentation::run(global, command).await,
         Command::Media(command) => media::run(global, command).await,
         Command::Explain { name } => explain::run(global.output, name.as_deref()),
+        Command::Schema { kind } => super::schema::run(global.output, kind.as_deref()),
         Command::Completion { shell } => completion::script(shell),
         Command::Version => output::line(Cli::command().render_version().trim_end()),
     }

@@ -1,8 +1,10 @@
-//! `explain`: documents the configuration of a policy or plan security type. Needs no cluster.
+//! `explain`: documents a field of a manifest, a policy or a plan security type. Needs no cluster.
 
 use serde_json::{Value, json};
+use tidegate_model::manifests;
 use tidegate_policies::{POLICIES, SECURITY_KINDS, find, find_security, resolved};
 
+use super::schema::{self, Subject};
 use crate::{
     args::Format,
     failure::Failure,
@@ -28,31 +30,63 @@ const FIELD_COLUMNS: &[Column] = &[
     column("WHAT", "description"),
 ];
 
-/// Lists all policies and security types, or the fields of one.
+/// Lists all policies and security types, or documents what `name` stands for.
 pub(super) fn run(format: Format, name: Option<&str>) -> Result<(), Failure> {
     let Some(name) = name else {
         return output::list(format, KIND_COLUMNS, kinds());
     };
-    let security = || find_security(name).map(|kind| (kind.schema)());
-    let schema = find(name).map(|policy| policy.schema()).or_else(security);
-    let schema = schema.ok_or_else(|| {
-        Failure::failed(format!(
-            "no policy or plan security {name:?}: `tidegate explain` lists them"
-        ))
-    })?;
-    if matches!(format, Format::Json | Format::Yaml) {
-        return output::one(format, &schema);
-    }
-    let mut rows = Vec::new();
-    collect_fields(&schema, &schema, "", &mut rows);
+    let (kind, rest) = name.split_once('.').unwrap_or((name, ""));
+    let security = || find_security(kind).map(|kind| (kind.schema)());
+    let schema = find(kind).map(|policy| policy.schema()).or_else(security);
+    let subject = match schema {
+        Some(schema) => Subject::Plugin(schema, rest.to_owned()),
+        None if manifests::find(kind).is_some() => schema::resolve(name)?,
+        None => {
+            return Err(Failure::failed(format!(
+                "no policy or plan security {name:?}: `tidegate explain` lists them, and a field is written as api.listeners"
+            )));
+        }
+    };
+    let (summary, rows) = match subject {
+        Subject::Plugin(schema, _) if matches!(format, Format::Json | Format::Yaml) => {
+            return output::one(format, &schema);
+        }
+        Subject::Plugin(schema, path) => (
+            wrap(&description(&schema), ""),
+            fields_below(&schema, &path)?,
+        ),
+        Subject::Fields(mut field, rows) if matches!(format, Format::Json | Format::Yaml) => {
+            field["fields"] = rows.into();
+            return output::one(format, &field);
+        }
+        Subject::Fields(field, rows) if format == Format::Wide => {
+            (String::new(), [vec![field], rows].concat())
+        }
+        Subject::Fields(field, rows) => (paragraph(&field).trim_start().to_owned(), rows),
+    };
     if format == Format::Wide {
         return output::list(format, FIELD_COLUMNS, rows);
     }
-    output::line(&wrap(&description(&schema), ""))?;
-    for row in &rows {
-        output::line(&paragraph(row))?;
+    output::line(&summary)?;
+    rows.iter()
+        .try_for_each(|row| output::line(&paragraph(row)))
+}
+
+/// Returns the fields of a plugin's configuration at `path` and below it.
+fn fields_below(schema: &Value, path: &str) -> Result<Vec<Value>, Failure> {
+    let mut rows = Vec::new();
+    collect_fields(schema, schema, "", &mut rows);
+    if path.is_empty() {
+        return Ok(rows);
     }
-    Ok(())
+    let comparable = |name: &str| format!("{}.", name.replace("[]", "").to_lowercase());
+    rows.retain(|row| comparable(&output::cell(&row["member"])).starts_with(&comparable(path)));
+    match rows.is_empty() {
+        true => Err(Failure::failed(format!(
+            "the configuration has no field {path:?}"
+        ))),
+        false => Ok(rows),
+    }
 }
 
 /// Formats a field as a paragraph, because names and choices are too long for columns.

@@ -47,6 +47,7 @@ mod resources;
 mod reviews;
 mod roles;
 mod rollouts;
+mod schema;
 mod score;
 mod sources;
 mod subscription_entries;

@@ -8,7 +8,10 @@ use std::{
 use anyhow::ensure;
 
 /// Runs `deploy/setup-NAME.sh`, and returns the path that it prints.
-pub(crate) fn installed(name: &str) -> anyhow::Result<PathBuf> {
+///
+/// # Errors
+/// The script fails.
+pub fn installed(name: &str) -> anyhow::Result<PathBuf> {
     installed_with(name, &[])
 }
 

@@ -36,6 +36,7 @@ pub fn check(document: &Value, others: &[ListenerClaim]) -> Checked {
         let (policy_violations, policy_notices) = tidegate_policies::validate_api(api);
         violations.extend(policy_violations);
         notices = policy_notices;
+        notices.extend(tidegate_policies::expression_notices(document));
         expressions::check(api, &mut violations);
         inheritance::check(api, &mut notices);
         messages::check(api, &mut notices);

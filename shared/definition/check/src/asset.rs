@@ -9,7 +9,8 @@ use crate::unresolved::{suppress_unresolved, unresolved};
 /// Checks the steps of an asset that was read from `document`.
 #[must_use]
 pub fn check_asset(document: &Value, asset: &Asset) -> (Vec<Violation>, Vec<Notice>) {
-    let (mut violations, notices) = tidegate_policies::validate_asset(asset);
+    let (mut violations, mut notices) = tidegate_policies::validate_asset(asset);
+    notices.extend(tidegate_policies::expression_notices(document));
     suppress_unresolved(document, &mut violations);
     (violations, notices)
 }

@@ -11,6 +11,7 @@ mod api;
 mod asset;
 mod expressions;
 mod inheritance;
+mod json_schema;
 #[cfg(test)]
 mod kafka_tests;
 #[cfg(test)]
@@ -27,5 +28,6 @@ mod unsupported_tests;
 
 pub use api::{Checked, check};
 pub use asset::{check_asset, undeployable_asset};
+pub use json_schema::{json_schema, plugin_schemas};
 pub use supported::undeployable;
 pub use unresolved::unresolved;

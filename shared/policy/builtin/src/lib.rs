@@ -33,4 +33,6 @@ pub use compile::{StepLocation, StepWrapper, compile_steps, compile_wrapped_step
 pub use registry::{POLICIES, SECURITY_KINDS, SecurityKind, find, find_security};
 pub use support::url_component::encode_url_component;
 pub use tidegate_policy::resolved;
-pub use validate::{undeployable, undeployable_asset, validate_api, validate_asset};
+pub use validate::{
+    expression_notices, undeployable, undeployable_asset, validate_api, validate_asset,
+};

@@ -65,7 +65,7 @@ impl Declarative for Assets {
         set_manager(&mut canonical, before, request.managed_by)?;
         let asset = validate(self.0, &canonical, stored)?;
         let mut notices = document.notices.clone();
-        notices.extend(tidegate_policies::validate_asset(&asset).1);
+        notices.extend(tidegate_check::check_asset(&canonical, &asset).1);
         Ok(Prepared {
             record: record_of(&asset, &canonical)?,
             canonical: Some(canonical),

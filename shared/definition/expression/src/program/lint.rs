@@ -3,17 +3,33 @@
 //! These are not compile errors, so that an edge keeps serving a definition that was stored with
 //! one.
 
-use super::compiled::Program;
-use super::evaluate::{Evaluator, NoScope};
-use super::node::{Kind, Node};
-use crate::error::{CompileError, EvalErrorKind};
-use crate::methods::Function;
-use crate::value::Value;
+use super::{
+    compiled::Program,
+    evaluate::{Evaluator, NoScope},
+    node::{Kind, Node},
+};
+use crate::{
+    error::{CompileError, EvalErrorKind},
+    methods::Function,
+    value::Value,
+};
 
 /// Placeholder for a request-dependent value.
 const SAMPLE: &str = "sample";
 
 impl Program {
+    /// Returns each use of a variable, with the name of its first property if that is constant.
+    pub(crate) fn paths(&self) -> Vec<(&str, Option<&str>)> {
+        let (mut paths, mut pending) = (Vec::new(), vec![&*self.root]);
+        while let Some(node) = pending.pop() {
+            if let Kind::Path { variable, steps } = &node.kind {
+                paths.push((&**variable, steps.first_key()));
+            }
+            pending.extend(node.children().into_iter().rev());
+        }
+        paths
+    }
+
     /// Returns an error for the first part that fails regardless of the variables.
     pub(crate) fn lint(&self) -> Result<(), CompileError> {
         lint(&self.root, &mut Evaluator::new(&NoScope))

@@ -198,6 +198,17 @@ pub(super) enum Steps {
 }
 
 impl Steps {
+    /// Returns the first step if it is a constant name.
+    pub(super) fn first_key(&self) -> Option<&str> {
+        match self {
+            Self::Known(steps) => steps.first()?.as_key(),
+            Self::Computed(steps) => match steps.first()? {
+                ChainStep::Known(step) => step.as_key(),
+                ChainStep::Computed(_) => None,
+            },
+        }
+    }
+
     /// Returns the nodes of the steps that are computed.
     fn computed(&self) -> Vec<&Node> {
         let Self::Computed(steps) = self else {

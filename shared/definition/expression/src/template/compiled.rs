@@ -114,6 +114,11 @@ impl Template {
         self.programs().any(|program| program.mentions(variable))
     }
 
+    /// Returns each use of a variable, with the name of its first property if that is constant.
+    pub fn variables(&self) -> impl Iterator<Item = (&str, Option<&str>)> {
+        self.programs().flat_map(Program::paths)
+    }
+
     /// Returns each use of `#secrets`; for a malformed one, what was expected.
     #[must_use]
     pub fn secrets(&self) -> Vec<Result<SecretUse, String>> {

@@ -8,7 +8,9 @@ mod expressions;
 mod findings;
 mod flows;
 mod resources;
+mod variables;
 
 pub use api::validate_api;
 pub use asset::{undeployable_asset, validate_asset};
 pub use deployability::undeployable;
+pub use variables::expression_notices;

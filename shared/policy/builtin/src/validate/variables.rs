@@ -1,0 +1,284 @@
+//! Warns of expressions that compile but cannot mean what they say: unknown variables and properties, and conditions without
+//! braces. Released definitions can have them, so they do not block a deployment.
+
+use serde_json::Value;
+use tidegate_expression::Template;
+use tidegate_model::Notice;
+
+const NOTICES_MAX: usize = 100;
+
+/// A variable, and the names of its properties. With none, it can have any.
+type Variable = (&'static str, &'static str);
+
+const EVERYWHERE: &[Variable] = &[
+    ("api", "id name version properties"),
+    ("properties", ""),
+    ("dictionaries", ""),
+    ("secrets", ""),
+    ("subscription", "id type metadata"),
+    ("node", "id version tenant shardingTags zone"),
+];
+const HTTP: &[Variable] = &[
+    (
+        "request",
+        "id transactionId uri path paths pathInfo pathInfos contextPath params pathParams headers method scheme host version \
+         timestamp remoteAddress localAddress ssl content jsonContent xmlContent",
+    ),
+    ("response", "status headers content jsonContent xmlContent"),
+    ("context", "attributes dictionaries"),
+    (
+        "message",
+        "id correlationId timestamp sourceTimestamp contentLength error headers metadata attributes attributeNames content \
+         jsonContent xmlContent",
+    ),
+    ("endpoints", ""),
+];
+const KAFKA: &[Variable] = &[
+    ("context", ""),
+    ("connection", ""),
+    ("principal", ""),
+    ("ssl", ""),
+    ("client", "id softwareName softwareVersion"),
+    (
+        "message",
+        "headers content value contentLength jsonContent metadata key topic partition offset timestamp",
+    ),
+];
+/// Those of response templates, and of single policies and resources.
+const SPECIAL: &[Variable] = &[
+    ("error", "statusCode key message"),
+    ("parameters", ""),
+    ("calloutResponse", "status headers content"),
+    ("lambdaResponse", "status headers content"),
+    ("upstreamResponse", "status headers content"),
+    ("authResponse", ""),
+    ("username", ""),
+    ("password", ""),
+    ("keyId", ""),
+    ("group", ""),
+    ("groupName", ""),
+];
+
+/// The parts of a document that edges evaluate.
+const PARTS: &[&str] = &[
+    "flows",
+    "steps",
+    "plans",
+    "endpointGroups",
+    "resources",
+    "responseTemplates",
+    "analytics",
+    "services",
+];
+const CONDITIONS: &[&str] = &[
+    "condition",
+    "messageCondition",
+    "selectionRule",
+    "assertion",
+];
+/// Their settings are in other languages.
+const OTHER_LANGUAGES: &[&str] = &["groovy", "javascript", "metrics-reporter"];
+
+/// Returns the warnings about the expressions of an API, a shared policy group or the organisation, in canonical form.
+#[must_use]
+pub fn expression_notices(document: &Value) -> Vec<Notice> {
+    let is_kafka = document["type"] == "native" || document["apiType"] == "native";
+    let mut checker = Checker {
+        variables: [EVERYWHERE, if is_kafka { KAFKA } else { HTTP }, SPECIAL].concat(),
+        notices: Vec::new(),
+    };
+    for part in PARTS {
+        checker.value(&document[part], part, part);
+    }
+    checker.notices
+}
+
+struct Checker {
+    variables: Vec<Variable>,
+    notices: Vec<Notice>,
+}
+
+impl Checker {
+    fn value(&mut self, value: &Value, name: &str, path: &str) {
+        match value {
+            Value::String(text) if CONDITIONS.contains(&name) => self.condition(text.trim(), path),
+            Value::String(text) if name != "description" && text.contains('#') => {
+                self.template(text, path)
+            }
+            Value::Array(items) => {
+                for (index, item) in items.iter().enumerate() {
+                    self.value(item, name, &format!("{path}[{index}]"));
+                }
+            }
+            Value::Object(fields) if value["enabled"] != false => {
+                let is_foreign = OTHER_LANGUAGES
+                    .iter()
+                    .any(|policy| value["policy"] == *policy);
+                for (name, field) in fields
+                    .iter()
+                    .filter(|(name, _)| !is_foreign || *name != "configuration")
+                {
+                    self.value(field, name, &format!("{path}.{name}"));
+                }
+            }
+            _ => {}
+        }
+    }
+
+    fn condition(&mut self, text: &str, path: &str) {
+        let is_constant = ["", "true", "on", "yes", "1", "false", "off", "no", "0"]
+            .iter()
+            .any(|word| text.eq_ignore_ascii_case(word));
+        if text.starts_with('#') {
+            self.add(
+                "condition-without-braces",
+                path,
+                "the condition has no braces; write it as {#…}, like every other expression"
+                    .to_owned(),
+            );
+            self.template(&format!("{{{text}}}"), path);
+        } else if !is_constant
+            && Template::compile(text).is_ok_and(|template| template.is_literal())
+        {
+            let message = "the condition is plain text, so it is always false; an expression is in braces, and begins with #, ( or T(";
+            self.add("condition-without-braces", path, message.to_owned());
+        } else {
+            self.template(text, path);
+        }
+    }
+
+    /// A syntax error is reported by the reader of the field.
+    fn template(&mut self, text: &str, path: &str) {
+        let Ok(template) = Template::compile(text) else {
+            return;
+        };
+        for (variable, property) in template.variables() {
+            match self
+                .variables
+                .iter()
+                .find(|(known, _)| *known == variable)
+                .map(|(_, properties)| *properties)
+            {
+                None => {
+                    let hint = hint(
+                        "#",
+                        variable,
+                        self.variables.iter().map(|(known, _)| *known),
+                    );
+                    self.add(
+                        "unknown-variable",
+                        path,
+                        format!("unknown variable #{variable}, which is always null; {hint}"),
+                    );
+                }
+                Some(known) => {
+                    if let Some(property) = property.filter(|property| {
+                        !known.is_empty() && known.split(' ').all(|name| name != *property)
+                    }) {
+                        let hint = hint("", property, known.split(' '));
+                        self.add(
+                            "unknown-property",
+                            path,
+                            format!("#{variable} has no property {property:?}; {hint}"),
+                        );
+                    }
+                }
+            }
+        }
+    }
+
+    fn add(&mut self, code: &'static str, path: &str, message: String) {
+        let notice = Notice::new(code, path, message);
+        if self.notices.len() < NOTICES_MAX && !self.notices.contains(&notice) {
+            self.notices.push(notice);
+        }
+    }
+}
+
+fn hint<'k>(prefix: &str, written: &str, known: impl Iterator<Item = &'k str>) -> String {
+    // No known name is longer, and the distance takes quadratic time.
+    let written = written.chars().take(32).collect::<String>().to_lowercase();
+    let similarity = |name: &&str| strsim::jaro_winkler(&written, &name.to_lowercase());
+    let nearest = known.max_by(|left, right| similarity(left).total_cmp(&similarity(right)));
+    format!(
+        "the nearest known name is {prefix}{}",
+        nearest.unwrap_or_default()
+    )
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+    use tidegate_expression::{Key, Lookup, Scope, Segment};
+
+    use super::*;
+    use crate::testing;
+
+    fn messages(kind: &str, step: &Value) -> String {
+        let notices = expression_notices(&json!({"type": kind, "flows": [{"request": [step]}]}));
+        Vec::from_iter(
+            notices
+                .iter()
+                .map(|notice| format!("{}: {}", notice.path, notice.message)),
+        )
+        .join("\n")
+    }
+
+    #[test]
+    fn a_typo_gets_the_nearest_name() {
+        for (condition, expected) in [
+            (
+                "{#reqest.method == 'GET'}",
+                "flows[0].request[0].condition: unknown variable #reqest, which is always null; the nearest known name is #request",
+            ),
+            (
+                "{#request.header[#api.id] != null}",
+                "has no property \"header\"; the nearest known name is headers",
+            ),
+            (
+                "{#context.attribute['a'].?[#this > 1].size() > 0}",
+                "is attributes",
+            ),
+            ("request.method == 'GET'", "always false"),
+            ("{request.method == 'GET'}", "always false"),
+            ("#request.methd == 'GET'", "is method"),
+            ("#request.method == 'GET'", "has no braces"),
+        ] {
+            let found = messages("proxy", &json!({"condition": condition}));
+            assert!(found.contains(expected), "{condition}: {found}");
+        }
+        let step = json!({"configuration": {"values": ["to {#client.id}"]}});
+        assert!(
+            messages("proxy", &step).starts_with(
+                "flows[0].request[0].configuration.values[0]: unknown variable #client"
+            )
+        );
+        assert_eq!(messages("native", &step), "");
+    }
+
+    #[test]
+    fn what_works_or_never_runs_has_no_warning() {
+        for step in [
+            json!({"condition": " TRUE ", "messageCondition": "", "description": "{#a}"}),
+            json!({"condition": "{#request.jsonContent.any == #api.properties['any']}", "configuration": {"a": "{#calloutResponse.content}"}}),
+            json!({"condition": "{#a}", "enabled": false}),
+            json!({"policy": "javascript", "configuration": {"script": "class A {#a}"}}),
+        ] {
+            assert_eq!(messages("proxy", &step), "", "{step}");
+        }
+    }
+
+    #[test]
+    fn the_known_properties_exist() {
+        let exchange = testing::message_exchange(b"", &[]);
+        for (variable, properties) in [EVERYWHERE, HTTP].concat() {
+            for property in properties.split_whitespace() {
+                let found = exchange.lookup(variable, &[Segment::Key(Key::new(property.into()))]);
+                assert!(
+                    !matches!(found, Lookup::NoProperty(_)),
+                    "{variable}.{property}"
+                );
+            }
+        }
+    }
+}
