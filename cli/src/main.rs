@@ -59,4 +59,16 @@ mod tests {
     fn the_released_command_line_is_kept() -> anyhow::Result<()> {
         released::check("tidegate", released::command_line(super::Cli::command()))
     }
+
+    #[test]
+    fn the_reference_page_is_current() -> anyhow::Result<()> {
+        let introduction = "# Commands\n\nThis page lists every command of `tidegate` with its arguments. [The command line](../command-line.md) explains\n\
+        logins, output formats and exit codes.";
+        tidegate_testkit::reference::check(
+            "commands",
+            introduction,
+            super::Cli::command(),
+            &serde_json::Value::Null,
+        )
+    }
 }

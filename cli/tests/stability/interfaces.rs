@@ -57,8 +57,28 @@ fn released_metrics_are_kept() -> anyhow::Result<()> {
     wait_for("all released metrics", TEST_TIMEOUT, || {
         let scrape =
             http::get(technical, "/metrics")?.text() + &get_from_node(&system, "/metrics")?;
+        ensure_documented(&metrics(&scrape))?;
         released::check("metrics", metrics(&scrape)).map(Some)
     })
+}
+
+/// Each type and label of a scrape is in the row of its metric.
+fn ensure_documented(lines: &[String]) -> anyhow::Result<()> {
+    for line in lines {
+        let (name, expected) = match line.split(' ').collect::<Vec<_>>()[..] {
+            [name, "label", label] if label != "le" => {
+                (name.trim_end_matches("_total"), format!("`{label}`"))
+            }
+            [name, kind] => (name, format!("| {kind} |")),
+            _ => continue,
+        };
+        let mut rows = include_str!("../../../docs/metrics.md").lines();
+        ensure!(
+            rows.any(|row| row.starts_with(&format!("| `{name}` ")) && row.contains(&expected)),
+            "docs/metrics.md lacks {line}"
+        );
+    }
+    Ok(())
 }
 
 fn metrics(scrape: &str) -> Vec<String> {

@@ -10,6 +10,7 @@ mod kubernetes;
 pub mod oidc;
 mod opensearch;
 pub mod otlp;
+pub mod reference;
 pub mod released;
 mod server;
 mod soap;
@@ -23,6 +24,7 @@ mod vault;
 mod wait;
 
 pub use broker::Broker;
+pub use install::installed;
 pub use kubernetes::{Kubernetes, ServiceAccount};
 pub use opensearch::OpenSearch;
 pub use server::Server;
