@@ -5,7 +5,7 @@
 export PATH := $(PATH):/usr/sbin:/sbin
 # Downloads fail now and then.
 fetch = (for pause in 5 60 0; do sh deploy/setup-$(1).sh >/dev/null && exit; sleep $$pause; done; exit 1)
-test_tools = nextest schemathesis spyne consul kafka brokers mailpit oidc-provider vault kubernetes helm
+test_tools = nextest schemathesis spyne consul kafka brokers mailpit oidc-provider vault kubernetes helm yaml-language-server
 console = TIDEGATE_BIN=$$(realpath $${CARGO_TARGET_DIR:-target})/debug/tidegate $(1) sh deploy/console.sh
 # `$(step) NAME COMMAND` records the result and time of a command for the report that ends a target.
 step = sh deploy/step.sh
@@ -17,7 +17,7 @@ filtered_targets = $$(git grep --untracked -qFe '$(lastword $(subst ::, ,$(FILTE
 	&& echo --tests || echo --test system)
 # Tests wait about half of their time.
 export NEXTEST_TEST_THREADS ?= $(shell echo $$((2 * $$(nproc) + 1)))
-.PHONY: help new-report setup console screenshots build release package image run check test peers lint fmt fix bench phases instructions decisions chaos fuzz doc
+.PHONY: help new-report setup console screenshots build release package image run check test peers lint fmt fix bench phases instructions decisions chaos fuzz doc docs
 
 help: ## Show this list
 	@grep -hE '^[a-z]+:.*##' $(MAKEFILE_LIST) | sed -E 's/:[^#]*## /\t/' | expand -t 14
@@ -29,8 +29,13 @@ new-report:
 setup: new-report ## Install what builds, tests and benchmarks need and this machine lacks (Debian, root)
 	@$(step) setup sh -c 'sh deploy/setup-debian.sh && sh deploy/setup-rocksdb.sh'
 
-console: new-report ## Build the web console, which the next build of tidegate-control embeds
-	@$(step) 'build the console' sh deploy/console.sh build
+console: new-report ## Build the web console and the manual, which the next build of tidegate-control embeds
+	@$(step) 'build the console' sh -c 'sh deploy/console.sh build && sh deploy/manual.sh console/dist/docs'
+
+docs: ## Build the manual as a site in target/book, and check its links
+	sh deploy/manual.sh target/book
+	"$$(sh deploy/conda-install.sh lychee==0.23.0)/bin/lychee" --offline --include-fragments --no-progress \
+		--exclude-path 404.html --root-dir "$$PWD/target/book" 'target/book/**/*.html'
 
 screenshots: setup build ## Take screenshots of every screen of the console, and update those of the documentation
 	$(console) screenshots
@@ -94,6 +99,7 @@ lint: setup ## Check format, lints, dependencies and the project's own rules; ch
 	$(step) tidy cargo xtask tidy
 	$(step) 'licences and advisories' cargo xtask deny
 	$(step) 'generated pages' cargo xtask docs --check
+	$(step) 'the manual and its links' $(MAKE) --silent docs
 	RUSTDOCFLAGS="-D warnings" $(step) rustdoc cargo doc --locked --workspace --no-deps --quiet
 	@cargo xtask report
 
@@ -102,7 +108,7 @@ fmt: ## Format the code
 
 fix: fmt ## Run every tool that rewrites files
 	cargo xtask docs
-	UPDATE_GENERATED=1 cargo test --quiet -p tidegate-model --test console_names
+	UPDATE_GENERATED=1 $(run_tests) --tests -E 'binary(/^(console_names|reference)$$/) | test(the_reference_page_is_current)'
 
 # Only the HTTP comparison needs a third build of the edge: that of `cargo install`.
 bench: RELEASE_FLAGS = $(if $(filter http,$(or $(SUBJECT),http)),$(if $(filter tracing,$(SUBJECT)),,--with-plain-edge))

@@ -8,6 +8,8 @@ RUN sh deploy/console.sh build
 
 FROM rust:1.95-slim-trixie AS build
 RUN apt-get update -qq && apt-get install -y -qq --no-install-recommends make >/dev/null
+# For the manual, which `make release` builds.
+RUN cargo install --locked mdbook@0.5.2
 WORKDIR /tidegate
 COPY . .
 COPY --from=console /tidegate/console/dist console/dist

@@ -5,7 +5,7 @@
 set -eu
 cd "$(dirname "$0")/../console"
 
-if command -v micromamba >/dev/null 2>&1; then
+if [ -z "${USE_INSTALLED_TOOLS:-}" ] && command -v micromamba >/dev/null 2>&1; then
     PATH="$(sh ../deploy/conda-install.sh nodejs==24.16.0)/bin:$PATH"
 fi
 found=$(node --version 2>/dev/null || echo v0)

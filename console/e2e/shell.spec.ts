@@ -111,3 +111,16 @@ test("unsaved edits survive the death of the node", async ({ page }) => {
     await system.stop();
   }
 });
+
+test("the account menu leads to the manual, which has search and a dark theme", async ({ page, system }) => {
+  await page.goto(system.url());
+  await page.getByRole("button", { name: /^Account of/ }).click();
+  const address = await page.getByRole("menuitem", { name: "Manual" }).getAttribute("href");
+  await page.emulateMedia({ colorScheme: "dark" });
+  await page.goto(new URL(address ?? "", system.url()).href);
+  await expect(page.locator("html")).toHaveClass(/navy/);
+  await page.locator("#mdbook-search-toggle").click();
+  await page.locator("#mdbook-searchbar").pressSequentially("troubleshooting");
+  await page.locator("#mdbook-searchresults a[href*='troubleshooting.html']").first().click();
+  await expect(page.locator("main h1")).toHaveText("Troubleshooting");
+});

@@ -106,6 +106,9 @@ function AccountMenu(): ReactNode {
             My account
           </Menu.Item>
         )}
+        <Menu.Item component="a" href="/docs/" target="_blank">
+          Manual
+        </Menu.Item>
         <Menu.Item onClick={showShortcuts}>Keyboard shortcuts</Menu.Item>
         <Menu.Label>Theme</Menu.Label>
         {THEMES.map(([scheme, label]) => (

@@ -1,4 +1,4 @@
-//! Serves the files of the web console at `/console/`, and those of the portal at `/portal/`.
+//! Serves the files of the web console at `/console/`, those of the portal at `/portal/`, and the manual at `/docs/`.
 
 use std::{io::Read as _, path::PathBuf};
 
@@ -20,8 +20,16 @@ const CONTENT_SECURITY_POLICY: &str = "default-src 'self'; style-src 'self' 'uns
 const PORTAL_POLICY: &str = "default-src 'self'; style-src 'self' 'unsafe-inline'; img-src 'self' data:; \
                              connect-src 'self' http: https:; object-src 'none'; base-uri 'none'; form-action 'self'; \
                              frame-ancestors 'none'";
-const NOT_BUILT: &str = "This program was built without the web console.\n\n\
-                         To add it, install Node.js 20.19 or newer, run `make console`, and build the program again.\n";
+/// mdBook's pages have inline scripts. They share the console's origin, so they may send no request.
+const MANUAL_POLICY: &str = "default-src 'self'; script-src 'self' 'unsafe-inline'; style-src 'self' 'unsafe-inline'; \
+                             img-src 'self' data:; connect-src 'none'; object-src 'none'; form-action 'none'; \
+                             frame-ancestors 'none'";
+const NO_CONSOLE: &str = "This program was built without the web console and the portal.\n\n\
+                          To add them, install Node.js 20.19 or newer. Then run `cargo install --force` again, or in a \
+                          checkout `make console` and a new build.\n";
+const NO_MANUAL: &str = "This program was built without the manual.\n\n\
+                         To add it, run `cargo install mdbook`. Then run `cargo install --force` again, or in a checkout \
+                         `make build`.\n";
 
 /// A web application among the files.
 pub(crate) struct Site {
@@ -29,20 +37,35 @@ pub(crate) struct Site {
     prefix: &'static str,
     folder: &'static str,
     policy: &'static str,
+    /// Whether each page is a file. Otherwise the index shows every screen.
+    is_static: bool,
+    /// The response if it was not built.
+    absence: &'static str,
 }
 
 const CONSOLE: Site = Site {
     prefix: "/console/",
     folder: "",
     policy: CONTENT_SECURITY_POLICY,
+    is_static: false,
+    absence: NO_CONSOLE,
 };
 pub(crate) const PORTAL: Site = Site {
     prefix: "/portal/",
     folder: "portal/",
     policy: PORTAL_POLICY,
+    is_static: false,
+    absence: NO_CONSOLE,
+};
+const MANUAL: Site = Site {
+    prefix: "/docs/",
+    folder: "docs/",
+    policy: MANUAL_POLICY,
+    is_static: true,
+    absence: NO_MANUAL,
 };
 
-/// Where the files of the console and the portal are.
+/// Where the files of the console, the portal and the manual are.
 #[derive(Clone, Debug)]
 pub enum ConsoleFiles {
     /// In the program, by path, compressed with gzip. Empty if the console was not built.
@@ -51,9 +74,11 @@ pub enum ConsoleFiles {
     Folder(PathBuf),
 }
 
-/// Returns the routes of the console's files, and the redirect from `/`.
+/// Returns the routes of the console's files and the manual, and the redirect from `/`.
 pub fn console(files: ConsoleFiles) -> Router {
-    routes(&CONSOLE, files).route("/", get(|| async { Redirect::temporary(CONSOLE.prefix) }))
+    routes(&CONSOLE, files.clone())
+        .merge(routes(&MANUAL, files))
+        .route("/", get(|| async { Redirect::temporary(CONSOLE.prefix) }))
 }
 
 pub(crate) fn portal_files(files: ConsoleFiles) -> Router {
@@ -74,22 +99,29 @@ fn routes(site: &'static Site, files: ConsoleFiles) -> Router {
         .with_state(files)
 }
 
+impl Site {
+    /// Returns the file that a URL's path stands for.
+    fn file(&self, path: &str) -> String {
+        let path = path.strip_prefix(self.prefix).unwrap_or_default();
+        // Every other path is a screen, also one below an environment that is named `assets`.
+        let is_asset = path
+            .strip_prefix("assets/")
+            .is_some_and(|name| name.contains('.') && !name.contains('/'));
+        match self.is_static && !path.contains("..") {
+            true if path.ends_with('/') => [path, INDEX].concat(),
+            is_page if is_asset || (is_page && !path.is_empty()) => path.to_owned(),
+            _ => INDEX.to_owned(),
+        }
+    }
+}
+
 pub(crate) async fn serve(
     site: &Site,
     files: &ConsoleFiles,
     uri: &Uri,
     headers: &HeaderMap,
 ) -> Response {
-    // Every other path is a screen, also one below an environment that is named `assets`.
-    let is_asset = |path: &&str| {
-        path.strip_prefix("assets/")
-            .is_some_and(|name| name.contains('.') && !name.contains('/'))
-    };
-    let path = uri
-        .path()
-        .strip_prefix(site.prefix)
-        .filter(is_asset)
-        .unwrap_or(INDEX);
+    let path = &*site.file(uri.path());
     let accepts_gzip = headers
         .get_all(header::ACCEPT_ENCODING)
         .iter()
@@ -100,7 +132,7 @@ pub(crate) async fn serve(
     let Some((content, encoding)) = files.read(&file, accepts_gzip).await else {
         return (
             StatusCode::NOT_FOUND,
-            if path == INDEX { NOT_BUILT } else { "" },
+            if path == INDEX { site.absence } else { "" },
         )
             .into_response();
     };
@@ -109,10 +141,14 @@ pub(crate) async fn serve(
         Some("js") => "text/javascript; charset=utf-8",
         Some("css") => "text/css; charset=utf-8",
         Some("svg") => "image/svg+xml",
+        Some("png") => "image/png",
+        Some("woff2") => "font/woff2",
+        Some("json") => "application/json",
+        _ if site.is_static => "text/plain; charset=utf-8",
         _ => "application/octet-stream",
     };
     // The name of an asset has a hash of its content.
-    let caching = if path == INDEX {
+    let caching = if path == INDEX || site.is_static {
         "no-cache"
     } else {
         "public, max-age=31536000, immutable"
@@ -220,5 +256,19 @@ mod tests {
     async fn a_program_without_the_console_says_how_to_add_it() {
         let (_, body) = get(&ConsoleFiles::Embedded(&[]), "/console/", "").await;
         assert!(String::from_utf8(body).unwrap().contains("make console"));
+        let (_, body) = get(&ConsoleFiles::Embedded(&[]), "/docs/", "").await;
+        assert!(String::from_utf8(body).unwrap().contains("mdbook"));
+    }
+
+    #[test]
+    fn each_page_of_the_manual_is_a_file_of_its_folder() {
+        for (path, file) in [
+            ("/docs/", INDEX),
+            ("/docs/policies/", "policies/index.html"),
+            ("/docs/policies/jwt.html", "policies/jwt.html"),
+            ("/docs/../../cluster.key", INDEX),
+        ] {
+            assert_eq!(MANUAL.file(path), file);
+        }
     }
 }

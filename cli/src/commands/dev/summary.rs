@@ -1,7 +1,14 @@
 //! The banner and the endpoints file that describe a running system.
 
+use std::time::Duration;
+
 use serde_json::json;
 use tidegate_wire::console::{LOGIN_PATH, login_ticket};
+use tokio::{
+    io::{AsyncReadExt as _, AsyncWriteExt as _},
+    net::TcpStream,
+    time::timeout,
+};
 
 use super::{layout::Layout, plan::Plan};
 use crate::{connection, connection::default_data_dir};
@@ -34,6 +41,10 @@ pub(super) fn banner(layout: &Layout, plan: &Plan) -> String {
     if let Some(node) = plan.control.first() {
         lines.push(format!(
             "  portal            {}/portal/",
+            node.console_origin()
+        ));
+        lines.push(format!(
+            "  manual            {}/docs/",
             node.console_origin()
         ));
     }
@@ -69,6 +80,35 @@ pub(super) fn banner(layout: &Layout, plan: &Plan) -> String {
     lines.push(String::new());
     lines.push("Ctrl-C stops everything.".to_owned());
     lines.join("\n")
+}
+
+/// Returns what the first node says about the parts that it was built without.
+pub(super) async fn missing_sites(plan: &Plan) -> Vec<String> {
+    let mut notes = Vec::new();
+    let Some(origin) = plan.control.first().map(|node| node.console_origin()) else {
+        return notes;
+    };
+    let host = origin.trim_start_matches("http://");
+    for path in ["/console/", "/docs/"] {
+        let mut response = String::new();
+        let call = async {
+            let mut stream = TcpStream::connect(host.replace("localhost", "127.0.0.1")).await?;
+            stream
+                .write_all(format!("GET {path} HTTP/1.0\r\nHost: {host}\r\n\r\n").as_bytes())
+                .await?;
+            stream.read_to_string(&mut response).await
+        };
+        if matches!(timeout(Duration::from_secs(5), call).await, Ok(Ok(_)))
+            && response.split(' ').nth(1) == Some("404")
+        {
+            notes.extend(
+                response
+                    .split_once("\r\n\r\n")
+                    .map(|(_, body)| body.trim().replace("\n\n", " ")),
+            );
+        }
+    }
+    notes
 }
 
 fn console_login(layout: &Layout, plan: &Plan) -> Option<String> {

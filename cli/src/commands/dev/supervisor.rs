@@ -16,7 +16,7 @@ use super::{
     process::{self, Process},
     sample,
     settings::Settings,
-    summary::banner,
+    summary::{banner, missing_sites},
 };
 use crate::{
     args::{DevArgs, Global, NewToken, Role},
@@ -61,7 +61,19 @@ pub(crate) async fn run(args: DevArgs) -> Result<(), Failure> {
     let outcome = match outcome {
         Ok(()) => {
             output::line(&banner(&layout, &plan))?;
-            supervise(&mut processes).await
+            // Beside the supervision, which must not miss a signal.
+            let notes = async {
+                missing_sites(&plan)
+                    .await
+                    .iter()
+                    .for_each(|note| output::note(note));
+                std::future::pending().await
+            };
+            tokio::select! {
+                biased;
+                outcome = supervise(&mut processes) => outcome,
+                never = notes => never,
+            }
         }
         Err(failure) => Err(failure),
     };
