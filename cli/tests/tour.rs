@@ -22,6 +22,41 @@ fn the_tour_works_as_written() -> anyhow::Result<()> {
 }
 
 #[test]
+fn an_api_is_protected_with_keys_as_written() -> anyhow::Result<()> {
+    run_page("docs/api-keys.md", 6)
+}
+
+#[test]
+fn an_api_is_protected_with_jwt_as_written() -> anyhow::Result<()> {
+    run_page("docs/jwt.md", 6)
+}
+
+#[test]
+fn an_api_is_protected_with_oauth2_as_written() -> anyhow::Result<()> {
+    run_page("docs/oauth2.md", 6)
+}
+
+#[test]
+fn grpc_and_websockets_are_proxied_as_written() -> anyhow::Result<()> {
+    run_page("docs/grpc-websocket.md", 4)
+}
+
+#[test]
+fn three_regions_are_set_up_as_written() -> anyhow::Result<()> {
+    run_page("docs/regions.md", 4)
+}
+
+#[test]
+fn problems_are_found_as_written() -> anyhow::Result<()> {
+    run_page("docs/troubleshooting.md", 3)
+}
+
+#[test]
+fn manifests_are_explained_as_written() -> anyhow::Result<()> {
+    run_page("docs/editor.md", 3)
+}
+
+#[test]
 fn deployments_are_awaited_and_rolled_back_as_written() -> anyhow::Result<()> {
     run_page("docs/deployments.md", 4)
 }
