@@ -349,7 +349,7 @@ fn run_acceptor(
         loop {
             let routes = parts.live.load_full();
             if let Some(ports) = ports {
-                ports.reconcile(&routes);
+                ports.reconcile(&parts.live);
             }
             let number = |cluster: &Arc<Cluster>| Arc::as_ptr(cluster).addr();
             let mut wanted = HashMap::new();

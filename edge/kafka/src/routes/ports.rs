@@ -18,7 +18,7 @@ use tokio::sync::mpsc;
 use tokio_util::sync::{CancellationToken, DropGuard};
 
 use super::live::KafkaLive;
-use crate::routes::{KafkaApi, KafkaRoutes};
+use crate::routes::KafkaApi;
 
 /// Handle to the current plaintext addresses. Clones share the same state.
 #[derive(Clone, Debug)]
@@ -142,9 +142,13 @@ impl Ports {
     }
 
     /// Opens the ports of all APIs and their known brokers, and closes those of removed APIs.
-    pub(crate) fn reconcile(&self, routes: &KafkaRoutes) {
+    pub(crate) fn reconcile(&self, live: &KafkaLive) {
+        // Loaded under the lock: older routes would close a port that another thread has just opened for newer ones.
+        let mut ports = self.ports.lock();
+        let routes = live.load_full();
         let is_deployed = |target: &PortTarget| routes.api(target.api.as_str()).is_some();
-        self.ports.lock().retain(|target, _| is_deployed(target));
+        ports.retain(|target, _| is_deployed(target));
+        drop(ports);
         let mut brokers = self.brokers();
         for api in routes.apis() {
             // Includes offline brokers: their ports must move when the API's port does.
