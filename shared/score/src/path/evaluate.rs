@@ -67,7 +67,8 @@ impl<'a> Scope<'_, 'a> {
             Term::List(terms) => Js::List(all(terms)?),
             Term::Current => value(0),
             Term::Property => key(0),
-            Term::Parent => value(1),
+            // As in Spectral, the value that holds the filtered one under `@parentProperty`.
+            Term::Parent => value(2),
             Term::ParentProperty => key(1),
             Term::Root => self.values.first().copied().into(),
             Term::Path => {

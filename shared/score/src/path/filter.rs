@@ -229,7 +229,7 @@ impl<'a> Parser<'a, '_> {
 
     fn shorthand(&mut self) -> Result<Term, String> {
         let name = self.word();
-        self.looks_upwards |= ["parentProperty", "path"].contains(&name);
+        self.looks_upwards |= ["parent", "parentProperty", "path"].contains(&name);
         Ok(match name {
             "" => Term::Current,
             "property" => Term::Property,

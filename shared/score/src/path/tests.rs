@@ -82,7 +82,7 @@ fn filters_convert_values_as_javascript_does() {
         ),
         ("@path.endsWith(\"['tags'][1]\") ? true : false", "1"),
         (
-            "@parent.low === @root.limits.low && @property[0] === 'h'",
+            "@parent.limits.low === @root.limits.low && @property[0] === 'h'",
             "high",
         ),
     ] {
