@@ -30,7 +30,7 @@ const PIECES: [&str; 16] = [
     "Connection: keep-alive\r\n",
     "Transfer-Encoding: chunked\r\n\r\n",
 ];
-/// It shows where the last request has ended.
+/// Follows every input, so that a codec that misplaces the end of a request misreads this one.
 const LAST: &[u8] = b"DELETE / HTTP/1.1\r\nHost: a\r\n\r\n";
 
 /// The method and the body.
