@@ -11,7 +11,8 @@ import { ENDPOINTS, ENTRYPOINTS, MESSAGE_ENDPOINTS } from "../api/design/connect
 import { EntrypointChoice, ListenerAddress } from "../api/design/ListenerFields";
 import { entrypointTypes, typeOf } from "../api/design/listeners";
 import { PluginForm } from "../api/design/PluginForm";
-import { choice, Disclosure, required, Settings, text } from "../api/design/Settings";
+import { Disclosure, Settings } from "../api/design/Settings";
+import { NO_HELP, settingsOf } from "../api/design/setting";
 import { type ApiKind, brokerGroup, ENDPOINT, GROUP, isPush, kindOf, template } from "./templates";
 
 const KINDS: Record<ApiKind, [title: string, description: string]> = {
@@ -27,6 +28,9 @@ const APPROVAL = [
   { value: "auto", label: "Automatic" },
   { value: "manual", label: "By an owner of the API" },
 ];
+
+const [ofApi, ofPlan] = [settingsOf("api"), settingsOf("plan")];
+const REQUIRED = { ...NO_HELP, required: true };
 
 function Basics(): ReactNode {
   const { document, set } = useEditor();
@@ -55,7 +59,7 @@ function Basics(): ReactNode {
           ))}
         </SimpleGrid>
       </Radio.Group>
-      <Settings path={[]} settings={[required(text("name", "Name")), required(text("apiVersion", "Version"))]} />
+      <Settings path={[]} settings={[ofApi("name", "Name", REQUIRED), ofApi("apiVersion", "Version", REQUIRED)]} />
       <TextField path={["description"]} label="Description" isMultiline />
     </>
   );
@@ -109,9 +113,11 @@ function Plans(): ReactNode {
 function Plan({ path, plan }: { path: Path; plan: Json }): ReactNode {
   const { document, set } = useEditor();
   const type = typeOf(getIn(plan, ["security"]));
-  const name = required(text("name", isPush(plan) ? "Name of the plan for webhooks" : "Plan name"));
+  const name = ofPlan("name", isPush(plan) ? "Name of the plan for webhooks" : "Plan name", NO_HELP);
   const approval =
-    type === "key-less" ? [] : [choice("validation", "Approval of subscriptions", APPROVAL, "automatic")];
+    type === "key-less"
+      ? []
+      : [ofPlan("validation", "Approval of subscriptions", { options: APPROVAL, default: "automatic" })];
   return (
     <Stack gap="sm">
       {!isPush(plan) && kindOf(document) !== "tcp" && (

@@ -1,5 +1,6 @@
 //! The kinds that `tidegate/v1` manifests can have, with their schemas.
 
+pub use crate::document::API_VERSION;
 use crate::{
     Kind, access, alert, api, asset, category, dashboard, document, media, notifier, page, portal,
     ruleset,
@@ -10,8 +11,6 @@ use crate::{
     },
 };
 
-/// The `apiVersion` of the manifests.
-pub const API_VERSION: &str = "tidegate/v1";
 /// The field `metadata` of every manifest.
 pub const METADATA: Field = metadata::SHAPE
     .open()

@@ -1,9 +1,17 @@
-//! Generates the console's types for permissions, kinds and audit events, so that a misspelt name fails to compile there too.
+//! Generates the console's types for permissions, kinds and audit events, and the schema from which its forms take their
+//! fields, so that a misspelt name fails to compile there too.
 
-use std::{env, fs, path::Path};
+use std::{collections::BTreeMap, env, fs, path::Path};
 
+use serde_json::{Value, json};
 use strum::VariantArray as _;
-use tidegate_model::{Kind, access::Permission, audit_event::AuditEvent};
+use tidegate_model::{
+    Kind,
+    access::Permission,
+    audit_event::AuditEvent,
+    manifests,
+    schema::{Field, Shape},
+};
 
 fn union(name: &str, members: impl Iterator<Item = impl ToString>) -> String {
     let members: String = members
@@ -28,12 +36,80 @@ fn the_console_has_the_current_names() {
         union("AuditEvent", AuditEvent::all()),
     ]
     .concat();
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../console/src/client/names.ts");
+    assert_current("names.ts", &expected).unwrap();
+}
+
+#[test]
+fn the_console_has_the_current_schema() {
+    let mut objects = BTreeMap::new();
+    collect_objects(manifests::find("api").unwrap().1.shape, &mut objects);
+    let mut lines = vec!["// Generated from the schema of `tidegate-model` by `make fix`.\n\nexport const OBJECTS = {".to_owned()];
+    for (name, fields) in objects {
+        lines.push(format!("  {name}: {{"));
+        lines.extend(
+            fields
+                .iter()
+                .filter_map(|field| Some(format!("    {}: {},", field.name, describe(field)?))),
+        );
+        lines.push("  },".to_owned());
+    }
+    assert_current("schema.ts", &(lines.join("\n") + "\n} as const;\n")).unwrap();
+}
+
+fn collect_objects(shape: Shape, objects: &mut BTreeMap<&str, &[Field]>) {
+    match shape {
+        Shape::Object(object) | Shape::Open(object) => {
+            objects.insert(object.name, object.fields);
+            object
+                .fields
+                .iter()
+                .for_each(|field| collect_objects(field.shape, objects));
+        }
+        Shape::List(item) | Shape::Map(item) => collect_objects(*item, objects),
+        Shape::ByType(shapes) => shapes
+            .iter()
+            .for_each(|(_, shape)| collect_objects(*shape, objects)),
+        _ => {}
+    }
+}
+
+/// Returns what a form needs to know of a field; nothing if no single input edits it.
+fn describe(field: &Field) -> Option<Value> {
+    let mut entry = match field.shape {
+        Shape::Object(object) | Shape::Open(object) => return Some(json!({"object": object.name})),
+        Shape::Text | Shape::Scalar => json!({"kind": "text"}),
+        Shape::Flag => json!({"kind": "flag"}),
+        Shape::Integer(..) => json!({"kind": "number"}),
+        Shape::Choice(_) | Shape::Words(_) => {
+            json!({"kind": "choice", "options": field.shape.choices()})
+        }
+        Shape::List(Shape::Object(object)) if object.name == "header" => json!({"kind": "headers"}),
+        Shape::List(Shape::Text) => json!({"kind": "list"}),
+        Shape::List(item @ (Shape::Choice(_) | Shape::Words(_))) => {
+            json!({"kind": "list", "options": item.choices()})
+        }
+        _ => return None,
+    };
+    if field.is_required {
+        entry["required"] = true.into();
+    }
+    if !field.default.to_json().is_null() {
+        entry["default"] = field.default.to_json();
+    }
+    entry["description"] = field.description.into();
+    Some(entry)
+}
+
+fn assert_current(file: &str, expected: &str) -> std::io::Result<()> {
+    let path = Path::new(env!("CARGO_MANIFEST_DIR"))
+        .join("../../../console/src/client")
+        .join(file);
     if env::var_os("UPDATE_GENERATED").is_some() {
-        fs::write(&path, &expected).unwrap();
+        fs::write(&path, expected)?;
     }
     assert!(
-        fs::read_to_string(path).unwrap() == expected,
-        "out of date: run `make fix`"
+        fs::read_to_string(path)? == expected,
+        "{file} is out of date: run `make fix`"
     );
+    Ok(())
 }

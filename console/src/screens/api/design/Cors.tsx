@@ -5,17 +5,19 @@ import { Section } from "@/ui/Page";
 import { useApi } from "../context";
 import { typeOf } from "./listeners";
 import { Optional } from "./Optional";
-import { DesignSection, flag, list, number, Settings } from "./Settings";
+import { DesignSection, Settings } from "./Settings";
+import { settingsOf } from "./setting";
 
 const METHODS = ["GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "OPTIONS", "*"];
+const cors = settingsOf("cors");
 const SETTINGS = [
-  list("allowOrigin", "Allowed origins", "Origins, * or regular expressions for the whole origin."),
-  list("allowMethods", "Allowed methods", undefined, METHODS),
-  list("allowHeaders", "Allowed request headers", "All by default."),
-  list("exposeHeaders", "Exposed response headers"),
-  number("maxAge", "Browsers cache a preflight for (s)"),
-  flag("allowCredentials", "Allow credentials"),
-  flag("runPolicies", "Run flows on preflight requests"),
+  cors("allowOrigin", "Allowed origins"),
+  cors("allowMethods", "Allowed methods", { options: METHODS }),
+  cors("allowHeaders", "Allowed request headers"),
+  cors("exposeHeaders", "Exposed response headers"),
+  cors("maxAge", "Browsers cache a preflight for (s)"),
+  cors("allowCredentials", "Allow credentials"),
+  cors("runPolicies", "Run flows on preflight requests"),
 ];
 
 export function Component(): ReactNode {

@@ -8,44 +8,35 @@ import { useApi } from "../context";
 import { ENDPOINTS, MESSAGE_ENDPOINTS } from "./connectors";
 import { typeOf } from "./listeners";
 import { Optional } from "./Optional";
-import { choice, DesignSection, Disclosure, flag, headers, list, number, required, Settings, text } from "./Settings";
+import { DesignSection, Disclosure, Settings } from "./Settings";
+import { below, NO_HELP, settingsOf } from "./setting";
 
-const NAME = required(text("name", "Name"));
-const BALANCER = choice(
-  "loadBalancer.type",
-  "Load balancing",
-  [
-    { value: "round-robin", label: "Round robin" },
-    { value: "weighted-round-robin", label: "Weighted round robin" },
-    { value: "random", label: "Random" },
-    { value: "weighted-random", label: "Weighted random" },
-  ],
-  "round robin",
-);
+const [ofGroup, ofEndpoint] = [settingsOf("group"), settingsOf("endpoint")];
+const [check, httpCheck, failover] = [settingsOf("check"), settingsOf("http_check"), settingsOf("failover")];
 const SELECTION = [
-  number("weight", "Weight", 1),
-  list("tenants", "Tenants", "Only edges of these tenants use it; all by default."),
-  flag("secondary", "Use only while no other endpoint is healthy"),
+  ofEndpoint("weight", "Weight"),
+  ofEndpoint("tenants", "Tenants"),
+  ofEndpoint("secondary", "Secondary"),
 ];
 const CHECK = [
-  required(text("schedule", "Schedule", undefined, "A cron expression with seconds, in UTC.")),
-  number("failureThreshold", "Failures until it is ejected", 2),
-  number("successThreshold", "Successes until it is restored", 2),
+  check("schedule", "Schedule"),
+  check("failureThreshold", "Failures until it is ejected", NO_HELP),
+  check("successThreshold", "Successes until it is restored", NO_HELP),
 ];
 const HTTP_CHECK = [
   ...CHECK,
-  text("target", "Path or URL"),
-  choice("method", "Method", ["GET", "HEAD", "POST", "OPTIONS"], "GET"),
-  text("assertion", "Assertion", "{#response.status == 200}"),
-  headers("headers"),
+  httpCheck("target", "Path or URL"),
+  httpCheck("method", "Method", NO_HELP),
+  httpCheck("assertion", "Assertion"),
+  httpCheck("headers", "Headers", NO_HELP),
 ];
 const FAILOVER = [
-  number("maxRetries", "Retries", 2),
-  number("slowCallDuration", "Retry without a response after (ms)", 2000),
-  number("maxFailures", "Failures until the circuit opens", 5),
-  number("openStateDuration", "Circuit stays open for (ms)", 10000),
-  flag("idempotentOnly", "Never repeat a request that is not idempotent"),
-  flag("perSubscription", "One circuit for each subscription", true),
+  failover("maxRetries", "Retries"),
+  failover("slowCallDuration", "Attempt timeout (ms)"),
+  failover("maxFailures", "Failures until the circuit opens"),
+  failover("openStateDuration", "Circuit stays open for (ms)"),
+  failover("idempotentOnly", "Never repeat a request that is not idempotent"),
+  failover("perSubscription", "One circuit for each subscription"),
 ];
 
 export function Component(): ReactNode {
@@ -95,9 +86,9 @@ function EndpointGroup({ path, group, isMessage }: { path: Path; group: Json; is
         <Settings
           path={path}
           settings={[
-            { ...NAME, label: "Group name" },
-            ...(isMessage ? [required(choice("type", "Broker", brokers))] : []),
-            BALANCER,
+            ofGroup("name", "Group name", NO_HELP),
+            ...(isMessage ? [ofGroup("type", "Broker", { ...NO_HELP, options: brokers })] : []),
+            ofGroup("loadBalancer.type", "Load balancing", NO_HELP),
           ]}
         />
       </EditorContext>
@@ -141,11 +132,15 @@ function GroupSettings({ path, group }: { path: Path; group: Json }): ReactNode 
 
 function Endpoint({ path, endpoint }: { path: Path; endpoint: Json }): ReactNode {
   const type = typeOf(endpoint);
-  const address = ENDPOINTS.get(type)?.address.map((setting) => ({ ...setting, at: `configuration.${setting.at}` }));
-  const inheritance = type === "mock" ? [] : [flag("inheritConfiguration", "Use the settings of the group")];
+  const address = ENDPOINTS.get(type)?.address;
+  const inheritance =
+    type === "mock" ? [] : [ofEndpoint("inheritConfiguration", "Use the settings of the group", NO_HELP)];
   return (
     <Stack gap="sm">
-      <Settings path={path} settings={[NAME, ...(address ?? []), ...inheritance]} />
+      <Settings
+        path={path}
+        settings={[ofEndpoint("name", "Name", NO_HELP), ...below("configuration", address ?? []), ...inheritance]}
+      />
       {!address && <YamlEditor label={`Configuration of ${type}`} path={[...path, "configuration"]} />}
       <Disclosure title="Weight and tenants" path={[...path, "weight"]}>
         <Settings path={path} settings={SELECTION} />

@@ -5,12 +5,14 @@ import { useApi } from "../context";
 import { ENTRYPOINTS } from "./connectors";
 import { EntrypointChoice, ListenerAddress } from "./ListenerFields";
 import { typeOf } from "./listeners";
-import { choice, DesignSection, Disclosure, list, Settings } from "./Settings";
+import { DesignSection, Disclosure, Settings } from "./Settings";
+import { settingsOf } from "./setting";
 
 const TITLES = new Map(Object.entries({ http: "HTTP", tcp: "TCP", kafka: "Kafka", subscription: "Subscription" }));
-const SERVERS = list("servers", "Servers", "The IDs of the edges' servers that serve it; all by default.");
-const MAPPINGS = list("pathMappings", "Path mappings", "Patterns such as /products/:id group paths in reports.");
-const QOS = choice("qos", "Quality of service", ["none", "auto", "at-least-once", "at-most-once"], "auto");
+const [ofListener, ofEntrypoint] = [settingsOf("listener"), settingsOf("entrypoint")];
+const SERVERS = ofListener("servers", "Servers");
+const MAPPINGS = ofListener("pathMappings", "Path mappings");
+const QOS = ofEntrypoint("qos", "Quality of service");
 
 export function Component(): ReactNode {
   const { api, draft } = useApi();
@@ -45,7 +47,10 @@ export function Component(): ReactNode {
 function Entrypoint({ path, type }: { path: Path; type: string }): ReactNode {
   const groups = listAt(useApi().draft.document, "endpointGroups").map((group) => textAt(group, "name"));
   const known = ENTRYPOINTS.get(type);
-  const deadLetters = type === "webhook" ? [choice("dlq.endpoint", "Endpoint group for dead letters", groups)] : [];
+  const deadLetters =
+    type === "webhook"
+      ? [ofEntrypoint("dlq.endpoint", "Endpoint group for dead letters", { kind: "choice", options: groups })]
+      : [];
   return (
     <Disclosure title={`${known?.title ?? type} settings`} path={path}>
       <Settings path={path} settings={[QOS, ...deadLetters]} />

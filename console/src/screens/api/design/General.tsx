@@ -17,22 +17,13 @@ import { useShardingTags } from "../../apis/labels";
 import { CategoriesField } from "../../categories/CategoriesField";
 import { useApi } from "../context";
 import { curlCommand } from "./listeners";
-import { choice, DesignSection, list, required, Settings, text } from "./Settings";
+import { DesignSection, Settings } from "./Settings";
+import { NO_HELP, settingsOf } from "./setting";
 
-const options = (...labels: string[]) => labels.map((label) => ({ value: label.toLowerCase(), label }));
-
-const IDENTITY = [required(text("name", "Name")), text("apiVersion", "Version")];
-const LABELS = list("labels", "Labels", "For your own classification.");
-const PUBLICATION = [
-  {
-    ...choice("visibility", "Visibility", options("Private", "Public"), "private"),
-    description: "In the portal, everyone sees a public API, and only its members a private one.",
-  },
-  {
-    ...choice("lifecycleState", "Lifecycle", options("Created", "Published", "Unpublished", "Deprecated", "Archived")),
-    description: "The portal lists an API that is published. It needs no deployment.",
-  },
-];
+const ofApi = settingsOf("api");
+const IDENTITY = [ofApi("name", "Name", { ...NO_HELP, required: true }), ofApi("apiVersion", "Version", NO_HELP)];
+const LABELS = ofApi("labels", "Labels");
+const PUBLICATION = [ofApi("visibility", "Visibility", { default: "private" }), ofApi("lifecycleState", "Lifecycle")];
 const FORMATS = [
   [Spelling.TIDEGATE, "Tidegate YAML"],
   [Spelling.GRAVITEE, "Gravitee export"],
@@ -43,7 +34,7 @@ const PARTS = ["Groups", "Members", "Metadata", "Pages", "Media", "Plans"];
 
 export function Component(): ReactNode {
   const { api, draft } = useApi();
-  const tags = list("tags", "Sharding tags", "They choose the edges that serve this API.", useShardingTags());
+  const tags = ofApi("tags", "Sharding tags", { options: useShardingTags() });
   const curl = curlCommand(draft.stored.document, useEdgeOrigin());
   return (
     <>

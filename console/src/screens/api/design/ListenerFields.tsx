@@ -5,13 +5,18 @@ import { ListField } from "@/editor/fields";
 import { listAt, type Path } from "@/editor/json";
 import { ENTRYPOINTS } from "./connectors";
 import { entrypointTypes, withEntrypoint } from "./listeners";
-import { list, number, required, Settings, text } from "./Settings";
+import { Settings } from "./Settings";
+import { NO_HELP, settingsOf } from "./setting";
 
-const PATH = [required(text("path", "Path", "/orders")), text("host", "Virtual host", "Any")];
-const TCP = [required(list("hosts", "Host names", "Clients name one of them in the TLS handshake."))];
+const [ofListener, ofPath] = [settingsOf("listener"), settingsOf("http_path")];
+const PATH = [
+  ofPath("path", "Path", { ...NO_HELP, required: true, placeholder: "/orders" }),
+  ofPath("host", "Virtual host", { ...NO_HELP, placeholder: "Any" }),
+];
+const TCP = [ofListener("hosts", "Host names", { required: true })];
 const KAFKA = [
-  required(text("host", "Host prefix", "orders", "Clients with TLS connect to this name in the edges' Kafka domain.")),
-  { ...number("port", "Port", "The edge's"), description: "Clients without TLS need a port for each API." },
+  ofListener("host", "Host prefix", { required: true, placeholder: "orders" }),
+  ofListener("port", "Port"),
 ];
 
 /** Edits where clients reach a listener. */

@@ -12,15 +12,17 @@ import { Section } from "@/ui/Page";
 import { Status, Time } from "@/ui/values";
 import { useApi } from "../context";
 import { Optional } from "./Optional";
-import { choice, DesignSection, Disclosure, headers, required, Settings, text } from "./Settings";
+import { DesignSection, Disclosure, Settings } from "./Settings";
+import { NO_HELP, settingsOf } from "./setting";
 
 const SERVICE = ["services", "dynamicProperty"];
 const TRANSFORMATION = [...SERVICE, "configuration", "transformation"];
+const source = settingsOf("dynamic_properties");
 const SOURCE = [
-  required(text("url", "URL", "https://config.example/shop")),
-  choice("method", "Method", ["GET", "POST"], "GET"),
-  required(text("schedule", "Schedule", undefined, "A cron expression with seconds, in UTC.")),
-  headers("headers"),
+  source("url", "URL", { ...NO_HELP, placeholder: "https://config.example/shop" }),
+  source("method", "Method", NO_HELP),
+  source("schedule", "Schedule"),
+  source("headers", "Headers", NO_HELP),
 ];
 const ENTRIES_SHOWN_MAX = 200;
 

@@ -6,12 +6,11 @@ import { useEditor } from "@/editor/context";
 import { formatPath, listAt, textAt } from "@/editor/json";
 import { Empty } from "@/ui/Empty";
 import { PluginForm } from "./PluginForm";
-import { DesignSection, Disclosure, flag, required, Settings, text } from "./Settings";
+import { DesignSection, Disclosure, Settings } from "./Settings";
+import { NO_HELP, settingsOf } from "./setting";
 
-const SETTINGS = [
-  required(text("name", "Name", undefined, "Policies and plans refer to it by this name.")),
-  flag("enabled", "Enabled", true),
-];
+const ofResource = settingsOf("resource");
+const SETTINGS = [ofResource("name", "Name", { required: true }), ofResource("enabled", "Enabled", NO_HELP)];
 
 export function Component(): ReactNode {
   const { document, set, isReadOnly } = useEditor();

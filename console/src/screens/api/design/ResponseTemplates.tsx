@@ -7,7 +7,8 @@ import { getIn, isObject, type Json } from "@/editor/json";
 import { SchemaForm } from "@/editor/schema/SchemaForm";
 import { FormDialog } from "@/ui/dialogs";
 import { Empty } from "@/ui/Empty";
-import { DesignSection, Disclosure, multiline, number, Settings, text } from "./Settings";
+import { DesignSection, Disclosure, Settings } from "./Settings";
+import { settingsOf } from "./setting";
 
 const ROOT = "responseTemplates";
 const KEYS = [
@@ -21,10 +22,8 @@ const KEYS = [
   "GATEWAY_CLIENT_CONNECTION_ERROR",
   "REQUEST_TIMEOUT",
 ];
-const SETTINGS = [
-  number("status", "Status", "That of the error"),
-  multiline(text("body", "Body", undefined, "Expressions can read #error.statusCode, #error.key and #error.message.")),
-];
+const template = settingsOf("response_template");
+const SETTINGS = [template("status", "Status"), template("body", "Body", { kind: "multiline" })];
 const HEADERS_SCHEMA = JSON.stringify({ type: "object", additionalProperties: { type: "string" } });
 
 const fieldsOf = (value: Json | undefined) => (isObject(value) ? Object.keys(value) : []);

@@ -1,66 +1,23 @@
-/** Forms for configurations without a schema, from lists of their settings. */
+/** Forms for parts of a definition, from lists of their settings. */
 
-import { Box, Group, SimpleGrid, Stack } from "@mantine/core";
+import { Box, SimpleGrid, Stack } from "@mantine/core";
 import { type ReactNode, useState } from "react";
 import { useEditor } from "@/editor/context";
 import { FormOrYaml } from "@/editor/FormOrYaml";
-import {
-  type FieldProps,
-  ListField,
-  NumberField,
-  SelectField,
-  SwitchField,
-  TagsField,
-  TextField,
-} from "@/editor/fields";
+import { ListField, NumberField, SelectField, SwitchField, TagsField, TextField } from "@/editor/fields";
 import { formatPath, type Path, parsePath } from "@/editor/json";
+import { Prose } from "@/editor/schema/words";
 import { Section } from "@/ui/Page";
+import { NO_HELP, type Setting, settingsOf } from "./setting";
 
-export interface Setting extends Omit<FieldProps, "path"> {
-  /** Its path in the configuration, such as `http.readTimeout`. */
-  at: string;
-  kind: "text" | "multiline" | "number" | "flag" | "choice" | "list" | "headers";
-  options?: (string | { value: string; label: string })[];
-  /** What an absent flag means. */
-  byDefault?: boolean;
-}
-
-export function text(at: string, label: string, placeholder?: string, description?: string): Setting {
-  return { kind: "text", at, label, placeholder, description };
-}
-
-export function number(at: string, label: string, byDefault?: number | string): Setting {
-  return { kind: "number", at, label, placeholder: byDefault?.toString() };
-}
-
-export function flag(at: string, label: string, byDefault = false): Setting {
-  return { kind: "flag", at, label, byDefault };
-}
-
-export function choice(at: string, label: string, options: Setting["options"], byDefault?: string): Setting {
-  return { kind: "choice", at, label, options, placeholder: byDefault && `Default (${byDefault})` };
-}
-
-/** A list of texts, which are entered one by one. */
-export function list(at: string, label: string, description?: string, options?: string[]): Setting {
-  return { kind: "list", at, label, description, options, placeholder: "Type and press Enter" };
-}
-
-export function headers(at: string, label = "Headers"): Setting {
-  return { kind: "headers", at, label };
-}
-
-export function required(setting: Setting): Setting {
-  return { ...setting, required: true };
-}
-
-export function multiline(setting: Setting): Setting {
-  return { ...setting, kind: "multiline" };
-}
+const header = settingsOf("header");
+const HEADER = [header("name", "Name", NO_HELP), header("value", "Value", NO_HELP)];
 
 function Field({ parent, setting }: { parent: Path; setting: Setting }): ReactNode {
-  const { at, kind, options = [], byDefault, ...shown } = setting;
-  const props = { ...shown, path: [...parent, ...parsePath(at)] };
+  const { at, kind, label, required, options = [], description } = setting;
+  const placeholder = setting.placeholder ?? setting.default?.toString();
+  const path = [...parent, ...parsePath(at)];
+  const props = { path, label, required, placeholder, description: description && <Prose text={description} /> };
   switch (kind) {
     case "text":
       return <TextField {...props} />;
@@ -69,15 +26,21 @@ function Field({ parent, setting }: { parent: Path; setting: Setting }): ReactNo
     case "number":
       return <NumberField {...props} />;
     case "flag":
-      return <SwitchField {...props} byDefault={byDefault} />;
+      return <SwitchField {...props} byDefault={setting.default === true} />;
     case "choice":
-      return <SelectField {...props} options={options} />;
+      return <SelectField {...props} placeholder={placeholder && `Default (${placeholder})`} options={options} />;
     case "list":
-      return <TagsField {...props} suggestions={options.filter((option) => typeof option === "string")} />;
+      return (
+        <TagsField
+          {...props}
+          placeholder="Type and press Enter"
+          suggestions={options.filter((option) => typeof option === "string")}
+        />
+      );
     case "headers":
       return (
         <ListField {...props} noun="header" create={() => ({})}>
-          {(path) => <Settings path={path} settings={[text("name", "Name"), text("value", "Value")]} />}
+          {(item) => <Settings path={item} settings={HEADER} />}
         </ListField>
       );
   }
@@ -103,7 +66,11 @@ export function Settings({ path, settings }: { path: Path; settings: Setting[] }
         </SimpleGrid>
       )}
       {fields("multiline", "headers")}
-      {flags.length > 0 && <Group style={{ columnGap: 24, rowGap: 10 }}>{flags}</Group>}
+      {flags.length > 0 && (
+        <SimpleGrid type="container" cols={{ base: 1, "560px": Math.min(2, flags.length) }} spacing="sm">
+          {flags}
+        </SimpleGrid>
+      )}
     </Stack>
   );
 }

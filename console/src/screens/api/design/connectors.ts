@@ -1,6 +1,6 @@
 /** The common settings of each type of endpoint and entrypoint. The others are edited as YAML. */
 
-import { choice, flag, headers, list, number, required, type Setting, text } from "./Settings";
+import { below, NO_HELP, type Setting, settingsOf } from "./setting";
 
 interface Connector {
   title: string;
@@ -12,161 +12,175 @@ interface Connector {
   topics?: Setting[];
 }
 
-const STORES = ["PEM", "PKCS12", "JKS"];
-
-const tls = (at: string): Setting[] => [
-  choice(`${at}.trustStore.type`, "Trust store type", STORES, "system"),
-  text(`${at}.trustStore.path`, "Trust store file on the edge"),
-  text(`${at}.trustStore.password`, "Trust store password"),
-  choice(`${at}.keyStore.type`, "Key store type", STORES),
-  text(`${at}.keyStore.path`, "Key store file on the edge"),
-  text(`${at}.keyStore.password`, "Key store password"),
-  text(`${at}.keyStore.certPath`, "PEM certificate file"),
-  text(`${at}.keyStore.keyPath`, "PEM key file"),
-  flag(`${at}.hostnameVerifier`, "Verify the host name", true),
-  flag(`${at}.trustAll`, "Trust any certificate"),
+const [ssl, ofProxy, login] = [settingsOf("ssl"), settingsOf("proxy"), settingsOf("broker_login")];
+const [http, tcp, tcpAddress] = [
+  settingsOf("http_connection"),
+  settingsOf("tcp_connection"),
+  settingsOf("tcp_address"),
+];
+const [kafka, mechanism] = [settingsOf("kafka_connection"), settingsOf("mechanism")];
+const [mqtt, mqttAddress] = [settingsOf("mqtt_connection"), settingsOf("mqtt_address")];
+const [rabbit, rabbitAddress] = [settingsOf("rabbitmq_connection"), settingsOf("rabbitmq_address")];
+const [solace, solaceAddress, mock] = [
+  settingsOf("solace_connection"),
+  settingsOf("solace_address"),
+  settingsOf("mock"),
 ];
 
-const proxy = (types: string[]): Setting[] => [
-  choice("proxy.type", "Proxy type", types),
-  text("proxy.host", "Proxy host"),
-  number("proxy.port", "Proxy port"),
-  text("proxy.username", "Proxy user"),
-  text("proxy.password", "Proxy password"),
-  flag("proxy.enabled", "Use a proxy"),
-  flag("proxy.useSystemProxy", "Use the edge's system proxy"),
+const TLS = [
+  ssl("trustStore.type", "Trust store type", { ...NO_HELP, placeholder: "system" }),
+  ssl("trustStore.path", "Trust store file on the edge", NO_HELP),
+  ssl("trustStore.password", "Trust store password", NO_HELP),
+  ssl("keyStore.type", "Key store type", NO_HELP),
+  ssl("keyStore.path", "Key store file on the edge", NO_HELP),
+  ssl("keyStore.password", "Key store password", NO_HELP),
+  ssl("keyStore.certPath", "PEM certificate file", NO_HELP),
+  ssl("keyStore.keyPath", "PEM key file", NO_HELP),
+  ssl("hostnameVerifier", "Verify the host name"),
+  ssl("trustAll", "Trust any certificate"),
+];
+const PROXY = below("proxy", [
+  ofProxy("type", "Proxy type"),
+  ofProxy("host", "Proxy host", NO_HELP),
+  ofProxy("port", "Proxy port", NO_HELP),
+  ofProxy("username", "Proxy user", NO_HELP),
+  ofProxy("password", "Proxy password", NO_HELP),
+  ofProxy("enabled", "Use a proxy", NO_HELP),
+  ofProxy("useSystemProxy", "Use the edge's system proxy"),
+]);
+const SECRET = { description: "Prefer a secret or an encrypted property." };
+const BROKER_HOST = { ...NO_HELP, placeholder: "broker.internal" };
+const BROKER_SECURITY = {
+  Authentication: below("security.auth", [login("username", "User", NO_HELP), login("password", "Password", SECRET)]),
+  TLS: below("security.ssl", TLS),
+};
+const BOOTSTRAP = [
+  settingsOf("kafka_address")("bootstrapServers", "Bootstrap servers", { placeholder: "kafka-1.internal:9092" }),
+];
+const SIDES = [
+  kafka("consumer.enabled", "Clients can subscribe", NO_HELP),
+  kafka("producer.enabled", "Clients can publish", NO_HELP),
 ];
 
-const SECRET = "Prefer a secret or an encrypted property.";
-const LOGIN = [text("security.auth.username", "User"), text("security.auth.password", "Password", undefined, SECRET)];
-const BROKER_SECURITY = { Authentication: LOGIN, TLS: tls("security.ssl") };
-const BOOTSTRAP = [required(text("bootstrapServers", "Bootstrap servers", "kafka-1.internal:9092"))];
-const SIDES = [flag("consumer.enabled", "Clients can subscribe"), flag("producer.enabled", "Clients can publish")];
-const TOPICS = [
-  list("consumer.topics", "Topics to consume"),
-  list("producer.topics", "Topics to produce to"),
-  ...SIDES,
-];
-
-const server = (port: number): Setting[] => [
-  required(text("serverHost", "Host", "broker.internal")),
-  required(number("serverPort", "Port", port)),
-];
-
-const kafkaSecurity = (...mechanisms: string[]) => ({
+/** The other mechanisms need fields that only the YAML has. */
+const kafkaSecurity = (...more: string[]) => ({
   Authentication: [
-    choice("security.protocol", "Protocol", ["PLAINTEXT", "SASL_PLAINTEXT", "SSL", "SASL_SSL"], "PLAINTEXT"),
-    choice("security.sasl.mechanism.type", "SASL mechanism", [
-      "PLAIN",
-      "SCRAM-SHA-256",
-      "SCRAM-SHA-512",
-      ...mechanisms,
+    kafka("security.protocol", "Protocol", NO_HELP),
+    ...below("security.sasl.mechanism", [
+      mechanism("type", "SASL mechanism", {
+        ...NO_HELP,
+        options: ["PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512", ...more],
+      }),
+      mechanism("username", "User", NO_HELP),
+      mechanism("password", "Password", SECRET),
     ]),
-    text("security.sasl.mechanism.username", "User"),
-    text("security.sasl.mechanism.password", "Password", undefined, SECRET),
   ],
-  TLS: tls("security.ssl"),
+  TLS: below("security.ssl", TLS),
 });
 
 export const ENDPOINTS = new Map<string, Connector>(
   Object.entries<Connector>({
     "http-proxy": {
       title: "HTTP",
-      address: [required(text("target", "Target URL", "https://backend.internal/v1"))],
+      address: [
+        settingsOf("http_address")("target", "Target URL", { ...NO_HELP, placeholder: "https://backend.internal/v1" }),
+      ],
       shared: {
         "Timeouts and connections": [
-          number("http.connectTimeout", "Connect timeout (ms)", 3000),
-          number("http.readTimeout", "Read timeout (ms)", 10000),
-          number("http.idleTimeout", "Idle timeout (ms)", 60000),
-          number("http.keepAliveTimeout", "Keep-alive timeout (ms)", 30000),
-          number("http.maxConcurrentConnections", "Connections per edge", 20),
-          choice(
-            "http.version",
-            "HTTP version",
-            [
-              { value: "HTTP_1_1", label: "HTTP/1.1" },
-              { value: "HTTP_2", label: "HTTP/2" },
-            ],
-            "HTTP/1.1",
-          ),
-          flag("http.keepAlive", "Reuse connections", true),
-          flag("http.followRedirects", "Follow redirects"),
-          flag("http.propagateClientHost", "Send the client's Host"),
+          http("http.connectTimeout", "Connect timeout (ms)"),
+          http("http.readTimeout", "Read timeout (ms)"),
+          http("http.idleTimeout", "Idle timeout (ms)"),
+          http("http.keepAliveTimeout", "Keep-alive timeout (ms)"),
+          http("http.maxConcurrentConnections", "Connections per edge"),
+          http("http.version", "HTTP version"),
+          http("http.keepAlive", "Reuse connections"),
+          http("http.followRedirects", "Follow redirects"),
+          http("http.propagateClientHost", "Send the client's Host"),
         ],
-        Headers: [headers("headers", "Set on every request, after all policies")],
-        TLS: tls("ssl"),
-        Proxy: proxy(["HTTP", "SOCKS4", "SOCKS5"]),
+        Headers: [http("headers", "Set on every request, after all policies", NO_HELP)],
+        TLS: below("ssl", TLS),
+        Proxy: PROXY,
       },
     },
     "tcp-proxy": {
       title: "TCP",
       address: [
-        required(text("target.host", "Host", "db.internal")),
-        required(number("target.port", "Port")),
-        flag("target.secured", "Use TLS"),
+        tcpAddress("target.host", "Host", { ...NO_HELP, placeholder: "db.internal" }),
+        tcpAddress("target.port", "Port", NO_HELP),
+        tcpAddress("target.secured", "Use TLS", NO_HELP),
       ],
       shared: {
         "Timeouts and connections": [
-          number("tcp.connectTimeout", "Connect timeout (ms)", 3000),
-          number("tcp.idleTimeout", "Idle timeout (ms)", "Never"),
-          number("tcp.reconnectAttempts", "Reconnect attempts", 3),
-          number("tcp.reconnectInterval", "Reconnect interval (ms)", 1000),
+          tcp("tcp.connectTimeout", "Connect timeout (ms)"),
+          tcp("tcp.idleTimeout", "Idle timeout (ms)"),
+          tcp("tcp.reconnectAttempts", "Reconnect attempts"),
+          tcp("tcp.reconnectInterval", "Reconnect interval (ms)"),
         ],
-        TLS: tls("ssl"),
-        Proxy: proxy(["SOCKS4", "SOCKS5"]),
+        TLS: below("ssl", TLS),
+        Proxy: PROXY,
       },
     },
     "native-kafka": { title: "Kafka", address: BOOTSTRAP, shared: kafkaSecurity("DELEGATE_TO_BROKER") },
     kafka: {
       title: "Kafka",
       address: BOOTSTRAP,
-      topics: TOPICS,
+      topics: [
+        kafka("consumer.topics", "Topics to consume", NO_HELP),
+        kafka("producer.topics", "Topics to produce to", NO_HELP),
+        ...SIDES,
+      ],
       shared: {
         "Offsets and compression": [
-          choice("consumer.autoOffsetReset", "New consumers start at", ["earliest", "latest"], "latest"),
-          choice(
-            "consumer.isolationLevel",
-            "Records of transactions",
-            ["read_uncommitted", "read_committed"],
-            "read_uncommitted",
-          ),
-          choice("producer.compressionType", "Compression", ["none", "gzip", "snappy", "lz4", "zstd"], "none"),
+          kafka("consumer.autoOffsetReset", "New consumers start at"),
+          kafka("consumer.isolationLevel", "Records of transactions"),
+          kafka("producer.compressionType", "Compression"),
         ],
         ...kafkaSecurity(),
       },
     },
     mqtt5: {
       title: "MQTT 5",
-      address: server(1883),
-      topics: [text("consumer.topic", "Topic to consume"), text("producer.topic", "Topic to produce to"), ...SIDES],
+      address: [mqttAddress("serverHost", "Host", BROKER_HOST), mqttAddress("serverPort", "Port", { kind: "number" })],
+      topics: [mqtt("consumer.topic", "Topic to consume"), mqtt("producer.topic", "Topic to produce to"), ...SIDES],
       shared: BROKER_SECURITY,
     },
     rabbitmq: {
       title: "RabbitMQ",
-      address: [...server(5672), text("virtualHost", "Virtual host", "/")],
+      address: [
+        rabbitAddress("serverHost", "Host", BROKER_HOST),
+        rabbitAddress("serverPort", "Port", { kind: "number" }),
+        rabbitAddress("virtualHost", "Virtual host"),
+      ],
       topics: [
-        text("consumer.exchange.name", "Exchange to consume"),
-        text("producer.exchange.name", "Exchange to produce to"),
-        text("consumer.routingKey", "Routing key to consume"),
-        text("consumer.queue", "Existing queue to consume instead"),
-        text("producer.routingKey", "Routing key to produce with"),
-        flag("producer.mandatory", "Reject a message that no queue takes"),
+        rabbit("consumer.exchange.name", "Exchange to consume", NO_HELP),
+        rabbit("producer.exchange.name", "Exchange to produce to", NO_HELP),
+        rabbit("consumer.routingKey", "Routing key to consume"),
+        rabbit("consumer.queue", "Existing queue to consume instead"),
+        rabbit("producer.routingKey", "Routing key to produce with"),
+        rabbit("producer.mandatory", "Reject a message that no queue takes", NO_HELP),
         ...SIDES,
       ],
       shared: BROKER_SECURITY,
     },
     solace: {
       title: "Solace",
-      address: [required(text("url", "URL", "amqps://solace.internal:5671")), text("vpnName", "VPN")],
-      topics: TOPICS,
+      address: [
+        solaceAddress("url", "URL", { placeholder: "amqps://solace.internal:5671" }),
+        solaceAddress("vpnName", "VPN"),
+      ],
+      topics: [
+        solace("consumer.topics", "Topics to consume", NO_HELP),
+        solace("producer.topics", "Topics to produce to", NO_HELP),
+        ...SIDES,
+      ],
       shared: BROKER_SECURITY,
     },
     mock: {
       title: "Mock",
       address: [
-        text("messageContent", "Message"),
-        number("messageInterval", "Interval (ms)", 1000),
-        number("messageCount", "Number of messages", "Unlimited"),
+        mock("messageContent", "Message"),
+        mock("messageInterval", "Interval (ms)"),
+        mock("messageCount", "Number of messages"),
       ],
       shared: {},
     },
@@ -175,48 +189,55 @@ export const ENDPOINTS = new Map<string, Connector>(
 
 export const MESSAGE_ENDPOINTS = ["kafka", "mqtt5", "rabbitmq", "solace", "mock"];
 
+const [get, sse, websocket, webhook] = [
+  settingsOf("http_get"),
+  settingsOf("sse"),
+  settingsOf("websocket"),
+  settingsOf("webhook"),
+];
+
 export const ENTRYPOINTS = new Map<string, { title: string; description: string; settings: Setting[] }>(
   Object.entries({
     "http-get": {
       title: "HTTP GET",
       description: "Clients fetch pages of messages.",
       settings: [
-        number("messagesLimitCount", "Messages per page", 500),
-        number("messagesLimitDurationMs", "Longest wait (ms)", 5000),
-        flag("headersInPayload", "Include headers"),
-        flag("metadataInPayload", "Include metadata"),
+        get("messagesLimitCount", "Messages per page"),
+        get("messagesLimitDurationMs", "Longest wait (ms)"),
+        get("headersInPayload", "Include headers"),
+        get("metadataInPayload", "Include metadata"),
       ],
     },
     "http-post": {
       title: "HTTP POST",
       description: "Clients publish one message per request.",
-      settings: [flag("requestHeadersToMessage", "Copy request headers to the message")],
+      settings: [settingsOf("http_post")("requestHeadersToMessage", "Copy request headers to the message")],
     },
     sse: {
       title: "Server-sent events",
       description: "Clients receive a stream of messages.",
       settings: [
-        number("heartbeatIntervalInMs", "Heartbeat interval (ms)", 5000),
-        flag("headersAsComment", "Send headers as comments"),
-        flag("metadataAsComment", "Send metadata as comments"),
+        sse("heartbeatIntervalInMs", "Heartbeat interval (ms)"),
+        sse("headersAsComment", "Send headers as comments", NO_HELP),
+        sse("metadataAsComment", "Send metadata as comments", NO_HELP),
       ],
     },
     websocket: {
       title: "WebSocket",
       description: "Clients publish and subscribe on one connection.",
       settings: [
-        flag("publisher.enabled", "Clients can publish", true),
-        flag("subscriber.enabled", "Clients can subscribe", true),
+        websocket("publisher.enabled", "Clients can publish", NO_HELP),
+        websocket("subscriber.enabled", "Clients can subscribe", NO_HELP),
       ],
     },
     webhook: {
       title: "Webhook",
       description: "Edges push messages to each subscriber's URL.",
       settings: [
-        number("http.connectTimeout", "Connect timeout (ms)", 3000),
-        number("http.readTimeout", "Read timeout (ms)", 10000),
-        flag("interruptConsumptionOnServerError", "Stop after a server error", true),
-        flag("interruptConsumptionOnException", "Stop if the callback does not respond", true),
+        webhook("http.connectTimeout", "Connect timeout (ms)"),
+        webhook("http.readTimeout", "Read timeout (ms)"),
+        webhook("interruptConsumptionOnServerError", "Stop after a server error"),
+        webhook("interruptConsumptionOnException", "Stop if the callback does not respond"),
       ],
     },
   }),

@@ -22,7 +22,7 @@ mod v2;
 mod yaml;
 
 pub use fields::unknown_security_settings;
-pub use formats::{entry_key, export, export_application, export_asset};
+pub use formats::{entry_key, export, export_application, export_asset, native::API_VERSION};
 pub use managed::{clear_manager, managed_by, set_manager};
 pub(crate) use parse::parse_single;
 pub use parse::{parse_source, parse_value, parse_values, unsupported};

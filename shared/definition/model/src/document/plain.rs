@@ -22,7 +22,10 @@ impl Manifest {
     /// Returns the violation to report when no plain kind has this `kind`.
     #[must_use]
     pub fn unsupported(&self) -> Violation {
-        unsupported(&format!("{} of {}", self.kind, native::GROUP), &self.name)
+        unsupported(
+            &format!("{} of {}", self.kind, native::API_VERSION),
+            &self.name,
+        )
     }
 }
 

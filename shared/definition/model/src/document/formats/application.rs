@@ -7,8 +7,8 @@ use super::{
     super::{ApplicationDocument, ObjectName, SourceDocument, fields, yaml},
     native,
 };
-use crate::document::consumer_fields::application;
 use crate::{
+    document::consumer_fields::application,
     limits,
     read::{JsonCursor, ViolationCollector},
     violation::{Notice, Violation},
@@ -89,7 +89,7 @@ pub fn export_application(application: &ApplicationDocument) -> String {
         }
     }
     yaml::to_yaml(&json!({
-        "apiVersion": native::GROUP,
+        "apiVersion": native::API_VERSION,
         "kind": "Application",
         "metadata": metadata,
         "spec": spec,

@@ -14,7 +14,7 @@ use crate::{
 };
 
 /// The `apiVersion` of the manifests.
-pub(in crate::document) const GROUP: &str = "tidegate/v1";
+pub const API_VERSION: &str = "tidegate/v1";
 
 pub(super) fn read(manifest: JsonObject) -> Result<SourceDocument, Vec<Violation>> {
     let (spec, etag) = flatten(manifest)?;
@@ -96,5 +96,5 @@ pub(in crate::document) fn manifest(
     if let Some(Value::Object(others)) = document.shift_remove(METADATA) {
         metadata.extend(others);
     }
-    json!({"apiVersion": GROUP, "kind": kind, "metadata": metadata, "spec": document})
+    json!({"apiVersion": API_VERSION, "kind": kind, "metadata": metadata, "spec": document})
 }

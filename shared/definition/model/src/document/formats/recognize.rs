@@ -67,16 +67,18 @@ fn manifest(
 ) -> Result<SourceDocument, Vec<Violation>> {
     let is_gko = group.starts_with("gravitee.io/");
     if let Some(kind) = AssetKind::from_manifest_kind(kind)
-        && (group == native::GROUP || (is_gko && kind == AssetKind::SharedPolicyGroup))
+        && (group == native::API_VERSION || (is_gko && kind == AssetKind::SharedPolicyGroup))
     {
         return asset::read_manifest(kind, document, is_gko);
     }
     match (group, kind) {
-        (native::GROUP, "Api") => native::read(document),
+        (native::API_VERSION, "Api") => native::read(document),
         (_, "ApiV4Definition") if is_gko => gko::read(document),
         (_, "ApiDefinition") if is_gko => gko::read_v2(document),
         (_, "ApiResource") if is_gko => gko::read_resource(document),
-        (_, "Application") if is_gko || group == native::GROUP => application::read(&document),
+        (_, "Application") if is_gko || group == native::API_VERSION => {
+            application::read(&document)
+        }
         (_, "Subscription") if is_gko => subscription::read(&document),
         (_, "ManagementContext") if is_gko => Ok(SourceDocument::LeftOut {
             kind: kind.to_owned(),
@@ -87,7 +89,7 @@ fn manifest(
                 "a ManagementContext is left out: it only holds the address of Gravitee",
             ),
         }),
-        (native::GROUP, _) => Ok(SourceDocument::Manifest(Manifest {
+        (native::API_VERSION, _) => Ok(SourceDocument::Manifest(Manifest {
             kind: kind.to_owned(),
             name: metadata_name(&document),
             fields: document,
