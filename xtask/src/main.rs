@@ -2,6 +2,7 @@
 
 mod deny;
 mod docs;
+mod error_keys;
 mod fuzz;
 mod kafka_schema;
 mod policy_folders;

@@ -19,6 +19,7 @@ pub mod compile;
 pub mod data_plane;
 pub mod discovery;
 pub mod endpoint;
+pub mod error_keys;
 pub mod flow;
 pub mod health;
 pub mod metrics;

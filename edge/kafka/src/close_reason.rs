@@ -28,12 +28,13 @@ macro_rules! close_reasons {
     };
 }
 
+// `cargo xtask docs` lists the reasons that are errors in `docs/reference/errors.md`.
 close_reasons! {
-    /// The client closed the connection.
+    /// The client closed the connection. This is not an error.
     Complete = "complete";
     /// The client's connection failed, or closed in the middle of a frame.
     Broken = "broken";
-    /// The idle timeout elapsed.
+    /// The idle timeout elapsed. This is not an error.
     Idle = "idle";
     /// The client uses another protocol.
     NotKafka = "no_kafka";
@@ -73,11 +74,11 @@ close_reasons! {
     Expired = "expired";
     /// The client's key, subscription or plan is gone.
     Revoked = "revoked";
-    /// The API was redeployed with other rules, which the client gets by reconnecting.
+    /// The API was redeployed with other rules, which the client gets by reconnecting. This is not an error.
     Replaced = "replaced";
     /// The API was undeployed.
     Undeployed = "undeployed";
-    /// The edge is shutting down.
+    /// The edge is shutting down. This is not an error.
     Stopped = "stopped";
 }
 

@@ -11,14 +11,11 @@ use std::{
 
 use ahash::RandomState;
 use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
-use tidegate_edge_core::access_log::AccessRecord;
+use tidegate_edge_core::{access_log::AccessRecord, error_keys};
 use tidegate_kafka_codec::{ApiKey, FieldRole, Struct, Text, Value};
 use uuid::Uuid;
 
 use crate::{close_reason::CloseReason, routes::KafkaApi, sessions::KafkaSession};
-
-/// Error key of a request that a policy has denied.
-pub(crate) const REQUEST_DENIED: &str = "KAFKA_REQUEST_DENIED";
 
 /// Maximum number of names per record.
 const NAMES_MAX: usize = 20;
@@ -88,7 +85,7 @@ impl Connection<'_> {
         Box::new(AccessRecord {
             http_method: key.to_string(),
             uri: names,
-            error_key: is_denied.then(|| REQUEST_DENIED.to_owned()),
+            error_key: is_denied.then(|| error_keys::KAFKA_REQUEST_DENIED.to_owned()),
             ..self.record(Duration::ZERO)
         })
     }

@@ -1,6 +1,7 @@
 //! The failures of message APIs, as clients see them. Brokers' own messages go to the log only.
 
 use http::StatusCode;
+use tidegate_edge_core::error_keys;
 use tidegate_expression::Text;
 use tidegate_policy::Failure;
 
@@ -9,11 +10,9 @@ use crate::{
     error_response::failure,
 };
 
-const CONNECTION_FAILED: &str = "FAILURE_ENDPOINT_CONNECTION_FAILED";
-
 /// Whether a failure shows that no broker could be used, which counts for the circuit breaker.
 pub fn is_endpoint_failure(failure: &Failure) -> bool {
-    failure.key.as_deref() == Some(CONNECTION_FAILED)
+    failure.key.as_deref() == Some(error_keys::BROKER_CONNECTION_FAILED)
 }
 
 /// Describes a failure for operators.
@@ -29,7 +28,7 @@ pub(crate) fn describe(failure: &Failure) -> String {
 pub(crate) fn unauthorized() -> Box<Failure> {
     failure(
         StatusCode::UNAUTHORIZED,
-        "NO_LONGER_AUTHORIZED",
+        error_keys::NO_LONGER_AUTHORIZED,
         "The subscription or the token is no longer valid",
     )
 }
@@ -38,40 +37,44 @@ impl From<EndpointError> for Box<Failure> {
     fn from(error: EndpointError) -> Self {
         let internal = StatusCode::INTERNAL_SERVER_ERROR;
         let mut failure = match &error {
-            EndpointError::Unreachable(_) | EndpointError::Disconnected(_) => {
-                failure(internal, CONNECTION_FAILED, "Endpoint connection failed")
-            }
+            EndpointError::Unreachable(_) | EndpointError::Disconnected(_) => failure(
+                internal,
+                error_keys::BROKER_CONNECTION_FAILED,
+                "Endpoint connection failed",
+            ),
             EndpointError::SessionTakenOver => failure(
                 StatusCode::CONFLICT,
-                "SESSION_TAKEN_OVER",
+                error_keys::SESSION_TAKEN_OVER,
                 "Another request with this client identifier has subscribed",
             ),
             EndpointError::Rejected(_) => failure(
                 internal,
-                "FAILURE_ENDPOINT_REJECTED",
+                error_keys::BROKER_REJECTED,
                 "The endpoint rejected the operation",
             ),
             EndpointError::InvalidConfiguration(_) => failure(
                 internal,
-                "FAILURE_ENDPOINT_CONFIGURATION_INVALID",
+                error_keys::ENDPOINT_CONFIGURATION_INVALID,
                 "Invalid configuration",
             ),
             EndpointError::InvalidCursor(reason) => failure(
                 StatusCode::BAD_REQUEST,
-                "INVALID_CURSOR",
+                error_keys::INVALID_CURSOR,
                 &format!("Invalid cursor: {reason}"),
             ),
-            EndpointError::Unroutable => {
-                failure(internal, "MESSAGE_UNROUTABLE", "No queue takes the message")
-            }
+            EndpointError::Unroutable => failure(
+                internal,
+                error_keys::MESSAGE_UNROUTABLE,
+                "No queue takes the message",
+            ),
             EndpointError::Unreadable(_) => failure(
                 internal,
-                "MESSAGE_UNREADABLE",
+                error_keys::MESSAGE_UNREADABLE,
                 "The message cannot be decoded",
             ),
             EndpointError::TooLarge => failure(
                 StatusCode::PAYLOAD_TOO_LARGE,
-                "MESSAGE_TOO_LARGE",
+                error_keys::MESSAGE_TOO_LARGE,
                 "The message is too large",
             ),
         };

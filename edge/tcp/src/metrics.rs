@@ -14,6 +14,7 @@ use prometheus_client::{
     metrics::{MetricType, gauge::ConstGauge},
 };
 use tidegate_edge_core::{
+    error_keys,
     metrics::{PerApi, PerApiCounters},
     outcome::Outcome,
 };
@@ -88,10 +89,12 @@ impl CloseReason {
     pub(crate) fn error_key(self) -> Option<&'static str> {
         match self {
             CloseReason::Complete => None,
-            CloseReason::Idle => Some("TCP_IDLE_TIMEOUT"),
-            CloseReason::Broken | CloseReason::EndpointBroken => Some("TCP_CONNECTION_BROKEN"),
-            CloseReason::Endpoint => Some("GATEWAY_CLIENT_CONNECTION_ERROR"),
-            CloseReason::Undeployed => Some("TCP_API_UNDEPLOYED"),
+            CloseReason::Idle => Some(error_keys::TCP_IDLE_TIMEOUT),
+            CloseReason::Broken | CloseReason::EndpointBroken => {
+                Some(error_keys::TCP_CONNECTION_BROKEN)
+            }
+            CloseReason::Endpoint => Some(error_keys::ENDPOINT_CONNECTION_ERROR),
+            CloseReason::Undeployed => Some(error_keys::TCP_API_UNDEPLOYED),
         }
     }
 }

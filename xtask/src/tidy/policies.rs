@@ -1,4 +1,4 @@
-//! Every policy folder is complete, and users find its page.
+//! Every policy folder is complete, and users find its page and its error keys.
 
 use std::{fs, path::Path};
 
@@ -19,6 +19,7 @@ pub(super) fn check(root: &Path) -> anyhow::Result<Vec<String>> {
                 violations.push(format!("{}: {file} is missing", folder.display()));
             }
         }
+        violations.extend(undocumented_error_keys(&folder));
         let name = folder.file_name().unwrap_or_default().to_string_lossy();
         let page = format!("{}.md)", name.replace('_', "-"));
         let is_listed = listed.contains(&format!("({page}"))
@@ -28,4 +29,26 @@ pub(super) fn check(root: &Path) -> anyhow::Result<Vec<String>> {
         }
     }
     Ok(violations)
+}
+
+/// Reports the texts like `RBAC_FORBIDDEN` in a policy's code that the table of its README lacks.
+fn undocumented_error_keys(folder: &Path) -> Vec<String> {
+    let read = |file: &str| fs::read_to_string(folder.join(file)).unwrap_or_default();
+    let (readme, code) = (
+        read("README.md"),
+        ["mod.rs", "policy.rs", "scan.rs"].map(read).concat(),
+    );
+    let is_key = |text: &&str| {
+        text.contains('_')
+            && text.chars().all(|letter| {
+                letter.is_ascii_uppercase() || letter.is_ascii_digit() || letter == '_'
+            })
+    };
+    code.split('"')
+        .filter(is_key)
+        .filter(|key| {
+            !crate::error_keys::policy_rows(&readme).any(|row| row.contains(&format!("`{key}`")))
+        })
+        .map(|key| format!("{}: README.md lacks the error key {key}", folder.display()))
+        .collect()
 }

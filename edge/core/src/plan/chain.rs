@@ -17,11 +17,11 @@ use tidegate_policy::{
     Exchange, Failure, Introspection, OffloadError, ResourceError, Services, SubscriptionInfo,
 };
 
-use super::{
-    API_KEY_INVALID, ApiKeyHasher, ApiKeyLocation, ApiSubscriptions, CompiledPlan, KeyHash,
-    PLAN_RESOLUTION_FAILURE, PLAN_UNRESOLVABLE, Security,
+use super::{ApiKeyHasher, ApiKeyLocation, ApiSubscriptions, CompiledPlan, KeyHash, Security};
+use crate::{
+    error_keys::{API_KEY_INVALID, PLAN_RESOLUTION_FAILURE, PLAN_UNRESOLVABLE},
+    trace::Recorder,
 };
-use crate::trace::Recorder;
 
 /// Application of clients that did not identify themselves.
 pub(crate) const ANONYMOUS_APPLICATION: &str = "1";

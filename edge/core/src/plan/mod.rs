@@ -3,7 +3,7 @@
 mod api_key;
 mod chain;
 mod compiled;
-mod error_keys;
+
 mod key_location;
 mod subscriptions;
 #[cfg(test)]
@@ -14,7 +14,6 @@ pub use self::{
     api_key::{API_KEY_BYTES_MAX, ApiKeyHasher, KeyHash, parse_key_hash},
     chain::{SecurityChain, anonymous_subscription},
     compiled::{CompiledPlan, PushPlan, Security},
-    error_keys::{API_KEY_INVALID, PLAN_RESOLUTION_FAILURE, PLAN_UNRESOLVABLE},
     key_location::ApiKeyLocation,
     subscriptions::{
         ApiSubscriptions, SubscriptionEntry, SubscriptionRejection, SubscriptionsByApi, by_api,

@@ -11,14 +11,12 @@ use http::{
         ORIGIN, VARY,
     },
 };
+use tidegate_edge_core::error_keys;
 use tidegate_expression::Text;
 use tidegate_model::api::Cors as CorsRules;
 use tidegate_policy::{Exchange, Failure, Headers, PlanInfo, SubscriptionInfo};
 
 use super::origins::Origins;
-
-/// Error key of a preflight request that is not allowed, for response templates.
-const PREFLIGHT_FAILED: &str = "CORS_PREFLIGHT_FAILED";
 
 /// Matches every origin, method or header.
 pub(super) const ANY: &str = "*";
@@ -118,7 +116,9 @@ impl Cors {
             origin.filter(|_| self.allows_method(request) && self.allows_headers(request))
         else {
             let failure = Failure::new(StatusCode::BAD_REQUEST);
-            return Err(Box::new(failure.with_key(PREFLIGHT_FAILED)));
+            return Err(Box::new(
+                failure.with_key(error_keys::CORS_PREFLIGHT_FAILED),
+            ));
         };
         let mut response = HeaderMap::with_capacity(6);
         self.write_origin(&mut response, origin.clone());

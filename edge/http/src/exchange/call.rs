@@ -19,7 +19,7 @@ use http::{
     },
 };
 use http_body::{Body as _, Frame, SizeHint};
-use tidegate_edge_core::spans::finish_client_span;
+use tidegate_edge_core::{error_keys, spans::finish_client_span};
 use tidegate_edge_transport::{
     body::{Body, BodyError},
     message::{InterimResponses, RequestParts, Response},
@@ -561,7 +561,8 @@ pub(super) fn method(exchange: &Exchange) -> Result<Method, Box<Failure>> {
         return Ok(exchange.request.method.clone());
     };
     Method::from_bytes(chosen.as_bytes()).map_err(|_invalid| {
-        let failure = Failure::new(StatusCode::BAD_REQUEST).with_key("INVALID_HTTP_METHOD");
+        let failure =
+            Failure::new(StatusCode::BAD_REQUEST).with_key(error_keys::INVALID_HTTP_METHOD);
         Box::new(failure.with_message("Invalid HTTP method"))
     })
 }

@@ -8,21 +8,13 @@ use http::{
     HeaderValue, StatusCode,
     header::{ACCEPT_ENCODING, CONTENT_ENCODING},
 };
+use tidegate_edge_core::error_keys;
 use tidegate_policy::{
     CostEstimate, ExchangeRequest, ExchangeResponse, Failure, Headers, OffloadError, Services,
 };
 
 use super::failures::connection_error;
 use crate::coding::{self, CODINGS, CodingError};
-
-/// Error key for an unsupported content coding.
-const UNKNOWN_KEY: &str = "REQUEST_CONTENT_ENCODING_UNSUPPORTED";
-
-/// Error key for a body that is invalid in its coding.
-const INVALID_KEY: &str = "REQUEST_CONTENT_ENCODING_INVALID";
-
-/// Error key for a body that is too large once decoded.
-const TOO_LARGE_KEY: &str = "REQUEST_CONTENT_DECODED_TOO_LARGE";
 
 /// Typical decompression ratio.
 const EXPANSION: usize = 8;
@@ -48,9 +40,18 @@ pub(super) async fn decode_request(
         }
         Err(error) => {
             let (status, key) = match error {
-                CodingError::Unknown(_) => (StatusCode::UNSUPPORTED_MEDIA_TYPE, UNKNOWN_KEY),
-                CodingError::Malformed(_) => (StatusCode::BAD_REQUEST, INVALID_KEY),
-                CodingError::TooLarge { .. } => (StatusCode::PAYLOAD_TOO_LARGE, TOO_LARGE_KEY),
+                CodingError::Unknown(_) => (
+                    StatusCode::UNSUPPORTED_MEDIA_TYPE,
+                    error_keys::CONTENT_ENCODING_UNSUPPORTED,
+                ),
+                CodingError::Malformed(_) => (
+                    StatusCode::BAD_REQUEST,
+                    error_keys::CONTENT_ENCODING_INVALID,
+                ),
+                CodingError::TooLarge { .. } => (
+                    StatusCode::PAYLOAD_TOO_LARGE,
+                    error_keys::CONTENT_DECODED_TOO_LARGE,
+                ),
             };
             let mut failure = Failure::new(status).with_key(key);
             if status == StatusCode::UNSUPPORTED_MEDIA_TYPE {

@@ -1,10 +1,11 @@
 //! The failures of a call to an endpoint, as clients see them. Source: Gravitee APIM 4.6.
 
 use http::StatusCode;
+use tidegate_edge_core::error_keys;
 use tidegate_edge_transport::{body::BodyError, upstream::UpstreamError};
 use tidegate_policy::{BodyLimit, Failure};
 
-use super::{gateway::client_closed_request, outcome::CLIENT_ABORTED};
+use super::gateway::client_closed_request;
 
 /// The failure of a request whose target is not a valid URL.
 pub(super) fn invalid_uri() -> Box<Failure> {
@@ -14,18 +15,18 @@ pub(super) fn invalid_uri() -> Box<Failure> {
 
 /// The failure of a request whose response did not begin in time.
 pub(super) fn request_timeout() -> Box<Failure> {
-    let failure = Failure::new(StatusCode::GATEWAY_TIMEOUT).with_key("REQUEST_TIMEOUT");
+    let failure = Failure::new(StatusCode::GATEWAY_TIMEOUT).with_key(error_keys::REQUEST_TIMEOUT);
     Box::new(failure.with_message("Request timeout"))
 }
 
 pub(super) fn no_endpoint() -> Box<Failure> {
     let failure = Failure::new(StatusCode::SERVICE_UNAVAILABLE);
-    Box::new(failure.with_key("NO_ENDPOINT_FOUND"))
+    Box::new(failure.with_key(error_keys::NO_ENDPOINT_FOUND))
 }
 
 /// The failure of an endpoint that is unreachable or disconnected.
 pub(super) fn connection_error() -> Failure {
-    Failure::new(StatusCode::BAD_GATEWAY).with_key("GATEWAY_CLIENT_CONNECTION_ERROR")
+    Failure::new(StatusCode::BAD_GATEWAY).with_key(error_keys::ENDPOINT_CONNECTION_ERROR)
 }
 
 /// The failure of an oversized request body, as defined by the policy that set the limit.
@@ -47,7 +48,9 @@ pub(super) fn body_failure(error: &BodyError, limit: Option<&BodyLimit>) -> Fail
         BodyError::ClientAborted
         | BodyError::UpstreamAborted
         | BodyError::Http2(_)
-        | BodyError::Io(_) => Failure::new(client_closed_request()).with_key(CLIENT_ABORTED),
+        | BodyError::Io(_) => {
+            Failure::new(client_closed_request()).with_key(error_keys::CLIENT_ABORTED)
+        }
     }
 }
 
@@ -57,7 +60,7 @@ pub(super) fn failure(error: UpstreamError, limit: Option<&BodyLimit>) -> Box<Fa
     let failure = match &error {
         UpstreamError::RequestBody(error) => body_failure(error, limit),
         error if error.is_timeout() => {
-            Failure::new(StatusCode::GATEWAY_TIMEOUT).with_key("REQUEST_TIMEOUT")
+            Failure::new(StatusCode::GATEWAY_TIMEOUT).with_key(error_keys::REQUEST_TIMEOUT)
         }
         _ => connection_error(),
     };

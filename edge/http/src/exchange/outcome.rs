@@ -2,15 +2,12 @@
 
 use http::HeaderName;
 use http_body::Body as _;
-use tidegate_edge_core::outcome::Outcome;
+use tidegate_edge_core::{error_keys, outcome::Outcome};
 use tidegate_edge_transport::{
     body::{BodyEnd, BodyError},
     server::Reply,
 };
 use tidegate_policy::Failure;
-
-/// Error key when the client disconnects before the response is complete.
-pub(super) const CLIENT_ABORTED: &str = "CLIENT_ABORTED_DURING_RESPONSE_ERROR";
 
 static GRPC_STATUS: HeaderName = HeaderName::from_static("grpc-status");
 
@@ -23,12 +20,14 @@ pub(super) struct Class {
 
 impl Class {
     /// The client has disconnected before the response was complete.
-    pub(super) const CLIENT_ABORTED: Self = Self::new(Outcome::Abandoned, CLIENT_ABORTED);
+    pub(super) const CLIENT_ABORTED: Self =
+        Self::new(Outcome::Abandoned, error_keys::CLIENT_ABORTED);
     /// The endpoint has aborted its response after the head.
     pub(super) const UPSTREAM_ABORTED: Self =
-        Self::new(Outcome::Failed, "UPSTREAM_ABORTED_DURING_RESPONSE");
+        Self::new(Outcome::Failed, error_keys::UPSTREAM_ABORTED);
     /// The endpoint has closed its WebSocket with the code of a server error.
-    pub(super) const WEBSOCKET_FAILED: Self = Self::new(Outcome::Failed, "WEBSOCKET_SERVER_ERROR");
+    pub(super) const WEBSOCKET_FAILED: Self =
+        Self::new(Outcome::Failed, error_keys::WEBSOCKET_SERVER_ERROR);
     /// No API matches the request.
     pub(super) const UNMATCHED: Self = Self {
         outcome: Outcome::Rejected,
@@ -48,7 +47,8 @@ impl Class {
         let Reply::Response(response) = reply else {
             return Self::default();
         };
-        if failure.is_some_and(|failure| failure.key.as_deref() == Some(CLIENT_ABORTED)) {
+        if failure.is_some_and(|failure| failure.key.as_deref() == Some(error_keys::CLIENT_ABORTED))
+        {
             return Self::CLIENT_ABORTED;
         }
         // A response template can give a failure any status.

@@ -3,6 +3,7 @@
 use std::pin::pin;
 
 use http::StatusCode;
+use tidegate_edge_core::error_keys;
 use tidegate_edge_transport::body::Body;
 use tidegate_policy::Failure;
 
@@ -44,7 +45,7 @@ impl RequestPipeline<'_> {
             Ok(Err(Interruption::Failed(failure))) => self.set_bare_error(failure),
             Err(Elapsed) => {
                 let failure = Failure::new(StatusCode::GATEWAY_TIMEOUT);
-                self.set_bare_error(Box::new(failure.with_key("REQUEST_TIMEOUT")));
+                self.set_bare_error(Box::new(failure.with_key(error_keys::REQUEST_TIMEOUT)));
             }
         }
     }

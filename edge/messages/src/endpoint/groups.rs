@@ -6,6 +6,7 @@ use http::StatusCode;
 use tidegate_edge_core::{
     compile::ApiRejection,
     endpoint::{Tiers, algorithm},
+    error_keys,
     node::NodeInfo,
 };
 use tidegate_expression::{Requirements, Scope, Text};
@@ -116,7 +117,7 @@ impl Endpoints {
             let message = format!("No endpoint is enabled to {}", operation.name());
             return Err(failure(
                 StatusCode::SERVICE_UNAVAILABLE,
-                "NO_ENDPOINT_FOUND",
+                error_keys::NO_ENDPOINT_FOUND,
                 &message,
             ));
         }

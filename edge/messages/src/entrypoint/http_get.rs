@@ -8,6 +8,7 @@ use http::{
     header::{ACCEPT, CACHE_CONTROL, CONTENT_TYPE, VARY},
 };
 use percent_encoding::percent_decode_str;
+use tidegate_edge_core::error_keys;
 use tidegate_expression::Text;
 use tidegate_model::api::{HttpGetOptions, Qos};
 use tidegate_policy::{CostEstimate, Exchange, Failure};
@@ -35,7 +36,7 @@ pub(super) async fn serve(
     let position = position.ok_or_else(|| {
         failure(
             StatusCode::NOT_ACCEPTABLE,
-            "UNSUPPORTED_MEDIA_TYPE",
+            error_keys::UNSUPPORTED_MEDIA_TYPE,
             "Accept must allow application/json, application/xml or text/plain",
         )
     })?;
@@ -119,7 +120,7 @@ fn limit(exchange: &Exchange) -> Result<Option<u32>, Box<Failure>> {
     limit.map_err(|_invalid| {
         failure(
             StatusCode::BAD_REQUEST,
-            "INVALID_LIMIT",
+            error_keys::INVALID_LIMIT,
             "limit must be a whole number from 1",
         )
     })

@@ -4,7 +4,7 @@ use std::rc::Rc;
 
 use bytes::Bytes;
 use http::{HeaderName, StatusCode, header};
-use tidegate_edge_core::access_log::CREDENTIAL_HEADERS;
+use tidegate_edge_core::{access_log::CREDENTIAL_HEADERS, error_keys};
 use tidegate_policy::{Exchange, Failure, Message};
 
 use crate::{
@@ -91,7 +91,7 @@ fn is_tombstone(
     };
     Err(failure(
         StatusCode::BAD_REQUEST,
-        "INVALID_TOMBSTONE",
+        error_keys::INVALID_TOMBSTONE,
         problem,
     ))
 }

@@ -12,6 +12,7 @@ use http::{
     HeaderValue, StatusCode,
     header::{SEC_WEBSOCKET_ACCEPT, SEC_WEBSOCKET_KEY, SEC_WEBSOCKET_VERSION, UPGRADE},
 };
+use tidegate_edge_core::error_keys;
 use tidegate_edge_transport::{
     server::websocket_accept,
     upstream::{ClientStream, UpgradedIo},
@@ -80,7 +81,7 @@ pub(super) async fn serve(
         (false, false) => {
             return Err(failure(
                 StatusCode::SERVICE_UNAVAILABLE,
-                "NO_ENDPOINT_FOUND",
+                error_keys::NO_ENDPOINT_FOUND,
                 "No endpoint is enabled to publish or subscribe",
             ));
         }
@@ -116,7 +117,7 @@ fn handshake(exchange: &Exchange) -> Result<HeaderValue, Box<Failure>> {
     if headers.find_text(&SEC_WEBSOCKET_VERSION) != Some("13") {
         let failure = failure(
             StatusCode::UPGRADE_REQUIRED,
-            "WEBSOCKET_HANDSHAKE_INVALID",
+            error_keys::WEBSOCKET_HANDSHAKE_INVALID,
             "Sec-WebSocket-Version must be 13",
         );
         return Err(Box::new(
@@ -129,7 +130,7 @@ fn handshake(exchange: &Exchange) -> Result<HeaderValue, Box<Failure>> {
     accept.ok_or_else(|| {
         failure(
             StatusCode::BAD_REQUEST,
-            "WEBSOCKET_HANDSHAKE_INVALID",
+            error_keys::WEBSOCKET_HANDSHAKE_INVALID,
             "Sec-WebSocket-Key is missing",
         )
     })

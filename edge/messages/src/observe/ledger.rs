@@ -6,6 +6,7 @@ use tidegate_edge_core::{
     access_log::{AccessRecord, LoggedMessage, MessageLog},
     analytics::{Dimensions, Meter, Record, RecordKind},
     clock::now_ms,
+    error_keys,
     outcome::Outcome,
 };
 use tidegate_expression::Text;
@@ -17,9 +18,6 @@ use crate::{
     endpoint::{Operation, Position},
     failures::describe,
 };
-
-/// The error key of a dropped message in analytics and records.
-const DROPPED: &str = "MESSAGE_DROPPED";
 
 pub(crate) struct Ledger {
     pub(crate) worker: Rc<MessageWorker>,
@@ -112,7 +110,7 @@ impl Ledger {
             .unwrap_or_default();
         let access = AccessRecord {
             outcome: Some(Outcome::Failed),
-            error_key: Some(DROPPED.to_owned()),
+            error_key: Some(error_keys::MESSAGE_DROPPED.to_owned()),
             error_message: Some(format!("{position} is dropped ({}){cause}", reason.name())),
             ..self.record(position, bytes)
         };
@@ -129,7 +127,7 @@ impl Ledger {
                 entrypoint: self.entrypoint,
                 plan,
                 application,
-                error_key: DROPPED,
+                error_key: error_keys::MESSAGE_DROPPED,
                 ..Dimensions::default()
             });
         }

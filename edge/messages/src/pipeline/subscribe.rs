@@ -7,6 +7,7 @@ use futures::{
     stream::{self, LocalBoxStream},
 };
 use http::StatusCode;
+use tidegate_edge_core::error_keys;
 use tidegate_expression::Text;
 use tidegate_model::api::{Qos, incompatible_qos};
 use tidegate_net::Backoff;
@@ -81,7 +82,7 @@ pub(crate) async fn subscribe(
     if worker.tasks.len() >= SUBSCRIPTIONS_MAX {
         return Err(failure(
             StatusCode::SERVICE_UNAVAILABLE,
-            "TOO_MANY_SUBSCRIBERS",
+            error_keys::TOO_MANY_SUBSCRIBERS,
             "Too many subscribers",
         ));
     }
@@ -99,7 +100,7 @@ pub(crate) async fn subscribe(
     {
         return Err(failure(
             StatusCode::BAD_REQUEST,
-            "INCOMPATIBLE_QOS",
+            error_keys::INCOMPATIBLE_QOS,
             message,
         ));
     }

@@ -6,6 +6,7 @@ use tidegate_edge_core::{
     access_log::AccessRecord,
     analytics::{Dimensions, RecordKind},
     clock::now_ms,
+    error_keys,
     outcome::Outcome,
 };
 use tidegate_model::api::WEBHOOK;
@@ -76,9 +77,9 @@ impl Deliverer<'_> {
 
 fn error_key(error: &AttemptError) -> &'static str {
     match error {
-        AttemptError::Status { .. } => "WEBHOOK_REJECTED",
-        AttemptError::NoResponse(_) => "WEBHOOK_NO_RESPONSE",
-        AttemptError::Misconfigured(_) => "WEBHOOK_MISCONFIGURED",
-        AttemptError::Token { .. } => "WEBHOOK_TOKEN_FAILED",
+        AttemptError::Status { .. } => error_keys::WEBHOOK_REJECTED,
+        AttemptError::NoResponse(_) => error_keys::WEBHOOK_NO_RESPONSE,
+        AttemptError::Misconfigured(_) => error_keys::WEBHOOK_MISCONFIGURED,
+        AttemptError::Token { .. } => error_keys::WEBHOOK_TOKEN_FAILED,
     }
 }

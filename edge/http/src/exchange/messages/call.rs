@@ -3,6 +3,7 @@
 use std::{rc::Rc, sync::Arc};
 
 use http::StatusCode;
+use tidegate_edge_core::error_keys;
 use tidegate_edge_messages::{
     MessageFlows, MessageRequest, MessageResponse, StreamFailure, is_endpoint_failure,
     reconnect_later,
@@ -54,8 +55,8 @@ impl RequestPipeline<'_> {
         let Some(identifier) =
             identifier.filter(|identifier| identifier.len() <= CLIENT_IDENTIFIER_BYTES_MAX)
         else {
-            let failure =
-                Failure::new(StatusCode::BAD_REQUEST).with_key("INVALID_CLIENT_IDENTIFIER");
+            let failure = Failure::new(StatusCode::BAD_REQUEST)
+                .with_key(error_keys::INVALID_CLIENT_IDENTIFIER);
             return Err(Box::new(
                 failure.with_message("X-Gravitee-Client-Identifier is too long or not ASCII"),
             )

@@ -10,6 +10,7 @@ use http::{
 };
 use http_body::Body as _;
 use tidegate_edge_core::{
+    error_keys,
     flow::{Flows, Selection},
     plan::CompiledPlan,
 };
@@ -372,7 +373,7 @@ impl<'s> RequestPipeline<'s> {
 /// The failure of an API that requires a matching flow.
 pub(super) fn no_flow_matches() -> Interruption {
     let failure = Failure::new(StatusCode::NOT_FOUND);
-    Box::new(failure.with_key("FLOW_EXECUTION_FLOW_MATCHED_FAILURE")).into()
+    Box::new(failure.with_key(error_keys::NO_FLOW_MATCHES)).into()
 }
 
 /// The response to a request that no entrypoint of a message API serves, which is that for an unknown path.
@@ -388,7 +389,8 @@ fn no_entrypoint() -> Interruption {
 
 /// The failure of an API that lacks a secret. Operators see which one; clients do not.
 fn secret_unavailable() -> Interruption {
-    let failure = Failure::new(StatusCode::SERVICE_UNAVAILABLE).with_key("SECRET_UNAVAILABLE");
+    let failure =
+        Failure::new(StatusCode::SERVICE_UNAVAILABLE).with_key(error_keys::SECRET_UNAVAILABLE);
     Box::new(failure.with_message("The API is temporarily unavailable")).into()
 }
 

@@ -1,6 +1,7 @@
 //! The spans of Produce and Fetch requests. Each request is a trace of its own, and is sampled on its own.
 
 use bytes::Bytes;
+use tidegate_edge_core::error_keys;
 use tidegate_kafka_codec::{ApiKey, FieldRole, Frame, RequestHead, Struct, Value, response_body};
 use tidegate_kafka_rewrite::PendingRequest;
 use tidegate_tracer::{KeyValue, Span, SpanKind, count, text};
@@ -8,7 +9,7 @@ use tidegate_tracer::{KeyValue, Span, SpanKind, count, text};
 use super::run::Pump;
 use crate::{
     close_reason::CloseReason,
-    record::{REQUEST_DENIED, names},
+    record::names,
     session::spans::{connection_attributes, record_close, session_attributes},
 };
 
@@ -65,7 +66,7 @@ impl Pump<'_> {
 /// Ends the span of a request that the edge has responded to with a denial.
 pub(super) fn record_denial(span: Option<Box<Span>>) {
     if let Some(mut span) = span {
-        span.fail(REQUEST_DENIED);
+        span.fail(error_keys::KAFKA_REQUEST_DENIED);
     }
 }
 

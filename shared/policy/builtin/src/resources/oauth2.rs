@@ -64,7 +64,7 @@ pub struct OAuth2ServerConfig {
     /// Response field that identifies the user. Default `sub`.
     #[serde(default)]
     pub user_claim: Option<String>,
-    /// Whether the server is called through the proxy of the node. Default false.
+    /// Whether the server is called through the proxy of the edge. Default false.
     #[serde(default)]
     pub use_system_proxy: Option<bool>,
 }

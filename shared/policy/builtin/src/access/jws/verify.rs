@@ -48,7 +48,7 @@ impl JwsVerifier {
         })
     }
 
-    /// Verifies the signature with a trusted key from the node's settings.
+    /// Verifies the signature with a trusted key from the edge's settings.
     fn check_signature(
         &self,
         message: &Message<'_>,

@@ -34,7 +34,7 @@ pub struct JwtConfig {
     pub request_timeout: Option<u64>,
     /// Whether redirects of the URL of the key set are followed.
     pub follow_redirects: Option<bool>,
-    /// Whether the key set is fetched through the proxy of the node.
+    /// Whether the key set is fetched through the proxy of the edge.
     pub use_system_proxy: Option<bool>,
     /// Whether all claims are put into the attribute `jwt.claims`.
     pub extract_claims: Option<bool>,
@@ -61,7 +61,7 @@ pub enum KeyResolver {
     #[default]
     #[serde(rename = "GIVEN_KEY")]
     GivenKey,
-    /// The settings of the node hold a key per issuer and key ID.
+    /// The settings of the edge hold a key per issuer and key ID.
     #[serde(rename = "GATEWAY_KEYS")]
     GatewayKeys,
     /// The parameter is the URL of a JSON web key set.
@@ -129,7 +129,7 @@ pub struct RevocationConfig {
     pub request_timeout: Option<u64>,
     /// Whether redirects of the URL are followed.
     pub follow_redirects: Option<bool>,
-    /// Whether the list is fetched through the proxy of the node.
+    /// Whether the list is fetched through the proxy of the edge.
     pub use_system_proxy: Option<bool>,
     /// Authentication for the list's URL.
     pub auth: Option<ListSecurity>,

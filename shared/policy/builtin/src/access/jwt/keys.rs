@@ -32,7 +32,7 @@ pub(super) enum Keys {
     Given(VerificationKey),
     /// The text of the key is computed.
     Computed(Template, ParsedKeys),
-    /// The settings of the node.
+    /// The settings of the edge.
     Settings(ParsedKeys),
     /// A key set fetched from a URL.
     Sets(KeySets),

@@ -13,6 +13,3 @@ pub const NAME: &str = "mtls";
 
 /// Node setting that names the header in which a front proxy passes the client certificate.
 pub const HEADER_SETTING: &str = "http.ssl.clientAuthHeader.name";
-
-/// Error key used when the plan was chosen and the request has no certificate.
-pub const MISSING_CERTIFICATE: &str = "CLIENT_CERTIFICATE_MISSING";

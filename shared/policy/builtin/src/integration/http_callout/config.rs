@@ -3,10 +3,10 @@
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::configuration::null_as_default;
-use crate::support::header::HeaderConfig;
-use crate::support::number::WholeNumber;
-use crate::support::variables::VariableConfig;
+use crate::{
+    configuration::null_as_default,
+    support::{header::HeaderConfig, number::WholeNumber, variables::VariableConfig},
+};
 
 /// Calls an external service and stores its response in attributes.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
@@ -43,7 +43,7 @@ pub struct HttpCalloutConfig {
     /// Body of the error response, with expressions.
     #[schemars(extend("default" = "Request is terminated."))]
     pub error_content: Option<String>,
-    /// Whether the node's outbound proxy is used.
+    /// Whether the edge's outbound proxy is used.
     #[serde(deserialize_with = "null_as_default")]
     #[schemars(with = "Option<bool>")]
     pub use_system_proxy: bool,

@@ -4,9 +4,11 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Deserializer};
 use tidegate_policy::Window;
 
-use crate::configuration::null_as_default;
-use crate::limits::counting::{
-    ErrorStrategy, OnUnreachable, PeriodUnit, SharingConfig, SharingMode, WindowConfig,
+use crate::{
+    configuration::null_as_default,
+    limits::counting::{
+        ErrorStrategy, OnUnreachable, PeriodUnit, SharingConfig, SharingMode, WindowConfig,
+    },
 };
 
 /// Limits how many requests pass in hours, days, weeks or months.
@@ -60,7 +62,7 @@ fn null_as_yes<'de, D: Deserializer<'de>>(deserializer: D) -> Result<bool, D::Er
     Ok(Option::deserialize(deserializer)?.unwrap_or(true))
 }
 
-/// A unit of a long period. All but hours follow the calendar of the node's time zone.
+/// A unit of a long period. All but hours follow the calendar of the edge's time zone.
 #[derive(Clone, Copy, Debug, Default, Deserialize, JsonSchema, PartialEq, Eq)]
 #[serde(rename_all = "UPPERCASE")]
 #[schemars(extend("default" = "MONTHS"))]

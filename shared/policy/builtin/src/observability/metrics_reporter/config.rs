@@ -3,8 +3,7 @@
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::configuration::null_as_default;
-use crate::support::header::HeaderConfig;
+use crate::{configuration::null_as_default, support::header::HeaderConfig};
 
 /// Destination and content of the report for an exchange.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
@@ -27,7 +26,7 @@ pub struct MetricsReporterConfig {
     #[serde(deserialize_with = "null_as_default")]
     #[schemars(with = "String")]
     pub body: String,
-    /// Whether the node's outbound proxy is used. Default false.
+    /// Whether the edge's outbound proxy is used. Default false.
     pub use_system_proxy: Option<bool>,
 }
 
