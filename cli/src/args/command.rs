@@ -178,9 +178,9 @@ pub(crate) enum Command {
     /// Show, pause, resume or abort a deployment in waves
     #[command(subcommand, alias = "rollouts", after_help = examples::ROLLOUT)]
     Rollout(RolloutCommand),
-    /// Remove a shared asset from the edges
+    /// Remove a shared resource from the edges
     Undeploy(ResourceRef),
-    /// List the deployments of an API or shared asset
+    /// List the deployments of an API or shared resource
     History(ResourceRef),
     /// Compare two deployments, or one with the draft (0)
     Compare {

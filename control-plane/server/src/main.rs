@@ -182,6 +182,8 @@ mod tests {
         };
         let mut defaults = serde_json::to_value(settings.with_defaults())?;
         defaults["data-dir"].take();
+        // Its description has it in days.
+        defaults["audit-retention"].take();
         tidegate_testkit::reference::check(
             "node-settings",
             introduction,

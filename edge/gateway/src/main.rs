@@ -120,7 +120,7 @@ mod tests {
         let introduction = "# Settings of edges\n\nThis page lists every setting of [an edge](../edges.md). A setting can be a flag, a variable, or a key of the TOML file\n\
         of `--config`, in that order of precedence. The key is the name of the flag.";
         let mut defaults = serde_json::to_value(super::RawConfig::default().with_defaults())?;
-        for name in ["workers", "connections-max", "kafka-connections-max"] {
+        for name in ["workers", "connections-max"] {
             // It depends on the number of cores.
             defaults[name].take();
         }

@@ -21,7 +21,7 @@ pub fn check(
         "<!-- Generated from `{}` by `make fix`. -->\n\n{introduction}\n",
         program.get_name()
     );
-    write_command(&program, program.get_name(), defaults, &mut page)?;
+    write_command(&program, None, program.get_name(), defaults, &mut page)?;
     let path =
         Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("../../docs/reference/{name}.md"));
     if env::var_os("UPDATE_GENERATED").is_some() {
@@ -36,6 +36,7 @@ pub fn check(
 
 fn write_command(
     command: &clap::Command,
+    parent: Option<&clap::Command>,
     path: &str,
     defaults: &Value,
     page: &mut String,
@@ -58,7 +59,24 @@ fn write_command(
             || argument.get_id() == "help"
             || (argument.is_global_set() && depth > 0))
     };
-    let arguments = Vec::from_iter(command.get_arguments().filter(is_listed));
+    let repeats_parent = |argument: &&clap::Arg| {
+        parent.is_some_and(|parent| {
+            parent
+                .get_arguments()
+                .any(|it| it.get_id() == argument.get_id() && it.get_help() == argument.get_help())
+        })
+    };
+    let (repeated, arguments): (Vec<_>, Vec<_>) = command
+        .get_arguments()
+        .filter(is_listed)
+        .partition(repeats_parent);
+    if let Some(parent) = parent.filter(|_| !repeated.is_empty()) {
+        writeln!(
+            page,
+            "\nThe command also takes the settings of `{}`.",
+            parent.get_name()
+        )?;
+    }
     if !arguments.is_empty() {
         writeln!(
             page,
@@ -72,7 +90,13 @@ fn write_command(
         .get_subcommands()
         .filter(|it| !it.is_hide_set() && it.get_name() != "help");
     subcommands.try_for_each(|it| {
-        write_command(it, &format!("{path} {}", it.get_name()), &Value::Null, page)
+        write_command(
+            it,
+            Some(command),
+            &format!("{path} {}", it.get_name()),
+            &Value::Null,
+            page,
+        )
     })
 }
 
@@ -82,11 +106,21 @@ fn write_argument(argument: &clap::Arg, defaults: &Value, page: &mut String) -> 
         .get_short()
         .map(|short| format!("`-{short}`, "))
         .unwrap_or_default();
-    let variable = argument
-        .get_env()
-        .map(|name| format!("<br>`{}`", name.display()))
-        .unwrap_or_default();
-    let default = match &defaults[argument.get_id().as_str().replace('_', "-")] {
+    // A renamed setting has its released name as an alias, and is serialised under that name.
+    let released = argument.get_visible_aliases().into_iter().flatten().next();
+    let name = argument.get_id().as_str().replace('_', "-");
+    let variable = match (argument.get_env(), released) {
+        (None, _) => String::new(),
+        (Some(variable), None) => format!("<br>`{}`", variable.display()),
+        (Some(_), Some(_)) => format!(
+            "<br>`TIDEGATE_{}`",
+            argument.get_id().as_str().to_uppercase()
+        ),
+    };
+    let default = match defaults
+        .get(&name)
+        .unwrap_or(&defaults[released.unwrap_or_default()])
+    {
         _ if argument.is_required_set() => "required".to_owned(),
         Value::Null => Vec::from_iter(
             argument

@@ -192,7 +192,7 @@ settings! {
         /// Maximum size of a body buffered in memory for steps that read or change it.
         #[arg(long, env = "TIDEGATE_CONTENT_MAX", value_name = "BYTES")]
         content_max: u64 = GatewaySettings::default().content_bytes_max;
-        /// Maximum number of concurrent HTTP client connections.
+        /// Maximum number of concurrent HTTP client connections; by default 16,384 for each worker.
         #[arg(long, env = "TIDEGATE_CONNECTIONS_MAX", value_name = "N")]
         connections_max: usize = Limits::default().connections_max.saturating_mul(raw.workers())
             => [Require(|n| *n > 0, "at least 1")];
