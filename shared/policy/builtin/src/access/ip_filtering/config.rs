@@ -8,6 +8,13 @@ use crate::configuration::null_as_default;
 /// Allows or denies requests by IP address.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
+#[schemars(extend("x-form" = {
+    "summary": ["Allows {whitelistIps}, except {blacklistIps}", "Allows only {whitelistIps}", "Rejects {blacklistIps}"],
+    "rows": [
+        {"whitelistIps": "Allow only"},
+        {"blacklistIps": "Reject"},
+    ],
+}))]
 pub struct IpFilteringConfig {
     /// Whether to check every address in `X-Forwarded-For` instead of the client's.
     #[serde(rename = "matchAllFromXForwardedFor")]

@@ -13,6 +13,13 @@ use crate::configuration::{null_as_default, read};
 /// Which tokens are accepted, where their keys come from, and what is forwarded.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
+#[schemars(extend("x-form" = {
+    "summary": ["Requires a token signed with {signature}"],
+    "rows": [
+        {"signature": "Signature", "publicKeyResolver": "Source of the key"},
+        {"resolverParameter": "Key, or URL of the key set"},
+    ],
+}))]
 pub struct JwtConfig {
     /// Signature algorithm; tokens that use another are rejected. Default `RSA_RS256`.
     #[serde(deserialize_with = "null_as_default")]

@@ -10,6 +10,14 @@ use crate::configuration::{null_as_default, read};
 /// The introspection resource and the required scopes.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
+#[schemars(extend("x-form" = {
+    "summary": ["Checks tokens with {oauthResource}"],
+    "rows": [
+        {"oauthResource": "Authorisation server"},
+        {"checkRequiredScopes": "Require scopes"},
+        {"requiredScopes": "Scopes"},
+    ],
+}))]
 pub struct OAuth2Config {
     /// Name of the OAuth2 resource that introspects tokens; may contain expressions.
     pub oauth_resource: String,

@@ -11,6 +11,14 @@ use crate::{
 /// Calls an external service and stores its response in attributes.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
+#[schemars(extend("x-form" = {
+    "summary": ["Calls {method} {url}"],
+    "rows": [
+        {"method": "Method", "url": "URL"},
+        {"variables": "Keep from the response"},
+        {"exitOnError": "Fail the request if the call fails"},
+    ],
+}))]
 pub struct HttpCalloutConfig {
     /// URL to call, with expressions.
     pub url: String,

@@ -3,8 +3,7 @@
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::configuration::null_as_default;
-use crate::transformation::avro_json::SerializationFormat;
+use crate::{configuration::null_as_default, transformation::avro_json::SerializationFormat};
 
 /// Accepts only records whose values conform to a schema.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
@@ -17,6 +16,7 @@ pub struct KafkaSchemaValidationConfig {
     pub topics: Vec<String>,
     /// The schema as text.
     #[serde(default)]
+    #[schemars(extend("contentMediaType" = "application/json"))]
     pub schema: Option<String>,
     /// The format of that schema. Defaults to JSON.
     #[serde(default)]

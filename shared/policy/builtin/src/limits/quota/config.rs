@@ -14,6 +14,19 @@ use crate::{
 /// Limits how many requests pass in hours, days, weeks or months.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
+#[schemars(extend("x-form" = {
+    "summary": [
+        "{quota.limit} requests per {quota.periodTime} {quota.periodTimeUnit}, by {quota.key}",
+        "{quota.limit} requests per {quota.periodTime} {quota.periodTimeUnit}, per subscription",
+        "{quota.dynamicLimit} requests",
+    ],
+    "rows": [
+        {"quota.limit": "Requests", "quota.periodTime": "Per", "quota.periodTimeUnit": "Unit"},
+        {"quota.key": "Count per subscription, and also per"},
+        {"addHeaders": "Tell clients how many requests they have left"},
+    ],
+    "initial": {"quota": {"limit": 10000, "periodTime": 1, "periodTimeUnit": "MONTHS"}},
+}))]
 pub struct QuotaConfig {
     /// How edges share the limit. Default `lease`.
     pub mode: Option<SharingMode>,

@@ -4,14 +4,29 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 use tidegate_policy::Window;
 
-use crate::configuration::null_as_default;
-use crate::limits::counting::{
-    ErrorStrategy, OnUnreachable, PeriodUnit, SharingConfig, SharingMode, WindowConfig,
+use crate::{
+    configuration::null_as_default,
+    limits::counting::{
+        ErrorStrategy, OnUnreachable, PeriodUnit, SharingConfig, SharingMode, WindowConfig,
+    },
 };
 
 /// Limits how many requests pass in seconds or minutes.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
+#[schemars(extend("x-form" = {
+    "summary": [
+        "{rate.limit} requests per {rate.periodTime} {rate.periodTimeUnit}, by {rate.key}",
+        "{rate.limit} requests per {rate.periodTime} {rate.periodTimeUnit}, per subscription",
+        "{rate.dynamicLimit} requests",
+    ],
+    "rows": [
+        {"rate.limit": "Requests", "rate.periodTime": "Per", "rate.periodTimeUnit": "Unit"},
+        {"rate.key": "Count per subscription, and also per"},
+        {"addHeaders": "Tell clients how many requests they have left"},
+    ],
+    "initial": {"rate": {"limit": 100, "periodTime": 1, "periodTimeUnit": "MINUTES"}},
+}))]
 pub struct RateLimitConfig {
     /// How edges share the limit. Default `lease`.
     pub mode: Option<SharingMode>,

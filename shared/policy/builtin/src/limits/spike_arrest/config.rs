@@ -3,15 +3,24 @@
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::configuration::null_as_default;
-use crate::limits::counting::{
-    ErrorStrategy, OnUnreachable, SharingConfig, SharingMode, WindowConfig,
+use crate::{
+    configuration::null_as_default,
+    limits::{
+        counting::{ErrorStrategy, OnUnreachable, SharingConfig, SharingMode, WindowConfig},
+        rate_limit::ShortUnit,
+    },
 };
-use crate::limits::rate_limit::ShortUnit;
 
 /// Spreads the requests of seconds or minutes over slices of at least 100 milliseconds.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
+#[schemars(extend("x-form" = {
+    "summary": ["{spike.limit} requests per {spike.periodTime} {spike.periodTimeUnit}, spread evenly"],
+    "rows": [
+        {"spike.limit": "Requests", "spike.periodTime": "Per", "spike.periodTimeUnit": "Unit"},
+    ],
+    "initial": {"spike": {"limit": 100, "periodTime": 1, "periodTimeUnit": "SECONDS"}},
+}))]
 pub struct SpikeArrestConfig {
     /// How edges share the limit. Default `lease`.
     pub mode: Option<SharingMode>,

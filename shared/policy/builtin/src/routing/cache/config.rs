@@ -3,12 +3,18 @@
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::configuration::null_as_default;
-use crate::support::number::WholeNumber;
+use crate::{configuration::null_as_default, support::number::WholeNumber};
 
 /// Serves responses from a cache resource instead of calling the endpoint again.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
+#[schemars(extend("x-form" = {
+    "summary": ["Caches for {timeToLiveSeconds} s in {cacheName}"],
+    "rows": [
+        {"cacheName": "Cache", "timeToLiveSeconds": "Keep responses for (s)"},
+        {"scope": "Share responses within"},
+    ],
+}))]
 pub struct CacheConfig {
     /// Name of the cache resource, with expressions. Old definitions leave it out, but without it a step cannot be
     /// deployed.

@@ -8,6 +8,12 @@ use crate::configuration::null_as_default;
 /// Chooses the endpoint by the path.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
+#[schemars(extend("x-form" = {
+    "summary": ["Routes {rules.pattern}"],
+    "rows": [
+        {"rules": "Send matching paths elsewhere"},
+    ],
+}))]
 pub struct DynamicRoutingConfig {
     /// Rules, in order; the first one whose pattern matches counts.
     #[serde(deserialize_with = "null_as_default")]

@@ -3,13 +3,22 @@
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::configuration::null_as_default;
-use crate::support::header::HeaderConfig;
-use crate::support::status::Status;
+use crate::{
+    configuration::null_as_default,
+    support::{header::HeaderConfig, status::Status},
+};
 
 /// Returns a fixed response instead of calling an endpoint.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
+#[schemars(extend("x-form" = {
+    "summary": ["Responds with {status}"],
+    "rows": [
+        {"status": "Status"},
+        {"content": "Body"},
+        {"headers": "Headers"},
+    ],
+}))]
 pub struct MockConfig {
     /// Status of the response, from 200 to 599, as a number or as text. Default 200.
     #[serde(deserialize_with = "null_as_default")]

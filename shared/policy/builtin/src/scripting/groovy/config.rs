@@ -10,6 +10,7 @@ use crate::configuration::null_as_default;
 #[serde(rename_all = "camelCase", default)]
 pub struct GroovyConfig {
     /// Script of the step.
+    #[schemars(extend("contentMediaType" = "text/x-groovy"))]
     pub script: Option<String>,
     /// Whether the script reads the body.
     #[serde(deserialize_with = "null_as_default")]
@@ -20,11 +21,15 @@ pub struct GroovyConfig {
     #[schemars(with = "Option<bool>")]
     pub override_content: bool,
     /// Older form: script for the head of the request.
+    #[schemars(extend("contentMediaType" = "text/x-groovy"))]
     pub on_request_script: Option<String>,
     /// Older form: script for the head of the response.
+    #[schemars(extend("contentMediaType" = "text/x-groovy"))]
     pub on_response_script: Option<String>,
     /// Older form: script for the body of the request.
+    #[schemars(extend("contentMediaType" = "text/x-groovy"))]
     pub on_request_content_script: Option<String>,
     /// Older form: script for the body of the response.
+    #[schemars(extend("contentMediaType" = "text/x-groovy"))]
     pub on_response_content_script: Option<String>,
 }

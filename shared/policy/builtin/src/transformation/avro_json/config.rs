@@ -15,6 +15,7 @@ pub struct AvroJsonConfig {
     pub schema_location: Option<SchemaLocation>,
     /// The schema, if it is in the configuration.
     #[serde(default)]
+    #[schemars(extend("contentMediaType" = "application/json"))]
     pub schema_definition: Option<String>,
     /// Framing of the data. By default, the Confluent header.
     #[serde(default)]

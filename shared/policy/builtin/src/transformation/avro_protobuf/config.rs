@@ -49,6 +49,7 @@ pub struct SchemaConfig {
 #[serde(rename_all = "camelCase", default)]
 pub struct InlineSchema {
     /// An Avro schema as JSON text, or the text of a `.proto` file.
+    #[schemars(extend("contentMediaType" = "text/plain"))]
     pub schema_definition: Option<String>,
     /// Framing of the data. By default, the Confluent header.
     #[schemars(extend("default" = "confluent"))]

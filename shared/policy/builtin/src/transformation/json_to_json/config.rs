@@ -8,6 +8,7 @@ use serde::Deserialize;
 #[serde(rename_all = "camelCase")]
 pub struct JsonToJsonConfig {
     /// The JOLT specification as text, with expressions.
+    #[schemars(extend("contentMediaType" = "application/json"))]
     pub specification: String,
     /// Whether `Content-Type` becomes `application/json`. Default true.
     #[serde(default)]

@@ -65,6 +65,7 @@ pub struct ProtobufTarget {
 #[serde(rename_all = "camelCase", default)]
 pub struct InlineProtobuf {
     /// The text of a `.proto` file. Data is its first message, unless the header names another.
+    #[schemars(extend("contentMediaType" = "text/plain"))]
     pub schema_definition: Option<String>,
     /// Framing of the data. By default, the Confluent header.
     #[schemars(extend("default" = "confluent"))]

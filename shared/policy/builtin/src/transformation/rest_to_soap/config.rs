@@ -10,6 +10,7 @@ use crate::configuration::null_as_default;
 #[serde(rename_all = "camelCase")]
 pub struct RestToSoapConfig {
     /// The SOAP envelope, with expressions; it becomes the body.
+    #[schemars(extend("contentMediaType" = "application/xml"))]
     pub envelope: String,
     /// Value of the `SOAPAction` header. By default, the header is omitted.
     #[serde(default)]

@@ -8,6 +8,12 @@ use crate::configuration::null_as_default;
 /// Replaces the status of the response.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
+#[schemars(extend("x-form" = {
+    "summary": ["Changes {statusMappings.inputStatusCode} to {statusMappings.outputStatusCode}"],
+    "rows": [
+        {"statusMappings": "Change statuses"},
+    ],
+}))]
 pub struct StatusCodeConfig {
     /// Which status becomes which; of several mappings of one status the last one counts.
     #[serde(deserialize_with = "null_as_default")]

@@ -3,12 +3,18 @@
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::configuration::null_as_default;
-use crate::support::header::HeaderConfig;
+use crate::{configuration::null_as_default, support::header::HeaderConfig};
 
 /// Sets, keeps and removes headers of the request or the response.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
+#[schemars(extend("x-form" = {
+    "summary": ["Sets {addHeaders.name}, removes {removeHeaders}", "Sets {addHeaders.name}", "Removes {removeHeaders}", "Appends {appendHeaders.name}", "Keeps only {whitelistHeaders}"],
+    "rows": [
+        {"addHeaders": "Set headers"},
+        {"removeHeaders": "Remove headers"},
+    ],
+}))]
 pub struct TransformHeadersConfig {
     /// Headers to set, in order; a header that exists is replaced.
     #[serde(deserialize_with = "null_as_default")]

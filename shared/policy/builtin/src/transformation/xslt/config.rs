@@ -10,6 +10,7 @@ use crate::configuration::null_as_default;
 #[serde(rename_all = "camelCase")]
 pub struct XsltConfig {
     /// The stylesheet, XSLT 1.0.
+    #[schemars(extend("contentMediaType" = "application/xml"))]
     pub stylesheet: String,
     /// Values for the parameters of the stylesheet.
     #[serde(default, deserialize_with = "null_as_default")]

@@ -8,6 +8,7 @@ use serde::Deserialize;
 #[serde(rename_all = "camelCase")]
 pub struct JsonValidationConfig {
     /// The JSON schema as text; without `$schema` it is read as draft 4.
+    #[schemars(extend("contentMediaType" = "application/json"))]
     pub schema: String,
     /// Body of the rejection as JSON, with expressions.
     #[serde(default)]

@@ -10,8 +10,10 @@ use crate::configuration::null_as_default;
 #[serde(rename_all = "camelCase", default)]
 pub struct OasValidationConfig {
     /// The description as JSON text.
+    #[schemars(extend("contentMediaType" = "application/json"))]
     pub source_json: Option<String>,
     /// The description as YAML text.
+    #[schemars(extend("contentMediaType" = "application/yaml"))]
     pub source_yaml: Option<String>,
     /// URL of the description, fetched once when it is first needed.
     pub source_url: Option<String>,

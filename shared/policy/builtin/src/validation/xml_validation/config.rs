@@ -12,6 +12,7 @@ pub struct XmlValidationConfig {
     /// The schema: one document of XML Schema 1.0.
     #[serde(deserialize_with = "null_as_default")]
     #[schemars(with = "String")]
+    #[schemars(extend("contentMediaType" = "application/xml"))]
     pub xsd_schema: String,
     /// Body of the error as XML, with expressions. Default `Bad Request`.
     #[schemars(extend("default" = "Bad Request"))]
