@@ -36,6 +36,7 @@ const FILES: &[&str] = &[
     "tidegate/analytics/v1/peer.proto",
     "tidegate/analytics/v1/records.proto",
     "tidegate/join/v1/join.proto",
+    "tidegate/portal/v1/account.proto",
     "tidegate/portal/v1/catalogue.proto",
     "tidegate/portal/v1/consumer.proto",
     "tidegate/portal/v1/inbox.proto",

@@ -150,6 +150,11 @@ pub(super) fn print_with_key(
     if !created.api_key.is_empty() {
         output::note("keep the API key: it is not shown again");
     }
+    if created.plan_is_undeployed {
+        output::note(
+            "warning: the plan is not deployed, so edges reject this subscriber until the API is deployed",
+        );
+    }
     if !created.signing_secret.is_empty() {
         output::note(webhooks::KEEP_SECRET);
     }

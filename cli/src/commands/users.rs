@@ -41,6 +41,7 @@ impl KindClient for Users {
         let mut client = client(global).await?;
         let mut users = all_pages(async |page_token| {
             let request = ListUsersRequest {
+                awaiting_approval: false,
                 page_size: PAGE_SIZE,
                 page_token,
             };

@@ -42,6 +42,8 @@ pub(crate) fn user(user: &pb::User) -> Value {
         "email": text(&user.email),
         "disabled": user.disabled,
         "hasPassword": user.has_password,
+        "registeredIn": text(&user.registered_in),
+        "awaitsApproval": user.awaits_approval,
         "external": user.is_external,
         "link": user.link.as_ref().map(|link| json!({"claim": link.claim, "value": link.value})),
         "createdAt": timestamp::to_text(user.created_ms),

@@ -19,17 +19,40 @@ use super::{
 const CLIENTS: [Client; 2] = [Client::Librdkafka, Client::Java];
 
 /// An authorisation server with a key of its own.
-struct Issuer {
+pub(super) struct Issuer {
     server: LineProcess,
-    address: SocketAddr,
+    pub(super) address: SocketAddr,
 }
 
 impl Issuer {
-    fn start() -> anyhow::Result<Self> {
+    pub(super) fn start() -> anyhow::Result<Self> {
         let mut server = LineProcess::new(issue_tokens()?)?;
         let port: u16 = server.next_line()?.parse()?;
         let address = ([127, 0, 0, 1], port).into();
         Ok(Self { server, address })
+    }
+
+    /// Gives the first plan of an API, which is of the type `jwt` or `oauth2`, the settings that trust this issuer.
+    pub(super) fn trust(&self, api: &mut Value) {
+        let is_jwt = api["plans"][0]["security"]["type"] == "jwt";
+        api["plans"][0]["security"]["configuration"] = match is_jwt {
+            true => json!({
+                "signature": "RSA_RS256",
+                "publicKeyResolver": "JWKS_URL",
+                "resolverParameter": format!("http://{}/keys", self.address),
+                "clientIdClaim": "client_id",
+            }),
+            false => json!({"oauthResource": "issuer"}),
+        };
+        api["resources"] = json!([{"name": "issuer", "type": "oauth2", "enabled": !is_jwt, "configuration": {
+            "authorizationServerUrl": format!("http://{}", self.address),
+            "introspectionEndpoint": "/introspect",
+            "introspectionEndpointMethod": "POST",
+            "clientId": "edge",
+            "clientSecret": "secret",
+            "tokenIsSuppliedByQueryParam": false,
+            "tokenIsSuppliedByFormUrlEncoded": true,
+        }}]);
     }
 
     /// Returns settings for a client that gets its tokens from this issuer.
@@ -43,7 +66,7 @@ impl Issuer {
 }
 
 /// Deploys the API `orders` with one plan, after modifying its definition.
-fn deploy(
+pub(super) fn deploy(
     gateway: &Gateway,
     kafka: &Kafka,
     plan: &str,
@@ -61,7 +84,11 @@ fn deploy(
 }
 
 /// Subscribes an application to the API `orders`. `identity_args` are the flags that identify it.
-fn subscribe(gateway: &Gateway, name: &str, identity_args: [&str; 2]) -> anyhow::Result<()> {
+pub(super) fn subscribe(
+    gateway: &Gateway,
+    name: &str,
+    identity_args: [&str; 2],
+) -> anyhow::Result<()> {
     let create = ["app", "create", name];
     gateway.system.ok(&[&create[..], &identity_args].concat())?;
     let subscribe = ["subscription", "create", "--api", "orders"];
@@ -79,14 +106,8 @@ fn ordinary_clients_work_with_tokens_that_an_issuer_has_signed_for_them() -> any
         let claim =
             |name, value| format!("#context.attributes['jwt'].claims['{name}'] == '{value}'");
         let rule = [claim("iss", "https://issuer.test"), claim("aud", "kafka")];
-        let plan = &mut api["plans"][0];
-        plan["selectionRule"] = json!(rule.join(" && "));
-        plan["security"]["configuration"] = json!({
-            "signature": "RSA_RS256",
-            "publicKeyResolver": "JWKS_URL",
-            "resolverParameter": format!("http://{}/keys", issuer.address),
-            "clientIdClaim": "client_id",
-        });
+        api["plans"][0]["selectionRule"] = json!(rule.join(" && "));
+        issuer.trust(api);
     })?;
     for client in ["ada", "eve"] {
         subscribe(&gateway, client, ["--client-id", client])?;
@@ -109,18 +130,7 @@ fn revoked_token_closes_its_sessions() -> anyhow::Result<()> {
     let kafka = Kafka::shared()?;
     let gateway = Gateway::start_with(&[("TIDEGATE_KAFKA_SESSION", "3s")])?;
     let mut issuer = Issuer::start()?;
-    deploy(&gateway, kafka, "oauth2", |api| {
-        api["resources"] = json!([{"name": "issuer", "type": "oauth2", "enabled": true, "configuration": {
-            "authorizationServerUrl": format!("http://{}", issuer.address),
-            "introspectionEndpoint": "/introspect",
-            "introspectionEndpointMethod": "POST",
-            "clientId": "edge",
-            "clientSecret": "secret",
-            "tokenIsSuppliedByQueryParam": false,
-            "tokenIsSuppliedByFormUrlEncoded": true,
-        }}]);
-        api["plans"][0]["security"]["configuration"] = json!({"oauthResource": "issuer"});
-    })?;
+    deploy(&gateway, kafka, "oauth2", |api| issuer.trust(api))?;
     subscribe(&gateway, "ada", ["--client-id", "ada"])?;
     let mut login_client = LoginClient::new(&issuer.client_settings("ada", gateway.plain(9092)))?;
     assert!(login_client.is_authenticated()?);

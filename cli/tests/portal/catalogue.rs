@@ -56,7 +56,7 @@ fn definitions() -> String {
 fn hidden_apis_pages_and_plans_are_not_found() -> anyhow::Result<()> {
     let system = start()?;
     let admin = Caller::admin(&system)?;
-    admin.apply(&definitions(), "")?;
+    admin.apply(&definitions(), "--deploy")?;
     let anonymous = Visitor::anonymous(&system)?;
     let member = Visitor::of(&admin.user("ada", &["--api Payroll", "--api Draft"])?)?;
     let rival = admin.user("eve", &["--group rivals", "--in-environment"])?;
@@ -173,7 +173,7 @@ fn check_changes(admin: &Caller<'_>, anonymous: &Visitor, member: &Visitor) -> a
 fn settings_apply_and_anonymous_calls_are_limited() -> anyhow::Result<()> {
     let system = start_with(&[("TIDEGATE_PORTAL_RATE_LIMIT", "5")])?;
     let admin = Caller::admin(&system)?;
-    admin.apply(&api("Shop", PUBLIC), "")?;
+    admin.apply(&api("Shop", PUBLIC), "--deploy")?;
     let (anonymous, known) = (Visitor::anonymous(&system)?, Visitor::of(&admin)?);
     let line = |name: &str, spec: &str| admin.apply_line(&manifest("Portal", name, spec));
     admin.fails(&line("other", "")?, "one portal")?;
@@ -244,5 +244,34 @@ fn check_downloads(anonymous: &Visitor, url: &str) -> anyhow::Result<()> {
     eventually("the limit on downloads", TEST_TIMEOUT, || {
         Ok(at_once(40).contains(&Some(429)))
     })?;
+    Ok(())
+}
+
+#[test]
+fn a_plan_is_offered_once_it_is_deployed() -> anyhow::Result<()> {
+    let system = start()?;
+    let (admin, visitor) = (Caller::admin(&system)?, Visitor::anonymous(&system)?);
+    let offered = || {
+        anyhow::Ok(Vec::from_iter(
+            visitor.api("Shop")?.plans.into_iter().map(|plan| plan.name),
+        ))
+    };
+    admin.apply(&api("Shop", PUBLIC), "--deploy")?;
+    let before = offered()?;
+    let second = "    - {name: Second, status: published, security: {type: api-key}}\n  description: '**Shoes**<iframe></iframe>'\n";
+    admin.apply(&api("Shop", &[second, PUBLIC].concat()), "")?;
+    assert_eq!(offered()?, before);
+    assert_eq!(
+        visitor.api("Shop")?.description_html.trim(),
+        "<p><strong>Shoes</strong></p>"
+    );
+
+    admin.ok("app create till")?;
+    let created = admin
+        .command("sub create --api Shop --plan Second --app till")?
+        .output()?;
+    assert!(String::from_utf8(created.stderr)?.contains("the plan is not deployed"));
+    admin.ok("deploy Shop")?;
+    assert!(offered()?.contains(&"Second".to_owned()));
     Ok(())
 }

@@ -3,5 +3,6 @@
 mod catalogue;
 mod consumers;
 mod port;
+mod registration;
 mod snippets;
 pub(crate) mod visitor;

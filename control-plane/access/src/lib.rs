@@ -24,5 +24,5 @@ pub use self::{
     principal::{Principal, Visible},
     rights::Rights,
     target::{Member, Target},
-    user::User,
+    user::{Registration, User},
 };

@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 use tidegate_model::access::AccountLink;
 use tidegate_state::{
     Collection as _, DocumentRecord, EnvironmentId, ReadError, Resource, StateReader, UserId,
-    stored_id,
+    query::Page, stored_id,
 };
 
 use crate::{USERS, decode, encode};
@@ -26,7 +26,23 @@ pub struct User {
     pub link: Option<AccountLink>,
     /// 0 before the first login.
     pub last_login_ms: u64,
+    /// Set if a visitor of a portal has created the account. Needs feature level 6.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub registration: Option<Registration>,
 }
+
+/// How a visitor has created an account.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct Registration {
+    /// The ID of the portal's environment.
+    pub environment: String,
+    /// The account is disabled, and has never been enabled.
+    pub awaits_approval: bool,
+}
+
+/// Starts the secondary key of a user who awaits approval.
+const AWAITING: &str = "awaiting/";
 
 impl User {
     /// Reads the user with this lower-case name.
@@ -78,7 +94,32 @@ impl User {
             .transpose()
     }
 
-    /// Returns the record to store. Its secondary keys are the external ID and the link.
+    /// Returns whether the user has registered, and waits for an administrator to enable the account.
+    #[must_use]
+    pub fn awaits_approval(&self) -> bool {
+        self.registration
+            .as_ref()
+            .is_some_and(|registration| registration.awaits_approval)
+    }
+
+    /// Lists one page of the names of the users who await approval.
+    ///
+    /// # Errors
+    /// Fails if the state cannot be read.
+    pub fn awaiting_approval(
+        state: &dyn StateReader,
+        after: Option<&str>,
+        limit: usize,
+    ) -> Result<Page<UserId>, ReadError> {
+        let Page { items, next } =
+            USERS.keys_from(state, EnvironmentId::NONE, AWAITING, after, limit)?;
+        Ok(Page {
+            items: items.into_iter().map(|(name, _)| name.into()).collect(),
+            next,
+        })
+    }
+
+    /// Returns the record to store. Its secondary keys are the external ID, the link and a pending approval.
     pub fn record(&self) -> DocumentRecord {
         DocumentRecord {
             id: self.name.to_string(),
@@ -86,6 +127,10 @@ impl User {
             keys: [self.external_id.clone()]
                 .into_iter()
                 .chain(self.link.as_ref().map(link_key))
+                .chain(
+                    self.awaits_approval()
+                        .then(|| format!("{AWAITING}{}", self.name)),
+                )
                 .collect(),
             document: encode(self).into(),
             owners: Vec::new(),

@@ -1,4 +1,4 @@
-//! Sends an event as a plain-text e-mail.
+//! Sends plain-text e-mails: events, and texts for single recipients.
 
 use std::time::{Duration, UNIX_EPOCH};
 
@@ -14,6 +14,9 @@ use tidegate_model::notifier::{AlertInfo, Event, EventType, Named};
 
 use crate::{Smtp, error::SendError};
 
+/// For an e-mail whose sender waits. It is shorter than the timeout of a call, so that the caller learns the cause.
+const DIRECT_TIMEOUT: Duration = Duration::from_secs(8);
+
 /// Returns whether `text` is one address that every mail server can take.
 #[must_use]
 pub fn is_address(text: &str) -> bool {
@@ -27,25 +30,66 @@ pub(crate) async fn send(
     id: &str,
     event: &Event,
 ) -> Result<Vec<String>, SendError> {
-    let message = message(smtp, recipients, id, event).map_err(SendError::Message)?;
+    let message =
+        message(smtp, recipients, id, subject(event), body(event)).map_err(SendError::Message)?;
     smtp.send(&message).await
+}
+
+/// Why the mail server has not taken an e-mail. It names no recipient.
+#[derive(Debug, thiserror::Error)]
+#[error("{0}")]
+pub struct EmailError(String);
+
+impl Smtp {
+    /// Makes one attempt to send an e-mail, which is stored nowhere. If the server rejects or defers the recipient, that is only
+    /// logged: the caller must not learn which mailboxes exist.
+    ///
+    /// # Errors
+    /// The server cannot be reached in time, or rejects the sender or the message.
+    pub async fn send_text(
+        &self,
+        recipient: &str,
+        subject: String,
+        text: String,
+    ) -> Result<(), EmailError> {
+        let id = uuid::Uuid::new_v4().simple().to_string();
+        let sending = async {
+            self.send(
+                &message(self, &[recipient.to_owned()], &id, subject, text)
+                    .map_err(SendError::Message)?,
+            )
+            .await
+        };
+        match tokio::time::timeout(DIRECT_TIMEOUT, sending)
+            .await
+            .unwrap_or(Err(SendError::Timeout))
+        {
+            Ok(_deferred) => Ok(()),
+            Err(error @ (SendError::Recipients(_) | SendError::Deferred(_))) => {
+                tracing::warn!(%error, "the mail server has not taken an e-mail for a visitor of the portal");
+                Ok(())
+            }
+            Err(error) => Err(EmailError(error.summary())),
+        }
+    }
 }
 
 fn message(
     smtp: &Smtp,
     recipients: &[String],
     id: &str,
-    event: &Event,
+    subject: String,
+    text: String,
 ) -> Result<Message, Box<dyn std::error::Error + Send + Sync>> {
     let mut builder = Message::builder()
         .from(smtp.from.clone())
         .message_id(Some(format!("<{id}@{}>", smtp.from.email.domain())))
-        .raw_header(subject_header(subject(event)))
+        .raw_header(subject_header(subject))
         .header(ContentType::TEXT_PLAIN);
     for recipient in recipients {
         builder = builder.to(recipient.parse()?);
     }
-    Ok(builder.body(body(event))?)
+    Ok(builder.body(text)?)
 }
 
 /// Encodes a subject that looks like an encoded word (RFC 2047), which mail programs would otherwise decode.

@@ -17,7 +17,7 @@ mod webhook;
 
 pub use self::{
     broadcast::{WebhookError, WebhookTarget},
-    email::is_address,
+    email::{EmailError, is_address},
     scheduler::start,
     settings::Settings,
     smtp::{InvalidSmtp, Smtp},

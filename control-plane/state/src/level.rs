@@ -86,6 +86,9 @@ pub const GROUP_SCOPES: u32 = 6;
 /// Level that introduces rulesets in JavaScript, and those with files of their own.
 pub const RULESET_FILES: u32 = 6;
 
+/// Level that introduces accounts that visitors of a portal create.
+pub const REGISTRATION: u32 = 6;
+
 /// Stops the replica when the transaction is of a newer release.
 pub(crate) fn check_release(min_level: u32) -> Result<(), ApplyError> {
     if min_level > SUPPORTED {

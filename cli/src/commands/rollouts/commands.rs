@@ -126,6 +126,7 @@ fn message<T>(response: Result<Response<T>, Status>) -> Result<T, Failure> {
 
 async fn list(global: &Global, client: &mut RolloutServiceClient<Cluster>) -> Result<(), Failure> {
     let request = ListRolloutsRequest {
+        with_rolled_back: false,
         environment: global.environment.clone(),
         with_assets: true,
     };

@@ -213,7 +213,11 @@ impl ClientSettings {
         Ok(command)
     }
 
-    fn program_within(&self, seconds: &str, program: &[&str]) -> anyhow::Result<Command> {
+    pub(crate) fn program_within(
+        &self,
+        seconds: &str,
+        program: &[&str],
+    ) -> anyhow::Result<Command> {
         let tools = tools()?;
         let mut command = Command::new("timeout");
         command.arg(seconds);

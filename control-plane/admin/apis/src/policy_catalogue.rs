@@ -5,7 +5,7 @@ use std::sync::LazyLock;
 use serde_json::Value;
 use tidegate_policies::{POLICIES, SECURITY_KINDS, resources::RESOURCE_KINDS};
 use tidegate_proto::admin::v1::{
-    ListPluginsRequest, ListPluginsResponse, Plugin, catalog_service_server,
+    ExpressionVariable, ListPluginsRequest, ListPluginsResponse, Plugin, catalog_service_server,
 };
 use tonic::{Request, Response, Status};
 
@@ -55,6 +55,7 @@ impl catalog_service_server::CatalogService for CatalogService {
     ) -> Result<Response<ListPluginsResponse>, Status> {
         Ok(Response::new(ListPluginsResponse {
             plugins: PLUGINS.clone(),
+            variables: [false, true].into_iter().flat_map(variables).collect(),
         }))
     }
 }
@@ -69,8 +70,28 @@ fn plugin(kind: &str, id: &str, schema: &Value) -> Plugin {
         title: title(id),
         description: description.unwrap_or_default().replace('\n', " "),
         schema: schema.to_string(),
+        manual_page: manual_page(kind, id),
         ..Plugin::default()
     }
+}
+
+fn variables(is_for_kafka: bool) -> impl Iterator<Item = ExpressionVariable> {
+    tidegate_policies::expression_variables(is_for_kafka)
+        .into_iter()
+        .map(move |(name, properties)| ExpressionVariable {
+            name: name.to_owned(),
+            properties: properties.split_whitespace().map(str::to_owned).collect(),
+            is_for_kafka,
+        })
+}
+
+fn manual_page(kind: &str, id: &str) -> String {
+    let name = if kind == "resource" {
+        "resources"
+    } else {
+        id.trim_start_matches("policy-").trim_end_matches("-policy")
+    };
+    format!("policies/{name}.html")
 }
 
 /// Turns `policy-http-callout` into "HTTP callout".
@@ -95,6 +116,55 @@ fn title(id: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn every_plugin_has_its_page() {
+        for plugin in PLUGINS.iter() {
+            let docs = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../docs");
+            assert!(
+                docs.join(&plugin.manual_page).with_extension("md").exists(),
+                "{}",
+                plugin.manual_page
+            );
+        }
+    }
+
+    /// Returns whether a dotted path leads to a field, through references, unions and lists.
+    fn has_field(root: &Value, schema: &Value, path: &str) -> bool {
+        let (name, rest) = path.split_once('.').unwrap_or((path, ""));
+        if let Some(field) = schema["properties"].get(name) {
+            return rest.is_empty() || has_field(root, field, rest);
+        }
+        let referenced = schema["$ref"]
+            .as_str()
+            .and_then(|to| root.pointer(&to[1..]));
+        let unions = ["anyOf", "allOf", "oneOf"]
+            .into_iter()
+            .filter_map(|union| schema[union].as_array())
+            .flatten();
+        unions
+            .chain(referenced)
+            .chain(schema.get("items"))
+            .any(|inner| has_field(root, inner, path))
+    }
+
+    #[test]
+    fn form_annotations_name_only_fields_that_exist() {
+        let mut checked = 0;
+        for plugin in PLUGINS.iter() {
+            let schema: Value = serde_json::from_str(&plugin.schema).unwrap();
+            let listed = |part: &str| schema["x-form"][part].as_array().into_iter().flatten();
+            let rows =
+                listed("rows").flat_map(|row| row.as_object().unwrap().keys().map(String::as_str));
+            let placeholders = listed("summary")
+                .flat_map(|text| text.as_str().unwrap().split(['{', '}']).skip(1).step_by(2));
+            for path in rows.chain(placeholders) {
+                assert!(has_field(&schema, &schema, path), "{}: {path}", plugin.id);
+                checked += 1;
+            }
+        }
+        assert!(checked > 50, "{checked}");
+    }
 
     #[test]
     fn every_policy_has_a_description_and_a_category() {

@@ -35,6 +35,7 @@ mod fields;
 pub mod lookup;
 pub mod mint;
 pub mod paging;
+pub mod portal_settings;
 pub mod registry;
 pub mod render;
 pub mod resource;

@@ -1,6 +1,6 @@
 //! Looks up the resources that a request names, their documents and their deployed objects.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use memchr::memmem;
 use serde::Deserialize;
@@ -8,12 +8,17 @@ use serde_json::Value;
 use tidegate_model::{ApiObject, AssetKind, Kind, check_name, kind::Storage};
 use tidegate_state::{
     ApiId, ApiRecord, ApplicationRecord, Applications, AssetRecord, Collection, DeploymentRecord,
-    Documents, EnvironmentId, EnvironmentRecord, Resource, StateReader, SubscriptionRecord, level,
-    query,
+    Documents, EnvironmentId, EnvironmentRecord, PlanId, Resource, StateReader, SubscriptionRecord,
+    level, query,
 };
 
 use super::AdminError;
-use crate::{api_key, asset_kinds::stored_kind, paging};
+use crate::{
+    api_key,
+    asset_kinds::stored_kind,
+    definition::{plan_id, plans_of},
+    paging,
+};
 
 /// Page size of the scan for cross IDs.
 const APIS_PAGE: usize = 100;
@@ -236,6 +241,14 @@ pub fn find_key(
         .find(|key| key.hash == hash)
         .map(|key| key.id.clone());
     Ok((found, id.ok_or_else(unknown)?))
+}
+
+/// Returns the IDs of the plans in a deployed object.
+pub fn plans_in(object: Option<&ApiObject<Value>>) -> BTreeSet<PlanId> {
+    let plans = object
+        .into_iter()
+        .flat_map(|object| plans_of(&object.definition));
+    plans.filter_map(plan_id).map(PlanId::from).collect()
 }
 
 #[cfg(test)]

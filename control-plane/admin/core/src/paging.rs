@@ -1,6 +1,9 @@
 //! Pagination: bounded pages, and opaque tokens that are valid only for the list that issued them.
 
-use tidegate_state::{ReadError, query};
+use tidegate_state::{
+    EnvironmentId, Event, ReadError, StateReader,
+    query::{self, EventCursor},
+};
 
 use super::AdminError;
 
@@ -127,6 +130,28 @@ fn decode_token(token: &str, list: &blake3::Hash) -> Result<Vec<u8>, AdminError>
         return Err(invalid_token());
     }
     Ok(key.to_vec())
+}
+
+/// Visits the events of an environment after `revision`, which must not have been pruned.
+pub fn for_each_event(
+    state: &dyn StateReader,
+    environment: &EnvironmentId,
+    revision: u64,
+    mut visit: impl FnMut(Event),
+) -> Result<(), ReadError> {
+    let mut after = EventCursor::after_revision(revision);
+    loop {
+        let events = query::events(state, after, query::PAGE_MAX)?;
+        let Some((last, _)) = events.last() else {
+            return Ok(());
+        };
+        after = *last;
+        events
+            .into_iter()
+            .map(|(_, event)| event)
+            .filter(|event| event.environment == *environment)
+            .for_each(&mut visit);
+    }
 }
 
 #[cfg(test)]

@@ -116,6 +116,11 @@ pub(super) fn replace(
     user: &User,
 ) -> Result<PreparedWrite, AdminError> {
     check_profile(user)?;
+    let user = &mut user.clone();
+    if let Some(registration) = &mut user.registration {
+        // Enabling the account is the approval.
+        registration.awaits_approval &= user.disabled;
+    }
     if *user == stored.value {
         return Ok(PreparedWrite::default());
     }

@@ -1,4 +1,4 @@
-//! Users, roles, groups, members, tokens and logins.
+//! Users, roles, groups, members, tokens, logins and registration.
 
 #![allow(
     clippy::missing_errors_doc,
@@ -11,5 +11,6 @@ pub mod administrators;
 pub mod join;
 pub mod login;
 pub mod members;
+pub mod registration;
 pub mod tokens;
 pub mod users;

@@ -1,27 +1,44 @@
 //! The hooks of the kind `Portal`, and the settings that an environment has.
 
 use serde_json::Value;
+use tidegate_control_access::Target;
 use tidegate_control_admin_core::{
     AdminError, PreparedWrite,
-    authorization::KindRules,
-    lookup,
-    resource::{
-        Request, ResourceType as _,
-        plain::{Plain, PlainHooks},
-    },
+    authorization::{Check, DocumentChange, KindRules},
+    portal_settings,
+    resource::{Request, check_level, plain::PlainHooks},
 };
 use tidegate_model::{
     Violation,
+    access::{Action, Permission},
     document::PlainKind,
-    portal::{Gateway, PORTAL, PORTAL_NAME, Portal},
+    portal::{Gateway, PORTAL, PORTAL_NAME, Portal, Registration},
 };
-use tidegate_state::{Collection as _, DocumentRecord, EnvironmentId, StateReader, level};
+use tidegate_state::{DocumentRecord, EnvironmentId, StateReader, level};
 
 use crate::media;
 
 pub struct Portals;
 
-impl KindRules for Portals {}
+impl KindRules for Portals {
+    fn authorize_document(
+        &self,
+        check: &Check<'_>,
+        change: &DocumentChange<'_>,
+    ) -> Result<(), AdminError> {
+        let (before, after) = (
+            portal_settings::parse(change.before.as_ref())?,
+            portal_settings::parse(change.after)?,
+        );
+        // Accounts belong to the organisation, and the server at the URL receives the links that reset their passwords.
+        let admits_more =
+            after.registration != before.registration && after.registration != Registration::Closed;
+        if admits_more || (after.url.is_some() && after.url != before.url) {
+            check.require(&Target::Organization, Permission::User, Action::Create)?;
+        }
+        check.require_declared(change)
+    }
+}
 
 impl PlainHooks for Portals {
     fn definition(&self) -> &'static PlainKind {
@@ -62,7 +79,15 @@ impl PlainHooks for Portals {
         _before: Option<&Value>,
         canonical: &mut Value,
     ) -> Result<(), AdminError> {
-        if let Some(logo) = Portal::read(canonical).map_err(AdminError::Invalid)?.logo {
+        let portal = Portal::read(canonical).map_err(AdminError::Invalid)?;
+        if canonical
+            .get("url")
+            .or(canonical.get("registration"))
+            .is_some()
+        {
+            check_level(request.state, "registration", level::REGISTRATION)?;
+        }
+        if let Some(logo) = portal.logo {
             media::require_image(request.state, request.environment, "logo", &logo)?;
         }
         Ok(())
@@ -75,15 +100,7 @@ pub(super) fn settings(
     environment: &EnvironmentId,
     gateways: &[Gateway],
 ) -> Result<Portal, AdminError> {
-    lookup::environment(state, environment)?;
-    let collection = Plain(&Portals).collection();
-    let mut portal = match collection.get(state, environment, PORTAL_NAME)? {
-        None => Portal::default(),
-        Some(stored) => serde_json::from_slice(&stored.value.document)
-            .ok()
-            .and_then(|document| Portal::read(&document).ok())
-            .ok_or_else(|| AdminError::Internal("a stored portal is invalid".to_owned()))?,
-    };
+    let mut portal = portal_settings::read(state, environment)?;
     if portal.gateways.is_empty() {
         portal.gateways = gateways.to_vec();
     }

@@ -45,6 +45,7 @@ pub(super) const RULES: &[(&str, &[Method])] = &[
             ("ExportApi", Read, Api(Permission::GatewayDefinition, R)),
             ("DeployApi", Write, Api(Permission::Definition, U)),
             ("RollbackApi", Write, Api(Permission::Definition, U)),
+            ("PreviewDeployment", Write, Api(Permission::Definition, U)),
             ("StartApi", Write, Api(Permission::Definition, U)),
             ("StopApi", Write, Api(Permission::Definition, U)),
             ("ListDeployments", Read, Api(Permission::Definition, R)),
@@ -278,6 +279,7 @@ pub(super) const RULES: &[(&str, &[Method])] = &[
             ),
             ("GetSubscription", Read, Subscription(R)),
             ("ListSubscriptions", Read, PerResource),
+            ("ListSubscriptionIssues", Read, PerResource),
             (
                 "SearchSubscriptions",
                 Read,
@@ -368,6 +370,15 @@ pub(super) const RULES: &[(&str, &[Method])] = &[
             ("ListNotifications", Read, PerResource),
             ("MarkRead", Write, PerResource),
             ("DeleteNotifications", Write, PerResource),
+        ],
+    ),
+    (
+        "tidegate.portal.v1.AccountService",
+        &[
+            ("Register", Public, PerResource),
+            ("ConfirmRegistration", Public, PerResource),
+            ("RequestPasswordReset", Public, PerResource),
+            ("ResetPassword", Public, PerResource),
         ],
     ),
     (

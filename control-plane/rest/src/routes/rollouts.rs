@@ -229,6 +229,7 @@ async fn list(
     input: Input<Nothing, Paging>,
 ) -> Result<Found<Page<Rollout>>, Problem> {
     let request = ListRolloutsRequest {
+        with_rolled_back: false,
         environment: caller.environment.clone(),
         with_assets: false,
     };

@@ -21,6 +21,7 @@ use tidegate_control_admin_identity::{
     join,
     login::LoginService,
     members::MemberService,
+    registration::{AccountService, RegistrationSettings},
     tokens::TokenService,
     users::{PasswordChecks, UserService},
 };
@@ -60,6 +61,7 @@ use tidegate_proto::{
         watch_service_server::WatchServiceServer, webhook_service_server::WebhookServiceServer,
     },
     portal::v1::{
+        account_service_server::AccountServiceServer,
         catalogue_service_server::CatalogueServiceServer,
         consumer_service_server::ConsumerServiceServer, inbox_service_server::InboxServiceServer,
     },
@@ -71,8 +73,8 @@ use super::{leader_tasks, parts::AdminParts, write_rules::write_rules};
 
 /// Maximum size of an API message: several 4 MiB documents, or the response to them.
 const API_MESSAGE_BYTES_MAX: usize = 32 * 1024 * 1024;
-/// Its callers need no token.
-const CATALOGUE_REQUEST_BYTES_MAX: usize = 16 * 1024;
+/// For the services whose callers need no token.
+const ANONYMOUS_REQUEST_BYTES_MAX: usize = 16 * 1024;
 
 /// Returns all services, to be mounted behind [`tidegate_control_auth::AuthLayer`]. Response
 /// streams run as tasks of `calls`, and the work of the leader and scoring as those of `tasks`.
@@ -97,6 +99,7 @@ pub(crate) fn routes(parts: AdminParts, calls: &Tasks, tasks: &Tasks) -> Routes 
         keys: parts.property_keys.clone(),
         edges: Arc::clone(&parts.edges),
         terms: &PageTerms,
+        issues: Arc::default(),
     };
 
     let mut routes = RoutesBuilder::default();
@@ -192,7 +195,7 @@ fn add_portal(
     routes
         .add_service(
             CatalogueServiceServer::new(catalogue)
-                .max_decoding_message_size(CATALOGUE_REQUEST_BYTES_MAX),
+                .max_decoding_message_size(ANONYMOUS_REQUEST_BYTES_MAX),
         )
         .add_service(
             PageServiceServer::new(PageService(store()))
@@ -253,8 +256,20 @@ fn add_cluster(
 }
 
 fn add_identity(routes: &mut RoutesBuilder, store: Store, parts: AdminParts) {
-    let tokens = TokenService::new(store.clone(), parts.mint(), parts.tls, parts.token_ttl_max);
+    let signer = parts.mint();
+    let tokens = TokenService::new(
+        store.clone(),
+        signer.clone(),
+        parts.tls,
+        parts.token_ttl_max,
+    );
     let passwords = Arc::new(PasswordChecks::new(parts.login.rate_limit));
+    let settings = RegistrationSettings {
+        smtp: parts.notifications.smtp.clone(),
+        accepts_passwords: parts.login.accepts_passwords,
+        rate_limit: parts.login.registration_rate_limit,
+    };
+    let accounts = AccountService::new(store.clone(), Arc::clone(&passwords), signer, settings);
     let login = LoginService::new(store.clone(), Arc::clone(&passwords), parts.login);
     let users = UserService {
         store: store.clone(),
@@ -263,6 +278,10 @@ fn add_identity(routes: &mut RoutesBuilder, store: Store, parts: AdminParts) {
     };
     routes
         .add_service(LoginServiceServer::new(login))
+        .add_service(
+            AccountServiceServer::new(accounts)
+                .max_decoding_message_size(ANONYMOUS_REQUEST_BYTES_MAX),
+        )
         .add_service(UserServiceServer::new(users))
         .add_service(MemberServiceServer::new(MemberService(store)))
         .add_service(TokenServiceServer::new(tokens))

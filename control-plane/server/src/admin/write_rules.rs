@@ -15,7 +15,9 @@ use tidegate_control_admin_core::{
 use tidegate_control_admin_governance::{
     audit::AuditRecords, reviews::RequiredReviews, scores::MinimumScore,
 };
-use tidegate_control_admin_identity::administrators::LastAdministrator;
+use tidegate_control_admin_identity::{
+    administrators::LastAdministrator, registration::ApprovalMail,
+};
 use tidegate_control_admin_monitoring::notifiers::{Notifications, NotifierSuspension};
 use tidegate_control_score::Scorer;
 
@@ -44,6 +46,7 @@ pub(super) fn write_rules(
         Box::new(UsedIds),
         Box::new(AuditRecords(audit)),
         Box::new(Notifications),
+        Box::new(ApprovalMail),
     ];
     WriteRules {
         registry: KINDS,

@@ -35,6 +35,7 @@ pub(crate) struct Access {
     pub audit: AuditSettings,
     /// Attempts per minute for one user name from one address.
     login_rate_limit: NonZeroU32,
+    registration_rate_limit: NonZeroU32,
     accepts_passwords: bool,
     pub token_ttl_max: Option<Duration>,
     /// Calls per second of one caller.
@@ -56,6 +57,8 @@ impl Access {
                 bytes_max: u64::from(raw.audit_max_mib()) << 20,
             },
             login_rate_limit: NonZeroU32::new(raw.login_rate_limit()).unwrap_or(NonZeroU32::MIN),
+            registration_rate_limit: NonZeroU32::new(raw.registration_rate_limit())
+                .unwrap_or(NonZeroU32::MIN),
             admin_rate_limit: NonZeroU32::new(raw.admin_rate_limit()),
             accepts_passwords: raw.password_login(),
             token_ttl_max: Some(duration("token-max-ttl", raw.token_max_ttl())?)
@@ -70,6 +73,7 @@ impl Access {
     pub(crate) fn login(&self) -> Result<LoginSettings, ConfigError> {
         Ok(LoginSettings {
             rate_limit: self.login_rate_limit,
+            registration_rate_limit: self.registration_rate_limit,
             accepts_passwords: self.accepts_passwords,
             oidc: self.oidc_login()?,
         })

@@ -170,6 +170,10 @@ settings! {
         /// address each get ten times as many.
         #[arg(long, env = "TIDEGATE_LOGIN_RATE_LIMIT", value_name = "N")]
         login_rate_limit: u32 = 10 => [Require(|n| *n > 0, "at least 1")];
+        /// E-mails per hour that one address can ask this node for, to register in a portal or to reset a password. The node sends
+        /// at most 50 times as many.
+        #[arg(long, env = "TIDEGATE_REGISTRATION_RATE_LIMIT", value_name = "N")]
+        registration_rate_limit: u32 = 20 => [Require(|n| *n > 0, "at least 1")];
         /// Whether users can log in to this node with a password; true by default. Tokens work either way.
         #[arg(long, env = "TIDEGATE_PASSWORD_LOGIN", value_name = "BOOL")]
         password_login: bool = true;

@@ -231,6 +231,7 @@ fn description_round_trips() {
         audit_retention: Some("400d".to_owned()),
         audit_max_mib: Some(7),
         login_rate_limit: Some(3),
+        registration_rate_limit: Some(4),
         password_login: Some(false),
         token_max_ttl: Some("90d".to_owned()),
         admin_rate_limit: Some(50),

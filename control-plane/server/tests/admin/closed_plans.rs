@@ -3,8 +3,8 @@
 use serde_json::{Value, json};
 use tempfile::TempDir;
 use tidegate_proto::admin::v1::{
-    CreateApplicationRequest, CreateSubscriptionRequest, Notice, PlanRequest, PutPlanRequest,
-    RestoreApiRequest, RollbackApiRequest,
+    CreateApplicationRequest, CreateSubscriptionRequest, Notice, PlanRequest,
+    PreviewDeploymentRequest, PutPlanRequest, RestoreApiRequest, RollbackApiRequest,
 };
 use tidegate_wire::status::{field_violations, key_of};
 use tonic::Status;
@@ -182,6 +182,48 @@ async fn plan_closed_by_rollback_can_reopen() {
     shop.close("Extra").await;
     assert_eq!(shop.roll_back(2).await.unwrap(), ["plan-stays-closed"]);
     assert_eq!(shop.published().await, ["Free", "Gold"]);
+}
+
+#[tokio::test]
+async fn a_rollback_keeps_undeployed_plans_and_names_what_is_lost() {
+    let mut shop = Shop::deployed(true).await;
+    shop.apply(|plans| plans[1]["selectionRule"] = json!("{true}"))
+        .await;
+    let mut draft = shop.document.clone();
+    draft["apiVersion"] = json!("next");
+    draft["plans"][1]["selectionRule"] = json!("{true}");
+    let extra = json!({"name": "Extra", "status": "published", "security": {"type": "api-key"}});
+    draft["plans"].as_array_mut().unwrap().insert(0, extra);
+    shop.admin
+        .apis
+        .apply(apply(&[&draft], false))
+        .await
+        .unwrap();
+
+    let request = PreviewDeploymentRequest {
+        api: "Shop".to_owned(),
+        rollback_to: 1,
+        ..PreviewDeploymentRequest::default()
+    };
+    let notices = shop
+        .admin
+        .apis
+        .preview_deployment(request)
+        .await
+        .unwrap()
+        .into_inner()
+        .notices;
+    assert_eq!(codes(&notices), ["plan-staged", "draft-changes-lost"]);
+    assert!(
+        notices[0].message.contains("\"Extra\"")
+            && notices[1].message.ends_with("lost: apiVersion"),
+        "{notices:?}"
+    );
+    assert_eq!(shop.published().await, ["Extra", "Free", "Gold"]);
+
+    assert_eq!(shop.roll_back(1).await.unwrap(), codes(&notices));
+    assert_eq!(shop.published().await, ["Free", "Gold"]);
+    shop.admin.apis.publish_plan(plan("Extra")).await.unwrap();
 }
 
 #[tokio::test]

@@ -3,8 +3,9 @@
 use tidegate_proto::admin::v1::{
     ApiState, Application, CreateApplicationRequest, CreateSubscriptionRequest,
     CreateSubscriptionResponse, CreateSubscriptionsRequest, DeleteApiRequest, KeyActionRequest,
-    ListKeysRequest, ListSubscriptionsRequest, PlanRequest, RenewKeyRequest, StopApiRequest,
-    SubscriptionStatus,
+    ListKeysRequest, ListSubscriptionIssuesRequest, ListSubscriptionsRequest, PlanRequest,
+    RenewKeyRequest, StopApiRequest, SubscriptionActionRequest, SubscriptionIssue,
+    SubscriptionStatus, subscription_issue::Kind,
 };
 use tonic::{Code, Status};
 
@@ -71,6 +72,49 @@ async fn subscription_returns_its_key_once() {
             .create_subscription(subscribe(plan, ""))
             .await;
         assert_eq!(rejection.unwrap_err().code(), code, "{plan}");
+    }
+}
+
+async fn issues(admin: &mut Clients) -> Result<Vec<Kind>, Status> {
+    let request = ListSubscriptionIssuesRequest::default();
+    let listed = admin
+        .subscriptions
+        .list_subscription_issues(request)
+        .await?;
+    Ok(listed
+        .get_ref()
+        .issues
+        .iter()
+        .map(SubscriptionIssue::kind)
+        .collect())
+}
+
+#[tokio::test]
+async fn a_subscription_is_an_issue_while_it_expires_within_30_days() {
+    const DAY_MS: u64 = 24 * 60 * 60 * 1000;
+    let directory = tempfile::tempdir().unwrap();
+    let node = Node::start(directory.path()).unwrap();
+    let mut admin = node.admin().await.unwrap();
+    let now_ms = prepare(&mut admin).await.unwrap().created_ms;
+    assert_eq!(issues(&mut admin).await.unwrap(), []);
+    for (days, expected) in [(31, vec![]), (29, vec![Kind::SubscriptionExpires])] {
+        let request = CreateSubscriptionRequest {
+            ending_ms: now_ms + days * DAY_MS,
+            ..subscribe("Gold", "")
+        };
+        let created = admin
+            .subscriptions
+            .create_subscription(request)
+            .await
+            .unwrap()
+            .into_inner();
+        assert_eq!(issues(&mut admin).await.unwrap(), expected, "{days} days");
+        let close = SubscriptionActionRequest {
+            id: created.subscription.unwrap().id,
+            ..SubscriptionActionRequest::default()
+        };
+        admin.subscriptions.close_subscription(close).await.unwrap();
+        assert_eq!(issues(&mut admin).await.unwrap(), []);
     }
 }
 

@@ -118,6 +118,14 @@ pub struct TermsRecord {
 }
 
 impl SubscriptionRecord {
+    /// Returns when its last key that is not revoked expires; `None` if that is never, or not before its own end.
+    #[must_use]
+    pub fn keys_expire_ms(&self) -> Option<u64> {
+        let keys = self.keys.iter().filter(|key| key.revoked_ms.is_none());
+        let last_ms = keys.map(|key| key.expires_ms.unwrap_or(u64::MAX)).max();
+        last_ms.filter(|last_ms| *last_ms < self.ending_ms.unwrap_or(u64::MAX))
+    }
+
     /// Returns true if the two subscriptions must not share a key. An application may use a key for
     /// several APIs, once per API, and no other application may have it.
     #[must_use]

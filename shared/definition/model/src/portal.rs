@@ -3,17 +3,17 @@
 use serde_json::Value;
 use url::Url;
 
-use crate::schema::{
-    Shape::{List, Text},
-    TEXTS, flag, object,
-};
 use crate::{
     Kind, TagSelector, Violation,
     api::{HttpPath, KafkaListener},
     document::PlainKind,
     limits,
     media::read_hash,
-    read::{JsonCursor, ViolationCollector},
+    read::{JsonCursor, Label, ViolationCollector},
+    schema::{
+        Shape::{List, Text},
+        TEXTS, choice, flag, object,
+    },
     webhook::read_url,
 };
 
@@ -54,6 +54,30 @@ pub struct Portal {
     pub login_required: bool,
     /// In the order of preference.
     pub gateways: Vec<Gateway>,
+    /// Where visitors reach it, for the links in e-mails.
+    pub url: Option<Url>,
+    /// Whether visitors can create accounts.
+    pub registration: Registration,
+}
+
+/// Whether the visitors of a portal can create accounts.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Registration {
+    /// They cannot.
+    #[default]
+    Closed,
+    /// An account is usable once its address is confirmed.
+    Open,
+    /// An administrator must also enable it.
+    Approval,
+}
+
+impl Label for Registration {
+    const LABELS: &'static [(&'static str, Self)] = &[
+        ("closed", Self::Closed),
+        ("open", Self::Open),
+        ("approval", Self::Approval),
+    ];
 }
 
 /// The public addresses of edges that have the same sharding tags.
@@ -93,7 +117,16 @@ impl Portal {
 
     fn read_at(at: &JsonCursor<'_>) -> Self {
         let gateways = at.list("gateways", GATEWAYS_MAX);
+        let registration = at.label("registration", Registration::Closed);
+        if registration != Registration::Closed && at.field("url").is_none() {
+            at.missing(
+                "url",
+                "the public address of the portal, for the links in e-mails",
+            );
+        }
         Self {
+            url: at.field("url").and_then(|_| read_url(at, "url")),
+            registration,
             title: at.text("title", TITLE_CHARS_MAX).unwrap_or_default(),
             description: at
                 .text("description", DESCRIPTION_CHARS_MAX)
@@ -251,6 +284,11 @@ object! {
         headerColor: Text,
         /// Whether anonymous visitors see only the login.
         loginRequired: flag(false),
+        /// Whether visitors can create accounts by e-mail. With `approval`, an administrator must enable each account.
+        registration: choice::<Registration>(),
+        /// The public address of the portal's server, such as `https://developers.example.org`. The links in e-mails lead there, so
+        /// registration and password resets need it.
+        url: Text,
         /// The public addresses of the edges, in the order of preference.
         gateways: List(&gateway::SHAPE),
     }

@@ -19,6 +19,6 @@ mod unclosed;
 pub use self::{
     front_matter::{front_matter, misplaced_setting},
     links::{Links, path_segment, relative_path},
-    render::{evaluated, references, render},
+    render::{evaluated, markdown_html, references, render},
     template::{TemplateError, Variables},
 };

@@ -92,3 +92,9 @@ fn evaluate_strings(value: &mut Value, variables: &Variables, left: &mut usize) 
         _ => {}
     }
 }
+
+/// Returns Markdown that belongs to no page as sanitised HTML.
+#[must_use]
+pub fn markdown_html(source: &str) -> String {
+    markdown::html(source, &|_link| None)
+}

@@ -34,5 +34,6 @@ pub use registry::{POLICIES, SECURITY_KINDS, SecurityKind, find, find_security};
 pub use support::url_component::encode_url_component;
 pub use tidegate_policy::resolved;
 pub use validate::{
-    expression_notices, undeployable, undeployable_asset, validate_api, validate_asset,
+    expression_notices, expression_variables, undeployable, undeployable_asset, validate_api,
+    validate_asset,
 };

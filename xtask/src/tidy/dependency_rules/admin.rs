@@ -29,6 +29,7 @@ pub(super) const RULES: &[Rule] = &[
             "tidegate-control-admin-core",
             "tidegate-control-auth",
             "tidegate-control-distribution",
+            "tidegate-control-notify",
             "tidegate-control-oidc",
             "tidegate-identity",
             "tidegate-model",

@@ -1,11 +1,14 @@
 //! Pure JSON transformations of canonical documents: restore and update.
 
+use std::collections::BTreeSet;
+
 use serde_json::{Map, Value};
 use tidegate_control_admin_core::definition::{PlanStage, plan_id};
 pub(crate) use tidegate_model::deployed_part::deployed_part;
 use tidegate_model::deployed_part::{
     EXTENSION_PREFIX, is_management_field, is_plan_management_field,
 };
+use tidegate_state::PlanId;
 
 /// Fields that a definition-only update preserves, because they have their own calls or are
 /// read-only.
@@ -25,15 +28,19 @@ const PRESERVED_FIELDS: &[&str] = &[
     "primaryOwner",
 ];
 
-/// Returns the draft reset to `deployed`, and the IDs of the plans that this closes.
+/// Returns the draft reset to `deployed`, and the IDs of the live plans that it lacks.
 ///
-/// Management fields and staging plans are kept. Live plans that the deployment lacks are closed,
-/// and the others are reset to it.
-pub(super) fn restored(draft: &Value, deployed: &Value) -> (Value, Vec<String>) {
+/// Those are closed if they are among the `served` ones, and otherwise return to staging. The other live plans are reset.
+/// Management fields and staging plans are kept.
+pub(super) fn restored(
+    draft: &Value,
+    deployed: &Value,
+    served: &BTreeSet<PlanId>,
+) -> (Value, Vec<String>) {
     let (Value::Object(draft), Value::Object(deployed)) = (draft, deployed) else {
         return (deployed.clone(), Vec::new());
     };
-    let (plans, closed) = restored_plans(draft.get("plans"), deployed.get("plans"));
+    let (plans, withdrawn) = restored_plans(draft.get("plans"), deployed.get("plans"), served);
     let mut result = Map::new();
     for (name, value) in deployed {
         result.insert(name.clone(), value.clone());
@@ -44,13 +51,17 @@ pub(super) fn restored(draft: &Value, deployed: &Value) -> (Value, Vec<String>) 
         }
     }
     result.insert("plans".to_owned(), Value::Array(plans));
-    (Value::Object(result), closed)
+    (Value::Object(result), withdrawn)
 }
 
-fn restored_plans(draft: Option<&Value>, deployed: Option<&Value>) -> (Vec<Value>, Vec<String>) {
+fn restored_plans(
+    draft: Option<&Value>,
+    deployed: Option<&Value>,
+    served: &BTreeSet<PlanId>,
+) -> (Vec<Value>, Vec<String>) {
     let list = |plans: Option<&Value>| plans.and_then(Value::as_array).cloned().unwrap_or_default();
     let (draft, deployed) = (list(draft), list(deployed));
-    let mut closed = Vec::new();
+    let mut withdrawn = Vec::new();
     let mut plans = Vec::new();
     for mut plan in deployed.iter().cloned() {
         let existing = draft.iter().find(|other| plan_id(other) == plan_id(&plan));
@@ -72,12 +83,18 @@ fn restored_plans(draft: Option<&Value>, deployed: Option<&Value>) -> (Vec<Value
             continue;
         }
         if PlanStage::of(&plan).is_live() {
-            closed.extend(plan_id(&plan).map(str::to_owned));
-            PlanStage::Closed.write(&mut plan);
+            withdrawn.extend(plan_id(&plan).map(str::to_owned));
+            let is_served = plan_id(&plan).is_some_and(|id| served.contains(&PlanId::from(id)));
+            let stage = if is_served {
+                PlanStage::Closed
+            } else {
+                PlanStage::Staging
+            };
+            stage.write(&mut plan);
         }
         plans.push(plan);
     }
-    (plans, closed)
+    (plans, withdrawn)
 }
 
 /// Merges a new definition with the plans and preserved fields of `stored`.
@@ -129,7 +146,7 @@ mod tests {
             .as_array_mut()
             .unwrap()
             .push(json!({"id": "p6", "status": "published"}));
-        let (restored, closed) = restored(&later, &old);
+        let (restored, closed) = restored(&later, &old, &[PlanId::from("p6")].into());
         assert_eq!(deployed_part(&restored), old);
         assert_eq!(closed, ["p6"]);
         assert_eq!(restored["labels"], json!(["y"]));

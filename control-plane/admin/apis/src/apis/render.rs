@@ -2,7 +2,7 @@
 
 use tidegate_control_access::{Principal, Target};
 use tidegate_control_admin_core::{
-    AdminError, DraftSummary, PlanSummary, definition::text, document_text, etag, lookup,
+    AdminError, DraftSummary, Lifecycle, PlanSummary, definition::text, document_text, etag, lookup,
 };
 use tidegate_control_admin_identity::members;
 use tidegate_model::deployment::out_of_sync;
@@ -54,6 +54,8 @@ pub fn api(
         id: record.id.to_string(),
         name: record.name.clone(),
         version: text(&document, "apiVersion").unwrap_or_default().to_owned(),
+        is_published: draft.lifecycle == Lifecycle::Published,
+        is_public: draft.is_public,
         r#type: draft.kind,
         state: run_state.into(),
         deployment_state: deployment_state.into(),

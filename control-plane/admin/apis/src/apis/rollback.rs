@@ -22,6 +22,7 @@ use super::{
     deploy::{deployment, groups, undeployable},
     draft,
     draft::CheckedDraft,
+    draft_losses,
 };
 
 /// Page size when looking for open subscriptions.
@@ -39,7 +40,7 @@ pub(super) fn restore(
     Ok(restored_draft(state, principal, environment, api, number)?.write)
 }
 
-/// Like [`restore`], but also deploys the restored content.
+/// Like [`restore`], but also deploys the restored content. The notices say what the draft loses.
 ///
 /// During a rollout, the way back to its old version is always open: if that cannot be deployed again, as when a new plan
 /// has subscriptions, this aborts the rollout and keeps the draft.
@@ -50,7 +51,7 @@ pub(super) fn roll_back(
     api: &str,
     number: u64,
     annotation: &DeploymentAnnotation,
-) -> Result<PreparedWrite, AdminError> {
+) -> Result<(PreparedWrite, Vec<Notice>), AdminError> {
     let redeployed = redeploy(state, principal, environment, api, number, annotation);
     let id = RolloutSubject::api(&lookup::api(state, environment, api)?.value.id);
     let stored = Rollout::read(state, environment, &id)?;
@@ -68,10 +69,11 @@ pub(super) fn roll_back(
         Err(AdminError::FailedPrecondition { message, .. }) if number == candidate - 1 => {
             let reason = format!("rolled back without restoring the draft, because {message}");
             let next = stored.value.with_status(Status::rolled_back(&reason));
-            Ok(PreparedWrite {
+            let write = PreparedWrite {
                 response: id.id.clone().into(),
                 ..Change::new(state, environment, &id, &stored, &next)?.into()
-            })
+            };
+            Ok((write, Vec::new()))
         }
         redeployed => redeployed,
     }
@@ -84,11 +86,12 @@ fn redeploy(
     api: &str,
     number: u64,
     annotation: &DeploymentAnnotation,
-) -> Result<PreparedWrite, AdminError> {
+) -> Result<(PreparedWrite, Vec<Notice>), AdminError> {
     let RestoredDraft {
         mut write,
         checked,
         next_number,
+        losses,
     } = restored_draft(state, principal, environment, api, number)?;
     let groups = groups(state, environment);
     let (record, document) = (&checked.record, &checked.document);
@@ -105,7 +108,7 @@ fn redeploy(
         }
         .into(),
     );
-    Ok(write)
+    Ok((write, losses))
 }
 
 /// Describes what a rollback did to plans; empty for any other deployment.
@@ -137,6 +140,7 @@ struct RestoredDraft {
     checked: CheckedDraft,
     /// Number of the API's next deployment.
     next_number: u64,
+    losses: Vec<Notice>,
 }
 
 fn restored_draft(
@@ -149,8 +153,14 @@ fn restored_draft(
     let stored = lookup::api(state, environment, api)?;
     let old = lookup::deployment(state, environment, &stored.value, number)?;
     let old = lookup::object(state, &old.object_hash)?;
-    let (document, closed) = restored(&lookup::document(&stored.value)?, &old.definition);
-    if let Some(open) = open_subscription(state, environment, &stored.value, &closed)? {
+    let draft = lookup::document(&stored.value)?;
+    let newest = lookup::newest_object(state, environment, &stored.value.id)?;
+    let mut served = lookup::plans_in(newest.as_ref());
+    served.extend(lookup::plans_in(
+        lookup::live_object(state, environment, &stored.value.id)?.as_ref(),
+    ));
+    let (document, withdrawn) = restored(&draft, &old.definition, &served);
+    if let Some(open) = open_subscription(state, environment, &stored.value, &withdrawn)? {
         return Err(plan_in_use(state, environment, &document, &open)?);
     }
     let started = stored.value.started;
@@ -171,7 +181,7 @@ fn restored_draft(
         return Err(AdminError::Exists { key, message });
     }
     if query::feature_level(state)? >= level::CLOSED_PLANS {
-        let mut closed: Vec<_> = closed.into_iter().map(PlanId::from).collect();
+        let mut closed: Vec<_> = withdrawn.into_iter().map(PlanId::from).collect();
         closed.extend_from_slice(&stored.value.rolled_back_plan_ids);
         let plans = plans_of(&checked.document).iter();
         let plans = plans.filter(|plan| PlanStage::of(plan) == PlanStage::Closed);
@@ -184,6 +194,7 @@ fn restored_draft(
     };
     draft::put(&mut write, environment, &checked, stored.revision);
     Ok(RestoredDraft {
+        losses: draft_losses::notices(&newest.unwrap_or(old).definition, &draft, &checked.document),
         write,
         checked,
         next_number: stored.value.deployed_number + 1,
@@ -230,7 +241,7 @@ fn plan_in_use(
     let plan = plans.find(|plan| plan_id(plan) == Some(&open.plan_id));
     let application = lookup::application(state, environment, &open.application_id)?;
     let message = format!(
-        "plan {:?} is not part of that deployment and would be closed, but application {:?} has an open subscription \
+        "plan {:?} is not part of that deployment and would be withdrawn, but application {:?} has an open subscription \
          to it; close the plan or its subscriptions first",
         plan.map_or(open.plan_id.as_str(), plan_name),
         application.value.name,

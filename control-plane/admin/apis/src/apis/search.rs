@@ -66,7 +66,7 @@ pub(super) fn search(
     // Sort and count only keys and IDs, which are small whatever the document size.
     let mut found = match (request.query.as_str(), request.order()) {
         ("", ApiOrder::Unspecified | ApiOrder::Name) => by_name(state, environment)?,
-        (text, order) => by_text(state, environment, &text.to_lowercase(), order)?,
+        _ => by_text(state, environment, request)?,
     };
     let visible = principal.visible_apis(environment, Permission::Definition)?;
     found.retain(|(_, id)| {
@@ -183,20 +183,21 @@ fn by_name(
     Ok(found)
 }
 
-/// Returns the sort key and ID of every API that contains `needle`. Scans all APIs.
+/// Returns the sort key and ID of every API that contains the query. Scans all APIs.
 fn by_text(
     state: &dyn StateReader,
     environment: &EnvironmentId,
-    needle: &str,
-    order: ApiOrder,
+    request: &SearchApisRequest,
 ) -> Result<Vec<(String, String)>, AdminError> {
-    let mut found = Vec::new();
+    let (needle, mut found) = (request.query.to_lowercase(), Vec::new());
     paging::for_each(
         |after| query::apis(state, environment, after, PAGE),
         |api| {
             let record = api.value;
-            if matches(&record, needle) {
-                found.push((sort_key(&record, order), record.id.into()));
+            if matches(&record, &needle)
+                || (request.in_descriptions && is_described_by(&record, &needle))
+            {
+                found.push((sort_key(&record, request.order()), record.id.into()));
             }
         },
     )?;
@@ -210,6 +211,16 @@ fn matches(record: &ApiRecord, needle: &str) -> bool {
         .chain(&record.tags);
     let mut texts = others.map(String::as_str).chain([record.id.as_str()]);
     needle.is_empty() || texts.any(|text| text.to_lowercase().contains(needle))
+}
+
+fn is_described_by(record: &ApiRecord, needle: &str) -> bool {
+    DraftSummary::of(record).is_ok_and(|draft| {
+        draft
+            .labels
+            .iter()
+            .chain([&draft.description])
+            .any(|text| text.to_lowercase().contains(needle))
+    })
 }
 
 fn sort_key(record: &ApiRecord, order: ApiOrder) -> String {

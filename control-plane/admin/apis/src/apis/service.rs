@@ -15,17 +15,23 @@ use tidegate_proto::admin::v1::{
     DeleteApiResponse, DeletePlanResponse, DeployApiRequest, Deployment, DeploymentProgress,
     ExportApiRequest, ExportApiResponse, GetApiRequest, ListApisRequest, ListApisResponse,
     ListDeploymentsRequest, ListDeploymentsResponse, ListRecentDeploymentsRequest,
-    ListRecentDeploymentsResponse, Plan, PlanRequest, PutPlanRequest, RestoreApiRequest,
-    RollbackApiRequest, SearchApisRequest, SearchApisResponse, StartApiRequest, StopApiRequest,
-    WatchDeploymentRequest, api_service_server,
+    ListRecentDeploymentsResponse, Plan, PlanRequest, PreviewDeploymentRequest,
+    PreviewDeploymentResponse, PutPlanRequest, RestoreApiRequest, RollbackApiRequest,
+    SearchApisRequest, SearchApisResponse, StartApiRequest, StopApiRequest, WatchDeploymentRequest,
+    api_service_server,
 };
 use tidegate_state::{EnvironmentId, StateReader};
 use tidegate_telemetry::tasks::Tasks;
-use tokio::sync::mpsc;
+use tokio::sync::{mpsc, watch};
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::{Request, Response, Status};
 
-use super::{delete::delete, deploy, history, plans, progress, recent, render, rollback, search};
+use super::{
+    delete::delete,
+    deploy, history, plans,
+    preview::{self, Preview},
+    progress, recent, render, rollback, search,
+};
 use crate::{
     api_files::ApiFiles,
     client_address,
@@ -254,19 +260,52 @@ impl api_service_server::ApiService for ApiService {
         let environment = environment(&body.environment)?;
         let annotation = DeploymentAnnotation::parse(&body.label, &body.message)?;
         let target = environment.clone();
+        let (sender, losses) = watch::channel(Vec::new());
         let prepare = move |state: &dyn StateReader, principal: &Principal<'_>| {
-            rollback::roll_back(
+            let (write, losses) = rollback::roll_back(
                 state,
                 principal,
                 &target,
                 &body.api,
                 body.number,
                 &annotation,
-            )
+            )?;
+            sender.send_replace(losses);
+            Ok(write)
         };
         let committed = self.store.write_as(&call, prepare).await?;
-        self.deployment_response(&call, &committed, environment)
-            .await
+        let mut response = self
+            .deployment_response(&call, &committed, environment)
+            .await?;
+        response
+            .get_mut()
+            .notices
+            .extend(losses.borrow().iter().map(notice));
+        Ok(response)
+    }
+
+    async fn preview_deployment(
+        &self,
+        request: Request<PreviewDeploymentRequest>,
+    ) -> Result<Response<PreviewDeploymentResponse>, Status> {
+        let (call, body) = Call::accept(request)?;
+        let environment = environment(&body.environment)?;
+        let found = watch::Sender::new(Preview::default());
+        let sender = found.clone();
+        let prepare = move |state: &dyn StateReader, principal: &Principal<'_>| {
+            let (write, preview) = preview::prepare(state, principal, &environment, &body)?;
+            sender.send_replace(preview);
+            Ok(write)
+        };
+        let checked = self.store.dry_run(&call, prepare).await?;
+        let (preview, api) = (
+            found.send_replace(Preview::default()),
+            checked.response_text(),
+        );
+        let of_rules = checked.notices.about(Kind::Api.manifest_kind(), &api);
+        let mut notices = Vec::from_iter(preview.notices.iter().chain(of_rules).map(notice));
+        notices.extend(client_address::warning(&self.edges, preview.client_address).await);
+        Ok(Response::new(PreviewDeploymentResponse { notices }))
     }
 
     async fn restore_api(

@@ -6,6 +6,7 @@ mod events;
 mod leader;
 mod observe;
 mod render;
+mod rolled_back;
 mod service;
 
 pub use self::{

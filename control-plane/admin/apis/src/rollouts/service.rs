@@ -211,10 +211,13 @@ impl rollout_service_server::RolloutService for RolloutService {
                 lookup::environment(state, &environment)?;
                 let visible = principal.visible_apis(&environment, Permission::Definition)?;
                 let mut rollouts = Vec::new();
-                for Observed {
-                    subject, stored, ..
-                } in Observed::read_active(state, &environment)?
-                {
+                let active = Observed::read_active(state, &environment)?.into_iter();
+                let mut listed =
+                    Vec::from_iter(active.map(|observed| (observed.subject, observed.stored)));
+                if body.with_rolled_back {
+                    listed.extend(super::rolled_back::read(state, &environment)?);
+                }
+                for (subject, stored) in listed {
                     let is_visible = match subject.asset {
                         None => visible.contains(&subject.id),
                         Some(kind) => match kind

@@ -80,7 +80,8 @@ without_subject! {
 subjects! {
     ApplyRequest CreateApplicationRequest DeleteNotifierRequest GetNotifierRequest GetQuotaRequest ListApisRequest
     ListApplicationsRequest ListNotifiersRequest ListQuotasRequest ListRecentDeploymentsRequest ListScoresRequest
-    ListRolloutsRequest ListSubscriptionsRequest ListTagsRequest ResetQuotaRequest SearchApisRequest SearchApplicationsRequest TryRulesetRequest
+    ListRolloutsRequest ListSubscriptionIssuesRequest
+    ListSubscriptionsRequest ListTagsRequest ResetQuotaRequest SearchApisRequest SearchApplicationsRequest TryRulesetRequest
     ListAlertEventsRequest ListAlertsRequest MuteAlertRequest QueryAnalyticsRequest SearchLogsRequest WatchRequest
         => |_| Object::None;
     DeleteMediaRequest DownloadMediaRequest ListMediaRequest UploadMediaRequest => |_| Object::None;
@@ -88,7 +89,8 @@ subjects! {
     CreatePageRequest GetPageDocumentRequest ListPageTreeRequest PreviewPageRequest UpdatePageRequest
         => |_| Object::None;
     CompareApiRequest DebugApiRequest DeleteApiRequest DeployApiRequest ExportApiRequest GetApiRequest
-    GetReviewRequest GetScoreRequest ListDeploymentsRequest ListKafkaSessionsRequest PlanRequest PromoteApiRequest PutPlanRequest
+    GetReviewRequest GetScoreRequest ListDeploymentsRequest ListKafkaSessionsRequest PlanRequest PreviewDeploymentRequest
+    PromoteApiRequest PutPlanRequest
     RestoreApiRequest ReviewRequest RollbackApiRequest SearchSubscriptionsRequest StartApiRequest StopApiRequest
         => |it| Object::Apis(vec![it.api.clone()]);
     RolloutRequest StartRolloutRequest => |it| match kind_of(it.asset_kind()) {

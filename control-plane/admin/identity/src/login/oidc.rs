@@ -241,6 +241,7 @@ impl ExternalUser {
             User {
                 name: user.name,
                 link,
+                registration: user.registration,
                 ..self.user.clone()
             },
             revision,

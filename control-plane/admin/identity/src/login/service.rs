@@ -29,6 +29,8 @@ const USERS_PER_ADDRESS: NonZeroU32 = NonZeroU32::MIN.saturating_add(9);
 pub struct LoginSettings {
     /// Attempts per minute for one user name from one address.
     pub rate_limit: NonZeroU32,
+    /// E-mails per hour that one address can ask for, to register or to reset a password.
+    pub registration_rate_limit: NonZeroU32,
     pub accepts_passwords: bool,
     /// `None` without an OpenID provider.
     pub oidc: Option<OidcLogin>,

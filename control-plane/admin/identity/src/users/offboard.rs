@@ -1,7 +1,7 @@
 //! Prepares the write that ends all access of a user who leaves.
 
 use prost::Message as _;
-use tidegate_control_access::{Member, Membership, User};
+use tidegate_control_access::{Member, Membership, Registration, User};
 use tidegate_control_admin_core::{AdminError, PreparedWrite, resource::check_level};
 use tidegate_model::Violation;
 use tidegate_proto::admin::v1::{OffboardUserRequest, OffboardUserResponse, UserNotifier};
@@ -46,6 +46,14 @@ pub(super) fn prepare(
         state,
         &User {
             disabled: true,
+            registration: stored
+                .value
+                .registration
+                .clone()
+                .map(|registration| Registration {
+                    awaits_approval: false,
+                    ..registration
+                }),
             ..stored.value.clone()
         },
         stored.revision,

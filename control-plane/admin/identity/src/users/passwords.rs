@@ -36,7 +36,7 @@ impl PasswordChecks {
     }
 
     /// Validates a new password, and returns its hash.
-    pub(super) async fn hash(&self, password: String) -> Result<String, AdminError> {
+    pub(crate) async fn hash(&self, password: String) -> Result<String, AdminError> {
         if !(CHARS_MIN..=CHARS_MAX).contains(&password.chars().count()) {
             return Err(AdminError::field(
                 "password",

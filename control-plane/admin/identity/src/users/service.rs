@@ -11,7 +11,9 @@ use tidegate_proto::admin::v1::{
     ListUsersRequest, ListUsersResponse, OffboardUserRequest, OffboardUserResponse,
     SetPasswordRequest, SetPasswordResponse, UpdateUserRequest, user_service_server,
 };
-use tidegate_state::{Collection as _, EnvironmentId, Resource, StateReader, UserId};
+use tidegate_state::{
+    Collection as _, DocumentRecord, EnvironmentId, Resource, StateReader, UserId, query,
+};
 use tonic::{Request, Response, Status};
 
 use super::{PasswordChecks, offboard, offboard::SuspendNotifiers, stored_hash};
@@ -93,14 +95,14 @@ impl user_service_server::UserService for UserService {
         request: Request<ListUsersRequest>,
     ) -> Result<Response<ListUsersResponse>, Status> {
         let (call, body) = Call::accept(request)?;
-        let page = Page::parse(body.page_size, &body.page_token, &["users"])?;
+        let list = if body.awaiting_approval {
+            "awaiting approval"
+        } else {
+            "users"
+        };
+        let page = Page::parse(body.page_size, &body.page_token, &[list])?;
         let work = move |state: &dyn StateReader, revision| {
-            let found = USERS.list(
-                state,
-                EnvironmentId::NONE,
-                page.after_id()?.as_deref(),
-                page.size,
-            )?;
+            let found = list_page(state, &page, body.awaiting_approval)?;
             let users = found
                 .items
                 .into_iter()
@@ -196,6 +198,25 @@ impl user_service_server::UserService for UserService {
     }
 }
 
+fn list_page(
+    state: &dyn StateReader,
+    page: &Page,
+    awaiting_approval: bool,
+) -> Result<query::Page<Resource<DocumentRecord>>, AdminError> {
+    let after = page.after_id()?;
+    if !awaiting_approval {
+        return Ok(USERS.list(state, EnvironmentId::NONE, after.as_deref(), page.size)?);
+    }
+    let query::Page { items, next } = User::awaiting_approval(state, after.as_deref(), page.size)?;
+    let items = items
+        .iter()
+        .filter_map(|name| USERS.get(state, EnvironmentId::NONE, name).transpose());
+    Ok(query::Page {
+        items: items.collect::<Result<_, _>>()?,
+        next,
+    })
+}
+
 fn named_or_caller(call: &Call, requested: &str) -> Result<UserId, AdminError> {
     let named = (!requested.is_empty()).then(|| requested.to_lowercase().into());
     named
@@ -224,6 +245,11 @@ fn render(
 ) -> Result<proto::User, AdminError> {
     Ok(proto::User {
         has_password: stored_hash(state, &user.name)?.is_some(),
+        awaits_approval: user.awaits_approval(),
+        registered_in: user
+            .registration
+            .map(|registration| registration.environment)
+            .unwrap_or_default(),
         is_external: !user.external_id.is_empty() || user.link.is_some(),
         link: user.link.map(|link| proto::AccountLink {
             claim: link.claim,

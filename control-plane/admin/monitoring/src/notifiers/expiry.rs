@@ -185,13 +185,7 @@ fn due_notices(subscription: &SubscriptionRecord, now_ms: u64) -> Vec<Notice> {
         return Vec::new();
     }
     let ending_ms = subscription.ending_ms.unwrap_or(u64::MAX);
-    let valid_keys = subscription
-        .keys
-        .iter()
-        .filter(|key| key.revoked_ms.is_none());
-    let last_key_ms = valid_keys
-        .map(|key| key.expires_ms.unwrap_or(u64::MAX))
-        .max();
+
     let notice = |event, expires_ms: u64| {
         let left_ms = expires_ms.checked_sub(now_ms)?;
         let days = NOTICE_DAYS
@@ -203,8 +197,8 @@ fn due_notices(subscription: &SubscriptionRecord, now_ms: u64) -> Vec<Notice> {
             days,
         })
     };
-    let of_key = last_key_ms
-        .filter(|expires_ms| *expires_ms < ending_ms)
+    let of_key = subscription
+        .keys_expire_ms()
         .and_then(|expires_ms| notice(EventType::ApiKeyCloseToExpiry, expires_ms));
     let of_subscription = notice(EventType::SubscriptionCloseToExpiry, ending_ms);
     of_key.into_iter().chain(of_subscription).collect()

@@ -43,12 +43,16 @@ impl Shown {
         })
     }
 
-    /// Returns the plans that the visitor may use, in their order.
+    /// Returns the plans that the visitor may use, in their order. Edges would reject a key of one that is not deployed.
     pub(crate) fn plans(&self, visitor: Visitor<'_>) -> Result<Vec<&PlanSummary>, AdminError> {
         let target = Target::api(visitor.environment, &self.record.id);
-        let mut plans = Vec::new();
+        let live = lookup::live_object(visitor.state, visitor.environment, &self.record.id)?;
+        let (deployed, mut plans) = (lookup::plans_in(live.as_ref()), Vec::new());
         for plan in &self.draft.plans {
-            if !self.is_deprecated && is_offered(visitor.principal, &target, plan)? {
+            if !self.is_deprecated
+                && deployed.contains(&plan.id)
+                && is_offered(visitor.principal, &target, plan)?
+            {
                 plans.push(plan);
             }
         }

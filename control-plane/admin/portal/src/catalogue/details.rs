@@ -34,6 +34,8 @@ pub(super) fn api(
     let pages = visitor.pages(id, "")?;
     let home = pages.into_iter().find(|page| page.homepage);
     Ok(Api {
+        description_html: tidegate_pages::markdown_html(&shown.draft.description),
+        stopped: !shown.record.started,
         description: shown.draft.description.clone(),
         categories: ShownCategories::read(visitor)?
             .of(&shown.draft.categories)?

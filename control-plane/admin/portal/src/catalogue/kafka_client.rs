@@ -37,12 +37,19 @@ pub(super) fn snippets(
         }
     };
     let native = shared.clone() + &librdkafka(security);
+    // Debian's build lacks that feature.
+    let note = match security {
+        SecurityKind::Jwt | SecurityKind::OAuth2 => {
+            "# Needs a kcat that lists the feature oidc in `kcat -V`.\n"
+        }
+        SecurityKind::KeyLess | SecurityKind::ApiKey | SecurityKind::Mtls => "",
+    };
     let properties = |settings: &str| format!("bootstrap.servers={server}\n{settings}");
     vec![
         snippet("bootstrap-server", server.clone()),
         snippet("client-properties", properties(&(shared + &java(security)))),
         snippet("librdkafka-properties", properties(&native)),
-        snippet("kcat", kcat(&server, &native)),
+        snippet("kcat", note.to_owned() + &kcat(&server, &native)),
     ]
 }
 
@@ -54,7 +61,8 @@ fn java(security: SecurityKind) -> String {
             "sasl.jaas.config={PACKAGE}.plain.PlainLoginModule required username=\"{KEY_USER}\" password=\"{API_KEY}\";\n"
         ),
         SecurityKind::Jwt | SecurityKind::OAuth2 => format!(
-            "sasl.login.callback.handler.class={PACKAGE}.oauthbearer.OAuthBearerLoginCallbackHandler\n\
+            "# From Kafka 4.0 on, start Java with -Dorg.apache.kafka.sasl.oauthbearer.allowed.urls=YOUR_TOKEN_URL\n\
+             sasl.login.callback.handler.class={PACKAGE}.oauthbearer.OAuthBearerLoginCallbackHandler\n\
              sasl.jaas.config={PACKAGE}.oauthbearer.OAuthBearerLoginModule required \
              clientId=\"YOUR_CLIENT_ID\" clientSecret=\"YOUR_CLIENT_SECRET\";\n"
         ),

@@ -12,10 +12,7 @@ use tidegate_control_admin_core::{
     AdminError, DraftSummary, Lifecycle, definition::text, lookup, paging,
 };
 use tidegate_proto::portal::v1::Api;
-use tidegate_state::{
-    ApiId, ApiRecord, EnvironmentId, ResourceKind, StateReader,
-    query::{self, EventCursor},
-};
+use tidegate_state::{ApiId, ApiRecord, EnvironmentId, ResourceKind, StateReader, query};
 
 use crate::pages::{Visitor, tree_event_id};
 
@@ -88,24 +85,16 @@ fn update(
         return published.with_titles(state, environment);
     };
     let (mut changed, mut documents) = (BTreeSet::new(), BTreeSet::new());
-    let mut after = EventCursor::after_revision(published.revision);
-    loop {
-        let events = query::events(state, after, query::PAGE_MAX)?;
-        let Some((last, _)) = events.last() else {
-            break;
-        };
-        after = *last;
-        for (_, event) in events {
-            if event.environment != *environment {
-                continue;
-            }
-            if event.kind == ResourceKind::Api {
-                changed.insert(ApiId::from(event.id));
-            } else if event.kind == ResourceKind::Document {
-                documents.insert(event.id);
-            }
-        }
-    }
+    paging::for_each_event(
+        state,
+        environment,
+        published.revision,
+        |event| match event.kind {
+            ResourceKind::Api => drop(changed.insert(ApiId::from(event.id))),
+            ResourceKind::Document => drop(documents.insert(event.id)),
+            _ => {}
+        },
+    )?;
     if !documents.is_empty() {
         published
             .titles
@@ -178,6 +167,11 @@ pub(super) fn summary(record: &ApiRecord, draft: &DraftSummary, document: &Value
         .filter_map(|listener| listener["entrypoints"].as_array())
         .flatten();
 
+    let description: String = draft
+        .description
+        .chars()
+        .take(DESCRIPTION_CHARS_MAX)
+        .collect();
     Api {
         id: record.id.to_string(),
         name: record.name.clone(),
@@ -185,11 +179,8 @@ pub(super) fn summary(record: &ApiRecord, draft: &DraftSummary, document: &Value
             Value::Number(number) => number.to_string(),
             version => version.as_str().unwrap_or_default().to_owned(),
         },
-        description: draft
-            .description
-            .chars()
-            .take(DESCRIPTION_CHARS_MAX)
-            .collect(),
+        description_html: tidegate_pages::markdown_html(&description),
+        description,
         r#type: draft.kind.to_lowercase(),
         labels: shortened(&draft.labels),
         entrypoints: entrypoints

@@ -43,6 +43,8 @@ pub struct CatalogueService {
 /// What a handler reads from.
 struct Visit<'a> {
     visitor: Visitor<'a>,
+    /// Whether the call has no token.
+    is_anonymous: bool,
     settings: portal::Portal,
     revision: u64,
 }
@@ -51,7 +53,10 @@ impl<'a> Visit<'a> {
     /// Returns the visitor, unless the portal requires a login first.
     fn admitted(&self) -> Result<Visitor<'a>, AdminError> {
         match self.settings.login_required && self.visitor.principal.is_none() {
-            true => Err(AuthError::Missing.into()),
+            true if self.is_anonymous => Err(AuthError::Missing.into()),
+            true => Err(
+                AuthError::Denied("your account has no access to this portal".to_owned()).into(),
+            ),
             false => Ok(self.visitor),
         }
     }
@@ -97,11 +102,8 @@ impl CatalogueService {
         let read = move |state: &dyn StateReader, principal: &Principal<'_>, revision| {
             let _permit = permit;
             let visit = Visit {
-                visitor: Visitor {
-                    state,
-                    environment: &environment,
-                    principal: (!is_anonymous).then_some(principal),
-                },
+                visitor: Visitor::new(state, &environment, (!is_anonymous).then_some(principal))?,
+                is_anonymous,
                 settings: settings::settings(state, &environment, &gateways)?,
                 revision,
             };
@@ -123,6 +125,8 @@ impl catalogue_service_server::CatalogueService for CatalogueService {
             let settings = visit.settings;
             let path = |hash: String| media::path(visit.visitor.environment, &hash);
             Ok(Portal {
+                allows_registration: settings.registration != portal::Registration::Closed,
+                allows_password_reset: settings.url.is_some(),
                 title: settings.title,
                 description: settings.description,
                 logo_url: settings.logo.map(path).unwrap_or_default(),

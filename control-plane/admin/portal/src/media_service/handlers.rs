@@ -104,11 +104,7 @@ impl media_service_server::MediaService for MediaService {
         let permit = self.1.download(&call, address).await?;
         let read = self.0.read_as(&call, move |state, principal, _revision| {
             let _permit = permit;
-            let visitor = Visitor {
-                state,
-                environment: &environment,
-                principal: (!is_anonymous).then_some(principal),
-            };
+            let visitor = Visitor::new(state, &environment, (!is_anonymous).then_some(principal))?;
             let copies = media::copies(state, &environment, &hash)?.into_iter();
             let mut seen = copies.filter_map(|media| {
                 access::reach(visitor, &media)

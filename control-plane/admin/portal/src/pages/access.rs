@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use tidegate_control_access::{Member, Principal, Target};
+use tidegate_control_access::{Member, Principal, Target, User};
 use tidegate_model::{
     access::{Action, Permission},
     page::{Page, Visibility},
@@ -20,6 +20,32 @@ pub(crate) struct Visitor<'a> {
     pub environment: &'a EnvironmentId,
     /// `None` if anonymous.
     pub principal: Option<&'a Principal<'a>>,
+}
+
+impl<'a> Visitor<'a> {
+    /// Returns the visitor for a caller. A user who has registered in a portal and has no role here counts as anonymous:
+    /// otherwise one open portal would open every portal that requires a login.
+    pub(crate) fn new(
+        state: &'a dyn StateReader,
+        environment: &'a EnvironmentId,
+        principal: Option<&'a Principal<'a>>,
+    ) -> Result<Self, ReadError> {
+        let mut visitor = Self {
+            state,
+            environment,
+            principal,
+        };
+        if let Some(principal) = principal.filter(|principal| !principal.is_admin())
+            && let Some(name) = principal.name()
+            && User::get(state, &name.into())?.is_some_and(|user| user.value.registration.is_some())
+            && principal
+                .roles(&Target::in_environment(environment))?
+                .is_empty()
+        {
+            visitor.principal = None;
+        }
+        Ok(visitor)
+    }
 }
 
 /// Returns where the permission for the pages of an API is granted; `api_id` is empty for those of the portal.

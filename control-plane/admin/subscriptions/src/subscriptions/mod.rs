@@ -3,6 +3,8 @@
 mod bulk;
 mod create;
 mod declare;
+mod issue_index;
+mod issues;
 mod keys;
 mod lifecycle;
 mod list;
@@ -18,6 +20,7 @@ mod webhook;
 
 pub use self::{
     declare::declare,
+    issues::Issues,
     lifecycle::status_name,
     offer::{Terms, is_offered, terms_not_accepted},
     propagate::propagate_remaining,

@@ -114,7 +114,9 @@ pub(super) fn with_key(
     let key_id = mint::resource_id("api-key", seed);
     let found = stored.value.keys.iter().find(|found| found.id == key_id);
     let found = found.filter(|found| found.hash == api_key::hash(&pepper, key));
+    let live = lookup::live_object(state, environment, &stored.value.api_id)?;
     let response = CreateSubscriptionResponse {
+        plan_is_undeployed: !lookup::plans_in(live.as_ref()).contains(&stored.value.plan_id),
         api_key: found.map(|_| key.to_owned()).unwrap_or_default(),
         key: found.map(|found| self::key(subscription_id, found)),
         subscription: Some(subscription(names, &stored)?),

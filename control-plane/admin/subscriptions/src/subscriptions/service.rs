@@ -15,10 +15,10 @@ use tidegate_proto::admin::v1::{
     AcceptSubscriptionRequest, ApiKey, CreateSubscriptionRequest, CreateSubscriptionResponse,
     CreateSubscriptionsRequest, CreateSubscriptionsResponse, ExpireKeyRequest,
     GetSubscriptionRequest, KeyActionRequest, ListKeysRequest, ListKeysResponse,
-    ListSubscriptionsRequest, ListSubscriptionsResponse, RenewKeyRequest,
-    SearchSubscriptionsRequest, SearchSubscriptionsResponse, Subscription,
-    SubscriptionActionRequest, TransferSubscriptionRequest, UpdateSubscriptionRequest,
-    subscription_service_server,
+    ListSubscriptionIssuesRequest, ListSubscriptionIssuesResponse, ListSubscriptionsRequest,
+    ListSubscriptionsResponse, RenewKeyRequest, SearchSubscriptionsRequest,
+    SearchSubscriptionsResponse, Subscription, SubscriptionActionRequest,
+    TransferSubscriptionRequest, UpdateSubscriptionRequest, subscription_service_server,
 };
 use tidegate_state::{
     EnvironmentId, StateReader, SubscriptionId, SubscriptionRecord, SubscriptionStatus,
@@ -27,6 +27,7 @@ use tonic::{Request, Response, Status};
 
 use super::{
     create::{self, NewSubscription, Origin},
+    issues::Issues,
     keys,
     lifecycle::{self, FirstKey, Period, Transition},
     list,
@@ -47,6 +48,7 @@ pub struct SubscriptionService {
     pub keys: PropertyKeys,
     pub edges: Arc<EdgeDirectory>,
     pub terms: &'static dyn Terms,
+    pub issues: Arc<Issues>,
 }
 
 impl SubscriptionService {
@@ -293,6 +295,20 @@ impl subscription_service_server::SubscriptionService for SubscriptionService {
         Ok(Response::new(
             self.store.read_with_revision(&call, work).await?,
         ))
+    }
+
+    async fn list_subscription_issues(
+        &self,
+        request: Request<ListSubscriptionIssuesRequest>,
+    ) -> Result<Response<ListSubscriptionIssuesResponse>, Status> {
+        let (call, body) = Call::accept(request)?;
+        let (environment, issues) = (environment(&body.environment)?, Arc::clone(&self.issues));
+        let read = self
+            .store
+            .read_as(&call, move |state, principal, revision| {
+                issues.list(state, principal, &environment, revision)
+            });
+        Ok(Response::new(read.await?))
     }
 
     async fn accept_subscription(

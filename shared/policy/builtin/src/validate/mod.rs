@@ -13,4 +13,4 @@ mod variables;
 pub use api::validate_api;
 pub use asset::{undeployable_asset, validate_asset};
 pub use deployability::undeployable;
-pub use variables::expression_notices;
+pub use variables::{expression_notices, expression_variables};

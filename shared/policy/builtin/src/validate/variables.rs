@@ -84,13 +84,19 @@ const OTHER_LANGUAGES: &[&str] = &["groovy", "javascript", "metrics-reporter"];
 pub fn expression_notices(document: &Value) -> Vec<Notice> {
     let is_kafka = document["type"] == "native" || document["apiType"] == "native";
     let mut checker = Checker {
-        variables: [EVERYWHERE, if is_kafka { KAFKA } else { HTTP }, SPECIAL].concat(),
+        variables: expression_variables(is_kafka),
         notices: Vec::new(),
     };
     for part in PARTS {
         checker.value(&document[part], part, part);
     }
     checker.notices
+}
+
+/// Returns the variables of a Kafka API or of another, each with the names of its properties between spaces.
+#[must_use]
+pub fn expression_variables(is_kafka: bool) -> Vec<Variable> {
+    [if is_kafka { KAFKA } else { HTTP }, EVERYWHERE, SPECIAL].concat()
 }
 
 struct Checker {
