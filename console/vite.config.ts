@@ -1,18 +1,26 @@
 import { readFileSync } from "node:fs";
+import { resolve } from "node:path";
 import react from "@vitejs/plugin-react";
 import { defineConfig, type Plugin } from "vitest/config";
 
-/** Fails the build if a component of Mantine lacks its styles. All of them together would exceed the first-load budget. */
-function checkMantineStyles(): Plugin {
+const MANTINE_CLASSES = /@mantine\/core\/.*\/(\w+)\.module\.css\.mjs$/;
+const CONTROLS = resolve("src/shell/controls.css");
+
+/** All styles of Mantine would exceed the first-load budget. This loads those of controls on demand, and fails if one is missing. */
+function mantineStyles(): Plugin {
+  const [first, controls] = [readFileSync("src/shell/mantine.css", "utf8"), readFileSync(CONTROLS, "utf8")];
+  const fileOf = (id: string) => `/styles/${id.match(MANTINE_CLASSES)?.[1]}.css`;
   return {
-    name: "check-mantine-styles",
+    name: "mantine-styles",
+    transform: {
+      filter: { id: MANTINE_CLASSES },
+      handler: (code, id) => (controls.includes(fileOf(id)) ? `import ${JSON.stringify(CONTROLS)};\n${code}` : code),
+    },
     generateBundle(_options, bundle) {
       const modules = Object.values(bundle).flatMap((file) => (file.type === "chunk" ? file.moduleIds : []));
-      const listed = [readFileSync("src/shell/mantine.css", "utf8"), ...this.getModuleIds()].join();
-      for (const id of modules) {
-        const name = id.match(/@mantine\/core\/.*\/(\w+)\.module\.css\.mjs$/)?.[1];
-        if (name && !listed.includes(`/styles/${name}.css`)) this.error(`add ${name}.css to src/shell/mantine.css`);
-      }
+      const listed = [first, controls, ...this.getModuleIds()].join();
+      for (const file of modules.filter((id) => MANTINE_CLASSES.test(id)).map(fileOf))
+        if (!listed.includes(file)) this.error(`add @mantine/core${file} to src/shell/controls.css`);
     },
   };
 }
@@ -32,7 +40,7 @@ function withoutNodeModules(): Plugin {
 
 export default defineConfig({
   base: "/console/",
-  plugins: [react(), checkMantineStyles(), withoutNodeModules()],
+  plugins: [react(), mantineStyles(), withoutNodeModules()],
   resolve: { tsconfigPaths: true },
   // The content security policy allows no fonts or scripts in `data:` URLs.
   build: {

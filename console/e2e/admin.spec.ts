@@ -1,5 +1,5 @@
 import type { Page } from "@playwright/test";
-import { expect, expectAccessible, openAs, submitLogin, test } from "./fixtures";
+import { expect, expectAccessible, go, openAs, submitLogin, test } from "./fixtures";
 import { PASSWORD } from "./system";
 
 const button = (page: Page, name: string) => page.getByRole("button", { name, exact: true });
@@ -30,9 +30,15 @@ test("an administrator creates a user, a group and a role, and finds them in the
   await open(page, "New user", { Name: "grace", "Display name": "<b>Grace</b>", Password: PASSWORD });
   await submit(page, "Create");
   await expect(page.getByRole("region", { name: "Account" })).toContainText("<b>Grace</b>");
+  const memberships = page.getByRole("table", { name: "Memberships" });
+  await expect(memberships).toContainText(/DEFAULT.*USER/);
+  await open(page, "Change roles in DEFAULT");
+  await page.getByRole("checkbox", { name: "API_PUBLISHER" }).check();
+  await submit(page, "Save");
+  await expect(memberships).toContainText("API_PUBLISHER");
   await expectAccessible(page);
 
-  await navigation(page).getByRole("link", { name: "Groups", exact: true }).click();
+  await go(page, "Main", "Access", "Groups");
   await open(page, "New group", { Name: "finance", Description: "First" });
   await submit(page, "Create");
   await open(page, "Add member", { Name: "grace" });
@@ -46,7 +52,7 @@ test("an administrator creates a user, a group and a role, and finds them in the
   await submit(page, "Cancel");
   await expect(page.getByRole("row", { name: /finance/ })).toContainText("First");
 
-  await navigation(page).getByRole("link", { name: "Roles" }).click();
+  await go(page, "Main", "Access", "Roles");
   await open(page, "New role", { Name: "plan_editor" });
   await submit(page, "Create");
   for (const action of ["Read DEFINITION", "Read PLAN", "Update PLAN"]) await page.getByLabel(action).check();
@@ -98,9 +104,7 @@ test("a restricted user sees one API, cannot change it, and manages their own ac
   await expect(page.getByRole("table", { name: "Recent deployments" }).getByRole("link")).toHaveText(["granted"]);
   await expect(page.getByRole("region", { name: "APIs" })).toContainText("1That you can see");
   await expect(page.getByRole("main").getByRole("alert")).toHaveCount(0);
-  await expect(
-    navigation(page).getByRole("link", { name: /^(Users|Groups|Audit log|Edges|Cluster|Quotas|Notifiers)$/ }),
-  ).toHaveCount(0);
+  await expect(navigation(page).getByRole("link", { name: /^(Audit log|Infrastructure|Alerts)$/ })).toHaveCount(0);
 
   await page.goto(system.url("apis/granted/members"));
   await expect(page.getByRole("row", { name: /linus/ })).toBeVisible();
@@ -139,7 +143,7 @@ test("a new environment gets reviews, a notifier and a join token", async ({ pag
   await expect(page.getByRole("row", { name: /preview/ })).toContainText("Required");
   await expectAccessible(page);
 
-  await navigation(page).getByRole("link", { name: "Notifiers" }).click();
+  await go(page, "Main", "Alerts", "Notifiers");
   await open(page, "New notifier", { Name: "releases", URL: `http://${system.endpoints.upstream}/events` });
   await submit(page, "Create");
   await expect(page.getByText("Stored encrypted")).toBeVisible();
@@ -152,7 +156,7 @@ test("a new environment gets reviews, a notifier and a join token", async ({ pag
   await submit(page, "Delete");
   await expect(page.getByText("No notifiers yet")).toBeVisible();
 
-  await navigation(page).getByRole("link", { name: "Edges" }).click();
+  await go(page, "Main", "Infrastructure");
   await page.getByRole("link", { name: "Add an edge" }).click();
   await page.getByRole("textbox", { name: "Name" }).fill("frankfurt");
   await page.getByLabel("Number of edges").fill("3");

@@ -1,7 +1,7 @@
 import { readFile } from "node:fs/promises";
 import type { Page } from "@playwright/test";
 import { mockIncompleteCounts, proxySpec, startBackend, streamSpec } from "./analytics.support";
-import { expect, expectAccessible, openAs, test } from "./fixtures";
+import { expect, expectAccessible, go, openAs, test } from "./fixtures";
 
 const button = (page: Page, name: string) => page.getByRole("button", { name, exact: true });
 const region = (page: Page, name: string) => page.getByRole("region", { name, exact: true });
@@ -79,7 +79,7 @@ test("an API's owner sees its health and creates an alert, and other screens are
   await system.user("counted-owner", "--api counted --role OWNER");
   await openAs(page, system.url("apis/counted/alerts"), "counted-owner");
   await expect(
-    page.getByRole("navigation", { name: "Main" }).getByRole("link", { name: /^(Analytics|Logs|Alerts)$/ }),
+    page.getByRole("navigation", { name: "Main" }).getByRole("link", { name: /^(Alerts|Infrastructure)$/ }),
   ).toHaveCount(0);
   await button(page, "New alert").click();
   await page.getByLabel("Name").fill("Spare is down");
@@ -93,7 +93,7 @@ test("an API's owner sees its health and creates an alert, and other screens are
   await page.getByRole("link", { name: "Health" }).click();
   await refreshUntil(page, (soon) => expect(region(page, "Transitions")).toContainText(/spare.*Down/, soon));
   await expect(region(page, "Endpoints")).toContainText(/main100 %.*spare0 %/);
-  await page.getByRole("navigation", { name: "API", exact: true }).getByRole("link", { name: "Alerts" }).click();
+  await go(page, "API", "Traffic", "Alerts");
   await expect(region(page, "Alerts")).toContainText(/Spare is downFiring.*Critical/);
   await expect(region(page, "History")).toContainText("Fired");
   await expectAccessible(page);

@@ -28,7 +28,7 @@ test("the list, the wizard and the import", async ({ page, system }) => {
   await next("plan", "Summary");
   await capture(page, "new-api-summary");
   await page.getByRole("button", { name: "Save as draft" }).click();
-  await page.getByRole("link", { name: "Entrypoints" }).click();
+  await page.getByRole("link", { name: "Routing" }).click();
   await page.getByText("Server-sent events settings").click();
   await capture(page, "api-entrypoints");
 
@@ -74,14 +74,16 @@ test("the design of an API", async ({ page, system }) => {
   });
   await system.apply([storefront], "--deploy", "--managed-by", "shop");
   for (const [name, disclosure] of [
+    ["home"],
     ["general"],
+    ["logging"],
     ["endpoints", "Timeouts and connections"],
     ["properties"],
     ["resources", "Configuration"],
     ["cors"],
     ["response-templates", "Headers"],
   ]) {
-    await page.goto(system.url(`apis/storefront/${name === "general" ? "" : name}`));
+    await page.goto(system.url(`apis/storefront/${name === "home" ? "" : name}`));
     if (disclosure) await page.getByText(disclosure, { exact: true }).click();
     await capture(page, `api-${name}`);
   }

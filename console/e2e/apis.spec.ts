@@ -1,12 +1,12 @@
 import { mkdir, readFile, writeFile } from "node:fs/promises";
 import type { Page } from "@playwright/test";
-import { expect, expectAccessible, test } from "./fixtures";
+import { parse } from "yaml";
+import { expect, expectAccessible, go, test } from "./fixtures";
 
 const button = (page: Page, name: string) => page.getByRole("button", { name, exact: true });
 const field = (page: Page, name: string) => page.getByRole("textbox", { name, exact: true });
 const heading = (page: Page, name: string) => page.getByRole("heading", { name, exact: true });
-const open = (page: Page, name: string) =>
-  page.getByRole("navigation", { name: "API", exact: true }).getByRole("link", { name }).click();
+const open = (page: Page, entry: string, tab?: string) => go(page, "API", entry, tab);
 
 async function next(page: Page, step: string): Promise<void> {
   await button(page, "Next").click();
@@ -50,6 +50,7 @@ test("the wizard creates a proxy API that serves requests", async ({ page, syste
   await expect(page.getByText(`curl -i 'http://${system.endpoints.edges[0]?.http}/apis-wizard`)).toBeVisible();
   await expect(page.locator("main img")).toHaveCount(0);
 
+  await open(page, "Settings");
   await button(page, "Delete API").click();
   await page.getByLabel("to confirm").fill(name);
   await button(page, "Delete").click();
@@ -149,7 +150,7 @@ test("files and descriptions of APIs are imported after a preview", async ({ pag
   await expect(heading(page, "Imported events")).toBeVisible();
   expect(await system.run(["export", "Imported events"])).toContain("type: mqtt5");
 
-  await page.goto(system.url("apis/Imported events"));
+  await page.goto(system.url("apis/Imported events/general"));
   const exported = async (...leftOut: string[]) => {
     await button(page, "Export").click();
     for (const name of leftOut) await page.getByRole("menuitemcheckbox", { name }).click();
@@ -166,11 +167,11 @@ test("forms show errors, and keep unknown fields and encrypted values", async ({
   const properties = [{ key: "token", value: "first secret", encryptable: true, owner: "billing" }];
   await system.apply([system.api("apis-edited", { costCentre: 7, properties })]);
   const encrypted = /tidegate:v1:[^\s"]+/.exec(await system.run("export apis-edited"))?.[0] ?? "absent";
-  await page.goto(system.url("apis/apis-edited"));
+  await page.goto(system.url("apis/apis-edited/general"));
   await field(page, "Description").fill("Edited in a form");
   await expectAccessible(page);
 
-  await open(page, "Endpoints");
+  await open(page, "Routing", "Endpoints");
   await field(page, "Group name").fill("a:b");
   await expect(field(page, "Group name")).toHaveAccessibleDescription(/without ':'/);
   await page.getByRole("region", { name: "Endpoints" }).getByText("YAML", { exact: true }).click();
@@ -184,18 +185,18 @@ test("forms show errors, and keep unknown fields and encrypted values", async ({
   await page.getByLabel("Enable failover").check();
   await expectAccessible(page);
 
-  await open(page, "CORS");
+  await open(page, "Routing", "CORS");
   await page.getByLabel("Enable CORS").check();
   await enter(page, "Allowed origins", "https://shop.example");
-  await open(page, "Response templates");
+  await open(page, "Routing", "Response templates");
   await button(page, "Add template").click();
   await page.getByRole("combobox", { name: "Error key" }).fill("CORS_PREFLIGHT_FAILED");
   await page.keyboard.press("Enter");
   await field(page, "Status").fill("418");
-  await open(page, "Resources");
+  await open(page, "Policies", "Resources");
   await button(page, "Add resource").click();
   await page.getByRole("menuitem", { name: "Cache", exact: true }).click();
-  await open(page, "Properties");
+  await open(page, "Policies", "Properties");
   await button(page, "Add property").click();
   const added = page.getByRole("group", { name: "property 2" });
   await added.getByRole("textbox", { name: "Key" }).fill("password");
@@ -205,7 +206,7 @@ test("forms show errors, and keep unknown fields and encrypted values", async ({
   await expect(added.getByLabel("Value")).toHaveValue("Encrypted");
   await expectAccessible(page);
 
-  await open(page, "General");
+  await open(page, "Settings");
   await button(page, "Export").click();
   const [file] = await Promise.all([
     page.waitForEvent("download"),
@@ -229,6 +230,36 @@ test("forms show errors, and keep unknown fields and encrypted values", async ({
     return (await system.call("/apis-edited", { method: "OPTIONS", headers })).status;
   };
   expect([await preflight("https://shop.example"), await preflight("https://other.example")]).toEqual([200, 418]);
+});
+
+test("logging, tracing, discovery and the details of a plan have forms", async ({ page, system }) => {
+  await system.run("group create apis-outsiders");
+  await system.apply([system.api("apis-forms")]);
+  await page.goto(system.url("apis/apis-forms/logging"));
+  await page.getByRole("switch", { name: /^Bodies/ }).check();
+  await expect(page.getByText("Nothing is logged")).toBeVisible();
+  for (const name of [/^Between client and edge/, /^Requests/, /^Send traces/])
+    await page.getByRole("switch", { name }).check();
+  await expectAccessible(page);
+  await open(page, "Routing", "Endpoints");
+  await page.getByLabel("Discover endpoints").check();
+  await page.getByLabel("Source").selectOption("Consul");
+  await page.getByRole("textbox", { name: /^Service/ }).fill("orders");
+  await open(page, "Plans");
+  await page.getByRole("link", { name: "Free" }).click();
+  await enter(page, "Characteristics", "No key needed");
+  await enter(page, "Excluded groups", "apis-outsiders");
+  await save(page);
+  expect(parse(await system.run("export apis-forms")).spec).toMatchObject({
+    analytics: {
+      logging: { mode: { entrypoint: true }, phase: { request: true }, content: { payload: true } },
+      tracing: { enabled: true },
+    },
+    endpointGroups: [
+      { services: { discovery: { type: "consul-service-discovery", configuration: { service: "orders" } } } },
+    ],
+    plans: [{ characteristics: ["No key needed"], excludedGroups: ["apis-outsiders"] }],
+  });
 });
 
 test("a folder is imported with the files that its document refers to", async ({ page, system }, info) => {

@@ -68,7 +68,19 @@ test("the overview, edges, the cluster, quotas and connections", async ({ page, 
     "Limit anonymous clients",
   );
   await system.apply([system.api("catalogue", limited(1000))]);
+  const plans = [{ name: "Gold", security: { type: "api-key" }, status: "published", validation: "manual" }];
+  const alert = {
+    apiVersion: "tidegate/v1",
+    kind: "Alert",
+    metadata: { name: "Endpoint down" },
+    spec: { api: "checkout", severity: "CRITICAL", condition: { type: "ENDPOINT_DOWN" } },
+  };
+  await system.apply([system.api("shipping", { plans }), alert], "--deploy");
+  await system.run("app create storefront");
+  await system.run("subscription create --api shipping --plan Gold --app storefront");
   for (let count = 0; count < 12; count++) await Promise.all([system.call("/checkout"), system.call("/catalogue")]);
+  await page.goto(system.url());
+  await expect(page.getByText("Firing")).toBeVisible({ timeout: 90_000 });
   const screens = {
     overview: "",
     edges: "edges",

@@ -25,7 +25,7 @@ test("the overview, an edge, the cluster and a counter show the real state", asy
   });
   await page.goto(system.url());
   await expect(page.getByRole("region", { name: "Cluster" })).toContainText("Node 1 leads, 1 of 1 voters up");
-  await expect(page.getByRole("region", { name: "Findings" })).toContainText("only one voter");
+
   await system.apply([api], "--deploy", "--wait", "--label", "first");
   await expect(page.getByRole("row", { name: /monitored/ })).toContainText("first");
   await expect(page.getByRole("row", { name: /local/ })).toContainText("In sync: 1");
@@ -42,6 +42,7 @@ test("the overview, an edge, the cluster and a counter show the real state", asy
 
   await page.getByRole("link", { name: "Cluster" }).click();
   await expect(page.getByRole("row", { name: /Node 1/ })).toContainText("Leader");
+  await expect(page.getByRole("region", { name: "Findings" })).toContainText("only one voter");
   await expectAccessible(page);
 
   const status = async () => (await system.call("/monitored")).status;

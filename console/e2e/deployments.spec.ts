@@ -78,6 +78,50 @@ test("deploys with a diff, compares, rolls back, restores and stops", async ({ p
   await system.run("rollback releases --to 1");
 });
 
+test("deploy, roll back and promote say beforehand what they will do", async ({ page, system }) => {
+  const dialog = page.getByRole("dialog");
+  const limit = {
+    policy: "rate-limit",
+    configuration: { rate: { limit: 5, periodTime: 1, periodTimeUnit: "SECONDS" } },
+  };
+  const flows = [{ name: "Limit", request: [limit] }];
+  await system.apply([system.api("announced")], "--deploy", "--wait");
+  await system.apply([system.api("announced", { flows })]);
+  await page.goto(system.url("apis/announced/deployments?release=deploy"));
+  await expect(dialog.getByRole("region", { name: "Summary" })).toContainText("Adds the flow “Limit” (rate-limit).");
+  await expect(dialog.getByRole("region", { name: "Warnings" })).toContainText(/keyless/i);
+  await expect(dialog.locator(".cm-merge-b .cm-changedLine").first()).toBeVisible();
+  await expect(dialog.locator(".cm-changedLine", { hasText: /listeners|endpointGroups|plans/ })).toHaveCount(0);
+  await expectAccessible(page);
+  await inDialog(page, "Deploy").click();
+  await expect(dialog).toContainText("Active on 1 of 1 edge");
+  await expect(page.getByText(/keyless/i)).toHaveCount(0);
+
+  await system.apply([system.api("announced", { flows, apiVersion: "never deployed" })]);
+  await inDialog(page, "Done").click();
+  await button(page, "Roll back: deployment 1").click();
+  await expect(dialog.getByRole("region", { name: "Summary" })).toContainText("Removes the flow “Limit”");
+  await expect(dialog.getByRole("region", { name: "Cannot be undone" })).toContainText("apiVersion");
+  await inDialog(page, "Cancel").click();
+
+  const more = async (name: string) => {
+    await button(page, "More").click();
+    await page.getByRole("menuitem", { name }).click();
+  };
+  await system.run("environment create promoted");
+  await more("Promote");
+  await dialog.getByLabel("To the environment").selectOption("promoted");
+  await expect(dialog).toContainText("Deployment 2 becomes the draft of a new API in promoted");
+  await expectAccessible(page);
+  await inDialog(page, "Promote").click();
+  await expect(page).toHaveURL(/promoted\/apis/);
+  await more("Copy");
+  await dialog.getByLabel("Path").fill("/announced-copy");
+  await inDialog(page, "Copy").click();
+  await expect(page.getByRole("heading", { name: "announced copy" })).toBeVisible();
+  expect(await system.run(["export", "announced copy", "-e", "promoted"])).toMatch(/announced-copy.*rate-limit/s);
+});
+
 test("a draft is reviewed by a second user before it is deployed", async ({ page, system }) => {
   const [dialog, banner] = [page.getByRole("dialog"), page.getByRole("region", { name: "Release state" })];
   const url = (path: string) => system.url(path).replace("/DEFAULT/", "/reviewed/");

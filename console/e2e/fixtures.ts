@@ -31,7 +31,7 @@ export const test = base.extend<object, { system: System }>({
 
 /** Fills in the login form that the page shows. */
 export async function submitLogin(page: Page, user: string, password = PASSWORD): Promise<void> {
-  await page.getByLabel("User", { exact: true }).fill(user);
+  await page.getByLabel(/^User( or e-mail address)?$/).fill(user);
   await page.getByLabel("Password", { exact: true }).fill(password);
   await page.getByRole("button", { name: "Log in" }).click();
 }
@@ -86,4 +86,12 @@ export async function capture(page: Page, name: string): Promise<void> {
     }
     await expectAccessible(page);
   }
+}
+
+/** Follows an entry of the side bar, or of the menu of an API, and then one of its tabs. */
+export async function go(page: Page, menu: "Main" | "API", entry: string, tab?: string): Promise<void> {
+  const link = (navigation: string, name: string) =>
+    page.getByRole("navigation", { name: navigation, exact: true }).getByRole("link", { name, exact: true });
+  await link(menu, entry).click();
+  if (tab) await link(menu === "API" ? `${entry} of the API` : entry, tab).click();
 }

@@ -31,7 +31,7 @@ test("a category gets a picture and an API, and files in use cannot be deleted",
   await expect.poll(() => system.json("media list -e catalogued")).toMatchObject([{ useCount: 1 }]);
   await check(page, "category");
 
-  await page.goto(url("apis/shop"));
+  await page.goto(url("apis/shop/general"));
   await page.getByLabel("Categories", { exact: true }).first().click();
   await page.getByRole("option", { name: "Online retail" }).click();
   await page.keyboard.press("Escape");

@@ -1,4 +1,4 @@
-import { expect, expectAccessible, openAs, test } from "./fixtures";
+import { expect, expectAccessible, go, openAs, test } from "./fixtures";
 
 test("an owner follows the bell to a subscription, and a consumer gets the owner's broadcast", async ({
   page,
@@ -26,8 +26,7 @@ test("an owner follows the bell to a subscription, and a consumer gets the owner
   await expect(bell(0)).toBeVisible();
   await system.run(`subscription accept ${id}`);
 
-  const pages = page.getByRole("navigation", { name: "API" });
-  await pages.getByRole("link", { name: "Broadcast" }).click();
+  await go(page, "API", "Subscriptions", "Broadcast");
   await expect(page.getByText("1 recipient, not counting you")).toBeVisible();
   await page.getByLabel("Title").fill("<b>Maintenance</b>");
   await page.getByLabel("Text", { exact: true }).fill("On Sunday.\nFrom 6:00.");
@@ -35,7 +34,7 @@ test("an owner follows the bell to a subscription, and a consumer gets the owner
   await page.getByRole("button", { name: "Send" }).click();
   await expect(page.getByText("Sent to 1 recipient")).toBeVisible();
 
-  await pages.getByRole("link", { name: "Notifiers" }).click();
+  await go(page, "API", "Settings", "Notifiers");
   await page.getByRole("button", { name: "New notifier" }).click();
   const dialog = page.getByRole("dialog");
   await dialog.getByRole("textbox", { name: "Name" }).fill("tides-team");

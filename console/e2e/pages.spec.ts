@@ -1,5 +1,6 @@
 import type { Page } from "@playwright/test";
 import { capture, expect, expectAccessible, test } from "./fixtures";
+import { OPENAPI, PUBLIC, portalUrl } from "./portal.support";
 import { environment, upload } from "./scores.support";
 
 const PIXEL = Buffer.from("R0lGODlhAQABAIAAAAAAAP///yH5BAEAAAAALAAAAAABAAEAAAIBRAA7", "base64");
@@ -99,4 +100,30 @@ test("an author writes pages, and makes one the terms of a plan", async ({ page,
   await save(page);
   await check(page, "portal-page");
   expect(await system.json("page list -e written")).toMatchObject([{ name: "portal/Welcome", revision: 2 }]);
+});
+
+test("an uploaded OpenAPI page can be tried once the portal is allowed", async ({ page, system }) => {
+  await system.apply([system.api("tried", PUBLIC)], "--deploy", "--wait");
+  await page.goto(system.url("apis/tried/documentation"));
+  await upload(page, "Upload", "notes.txt", Buffer.from("plain"));
+  await expect(page.getByText("notes.txt is not Markdown")).toBeVisible();
+  await upload(page, "Upload", "Parcels.JSON", Buffer.from(`\ufeff${JSON.stringify(OPENAPI)}`));
+  await page.getByRole("tab", { name: "Settings" }).click();
+  await page.getByLabel("Published").check();
+  await page.getByRole("tab", { name: "Viewer" }).click();
+  for (const name of ["Try it", "Try it without login"]) await page.getByRole("switch", { name, exact: true }).check();
+  await save(page);
+  await expect(page.getByText("Browsers will block these requests")).toBeVisible();
+  await check(page, "page-try-it");
+  await button(page, "Allow the portal").click();
+  await button(page, "Review and deploy").click();
+  await page.getByRole("dialog").getByRole("button", { name: "Deploy" }).click();
+  await expect(page.getByRole("dialog")).toContainText("Active on 1 of 1 edge");
+
+  await page.goto(portalUrl(system, "apis/tried/pages"));
+  await page.getByText("Announce a parcel").click();
+  await button(page, "Try it out").click();
+  await button(page, "Execute").click();
+  await expect(page.locator(".live-responses-table")).toContainText(/200.*TG-1042/s);
+  await expectAccessible(page);
 });

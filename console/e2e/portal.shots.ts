@@ -6,8 +6,8 @@ import type { System } from "./system";
 
 const { button, inDialog, link, manifest, pageOf, portalUrl, snippet, PUBLIC } = portal;
 
-/** The markup of these viewers is their makers'. */
-const VIEWERS = [".swagger-ui", ".redoc-wrap"];
+/** The markup of this viewer is its makers'. */
+const VIEWERS = [".redoc-wrap"];
 
 /** Saves the whole page at the widths of a phone and a desktop, once it shows `text`, and checks both with axe-core. */
 async function capture(page: Page, name: string, text: string): Promise<void> {
@@ -51,7 +51,10 @@ async function publish(page: Page, system: System): Promise<void> {
     "--wait",
   );
   const kafka = portal.kafkaSpec("scans", system.endpoints.upstream);
-  await system.apply([api("Scans", "Logistics", "Every scan in our depots, as a stream.", ["real time"], kafka)]);
+  await system.apply(
+    [api("Scans", "Logistics", "Every scan in our depots, as a stream.", ["real time"], kafka)],
+    "--deploy",
+  );
   await system.run("unpublish Echo");
   await system.run("unpublish SampleEvents");
   await system.user("ada", "--in-environment");

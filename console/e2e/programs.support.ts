@@ -93,3 +93,30 @@ export async function startProvider(folder: string, user: string) {
   await expect(async () => expect((await fetch(`${issuer}/jwks`)).ok).toBe(true)).toPass({ timeout: TIMEOUT_MS });
   return { settings, stop };
 }
+
+/** Starts a mail server, and returns a file of node settings for it. */
+export async function startMail(folder: string) {
+  const [tools, [smtp, http]] = await Promise.all([run("sh", ["../deploy/setup-mailpit.sh"]), freePorts(2)]);
+  const [api, settings] = [`http://127.0.0.1:${http}/api/v1`, join(folder, "node.toml")];
+  await writeFile(settings, `smtp-url = "smtp://127.0.0.1:${smtp}?tls=none"\nsmtp-from = "portal@example.org"\n`);
+  const options = ["--database", "mail.db", "--disable-version-check", "--smtp-disable-rdns"];
+  const { stop } = startServer(
+    [`${tools}/bin/mailpit`, "--smtp", `127.0.0.1:${smtp}`, "--listen", `127.0.0.1:${http}`, ...options],
+    folder,
+  );
+  await expect(async () => expect((await fetch(`${api}/messages`)).ok).toBe(true)).toPass({ timeout: TIMEOUT_MS });
+  return {
+    settings,
+    stop,
+    /** Waits until the newest e-mail has a link that matches, and returns the link. */
+    async link(pattern: RegExp): Promise<string> {
+      const find = async () => {
+        const response = await fetch(`${api}/message/latest`);
+        const text: string = response.ok ? (await response.json()).Text : "";
+        return text.match(/http\S+/g)?.find((url) => pattern.test(url)) ?? "";
+      };
+      await expect.poll(find).toMatch(pattern);
+      return find();
+    },
+  };
+}

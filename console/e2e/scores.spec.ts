@@ -1,5 +1,5 @@
 import type { Page } from "@playwright/test";
-import { expect, expectAccessible, test } from "./fixtures";
+import { expect, expectAccessible, go, test } from "./fixtures";
 import { environment, OPENAPI, upload } from "./scores.support";
 
 const button = (page: Page, name: string) => page.getByRole("button", { name, exact: true });
@@ -33,7 +33,7 @@ test("a ruleset is tried and saved, and its findings open at their lines", async
   await expect(page.getByRole("heading", { name: "Transport" })).toBeVisible();
 
   await system.run("environment update scored --minimum-score 95");
-  await page.getByRole("navigation", { name: "Main" }).getByRole("link", { name: "Scores" }).click();
+  await go(page, "Main", "Governance", "Scores");
   await expect(page.getByRole("row", { name: /shop/ })).toContainText("92 %, too low to deploy");
   await page.getByRole("link", { name: "shop" }).click();
   await page.getByRole("link", { name: "Line 84" }).click();

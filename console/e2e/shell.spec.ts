@@ -1,6 +1,6 @@
 import { gzipSync } from "node:zlib";
 import type { Page } from "@playwright/test";
-import { expect, expectAccessible, openAs, settled, submitLogin, test } from "./fixtures";
+import { expect, expectAccessible, go, openAs, settled, submitLogin, test } from "./fixtures";
 import { System } from "./system";
 
 const FIRST_LOAD_BYTES_MAX = 300_000;
@@ -54,9 +54,30 @@ test("a user logs in at a deep link, moves by keyboard, and logs out", async ({ 
   await expect(page.getByRole("button", { name: "Account of shell-viewer" })).toBeVisible();
 });
 
+test("both menus fit the window, and the search finds sections, labels and descriptions", async ({ page, system }) => {
+  await system.apply([system.api("shell-found", { labels: ["harbour"], description: "Berths and moorings" })]);
+  await page.goto(system.url("apis/shell-found"));
+  for (const name of ["Main", "API"]) {
+    const links = page.getByRole("navigation", { name, exact: true }).getByRole("link");
+    await expect(links.last()).toBeInViewport({ ratio: 1 });
+    expect(await links.count()).toBeLessThanOrEqual(name === "API" ? 10 : 12);
+  }
+  for (const [query, result] of [
+    ["harbour", "shell-found"],
+    ["moorings", "shell-found"],
+    ["cors", "CORS"],
+  ] as const) {
+    await page.keyboard.press("Control+k");
+    await page.getByRole("textbox", { name: "Search" }).fill(query);
+    await page.getByRole("dialog").getByRole("button", { name: result }).first().click();
+    await expect(page.getByRole("dialog")).toBeHidden();
+  }
+  await expect(page).toHaveURL(system.url("apis/shell-found/cors"));
+});
+
 test("changes arrive live, and a stale edit opens the conflict dialog", async ({ page, system }) => {
   await system.apply([system.api("shell-conflict")]);
-  await page.goto(system.url("apis/shell-conflict"));
+  await page.goto(system.url("apis/shell-conflict/general"));
   await settled(page);
   await system.apply([system.api("shell-conflict", { description: "live" })]);
   await expect(description(page)).toHaveValue("live");
@@ -77,7 +98,7 @@ test("changes arrive live, and a stale edit opens the conflict dialog", async ({
 test("unsaved edits survive session expiry and a reload", async ({ page, system }) => {
   await system.apply([system.api("shell-session")]);
   await system.user("shell-bob", "--api shell-session --role OWNER");
-  await openAs(page, system.url("apis/shell-session"), "shell-bob");
+  await openAs(page, system.url("apis/shell-session/general"), "shell-bob");
   await description(page).fill("unsaved");
   await system.run("user disable shell-bob");
   await expect(page.getByRole("dialog", { name: "Session expired" })).toBeVisible();
@@ -92,11 +113,11 @@ test("unsaved edits survive session expiry and a reload", async ({ page, system 
   await expect.poll(() => system.run("export shell-session")).toContain("description: unsaved");
 });
 
-test("unsaved edits survive the death of the node", async ({ page }) => {
+test("unsaved edits and a new screen survive the death of the node", async ({ page }) => {
   const system = await System.start("--edges", "0");
   try {
     await page.goto(system.endpoints.console_login);
-    await page.goto(system.url("apis/Echo"));
+    await page.goto(system.url("apis/Echo/general"));
     await description(page).fill("unsaved");
     await system.halt();
     await expect(page.getByRole("alert").filter({ hasText: "Disconnected" })).toBeVisible();
@@ -107,6 +128,13 @@ test("unsaved edits survive the death of the node", async ({ page }) => {
     await expect(page.getByText("Disconnected")).toBeHidden();
     await save(page);
     await expect.poll(() => system.run("export Echo")).toContain("description: unsaved");
+
+    // The code of this screen has not been loaded yet.
+    await system.halt();
+    await go(page, "API", "Policies");
+    await expect(page.getByText("This page opens as soon as it is back")).toBeVisible();
+    await system.resume();
+    await expect(page.getByRole("region", { name: "Flows" })).toBeVisible();
   } finally {
     await system.stop();
   }

@@ -30,7 +30,7 @@ const flows = [
     name: "Read orders",
     selectors: [{ type: "http", path: "/", methods: ["GET"] }],
     request: [
-      { ...limit, name: "100 a minute" },
+      { ...limit, name: "Rate limit" },
       {
         name: "Tracking headers",
         policy: "shared-policy-group-policy",
@@ -86,15 +86,18 @@ test.beforeAll(async ({ system }) => {
 
 test("policy studio", async ({ page, system }) => {
   await page.goto(system.url("apis/shop-orders/policies?flow=flows[0]"));
-  await expect(page.getByText("Rate limit")).toBeVisible();
+  await expect(page.getByText("100 requests per minute")).toBeVisible();
   await capture(page, "studio");
   await page.getByRole("button", { name: "Add step to request" }).click();
   await expect(page.getByRole("region", { name: "Shared policy groups" })).toBeVisible();
   await capture(page, "studio-catalogue");
   await page.getByRole("button", { name: /^HTTP callout/ }).click();
-  await page.getByRole("button", { name: "Add header" }).click();
+
   await expect(page.getByText(/\d problem/).first()).toBeVisible();
   await capture(page, "studio-step");
+  await page.getByRole("button", { name: "Done" }).click();
+  await page.getByRole("button", { name: /^Rate limit/ }).click();
+  await capture(page, "studio-rate-limit");
   await page.getByRole("button", { name: "Done" }).click();
   await page.getByRole("button", { name: "Flow settings" }).click();
   await capture(page, "studio-flow");

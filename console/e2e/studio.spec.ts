@@ -97,6 +97,79 @@ test("a flow of a plan selects requests, and a reader cannot change it", async (
   await expect(button(page, "Add step to request")).toBeHidden();
 });
 
+test("a form begins with its task, and an expression is completed and checked", async ({ page, system }) => {
+  await system.apply([system.api("studio-task", { flows: [{ name: "All" }] })]);
+  await page.goto(system.url("apis/studio-task/policies?add=flows[0].request"));
+  await page.getByRole("button", { name: /^Rate limit/ }).click();
+  const panel = page.getByRole("dialog", { name: "Rate limit" });
+  await expect(panel).toContainText("100 requests per minute, per subscription");
+  await expect(panel.getByRole("textbox").first()).toHaveAccessibleName(/^Requests/);
+  await expect(panel.getByLabel("On unreachable")).toHaveCount(0);
+  await panel.getByRole("textbox", { name: /^Requests/ }).fill("2");
+  await panel.getByRole("textbox", { name: "Per", exact: true }).fill("60");
+  const manual = await panel.getByRole("link", { name: /in the manual/ }).getAttribute("href");
+  await expect(await page.request.get(new URL(manual ?? "", page.url()).href)).toBeOK();
+
+  const condition = panel.getByLabel("Step condition");
+  for (const [text, warning] of [
+    ["{#requst.method == 'GET'}", /requst.*request/],
+    ["#request.method == 'GET'", /braces/],
+  ] as const) {
+    await condition.fill(text);
+    await expect(condition).toHaveAccessibleDescription(warning);
+  }
+  await expectAccessible(page);
+  await condition.clear();
+  for (const [typed, name] of [
+    ["{#req", "request"],
+    [".meth", "method"],
+  ] as const) {
+    await condition.pressSequentially(typed);
+    await expect(page.getByRole("listbox").getByRole("option", { name, exact: true })).toHaveAttribute(
+      "aria-selected",
+      "true",
+    );
+    await page.keyboard.press("Enter");
+  }
+  await condition.pressSequentially(" == 'GET'}");
+  await expect(condition).toHaveValue("{#request.method == 'GET'}");
+  await button(page, "Done").click();
+  await expect(page.getByRole("button", { name: /^Rate limit/ })).toContainText(
+    "Conditional · 2 requests per 60 minutes",
+  );
+
+  await button(page, "Add step to response").click();
+  await page.getByRole("button", { name: /^Javascript/i }).click();
+  await page.getByRole("textbox", { name: "Script", exact: true }).fill("response.headers.set('X-Script', 'ran');");
+  await button(page, "Done").click();
+  await save(page);
+  await system.run("deploy studio-task --wait");
+  expect((await system.call("/studio-task")).headers.get("x-script")).toBe("ran");
+  await expect.poll(async () => (await system.call("/studio-task")).status).toBe(429);
+});
+
+test("the organisation's flows run for every API", async ({ page, system }) => {
+  await page.goto(system.url("organization-flows"));
+  await button(page, "Add a flow").click();
+  await button(page, "Add step to response").click();
+  await page.getByRole("button", { name: /^Transform headers/ }).click();
+  await button(page, "Add header").first().click();
+  await page.getByRole("dialog").getByLabel(/^Name/).fill("X-Platform");
+  await page.getByRole("dialog").getByLabel("Value", { exact: true }).fill("acme");
+  await button(page, "Done").click();
+  await save(page);
+  await expectAccessible(page);
+  const header = async () => (await system.call("/echo/")).headers.get("x-platform");
+  for (const [action, value] of [
+    ["Deploy", "acme"],
+    ["Undeploy", null],
+  ] as const) {
+    await button(page, action).click();
+    await page.getByRole("dialog").getByRole("button", { name: action }).click();
+    await expect.poll(header).toBe(value);
+  }
+});
+
 test("every policy has a form that needs no YAML", async ({ page, system }) => {
   test.slow();
   const listed: { name: string; kind: string }[] = await system.json("explain");
@@ -128,7 +201,8 @@ test("every policy has a form that needs no YAML", async ({ page, system }) => {
           await new Promise((resolve) => setTimeout(resolve));
         }
       }
-      return { hasYaml: form.querySelector(".code-frame, [aria-busy]") !== null, text: form.textContent };
+      const editors = [...form.querySelectorAll(".code-frame, [aria-busy]")];
+      return { hasYaml: editors.some((editor) => !editor.closest("[data-media-type]")), text: form.textContent };
     });
     expect(unfolded.hasYaml, policy).toBe(false);
     expect(unfolded.text, policy).toContain("Step name");

@@ -1,5 +1,5 @@
 import type { Page } from "@playwright/test";
-import { expect, expectAccessible, openAs, test } from "./fixtures";
+import { expect, expectAccessible, go, openAs, test } from "./fixtures";
 import { PUSH_API, startCallback } from "./subscriptions.support";
 
 const button = (page: Page, name: string) => page.getByRole("button", { name, exact: true });
@@ -38,7 +38,7 @@ test("publishes a plan, approves a subscription, and renews and revokes its key"
   await expect(page.getByText("Published", { exact: true })).toBeVisible();
   await system.run("deploy metered --wait");
 
-  await page.getByRole("link", { name: "Subscriptions" }).click();
+  await go(page, "API", "Subscriptions");
   await button(page, "New subscription").click();
   await dialog.getByRole("combobox", { name: "Application" }).fill("metered-s");
   await page.getByRole("option", { name: "metered-shop" }).click();
@@ -68,7 +68,7 @@ test("publishes a plan, approves a subscription, and renews and revokes its key"
   await inDialog(page, "Save").click();
   await expect(dialog).toHaveCount(0);
 
-  await page.getByRole("link", { name: "Subscriptions" }).click();
+  await go(page, "API", "Subscriptions");
   await expect(page.getByRole("row", { name: /metered-shop/ })).toContainText("31 Jan 2099");
   await page.getByLabel("Status", { exact: true }).selectOption("Closed");
   await expect(page.getByText("No subscription matches")).toBeVisible();

@@ -21,10 +21,15 @@ const router = createBrowserRouter(routes, { basename: "/console" });
 
 createRoot(document.getElementById("root") as HTMLElement).render(
   <StrictMode>
-    <MantineProvider theme={theme} cssVariablesResolver={cssVariables} defaultColorScheme="auto">
+    <MantineProvider
+      deduplicateCssVariables={false}
+      theme={theme}
+      cssVariablesResolver={cssVariables}
+      defaultColorScheme="auto"
+    >
       <QueryClientProvider client={queryClient}>
         <ModalsProvider>
-          <Notifications position="top-right" limit={3} />
+          <Notifications position="bottom-left" limit={3} />
           <SessionGate>
             <RouterProvider router={router} />
           </SessionGate>

@@ -18,6 +18,7 @@ export const routes: RouteObject[] = [
     path: ":environment",
     Component: Shell,
     HydrateFallback: Loading,
+    ErrorBoundary: RouteError,
     children: [
       {
         ErrorBoundary: RouteError,

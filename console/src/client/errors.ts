@@ -2,7 +2,7 @@
 
 import { Code, ConnectError } from "@connectrpc/connect";
 import { BadRequestSchema, ErrorInfoSchema } from "@/gen/google/rpc/error_details_pb";
-import { SERVER } from "./server";
+import { IS_PORTAL, SERVER } from "./server";
 
 /** One wrong field, such as `plans[0].name`. */
 export interface Violation {
@@ -35,7 +35,11 @@ export function violationsOf(error: unknown): Violation[] {
 /** Returns a sentence for people. */
 export function errorMessage(error: unknown): string {
   if (isNetworkError(error)) return `${SERVER} cannot be reached.`;
-  return sentenceCase(ConnectError.from(error).rawMessage);
+  const { rawMessage } = ConnectError.from(error);
+  // The names of permissions mean nothing to a consumer.
+  if (IS_PORTAL && rawMessage.includes("lack the permission"))
+    return "Your account is not allowed to do this. Ask the administrator of this portal for access.";
+  return sentenceCase(rawMessage);
 }
 
 /** Capitalises a message of the server, unless it begins with a name such as `plans[0]`. */

@@ -7,6 +7,7 @@ import { type ReactNode, useEffect, useMemo, useRef } from "react";
 import { Empty } from "@/ui/Empty";
 import { baseExtensions } from "./codeTheme";
 import type { Json } from "./json";
+import { lineDiff } from "./lineDiff";
 import { toYaml } from "./yaml";
 
 export interface Version {
@@ -14,7 +15,11 @@ export interface Version {
   value: Json | undefined;
 }
 
-const collapseUnchanged = { margin: 3, minSize: 6 };
+const SHARED = {
+  collapseUnchanged: { margin: 3, minSize: 6 },
+  diffConfig: { override: lineDiff },
+  highlightChanges: false,
+};
 
 /** Compares two documents as YAML, without regard to the order of fields. */
 export default function DiffView({ from, to }: { from: Version; to: Version }): ReactNode {
@@ -38,9 +43,9 @@ export default function DiffView({ from, to }: { from: Version; to: Version }): 
         ? new EditorView({
             parent,
             doc: after,
-            extensions: [b.extensions, unifiedMergeView({ original: before, mergeControls: false, collapseUnchanged })],
+            extensions: [b.extensions, unifiedMergeView({ original: before, mergeControls: false, ...SHARED })],
           })
-        : new MergeView({ parent, a, b, collapseUnchanged });
+        : new MergeView({ parent, a, b, ...SHARED });
     return () => view.destroy();
   }, [before, after, from.label, to.label, layout]);
   if (before === after)

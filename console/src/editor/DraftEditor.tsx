@@ -36,7 +36,7 @@ function SaveBar({ draft }: { draft: Draft }): ReactNode {
   useHotkeys([["mod+S", () => denied || draft.isSaving || draft.save()]], [], true);
   const problems = [
     ...draft.violations.map(({ field, description }) => ["error", field, description] as const),
-    ...draft.notices.map(({ path, message }) => ["warning", path, message] as const),
+    ...draft.warnings.map(({ field, description }) => ["warning", field, description] as const),
   ];
   return (
     <Paper

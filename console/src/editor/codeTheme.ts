@@ -27,6 +27,8 @@ const theme = EditorView.theme({
   "&.cm-focused > .cm-scroller > .cm-selectionLayer .cm-selectionBackground, .cm-selectionBackground": {
     backgroundColor: "#3bc9db40",
   },
+  "&.cm-merge-a .cm-changedLine, .cm-deletedChunk": { backgroundColor: "#fa525226 !important" },
+  "&.cm-merge-b .cm-changedLine": { backgroundColor: "#40c05726 !important" },
   // Few fonts have the default symbol.
   ".cm-collapsedLines:before, .cm-collapsedLines:after": { content: "none" },
   ".cm-collapsedLines": { background: "var(--page-background)", color: "var(--mantine-color-dimmed)" },

@@ -8,6 +8,8 @@ export interface Editor {
   /** `undefined` removes the field or item. */
   set(path: Path, value: Json | undefined): void;
   violations: Violation[];
+  /** What is probably a mistake, but can be saved. */
+  warnings?: Violation[];
   isReadOnly: boolean;
   /** Reports text that cannot be parsed, and so is not in `document`. */
   setSyntaxError(message: string | undefined): void;

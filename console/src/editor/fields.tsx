@@ -30,17 +30,21 @@ export interface FieldProps {
 
 /** Returns the value of a field, its setter, and the properties that every input takes. */
 export function useField({ path, ...shown }: FieldProps) {
-  const { document, set, violations, isReadOnly } = useEditor();
+  const { document, set, violations, warnings, isReadOnly } = useEditor();
   const field = formatPath(path);
   const error = violations.find((violation) => violation.field === field)?.description;
+  const warning = warnings?.find((one) => one.field === field)?.description;
+  const description = warning ? <span className="field-warning">{warning}</span> : shown.description;
   // The description is below the input, so that the inputs of one row line up.
   const inputWrapperOrder: ("label" | "input" | "description" | "error")[] = ["label", "input", "description", "error"];
   return {
     value: getIn(document, path),
     set: (value: Json | undefined) => set(path, value),
-    input: { ...shown, error, readOnly: isReadOnly, inputWrapperOrder },
+    input: { ...shown, description, error, readOnly: isReadOnly, inputWrapperOrder },
   };
 }
+
+export const CODE_STYLES = { input: { fontFamily: "var(--mantine-font-family-monospace)", fontSize: 13 } };
 
 export function TextField({
   isMultiline,
@@ -52,7 +56,7 @@ export function TextField({
     ...input,
     value: textAt(value),
     spellCheck: false,
-    styles: isCode ? { input: { fontFamily: "var(--mantine-font-family-monospace)", fontSize: 13 } } : undefined,
+    styles: isCode ? CODE_STYLES : undefined,
     onChange: (event: { currentTarget: { value: string } }) => set(event.currentTarget.value || undefined),
   };
   // A single-line input would drop the line breaks of a stored value.

@@ -1,12 +1,12 @@
 /** Unsaved edits of a stored document: their validation, their storage in the tab, and conflicts. */
 
-import { ApiService, type ApplyMode, type ApplyResult, type Notice } from "@admin/api_pb";
+import { ApiService, type ApplyMode, type ApplyResult } from "@admin/api_pb";
 import { Code } from "@connectrpc/connect";
 import { useDebouncedValue } from "@mantine/hooks";
 import { keepPreviousData, useQuery } from "@tanstack/react-query";
 import { useEffect, useMemo, useState } from "react";
 import { notifyError, refresh, useEnvironment, useWrite } from "@/client/calls";
-import { errorMessage, hasCode, type Violation, violationsOf } from "@/client/errors";
+import { errorMessage, hasCode, sentenceCase, type Violation, violationsOf } from "@/client/errors";
 import type { ManifestKind } from "@/client/names";
 import { callerName } from "@/client/session";
 import { call } from "@/client/transport";
@@ -49,11 +49,13 @@ export interface Draft extends Editor {
   /** Whether saving has failed, because the stored version is no longer `base`. */
   hasConflict: boolean;
   syntaxError: string | undefined;
-  notices: Notice[];
+  warnings: Violation[];
   /** Changes when the edits are discarded, so that views with text of their own can reset. */
   generation: number;
   /** Resolves to whether it was stored. */
   save(): Promise<boolean>;
+  /** Like `save`, for another document than the edited one. */
+  saveWith(document: JsonObject): Promise<boolean>;
   discard(): void;
   /** Saves `document` over the stored version; without one, only closes the conflict. */
   resolve(document?: JsonObject): void;
@@ -91,7 +93,7 @@ function useStoredEdits(key: string) {
 
 interface Validation {
   violations: Violation[];
-  notices: Notice[];
+  warnings: Violation[];
 }
 
 /** Asks the server what is wrong with a manifest, by a dry run. */
@@ -110,7 +112,10 @@ function useValidation(text: string | undefined, mode: ApplyMode | undefined): V
           environment,
           signal,
         );
-        return { violations: NO_VIOLATIONS, notices: results.flatMap((result) => result.notices) };
+        const warnings = results.flatMap(({ notices }) =>
+          notices.map(({ path, message }) => ({ field: inDocument(path), description: sentenceCase(message) })),
+        );
+        return { violations: NO_VIOLATIONS, warnings };
       } catch (error) {
         if (
           ![Code.InvalidArgument, Code.FailedPrecondition, Code.AlreadyExists, Code.PermissionDenied].some((code) =>
@@ -118,20 +123,23 @@ function useValidation(text: string | undefined, mode: ApplyMode | undefined): V
           )
         )
           throw error;
-        return { violations: fieldViolations(error), notices: [] };
+        return { violations: fieldViolations(error), warnings: [] };
       }
     },
   });
-  return (text !== undefined && data) || { violations: NO_VIOLATIONS, notices: [] };
+  return (text !== undefined && data) || { violations: NO_VIOLATIONS, warnings: [] };
 }
 
-/** Returns violations with paths in the canonical document, and without the name of their source. */
+const inDocument = (path: string) => path.replace(/^(spec|metadata)\./, "");
+
+/** Returns violations with paths in the canonical document, and without their source and the value, which a form shows. */
 export function fieldViolations(error: unknown): Violation[] {
   const found = violationsOf(error).map(({ field, description }) => ({
-    field: field.replace(/^(spec|metadata)\./, ""),
+    field: inDocument(field),
     description: description
       .replace(/ \((text_)?documents\[\d+\][^)]*\)$/, "")
-      .replace("nothing, expected a value (required)", "A value is required"),
+      .replace("nothing, expected a value (required)", "A value is required")
+      .replace(/^("([^"\\]|\\.)*"|[\w.-]+|\[.*\]|\{.*\}), expected /s, "Expected "),
   }));
   return found.length > 0 ? found : [{ field: "", description: errorMessage(error) }];
 }
@@ -187,6 +195,7 @@ export function useDraft({ kind, id, stored, isReadOnly = false, mode, onSaved }
         return isEqual(after, before.base.document) ? undefined : { base: before.base, document: after };
       }),
     save: () => send({ document, etag: base.etag }),
+    saveWith: (changed) => send({ document: changed, etag: base.etag }),
     discard: () => {
       clear();
       setHasConflict(false);

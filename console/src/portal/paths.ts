@@ -19,5 +19,12 @@ export function usePaths(): (...segments: string[]) => string {
 /** Returns the path of the login, which leads back to the current screen. */
 export function useLoginPath(): string {
   const [login, { pathname, search }] = [usePaths()("login"), useLocation()];
-  return pathname === login ? login + search : `${login}?${new URLSearchParams({ next: pathname + search })}`;
+  return /\/(login|register|reset-password)$/.test(pathname)
+    ? login + search
+    : `${login}?${new URLSearchParams({ next: pathname + search })}`;
+}
+
+/** Returns `path` if it cannot lead to another site. */
+export function localPath(path: string | null): string | undefined {
+  return path !== null && /^\/\w/.test(path) ? path : undefined;
 }

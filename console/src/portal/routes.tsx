@@ -4,11 +4,16 @@ import type { RouteObject } from "react-router";
 import { Catalogue } from "./catalogue/Catalogue";
 import { NotFound, RouteError } from "./shell/ErrorPages";
 import { Login, LoginGate } from "./shell/Login";
-import { Root } from "./shell/Root";
+import { Root, WITHOUT_LOGIN } from "./shell/Root";
 
 const screens = (): RouteObject[] => [
   { index: true, Component: Catalogue },
   { path: "login", Component: Login },
+  ...["register", "reset-password"].map((path) => ({
+    path,
+    handle: WITHOUT_LOGIN,
+    lazy: () => import("./account/AccountPage"),
+  })),
   { path: "pages/:page?", lazy: () => import("./pages/PortalPages") },
   {
     path: "apis/:api",

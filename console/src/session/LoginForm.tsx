@@ -6,7 +6,13 @@ import { type Credentials, logIn, loginMethods, session } from "@/client/session
 import { ErrorAlert } from "@/ui/QueryState";
 
 /** Logs in with a password, a token or the OpenID provider. */
-export function LoginForm({ allowsToken = true }: { allowsToken?: boolean }): ReactNode {
+export function LoginForm({
+  allowsToken = true,
+  userLabel = "User",
+}: {
+  allowsToken?: boolean;
+  userLabel?: string;
+}): ReactNode {
   const { current } = session.use();
   const [hasToken, setHasToken] = useState(allowsToken && current !== undefined && !current.user);
   const methods = useQuery({ queryKey: ["methods"], queryFn: loginMethods, staleTime: "static" });
@@ -45,7 +51,7 @@ export function LoginForm({ allowsToken = true }: { allowsToken?: boolean }): Re
               {" "}
               <TextInput
                 name="user"
-                label="User"
+                label={userLabel}
                 defaultValue={current?.user}
                 autoComplete="username"
                 required

@@ -1,10 +1,10 @@
 import { Button } from "@mantine/core";
 import type { ReactNode } from "react";
 import { Link, useRouteError } from "react-router";
-import { errorMessage } from "@/client/errors";
 import { Empty } from "@/ui/Empty";
 import { Page } from "@/ui/Page";
 import { usePaths } from "@/ui/paths";
+import { useReloadWhenReachable } from "@/ui/useReloadWhenReachable";
 
 export function NotFound(): ReactNode {
   const overview = usePaths()("");
@@ -23,7 +23,7 @@ export function NotFound(): ReactNode {
 export function RouteError(): ReactNode {
   return (
     <Page title="This page cannot be shown">
-      <Empty title={errorMessage(useRouteError())} description="Unsaved changes are kept in this tab.">
+      <Empty title={useReloadWhenReachable(useRouteError())} description="Unsaved changes are kept in this tab.">
         <Button variant="default" onClick={() => location.reload()}>
           Reload
         </Button>

@@ -6,14 +6,34 @@ import { useDebouncedValue } from "@mantine/hooks";
 import { Spotlight, type SpotlightActionData, spotlight } from "@mantine/spotlight";
 import { IconSearch } from "@tabler/icons-react";
 import { type ReactNode, useEffect, useState } from "react";
-import { useNavigate } from "react-router";
+import { useMatch, useNavigate } from "react-router";
 import { useRead } from "@/client/calls";
 import { useRights } from "@/client/permissions";
+import { API_PAGES, fullName } from "@/screens/api/pages";
 import { usePaths } from "@/ui/paths";
 import { THEMES } from "./Header";
 import type { Section } from "./navigation";
 
 const RESULTS_MAX = 6;
+
+/** Finds the pages that the last word names, of the APIs that the other words name or else of the open one. */
+function usePagesOfApis(query: string) {
+  const open = useMatch("/:environment/apis/:api/*")?.params.api;
+  const all = API_PAGES.flatMap(({ title, pages }) => pages.map((page) => ({ ...page, name: fullName(title, page) })));
+  const named = (text: string) =>
+    all.filter(
+      ({ name, keywords = "" }) =>
+        text.length > 1 && ` ${name} ${keywords}`.toLowerCase().includes(` ${text.toLowerCase()}`),
+    );
+  const words = named(query).length > 0 ? [query] : query.split(" ");
+  const [pages, rest] = [named(words.pop() ?? ""), words.join(" ")];
+  const request = { query: rest || open, pageSize: RESULTS_MAX, omitDocuments: true };
+  const apis = useRead(ApiService.method.searchApis, request, { enabled: pages.length > 0 }).data?.apis ?? [];
+  const own = apis.filter(({ id, name }) => rest || !open || [id, name].includes(open));
+  return own
+    .flatMap((api) => pages.filter(({ types }) => types?.includes(api.type) ?? true).map((page) => ({ ...page, api })))
+    .slice(0, RESULTS_MAX);
+}
 
 /** Finds APIs and applications on the server, and screens and actions locally. */
 export default function Palette({ sections, onClose }: { sections: Section[]; onClose(): void }): ReactNode {
@@ -23,7 +43,12 @@ export default function Palette({ sections, onClose }: { sections: Section[]; on
   useEffect(() => spotlight.open(), []);
   const [query] = useDebouncedValue(text.trim(), 120);
   const search = { query, pageSize: RESULTS_MAX };
-  const apis = useRead(ApiService.method.searchApis, search, { enabled: query !== "" });
+  const apis = useRead(
+    ApiService.method.searchApis,
+    { ...search, inDescriptions: true, omitDocuments: true },
+    { enabled: query !== "" },
+  );
+  const pages = usePagesOfApis(query);
   const applications = useRead(ApplicationService.method.searchApplications, search, { enabled: query !== "" });
   const go = (label: string, to: string, description?: string): SpotlightActionData => ({
     id: to,
@@ -31,7 +56,8 @@ export default function Palette({ sections, onClose }: { sections: Section[]; on
     description,
     onClick: () => navigate(to),
   });
-  const matches = ({ label = "" }: SpotlightActionData) => label.toLowerCase().includes(text.trim().toLowerCase());
+  const matches = ({ label, description = "" }: SpotlightActionData) =>
+    `${description} ${label}`.toLowerCase().includes(text.trim().toLowerCase());
   const commands = [
     ...(rights.may("API", "C") ? [go("Create an API", path("new-api")), go("Import an API", path("import-api"))] : []),
     ...THEMES.map(([id, label]) => ({
@@ -44,13 +70,16 @@ export default function Palette({ sections, onClose }: { sections: Section[]; on
     {
       group: "Go to",
       actions: sections
-        .flatMap((section) => section.destinations.map((to) => go(to.label, path(to.path))))
+        .flatMap(({ title, destinations }) =>
+          destinations.map((to) => go(to.label, path(to.path), title === to.label ? undefined : title)),
+        )
         .filter(matches),
     },
     {
       group: "APIs",
       actions: apis.data?.apis.map((api) => go(api.name, path("apis", api.id), api.entrypoints.join(", "))) ?? [],
     },
+    { group: "Pages of APIs", actions: pages.map(({ api, name, to }) => go(name, path("apis", api.id, to), api.name)) },
     {
       group: "Applications",
       actions: applications.data?.applications.map(({ id, name }) => go(name, path("applications", id))) ?? [],

@@ -1,10 +1,11 @@
-import { Alert, AppShell, NavLink, ScrollArea, Text } from "@mantine/core";
+import { Alert, AppShell, Box, NavLink } from "@mantine/core";
 import { useDisclosure } from "@mantine/hooks";
 import { IconPlugConnectedX } from "@tabler/icons-react";
-import { Fragment, lazy, type ReactNode, Suspense, useEffect } from "react";
-import { Navigate, Outlet, NavLink as RouterLink } from "react-router";
+import { lazy, type ReactNode, Suspense, useEffect } from "react";
+import { Link, Navigate, Outlet, useLocation } from "react-router";
 import { useEnvironment } from "@/client/calls";
 import { useLiveUpdates } from "@/client/watch";
+import { LinkTabs } from "@/ui/LinkTabs";
 import { usePaths } from "@/ui/paths";
 import { Header } from "./Header";
 import { useNavigation } from "./navigation";
@@ -22,6 +23,10 @@ export function LastEnvironment(): ReactNode {
 export function Shell(): ReactNode {
   const [environment, path, sections] = [useEnvironment(), usePaths(), useNavigation()];
   const problem = useLiveUpdates(environment);
+  const area = useLocation().pathname.split("/")[2] ?? "";
+  const current = sections.find(({ destinations }) =>
+    destinations.some((one) => one.path === area || one.also?.includes(area)),
+  );
   const [isMenuOpen, menu] = useDisclosure();
   const [isPaletteOpen, palette] = useDisclosure();
   useShortcuts(sections, palette.open);
@@ -39,36 +44,35 @@ export function Shell(): ReactNode {
         <Header isMenuOpen={isMenuOpen} onToggleMenu={menu.toggle} onOpenPalette={palette.open} />
       </AppShell.Header>
       <AppShell.Navbar aria-label="Main">
-        <ScrollArea p="xs">
-          {sections.map(({ title, destinations }) => (
-            <Fragment key={title ?? ""}>
-              {title && (
-                <Text size="xs" c="dimmed" fw={600} px="sm" mt="sm" mb={2}>
-                  {title}
-                </Text>
-              )}
-              {destinations.map(({ label, path: to, icon: Icon }) => (
-                <NavLink
-                  key={to}
-                  component={RouterLink}
-                  to={path(to)}
-                  end={to === ""}
-                  label={label}
-                  leftSection={<Icon size={18} stroke={1.6} aria-hidden />}
-                  onClick={menu.close}
-                  py={3}
-                  bdrs="md"
-                />
-              ))}
-            </Fragment>
+        <Box p="xs" style={{ overflowY: "auto" }}>
+          {sections.map((one) => (
+            <NavLink
+              key={one.title}
+              component={Link}
+              to={path(one.destinations[0]?.path ?? "")}
+              aria-current={one === current ? "page" : undefined}
+              label={one.title}
+              leftSection={<one.icon size={18} stroke={1.6} aria-hidden />}
+              onClick={menu.close}
+              py={7}
+              bdrs="md"
+            />
           ))}
-        </ScrollArea>
+        </Box>
       </AppShell.Navbar>
       <AppShell.Main id="content" tabIndex={-1} style={{ outline: "none" }}>
         {problem && (
           <Alert color="yellow" icon={<IconPlugConnectedX />} title="Disconnected" mb="md">
             {problem} What you see may be out of date. Unsaved changes are kept, and the console keeps trying.
           </Alert>
+        )}
+        {current && current.destinations.length > 1 && (
+          <Box maw={1440} mx="auto" mt={-8} mb="md">
+            <LinkTabs
+              label={current.title}
+              tabs={current.destinations.map((one) => ({ label: one.label, to: path(one.path) }))}
+            />
+          </Box>
         )}
         <Outlet key={environment} />
       </AppShell.Main>

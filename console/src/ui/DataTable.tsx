@@ -150,7 +150,7 @@ export function SearchInput({
       type="search"
       aria-label={label}
       placeholder={label}
-      w={300}
+      w={330}
       leftSection={<IconSearch size={16} aria-hidden />}
       value={typed ?? value}
       onBlur={() => {

@@ -1,9 +1,11 @@
-import { Input, Paper, SimpleGrid, Stack, Text } from "@mantine/core";
+import { Input, SimpleGrid, Text } from "@mantine/core";
 import { type ReactNode, useState } from "react";
 import { useEditor } from "../context";
+import { ExpressionField } from "../ExpressionField";
 import { type FieldProps, ListField, NumberField, SelectField, SwitchField, TextField, useField } from "../fields";
 import { getIn, type Json, listAt, type Path, textAt } from "../json";
-import { ChoicesField, ResourceField, ValuesField, violationsIn, YamlField } from "./inputs";
+import { Folded } from "./Folded";
+import { ChoicesField, CodeField, problemsIn, ResourceField, ValuesField, YamlField } from "./inputs";
 import { MapField } from "./MapField";
 import { type Property, shapeOf } from "./shape";
 import { isLongText, labelOf, nounOf, Prose } from "./words";
@@ -47,21 +49,23 @@ export function SchemaField({ schema, root, path, label, required, layout = "gro
   switch (shape.kind) {
     case "text":
       if (/^(resource|resourceName|cacheName)$|Resource$/.test(name)) return <ResourceField {...field} />;
-      return <TextField {...field} isMultiline={isLongText(name)} isCode={isLongText(name)} />;
+      if (shape.mediaType) return <CodeField {...field} mediaType={shape.mediaType} />;
+      return isLongText(name) ? <TextField {...field} isMultiline isCode /> : <ExpressionField {...field} />;
     case "number":
       return <NumberField {...field} />;
     case "switch":
       return <SwitchField {...field} byDefault={shape.byDefault === true} />;
     case "choice": {
       const chosen = shape.options.find((option) => option.value === (textAt(value) || byDefault));
+      const spell = (option: string) => (/Unit$/.test(name) ? option.toLowerCase() : option);
       // A description of one word only repeats the value.
       const meaning = chosen?.description.includes(" ") ? `\`${chosen.value}\`: ${chosen.description}` : "";
       return (
         <SelectField
           {...field}
           description={describe(`${shape.description} ${meaning}`)}
-          placeholder={byDefault ? `Default (${byDefault})` : undefined}
-          options={shape.options.map((option) => option.value)}
+          placeholder={byDefault ? `Default (${spell(byDefault)})` : undefined}
+          options={shape.options.map((option) => ({ value: option.value, label: spell(option.value) }))}
         />
       );
     }
@@ -130,30 +134,13 @@ function Fields({
   );
 }
 
-/** An optional group without a value begins folded. Its fields exist only while it is open, as schemas may recur. */
+/** An optional group without a value begins folded. */
 function FieldGroup({ path, label, description, required, children }: FieldProps & { children: ReactNode }): ReactNode {
-  const { document, violations } = useEditor();
-  const [isChosen, setIsChosen] = useState<boolean>();
-  const isOpen = isChosen ?? Boolean(required || getIn(document, path) || violationsIn(violations, path).length > 0);
+  const editor = useEditor();
   return (
-    <Paper
-      component="details"
-      aria-label={label}
-      withBorder
-      px="sm"
-      py={8}
-      open={isOpen}
-      onToggle={(event) => event.target === event.currentTarget && setIsChosen(event.currentTarget.open)}
-    >
-      <Text component="summary" size="sm" fw={500} style={{ cursor: "pointer" }}>
-        {label}
-      </Text>
-      {isOpen && (
-        <Stack gap="xs" py={4}>
-          {description && <Input.Description>{description}</Input.Description>}
-          {children}
-        </Stack>
-      )}
-    </Paper>
+    <Folded label={label} opens={Boolean(required || getIn(editor.document, path) || problemsIn(editor, path) > 0)}>
+      {description && <Input.Description>{description}</Input.Description>}
+      {children}
+    </Folded>
   );
 }

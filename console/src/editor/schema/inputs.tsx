@@ -3,15 +3,20 @@
 import { Autocomplete, Checkbox, Group, Input, TagsInput } from "@mantine/core";
 import type { ReactNode } from "react";
 import type { Violation } from "@/client/errors";
-import { useEditor } from "../context";
+import { type Editor, useEditor } from "../context";
 import { type FieldProps, useField } from "../fields";
 import { formatPath, listAt, type Path, textAt } from "../json";
-import { YamlEditor } from "../lazy";
+import { CodeEditor, YamlEditor } from "../lazy";
 
 /** Returns the violations of the value at `path` and of its parts. */
 export function violationsIn(violations: Violation[], path: Path): Violation[] {
   const prefix = formatPath(path);
   return violations.filter(({ field }) => field.startsWith(prefix) && /^($|[.[])/.test(field.slice(prefix.length)));
+}
+
+/** Returns the number of violations and warnings of the value at `path` and of its parts. */
+export function problemsIn({ violations, warnings = [] }: Editor, path: Path): number {
+  return violationsIn([...violations, ...warnings], path).length;
 }
 
 /** A list of texts in one input, which also shows the violations of its items. */
@@ -84,6 +89,27 @@ export function YamlField(props: FieldProps): ReactNode {
     <Input.Wrapper {...wrapper} labelElement="div">
       <div style={{ marginBlock: 4 }}>
         <YamlEditor label={props.label} path={props.path} maxHeight="40vh" />
+      </div>
+    </Input.Wrapper>
+  );
+}
+
+/** JSON is also YAML. */
+const LANGUAGES = new Map<string, "javascript" | "yaml">([
+  ["text/javascript", "javascript"],
+  ["application/json", "yaml"],
+  ["application/yaml", "yaml"],
+]);
+
+/** A script or a schema. */
+export function CodeField({ mediaType, ...props }: FieldProps & { mediaType: string }): ReactNode {
+  // The editor shows the error itself.
+  const { readOnly, placeholder, error, ...wrapper } = useField(props).input;
+  return (
+    <Input.Wrapper {...wrapper} labelElement="div">
+      <div style={{ marginBlock: 4 }} data-media-type={mediaType}>
+        {" "}
+        <CodeEditor label={props.label} path={props.path} language={LANGUAGES.get(mediaType) ?? "text"} />
       </div>
     </Input.Wrapper>
   );

@@ -1,7 +1,8 @@
 import type { Editor } from "../context";
 import { getIn, isObject, type Json, type JsonObject, type Path, parseJson, setIn, stringifyJson } from "../json";
 
-function decode(value: Json | undefined): JsonObject | undefined {
+/** Returns the object in a configuration that is stored as JSON text. */
+export function decode(value: Json | undefined): JsonObject | undefined {
   try {
     const parsed = typeof value === "string" ? parseJson(value) : undefined;
     return isObject(parsed) ? parsed : undefined;

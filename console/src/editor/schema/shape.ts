@@ -20,7 +20,7 @@ type Input =
   | { kind: "list"; items: Json | undefined }
   | { kind: "object"; properties: Property[] };
 
-export type Shape = Input & { description: string; byDefault: Json | undefined };
+export type Shape = Input & { description: string; byDefault: Json | undefined; mediaType: string };
 
 const YAML: Input = { kind: "yaml" };
 /** Ends a cycle of references. */
@@ -128,5 +128,6 @@ export function shapeOf(schema: Json | undefined, root: Json, value: Json | unde
     ...(fits(input, value) ? input : YAML),
     description: textAt(resolved.description),
     byDefault: resolved.default ?? undefined,
+    mediaType: textAt(resolved.contentMediaType),
   };
 }

@@ -22,7 +22,7 @@ export function nounOf(name: string): string {
   return /[^s]s$/.test(last) ? last.replace(/ies$/, "y").replace(/s$/, "") : "item";
 }
 
-/** Returns whether a text is usually a script, a template, a schema or a key. Schemas do not say so. */
+/** Returns whether a text without a `contentMediaType` usually has several lines. */
 export function isLongText(name: string): boolean {
   return /(script|schema|definition|specification|stylesheet|envelope|body|content|payload|template|source(json|yaml)|resolverParameter)$/i.test(
     name,

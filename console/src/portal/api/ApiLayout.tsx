@@ -9,6 +9,7 @@ import { usePaths } from "../paths";
 import { Found } from "../shell/ErrorPages";
 import { Screen } from "../shell/Screen";
 import { ApiContext } from "./context";
+import { Description } from "./Description";
 
 export function Component(): ReactNode {
   const query = useRead(CatalogueService.method.getApi, { api: useParams().api });
@@ -31,7 +32,7 @@ function Layout({ api }: { api: Api }): ReactNode {
   return (
     <Screen
       title={api.name}
-      description={api.description}
+      description={api.description && <Description api={api} />}
       parents={[["APIs", path()]]}
       tabs={tabs}
       badges={
@@ -49,6 +50,11 @@ function Layout({ api }: { api: Api }): ReactNode {
         )
       }
     >
+      {api.stopped && (
+        <Alert color="yellow" title="This API is stopped" mb="md">
+          It responds to no request at present, with or without a subscription.
+        </Alert>
+      )}
       {api.deprecated && (
         <Alert color="yellow" title="This API is deprecated" mb="md">
           It takes no new subscriptions.

@@ -5,6 +5,7 @@ import type { ReactNode } from "react";
 import { Link } from "react-router";
 import { usePaths } from "../paths";
 import classes from "./catalogue.module.css";
+import { firstParagraph } from "./description";
 import { typeName } from "./names";
 
 const LABELS_MAX = 4;
@@ -29,7 +30,7 @@ export function ApiCard({ api }: { api: Api }): ReactNode {
         </div>
       </Group>
       <Text size="sm" c="dimmed" lineClamp={3}>
-        {api.description}
+        {firstParagraph(api.descriptionHtml) || api.description}
       </Text>
       <Group gap={4} mt="auto">
         {[...new Set(api.labels)].slice(0, LABELS_MAX).map((label) => (

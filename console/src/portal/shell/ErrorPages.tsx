@@ -2,8 +2,9 @@ import { Code } from "@connectrpc/connect";
 import { Button, Group, Stack, Text, Title } from "@mantine/core";
 import type { ReactNode } from "react";
 import { Link, useRouteError } from "react-router";
-import { errorMessage, hasCode } from "@/client/errors";
+import { hasCode } from "@/client/errors";
 import { type Query, QueryState } from "@/ui/QueryState";
+import { useReloadWhenReachable } from "@/ui/useReloadWhenReachable";
 import { useLoginPath, usePaths } from "../paths";
 import { useVisitor } from "./context";
 import { Container } from "./Screen";
@@ -56,7 +57,7 @@ export function Found<T>({ query, noun, children }: FoundProps<T>): ReactNode {
 /** Shown when the code of a screen cannot be loaded, as after an upgrade, or has failed. */
 export function RouteError(): ReactNode {
   return (
-    <Problem title="This page cannot be shown" text={errorMessage(useRouteError())}>
+    <Problem title="This page cannot be shown" text={useReloadWhenReachable(useRouteError())}>
       <Button variant="default" onClick={() => location.reload()}>
         Reload
       </Button>

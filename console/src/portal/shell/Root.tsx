@@ -4,7 +4,7 @@ import { Notifications } from "@mantine/notifications";
 import { CatalogueService } from "@portal/catalogue_pb";
 import { useQuery } from "@tanstack/react-query";
 import { type ReactNode, useEffect, useMemo, useRef } from "react";
-import { Outlet, ScrollRestoration, useLocation } from "react-router";
+import { Outlet, ScrollRestoration, useLocation, useMatches } from "react-router";
 import { useRead } from "@/client/calls";
 import { resumeSession, session } from "@/client/session";
 import { brandOf, themeOf } from "./brand";
@@ -14,12 +14,16 @@ import { Header } from "./Header";
 import { LoginCard } from "./Login";
 import classes from "./shell.module.css";
 
+/** The handle of the routes that a portal shows even if it requires a login. */
+export const WITHOUT_LOGIN = {};
+
 /** Loads the session and the operator's settings, and frames every screen. */
 export function Root(): ReactNode {
   const resumed = useQuery({ queryKey: ["session"], queryFn: resumeSession, staleTime: "static" });
   const query = useRead(CatalogueService.method.getPortal, {});
   const { primaryColor, headerColor, logoUrl } = query.data ?? {};
   const appearance = useMemo(() => themeOf(brandOf(primaryColor, headerColor)), [primaryColor, headerColor]);
+  const isOpen = useMatches().some(({ handle }) => handle === WITHOUT_LOGIN);
   const [visitor, { isExpired }] = [useVisitor(), session.use()];
   useEffect(() => {
     // The new page is an anonymous visitor's, and has none of the user's data.
@@ -30,7 +34,7 @@ export function Root(): ReactNode {
   }, [logoUrl]);
   if (resumed.isPending || query.isPending) return null;
   return (
-    <MantineProvider {...appearance} forceColorScheme="light">
+    <MantineProvider deduplicateCssVariables={false} {...appearance} forceColorScheme="light">
       <ModalsProvider>
         <Notifications position="bottom-right" limit={3} />
         <Found query={query} noun="portal">
@@ -40,7 +44,7 @@ export function Root(): ReactNode {
                 Skip to the content
               </a>
               <Header />
-              <Main>{portal.loginRequired && !visitor ? <LoginCard /> : <Outlet />}</Main>
+              <Main>{portal.loginRequired && !visitor && !isOpen ? <LoginCard /> : <Outlet />}</Main>
             </PortalContext>
           )}
         </Found>

@@ -26,6 +26,16 @@ interface Request {
   headers: Record<string, string>;
 }
 
+/** Swagger UI leaves some inputs without a name, and its blocks of code out of the keyboard's reach. */
+function repairAccessibility(root: HTMLElement): void {
+  for (const input of root.querySelectorAll(":is(select, textarea):not([aria-label])")) {
+    const parameter = input.closest("[data-param-name]")?.getAttribute("data-param-name");
+    const other = input.tagName === "SELECT" ? "Example" : "Request body";
+    input.setAttribute("aria-label", input.closest(".servers") ? "Server" : (parameter ?? other));
+  }
+  for (const block of root.querySelectorAll<HTMLElement>("pre.microlight:not([tabindex])")) block.tabIndex = 0;
+}
+
 export default function SwaggerUi({ document, settings, urls, api, mayTry }: Props): ReactNode {
   const [ref, credentials] = [useRef<HTMLDivElement>(null), useCredentials(api)];
   // A document must not make the browser send the portal's session.
@@ -53,7 +63,12 @@ export default function SwaggerUi({ document, settings, urls, api, mayTry }: Pro
       maxDisplayedTags: tagsMax > 0 ? tagsMax : -1,
       syntaxHighlight: { activated: !isOn("disableSyntaxHighlight") },
     }).initOAuth({ usePkceWithAuthorizationCodeGrant: isOn("usePkce") });
-    return () => domNode?.remove();
+    const observer = new MutationObserver(() => domNode && repairAccessibility(domNode));
+    if (domNode) observer.observe(domNode, { childList: true, subtree: true });
+    return () => {
+      observer.disconnect();
+      domNode?.remove();
+    };
   }, [document, settings, mayTry, ref]);
   return (
     <>

@@ -11,7 +11,7 @@ import { hasCode } from "@/client/errors";
 import { useRights } from "@/client/permissions";
 import { DraftEditor } from "@/editor/DraftEditor";
 import { FormOrYaml } from "@/editor/FormOrYaml";
-import { type FieldProps, ListField, SwitchField, TagsField, TextField, useField } from "@/editor/fields";
+import { type FieldProps, ListField, SelectField, SwitchField, TagsField, TextField, useField } from "@/editor/fields";
 import { textAt } from "@/editor/json";
 import { type Stored, useDraft } from "@/editor/useDraft";
 import { MediaPicker } from "@/screens/media/MediaPicker";
@@ -58,6 +58,7 @@ function Editing({ stored }: { stored: Stored }): ReactNode {
       <DraftEditor draft={draft} scope={useLocation().pathname}>
         <FormOrYaml label="Portal">
           <Appearance />
+          <Registration />
           <Gateways />
         </FormOrYaml>
       </DraftEditor>
@@ -87,6 +88,36 @@ function Appearance(): ReactNode {
         label="Require a login"
         description="Otherwise everyone who reaches the portal sees its public APIs."
       />
+    </Section>
+  );
+}
+
+const REGISTRATIONS = [
+  { value: "closed", label: "Closed" },
+  { value: "open", label: "Open to everyone with an e-mail address" },
+  { value: "approval", label: "An administrator approves each account" },
+];
+
+function Registration(): ReactNode {
+  return (
+    <Section
+      title="Registration"
+      description="Visitors confirm their address by e-mail, and get the role USER. The nodes need the setting smtp-url."
+    >
+      <SimpleGrid cols={{ base: 1, sm: 2 }}>
+        <SelectField
+          path={["registration"]}
+          label="Registration of visitors"
+          placeholder="Default (closed)"
+          options={REGISTRATIONS}
+        />
+        <TextField
+          path={["url"]}
+          label="Address of the portal"
+          placeholder={location.origin}
+          description="The links in the e-mails begin with it."
+        />
+      </SimpleGrid>
     </Section>
   );
 }

@@ -15,7 +15,8 @@ import { Status } from "@/ui/values";
 import { API_TYPES, RunState } from "../apis/labels";
 import type { ApiContext } from "./context";
 import { DeployActions, DeployBanner, RolloutBanner } from "./deployments/DeployControls";
-import { PageLinks, PageSelect } from "./Navigation";
+import { MoreActions } from "./MoreActions";
+import { PageLinks, PageSelect, PageTabs } from "./Navigation";
 import { API_PAGES } from "./pages";
 import { useRollouts } from "./rollout/states";
 
@@ -47,7 +48,7 @@ function Layout({ api, rights, segment }: { api: Api; rights: Rights; segment: s
         (rights.may(needs, "R") || (orInEnvironment && environment.may(orInEnvironment, "R"))) &&
         (types?.includes(api.type) ?? true),
     ),
-  }));
+  })).filter(({ pages }) => pages.length > 0);
   return (
     <Page
       title={api.name}
@@ -61,7 +62,12 @@ function Layout({ api, rights, segment }: { api: Api; rights: Rights; segment: s
           {isReadOnly && <Badge color="gray">Read-only</Badge>}
         </>
       }
-      actions={<DeployActions {...context} />}
+      actions={
+        <>
+          <MoreActions {...context} />
+          <DeployActions {...context} />
+        </>
+      }
     >
       <RolloutBanner {...context} />
       <DeployBanner {...context} />
@@ -74,6 +80,7 @@ function Layout({ api, rights, segment }: { api: Api; rights: Rights; segment: s
       <Group align="flex-start" wrap="nowrap" gap="md">
         {!isNarrow && <PageLinks sections={sections} segment={segment} />}
         <Stack flex={1} miw={0}>
+          {!isNarrow && <PageTabs sections={sections} segment={segment} />}
           <DraftEditor draft={draft} scope={path("apis", segment)}>
             <Outlet context={context} />
           </DraftEditor>

@@ -1,10 +1,11 @@
 /** The navigation between the pages of an API. */
 
-import { NativeSelect, NavLink, Stack, Text } from "@mantine/core";
-import { Fragment, type ReactNode } from "react";
-import { NavLink as RouterLink, useMatch, useNavigate } from "react-router";
+import { NativeSelect, NavLink, Stack } from "@mantine/core";
+import type { ReactNode } from "react";
+import { Link, useMatch, useNavigate } from "react-router";
+import { LinkTabs } from "@/ui/LinkTabs";
 import { usePaths } from "@/ui/paths";
-import type { API_PAGES } from "./pages";
+import { type API_PAGES, fullName } from "./pages";
 
 interface Props {
   sections: typeof API_PAGES;
@@ -12,43 +13,47 @@ interface Props {
   segment: string;
 }
 
-export function PageLinks({ sections, segment }: Props): ReactNode {
-  const path = usePaths();
+function useCurrent({ sections }: Props) {
+  const page = useMatch("/:environment/apis/:api/:page/*")?.params.page ?? "";
+  return { page, section: sections.find(({ pages }) => pages.some(({ to }) => to === page)) };
+}
+
+export function PageLinks(props: Props): ReactNode {
+  const [path, { section }] = [usePaths(), useCurrent(props)];
   return (
-    <Stack component="nav" aria-label="API" gap={0} w={164} flex="none">
-      {sections.map(({ title, pages }) => (
-        <Fragment key={title}>
-          {title && pages.length > 0 && (
-            <Text size="xs" c="dimmed" fw={600} px="sm" mt="sm" mb={2}>
-              {title}
-            </Text>
-          )}
-          {pages.map(({ label, to }) => (
-            <NavLink
-              key={to}
-              component={RouterLink}
-              to={path("apis", segment, to)}
-              end={to === ""}
-              label={label}
-              py={3}
-              bdrs="md"
-            />
-          ))}
-        </Fragment>
+    <Stack component="nav" aria-label="API" gap={0} w={148} flex="none">
+      {props.sections.map(({ title, pages }) => (
+        <NavLink
+          key={title}
+          component={Link}
+          to={path("apis", props.segment, pages[0]?.to ?? "")}
+          aria-current={title === section?.title ? "page" : undefined}
+          label={title}
+          py={6}
+          bdrs="md"
+        />
       ))}
     </Stack>
   );
 }
 
+export function PageTabs(props: Props): ReactNode {
+  const [path, { section }] = [usePaths(), useCurrent(props)];
+  const tabs = section?.pages.map(({ label, to }) => ({ label, to: path("apis", props.segment, to) })) ?? [];
+  return <LinkTabs label={`${section?.title} of the API`} tabs={tabs} />;
+}
+
 /** For a screen that has no room for the links beside the page. */
-export function PageSelect({ sections, segment }: Props): ReactNode {
+export function PageSelect(props: Props): ReactNode {
   const [path, navigate] = [usePaths(), useNavigate()];
   return (
     <NativeSelect
       aria-label="Page of the API"
-      data={sections.flatMap(({ pages }) => pages).map(({ label, to }) => ({ label, value: to }))}
-      value={useMatch("/:environment/apis/:api/:page/*")?.params.page ?? ""}
-      onChange={(event) => navigate(path("apis", segment, event.currentTarget.value))}
+      data={props.sections.flatMap(({ title, pages }) =>
+        pages.map((page) => ({ label: fullName(title, page), value: page.to })),
+      )}
+      value={useCurrent(props).page}
+      onChange={(event) => navigate(path("apis", props.segment, event.currentTarget.value))}
     />
   );
 }

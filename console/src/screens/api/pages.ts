@@ -1,45 +1,68 @@
 import type { Permission } from "@/client/names";
 
-/** The pages of an API, as its navigation lists them. */
-
-interface ApiPage {
+export interface ApiPage {
   label: string;
   to: string;
   /** The permission to read. */
   needs: Permission;
   /** A permission in the environment that also allows it. */
   orInEnvironment?: Permission;
+  /** Further words by which the search finds it. */
+  keywords?: string;
   /** The types of API that have it; all by default. */
   types?: string[];
 }
 
 const HTTP = ["proxy", "message"];
 
+/** The menu of an API. An entry opens its first page, and shows the others as tabs. */
 export const API_PAGES: { title: string; pages: ApiPage[] }[] = [
-  { title: "", pages: [{ label: "General", to: "", needs: "DEFINITION" }] },
+  { title: "Home", pages: [{ label: "Home", to: "", needs: "DEFINITION" }] },
   {
-    title: "Design",
+    title: "Routing",
     pages: [
-      { label: "Entrypoints", to: "entrypoints", needs: "DEFINITION" },
-      { label: "Endpoints", to: "endpoints", needs: "GATEWAY_DEFINITION" },
-      { label: "Policy studio", to: "policies", needs: "GATEWAY_DEFINITION" },
-      { label: "Properties", to: "properties", needs: "GATEWAY_DEFINITION" },
-      { label: "Resources", to: "resources", needs: "GATEWAY_DEFINITION" },
+      { label: "Entrypoints", to: "entrypoints", needs: "DEFINITION", keywords: "paths hosts listeners" },
+      {
+        label: "Endpoints",
+        to: "endpoints",
+        needs: "GATEWAY_DEFINITION",
+        keywords: "backend upstream failover discovery",
+      },
       { label: "CORS", to: "cors", needs: "DEFINITION", types: HTTP },
       { label: "Response templates", to: "response-templates", needs: "GATEWAY_DEFINITION", types: HTTP },
-      { label: "Documentation", to: "documentation", needs: "DOCUMENTATION" },
-      { label: "Metadata", to: "metadata", needs: "GATEWAY_DEFINITION" },
-      { label: "Media", to: "media", needs: "DOCUMENTATION" },
-      { label: "YAML", to: "yaml", needs: "GATEWAY_DEFINITION" },
     ],
   },
   {
-    title: "Release",
+    title: "Policies",
     pages: [
-      { label: "Score", to: "score", needs: "GATEWAY_DEFINITION" },
+      { label: "Policy studio", to: "policies", needs: "GATEWAY_DEFINITION", keywords: "flows steps" },
+      { label: "Resources", to: "resources", needs: "GATEWAY_DEFINITION" },
+      { label: "Properties", to: "properties", needs: "GATEWAY_DEFINITION" },
       { label: "Debug", to: "debug", needs: "GATEWAY_DEFINITION", types: ["proxy"] },
-      { label: "Deployments", to: "deployments", needs: "DEFINITION" },
+    ],
+  },
+  { title: "Plans", pages: [{ label: "Plans", to: "plans", needs: "PLAN", keywords: "security" }] },
+  {
+    title: "Subscriptions",
+    pages: [
+      { label: "Subscriptions", to: "subscriptions", needs: "SUBSCRIPTION", keywords: "keys webhooks" },
+      { label: "Broadcast", to: "broadcast", needs: "MESSAGE" },
+    ],
+  },
+  {
+    title: "Documentation",
+    pages: [
+      { label: "Pages", to: "documentation", needs: "DOCUMENTATION" },
+      { label: "Metadata", to: "metadata", needs: "GATEWAY_DEFINITION" },
+      { label: "Media", to: "media", needs: "DOCUMENTATION" },
+    ],
+  },
+  {
+    title: "Deployments",
+    pages: [
+      { label: "History", to: "deployments", needs: "DEFINITION", keywords: "rollback compare" },
       { label: "Rollout", to: "rollout", needs: "DEFINITION" },
+      { label: "Score", to: "score", needs: "GATEWAY_DEFINITION" },
     ],
   },
   {
@@ -48,19 +71,24 @@ export const API_PAGES: { title: string; pages: ApiPage[] }[] = [
       { label: "Analytics", to: "analytics", needs: "ANALYTICS" },
       { label: "Logs", to: "logs", needs: "LOG" },
       { label: "Health", to: "health", needs: "HEALTH", types: ["proxy"] },
-      { label: "Alerts", to: "alerts", needs: "ALERT", orInEnvironment: "ALERT" },
-      { label: "Notifiers", to: "notifiers", needs: "NOTIFICATION", orInEnvironment: "NOTIFICATION" },
       { label: "Connections", to: "connections", needs: "ANALYTICS", types: ["native"] },
+      { label: "Alerts", to: "alerts", needs: "ALERT", orInEnvironment: "ALERT" },
+      { label: "Logging and tracing", to: "logging", needs: "GATEWAY_DEFINITION", keywords: "headers bodies" },
     ],
   },
   {
-    title: "Access",
+    title: "Settings",
     pages: [
-      { label: "Plans", to: "plans", needs: "PLAN" },
-      { label: "Subscriptions", to: "subscriptions", needs: "SUBSCRIPTION" },
-      { label: "Broadcast", to: "broadcast", needs: "MESSAGE" },
-      { label: "Members", to: "members", needs: "MEMBER" },
+      { label: "General", to: "general", needs: "DEFINITION", keywords: "export delete tags" },
+      { label: "Members", to: "members", needs: "MEMBER", keywords: "owner" },
+      { label: "Notifiers", to: "notifiers", needs: "NOTIFICATION", orInEnvironment: "NOTIFICATION" },
       { label: "Audit log", to: "audit", needs: "AUDIT" },
     ],
   },
+  { title: "YAML", pages: [{ label: "YAML", to: "yaml", needs: "GATEWAY_DEFINITION", keywords: "definition" }] },
 ];
+
+/** Returns how a page is called outside its menu entry. */
+export function fullName(title: string, { label }: ApiPage): string {
+  return title === label ? label : `${title} › ${label}`;
+}

@@ -11,8 +11,8 @@ import { Empty } from "@/ui/Empty";
 import { Page } from "@/ui/Page";
 import { usePaths, useUrlState } from "@/ui/paths";
 import { QueryState } from "@/ui/QueryState";
-import { NONE, Status, Tags, Time } from "@/ui/values";
-import { API_TYPES, RunState, useShardingTags } from "./labels";
+import { NONE, Tags } from "@/ui/values";
+import { API_TYPES, Deployed, ownerName, PortalState, RunState, useShardingTags } from "./labels";
 
 const PAGE_SIZE = 25;
 /** Keeps the offset within the 32 bits of its field. */
@@ -33,6 +33,7 @@ export function Component(): ReactNode {
     ApiService.method.searchApis,
     {
       query: view.q.trim(),
+      inDescriptions: true,
       type: view.type,
       state: STATES.get(view.state),
       deploymentState: DEPLOYMENTS.get(view.deployment),
@@ -66,13 +67,14 @@ export function Component(): ReactNode {
       cell: (api) => <span style={WRAP}>{api.name}</span>,
       to: (api) => path("apis", api.id),
     },
+    { title: "Version", cell: (api) => api.version || NONE },
     { ...sortable("Address", "path"), cell: (api) => <Addresses api={api} /> },
     { title: "Type", cell: (api) => API_TYPES.get(api.type) ?? api.type },
     { title: "State", cell: (api) => <RunState api={api} /> },
     { title: "Deployment", cell: (api) => <Deployed api={api} /> },
-    { title: "Tags", cell: (api) => <Tags tags={api.tags} /> },
-    { title: "Updated", cell: (api) => <Time ms={api.updatedMs} /> },
-    { title: "Categories", cell: (api) => <Tags tags={api.categories.map(categoryName)} /> },
+    { title: "Portal", cell: (api) => <PortalState api={api} /> },
+    { title: "Owner", cell: (api) => ownerName(api) || NONE },
+    { title: "Tags and categories", cell: (api) => <Tags tags={[...api.tags, ...api.categories.map(categoryName)]} /> },
   ];
   const actions = (
     <>
@@ -108,7 +110,7 @@ export function Component(): ReactNode {
         <Stack gap="sm">
           <Group gap="xs">
             <SearchInput
-              label="Search by name, path or tag"
+              label="Search names, paths, labels, descriptions"
               value={view.q}
               onChange={(q) => update({ q, page: "1" }, { replace: true })}
             />
@@ -174,10 +176,4 @@ function Addresses({ api: { entrypoints } }: { api: Api }): ReactNode {
       {entrypoints.length > 1 && ` +${entrypoints.length - 1}`}
     </Text>
   );
-}
-
-function Deployed({ api }: { api: Api }): ReactNode {
-  if (!api.deploymentNumber) return <Status tone="off">Never deployed</Status>;
-  if (api.deploymentState === DeploymentState.NEED_REDEPLOY) return <Status tone="warning">Draft changed</Status>;
-  return <Status tone="ok">{`Deployed #${api.deploymentNumber}`}</Status>;
 }

@@ -104,7 +104,9 @@ export function Component(): ReactNode {
               <step.Fields />
             </EditorContext>
             <Problems color="red" items={violations.map(({ field, description }) => [field, description])} />
-            {isLast && <Problems color="yellow" items={draft.notices.map(({ path, message }) => [path, message])} />}
+            {isLast && (
+              <Problems color="yellow" items={draft.warnings.map(({ field, description }) => [field, description])} />
+            )}
             <ErrorAlert error={write.error} />
           </Section>
           <Group gap="xs" justify="flex-end">

@@ -1,9 +1,7 @@
 /** Recognises OpenAPI, WSDL and AsyncAPI documents, and imports them through the REST API. */
 
-import { expireSession, session } from "@/client/session";
-import { isObject, listAt, parseObject, textAt } from "@/editor/json";
-
-const TIMEOUT_MS = 60_000;
+import { isObject, textAt } from "@/editor/json";
+import { post } from "./rest";
 
 export type Format = "OpenAPI" | "WSDL" | "AsyncAPI";
 
@@ -53,24 +51,6 @@ export async function importDescription(
   { fileName, payload, files }: Description,
   options: { withOASValidationPolicy: boolean; withDocumentation: boolean; contextPath: string; target: string },
 ): Promise<{ id: string; notice: string }> {
-  const response = await fetch(`/management/v2/environments/${encodeURIComponent(environment)}/apis/_import/swagger`, {
-    method: "POST",
-    headers: { "Content-Type": "application/json", "X-Xsrf-Token": session.get().current?.csrfToken ?? "" },
-    body: JSON.stringify({ fileName, payload, files, ...options }),
-    signal: AbortSignal.timeout(TIMEOUT_MS),
-  }).catch(() => {
-    throw new Error("The control plane cannot be reached.");
-  });
-  if (response.status === 401) expireSession();
-  const body = await response
-    .text()
-    .then(parseObject)
-    .catch(() => ({}));
-  if (response.ok) return { id: textAt(body, "id"), notice: textAt(body, "notice") };
-  const details = listAt(body, "details").map(
-    (detail) => `${textAt(detail, "location")}: ${textAt(detail, "message")}`,
-  );
-  throw new Error(
-    details.join("; ") || textAt(body, "message") || `The control plane responded with status ${response.status}.`,
-  );
+  const body = await post(environment, "apis/_import/swagger", { fileName, payload, files, ...options });
+  return { id: textAt(body, "id"), notice: textAt(body, "notice") };
 }

@@ -50,7 +50,7 @@ export function useApplicationDraft(application: Application, isReadOnly: boolea
     isDirty: edits !== undefined,
     isSaving: write.isPending,
     violations: edits && write.error ? violationsOf(write.error) : [],
-    notices: [],
+    warnings: [],
     syntaxError: undefined,
     setSyntaxError: () => {},
     generation: 0,
@@ -60,6 +60,7 @@ export function useApplicationDraft(application: Application, isReadOnly: boolea
       setEdits(isEqual(after, base.document) ? undefined : { base, document: after });
     },
     save: () => send(document, base.etag),
+    saveWith: (changed) => send(changed, base.etag),
     discard: () => {
       setEdits(undefined);
       setHasConflict(false);

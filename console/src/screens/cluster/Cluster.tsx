@@ -9,9 +9,9 @@ import { confirm } from "@/ui/dialogs";
 import { Page, Section } from "@/ui/Page";
 import { QueryState } from "@/ui/QueryState";
 import { Details, NONE, Status } from "@/ui/values";
+import { Findings } from "./Findings";
 import { formatBytes, sentence } from "./format";
 import { ClusterHealth, POLL, reachableVoters } from "./health";
-import { Findings } from "./overview/Findings";
 
 interface Props {
   status: ClusterStatus;

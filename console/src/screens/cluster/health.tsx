@@ -1,6 +1,6 @@
 /** The health of the cluster and of edges, which changes without an event in the watch stream. */
 
-import type { ClusterStatus } from "@admin/cluster_pb";
+import { ClusterService, type ClusterStatus } from "@admin/cluster_pb";
 import { type Edge, EdgeService, EdgeState } from "@admin/edge_pb";
 import { type ReactNode, useMemo } from "react";
 import { useEnvironment, useRead } from "@/client/calls";
@@ -65,4 +65,9 @@ export function ClusterHealth({ status }: { status: ClusterStatus }): ReactNode 
 export function reachableVoters({ members }: ClusterStatus): string {
   const voters = members.filter(({ role }) => role === "voter");
   return `${voters.filter(({ reachable }) => reachable).length} of ${voters.length}`;
+}
+
+/** Reads what `tidegate cluster doctor` finds. */
+export function useFindings(enabled = true) {
+  return useRead(ClusterService.method.diagnose, {}, { refetchInterval: 15_000, enabled });
 }

@@ -1,12 +1,16 @@
-import { type MemberKind, MemberService, type Target, TargetKind } from "@admin/member_pb";
-import type { ReactNode } from "react";
+import { type MemberKind, MemberService, MembershipSchema, type Target, TargetKind } from "@admin/member_pb";
+import { create } from "@bufbuild/protobuf";
+import { type ReactNode, useState } from "react";
 import { useEnvironment, usePages } from "@/client/calls";
+import { ActionButton } from "@/ui/ActionButton";
 import { DataTable, LoadMore } from "@/ui/DataTable";
 import { Empty } from "@/ui/Empty";
 import { Section } from "@/ui/Page";
 import { QueryState } from "@/ui/QueryState";
 import { NONE } from "@/ui/values";
+import { MemberDialog } from "./MemberDialogs";
 import { Roles } from "./Members";
+import { useTarget } from "./target";
 
 /** Returns the kind of a target, its name, and the page that lists its members. */
 function describe({ kind, id, name, environment }: Target): [string, string, string[]] {
@@ -42,8 +46,31 @@ export function Memberships({ kind, name }: { kind: MemberKind; name: string }):
       return [{ membership, environment, noun, label, to }];
     }),
   );
+  const [environment, [isGranting, setIsGranting]] = [useTarget("environment"), useState(false)];
+  const held = query.data?.find(
+    (row) => row.environment === current && row.membership.target?.kind === TargetKind.ENVIRONMENT,
+  )?.membership;
+  // The dialog replaces the roles, so it must know them.
+  const isUnknown = !held && (!query.data || query.hasNextPage);
+  const grant = (
+    <ActionButton
+      variant="default"
+      denied={environment.denied("U") ?? (isUnknown && "Load all memberships first")}
+      onClick={() => setIsGranting(true)}
+    >
+      {held ? "Change roles" : "Grant a role"} in {current}
+    </ActionButton>
+  );
   return (
-    <Section title="Memberships">
+    <Section title="Memberships" actions={grant}>
+      {isGranting && (
+        <MemberDialog
+          {...environment}
+          existing={[]}
+          edited={held ?? create(MembershipSchema, { member: { kind, name }, roles: ["USER"] })}
+          onClose={() => setIsGranting(false)}
+        />
+      )}
       <QueryState query={query}>
         {(rows) => (
           <DataTable
@@ -59,7 +86,7 @@ export function Memberships({ kind, name }: { kind: MemberKind; name: string }):
             empty={
               <Empty
                 title="No memberships"
-                description="Roles are granted in the member list of an API, an application or an environment."
+                description="The roles of an API or an application are granted in its list of members."
               />
             }
           />

@@ -17,6 +17,7 @@ import { Status } from "@/ui/values";
 import { Frame } from "./Frame";
 import { NewPageDialog } from "./NewPageDialog";
 import { PAGE_TYPES, type PageTree, type TreePage, usePageTree } from "./tree";
+import { UploadPage } from "./UploadPage";
 
 export function Component(): ReactNode {
   const tree = usePageTree();
@@ -32,6 +33,7 @@ export function Component(): ReactNode {
           <ActionButton variant="default" denied={denied} onClick={() => update({ dialog: "folder" })}>
             New folder
           </ActionButton>
+          <UploadPage tree={tree} denied={denied} />
           <ActionButton denied={denied} onClick={() => update({ dialog: "page" })}>
             New page
           </ActionButton>
@@ -69,7 +71,7 @@ function Tree({ tree, pages }: { tree: PageTree; pages: TreePage[] }): ReactNode
           title="No pages yet"
           description={
             <>
-              Write one here, or store a folder of files with <Code>tidegate page apply</Code>.
+              Write or upload one here, or store a folder of files with <Code>tidegate page apply</Code>.
             </>
           }
         />

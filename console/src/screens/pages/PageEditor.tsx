@@ -46,7 +46,7 @@ function Editor({ tree, page, resource }: { tree: PageTree; page: TreePage; reso
     Content: <Content page={page} />,
     Settings: <General tree={tree} page={page} />,
     Access: <Access />,
-    Viewer: page.type === "openapi" && <Viewer />,
+    Viewer: page.type === "openapi" && <Viewer inApi={tree.api !== ""} />,
     Attachments: !isFolder && <Attachments api={textAt(page.document, "api")} />,
   }).filter(([, panel]) => panel);
   return (

@@ -10,6 +10,7 @@ import { SelectField, SwitchField, TagsField, TextField } from "@/editor/fields"
 import { formatPath, listAt, textAt } from "@/editor/json";
 import { mediaUrl } from "@/screens/media/files";
 import { MediaPicker } from "@/screens/media/MediaPicker";
+import { TryItAccess } from "./TryItAccess";
 import { type PageTree, type TreePage, titlePath } from "./tree";
 
 export function General({ tree, page }: { tree: PageTree; page: TreePage }): ReactNode {
@@ -81,8 +82,10 @@ const SWAGGER_SWITCHES = Object.entries({
   showExtensions: "Show extensions",
 });
 
-export function Viewer(): ReactNode {
-  const isRedoc = textAt(useEditor().document, "configuration", "viewer") === "Redoc";
+export function Viewer({ inApi }: { inApi: boolean }): ReactNode {
+  const { document } = useEditor();
+  const option = (name: string) => textAt(document, "configuration", name);
+  const isRedoc = option("viewer") === "Redoc";
   return (
     <Stack gap="sm" maw={560}>
       <SelectField
@@ -98,6 +101,7 @@ export function Viewer(): ReactNode {
               <SwitchField key={option} path={["configuration", option]} label={label} />
             ))}
           </SimpleGrid>
+          {inApi && option("tryIt") === "true" && !option("tryItURL") && <TryItAccess />}
           <TextField
             path={["configuration", "tryItURL"]}
             label="Base URL for trying"

@@ -8,10 +8,10 @@ import { isOpenapi } from "@/screens/apis/openapi";
 import { confirm } from "@/ui/dialogs";
 import { Section } from "@/ui/Page";
 import { QueryState } from "@/ui/QueryState";
+import { UploadButton } from "@/ui/UploadButton";
 import { Details } from "@/ui/values";
 import { counts, Score } from "./parts";
 import { Report } from "./Report";
-import { UploadButton } from "./UploadButton";
 
 export function Component(): ReactNode {
   const { api, rights } = useApi();

@@ -13,9 +13,9 @@ import { Empty } from "@/ui/Empty";
 import { Page, Section } from "@/ui/Page";
 import { usePaths } from "@/ui/paths";
 import { QueryState } from "@/ui/QueryState";
+import { UploadButton } from "@/ui/UploadButton";
 import { NONE } from "@/ui/values";
 import { ALL_PAGES, FORMATS } from "./formats";
-import { UploadButton } from "./UploadButton";
 
 export function Component(): ReactNode {
   const [query, path, denied] = [

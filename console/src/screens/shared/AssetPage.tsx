@@ -21,6 +21,8 @@ import type { Kind } from "./kinds";
 
 interface Props {
   kind: Kind;
+  /** The ID of the only asset of its kind, which has no list and no members. */
+  only?: string;
   /** The sections that edit it. */
   children(asset: Asset): ReactNode;
 }
@@ -28,8 +30,8 @@ interface Props {
 /** The page of the asset that the URL names. */
 export function AssetPage(props: Props): ReactNode {
   const { id = "" } = useParams();
-  const query = useRead(AssetService.method.getAsset, { kind: props.kind.kind, asset: id });
-  const rights = useRights("environment");
+  const query = useRead(AssetService.method.getAsset, { kind: props.kind.kind, asset: props.only ?? id });
+  const rights = useRights(props.kind.kind === AssetKind.ORGANIZATION ? "organization" : "environment");
   return (
     <QueryState query={query}>
       {(asset) =>
@@ -41,6 +43,7 @@ export function AssetPage(props: Props): ReactNode {
 
 function Loaded({
   kind,
+  only,
   children,
   asset,
   rights,
@@ -55,13 +58,15 @@ function Loaded({
     kind: kind.kind === AssetKind.DICTIONARY ? TargetKind.DICTIONARY : TargetKind.SHARED_POLICY_GROUP,
     asset: asset.id,
   };
-  const showsMembers = useRights(target).may("MEMBER", "R");
+  const showsMembers = useRights(only ? "environment" : target).may("MEMBER", "R") && !only;
   const manager = textAt(stored.document, "x-tidegate-metadata", "managedBy");
   return (
     <Page
       title={asset.name}
-      parents={[[kind.title, path(kind.segment)]]}
-      description={manager && `The next apply by ${manager} replaces changes that are made here.`}
+      parents={only ? undefined : [[kind.title, path(kind.segment)]]}
+      description={
+        manager ? `The next apply by ${manager} replaces changes that are made here.` : only && kind.description
+      }
       badges={
         <>
           <AssetStatus asset={asset} />

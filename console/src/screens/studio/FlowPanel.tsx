@@ -1,7 +1,8 @@
 import { Checkbox, Paper, SimpleGrid, Stack } from "@mantine/core";
 import type { ReactNode } from "react";
 import { useEditor } from "@/editor/context";
-import { SelectField, SwitchField, TextField } from "@/editor/fields";
+import { ExpressionField } from "@/editor/ExpressionField";
+import { SelectField, SwitchField, TagsField, TextField } from "@/editor/fields";
 import { getIn, type JsonObject, listAt, type Path, textAt } from "@/editor/json";
 import { ChoicesField } from "@/editor/schema/inputs";
 import { selectorIndex } from "./flows";
@@ -13,7 +14,15 @@ const OPERATORS = [
   { value: "EQUALS", label: "Equals" },
 ];
 
-export function FlowPanel({ path, apiType, onClose }: { path: Path; apiType: string; onClose(): void }): ReactNode {
+interface Props {
+  path: Path;
+  apiType: string;
+  /** Whether the flow can be limited to the edges of sharding tags. */
+  hasTags: boolean;
+  onClose(): void;
+}
+
+export function FlowPanel({ path, apiType, hasTags, onClose }: Props): ReactNode {
   const { document } = useEditor();
   const entrypoints = listAt(document, "listeners")
     .flatMap((listener) => listAt(listener, "entrypoints"))
@@ -64,7 +73,7 @@ export function FlowPanel({ path, apiType, onClose }: { path: Path; apiType: str
         initial={{ type: "condition" }}
       >
         {(at) => (
-          <TextField
+          <ExpressionField
             path={[...at, "condition"]}
             label="Condition"
             placeholder="{#request.headers['X-Partner'] != null}"
@@ -74,6 +83,13 @@ export function FlowPanel({ path, apiType, onClose }: { path: Path; apiType: str
           />
         )}
       </Selector>
+      {hasTags && (
+        <TagsField
+          path={[...path, "tags"]}
+          label="Sharding tags"
+          description="Limits the flow to edges with one of these tags."
+        />
+      )}
       <SwitchField path={[...path, "enabled"]} label="Flow enabled" byDefault />
     </Panel>
   );

@@ -30,8 +30,9 @@ interface Props {
 
 /** A flow or a step: it can be opened, dragged, and changed through its menu. */
 export function ItemCard({ list, index, path, name, detail, icon, isSelected, onSelect }: Props): ReactNode {
-  const { violations, isReadOnly } = useEditor();
+  const { violations, warnings = [], isReadOnly } = useEditor();
   const problems = violationsIn(violations, path).length;
+  const hasWarning = violationsIn(warnings, path).length > 0;
   const enabled = isEnabled(list.items[index]);
   const actions = [
     ["Move earlier", IconArrowUp, () => list.move(index, index - 1), index === 0],
@@ -59,12 +60,13 @@ export function ItemCard({ list, index, path, name, detail, icon, isSelected, on
           <Text size="sm" fw={500} lh={1.3} truncate title={name}>
             {name}
           </Text>
-          <Text size="xs" c="dimmed" truncate title={detail}>
+          <Text size="xs" c="dimmed" lineClamp={2} title={detail} style={{ overflowWrap: "anywhere" }}>
             {detail}
           </Text>
-          {(!enabled || problems > 0) && (
+          {(!enabled || problems > 0 || hasWarning) && (
             <Group gap={4} mt={2}>
               {!enabled && <Status tone="off">Disabled</Status>}
+              {hasWarning && <Status tone="warning">Warning</Status>}
               {problems > 0 && <Status tone="error">{problems === 1 ? "1 problem" : `${problems} problems`}</Status>}
             </Group>
           )}

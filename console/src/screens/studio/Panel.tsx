@@ -4,6 +4,7 @@ import { EditorContext, useEditor } from "@/editor/context";
 import type { Path } from "@/editor/json";
 import { YamlEditor } from "@/editor/lazy";
 import { violationsIn } from "@/editor/schema/inputs";
+import { labelOf } from "@/editor/schema/words";
 import { ActionButton } from "@/ui/ActionButton";
 import { useUrlState } from "@/ui/paths";
 
@@ -65,7 +66,7 @@ export function Panel({ title, path, summary, onClose, children }: Props): React
       </Stack>
       <Group p="sm" px="md" wrap="nowrap" style={{ borderTop: "1px solid var(--mantine-color-default-border)" }}>
         <Text size="xs" flex={1} lineClamp={3} c={problem ? "var(--mantine-color-error)" : "dimmed"} role="status">
-          {problem ? `${problem.field.split(".").at(-1)}: ${problem.description}` : hint}
+          {problem ? `${labelOf(problem.field.split(".").at(-1) ?? "")}: ${problem.description}` : hint}
         </Text>
         <ActionButton denied={syntaxError && "The YAML has a syntax error"} onClick={onClose}>
           Done

@@ -2,10 +2,13 @@ import { Badge, Button, Group, Text, Title, VisuallyHidden } from "@mantine/core
 import { IconArrowNarrowRight, IconPlus } from "@tabler/icons-react";
 import type { ReactNode } from "react";
 import { useEditor } from "@/editor/context";
-import { formatPath, type Json, type Path, textAt } from "@/editor/json";
+import { formatPath, getIn, type Json, type Path, textAt } from "@/editor/json";
+import { schemaOf } from "@/editor/schema/SchemaForm";
+import { decode } from "@/editor/schema/scoped";
+import { summaryOf } from "@/editor/schema/summary";
 import { useUrlState } from "@/ui/paths";
 import { Catalogue } from "./Catalogue";
-import type { Phase } from "./flows";
+import { GROUP_POLICY, type Phase } from "./flows";
 import { ItemCard } from "./ItemCard";
 import { PolicyIcon } from "./PolicyIcon";
 import { usePolicyFinder } from "./policies";
@@ -38,7 +41,10 @@ export function PhaseRow({ path, phase, apiType, hasGroups = false }: Props): Re
     focusButton(focused);
   };
   const detailOf = (step: Json) => {
-    const what = nameOf(step) === titleOf(step) ? textAt(step, "description") : titleOf(step);
+    const [schema, stored] = [schemaOf(findPolicy(textAt(step, "policy"))), getIn(step, ["configuration"])];
+    const summary =
+      schema && textAt(step, "policy") !== GROUP_POLICY ? summaryOf(schema, decode(stored) ?? stored) : "";
+    const what = summary || (nameOf(step) === titleOf(step) ? textAt(step, "description") : titleOf(step));
     const when = textAt(step, "condition") || textAt(step, "messageCondition") ? "Conditional" : "";
     return [when, what].filter(Boolean).join(" · ");
   };

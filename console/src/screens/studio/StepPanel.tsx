@@ -2,6 +2,7 @@ import { Anchor, Divider, SimpleGrid } from "@mantine/core";
 import type { ReactNode } from "react";
 import { Link } from "react-router";
 import { useEditor } from "@/editor/context";
+import { ExpressionField } from "@/editor/ExpressionField";
 import { SelectField, SwitchField, TextField } from "@/editor/fields";
 import { getIn, type Path, textAt } from "@/editor/json";
 import { SchemaForm } from "@/editor/schema/SchemaForm";
@@ -33,14 +34,14 @@ export function StepPanel({ onClose, ...props }: Props & { onClose(): void }): R
       {id === GROUP_POLICY && typeof getIn(step, ["configuration"]) !== "string" ? (
         <GroupField {...props} />
       ) : (
-        <SchemaForm schema={policy?.schema ?? ""} path={[...path, "configuration"]} label="Configuration" />
+        <SchemaForm plugin={policy} path={[...path, "configuration"]} label="Configuration" />
       )}
       <Divider label="Step" labelPosition="left" mt="xs" />
       <SimpleGrid cols={2} spacing="sm">
         <TextField path={[...path, "name"]} label="Step name" />
         <TextField path={[...path, "description"]} label="Description" />
       </SimpleGrid>
-      <TextField
+      <ExpressionField
         path={[...path, "condition"]}
         label="Step condition"
         placeholder="Always"
@@ -52,7 +53,7 @@ export function StepPanel({ onClose, ...props }: Props & { onClose(): void }): R
         isCode
       />
       {(isPerMessage || textAt(step, "messageCondition")) && (
-        <TextField
+        <ExpressionField
           path={[...path, "messageCondition"]}
           label="Message condition"
           placeholder="Every message"

@@ -75,12 +75,12 @@ export interface Owner {
   flows: Json[];
 }
 
-/** Returns the lists of flows in the order in which they run. */
-export function ownersOf(document: Json): Owner[] {
+/** Returns the lists of flows in the order in which they run. `title` is that of the document's own. */
+export function ownersOf(document: Json, title: string): Owner[] {
   const plans = listAt(document, "plans").map((plan, index) => ({
     title: `Plan ${textAt(plan, "name")}${textAt(plan, "status").toLowerCase() === "closed" ? " (closed)" : ""}`,
     path: ["plans", index, "flows"],
     flows: listAt(plan, "flows"),
   }));
-  return [...plans, { title: "All plans", path: ["flows"], flows: listAt(document, "flows") }];
+  return [...plans, { title, path: ["flows"], flows: listAt(document, "flows") }];
 }

@@ -22,7 +22,8 @@ import { useEnvironment, usePages } from "@/client/calls";
 import { usePlugins } from "@/client/catalog";
 import { useRights } from "@/client/permissions";
 import { call } from "@/client/transport";
-import { type JsonObject, parseObject, textAt } from "@/editor/json";
+import { getIn, type JsonObject, parseObject, textAt } from "@/editor/json";
+import { schemaOf } from "@/editor/schema/SchemaForm";
 import { GROUP_POLICY } from "./flows";
 
 /** In the order of the catalogue. */
@@ -94,11 +95,9 @@ export function useGroupOffers(apiType: string, phase: string, isWanted: boolean
 export function usePolicyOffers(apiType: string, phase: string): Offer[] {
   return usePlugins("policy")
     .filter(({ id, apiTypes, phases }) => id !== GROUP_POLICY && apiTypes.includes(apiType) && phases.includes(phase))
-    .map(({ id, title, description, category }) => ({
-      key: id,
-      title,
-      description,
-      category,
-      step: { name: title, policy: id, configuration: {} },
-    }));
+    .map((plugin) => {
+      const { id, title, description, category } = plugin;
+      const configuration = getIn(schemaOf(plugin), ["x-form", "initial"]) ?? {};
+      return { key: id, title, description, category, step: { name: title, policy: id, configuration } };
+    });
 }

@@ -2,6 +2,7 @@ import { type Api, ApiService, type Plan } from "@admin/api_pb";
 import { SubscriptionService } from "@admin/subscription_pb";
 import { Autocomplete, Checkbox, NativeSelect, TextInput } from "@mantine/core";
 import { useDebouncedValue } from "@mantine/hooks";
+import { notifications } from "@mantine/notifications";
 import { type ReactNode, useState } from "react";
 import { useNavigate } from "react-router";
 import { useRead, useWrite } from "@/client/calls";
@@ -46,6 +47,12 @@ export function SubscribeDialog({ to, onClose, ...given }: Props): ReactNode {
     success: "Subscription created",
     onSuccess: (response) => {
       showSecret(response);
+      if (response.planIsUndeployed)
+        notifications.show({
+          color: "yellow",
+          autoClose: 10_000,
+          message: "The plan is not deployed. The subscription gives no access until you deploy the API.",
+        });
       navigate(to(response.subscription?.id ?? ""), { replace: true });
     },
   });

@@ -1,8 +1,11 @@
+import { MemberKind, MemberService } from "@admin/member_pb";
 import { type User, UserService } from "@admin/user_pb";
-import { Checkbox, Text, TextInput } from "@mantine/core";
+import { Checkbox, NativeSelect, Text, TextInput } from "@mantine/core";
 import { type ReactNode, useState } from "react";
 import { useNavigate } from "react-router";
 import { useWrite } from "@/client/calls";
+import { useGrantableRoles } from "@/screens/members/resources";
+import { useTarget } from "@/screens/members/target";
 import { FormDialog } from "@/ui/dialogs";
 import { usePaths } from "@/ui/paths";
 import { entered } from "../forms";
@@ -25,13 +28,25 @@ function ProfileInputs({ user }: { user?: User }): ReactNode {
 
 export function NewUserDialog({ onClose }: { onClose(): void }): ReactNode {
   const [navigate, path] = [useNavigate(), usePaths()];
-  const write = useWrite(UserService.method.createUser, {
-    success: "User created",
-    inlineError: true,
-    onSuccess: ({ name }) => navigate(path("users", name)),
-  });
-  const submit = (values: FormData) =>
-    write.mutate({ name: entered(values, "name").trim(), password: entered(values, "password"), ...profile(values) });
+  const [{ target, scope }, create] = [
+    useTarget("environment"),
+    useWrite(UserService.method.createUser, { success: "User created", inlineError: true }),
+  ];
+  const [roles, grant] = [useGrantableRoles(scope), useWrite(MemberService.method.putMember)];
+  const [role, setRole] = useState("USER");
+  const write = { isPending: create.isPending || grant.isPending, error: create.error };
+  const submit = (values: FormData) => {
+    const onSuccess = ({ name }: User) => {
+      // The user exists even if the role is rejected, and their page can grant one.
+      const open = () => navigate(path("users", name));
+      if (role) grant.mutate({ target, member: { kind: MemberKind.USER, name }, roles: [role] }, { onSettled: open });
+      else void open();
+    };
+    create.mutate(
+      { name: entered(values, "name").trim(), password: entered(values, "password"), ...profile(values) },
+      { onSuccess },
+    );
+  };
   return (
     <FormDialog title="New user" action="Create" write={write} onSubmit={submit} onClose={onClose}>
       <TextInput
@@ -48,6 +63,13 @@ export function NewUserDialog({ onClose }: { onClose(): void }): ReactNode {
         name="password"
         label="Password"
         description="At least 12 characters. Leave it empty for a program that uses only tokens."
+      />
+      <NativeSelect
+        label={`Role in the environment ${target.environment}`}
+        description="USER can create applications and subscribe in the portal."
+        data={[...new Set([...roles, "USER"]), { value: "", label: "None" }]}
+        value={role}
+        onChange={(event) => setRole(event.currentTarget.value)}
       />
     </FormDialog>
   );

@@ -54,6 +54,7 @@ function Account({ user }: { user: User }): ReactNode {
             ["Display name", user.displayName],
             ["E-mail", user.email],
             ["Login", loginMethod(user)],
+            ["Registered in the portal of", user.registeredIn],
             ["Last login", <Time key="login" ms={user.lastLoginMs} />],
           ]}
         />
@@ -82,7 +83,7 @@ function Account({ user }: { user: User }): ReactNode {
   );
 }
 
-function AccountActions({ user: { name, disabled } }: { user: User }): ReactNode {
+function AccountActions({ user: { name, disabled, awaitsApproval } }: { user: User }): ReactNode {
   const [rights, path, navigate] = [useRights("organization"), usePaths(), useNavigate()];
   const update = useWrite(UserService.method.updateUser, {
     success: (user) => `${name} ${user.disabled ? "disabled" : "enabled"}`,
@@ -92,6 +93,7 @@ function AccountActions({ user: { name, disabled } }: { user: User }): ReactNode
     onSuccess: () => navigate(path("users"), { replace: true }),
   });
   const [isOffboarding, setOffboarding] = useState(false);
+  const enable = awaitsApproval ? "Approve" : "Enable";
   const toggle = () => update.mutate({ user: name, disabled: !disabled });
   const askToDisable = () =>
     confirm({
@@ -111,12 +113,12 @@ function AccountActions({ user: { name, disabled } }: { user: User }): ReactNode
   return (
     <>
       <ActionButton
-        variant="default"
+        variant={awaitsApproval ? "filled" : "default"}
         denied={rights.denied("USER", "U")}
         loading={update.isPending}
         onClick={disabled ? toggle : askToDisable}
       >
-        {disabled ? "Enable" : "Disable"}
+        {disabled ? enable : "Disable"}
       </ActionButton>
       <ActionButton
         variant="default"

@@ -3,6 +3,7 @@ import type { ReactNode } from "react";
 import { Status } from "@/ui/values";
 
 export function UserStatus({ user }: { user: User }): ReactNode {
+  if (user.awaitsApproval) return <Status tone="pending">Awaits approval</Status>;
   return user.disabled ? <Status tone="off">Disabled</Status> : <Status tone="ok">Enabled</Status>;
 }
 

@@ -41,7 +41,7 @@ export function DeployActions(context: ApiContext): ReactNode {
         {isStarted ? "Stop" : "Start"}
       </ActionButton>
       <ActionButton
-        variant={api.deploymentState === DeploymentState.DEPLOYED ? "default" : "filled"}
+        variant={api.deploymentState === DeploymentState.DEPLOYED || api.plans.length === 0 ? "default" : "filled"}
         leftSection={<IconRocket size={16} aria-hidden />}
         denied={deniedDeployment(context)}
         onClick={() => open({ release: "deploy" })}
@@ -84,10 +84,12 @@ export function RolloutBanner({ rollout }: ApiContext): ReactNode {
 export function DeployBanner(context: ApiContext): ReactNode {
   const { api, rights } = context;
   const history = useApiPath("deployments");
+  const isHome = useMatch("/:environment/apis/:api") !== null;
   const isLive = api.deploymentState === DeploymentState.DEPLOYED;
   const isOpen = ["IN_REVIEW", "REQUEST_FOR_CHANGES"].includes(api.reviewState);
   if (isOpen || (api.reviewState && !isLive)) return <ReviewBanner {...context} />;
-  if (isLive) return null;
+  // The home page says so itself.
+  if (isLive || isHome) return null;
   if (api.deploymentNumber === 0n)
     return <Banner color="yellow" title="Edges do not run this draft." text="The API has never been deployed." />;
   return (

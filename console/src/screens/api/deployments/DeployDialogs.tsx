@@ -10,16 +10,18 @@ import { FormDialog } from "@/ui/dialogs";
 import { useUrlState } from "@/ui/paths";
 import { type ApiContext, useApiPath } from "../context";
 import { enteredStrategy, isShownAtInputs, StrategyInputs, useDefaultStrategy } from "../rollout/StrategyInputs";
+import { Consequences, usePreview } from "./Consequences";
 import { deniedChange, deniedDeployment } from "./release";
-import { DRAFT, useSeenVersion, VersionDiff } from "./versions";
+import { DRAFT, useSeenVersion } from "./versions";
 
 /** Returns the function that closes these dialogs, and the options of a write that goes on to its progress or its rollout. */
-function useDeploying() {
+function useDeploying(preview: ReturnType<typeof usePreview>) {
   const [, update] = useUrlState({ release: "", rollback: "", rollout: "" });
   const close = (rollout = "") => update({ release: "", rollback: "", rollout }, { replace: true });
   const [navigate, livePath] = [useNavigate(), useApiPath("rollout")];
   const onSuccess = ({ number, notices, rollingOut }: Deployment) => {
-    for (const { message } of notices) notifications.show({ color: "yellow", message, autoClose: false });
+    const unseen = notices.filter(({ message }) => !preview.data?.notices.some((shown) => shown.message === message));
+    for (const { message } of unseen) notifications.show({ id: message, color: "yellow", message, autoClose: 10_000 });
     if (rollingOut) navigate(livePath, { replace: true });
     else close(String(number));
   };
@@ -41,10 +43,11 @@ function annotation(values: FormData): { label: string; message: string } {
 
 export function DeployDialog(context: ApiContext): ReactNode {
   const { seen, notice } = useSeenVersion(context.api);
-  const [close, options] = useDeploying();
+  const denied = deniedDeployment(context);
+  const preview = usePreview(seen, DRAFT, !denied);
+  const [close, options] = useDeploying(preview);
   const deploy = useWrite(ApiService.method.deployApi, options);
   const start = useWrite(RolloutService.method.startRollout, options);
-  const denied = deniedDeployment(context);
   const [defaults, [choice, choose]] = [useDefaultStrategy(), useState<string>()];
   // Otherwise there is no traffic to protect, and the node deploys at once.
   const isServed = seen.state === ApiState.STARTED && seen.deploymentNumber > 0n;
@@ -62,29 +65,35 @@ export function DeployDialog(context: ApiContext): ReactNode {
       action="Deploy"
       size="1000px"
       write={write}
-      isDisabled={Boolean(denied || notice)}
+      isDisabled={Boolean(denied || notice) || preview.isLoading}
       onClose={close}
       onSubmit={submit}
     >
       {denied && <Alert color="yellow">{denied}.</Alert>}
       {notice}
-      <Annotation />
-      {isServed && (
-        <Radio.Group
-          label="Strategy"
-          description={defaults && "This environment deploys in waves by default. Empty fields have its values."}
-          value={mode}
-          onChange={choose}
-        >
-          <Group mt={6}>
-            <Radio value="all" label={defaults ? "All edges at once, skipping the default" : "All edges at once"} />
-            <Radio value="waves" label="In waves" />
-          </Group>
-        </Radio.Group>
-      )}
-      {errorKey(write.error) === "CONTENT_WITHDRAWN" && <Checkbox name="force" label="Deploy this content again" />}
-      {mode === "waves" && <StrategyInputs defaults={defaults} error={start.error} />}
-      {context.rights.may("GATEWAY_DEFINITION", "R") && <VersionDiff api={seen} to={DRAFT} />}
+      <Consequences
+        api={seen}
+        to={DRAFT}
+        preview={preview}
+        showsChanges={context.rights.may("GATEWAY_DEFINITION", "R")}
+      >
+        <Annotation />
+        {isServed && (
+          <Radio.Group
+            label="Strategy"
+            description={defaults && "This environment deploys in waves by default. Empty fields have its values."}
+            value={mode}
+            onChange={choose}
+          >
+            <Group mt={6}>
+              <Radio value="all" label={defaults ? "All edges at once, skipping the default" : "All edges at once"} />
+              <Radio value="waves" label="In waves" />
+            </Group>
+          </Radio.Group>
+        )}
+        {errorKey(write.error) === "CONTENT_WITHDRAWN" && <Checkbox name="force" label="Deploy this content again" />}
+        {mode === "waves" && <StrategyInputs defaults={defaults} error={start.error} />}
+      </Consequences>
     </FormDialog>
   );
 }
@@ -95,16 +104,17 @@ export function RollbackDialog({
   ...context
 }: ApiContext & { number: number; withdrawnReason?: string }): ReactNode {
   const { api, rights } = context;
-  const [close, options] = useDeploying();
-  const write = useWrite(ApiService.method.rollbackApi, options);
   const denied = deniedChange(context);
+  const preview = usePreview(api, number, !denied);
+  const [close, options] = useDeploying(preview);
+  const write = useWrite(ApiService.method.rollbackApi, options);
   return (
     <FormDialog
       title={`Roll back to deployment ${number}`}
       action="Roll back"
       size="1000px"
       write={write}
-      isDisabled={Boolean(denied)}
+      isDisabled={Boolean(denied) || preview.isLoading}
       onClose={close}
       onSubmit={(values) => write.mutate({ api: api.id, number: BigInt(number), ...annotation(values) })}
     >
@@ -115,11 +125,12 @@ export function RollbackDialog({
         </Alert>
       )}
       <Text size="sm">
-        Its content becomes a new deployment, and replaces the draft. Plans that it lacks are closed, and closed plans
-        stay closed.{context.rollout && " The rollout ends."}
+        Its content becomes a new deployment on all edges at once, and replaces the draft.
+        {context.rollout && " The rollout ends."}
       </Text>
-      <Annotation />
-      {rights.may("GATEWAY_DEFINITION", "R") && <VersionDiff api={api} to={number} />}
+      <Consequences api={api} to={number} preview={preview} showsChanges={rights.may("GATEWAY_DEFINITION", "R")}>
+        <Annotation />
+      </Consequences>
     </FormDialog>
   );
 }

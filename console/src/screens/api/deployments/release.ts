@@ -3,7 +3,7 @@ import type { Permission } from "@/client/names";
 import { useUrlState } from "@/ui/paths";
 import type { ApiContext } from "../context";
 
-/** The dialogs of every page of an API. `release` is deploy, ask, accept or reject; `rollout` is a deployment's number. */
+/** The dialogs of every page of an API. `release` is deploy, copy, promote, ask, accept or reject; `rollout` is a deployment's number. */
 export function useReleaseDialogs() {
   return useUrlState({ release: "", rollout: "" });
 }

@@ -22,7 +22,7 @@ function versioned(document: Json | undefined, name?: Json): Json {
 }
 
 /** Without a number, there is no document. */
-function useVersion(api: Api, number: number | undefined) {
+export function useVersion(api: Api, number: number | undefined) {
   const environment = useEnvironment();
   const draft = useMemo(() => versioned(parseObject(api.document)), [api.document]);
   const query = useQuery({

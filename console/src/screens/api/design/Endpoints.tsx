@@ -6,6 +6,7 @@ import { getIn, type Json, type JsonObject, listAt, type Path, textAt } from "@/
 import { YamlEditor } from "@/editor/lazy";
 import { useApi } from "../context";
 import { ENDPOINTS, MESSAGE_ENDPOINTS } from "./connectors";
+import { Discovery } from "./Discovery";
 import { typeOf } from "./listeners";
 import { Optional } from "./Optional";
 import { DesignSection, Disclosure, Settings } from "./Settings";
@@ -101,11 +102,7 @@ function EndpointGroup({ path, group, isMessage }: { path: Path; group: Json; is
       >
         {(item, endpoint) => <Endpoint path={item} endpoint={endpoint} />}
       </ListField>
-      {discovery && (
-        <Text size="sm" c="dimmed">
-          This group also has a discovery service, {discovery}. Its settings are in the YAML view.
-        </Text>
-      )}
+      {(type === "http-proxy" || discovery) && <Discovery path={[...path, "services", "discovery"]} />}
       <GroupSettings path={path} group={group} />
       {(type === "http-proxy" || type === "tcp-proxy") && (
         <HealthCheck path={[...path, "services", "healthCheck"]} isHttp={type === "http-proxy"} />

@@ -1,13 +1,13 @@
 import { ApiService, Spelling } from "@admin/api_pb";
-import { EdgeService } from "@admin/edge_pb";
-import { Button, Menu, Text } from "@mantine/core";
+
+import { Button, Menu } from "@mantine/core";
 import { IconChevronDown } from "@tabler/icons-react";
 import { type ReactNode, useState } from "react";
 import { useNavigate } from "react-router";
-import { useEnvironment, useRead, useWrite } from "@/client/calls";
-import { useRights } from "@/client/permissions";
+import { useWrite } from "@/client/calls";
 import { AFTER_SAVE } from "@/editor/DraftEditor";
 import { TextField } from "@/editor/fields";
+import { listAt } from "@/editor/json";
 import { ActionButton } from "@/ui/ActionButton";
 import { confirm } from "@/ui/dialogs";
 import { Section } from "@/ui/Page";
@@ -16,7 +16,7 @@ import { Copyable, Details, download, Tags, Time } from "@/ui/values";
 import { useShardingTags } from "../../apis/labels";
 import { CategoriesField } from "../../categories/CategoriesField";
 import { useApi } from "../context";
-import { curlCommand } from "./listeners";
+import { typeOf } from "./listeners";
 import { DesignSection, Settings } from "./Settings";
 import { NO_HELP, settingsOf } from "./setting";
 
@@ -35,20 +35,18 @@ const PARTS = ["Groups", "Members", "Metadata", "Pages", "Media", "Plans"];
 export function Component(): ReactNode {
   const { api, draft } = useApi();
   const tags = ofApi("tags", "Sharding tags", { options: useShardingTags() });
-  const curl = curlCommand(draft.stored.document, useEdgeOrigin());
+  const hasHttp = listAt(draft.stored.document, "listeners").some((listener) => typeOf(listener) === "http");
   return (
     <>
-      <Section title="Details" actions={<ExportMenu hasHttp={curl !== undefined} />}>
+      <Section title="Details" actions={<ExportMenu hasHttp={hasHttp} />}>
         <Details
           items={[
-            ["Owner", api.primaryOwner?.displayName || api.primaryOwner?.name],
+            ["ID", <Copyable key="id" label="ID" value={api.id} />],
             ["Groups", <Tags key="groups" tags={api.groups} />],
             ["Created", <Time key="created" ms={api.createdMs} />],
             ["Updated", <Time key="updated" ms={api.updatedMs} />],
           ]}
         />
-        <CopyableDetail label="ID" value={api.id} />
-        {curl && <CopyableDetail label="Example request" value={curl} />}
       </Section>
       <DesignSection title="General" description="How this API is named, found and distributed.">
         <Settings path={[]} settings={IDENTITY} />
@@ -59,27 +57,6 @@ export function Component(): ReactNode {
       <Deletion />
     </>
   );
-}
-
-function CopyableDetail({ label, value }: { label: string; value: string }): ReactNode {
-  return (
-    <div>
-      <Text size="xs" c="dimmed">
-        {label}
-      </Text>
-      <Copyable label={label} value={value} />
-    </div>
-  );
-}
-
-/** Returns the origin of a connected edge, or a placeholder. */
-function useEdgeOrigin(): string {
-  const [environment, enabled] = [useEnvironment(), useRights("environment").may("INSTANCE", "R")];
-  const { data } = useRead(EdgeService.method.listEdges, {}, { enabled });
-  const addresses = data?.edges.find((edge) => edge.connected && edge.environment === environment)?.addresses;
-  const scheme = addresses?.http ? "http" : "https";
-  // An edge that listens on all interfaces does not know the name under which clients reach it.
-  return `${scheme}://${addresses?.[scheme]?.replace(/^(0\.0\.0\.0|\[::\])/, "EDGE") ?? "EDGE"}`;
 }
 
 function ExportMenu({ hasHttp }: { hasHttp: boolean }): ReactNode {

@@ -5,6 +5,6 @@ import { SchemaForm } from "@/editor/schema/SchemaForm";
 
 /** Edits the configuration of a plugin with the form of its schema; as YAML if this release does not have it. */
 export function PluginForm({ kind, type, path }: { kind: PluginKind; type: string; path: Path }): ReactNode {
-  const schema = usePlugins(kind).find(({ id }) => id === type)?.schema ?? "";
-  return <SchemaForm key={type} schema={schema} path={path} label={`Configuration of ${type}`} />;
+  const plugin = usePlugins(kind).find(({ id }) => id === type);
+  return <SchemaForm key={type} plugin={plugin} path={path} label={`Configuration of ${type}`} />;
 }

@@ -4,7 +4,7 @@ import { IconPlus } from "@tabler/icons-react";
 import { type ReactNode, useState } from "react";
 import { useEditor } from "@/editor/context";
 import { getIn, isObject, type Json } from "@/editor/json";
-import { SchemaForm } from "@/editor/schema/SchemaForm";
+import { MapField } from "@/editor/schema/MapField";
 import { FormDialog } from "@/ui/dialogs";
 import { Empty } from "@/ui/Empty";
 import { DesignSection, Disclosure, Settings } from "./Settings";
@@ -24,7 +24,6 @@ const KEYS = [
 ];
 const template = settingsOf("response_template");
 const SETTINGS = [template("status", "Status"), template("body", "Body", { kind: "multiline" })];
-const HEADERS_SCHEMA = JSON.stringify({ type: "object", additionalProperties: { type: "string" } });
 
 const fieldsOf = (value: Json | undefined) => (isObject(value) ? Object.keys(value) : []);
 
@@ -71,7 +70,7 @@ export function Component(): ReactNode {
             </Group>
             <Settings path={[ROOT, key, type]} settings={SETTINGS} />
             <Disclosure title="Headers" path={[ROOT, key, type, "headers"]}>
-              <SchemaForm schema={HEADERS_SCHEMA} path={[ROOT, key, type, "headers"]} label="Headers" />
+              <MapField path={[ROOT, key, type, "headers"]} label="Headers" />
             </Disclosure>
           </Stack>
         </Paper>

@@ -3,6 +3,7 @@
 import { Box, SimpleGrid, Stack } from "@mantine/core";
 import { type ReactNode, useState } from "react";
 import { useEditor } from "@/editor/context";
+import { ExpressionField } from "@/editor/ExpressionField";
 import { FormOrYaml } from "@/editor/FormOrYaml";
 import { ListField, NumberField, SelectField, SwitchField, TagsField, TextField } from "@/editor/fields";
 import { formatPath, type Path, parsePath } from "@/editor/json";
@@ -20,7 +21,7 @@ function Field({ parent, setting }: { parent: Path; setting: Setting }): ReactNo
   const props = { path, label, required, placeholder, description: description && <Prose text={description} /> };
   switch (kind) {
     case "text":
-      return <TextField {...props} />;
+      return /(condition|assertion)$/i.test(at) ? <ExpressionField {...props} isCode /> : <TextField {...props} />;
     case "multiline":
       return <TextField {...props} isMultiline isCode />;
     case "number":

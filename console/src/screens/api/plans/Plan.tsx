@@ -2,10 +2,12 @@ import { Group, SimpleGrid } from "@mantine/core";
 import type { ReactNode } from "react";
 import { useParams } from "react-router";
 import { usePlugins } from "@/client/catalog";
+import { ExpressionField } from "@/editor/ExpressionField";
 import { FormOrYaml } from "@/editor/FormOrYaml";
 import { SelectField, TagsField, TextField } from "@/editor/fields";
 import { listAt, type Path, textAt } from "@/editor/json";
 import { SchemaForm } from "@/editor/schema/SchemaForm";
+import { useManifests } from "@/screens/members/resources";
 import { TermsField } from "@/screens/pages/terms";
 import { RowActions } from "@/screens/subscriptions/RowActions";
 import { ActionButton } from "@/ui/ActionButton";
@@ -20,6 +22,7 @@ export function Component(): ReactNode {
   const { api, rights, draft } = useApi();
   const [paths, { api: segment = api.id, plan: id }] = [usePaths(), useParams()];
   const [actionsOf, plugins] = [usePlanActions(), usePlugins("security")];
+  const groups = useManifests("user-group").data;
   const plans = listAt(draft.document, "plans");
   const index = plans.findIndex((plan) => (textAt(plan, "id") || textAt(plan, "name")) === id);
   const plan = plans[index];
@@ -73,6 +76,20 @@ export function Component(): ReactNode {
           </SimpleGrid>
           <TextField path={at("description")} label="Description" isMultiline />
           {security !== "key-less" && rights.may("DOCUMENTATION", "R") && <TermsField path={at("generalConditions")} />}
+          <SimpleGrid cols={2}>
+            <TagsField
+              path={at("characteristics")}
+              label="Characteristics"
+              description="Short statements for the portal, such as 100 requests per minute."
+              placeholder="Type and press Enter"
+            />
+            <TagsField
+              path={at("excludedGroups")}
+              label="Excluded groups"
+              description="Their members cannot see the plan in the portal, or subscribe to it."
+              suggestions={groups?.map((group) => group.name)}
+            />
+          </SimpleGrid>
           <TagsField
             path={at("tags")}
             label="Sharding tags"
@@ -80,7 +97,7 @@ export function Component(): ReactNode {
             suggestions={api.tags}
           />
           {security && rights.may("GATEWAY_DEFINITION", "R") && (
-            <TextField
+            <ExpressionField
               path={at("selectionRule")}
               label="Selection rule"
               description="The plan is skipped unless this expression is true."
@@ -91,7 +108,7 @@ export function Component(): ReactNode {
         </Section>
         {plugin && security !== "key-less" && rights.may("GATEWAY_DEFINITION", "R") && (
           <Section title={`Security: ${securityName(security)}`} description={plugin.description}>
-            <SchemaForm schema={plugin.schema} path={at("security", "configuration")} label="Security configuration" />
+            <SchemaForm plugin={plugin} path={at("security", "configuration")} label="Security configuration" />
           </Section>
         )}
       </FormOrYaml>

@@ -5,13 +5,14 @@ import type { ReactNode } from "react";
 import { Link } from "react-router";
 import { useEnvironment, useRead } from "@/client/calls";
 import { useRights } from "@/client/permissions";
+import { RegionTraffic } from "@/screens/analytics/RegionTraffic";
 import { Page } from "@/ui/Page";
 import { usePaths } from "@/ui/paths";
 import { Loading, type Query } from "@/ui/QueryState";
 import { NONE } from "@/ui/values";
 import { ClusterHealth, conditionOf, POLL, reachableVoters, useEdges } from "../health";
-import { Findings } from "./Findings";
 import { FirstSteps } from "./FirstSteps";
+import { NeedsAttention } from "./NeedsAttention";
 import { RecentDeployments } from "./RecentDeployments";
 import { Regions } from "./Regions";
 import { Rollouts } from "./Rollouts";
@@ -19,7 +20,8 @@ import { Rollouts } from "./Rollouts";
 /** Only the total of a search is used. */
 const COUNT = { pageSize: 1, omitDocuments: true };
 
-export function Component(): ReactNode {
+/** It is part of the first load, where it compresses better than in files of its own. */
+export function Overview(): ReactNode {
   const [organization, environment, path] = [useRights("organization"), useRights("environment"), usePaths()];
   const [seesCluster, seesEdges] = [organization.may("INSTALLATION", "R"), environment.may("INSTANCE", "R")];
   const status = useRead(ClusterService.method.getStatus, {}, { ...POLL, enabled: seesCluster });
@@ -30,6 +32,10 @@ export function Component(): ReactNode {
     <Page title="Overview" description={`Environment ${useEnvironment()}`}>
       {organization.isLoaded && environment.isLoaded ? (
         <>
+          <NeedsAttention />
+          {environment.isAdmin && <FirstSteps edges={edges.data} />}
+          <Rollouts />
+          <RegionTraffic to={environment.may("PLATFORM", "R") ? path("analytics") : undefined} />
           <SimpleGrid cols={{ base: 1, xs: 2, md: 2 + Number(seesCluster) + Number(seesEdges) }}>
             {seesCluster && (
               <Tile label="Cluster" to={path("cluster")} query={status}>
@@ -61,15 +67,7 @@ export function Component(): ReactNode {
               {({ totalSize }) => [totalSize.toLocaleString(), "APIs whose draft is not deployed"]}
             </Tile>
           </SimpleGrid>
-          <Rollouts />
-          {environment.isAdmin && <FirstSteps edges={edges.data} />}
-          <SimpleGrid
-            cols={{ base: 1, lg: seesCluster && seesEdges ? 2 : 1 }}
-            display={seesCluster || seesEdges ? undefined : "none"}
-          >
-            {seesCluster && <Findings />}
-            {seesEdges && <Regions query={edges} />}
-          </SimpleGrid>
+          {seesEdges && <Regions query={edges} />}
           <RecentDeployments mayCreate={environment.may("API", "C")} />
         </>
       ) : (

@@ -1,23 +1,22 @@
-import { ClusterService, Finding_Severity } from "@admin/cluster_pb";
+import { Finding_Severity } from "@admin/cluster_pb";
 import { Box, Group, Stack, Text } from "@mantine/core";
 import type { ReactNode } from "react";
-import { useRead } from "@/client/calls";
+import { sentenceCase } from "@/client/errors";
 import { Empty } from "@/ui/Empty";
 import { Section } from "@/ui/Page";
 import { QueryState } from "@/ui/QueryState";
 import { Status, type Tone } from "@/ui/values";
-import { counted } from "../format";
+import { counted } from "./format";
+import { useFindings } from "./health";
 
 const SEVERITIES: Record<number, [Tone, string]> = {
   [Finding_Severity.ERROR]: ["error", "Error"],
   [Finding_Severity.WARNING]: ["warning", "Warning"],
 };
 
-const capitalise = (text: string) => text.replace(/^[a-z]+ /, (word) => word.charAt(0).toUpperCase() + word.slice(1));
-
 /** What `tidegate cluster doctor` finds. */
 export function Findings(): ReactNode {
-  const query = useRead(ClusterService.method.diagnose, {}, { refetchInterval: 15_000 });
+  const query = useFindings();
   return (
     <Section
       title="Findings"
@@ -37,9 +36,9 @@ export function Findings(): ReactNode {
                       <Status tone={tone}>{label}</Status>
                     </Box>
                     <Box miw={0} style={{ overflowWrap: "anywhere" }}>
-                      <Text size="sm">{capitalise(message)}</Text>
+                      <Text size="sm">{sentenceCase(message)}</Text>
                       <Text size="sm" c="dimmed">
-                        {capitalise(remedy)}
+                        {sentenceCase(remedy)}
                       </Text>
                     </Box>
                   </Group>

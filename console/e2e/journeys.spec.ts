@@ -1,0 +1,152 @@
+/** The first jobs of a publisher and of a visitor, on a fresh system and without the CLI. */
+
+import { mkdir } from "node:fs/promises";
+import type { Locator, Page } from "@playwright/test";
+import { test as base, capture, expect, expectAccessible, go, submitLogin } from "./fixtures";
+import { button, inDialog, link, OPENAPI, portalUrl, snippet } from "./portal.support";
+import { run, startMail } from "./programs.support";
+import { PASSWORD, System } from "./system";
+
+type Mail = Awaited<ReturnType<typeof startMail>>;
+
+const test = base.extend<{ fresh: { system: System; mail: Mail } }>({
+  fresh: async ({ page }, use, { outputDir }) => {
+    await mkdir(outputDir, { recursive: true });
+    const mail = await startMail(outputDir);
+    const system = await System.start("--no-sample", "--control-config", mail.settings);
+    await page.goto(system.endpoints.console_login);
+    await use({ system, mail });
+    mail.stop();
+    await system.stop();
+  },
+});
+
+/** Also saves screenshots when `SCREENSHOTS` names a folder. */
+const check = (page: Page, name: string) => (process.env.SCREENSHOTS ? capture(page, name) : expectAccessible(page));
+
+/** Counts the clicks of a journey. Typing into the field that has the focus needs none. */
+class Journey {
+  clicks = 0;
+
+  async click(...targets: Locator[]): Promise<void> {
+    for (const target of targets) {
+      await target.first().click();
+      this.clicks++;
+    }
+  }
+
+  async type(field: Locator, text: string): Promise<void> {
+    await expect(field).toBeFocused();
+    await field.fill(text);
+  }
+}
+
+async function publish(page: Page, system: System): Promise<number> {
+  const journey = new Journey();
+  const description = "Announce parcels, and follow them **to the door**.\n\n## Limits\n\nUp to 31.5 kg.";
+  const document = {
+    ...OPENAPI,
+    info: { ...OPENAPI.info, description },
+    servers: [{ url: `http://${system.endpoints.upstream}/shipping` }],
+  };
+  await journey.click(link(page, "APIs"), page.getByRole("link", { name: /^Import/ }));
+  const chooser = page.waitForEvent("filechooser");
+  await journey.click(page.getByRole("button", { name: "Files", exact: true }));
+  await (await chooser).setFiles({
+    name: "parcels.json",
+    mimeType: "application/json",
+    buffer: Buffer.from(JSON.stringify(document)),
+  });
+  // The dialog of the operating system takes one too.
+  journey.clicks++;
+  await journey.click(button(page, "Create API"));
+  await expect(button(page, "Add a plan")).toBeVisible();
+  await check(page, "api-home-new");
+  await journey.click(button(page, "Add a plan"), inDialog(page, "Add plan"));
+  await journey.click(button(page, "Review and deploy"), inDialog(page, "Deploy"), inDialog(page, "Done"));
+  await journey.click(button(page, "Start the API"), button(page, "Publish in the portal"), inDialog(page, "Publish"));
+  await expect(page.getByRole("region", { name: "Next step" })).toBeHidden();
+  await expect.poll(async () => (await system.call("/shipping/parcels")).status).toBe(401);
+  return journey.clicks;
+}
+
+async function openRegistration(page: Page, system: System, mode: string): Promise<void> {
+  await go(page, "Main", "Portal");
+  await page.getByLabel("Registration of visitors").selectOption(mode);
+  await page.getByLabel("Address of the portal").fill(new URL(portalUrl(system)).origin);
+  await button(page, "Save").click();
+  await expect(page.getByRole("region", { name: "Unsaved changes" })).toBeHidden();
+  await page.context().clearCookies();
+}
+
+/** Begins at the login form. */
+async function register(page: Page, mail: Mail, journey: Journey): Promise<void> {
+  await journey.click(link(page, "Create an account"));
+  await journey.type(page.getByLabel("E-mail address", { exact: true }), "Visitor@example.org");
+  await journey.click(button(page, "Send the link"));
+  await expect(page.getByRole("heading", { name: "Check your e-mail" })).toBeVisible();
+  await page.goto(await mail.link(/register#/));
+  journey.clicks++;
+  await journey.type(page.getByLabel("New password"), PASSWORD);
+  await expectAccessible(page);
+  await journey.click(button(page, "Create account"));
+}
+
+test("a publisher needs at most 15 clicks for a protected API, and a visitor 10 for the first call", async ({
+  page,
+  fresh: { system, mail },
+}) => {
+  const published = await publish(page, system);
+  await openRegistration(page, system, "open");
+
+  const journey = new Journey();
+  await page.goto(portalUrl(system));
+  await expect(page.getByText("Announce parcels, and follow them to the door.", { exact: true })).toBeVisible();
+  await journey.click(link(page, "Parcels"));
+  await expect(page.locator("main strong", { hasText: "to the door" }).first()).toBeVisible();
+  await journey.click(link(page, "Subscribe"));
+  await register(page, mail, journey);
+  await journey.click(button(page, "New application"));
+  await journey.type(page.getByRole("dialog").getByLabel("Name"), "First app");
+  await journey.click(inDialog(page, "Create"), button(page, "Subscribe"), button(page, "Copy curl"));
+  const command = await snippet(page, "curl").innerText();
+  await expect.poll(() => run("sh", ["-c", `${command} -s -o /dev/null -w '%{http_code}'`])).toBe("200");
+  console.log(`clicks: ${published} of the publisher, ${journey.clicks} of the visitor`);
+  expect(published).toBeLessThanOrEqual(15);
+  expect(journey.clicks).toBeLessThanOrEqual(10);
+});
+
+test("an administrator approves a registration, and the visitor resets the password", async ({
+  page,
+  fresh: { system, mail },
+}) => {
+  await openRegistration(page, system, "approval");
+  await page.goto(portalUrl(system, "login"));
+  await register(page, mail, new Journey());
+  await expect(page.getByRole("heading", { name: "Your account awaits approval" })).toBeVisible();
+
+  await page.goto(system.endpoints.console_login);
+  await page.getByRole("link", { name: /^Decide: visitor@example.org has registered/ }).click();
+  await button(page, "Approve").click();
+  await expect(button(page, "Disable")).toBeVisible();
+  await page.context().clearCookies();
+
+  await page.goto(portalUrl(system, "login"));
+  await link(page, "Forgot your password?").click();
+  await page.getByLabel("E-mail address", { exact: true }).fill("visitor@example.org");
+  await button(page, "Send the link").click();
+  const reset = await mail.link(/reset-password#/);
+  const choose = async (password: string) => {
+    await page.goto(reset);
+    await page.getByLabel("New password").fill(password);
+    await button(page, "Set password").click();
+  };
+  await choose(`another ${PASSWORD}`);
+  await expect(button(page, "Account of visitor@example.org")).toBeVisible();
+  await page.context().clearCookies();
+  await choose(`a third ${PASSWORD}`);
+  await expect(page.getByText("This link has expired, or has been used.")).toBeVisible();
+  await link(page, "Log in").click();
+  await submitLogin(page, "visitor@example.org", `another ${PASSWORD}`);
+  await expect(button(page, "Account of visitor@example.org")).toBeVisible();
+});

@@ -1,0 +1,44 @@
+import { manifest } from "./analytics.support";
+import { expect, expectAccessible, openAs, test } from "./fixtures";
+import { System } from "./system";
+
+test("the overview begins with what needs attention, for those who may see it", async ({ page }) => {
+  const system = await System.start();
+  try {
+    const plans = ["manual", "auto"].map((validation) => ({
+      name: validation,
+      security: { type: "api-key" },
+      status: "published",
+      validation,
+    }));
+    await system.apply([system.api("berths", { plans })], "--deploy", "--wait");
+    await system.apply([
+      manifest("Alert", "Silence", {
+        api: "berths",
+        severity: "CRITICAL",
+        condition: { type: "NO_TRAFFIC", window: "10s" },
+      }),
+    ]);
+    for (const name of ["ferry", "tug"]) await system.run(`app create ${name}`);
+    await system.run("subscription create --api berths --plan manual --app ferry");
+    await system.run(
+      `subscription create --api berths --plan auto --app tug --ending-at ${new Date(Date.now() + 86_400_000).toISOString()}`,
+    );
+    await system.user("stranger", "--api Echo");
+    await system.call("/echo/");
+
+    await page.goto(system.endpoints.console_login);
+    const attention = page.getByRole("region", { name: "Needs attention" });
+    await expect(attention.getByRole("listitem").first()).toContainText("Silence, in berths", { timeout: 90_000 });
+    await expect(attention).toContainText(/Firing.*Expires.*tug.*ferry asks for the plan manual of berths/);
+    await expect(page.getByRole("table", { name: /^Traffic/ }).getByRole("row", { name: /local/ })).toBeVisible();
+    await expectAccessible(page);
+    await attention.getByRole("link", { name: /^Decide: ferry/ }).click();
+    await expect(page.getByRole("button", { name: "Approve", exact: true })).toBeVisible();
+
+    await openAs(page, system.url(), "stranger");
+    await expect(attention).toContainText("All clear");
+  } finally {
+    await system.stop();
+  }
+});

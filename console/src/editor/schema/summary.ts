@@ -1,0 +1,55 @@
+/** Says in one line what a configuration does, by the templates of `x-form` in its schema. */
+
+import { getIn, isObject, type Json, listAt, textAt } from "../json";
+import { fieldAt, layoutOf } from "./layout";
+import { shapeOf } from "./shape";
+
+const ITEMS_MAX = 3;
+/** The names of fields that may have a credential. */
+const SECRET = /secret|password|token|key|credential|parameter/i;
+
+/** Returns the texts at a path, through any lists on its way. */
+function textsAt(value: Json | undefined, [name, ...rest]: string[]): string[] {
+  if (Array.isArray(value)) return value.flatMap((item) => textsAt(item, name === undefined ? [] : [name, ...rest]));
+  return name === undefined ? [textAt(value)].filter(Boolean) : textsAt(getIn(value, [name]), rest);
+}
+
+function list(texts: string[]): string {
+  const more = texts.length > ITEMS_MAX ? ` and ${texts.length - ITEMS_MAX} more` : "";
+  return texts.slice(0, ITEMS_MAX).join(", ") + more;
+}
+
+/** "per 1 MINUTES" becomes "per minute". */
+function inWords(text: string): string {
+  return text.replace(/ per (\d+) (\w+)s\b/i, (_all, count: string, unit: string) =>
+    count === "1" ? ` per ${unit.toLowerCase()}` : ` per ${count} ${unit.toLowerCase()}s`,
+  );
+}
+
+/** Uses the first template whose placeholders all have a value other than 0. Returns an empty text without one. */
+export function sentenceOf(root: Json, value: Json | undefined): string {
+  const fill = (path: string) => {
+    const own = textsAt(value, path.split("."));
+    const field = fieldAt(root, value, path);
+    const text = list(own.length > 0 || !field ? own : textsAt(shapeOf(field.schema, root, undefined).byDefault, []));
+    return text === "0" ? "" : text;
+  };
+  const placeholders = /\{([\w.]+)\}/g;
+  const template = listAt(root, "x-form", "summary")
+    .map((one) => textAt(one))
+    .find((one) => [...one.matchAll(placeholders)].every(([, path = ""]) => fill(path)));
+  return inWords(template?.replace(placeholders, (_all, path: string) => fill(path)) ?? "");
+}
+
+/** Like `sentenceOf`; without a template it names the first main fields that are set, except credentials and code. */
+export function summaryOf(root: Json, value: Json | undefined): string {
+  const named = () =>
+    layoutOf(root, isObject(value) ? value : {})
+      .rows.flat()
+      .filter(({ name, schema }) => !SECRET.test(name) && !shapeOf(schema, root, undefined).mediaType)
+      .map(({ at, label }) => [label, list(textsAt(value, at))])
+      .filter(([, text]) => text && !text.includes("\n"))
+      .slice(0, 2)
+      .map((pair) => pair.join(": "));
+  return sentenceOf(root, value) || named().join(" · ");
+}
