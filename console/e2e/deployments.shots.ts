@@ -8,7 +8,7 @@ function limited(limit: number, more: object = {}): object {
 test("deployments", async ({ page, system }) => {
   const deploy = (limit: number, label: string, message: string) =>
     system.apply(
-      [system.api("invoices", limited(limit))],
+      [system.api("statements", limited(limit))],
       "--deploy",
       "--wait",
       "--label",
@@ -18,9 +18,9 @@ test("deployments", async ({ page, system }) => {
     );
   await deploy(100, "v1.0.0", "First release");
   await deploy(20, "v1.1.0", "Lower the rate limit to protect the billing database");
-  await system.run("rollback invoices --to 1 --wait");
-  await system.apply([system.api("invoices", limited(250, { description: "Invoices and credit notes" }))]);
-  await page.goto(system.url("apis/invoices/deployments"));
+  await system.run("rollback statements --to 1 --wait");
+  await system.apply([system.api("statements", limited(250, { description: "Monthly statements" }))]);
+  await page.goto(system.url("apis/statements/deployments"));
   await expect(page.getByText("Deployment 3 → Draft")).toBeVisible();
   await capture(page, "deployments");
   await page.getByRole("button", { name: "Deploy", exact: true }).click();

@@ -52,7 +52,7 @@ export function SchemaForm({
         )}
         {plugin.manualPage && (
           <Anchor href={`/docs/${plugin.manualPage}`} target="_blank" size="xs" w="fit-content">
-            Read about {plugin.id} in the manual
+            Read more in the manual
           </Anchor>
         )}
       </Stack>

@@ -21,7 +21,7 @@ function useCurrent({ sections }: Props) {
 export function PageLinks(props: Props): ReactNode {
   const [path, { section }] = [usePaths(), useCurrent(props)];
   return (
-    <Stack component="nav" aria-label="API" gap={0} w={148} flex="none">
+    <Stack component="nav" aria-label="API" gap={0} w={148} flex="none" pos="sticky" top={68}>
       {props.sections.map(({ title, pages }) => (
         <NavLink
           key={title}

@@ -53,8 +53,12 @@ function Account({ user }: { user: User }): ReactNode {
           items={[
             ["Display name", user.displayName],
             ["E-mail", user.email],
-            ["Login", loginMethod(user)],
-            ["Registered in the portal of", user.registeredIn],
+            [
+              "Login",
+              user.registeredIn
+                ? `${loginMethod(user)}; registered in the portal of ${user.registeredIn}`
+                : loginMethod(user),
+            ],
             ["Last login", <Time key="login" ms={user.lastLoginMs} />],
           ]}
         />

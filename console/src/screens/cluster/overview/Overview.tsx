@@ -41,7 +41,7 @@ export function Overview(): ReactNode {
               <Tile label="Cluster" to={path("cluster")} query={status}>
                 {(data) => [
                   <ClusterHealth key="health" status={data} />,
-                  `${data.leaderId ? `Node ${data.leaderId} leads, ` : ""}${reachableVoters(data)} voters up, feature level ${data.featureLevel}`,
+                  `${data.leaderId ? `Node ${data.leaderId} leads, ` : ""}${reachableVoters(data)} voters up`,
                 ]}
               </Tile>
             )}

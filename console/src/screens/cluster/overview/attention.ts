@@ -41,7 +41,7 @@ export function ofAlert({
       tone: severity === "INFO" || mutedUntilMs ? "warning" : "error",
       state: mutedUntilMs ? "Muted" : "Firing",
       title: apiName ? `${name}, in ${apiName}` : name,
-      detail: sentenceCase(detail || condition),
+      detail: (detail || condition).replace(/^./, (first) => first.toUpperCase()),
       timeMs: sinceMs,
       action: "Investigate",
       to: ["alerts", id],
