@@ -19,6 +19,9 @@ use tidegate_policy::{Compute, Job, Overloaded};
 /// of hundreds of clients at once. With long jobs, a deeper queue would only cause timeouts.
 const QUEUED_MAX: usize = 1024;
 
+/// A third of a worker's share. With much less, a script that keeps its time limit would be abandoned on a busy edge.
+const LOW_PRIORITY_NICENESS: i32 = 5;
+
 /// Minimum interval between warnings about rejected jobs: there may be thousands a second.
 const WARN_INTERVAL: Duration = Duration::from_secs(10);
 
@@ -28,9 +31,19 @@ const WARN_INTERVAL: Duration = Duration::from_secs(10);
 pub struct ComputeThreads {
     jobs: OnceLock<Option<SyncSender<Job>>>,
     warned: Mutex<Option<Instant>>,
+    has_low_priority: bool,
 }
 
 impl ComputeThreads {
+    /// Its threads, and those that they start, get less of a busy processor than the workers.
+    #[must_use]
+    pub fn with_low_priority() -> Self {
+        Self {
+            has_low_priority: true,
+            ..Self::default()
+        }
+    }
+
     /// Whether a rejected job should be logged now.
     fn should_warn(&self, now: Instant) -> bool {
         let mut warned = self.warned.lock();
@@ -50,13 +63,15 @@ impl fmt::Debug for ComputeThreads {
 
 impl Compute for ComputeThreads {
     fn run(&self, job: Job) -> Result<(), Overloaded> {
-        let jobs = self.jobs.get_or_init(|| match start() {
-            Ok(jobs) => Some(jobs),
-            Err(error) => {
-                tracing::error!(%error, "cannot start the compute threads");
-                None
-            }
-        });
+        let jobs = self
+            .jobs
+            .get_or_init(|| match start(self.has_low_priority) {
+                Ok(jobs) => Some(jobs),
+                Err(error) => {
+                    tracing::error!(%error, "cannot start the compute threads");
+                    None
+                }
+            });
         let jobs = jobs.as_ref().ok_or(Overloaded)?;
         jobs.try_send(job).map_err(|_full| {
             if self.should_warn(Instant::now()) {
@@ -68,14 +83,23 @@ impl Compute for ComputeThreads {
 }
 
 /// Starts a thread for each core.
-fn start() -> io::Result<SyncSender<Job>> {
+fn start(has_low_priority: bool) -> io::Result<SyncSender<Job>> {
     let (sender, jobs) = sync_channel(QUEUED_MAX);
     let jobs = Arc::new(Mutex::new(jobs));
     for number in 0..thread::available_parallelism()?.get() {
         let jobs = Arc::clone(&jobs);
         thread::Builder::new()
             .name(format!("compute-{number}"))
-            .spawn(move || work(&jobs))?;
+            .spawn(move || {
+                // Only Linux keeps this value for each thread.
+                if has_low_priority
+                    && cfg!(target_os = "linux")
+                    && let Err(error) = rustix::process::nice(LOW_PRIORITY_NICENESS)
+                {
+                    tracing::warn!(%error, "cannot lower the priority of a compute thread");
+                }
+                work(&jobs);
+            })?;
     }
     Ok(sender)
 }

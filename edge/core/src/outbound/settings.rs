@@ -27,6 +27,8 @@ pub struct ServiceSettings {
     pub compute: Arc<dyn Compute>,
     /// Runs scripts. Share one across all workers.
     pub scripts: Arc<dyn Compute>,
+    /// Runs scripts that have recently run for long. Share one across all workers.
+    pub slow_scripts: Arc<dyn Compute>,
     /// Records the spans of APIs that opt in; `None` if the edge exports none.
     pub tracer: Option<Tracer>,
     /// Counts and logs traffic; `None` if the edge collects no analytics.
@@ -41,6 +43,7 @@ impl Default for ServiceSettings {
             limiter: Arc::new(LocalLimiter::default()),
             compute: Arc::new(ComputeThreads::default()),
             scripts: Arc::new(ComputeThreads::default()),
+            slow_scripts: Arc::new(ComputeThreads::with_low_priority()),
             tracer: None,
             analytics: None,
         }
@@ -57,6 +60,7 @@ impl ServiceSettings {
             limiter: Arc::clone(&self.limiter),
             compute: Arc::clone(&self.compute),
             scripts: Arc::clone(&self.scripts),
+            slow_scripts: Arc::clone(&self.slow_scripts),
             ..services(Arc::new(SystemTimeAndRandom), pools, &self.outbound)
         }
     }

@@ -44,6 +44,7 @@ impl Dependencies {
             }),
             compute: threads(&services.compute),
             scripts: threads(&services.scripts),
+            slow_scripts: threads(&services.slow_scripts),
             ..services.clone()
         };
         Self {

@@ -132,15 +132,20 @@ impl Services {
         run_on(&*self.compute, work).await
     }
 
-    /// Like [`Services::compute`], but on the threads for user scripts.
+    /// Like [`Services::compute`], but on the threads for user scripts of this cost.
     ///
     /// # Errors
     /// Returns [`OffloadError`] if the work was rejected or panicked.
     pub async fn run_script<T: Send + 'static>(
         &self,
+        effort: CostEstimate,
         work: impl FnOnce() -> T + Send + 'static,
     ) -> Result<T, OffloadError> {
-        run_on(&*self.scripts, work).await
+        let threads = match effort {
+            CostEstimate::Small => &self.scripts,
+            CostEstimate::Large => &self.slow_scripts,
+        };
+        run_on(&**threads, work).await
     }
 }
 

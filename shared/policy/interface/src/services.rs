@@ -27,6 +27,8 @@ pub struct Services {
     pub compute: Arc<dyn Compute>,
     /// Threads for scripts, so that these do not delay other long work; see [`Services::run_script`].
     pub scripts: Arc<dyn Compute>,
+    /// Threads for scripts that have recently run for long, so that these do not delay other scripts.
+    pub slow_scripts: Arc<dyn Compute>,
     /// Runs steps that wait and whose expressions take long. Without it, as in a slow lane itself, they block the thread.
     pub slow_lane: Option<Rc<dyn SlowLane>>,
     /// Runs the steps of a request that is traced. Such a request has services of its own.
@@ -49,6 +51,7 @@ impl Services {
             tasks: Rc::new(Isolated),
             compute: Arc::new(Isolated),
             scripts: Arc::new(Isolated),
+            slow_scripts: Arc::new(Isolated),
             slow_lane: None,
             step_tracer: None,
             limiter: Arc::new(LocalLimiter::default()),

@@ -1,23 +1,28 @@
 //! JSON input and output of a script.
 
-use std::collections::BTreeMap;
-use std::sync::Arc;
+use std::{collections::BTreeMap, sync::Arc};
 
-use super::message::{self, MessageChanges};
 use bytes::Bytes;
-use http::header::{HOST, HeaderName};
-use http::{HeaderMap, HeaderValue, StatusCode};
+use http::{
+    HeaderMap, HeaderValue, StatusCode,
+    header::{HOST, HeaderName},
+};
 use serde::Deserialize;
 use serde_json::{Map, Value as Json, json};
 use tidegate_expression::{Text, Value, ValueMap};
 use tidegate_policy::{Exchange, Failure, Message};
 
-use super::http_client::Replay;
-use super::policy::Script;
-use super::request_details;
-use crate::observability::assign_metrics::METRICS_MAX;
-use crate::support::json::to_json;
-use crate::transformation::transform_queryparams::{parameter_name, parameter_value};
+use super::{
+    http_client::Replay,
+    message::{self, MessageChanges},
+    request_details,
+    script::Script,
+};
+use crate::{
+    observability::assign_metrics::METRICS_MAX,
+    support::json::to_json,
+    transformation::transform_queryparams::{parameter_name, parameter_value},
+};
 
 /// Exchange metadata that scripts read as attributes.
 const METADATA_ATTRIBUTES: [&str; 8] = [
@@ -107,13 +112,17 @@ fn exchange_context(exchange: &Exchange, script: &Script) -> Json {
     if !request.headers.contains_key(HOST) && !request.host().is_empty() {
         request_headers.insert(0, ("host", request.host().into()));
     }
+    // A script that can share an engine reaches a global only by its name.
+    let sees_context = !script.is_reusable || script.text.contains("context");
     let attributes: Map<String, Json> = exchange
         .attributes
         .iter()
+        .filter(|_| sees_context)
         .map(|(name, value)| (name.to_string(), to_json(value)))
         .collect();
     let metadata: Map<String, Json> = METADATA_ATTRIBUTES
         .iter()
+        .filter(|_| sees_context)
         .map(|name| ((*name).to_owned(), to_json(&exchange.attribute(name))))
         .collect();
     json!({
@@ -140,7 +149,7 @@ fn exchange_context(exchange: &Exchange, script: &Script) -> Json {
             "reason": exchange.response.status.canonical_reason(),
             "headers": headers(&exchange.response.headers),
         },
-        "calls": script.calls,
+
         "tls": is_referenced("sslSession").then(|| request_details::tls(request)),
         "metrics": is_referenced("metrics").then(|| request_details::metrics(exchange)),
         "attributes": attributes,

@@ -9,7 +9,7 @@ use tidegate_policy::{Exchange, ExchangeRequest, PathParameter, Phase, TlsInfo};
 
 use crate::testing::{exchange, run};
 
-fn full_exchange() -> Exchange {
+pub(super) fn full_exchange() -> Exchange {
     let mut exchange = exchange();
     let target = PathAndQuery::from_static("/shop/items?page=2&tag=a&tag=b&size=10");
     let mut request = ExchangeRequest::new(http::Method::GET, target, Arc::from("/shop/"));

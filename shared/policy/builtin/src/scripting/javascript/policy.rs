@@ -11,13 +11,13 @@ use tidegate_policy::{
 };
 
 use super::{
-    calls,
     config::JavascriptConfig,
     data::{Changes, Input},
     engine::{self, RunOutcome},
     http_client::{self, Replay},
-    prelude,
-    threads::{AbandonedCount, THREADS},
+    reuse,
+    script::Script,
+    threads::THREADS,
 };
 use crate::support::half::{EitherHalf, MessageSide, WITH_MESSAGES, on_either_half};
 
@@ -35,7 +35,7 @@ impl PolicyKind for Javascript {
 
     fn compile(config: Self::Config, ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
         let [script, request, request_content, response, response_content] =
-            script_fields(&config).map(|(field, text)| Script::compile(text, field));
+            script_fields(&config).map(|(field, text)| checked(text, field));
         let (script, request, response) = (script?, request?, response?);
         let (request_content, response_content) = (request_content?, response_content?);
         let is_older_form = script.is_none();
@@ -59,6 +59,11 @@ impl PolicyKind for Javascript {
             true => MessageSide::needs_in(ctx.phase),
             false => Requirements::NONE,
         };
+        let body = body.map(|script| Script {
+            has_value: true,
+            ..script
+        });
+        let (head, body) = (head.map(Arc::new), body.map(Arc::new));
         Ok(on_either_half(Scripts { head, body }, needs))
     }
 }
@@ -80,40 +85,15 @@ fn script_fields(config: &JavascriptConfig) -> [(&'static str, Option<&str>); 5]
     ]
 }
 
-/// A script that has passed the syntax check.
-#[derive(Debug)]
-pub(super) struct Script {
-    pub(super) text: String,
-    /// The parts of the prelude that it needs.
-    prelude: String,
-    /// Properties that it calls as methods.
-    pub(super) calls: Vec<&'static str>,
-    /// Number of its runs that were abandoned and are still running.
-    abandoned: AbandonedCount,
-}
-
-impl Script {
-    /// Checks the script in a field. Returns `None` if it is blank.
-    fn compile(text: Option<&str>, field: &str) -> Result<Option<Arc<Self>>, ConfigError> {
-        let Some(text) = text.filter(|text| !text.trim().is_empty()) else {
-            return Ok(None);
-        };
-        let prelude = prelude::for_script(text);
-        let (text, calls) = calls::rewrite(text);
-        match engine::check(&text) {
-            Ok(()) => Ok(Some(Arc::new(Self {
-                text,
-                prelude,
-                calls,
-                abandoned: AbandonedCount::default(),
-            }))),
-            Err(error) => Err(ConfigError::new(
-                field,
-                error.trim(),
-                "a script that can be parsed",
-            )),
-        }
-    }
+/// Checks the script in a field. Returns `None` if it is blank.
+fn checked(text: Option<&str>, field: &str) -> Result<Option<Script>, ConfigError> {
+    let Some(text) = text.filter(|text| !text.trim().is_empty()) else {
+        return Ok(None);
+    };
+    let script = Script::new(text);
+    engine::check(&script.text)
+        .map_err(|error| ConfigError::new(field, error.trim(), "a script that can be parsed"))?;
+    Ok(Some(script))
 }
 
 /// The scripts of a step in its phase.
@@ -169,6 +149,7 @@ async fn run(
             .map_err(script_failure)?
         {
             ScriptOutcome::Finished(changes) => break changes,
+            ScriptOutcome::Moved => {}
             ScriptOutcome::Suspended(calls) => {
                 replay.send(calls, services).await.map_err(script_failure)?
             }
@@ -187,6 +168,8 @@ async fn run(
 enum ScriptOutcome {
     Finished(Box<Changes>),
     Suspended(Vec<http_client::Call>),
+    /// The script turned out to be slow while this run waited among those of fast scripts, so the run has not begun.
+    Moved,
 }
 
 /// Runs a script on another thread, until it finishes or waits for HTTP calls.
@@ -196,9 +179,13 @@ async fn run_once(
     services: &Services,
 ) -> Result<ScriptOutcome, String> {
     let (script, time_and_random) = (Arc::clone(script), Arc::clone(&services.time_and_random));
-    let running = services.run_script(move || {
+    let effort = script.effort(&*time_and_random);
+    let running = services.run_script(effort, move || {
+        if script.effort(&*time_and_random) > effort {
+            return Ok(ScriptOutcome::Moved);
+        }
         let (abandoned, input) = (Arc::clone(&script.abandoned), input.write());
-        let run = move || engine::run(&script.prelude, &script.text, &input, &time_and_random);
+        let run = move || reuse::run(&script, &input, &time_and_random);
         let outcome = THREADS.run(&abandoned, run);
         match outcome.map_err(|offload_error| offload_error.to_string())?? {
             RunOutcome::Finished(json) => Changes::parse(&json)

@@ -1,14 +1,15 @@
-// Builds what a script sees from plain data, and gives back a function that collects what it changed.
-// Nothing of the script runs before this, so that it cannot change what is used here.
+// Defines Gravitee's object model in an engine. Its `begin` builds what one run of a script sees from plain data, with a
+// function that collects what the run changed. Nothing outside `begin` may hold data of a run.
 //
-// Every run parses this file, so lines between `//#if` and `//#end` are left out for a script that contains none of the
-// words after `//#if`. `host` holds the functions of `engine.rs`.
-(function (input, host) {
+// Lines between `//#if` and `//#end` are left out for a script that contains none of the words after `//#if`. `host` holds the
+// functions of `engine.rs`, and `called` the members that `calls.rs` has rewritten. `words` are those of the script in a reused
+// engine, where `begin` builds only what the script names; otherwise null.
+(function (host, called, words) {
   'use strict';
   const { parse, stringify } = JSON;
   const text = String;
   const textOrNull = (it) => (it === null || it === undefined ? null : text(it));
-  const data = parse(input);
+  const isNamed = (word) => words === null || words.has(word);
 
   // Texts are searched place by place, without asking whether to go on: two long ones would take hours.
   const COMPARISONS_MAX = 2 ** 31;
@@ -30,7 +31,7 @@
 
   // Nashorn has both `request.path` and `request.path()`, but a JavaScript string cannot be called. `calls.rs` rewrites
   // such a call to `request.path$()`, which ends up here.
-  for (const name of data.calls) {
+  for (const name of called) {
     Object.defineProperty(Object.prototype, name + '$', {
       get() {
         // Strings stand in for Java's enum constants.
@@ -42,8 +43,10 @@
   }
 
   // Adds a getter and a setter for each property.
+  const accessed = words && [...words].filter((word) => /^[gs]et[A-Z]/.test(word)).map((word) => word[3].toLowerCase() + word.slice(4));
   const bean = (object) => {
-    for (const name of Object.keys(object)) {
+    for (const name of accessed ?? Object.keys(object)) {
+      if (!Object.hasOwn(object, name)) continue;
       const suffix = name[0].toUpperCase() + name.slice(1);
       object['get' + suffix] = () => object[name];
       object['set' + suffix] = (value) => { object[name] = value; };
@@ -168,61 +171,73 @@
   };
 
   // Makes the entries of a map its properties: `map.key`, `map['key']`, `in`, `delete` and `for … in`.
-  const indexed = (map) => {
-    const proxy = new Proxy(map, {
-      get(_, name) {
-        const value = typeof name === 'string' ? map[READ](name) : undefined;
-        if (name === 'hasOwnProperty') return (key) => map.containsKey(key);
-        if (name === 'toJSON') return () => Object.fromEntries(entries(map));
-        if (typeof map[name] !== 'function') return value;
-        const method = (...args) => {
-          const returned = map[name](...args);
-          return returned === map ? proxy : returned;
-        };
-        if (!Array.isArray(value)) return value ?? method;
-        // The client names parameters and headers: `?size=10` must not hide `size()`, nor the reverse.
-        return new Proxy(method, {
-          get: (__, key) => (typeof value[key] === 'function' ? value[key].bind(value) : value[key]),
-        });
-      },
-      set: (_, name, value) => { map.put(name, value); return true; },
-      deleteProperty: (_, name) => { map.remove(name); return true; },
-      has: (_, name) => typeof name === 'string' && map.containsKey(name),
-      ownKeys: () => map.keySet(),
-      getOwnPropertyDescriptor: (_, name) =>
-        (name in proxy ? { value: map[READ](name), enumerable: true, writable: true, configurable: true } : undefined),
-    });
-    return proxy;
+  const INDEXED = {
+    get(map, name, proxy) {
+      const value = typeof name === 'string' ? map[READ](name) : undefined;
+      if (name === 'hasOwnProperty') return (key) => map.containsKey(key);
+      if (name === 'toJSON') return () => Object.fromEntries(entries(map));
+      if (typeof map[name] !== 'function') return value;
+      const method = (...args) => {
+        const returned = map[name](...args);
+        return returned === map ? proxy : returned;
+      };
+      if (!Array.isArray(value)) return value ?? method;
+      // The client names parameters and headers: `?size=10` must not hide `size()`, nor the reverse.
+      return new Proxy(method, {
+        get: (_, key) => (typeof value[key] === 'function' ? value[key].bind(value) : value[key]),
+      });
+    },
+    set: (map, name, value) => { map.put(name, value); return true; },
+    deleteProperty: (map, name) => { map.remove(name); return true; },
+    has: (map, name) => typeof name === 'string' && map.containsKey(name),
+    ownKeys: (map) => map.keySet(),
+    getOwnPropertyDescriptor: (map, name) =>
+      (INDEXED.has(map, name) ? { value: map[READ](name), enumerable: true, writable: true, configurable: true } : undefined),
   };
+  const indexed = (map) => new Proxy(map, INDEXED);
 
   // Gravitee's MultiValueMap: lists of values by name, in order.
   class Values extends JavaMap {
-    #lists = new Map();
-    #before;
+    #given;
+    #built;
+    #host;
     constructor(list) {
       super();
-      for (const [name, value] of list) this.add(name, value);
-      this.#before = stringify(Values.pairs(this));
+      this.#given = list;
     }
-    [READ](name) { return this.#lists.get(this.normal(name)) ?? null; }
+    // Most scripts use few of these maps, so each is built when it is first used.
+    #lists() {
+      if (this.#built) return this.#built;
+      this.#built = new Map();
+      for (const pair of this.#given) this.add(pair[0], pair[1]);
+      this.#host = this.#built.get('host');
+      return this.#built;
+    }
+    [READ](name) {
+      const list = this.#lists().get(this.normal(name));
+      return list ? Object.setPrototypeOf(list, ValueList.prototype) : null;
+    }
     normal(name) { return text(name); }
     kept(value) { return text(value); }
     getAll(name) { return ValueList.from(this[READ](name) ?? []); }
-    getFirst(name) { return this[READ](name)?.[0] ?? null; }
+    getFirst(name) { return this.#lists().get(this.normal(name))?.[0] ?? null; }
     contains(name) { return this.containsKey(name); }
-    containsKey(name) { return this.#lists.has(this.normal(name)); }
+    containsKey(name) { return this.#lists().has(this.normal(name)); }
     names() { return this.keySet(); }
-    keySet() { return ValueList.from(this.#lists.keys()); }
+    keySet() { return ValueList.from(this.#lists().keys()); }
     add(name, value) {
-      for (const one of Array.isArray(value) ? [...value] : [value]) {
-        if (!this.containsKey(name)) this.#lists.set(this.normal(name), new ValueList());
-        this[READ](name).push(this.kept(one));
-      }
+      if (!Array.isArray(value)) this.#append(name, value);
+      else for (const one of [...value]) this.#append(name, one);
       return this;
+    }
+    #append(name, value) {
+      const lists = this.#lists(), key = this.normal(name), list = lists.get(key);
+      if (list) list.push(this.kept(value));
+      else lists.set(key, [this.kept(value)]);
     }
     set(name, value) { return this.remove(name).add(name, value); }
     put(name, value) { const before = this[READ](name); this.set(name, value); return before; }
-    remove(name) { this.#lists.delete(this.normal(name)); return this; }
+    remove(name) { this.#lists().delete(this.normal(name)); return this; }
     //#if setAll containsAllKeys ValueMap ValuesMap deeplyEquals iterator
     setAll(map) { for (const [name, value] of entries(map)) this.set(name, value); }
     containsAllKeys(names) { return names.every((name) => this.containsKey(name)); }
@@ -231,7 +246,7 @@
       const copy = new this.constructor(Values.pairs(this));
       const single = new JavaMap();
       define(single, { keySet: () => copy.keySet(), containsKey: (name) => copy.containsKey(name) });
-      return indexed(Object.defineProperty(single, READ, { value: (name) => copy.getFirst(name) }));
+      return indexed(Object.defineProperty(single, READ, { value: (name) => copy.getFirst(name), configurable: true }));
     }
     deeplyEquals(other) {
       const isSame = (name) => stringify(this.getAll(name)) === stringify(other.getAll(name));
@@ -240,14 +255,21 @@
     iterator() { return List.from(Values.pairs(this), (pair) => entry(...pair)).iterator(); }
     //#end
     static pairs(values) {
-      return [...values.#lists].flatMap(([name, list]) => list.map((value) => [name, values.kept(value)]));
+      const pairs = [];
+      values.#lists().forEach((list, name) => list.forEach((value) => pairs.push([name, values.kept(value)])));
+      return pairs;
     }
     static changes(values) {
-      const pairs = Values.pairs(values);
-      return stringify(pairs) === values.#before ? null : pairs;
+      if (!values.#built) return null;
+      const given = values.#given, pairs = Values.pairs(values);
+      if (pairs.length !== given.length) return pairs;
+      const isSame = (others) => pairs.every((pair, at) => pair[0] === others[at][0] && pair[1] === others[at][1]);
+      // The given pairs may have another order or letter case.
+      return isSame(given) || isSame(Values.pairs(new values.constructor(given))) ? null : pairs;
     }
+    // The client's `Host` reaches the endpoint only if a policy sets it, which replaces its list.
+    static isHostSet(values) { return values.#built?.get('host') !== values.#host; }
   }
-
   class Headers extends Values {
     normal(name) { return text(name).toLowerCase(); }
     get(name) { return this.getFirst(name); }
@@ -260,24 +282,47 @@
   }
 
   const PREFIX = 'gravitee.attribute.';
-  const attributes = Object.assign(Object.create(null), collections(data.attributes));
-  const before = Object.create(null);
-  for (const name of Object.keys(attributes)) before[name] = stringify(attributes[name]);
-  const lookup = (name) => {
-    for (const known of [name, PREFIX + name]) if (known in attributes) return attributes[known];
-    const short = name.startsWith(PREFIX) ? name.slice(PREFIX.length) : name;
-    return Object.hasOwn(data.facts, short) ? data.facts[short] : null;
-  };
-  const put = (name, value) => { attributes[name] = value; };
-  const remove = (name) => { delete attributes[name]; };
   class Attributes extends JavaMap {
-    [READ](name) { return lookup(name); }
-    containsKey(name) { return lookup(name) !== null; }
-    keySet() { return ValueList.from(Object.keys(attributes)); }
-    put(name, value) { const old = lookup(name); put(name, value); return old; }
-    set(name, value) { put(name, value); }
-    remove(name) { const old = lookup(name); remove(name); return old; }
+    #values;
+    #metadata;
+    #before = Object.create(null);
+    constructor(values, metadata) {
+      super();
+      this.#values = Object.assign(Object.create(null), collections(values));
+      this.#metadata = metadata;
+      for (const name of Object.keys(values)) this.#before[name] = stringify(values[name]);
+    }
+    [READ](name) {
+      for (const known of [name, PREFIX + name]) if (known in this.#values) return this.#values[known];
+      const short = name.startsWith(PREFIX) ? name.slice(PREFIX.length) : name;
+      return Object.hasOwn(this.#metadata, short) ? this.#metadata[short] : null;
+    }
+    containsKey(name) { return this[READ](name) !== null; }
+    keySet() { return ValueList.from(Object.keys(this.#values)); }
+    put(name, value) { const old = this[READ](name); this.set(name, value); return old; }
+    set(name, value) { this.#values[name] = value; }
+    remove(name) { const old = this[READ](name); Attributes.remove(this, name); return old; }
+    static remove(attributes, name) { delete attributes.#values[name]; }
+    static changed(attributes) {
+      const changed = Object.create(null);
+      for (const name of Object.keys(attributes.#values)) {
+        const now = stringify(attributes.#values[name]);
+        if (now !== undefined && now !== attributes.#before[name]) changed[name] = parse(now);
+      }
+      return changed;
+    }
+    static removed(attributes) { return Object.keys(attributes.#before).filter((name) => !(name in attributes.#values)); }
   }
+  const contextOf = (attributes, data) => Object.assign(bean({
+    attributes: indexed(attributes),
+    properties: collections(data.properties ?? {}),
+    dictionaries: collections(data.dictionaries ?? {}),
+  }), {
+    attribute: (name, ...value) => (value.length ? attributes.set(name, value[0]) : attributes[READ](name)),
+    getAttribute: (name) => attributes[READ](name),
+    setAttribute: (name, value) => attributes.set(name, value),
+    removeAttribute: (name) => Attributes.remove(attributes, name),
+  });
 
   //#if equals Equals contains isEmpty isBlank compareTo atches replaceAll replaceFirst strip hashCode getBytes
   //#or toCharArray subSequence lines Value()
@@ -332,175 +377,170 @@
   define(Boolean.prototype, { equals(other) { return this === other; }, booleanValue() { return this; } });
   //#end
 
-  const requestHeaders = new Headers(data.request.headers);
-  const responseHeaders = new Headers(data.response.headers);
-  const parameters = new Parameters(data.request.parameters);
-  const status = data.response.status;
-  // The client's `Host` reaches the endpoint only if a policy sets it, which replaces this list.
-  const hostBefore = requestHeaders[READ]('host');
-  let sslSession = null;
-  //#if slSession
-  if (data.tls) {
-    const subject = data.tls.subject && bean({ name: data.tls.subject });
-    if (subject) define(subject, { toString: () => data.tls.subject });
-    const verified = (value) => {
-      if (!subject) throw new Error('peer not authenticated');
-      return value;
-    };
-    const certificates = [bean({ subjectDN: subject, subjectX500Principal: subject })];
-    sslSession = Object.assign(bean({ ...data.tls.session, peerPrincipal: subject, peerCertificates: certificates }), {
-      isValid: () => true,
-      getPeerPrincipal: () => verified(subject),
-      getPeerCertificates: () => verified(certificates),
-    });
-  }
-  //#end
-  const metrics = data.metrics && bean(Object.setPrototypeOf(collections(data.metrics), Object.prototype));
-  const metricsBefore = stringify(metrics?.customMetrics);
-  if (metrics) metrics.addCustomMetric = (name, value) => { metrics.customMetrics[name] = text(value); };
-  const request = bean(Object.assign(data.request, {
-    headers: indexed(requestHeaders),
-    parameters: indexed(parameters),
-    pathParameters: indexed(new Parameters(data.request.pathParameters)),
-    sslSession,
-    metrics,
-  }));
-  const response = bean(Object.assign(data.response, { headers: indexed(responseHeaders) }));
   const State = { SUCCESS: 'SUCCESS', FAILURE: 'FAILURE' };
   define(State, { values: () => Object.keys(State), valueOf: (name) => State[name] });
   Object.freeze(State);
-  const result = bean({ state: State.SUCCESS, code: 500, error: null, key: null, contentType: null });
   const ignore = () => {};
   Object.assign(globalThis, {
-    request, response, result, State,
+    State,
     PolicyResult: { State },
-    context: Object.assign(bean({
-      attributes: indexed(new Attributes()),
-      properties: collections(data.properties ?? {}),
-      dictionaries: collections(data.dictionaries ?? {}),
-    }), {
-      attribute: (name, ...value) => (value.length ? put(name, value[0]) : lookup(name)),
-      getAttribute: lookup,
-      setAttribute: put,
-      removeAttribute: remove,
-    }),
     print: ignore,
     console: { log: ignore, info: ignore, warn: ignore, error: ignore, debug: ignore },
   });
 
-  let messageChanges = () => null;
-  //#if message
-  // Brokers keep the case of names, so a header keeps the spelling that it first had.
-  const spellings = new Map();
-  class MessageHeaders extends Headers {
-    add(name, value) {
-      if (!spellings.has(this.normal(name))) spellings.set(this.normal(name), text(name));
-      return super.add(name, value);
+  const begin = (input) => {
+    const data = parse(input);
+    const requestHeaders = new Headers(data.request.headers);
+    const responseHeaders = new Headers(data.response.headers);
+    const parameters = new Parameters(data.request.parameters);
+    const status = data.response.status;
+
+    let sslSession = null;
+    //#if slSession
+    if (data.tls) {
+      const subject = data.tls.subject && bean({ name: data.tls.subject });
+      if (subject) define(subject, { toString: () => data.tls.subject });
+      const verified = (value) => {
+        if (!subject) throw new Error('peer not authenticated');
+        return value;
+      };
+      const certificates = [bean({ subjectDN: subject, subjectX500Principal: subject })];
+      sslSession = Object.assign(bean({ ...data.tls.session, peerPrincipal: subject, peerCertificates: certificates }), {
+        isValid: () => true,
+        getPeerPrincipal: () => verified(subject),
+        getPeerCertificates: () => verified(certificates),
+      });
     }
-  }
-  if (data.message) {
-    const headers = new MessageHeaders(data.message.headers);
-    const { content } = data.message;
-    const own = collections(data.message.attributes);
-    const attribute = (name, ...value) => (value.length ? own.put(name, value[0]) : own.get(name) ?? own.get(PREFIX + name));
-    collections(data.message.metadata);
-    globalThis.message = Object.assign(bean(Object.assign(data.message, { headers: indexed(headers) })), {
-      attribute, getAttribute: attribute, setAttribute: attribute, removeAttribute: (name) => own.remove(name),
-    });
-    messageChanges = () => ({
-      headers: Values.changes(headers)?.map(([name, value]) => [spellings.get(name), value]),
-      content: data.message.content === content ? null : textOrNull(data.message.content),
-      attributes: own,
-    });
-  }
-  //#end
+    //#end
+    const metrics = data.metrics && bean(Object.setPrototypeOf(collections(data.metrics), Object.prototype));
+    const metricsBefore = stringify(metrics?.customMetrics);
+    if (metrics) metrics.addCustomMetric = (name, value) => { metrics.customMetrics[name] = text(value); };
+    const request = bean(Object.assign(data.request, {
+      headers: indexed(requestHeaders),
+      parameters: indexed(parameters),
+      pathParameters: indexed(new Parameters(data.request.pathParameters)),
+      sslSession,
+      metrics,
+    }));
+    const response = bean(Object.assign(data.response, { headers: indexed(responseHeaders) }));
+    const result = bean({ state: State.SUCCESS, code: 500, error: null, key: null, contentType: null });
+    const attributes = isNamed('context') ? new Attributes(data.attributes, data.facts) : null;
+    const globals = { request, response, result, context: attributes && contextOf(attributes, data) };
 
-  // Calls of `httpClient`, each with a function that waits for it.
-  const calls = [];
-  //#if httpClient Request(
-  // A script that waits for a response is stopped, and runs again from its start once the response is there: see
-  // `http_client.rs`. It must take the same path again, so its clock and its random numbers are those of the first run.
-  const { responses, seed } = data.replay;
-  let now = data.replay.startedMs;
-  globalThis.Date = new Proxy(Date, {
-    construct: (target, args, newTarget) => Reflect.construct(target, args.length ? args : [now], newTarget),
-    apply: (target) => new target(now).toString(),
-  });
-  Date.now = () => now;
-  let state = BigInt(seed) | 1n;
-  Math.random = () => {
-    // A linear congruential generator with the constants of MMIX; the high bits are the good ones.
-    state = BigInt.asUintN(64, state * 6364136223846793005n + 1442695040888963407n);
-    return Number(state >> 11n) / 2 ** 53;
-  };
-
-  const headersOf = (map) => new Headers(entries(map ?? {}));
-  function Request(url = null, method = 'GET', headers = null, payload = null) {
-    const made = bean({ url, method, headers: indexed(headersOf(headers)), payload });
-    return Object.assign(made, { setHeaders: (map) => { made.headers = indexed(headersOf(map)); } });
-  }
-  const send = (target, callback) => {
-    const { url, method, headers, payload } = typeof target === 'string' ? Request(target) : target;
-    const index = calls.length;
-    let outcome;
-    const wait = () => {
-      if (outcome) return outcome;
-      if (index >= responses.length) {
-        host.suspend(stringify(calls.slice(responses.length).map((call) => call.request)));
-        throw new Error('waiting for a response');
+    let messageChanges = () => null;
+    //#if message
+    // Brokers keep the case of names, so a header keeps the spelling that it first had.
+    const spellings = new Map(data.message?.headers.map(([name]) => [name.toLowerCase(), name]).reverse());
+    class MessageHeaders extends Headers {
+      add(name, value) {
+        if (!spellings.has(this.normal(name))) spellings.set(this.normal(name), text(name));
+        return super.add(name, value);
       }
-      const { error, endedMs, ...received } = responses[index];
-      now = Math.max(now, endedMs);
-      outcome = error
-        ? { response: null, error: bean({ message: error }) }
-        : { response: bean({ ...received, headers: indexed(new Headers(received.headers)) }), error: null };
-      if (error) define(outcome.error, { toString: () => error });
-      callback?.(outcome.response, outcome.error);
-      return outcome;
-    };
-    const pairs = Values.pairs(headersOf(headers));
-    calls.push({ wait, request: { url: text(url), method: text(method ?? 'GET'), headers: pairs, payload: textOrNull(payload) } });
-    return {
-      waitForComplete() { wait(); },
-      getResponse: () => wait().response,
-      isComplete: () => Boolean(wait()),
-      isError: () => wait().error !== null,
-      isSuccess: () => wait().error === null,
-      get response() { return wait().response; },
-      get complete() { return this.isComplete(); },
-      get error() { return this.isError(); },
-      get success() { return this.isSuccess(); },
-    };
-  };
-  Object.assign(globalThis, { Request, httpClient: { get: send, send } });
-  //#end
-
-  return function collect(value) {
-    // A callback may add calls.
-    for (const call of calls) call.wait();
-    const isHostSet = requestHeaders[READ]('host') !== hostBefore;
-    const changed = Object.create(null);
-    for (const name of Object.keys(attributes)) {
-      const now = stringify(attributes[name]);
-      if (now !== undefined && now !== before[name]) changed[name] = parse(now);
     }
-    const removed = Object.keys(before).filter((name) => !(name in attributes));
-    return stringify({
-      value: textOrNull(value),
-      isFailed: text(result.state) === State.FAILURE,
-      code: Number(result.code) | 0,
-      error: textOrNull(result.error),
-      key: textOrNull(result.key),
-      contentType: textOrNull(result.contentType),
-      requestHeaders: isHostSet ? Values.pairs(requestHeaders) : Values.changes(requestHeaders),
-      isHostSet,
-      responseHeaders: Values.changes(responseHeaders),
-      parameters: Values.changes(parameters),
-      status: response.status === status ? null : Number(response.status) | 0,
-      attributes: changed,
-      removed,
-      message: messageChanges(),
-      metrics: stringify(metrics?.customMetrics) === metricsBefore ? null : metrics.customMetrics,
-    });
+    if (data.message) {
+      const headers = new MessageHeaders(data.message.headers);
+      const { content } = data.message;
+      const own = collections(data.message.attributes);
+      const attribute = (name, ...value) => (value.length ? own.put(name, value[0]) : own.get(name) ?? own.get(PREFIX + name));
+      collections(data.message.metadata);
+      globals.message = Object.assign(bean(Object.assign(data.message, { headers: indexed(headers) })), {
+        attribute, getAttribute: attribute, setAttribute: attribute, removeAttribute: (name) => own.remove(name),
+      });
+      messageChanges = () => ({
+        headers: Values.changes(headers)?.map(([name, value]) => [spellings.get(name), value]),
+        content: data.message.content === content ? null : textOrNull(data.message.content),
+        attributes: own,
+      });
+    }
+    //#end
+
+    // Calls of `httpClient`, each with a function that waits for it.
+    const calls = [];
+    //#if httpClient Request(
+    if (words === null) {
+      // A script that waits for a response is stopped, and runs again from its start once the response is there: see
+      // `http_client.rs`. It must take the same path again, so its clock and its random numbers are those of the first run.
+      const { responses, seed } = data.replay;
+      let now = data.replay.startedMs;
+      globalThis.Date = new Proxy(Date, {
+        construct: (target, args, newTarget) => Reflect.construct(target, args.length ? args : [now], newTarget),
+        apply: (target) => new target(now).toString(),
+      });
+      Date.now = () => now;
+      let state = BigInt(seed) | 1n;
+      Math.random = () => {
+        // A linear congruential generator with the constants of MMIX; the high bits are the good ones.
+        state = BigInt.asUintN(64, state * 6364136223846793005n + 1442695040888963407n);
+        return Number(state >> 11n) / 2 ** 53;
+      };
+
+      const headersOf = (map) => new Headers(entries(map ?? {}));
+      function Request(url = null, method = 'GET', headers = null, payload = null) {
+        const made = bean({ url, method, headers: indexed(headersOf(headers)), payload });
+        return Object.assign(made, { setHeaders: (map) => { made.headers = indexed(headersOf(map)); } });
+      }
+      const send = (target, callback) => {
+        const { url, method, headers, payload } = typeof target === 'string' ? Request(target) : target;
+        const index = calls.length;
+        let outcome;
+        const wait = () => {
+          if (outcome) return outcome;
+          if (index >= responses.length) {
+            host.suspend(stringify(calls.slice(responses.length).map((call) => call.request)));
+            throw new Error('waiting for a response');
+          }
+          const { error, endedMs, ...received } = responses[index];
+          now = Math.max(now, endedMs);
+          outcome = error
+            ? { response: null, error: bean({ message: error }) }
+            : { response: bean({ ...received, headers: indexed(new Headers(received.headers)) }), error: null };
+          if (error) define(outcome.error, { toString: () => error });
+          callback?.(outcome.response, outcome.error);
+          return outcome;
+        };
+        const pairs = Values.pairs(headersOf(headers));
+        calls.push({ wait, request: { url: text(url), method: text(method ?? 'GET'), headers: pairs, payload: textOrNull(payload) } });
+        return {
+          waitForComplete() { wait(); },
+          getResponse: () => wait().response,
+          isComplete: () => Boolean(wait()),
+          isError: () => wait().error !== null,
+          isSuccess: () => wait().error === null,
+          get response() { return wait().response; },
+          get complete() { return this.isComplete(); },
+          get error() { return this.isError(); },
+          get success() { return this.isSuccess(); },
+        };
+      };
+      Object.assign(globals, { Request, httpClient: { get: send, send } });
+    }
+    //#end
+
+    const collect = (value) => {
+      // A callback may add calls.
+      for (const call of calls) call.wait();
+      const isHostSet = Values.isHostSet(requestHeaders);
+      return stringify({
+        value: textOrNull(value),
+        isFailed: text(result.state) === State.FAILURE,
+        code: Number(result.code) | 0,
+        error: textOrNull(result.error),
+        key: textOrNull(result.key),
+        contentType: textOrNull(result.contentType),
+        requestHeaders: isHostSet ? Values.pairs(requestHeaders) : Values.changes(requestHeaders),
+        isHostSet,
+        responseHeaders: Values.changes(responseHeaders),
+        parameters: Values.changes(parameters),
+        status: response.status === status ? null : Number(response.status) | 0,
+        attributes: attributes ? Attributes.changed(attributes) : {},
+        removed: attributes ? Attributes.removed(attributes) : [],
+        message: messageChanges(),
+        metrics: stringify(metrics?.customMetrics) === metricsBefore ? null : metrics.customMetrics,
+      });
+    };
+    return { globals, collect };
   };
+
+  // A run can reach these classes, although they are no globals.
+  return { begin, classes: [HeaderNames, Headers, Parameters, Attributes] };
 })

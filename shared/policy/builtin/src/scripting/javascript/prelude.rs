@@ -1,4 +1,4 @@
-//! Selects the parts of `prelude.js` that a script needs, since every run parses its prelude.
+//! Selects the parts of `prelude.js` that a script needs, since every new engine parses its prelude.
 
 const PRELUDE: &str = include_str!("prelude.js");
 

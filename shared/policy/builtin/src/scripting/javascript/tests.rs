@@ -5,13 +5,15 @@ use std::sync::{
     atomic::{AtomicU64, Ordering},
 };
 
+use futures::executor::block_on;
 use serde_json::json;
 use tidegate_expression::TimeAndRandom;
-use tidegate_policy::{Exchange, Outcome, Phase, Query, Services};
+use tidegate_policy::{Chain, Exchange, Outcome, Phase, Query, Services};
 
 use super::engine;
 use crate::testing::{
-    compile, compile_error, example, exchange, failure, fakes::BusyThreads, run, run_with, services,
+    chain, compile, compile_error, example, exchange, failure, fakes::BusyThreads, run, run_with,
+    services,
 };
 
 fn on_request(script: &str, exchange: &mut Exchange) -> Outcome {
@@ -164,7 +166,7 @@ fn nothing_survives_a_run() {
 
 /// A clock that advances one second on each read, as on a machine that is very busy.
 #[derive(Debug, Default)]
-struct Ticking(AtomicU64);
+pub(super) struct Ticking(AtomicU64);
 
 impl TimeAndRandom for Ticking {
     fn now_ms(&self) -> u64 {
@@ -280,4 +282,20 @@ fn scripts_use_their_own_thread_pool() {
     assert!(run(&services).is_continue());
     services.scripts = Arc::new(BusyThreads);
     assert_eq!(failure(run(&services)).status, 500);
+}
+
+#[test]
+fn a_slow_script_leaves_the_threads_of_the_others() {
+    let mut services = services();
+    services.time_and_random = Arc::new(Ticking::default());
+    let step = |script: &str| chain("javascript", &json!({"script": script}), Phase::Request);
+    let (endless, other) = (step("for (;;) {}"), step("1"));
+    let run = |step: &Chain, services: &Services| {
+        block_on(step.run(Phase::Request, &mut exchange(), services))
+    };
+    let cause = |services: &Services| format!("{:?}", failure(run(&endless, services)).cause);
+    services.slow_scripts = Arc::new(BusyThreads);
+    assert!(cause(&services).contains("interrupted"));
+    assert!(cause(&services).contains("queue is full"));
+    assert!(run(&other, &services).is_continue());
 }

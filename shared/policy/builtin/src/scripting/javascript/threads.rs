@@ -5,14 +5,20 @@
 //! until the thread exits, so it affects only its own API. The total number of abandoned threads is
 //! also limited.
 
-use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::sync::Arc;
-use std::sync::atomic::{AtomicUsize, Ordering};
-use std::sync::mpsc::{RecvTimeoutError, sync_channel};
-use std::thread;
-use std::time::Duration;
+use std::{
+    cell::Cell,
+    panic::{AssertUnwindSafe, catch_unwind},
+    sync::{
+        Arc,
+        atomic::{AtomicUsize, Ordering},
+        mpsc::{RecvTimeoutError, Sender, channel, sync_channel},
+    },
+    thread,
+    time::Duration,
+};
 
 use thiserror::Error;
+use tidegate_policy::Job;
 
 /// The process's script threads. An interruptible script stops long before the timeout, even on a
 /// busy machine. Each abandoned thread may keep a core busy.
@@ -35,7 +41,21 @@ pub(super) enum ScriptRunError {
     Failed,
 }
 
-/// Starts a thread for each run and waits for it.
+thread_local! {
+    /// The queue of the thread that runs scripts for this one. That thread exits once the queue is dropped.
+    static RUNNER: Cell<Option<Sender<Job>>> = const { Cell::new(None) };
+}
+
+fn start_runner() -> Result<Sender<Job>, ScriptRunError> {
+    let (queue, jobs) = channel::<Job>();
+    let thread = thread::Builder::new().name("script".to_owned());
+    let started = thread.spawn(move || jobs.iter().for_each(|job| job()));
+    started
+        .map(|_| queue)
+        .map_err(|_error| ScriptRunError::Failed)
+}
+
+/// Runs each script on a second thread of its caller, and waits for it. A timeout or a panic replaces that thread.
 #[derive(Debug)]
 pub(super) struct Threads {
     timeout: Duration,
@@ -72,19 +92,22 @@ impl Threads {
         // abandoned.
         let (sender, value) = sync_channel(0);
         let counts = Arc::clone(script_abandoned);
-        let thread = thread::Builder::new().name("script".to_owned());
-        let started = thread.spawn(move || {
+        let runner = RUNNER.take().map_or_else(start_runner, Ok)?;
+        let started = runner.send(Box::new(move || {
             let value = catch_unwind(AssertUnwindSafe(work));
             if sender.send(value).is_err() {
                 counts.fetch_sub(1, Ordering::Relaxed);
                 self.abandoned.fetch_sub(1, Ordering::Relaxed);
             }
-        });
+        }));
         if started.is_err() {
             return Err(ScriptRunError::Failed);
         }
         match value.recv_timeout(self.timeout) {
-            Ok(Ok(value)) => Ok(value),
+            Ok(Ok(value)) => {
+                RUNNER.set(Some(runner));
+                Ok(value)
+            }
             Ok(Err(_)) | Err(RecvTimeoutError::Disconnected) => Err(ScriptRunError::Failed),
             Err(RecvTimeoutError::Timeout) => {
                 // Increment before `value` is dropped, which makes the thread decrement the
@@ -99,8 +122,6 @@ impl Threads {
 
 #[cfg(test)]
 mod tests {
-    use std::sync::mpsc::{Sender, channel};
-
     use super::*;
 
     /// Work that finishes when the sender is dropped.

@@ -1,0 +1,101 @@
+//! A script, prepared for its runs.
+
+use std::{
+    sync::atomic::{AtomicU64, Ordering},
+    time::Duration,
+};
+
+use tidegate_expression::TimeAndRandom;
+use tidegate_policy::CostEstimate;
+
+use super::{budget::Budget, calls, prelude, threads::AbandonedCount, tokens::Tokens};
+
+/// After a run with more processor time, a script counts as slow for a minute.
+const FAST_RUN_MAX: Duration = Duration::from_millis(10);
+const SLOW_NANOS: u64 = 60 * 1_000_000_000;
+
+/// Words whose meaning differs in a reused engine, where the script is a strict function and the built-ins are frozen.
+const NEW_ENGINE_WORDS: &[&str] = &[
+    "Function",
+    "Promise",
+    "Reflect",
+    "Request",
+    "arguments",
+    "async",
+    "constructor",
+    "eval",
+    "getOwnPropertyDescriptor",
+    "getOwnPropertyDescriptors",
+    "globalThis",
+    "httpClient",
+    "isExtensible",
+    "isFrozen",
+    "isSealed",
+    "prototype",
+    "queueMicrotask",
+    "this",
+];
+
+/// The text of a script, with what its runs share.
+#[derive(Debug)]
+pub(super) struct Script {
+    pub(super) text: String,
+    /// The parts of the prelude that it needs.
+    pub(super) prelude: String,
+    /// Properties that it calls as methods.
+    pub(super) calls: Vec<&'static str>,
+    /// Whether its value replaces a body.
+    pub(super) has_value: bool,
+    /// Whether its runs may share an engine. Their isolation does not depend on this.
+    pub(super) is_reusable: bool,
+    /// Number of its runs that were abandoned and are still running.
+    pub(super) abandoned: AbandonedCount,
+    /// Until when it counts as slow, by the clock of `TimeAndRandom::nanos`.
+    pub(super) slow_until: AtomicU64,
+}
+
+impl Script {
+    pub(super) fn new(source: &str) -> Self {
+        let (text, calls) = calls::rewrite(source);
+        Self {
+            text,
+            prelude: prelude::for_script(source),
+            calls,
+            has_value: false,
+            is_reusable: is_reusable(source),
+            abandoned: AbandonedCount::default(),
+            slow_until: AtomicU64::new(0),
+        }
+    }
+
+    /// Returns the expected cost of the next run.
+    pub(super) fn effort(&self, clock: &dyn TimeAndRandom) -> CostEstimate {
+        match self.slow_until.load(Ordering::Relaxed) {
+            until if until > 0 && until > clock.nanos() => CostEstimate::Large,
+            _ => CostEstimate::Small,
+        }
+    }
+
+    /// Notes the time that a run has taken.
+    pub(super) fn record(&self, budget: &Budget, clock: &dyn TimeAndRandom) {
+        if budget.has_taken(FAST_RUN_MAX) {
+            self.slow_until
+                .store(clock.nanos().saturating_add(SLOW_NANOS), Ordering::Relaxed);
+        }
+    }
+}
+
+/// Returns whether every run either has the same result in a reused engine, or raises an error there.
+fn is_reusable(mut script: &str) -> bool {
+    let mut tokens = Tokens::default();
+    while !script.is_empty() {
+        script = tokens.split(script).1;
+        // Only outside strict mode is a function visible outside the block that declares it.
+        let is_inner_function =
+            tokens.before_last == "function" && tokens.last != "(" && !tokens.open.is_empty();
+        if is_inner_function || NEW_ENGINE_WORDS.contains(&tokens.last) {
+            return false;
+        }
+    }
+    true
+}
