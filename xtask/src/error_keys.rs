@@ -39,6 +39,8 @@ pub(crate) fn page(root: &Path, policy_pages: &BTreeMap<String, String>) -> anyh
             .trim_start_matches("docs/policies/")
             .trim_end_matches(".md");
         for row in policy_rows(text) {
+            // Its links are relative to the policy's page.
+            let row = row.replace("](", "](../policies/");
             writeln!(page, "| [{name}](../policies/{name}.md) {row}")?;
         }
     }
