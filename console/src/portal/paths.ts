@@ -18,10 +18,10 @@ export function usePaths(): (...segments: string[]) => string {
 
 /** Returns the path of the login, which leads back to the current screen. */
 export function useLoginPath(): string {
-  const [login, { pathname, search }] = [usePaths()("login"), useLocation()];
-  return /\/(login|register|reset-password)$/.test(pathname)
-    ? login + search
-    : `${login}?${new URLSearchParams({ next: pathname + search })}`;
+  const [path, { pathname, search }] = [usePaths(), useLocation()];
+  const login = path("login");
+  const isAccountPage = ["login", "register", "reset-password"].some((page) => pathname === path(page));
+  return isAccountPage ? login + search : `${login}?${new URLSearchParams({ next: pathname + search })}`;
 }
 
 /** Returns `path` if it cannot lead to another site. */
