@@ -28,7 +28,9 @@ test("the overview, an edge, the cluster and a counter show the real state", asy
 
   await system.apply([api], "--deploy", "--wait", "--label", "first");
   await expect(page.getByRole("row", { name: /monitored/ })).toContainText("first");
-  await expect(page.getByRole("row", { name: /local/ })).toContainText("In sync: 1");
+  await expect(page.getByRole("region", { name: "Edges by region" }).getByRole("row", { name: /local/ })).toContainText(
+    "In sync: 1",
+  );
   await expectAccessible(page);
 
   await page.getByRole("link", { name: "local" }).click();

@@ -126,7 +126,7 @@ test("a form begins with its task, and an expression is completed and checked", 
   ] as const) {
     await condition.pressSequentially(typed);
     await expect(page.getByRole("listbox").getByRole("option", { name, exact: true })).toHaveAttribute(
-      "aria-selected",
+      "data-combobox-selected",
       "true",
     );
     await page.keyboard.press("Enter");

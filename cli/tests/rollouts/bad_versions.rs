@@ -151,6 +151,11 @@ fn a_version_that_fails_in_one_small_region_is_rolled_back() -> anyhow::Result<(
     fleet.deploy(&shop_with(fails_in_us), options)?;
     fleet.until_changed(2)?;
     let edges = fleet.addresses()?;
+    // Edges report independently. If the small region came first, it would be all traffic so far.
+    eventually("the report of the large region", TEST_TIMEOUT, || {
+        (0..50).try_for_each(|_| http::get(edges[0], "/shop").map(drop))?;
+        anyhow::Ok(fleet.status()?["regions"][0]["newTraffic"]["requests"].as_u64() > Some(300))
+    })?;
     wait_for("the rollout to end", TEST_TIMEOUT, || {
         for _ in 0..10 {
             (0..5).try_for_each(|_| http::get(edges[0], "/shop").map(drop))?;
