@@ -2,25 +2,18 @@
 //! the first job.
 
 use std::{
-    fmt, io,
-    panic::{AssertUnwindSafe, catch_unwind},
-    sync::{
-        Arc, OnceLock,
-        mpsc::{Receiver, SyncSender, sync_channel},
-    },
-    thread,
+    fmt,
+    sync::{Arc, OnceLock},
     time::{Duration, Instant},
 };
 
 use parking_lot::Mutex;
 use tidegate_policy::{Compute, Job, Overloaded};
 
-/// Maximum queued jobs. Short jobs come in bursts, since the workers may hold a request from each
-/// of hundreds of clients at once. With long jobs, a deeper queue would only cause timeouts.
-const QUEUED_MAX: usize = 1024;
+use super::compute_pool::{Pool, Task};
 
-/// A third of a worker's share. With much less, a script that keeps its time limit would be abandoned on a busy edge.
-const LOW_PRIORITY_NICENESS: i32 = 5;
+/// Timeout of a job that has one. A script that can be interrupted stops long before it, even on a busy machine.
+const TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Minimum interval between warnings about rejected jobs: there may be thousands a second.
 const WARN_INTERVAL: Duration = Duration::from_secs(10);
@@ -29,19 +22,37 @@ const WARN_INTERVAL: Duration = Duration::from_secs(10);
 /// finishes.
 #[derive(Default)]
 pub struct ComputeThreads {
-    jobs: OnceLock<Option<SyncSender<Job>>>,
+    pool: OnceLock<Option<Arc<Pool>>>,
     warned: Mutex<Option<Instant>>,
     has_low_priority: bool,
 }
 
 impl ComputeThreads {
-    /// Its threads, and those that they start, get less of a busy processor than the workers.
+    /// Its threads get less of a busy processor than the workers.
     #[must_use]
     pub fn with_low_priority() -> Self {
         Self {
+            pool: OnceLock::new(),
+            warned: Mutex::default(),
             has_low_priority: true,
-            ..Self::default()
         }
+    }
+
+    fn submit(&self, task: Task) -> Result<(), Overloaded> {
+        let pool = self.pool.get_or_init(|| {
+            let started = Pool::start(self.has_low_priority, TIMEOUT);
+            started
+                .inspect_err(|error| tracing::error!(%error, "cannot start the compute threads"))
+                .ok()
+        });
+        pool.as_ref()
+            .ok_or(Overloaded)?
+            .submit(task)
+            .inspect_err(|_full| {
+                if self.should_warn(Instant::now()) {
+                    tracing::warn!("rejecting requests: the compute queue is full");
+                }
+            })
     }
 
     /// Whether a rejected job should be logged now.
@@ -63,63 +74,33 @@ impl fmt::Debug for ComputeThreads {
 
 impl Compute for ComputeThreads {
     fn run(&self, job: Job) -> Result<(), Overloaded> {
-        let jobs = self
-            .jobs
-            .get_or_init(|| match start(self.has_low_priority) {
-                Ok(jobs) => Some(jobs),
-                Err(error) => {
-                    tracing::error!(%error, "cannot start the compute threads");
-                    None
-                }
-            });
-        let jobs = jobs.as_ref().ok_or(Overloaded)?;
-        jobs.try_send(job).map_err(|_full| {
-            if self.should_warn(Instant::now()) {
-                tracing::warn!("rejecting requests: the compute queue is full");
-            }
-            Overloaded
+        self.submit(Task {
+            job,
+            on_timeout: None,
+        })
+    }
+
+    fn run_with_timeout(&self, job: Job, on_timeout: Job) -> Result<(), Overloaded> {
+        self.submit(Task {
+            job,
+            on_timeout: Some(on_timeout),
         })
     }
 }
 
-/// Starts a thread for each core.
-fn start(has_low_priority: bool) -> io::Result<SyncSender<Job>> {
-    let (sender, jobs) = sync_channel(QUEUED_MAX);
-    let jobs = Arc::new(Mutex::new(jobs));
-    for number in 0..thread::available_parallelism()?.get() {
-        let jobs = Arc::clone(&jobs);
-        thread::Builder::new()
-            .name(format!("compute-{number}"))
-            .spawn(move || {
-                // Only Linux keeps this value for each thread.
-                if has_low_priority
-                    && cfg!(target_os = "linux")
-                    && let Err(error) = rustix::process::nice(LOW_PRIORITY_NICENESS)
-                {
-                    tracing::warn!(%error, "cannot lower the priority of a compute thread");
-                }
-                work(&jobs);
-            })?;
-    }
-    Ok(sender)
-}
-
-fn work(jobs: &Mutex<Receiver<Job>>) {
-    loop {
-        let next = jobs.lock().recv();
-        let Ok(job) = next else { return };
-        // The waiter is notified when the job's state is dropped.
-        if catch_unwind(AssertUnwindSafe(job)).is_err() {
-            tracing::error!("compute job panicked");
+impl Drop for ComputeThreads {
+    fn drop(&mut self) {
+        if let Some(Some(pool)) = self.pool.get() {
+            pool.close();
         }
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use std::sync::mpsc::channel;
+    use std::{sync::mpsc::channel, thread};
 
-    use super::*;
+    use super::{super::compute_pool::QUEUED_MAX, *};
 
     #[test]
     fn rejection_warnings_are_rate_limited() {

@@ -4,6 +4,7 @@
 mod background;
 mod client;
 mod compute;
+mod compute_pool;
 mod names;
 pub mod redirect;
 mod settings;
@@ -13,6 +14,7 @@ mod tests;
 
 pub use self::{
     compute::ComputeThreads,
+    compute_pool::lower_priority,
     settings::{OutboundSettings, ServiceSettings},
     slow_lane::WorkerLane,
 };

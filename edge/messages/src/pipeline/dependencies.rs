@@ -89,4 +89,10 @@ impl Compute for Watched<Arc<dyn Compute>> {
             .run(job)
             .inspect_err(|_| self.was_unavailable.store(true, Relaxed))
     }
+
+    fn run_with_timeout(&self, job: Job, on_timeout: Job) -> Result<(), Overloaded> {
+        self.inner
+            .run_with_timeout(job, on_timeout)
+            .inspect_err(|_| self.was_unavailable.store(true, Relaxed))
+    }
 }

@@ -4,13 +4,14 @@
 //! HTTP response, goes to a [`SlowLane`], which has its own services because the worker's cannot
 //! leave its thread.
 
-use std::{fmt, pin::pin, rc::Rc};
+use std::{fmt, pin::pin, rc::Rc, sync::Arc};
 
 use futures::{
     channel::oneshot,
     future::{Either, select},
 };
 use http::StatusCode;
+use parking_lot::Mutex;
 use tidegate_expression::{EvalCost, Requirements};
 
 use crate::{future::BoxFuture, outcome::Failure, services::Services};
@@ -28,6 +29,14 @@ pub trait Compute: fmt::Debug + Send + Sync {
     /// # Errors
     /// Rejects the job if the queue is full.
     fn run(&self, job: Job) -> Result<(), Overloaded>;
+
+    /// Runs a job that may never finish. If it runs for too long, the pool calls `on_timeout` and replaces its thread.
+    ///
+    /// # Errors
+    /// Rejects the job if the queue is full.
+    fn run_with_timeout(&self, job: Job, _on_timeout: Job) -> Result<(), Overloaded> {
+        self.run(job)
+    }
 }
 
 /// A task for a slow lane. It gets the services of that lane.
@@ -82,6 +91,9 @@ pub enum OffloadError {
     /// It panicked.
     #[error("offloaded work panicked")]
     Failed,
+    /// It ran for too long, and cannot be stopped.
+    #[error("offloaded work could not be interrupted and was abandoned")]
+    Abandoned,
 }
 
 impl From<Overloaded> for OffloadError {
@@ -129,38 +141,50 @@ impl Services {
         &self,
         work: impl FnOnce() -> T + Send + 'static,
     ) -> Result<T, OffloadError> {
-        run_on(&*self.compute, work).await
+        let (sender, value) = oneshot::channel();
+        self.compute.run(Box::new(move || {
+            if !sender.is_canceled() {
+                // The receiver may be gone by now.
+                let _ = sender.send(work());
+            }
+        }))?;
+        value.await.map_err(|_dropped| OffloadError::Failed)
     }
 
-    /// Like [`Services::compute`], but on the threads for user scripts of this cost.
+    /// Like [`Services::compute`], but on the threads for user scripts of this cost, and with a timeout. `on_timeout` is called
+    /// even if the future has been dropped.
     ///
     /// # Errors
-    /// Returns [`OffloadError`] if the work was rejected or panicked.
+    /// Returns [`OffloadError`] if the work was rejected, panicked or timed out.
     pub async fn run_script<T: Send + 'static>(
         &self,
         effort: CostEstimate,
         work: impl FnOnce() -> T + Send + 'static,
+        on_timeout: impl FnOnce() + Send + 'static,
     ) -> Result<T, OffloadError> {
         let threads = match effort {
             CostEstimate::Small => &self.scripts,
             CostEstimate::Large => &self.slow_scripts,
         };
-        run_on(&**threads, work).await
+        let (sender, value) = oneshot::channel();
+        let sender = Arc::new(Mutex::new(Some(sender)));
+        // The first outcome counts, and the receiver may be gone by then.
+        let send = |sender: &Mutex<Option<oneshot::Sender<_>>>, outcome| {
+            drop(sender.lock().take().map(|it| it.send(outcome)))
+        };
+        let timeout_sender = Arc::clone(&sender);
+        let job = move || {
+            if sender.lock().as_ref().is_some_and(|it| !it.is_canceled()) {
+                send(&sender, Ok(work()));
+            }
+        };
+        let on_timeout = move || {
+            on_timeout();
+            send(&timeout_sender, Err(OffloadError::Abandoned));
+        };
+        threads.run_with_timeout(Box::new(job), Box::new(on_timeout))?;
+        value.await.unwrap_or(Err(OffloadError::Failed))
     }
-}
-
-async fn run_on<T: Send + 'static>(
-    threads: &dyn Compute,
-    work: impl FnOnce() -> T + Send + 'static,
-) -> Result<T, OffloadError> {
-    let (sender, value) = oneshot::channel();
-    threads.run(Box::new(move || {
-        if !sender.is_canceled() {
-            // The receiver may be gone by now.
-            let _ = sender.send(work());
-        }
-    }))?;
-    value.await.map_err(|_dropped| OffloadError::Failed)
 }
 
 /// Runs a future in a slow lane. Dropping the returned future cancels it.

@@ -1,19 +1,23 @@
 //! A JavaScript engine, in which a script can access only its input.
 //!
 //! Memory, stack and time are limited. Native built-ins can exceed the time limit because they
-//! never poll the interrupt handler; `threads` deals with those. The engine has no files or sockets,
+//! never poll the interrupt handler; `abandoned` deals with those. The engine has no files or sockets,
 //! and loads no modules.
 
 use std::{rc::Rc, sync::Arc};
 
 use rquickjs::{
     CatchResultExt, CaughtError, Context, Ctx, Exception, Function, Null, Object, Runtime, Value,
-    context::EvalOptions,
+    context::EvalOptions, convert::List,
 };
 use tidegate_expression::{TimeAndRandom, limits::TEXT_BYTES_MAX};
 use tidegate_pattern::{Pattern, ReplaceError};
 
-use super::{budget::Budget, script::Script};
+use super::{
+    budget::Budget,
+    input::{Arguments, Input},
+    script::Script,
+};
 
 /// Maximum memory of a script in bytes, including its data.
 const MEMORY_BYTES_MAX: usize = 32 * 1024 * 1024;
@@ -24,10 +28,38 @@ const STACK_BYTES_MAX: usize = 256 * 1024;
 /// Outcome of a run.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum RunOutcome {
-    /// The script finished, with the JSON that the prelude collected.
-    Finished(String),
+    /// The script finished.
+    Finished(Collected),
     /// The script waits for the HTTP calls in this JSON array.
     Suspended(String),
+}
+
+/// What the prelude has collected after a run.
+#[derive(Debug, PartialEq, Eq)]
+pub(super) struct Collected {
+    /// The changes, as JSON.
+    pub(super) changes: String,
+    /// The value of the script as text.
+    pub(super) value: Option<String>,
+}
+
+impl<'js> rquickjs::FromJs<'js> for Collected {
+    fn from_js(ctx: &Ctx<'js>, pair: Value<'js>) -> rquickjs::Result<Self> {
+        let List((changes, value)) = List::from_js(ctx, pair)?;
+        Ok(Self { changes, value })
+    }
+}
+
+/// Calls a function that takes the arguments of the prelude's `begin`.
+pub(super) fn call<'js, T: rquickjs::FromJs<'js>>(
+    function: &Function<'js>,
+    input: &Arguments<'_>,
+) -> rquickjs::Result<T> {
+    function.call((
+        &*input.json,
+        input.request_body.as_deref(),
+        input.response_body.as_deref(),
+    ))
 }
 
 /// A runtime of its own, which stops its code when the budget is used up.
@@ -73,20 +105,21 @@ fn options() -> EvalOptions {
     options
 }
 
-/// Runs a script in a new engine. `input` is JSON text, as the prelude reads it.
+/// Runs a script in a new engine.
 pub(super) fn run(
     script: &Script,
-    input: &str,
+    input: &Input,
     clock: &Arc<dyn TimeAndRandom>,
 ) -> Result<RunOutcome, String> {
     let Engine { context, budget } = Engine::new()?;
+    let input = input.arguments(script, false);
     budget.start(clock);
     let collected = context.with(|ctx| {
         let run = || {
             let prelude: Function<'_> = ctx.eval(&*script.prelude)?;
             let model: Object<'_> =
                 prelude.call((host(&ctx, &budget)?, script.calls.clone(), Null))?;
-            let begun: Object<'_> = model.get::<_, Function<'_>>("begin")?.call((input,))?;
+            let begun: Object<'_> = call(&model.get("begin")?, &input)?;
             let collect: Function<'_> = begun.get("collect")?;
             for global in begun
                 .get::<_, Object<'_>>("globals")?

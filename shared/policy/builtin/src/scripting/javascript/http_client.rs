@@ -7,13 +7,12 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use futures::future::join_all;
-use http::Method;
+use http::{HeaderMap, HeaderName, HeaderValue, Method};
 use serde::Deserialize;
 use serde_json::{Value as Json, json};
 use tidegate_expression::TimeAndRandom;
 use tidegate_policy::{CallError, OutboundCall, Services};
 
-use super::data::{headers, parsed};
 use crate::support::outbound::absolute;
 
 /// Maximum number of calls per script and request. Also bounds the number of replays.
@@ -114,6 +113,26 @@ impl Replay {
             "responses": responses.collect::<Json>(),
         })
     }
+}
+
+fn headers(headers: &HeaderMap) -> Vec<(&str, std::borrow::Cow<'_, str>)> {
+    headers
+        .iter()
+        .map(|(name, value)| (name.as_str(), String::from_utf8_lossy(value.as_bytes())))
+        .collect()
+}
+
+fn parsed(list: &[(String, String)]) -> Result<HeaderMap, String> {
+    let mut headers = HeaderMap::new();
+    for (name, value) in list {
+        let invalid = || format!("header {name:?} cannot be sent");
+        let name = HeaderName::from_bytes(name.as_bytes()).map_err(|_error| invalid())?;
+        let value = HeaderValue::from_bytes(value.as_bytes()).map_err(|_error| invalid())?;
+        headers
+            .try_append(name, value)
+            .map_err(|error| error.to_string())?;
+    }
+    Ok(headers)
 }
 
 #[cfg(test)]

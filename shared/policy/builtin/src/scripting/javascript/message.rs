@@ -5,7 +5,6 @@ use serde_json::{Map, Value as Json, json};
 use tidegate_expression::{Text, Value};
 use tidegate_policy::{Attributes, Message};
 
-use super::data::to_value;
 use crate::support::json::to_json;
 
 /// The state of the message after a script. Headers and content that are unchanged are absent, so
@@ -58,5 +57,12 @@ impl MessageChanges {
             }
         }
         Ok(())
+    }
+}
+
+pub(super) fn to_value(value: &Json) -> Value {
+    match value {
+        Json::String(text) => Value::from(text.as_str()),
+        other => tidegate_expression::parse_json(other.to_string().as_bytes()).unwrap_or_default(),
     }
 }

@@ -1,11 +1,13 @@
 //! `javascript`: scripts that read and change the request and the response.
 
+mod abandoned;
 mod budget;
 mod calls;
+mod changes;
 mod config;
-mod data;
 mod engine;
 mod http_client;
+mod input;
 mod message;
 #[cfg(test)]
 mod object_model_tests;
@@ -18,7 +20,7 @@ mod reuse_tests;
 mod script;
 #[cfg(test)]
 mod tests;
-mod threads;
+
 mod tokens;
 
 pub use config::JavascriptConfig;

@@ -11,13 +11,14 @@ use tidegate_policy::{
 };
 
 use super::{
+    abandoned::{ALL_ABANDONED, Run},
+    changes::Changes,
     config::JavascriptConfig,
-    data::{Changes, Input},
     engine::{self, RunOutcome},
     http_client::{self, Replay},
+    input::Input,
     reuse,
     script::Script,
-    threads::THREADS,
 };
 use crate::support::half::{EitherHalf, MessageSide, WITH_MESSAGES, on_either_half};
 
@@ -142,13 +143,16 @@ async fn run(
     services: &Services,
 ) -> Result<Option<String>, Outcome> {
     let mut replay = Replay::new(&*services.time_and_random);
-    let changes = loop {
-        let input = Input::of(exchange, script, &replay);
+    let (changes, value) = loop {
+        let input = Input {
+            exchange: exchange.clone(),
+            replay: replay.clone(),
+        };
         match run_once(script, input, services)
             .await
             .map_err(script_failure)?
         {
-            ScriptOutcome::Finished(changes) => break changes,
+            ScriptOutcome::Finished(changes, value) => break (changes, value),
             ScriptOutcome::Moved => {}
             ScriptOutcome::Suspended(calls) => {
                 replay.send(calls, services).await.map_err(script_failure)?
@@ -160,13 +164,14 @@ async fn run(
         (Some(failure), _) => Err(Outcome::fail(failure)),
         // As in Gravitee: a check that only looks at responses must not pass when its server is down.
         (None, Some(error)) => Err(script_failure(format!("httpClient: {error}"))),
-        (None, None) => Ok(changes.value),
+        (None, None) => Ok(value),
     }
 }
 
 /// The parsed [`RunOutcome`] of a run.
 enum ScriptOutcome {
-    Finished(Box<Changes>),
+    /// With the value of the script.
+    Finished(Box<Changes>, Option<String>),
     Suspended(Vec<http_client::Call>),
     /// The script turned out to be slow while this run waited among those of fast scripts, so the run has not begun.
     Moved,
@@ -180,23 +185,25 @@ async fn run_once(
 ) -> Result<ScriptOutcome, String> {
     let (script, time_and_random) = (Arc::clone(script), Arc::clone(&services.time_and_random));
     let effort = script.effort(&*time_and_random);
-    let running = services.run_script(effort, move || {
+    let run = Arc::new(Run::new(&script.abandoned, &ALL_ABANDONED));
+    let timed_out = Arc::clone(&run);
+    let work = move || {
+        run.admit()?;
         if script.effort(&*time_and_random) > effort {
             return Ok(ScriptOutcome::Moved);
         }
-        let (abandoned, input) = (Arc::clone(&script.abandoned), input.write());
-        let run = move || reuse::run(&script, &input, &time_and_random);
-        let outcome = THREADS.run(&abandoned, run);
-        match outcome.map_err(|offload_error| offload_error.to_string())?? {
-            RunOutcome::Finished(json) => Changes::parse(&json)
-                .map(Box::new)
-                .map(ScriptOutcome::Finished),
+        match reuse::run(&script, &input, &time_and_random)? {
+            RunOutcome::Finished(collected) => {
+                let changes = Changes::parse(&collected.changes)?;
+                Ok(ScriptOutcome::Finished(Box::new(changes), collected.value))
+            }
             RunOutcome::Suspended(json) => serde_json::from_str(&json)
                 .map(ScriptOutcome::Suspended)
                 .map_err(|error| error.to_string()),
         }
-    });
-    running
+    };
+    services
+        .run_script(effort, work, move || timed_out.abandon())
         .await
         .map_err(|offload_error| offload_error.to_string())?
 }

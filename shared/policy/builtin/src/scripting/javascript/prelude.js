@@ -201,20 +201,24 @@
     #given;
     #built;
     #host;
-    constructor(list) {
+    // The names whose lists may have changed. Without it, `#given` holds pairs instead of lists by name.
+    #touched;
+    constructor(list, isGrouped) {
       super();
       this.#given = list;
+      if (isGrouped === true) this.#touched = new Set();
     }
     // Most scripts use few of these maps, so each is built when it is first used.
     #lists() {
       if (this.#built) return this.#built;
-      this.#built = new Map();
-      for (const pair of this.#given) this.add(pair[0], pair[1]);
+      this.#built = new Map(this.#touched && this.#given);
+      if (!this.#touched) for (const pair of this.#given) this.add(pair[0], pair[1]);
       this.#host = this.#built.get('host');
       return this.#built;
     }
     [READ](name) {
-      const list = this.#lists().get(this.normal(name));
+      const key = this.normal(name), list = this.#lists().get(key);
+      if (list) this.#touched?.add(key);
       return list ? Object.setPrototypeOf(list, ValueList.prototype) : null;
     }
     normal(name) { return text(name); }
@@ -232,12 +236,17 @@
     }
     #append(name, value) {
       const lists = this.#lists(), key = this.normal(name), list = lists.get(key);
+      this.#touched?.add(key);
       if (list) list.push(this.kept(value));
       else lists.set(key, [this.kept(value)]);
     }
     set(name, value) { return this.remove(name).add(name, value); }
     put(name, value) { const before = this[READ](name); this.set(name, value); return before; }
-    remove(name) { this.#lists().delete(this.normal(name)); return this; }
+    remove(name) {
+      const key = this.normal(name);
+      if (this.#lists().delete(key)) this.#touched?.add(key);
+      return this;
+    }
     //#if setAll containsAllKeys ValueMap ValuesMap deeplyEquals iterator
     setAll(map) { for (const [name, value] of entries(map)) this.set(name, value); }
     containsAllKeys(names) { return names.every((name) => this.containsKey(name)); }
@@ -266,6 +275,16 @@
       const isSame = (others) => pairs.every((pair, at) => pair[0] === others[at][0] && pair[1] === others[at][1]);
       // The given pairs may have another order or letter case.
       return isSame(given) || isSame(Values.pairs(new values.constructor(given))) ? null : pairs;
+    }
+    // Returns the values of each name that may have changed; a removed name has none.
+    static patches(values) {
+      const patches = [];
+      values.#touched.forEach((name) => {
+        const list = [];
+        values.#built.get(name)?.forEach((value) => list.push(values.kept(value)));
+        patches.push([name, list]);
+      });
+      return patches;
     }
     // The client's `Host` reaches the endpoint only if a policy sets it, which replaces its list.
     static isHostSet(values) { return values.#built?.get('host') !== values.#host; }
@@ -388,11 +407,20 @@
     console: { log: ignore, info: ignore, warn: ignore, error: ignore, debug: ignore },
   });
 
-  const begin = (input) => {
+  // Replaces a list by its map, and returns what collects the changes. A script that does not name the list lacks it.
+  const mapped = (owner, name, Class) => {
+    if (owner[name] === undefined) return null;
+    const values = new Class(owner[name], Class === Headers);
+    owner[name] = indexed(values);
+    return values;
+  };
+
+  const begin = (input, requestBody, responseBody) => {
     const data = parse(input);
-    const requestHeaders = new Headers(data.request.headers);
-    const responseHeaders = new Headers(data.response.headers);
-    const parameters = new Parameters(data.request.parameters);
+    const requestHeaders = mapped(data.request, 'headers', Headers);
+    const responseHeaders = mapped(data.response, 'headers', Headers);
+    const parameters = mapped(data.request, 'parameters', Parameters);
+    mapped(data.request, 'pathParameters', Parameters);
     const status = data.response.status;
 
     let sslSession = null;
@@ -412,22 +440,19 @@
       });
     }
     //#end
-    const metrics = data.metrics && bean(Object.setPrototypeOf(collections(data.metrics), Object.prototype));
-    const metricsBefore = stringify(metrics?.customMetrics);
+    const metrics = data.metrics ? bean(Object.setPrototypeOf(collections(data.metrics), Object.prototype)) : null;
+    const metricsBefore = metrics && stringify(metrics.customMetrics);
     if (metrics) metrics.addCustomMetric = (name, value) => { metrics.customMetrics[name] = text(value); };
-    const request = bean(Object.assign(data.request, {
-      headers: indexed(requestHeaders),
-      parameters: indexed(parameters),
-      pathParameters: indexed(new Parameters(data.request.pathParameters)),
-      sslSession,
-      metrics,
-    }));
-    const response = bean(Object.assign(data.response, { headers: indexed(responseHeaders) }));
+    data.request.content = requestBody ?? null;
+    data.request.sslSession = sslSession;
+    data.request.metrics = metrics;
+    data.response.content = responseBody ?? null;
+    const request = bean(data.request), response = bean(data.response);
     const result = bean({ state: State.SUCCESS, code: 500, error: null, key: null, contentType: null });
-    const attributes = isNamed('context') ? new Attributes(data.attributes, data.facts) : null;
+    const attributes = isNamed('context') ? new Attributes(data.attributes, data.metadata) : null;
     const globals = { request, response, result, context: attributes && contextOf(attributes, data) };
 
-    let messageChanges = () => null;
+    let messageChanges = null;
     //#if message
     // Brokers keep the case of names, so a header keeps the spelling that it first had.
     const spellings = new Map(data.message?.headers.map(([name]) => [name.toLowerCase(), name]).reverse());
@@ -519,24 +544,26 @@
     const collect = (value) => {
       // A callback may add calls.
       for (const call of calls) call.wait();
-      const isHostSet = Values.isHostSet(requestHeaders);
-      return stringify({
-        value: textOrNull(value),
-        isFailed: text(result.state) === State.FAILURE,
-        code: Number(result.code) | 0,
-        error: textOrNull(result.error),
-        key: textOrNull(result.key),
-        contentType: textOrNull(result.contentType),
-        requestHeaders: isHostSet ? Values.pairs(requestHeaders) : Values.changes(requestHeaders),
-        isHostSet,
-        responseHeaders: Values.changes(responseHeaders),
-        parameters: Values.changes(parameters),
-        status: response.status === status ? null : Number(response.status) | 0,
-        attributes: attributes ? Attributes.changed(attributes) : {},
-        removed: attributes ? Attributes.removed(attributes) : [],
-        message: messageChanges(),
-        metrics: stringify(metrics?.customMetrics) === metricsBefore ? null : metrics.customMetrics,
-      });
+      const valueText = textOrNull(value), changes = { __proto__: null };
+      if (text(result.state) === State.FAILURE) {
+        changes.isFailed = true;
+        changes.code = Number(result.code) | 0;
+        for (const name of ['error', 'key', 'contentType']) changes[name] = textOrNull(result[name]);
+      }
+      if (requestHeaders) {
+        changes.isHostSet = Values.isHostSet(requestHeaders);
+        changes.requestHeaders = Values.patches(requestHeaders);
+      }
+      if (responseHeaders) changes.responseHeaders = Values.patches(responseHeaders);
+      if (parameters) changes.parameters = Values.changes(parameters);
+      if (response.status !== status) changes.status = Number(response.status) | 0;
+      if (attributes) {
+        changes.attributes = Attributes.changed(attributes);
+        changes.removed = Attributes.removed(attributes);
+      }
+      if (messageChanges) changes.message = messageChanges();
+      if (metrics && stringify(metrics.customMetrics) !== metricsBefore) changes.metrics = metrics.customMetrics;
+      return [stringify(changes), valueText];
     };
     return { globals, collect };
   };

@@ -70,9 +70,9 @@ export default function prepare(prelude, host, called, script, needsValue) {
   freezeReachable([globalThis, ...classes, ...unnamedBuiltIns()]);
 
   let run;
-  return (input) => {
+  return (input, requestBody, responseBody) => {
     hasError = false;
-    const { globals, collect } = begin(input);
+    const { globals, collect } = begin(input, requestBody, responseBody);
     run ??= compile(script, words, Object.keys(globals), needsValue);
     const changes = collect(run(globals));
     return hasError ? null : changes;

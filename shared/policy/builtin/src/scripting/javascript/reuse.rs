@@ -13,7 +13,8 @@ use rquickjs::{CatchResultExt, Function, Module, Persistent};
 use tidegate_expression::TimeAndRandom;
 
 use super::{
-    engine::{self, Engine, RunOutcome, text},
+    engine::{self, Collected, Engine, RunOutcome, text},
+    input::Input,
     script::Script,
 };
 
@@ -48,10 +49,10 @@ struct Kept {
     repeats: u32,
 }
 
-/// Runs a script in its kept engine, or else in a new one. `input` is JSON text, as the prelude reads it.
+/// Runs a script in its kept engine, or else in a new one.
 pub(super) fn run(
     script: &Arc<Script>,
-    input: &str,
+    input: &Input,
     clock: &Arc<dyn TimeAndRandom>,
 ) -> Result<RunOutcome, String> {
     match run_kept(script, input, clock)? {
@@ -63,9 +64,9 @@ pub(super) fn run(
 /// Returns the changes of a run; nothing if it needs a new engine.
 pub(super) fn run_kept(
     script: &Arc<Script>,
-    input: &str,
+    input: &Input,
     clock: &Arc<dyn TimeAndRandom>,
-) -> Result<Option<String>, String> {
+) -> Result<Option<Collected>, String> {
     if !script.is_reusable {
         return Ok(None);
     }
@@ -132,19 +133,20 @@ impl Kept {
     fn run(
         &mut self,
         script: &Script,
-        input: &str,
+        input: &Input,
         clock: &Arc<dyn TimeAndRandom>,
-    ) -> Result<Option<String>, String> {
+    ) -> Result<Option<Collected>, String> {
         if self.repeats >= REPEATS_MAX && !self.repeats.is_multiple_of(REPEATS_MAX) {
             self.repeats = self.repeats.wrapping_add(1);
             return Ok(None);
         }
         let Engine { context, budget } = &self.engine;
         context.runtime().set_gc_threshold(GARBAGE_BYTES_MAX);
+        let input = input.arguments(script, true);
         budget.start(clock);
-        let outcome: Result<Option<String>, String> = context.with(|ctx| {
+        let outcome: Result<Option<Collected>, String> = context.with(|ctx| {
             let run = self.run.clone().restore(&ctx).map_err(text)?;
-            run.call((input,)).catch(&ctx).map_err(text)
+            engine::call(&run, &input).catch(&ctx).map_err(text)
         });
         script.record(budget, &**clock);
         if !matches!(outcome, Ok(Some(_))) && budget.is_used_up() {

@@ -3,13 +3,14 @@
 use std::sync::Arc;
 
 use futures::executor::block_on;
-use serde_json::{Value, json};
+use serde_json::json;
 use tidegate_policy::Phase;
 
 use super::{
-    data::Input,
-    engine::{self, RunOutcome},
+    changes::Changes,
+    engine::{self, Collected, RunOutcome},
     http_client::Replay,
+    input::Input,
     object_model_tests::full_exchange,
     reuse,
     script::Script,
@@ -24,22 +25,29 @@ fn script(source: &str) -> Arc<Script> {
     })
 }
 
-fn input(script: &Script) -> String {
-    Input::of(
-        &full_exchange(),
-        script,
-        &Replay::new(&*services().time_and_random),
-    )
-    .write()
+fn input() -> Input {
+    Input {
+        exchange: full_exchange(),
+        replay: Replay::new(&*services().time_and_random),
+    }
 }
 
 /// Returns the changes of a run in the kept engine; nothing if the run needs a new one.
-fn kept(script: &Arc<Script>) -> Option<String> {
-    reuse::run_kept(script, &input(script), &services().time_and_random).unwrap()
+fn kept(script: &Arc<Script>) -> Option<Collected> {
+    reuse::run_kept(script, &input(), &services().time_and_random).unwrap()
 }
 
-fn value(changes: &str) -> Value {
-    serde_json::from_str::<Value>(changes).unwrap()["value"].take()
+fn value(collected: &Collected) -> &str {
+    collected.value.as_deref().unwrap()
+}
+
+/// The JSON of two runs differs in the members that it leaves out.
+fn outcome(collected: &Collected) -> String {
+    format!(
+        "{:?} {:?}",
+        Changes::parse(&collected.changes).unwrap(),
+        collected.value
+    )
 }
 
 #[test]
@@ -48,6 +56,9 @@ fn a_kept_engine_gives_the_results_of_a_new_one() {
         .lines()
         .filter_map(|line| Some(line.split_once(" ==> ")?.0));
     let scoped = [
+        "request.valueOf().path + request['uri'] + response /* . */ .getReason() + request?.host",
+        "var alias = request; alias.method + `${JSON.stringify(response)}`",
+        "response.setStatus(404); response.headers.set('a', request.getContent()); request.pathParameters.id[0]",
         "var request; var JSON = JSON || 0; typeof request + typeof JSON",
         "const result = 1, response = 2; let context = 3; result + response + context",
         "result = {state: State.FAILURE}; request = null; 'replaced'",
@@ -62,10 +73,14 @@ fn a_kept_engine_gives_the_results_of_a_new_one() {
         .chain(scoped)
     {
         let script = script(source);
-        let new = engine::run(&script, &input(&script), &services().time_and_random).unwrap();
+        let Ok(RunOutcome::Finished(new)) =
+            engine::run(&script, &input(), &services().time_and_random)
+        else {
+            panic!("{source}")
+        };
         for _run in 0..2 {
             match kept(&script) {
-                Some(changes) => assert_eq!(RunOutcome::Finished(changes), new, "{source}"),
+                Some(changes) => assert_eq!(outcome(&changes), outcome(&new), "{source}"),
                 None => repeated.push(source),
             }
         }
@@ -97,7 +112,7 @@ fn scripts_that_change_globals_or_built_ins_work_and_leave_nothing() {
     ] {
         let script = script(source);
         for _run in 0..2 {
-            let outcome = reuse::run(&script, &input(&script), &services().time_and_random);
+            let outcome = reuse::run(&script, &input(), &services().time_and_random);
             let Ok(RunOutcome::Finished(changes)) = outcome else {
                 panic!("{source}: {outcome:?}")
             };

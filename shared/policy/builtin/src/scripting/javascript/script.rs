@@ -8,7 +8,7 @@ use std::{
 use tidegate_expression::TimeAndRandom;
 use tidegate_policy::CostEstimate;
 
-use super::{budget::Budget, calls, prelude, threads::AbandonedCount, tokens::Tokens};
+use super::{abandoned::AbandonedCount, budget::Budget, calls, prelude, tokens::Tokens};
 
 /// After a run with more processor time, a script counts as slow for a minute.
 const FAST_RUN_MAX: Duration = Duration::from_millis(10);
@@ -16,6 +16,8 @@ const SLOW_NANOS: u64 = 60 * 1_000_000_000;
 
 /// Words whose meaning differs in a reused engine, where the script is a strict function and the built-ins are frozen.
 const NEW_ENGINE_WORDS: &[&str] = &[
+    // It begins an escape in a name.
+    "\\",
     "Function",
     "Promise",
     "Reflect",
@@ -48,6 +50,10 @@ pub(super) struct Script {
     pub(super) has_value: bool,
     /// Whether its runs may share an engine. Their isolation does not depend on this.
     pub(super) is_reusable: bool,
+    /// The members of `request` that it names; `None` if it also uses the object as a whole.
+    pub(super) request_members: Option<Vec<String>>,
+    /// The same for `response`.
+    pub(super) response_members: Option<Vec<String>>,
     /// Number of its runs that were abandoned and are still running.
     pub(super) abandoned: AbandonedCount,
     /// Until when it counts as slow, by the clock of `TimeAndRandom::nanos`.
@@ -63,6 +69,8 @@ impl Script {
             calls,
             has_value: false,
             is_reusable: is_reusable(source),
+            request_members: members(source, "request"),
+            response_members: members(source, "response"),
             abandoned: AbandonedCount::default(),
             slow_until: AtomicU64::new(0),
         }
@@ -98,4 +106,28 @@ fn is_reusable(mut script: &str) -> bool {
         }
     }
     true
+}
+
+/// Returns the members that follow `global.`, with getters and setters as their properties; `None` if the global has another use.
+fn members(mut script: &str, global: &str) -> Option<Vec<String>> {
+    let (mut tokens, mut code) = (Tokens::default(), Vec::new());
+    while !script.is_empty() {
+        let token;
+        (token, script) = tokens.split(script);
+        if token == tokens.last {
+            code.push(token);
+        }
+    }
+    let uses = (0..code.len()).filter(|at| code[*at] == global);
+    uses.map(|at| {
+        let [".", member, ..] = code[at + 1..] else {
+            return None;
+        };
+        let accessed = member.strip_prefix("get").or(member.strip_prefix("set"));
+        Some(match accessed.and_then(|name| name.split_at_checked(1)) {
+            Some((first, rest)) => first.to_lowercase() + rest,
+            None => member.to_owned(),
+        })
+    })
+    .collect()
 }

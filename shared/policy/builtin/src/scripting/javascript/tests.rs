@@ -265,6 +265,31 @@ fn nothing_of_a_script_runs_when_it_is_checked() {
 }
 
 #[test]
+fn headers_that_a_script_only_reads_keep_their_bytes() {
+    let (mut exchange, latin) = (
+        exchange(),
+        http::HeaderValue::from_bytes(b"caf\xe9").unwrap(),
+    );
+    exchange.request.headers.insert("x-read", latin.clone());
+    exchange.request.headers.insert("x-unread", latin.clone());
+    let script = "request.headers['X-Tenant'].add('b'); request.headers.set('X-Size', request.headers['X-Read'].size())";
+    assert!(
+        run_with(
+            "javascript",
+            &json!({"script": script}),
+            Phase::Request,
+            &mut exchange,
+            &services()
+        )
+        .is_continue()
+    );
+    let headers = &exchange.request.headers;
+    assert_eq!([&headers["x-read"], &headers["x-unread"]], [&latin; 2]);
+    assert_eq!(Vec::from_iter(headers.get_all("x-tenant")), ["acme", "b"]);
+    assert_eq!(headers["x-size"], "1");
+}
+
+#[test]
 fn scripts_use_their_own_thread_pool() {
     let configuration = json!({"onRequestScript": "1"});
     let run = |services: &Services| {
