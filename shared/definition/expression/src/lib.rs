@@ -31,4 +31,4 @@ pub use program::SecretUse;
 pub use requirements::{EvalCost, Requirements};
 pub use scope::{Key, Lookup, SECRETS, Scope, Segment, TimeAndRandom};
 pub use template::{Condition, Piece, Template};
-pub use value::{Object, Text, Value, ValueMap, parse_json, parse_xml};
+pub use value::{Object, Text, Value, ValueMap, parse_document, parse_json, parse_xml};

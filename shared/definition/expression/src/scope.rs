@@ -4,6 +4,7 @@
 //! `#request.headers['X'][0]` costs one header lookup.
 
 use http::HeaderName;
+use tidegate_json::{Document, View};
 
 use crate::value::{Text, Value};
 
@@ -83,7 +84,32 @@ pub enum Lookup {
     NoProperty(usize),
 }
 
+/// Each lookup copies a string, so a longer one is taken from a converted document, which shares it.
+const SCALAR_BYTES_MAX: usize = 1024;
+
 impl Lookup {
+    /// Resolves the path after its first `used` segments in a document, if it ends at a short scalar. That spares converting the rest.
+    #[must_use]
+    pub fn json_scalar(document: &Document, path: &[Segment], used: usize) -> Option<Self> {
+        let found = path
+            .iter()
+            .skip(used)
+            .try_fold(document.root(), |node, segment| {
+                match (segment, node.view()) {
+                    (Segment::Key(key), View::Object) => node.member(key.as_str()),
+                    (Segment::Index(index), View::Array) => {
+                        node.child(usize::try_from(*index).ok()?)
+                    }
+                    _ => None,
+                }
+            })?;
+        match found.view() {
+            View::Array | View::Object => None,
+            View::String(text) if text.len() > SCALAR_BYTES_MAX => None,
+            _ => Some(Self::found(found, path.len())),
+        }
+    }
+
     /// Creates a result that consumed `used` segments.
     #[must_use]
     pub fn found(value: impl Into<Value>, used: usize) -> Self {
@@ -113,4 +139,9 @@ pub trait Scope {
 
     /// Returns the source of time and randomness.
     fn time_and_random(&self) -> &dyn TimeAndRandom;
+
+    /// Returns the parsed form of `text`, if it is a body that this scope has returned and is strictly valid JSON.
+    fn json_document(&self, _text: &Text) -> Option<&Document> {
+        None
+    }
 }

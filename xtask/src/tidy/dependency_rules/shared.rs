@@ -15,6 +15,7 @@ pub(super) const RULES: &[Rule] = &[
     Rule {
         name: "tidegate-expression",
         workspace: &[
+            "tidegate-json",
             "tidegate-model",
             "tidegate-pattern",
             "tidegate-secret",
@@ -26,6 +27,7 @@ pub(super) const RULES: &[Rule] = &[
         name: "tidegate-policy",
         workspace: &[
             "tidegate-expression",
+            "tidegate-json",
             "tidegate-model",
             "tidegate-quota",
             "tidegate-secret",
@@ -38,6 +40,7 @@ pub(super) const RULES: &[Rule] = &[
             "tidegate-expression",
             "tidegate-freemarker",
             "tidegate-jolt",
+            "tidegate-json",
             "tidegate-keystore",
             "tidegate-model",
             "tidegate-pattern",
@@ -57,6 +60,7 @@ pub(super) const RULES: &[Rule] = &[
         never: PURE,
     },
     leaf("tidegate-jolt", PURE),
+    leaf("tidegate-json", PURE),
     leaf("tidegate-xsd", PURE),
     leaf("tidegate-wsdl", PURE),
     Rule {

@@ -28,6 +28,7 @@ pub(super) const RULES: &[Rule] = &[
         workspace: &[
             "tidegate-identity",
             "tidegate-kafka-codec",
+            "tidegate-model",
             "tidegate-proto",
             "tidegate-sync",
             "tidegate-testkit",

@@ -1,5 +1,7 @@
 //! A compiled JSONPath.
 
+use tidegate_json::{Node, View};
+
 use super::{
     evaluate::{Document, walk},
     filter::Filter,
@@ -8,7 +10,7 @@ use super::{
 };
 use crate::{
     error::{EvalErrorKind, truncate},
-    value::{Text, Value, ValueMap, parse_json},
+    value::{Text, Value, ValueMap, parse_document},
 };
 
 /// Maximum path length in bytes.
@@ -80,40 +82,63 @@ impl JsonPath {
 
     /// Reads from JSON text, or from a value that already is a list or map.
     pub(crate) fn read(&self, document: &Value) -> Result<Value, EvalErrorKind> {
-        let parsed;
-        let root = match document {
+        let text = match document {
             Value::Text(text) if text.trim().is_empty() => return Err(no_document()),
             Value::Null => return Err(no_document()),
-            Value::Text(text) => {
-                parsed = match parse_json(text.as_bytes()) {
-                    Ok(json) => json,
-                    // Jayway reads plain text as a string without quotes, which only `$` can select.
-                    Err(_) if self.steps.is_empty() && is_plain(text) => text.trim().into(),
-                    Err(error) => {
-                        return Err(EvalErrorKind::Unparsable {
-                            text: truncate(text.as_str().to_owned()),
-                            expected: format!("JSON ({error})"),
-                        });
-                    }
-                };
-                &parsed
-            }
-            other => other,
+            Value::Text(text) => text,
+            other => return self.follow(&self.steps, other),
         };
-        match self.aggregate {
-            Some(function) => function.apply_to_all(walk(&self.steps, root, &Document::new(root))?),
-            None if self.is_definite => self.definite(root),
-            None => self.indefinite(root).map(Value::list),
+        match parse_document(text.as_bytes()) {
+            Ok(parsed) => self.read_parsed(parsed.root()),
+            // Jayway reads plain text as a string without quotes, which only `$` can select.
+            Err(_) if self.steps.is_empty() && is_plain(text) => {
+                self.follow(&[], &text.trim().into())
+            }
+            Err(error) => Err(EvalErrorKind::Unparsable {
+                text: truncate(text.as_str().to_owned()),
+                expected: format!("JSON ({error})"),
+            }),
         }
     }
 
-    fn indefinite(&self, root: &Value) -> Result<Vec<Value>, EvalErrorKind> {
+    /// Reads from a parsed document, and converts only the part that the leading names and positions select.
+    pub(crate) fn read_parsed(&self, mut node: Node<'_>) -> Result<Value, EvalErrorKind> {
+        let mut steps = &*self.steps;
+        // Any other path may refer to the root.
+        let is_linear = self.is_linear();
+        while is_linear && let Some((step, rest)) = steps.split_first() {
+            let child = match (step, node.view()) {
+                (PathStep::Field(name), View::Object) => node.member(name),
+                (PathStep::Index(index), View::Array) => {
+                    position(node.children().len(), *index).and_then(|at| node.child(at))
+                }
+                _ => break,
+            };
+            match child {
+                Some(child) => (node, steps) = (child, rest),
+                // The other children make no difference.
+                None if node.view() == View::Object => {
+                    return self.follow(steps, &ValueMap::new().into());
+                }
+                None => return self.follow(steps, &Value::list([])),
+            }
+        }
+        self.follow(steps, &node.into())
+    }
+
+    /// Applies the last steps of the path to the value that those before them have selected.
+    fn follow(&self, steps: &[PathStep], root: &Value) -> Result<Value, EvalErrorKind> {
+        match self.aggregate {
+            Some(function) => function.apply_to_all(walk(steps, root, &Document::new(root))?),
+            None if self.is_definite => self.definite(steps, root),
+            None => Self::indefinite(steps, root).map(Value::list),
+        }
+    }
+
+    fn indefinite(steps: &[PathStep], root: &Value) -> Result<Vec<Value>, EvalErrorKind> {
         let document = Document::new(root);
-        let descends = self
-            .steps
-            .iter()
-            .any(|step| matches!(step, PathStep::Descend));
-        match self.steps.split_last() {
+        let descends = steps.iter().any(|step| matches!(step, PathStep::Descend));
+        match steps.split_last() {
             // An object without the last field yields null, so that the positions of two results
             // correspond.
             Some((last @ (PathStep::Field(_) | PathStep::Fields(_)), before)) if !descends => {
@@ -125,16 +150,16 @@ impl JsonPath {
                     .map(|object| select_one(last, object).unwrap_or_default())
                     .collect())
             }
-            _ => walk(&self.steps, root, &document),
+            _ => walk(steps, root, &document),
         }
     }
 
-    fn definite(&self, root: &Value) -> Result<Value, EvalErrorKind> {
+    fn definite(&self, steps: &[PathStep], root: &Value) -> Result<Value, EvalErrorKind> {
         let mut value = root.clone();
-        for (index, step) in self.steps.iter().enumerate() {
+        for (index, step) in steps.iter().enumerate() {
             match select_one(step, &value) {
                 Some(next) => value = next,
-                None if index + 1 == self.steps.len() && matches!(value, Value::Map(_)) => {
+                None if index + 1 == steps.len() && matches!(value, Value::Map(_)) => {
                     return Ok(Value::Null);
                 }
                 None => {
@@ -179,9 +204,12 @@ pub(super) fn select_one(step: &PathStep, value: &Value) -> Option<Value> {
 
 /// Returns an element by position; a negative one counts from the end.
 pub(super) fn element_at(items: &[Value], index: i64) -> Option<&Value> {
-    let length = i64::try_from(items.len()).ok()?;
-    let position = if index < 0 { index + length } else { index };
-    items.get(usize::try_from(position).ok()?)
+    items.get(position(items.len(), index)?)
+}
+
+fn position(length: usize, index: i64) -> Option<usize> {
+    let length = i64::try_from(length).ok()?;
+    usize::try_from(if index < 0 { index + length } else { index }).ok()
 }
 
 pub(super) fn are_linear(steps: &[PathStep]) -> bool {

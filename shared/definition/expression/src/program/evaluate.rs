@@ -295,7 +295,16 @@ impl<'s> Evaluator<'s> {
                 &computed
             }
         };
-        path.read(&document).map_err(at_position(at))
+        let parsed = match &document {
+            Value::Text(text) => self.scope.json_document(text),
+            _ => None,
+        };
+        parsed
+            .map_or_else(
+                || path.read(&document),
+                |parsed| path.read_parsed(parsed.root()),
+            )
+            .map_err(at_position(at))
     }
 
     fn xpath(

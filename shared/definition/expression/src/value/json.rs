@@ -1,10 +1,9 @@
-//! Parses JSON directly into values.
+//! Converts JSON into values.
 
-use std::fmt;
+use serde_json::Number;
+use tidegate_json::{Document, Node, View};
 
-use serde::de::{Deserialize, Deserializer, MapAccess, SeqAccess, Visitor};
-
-use super::{Text, Value, ValueMap};
+use super::{Value, ValueMap};
 
 /// Byte order mark.
 const BOM: &[u8] = "\u{feff}".as_bytes();
@@ -15,70 +14,39 @@ const BOM: &[u8] = "\u{feff}".as_bytes();
 /// # Errors
 /// Fails with the parser's message, which names line and column.
 pub fn parse_json(text: &[u8]) -> Result<Value, serde_json::Error> {
-    serde_json::from_slice(text.strip_prefix(BOM).unwrap_or(text))
+    parse_document(text).map(|document| document.root().into())
 }
 
-impl<'de> Deserialize<'de> for Value {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        deserializer.deserialize_any(ValueVisitor)
+/// Like [`parse_json`], for callers that convert only a part.
+///
+/// # Errors
+/// As [`parse_json`].
+pub fn parse_document(text: &[u8]) -> Result<Document, serde_json::Error> {
+    Document::parse(text.strip_prefix(BOM).unwrap_or(text))
+}
+
+/// An integer above `i64::MAX` becomes a float.
+fn from_number(number: &Number) -> Value {
+    match number.as_i64() {
+        Some(value) => Value::Integer(value),
+        None => number.as_f64().map_or(Value::Null, Value::Float),
     }
 }
 
-struct ValueVisitor;
-
-impl<'de> Visitor<'de> for ValueVisitor {
-    type Value = Value;
-
-    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("a JSON value")
-    }
-
-    fn visit_unit<E>(self) -> Result<Value, E> {
-        Ok(Value::Null)
-    }
-
-    fn visit_bool<E>(self, value: bool) -> Result<Value, E> {
-        Ok(Value::Bool(value))
-    }
-
-    fn visit_i64<E>(self, value: i64) -> Result<Value, E> {
-        Ok(Value::Integer(value))
-    }
-
-    fn visit_u64<E>(self, value: u64) -> Result<Value, E> {
-        #[expect(
-            clippy::cast_precision_loss,
-            reason = "numbers above i64 become floats"
-        )]
-        Ok(i64::try_from(value).map_or(Value::Float(value as f64), Value::Integer))
-    }
-
-    fn visit_f64<E>(self, value: f64) -> Result<Value, E> {
-        Ok(Value::Float(value))
-    }
-
-    fn visit_str<E>(self, value: &str) -> Result<Value, E> {
-        Ok(Value::from(value))
-    }
-
-    fn visit_string<E>(self, value: String) -> Result<Value, E> {
-        Ok(Value::from(value))
-    }
-
-    fn visit_seq<A: SeqAccess<'de>>(self, mut items: A) -> Result<Value, A::Error> {
-        let mut values = Vec::new();
-        while let Some(value) = items.next_element()? {
-            values.push(value);
+impl From<Node<'_>> for Value {
+    fn from(node: Node<'_>) -> Self {
+        match node.view() {
+            View::Null => Self::Null,
+            View::Bool(value) => Self::Bool(value),
+            View::Number(number) => from_number(&number),
+            View::String(text) => Self::from(text),
+            View::Array => Self::list(node.children().map(Self::from)),
+            View::Object => Self::from(
+                node.children()
+                    .map(|member| (member.name(), member))
+                    .collect::<ValueMap>(),
+            ),
         }
-        Ok(Value::from(values))
-    }
-
-    fn visit_map<A: MapAccess<'de>>(self, mut entries: A) -> Result<Value, A::Error> {
-        let mut map = ValueMap::new();
-        while let Some((key, value)) = entries.next_entry::<String, Value>()? {
-            map.insert(Text::from(key), value);
-        }
-        Ok(Value::from(map))
     }
 }
 
@@ -87,10 +55,7 @@ impl From<&serde_json::Value> for Value {
         match json {
             serde_json::Value::Null => Self::Null,
             serde_json::Value::Bool(value) => Self::Bool(*value),
-            serde_json::Value::Number(number) => match number.as_i64() {
-                Some(value) => Self::Integer(value),
-                None => number.as_f64().map_or(Self::Null, Self::Float),
-            },
+            serde_json::Value::Number(number) => from_number(number),
             serde_json::Value::String(text) => Self::from(text.as_str()),
             serde_json::Value::Array(values) => Self::list(values.iter().map(Self::from)),
             serde_json::Value::Object(entries) => Self::from(

@@ -79,7 +79,8 @@ impl PartialEq for ValueMap {
 
 impl<K: Into<Text>, V: Into<Value>> FromIterator<(K, V)> for ValueMap {
     fn from_iter<I: IntoIterator<Item = (K, V)>>(entries: I) -> Self {
-        let mut map = Self::new();
+        let (entries, mut map) = (entries.into_iter(), Self::new());
+        map.entries.reserve(entries.size_hint().0);
         for (key, value) in entries {
             map.insert(key, value);
         }

@@ -13,7 +13,7 @@ mod types;
 mod xml;
 
 pub(crate) use java_text::ListStyle;
-pub use json::parse_json;
+pub use json::{parse_document, parse_json};
 pub use map::ValueMap;
 pub(crate) use object::ByteArray;
 pub use object::Object;

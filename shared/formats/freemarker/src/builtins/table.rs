@@ -208,6 +208,10 @@ fn string_literal(name: &str, text: &str) -> String {
     let (is_js, is_java) = (name == "js_string", name == "j_string");
     let mut out = String::with_capacity(text.len());
     for (at, char) in text.char_indices() {
+        if matches!(char, ' '..='~') && !matches!(char, '"' | '\\' | '\'' | '/' | '<' | '>') {
+            out.push(char);
+            continue;
+        }
         let (before, after) = (&text[..at], &text[at + char.len_utf8()..]);
         let is_escaped = match char {
             '"' | '\\' | '\0'..='\u{1f}' => true,
@@ -228,7 +232,9 @@ fn string_literal(name: &str, text: &str) -> String {
             ('\t', _) => out.write_str("\\t"),
             ('\u{8}', _) => out.write_str("\\b"),
             ('\u{c}', _) => out.write_str("\\f"),
-            ('"' | '\\' | '\'' | '/', _) => write!(out, "\\{char}"),
+            ('"' | '\\' | '\'' | '/', _) => {
+                out.write_char('\\').and_then(|()| out.write_char(char))
+            }
             ('>', _) if is_js => out.write_str("\\>"),
             (_, code) if is_js && code < 0x100 => write!(out, "\\x{code:02X}"),
             (_, code) if is_java => write!(out, "\\u{code:04x}"),

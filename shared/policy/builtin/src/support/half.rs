@@ -6,6 +6,7 @@ use http::{
     header::{CONTENT_ENCODING, CONTENT_LENGTH, CONTENT_TYPE},
 };
 use tidegate_expression::Requirements;
+use tidegate_json::LazyDocument;
 use tidegate_policy::{AsyncPolicy, Compiled, Content, Exchange, Phase, Progress, Services};
 
 /// The phases of a policy that works on requests, responses and messages.
@@ -60,12 +61,23 @@ impl MessageSide {
 
     /// Returns the body, unless there is none or it is empty.
     pub(crate) fn body(self, exchange: &Exchange) -> Option<&Bytes> {
-        let content = match (&exchange.message, self) {
+        self.content(exchange)
+            .bytes()
+            .filter(|bytes| !bytes.is_empty())
+    }
+
+    /// Like [`Self::body`], as the JSON document that steps share.
+    pub(crate) fn json_body(self, exchange: &Exchange) -> Option<LazyDocument> {
+        self.body(exchange)
+            .map(|_| self.content(exchange).document().clone())
+    }
+
+    fn content(self, exchange: &Exchange) -> &Content {
+        match (&exchange.message, self) {
             (Some(message), _) => &message.content,
             (None, Self::Request) => &exchange.request.content,
             (None, Self::Response) => &exchange.response.content,
-        };
-        content.bytes().filter(|bytes| !bytes.is_empty())
+        }
     }
 
     /// Replaces the body, and drops the headers that described the old one.

@@ -4,12 +4,14 @@ use std::cell::OnceCell;
 
 use bytes::Bytes;
 use tidegate_expression::{Text, Value, ValueMap, parse_json, parse_xml};
+use tidegate_json::{Document, LazyDocument};
 
 /// A body, if it was buffered.
 #[derive(Clone, Debug, Default)]
 pub struct Content {
     bytes: Option<Bytes>,
     text: OnceCell<Text>,
+    document: OnceCell<LazyDocument>,
     /// `None` in the cell if the body does not parse.
     json: OnceCell<Option<Value>>,
     xml: OnceCell<Option<Value>>,
@@ -39,10 +41,29 @@ impl Content {
     pub(super) fn text(&self) -> Text {
         self.text
             .get_or_init(|| match &self.bytes {
-                Some(bytes) => Text::from(String::from_utf8_lossy(bytes).as_ref()),
+                // The strict check is several times faster.
+                Some(bytes) => std::str::from_utf8(bytes).map_or_else(
+                    |_| String::from_utf8_lossy(bytes).as_ref().into(),
+                    Text::from,
+                ),
                 None => Text::constant(""),
             })
             .clone()
+    }
+
+    /// Returns the body as a JSON document, which all steps share until the body changes. A missing body is empty.
+    #[must_use]
+    pub fn document(&self) -> &LazyDocument {
+        self.document
+            .get_or_init(|| LazyDocument::new(self.bytes.clone().unwrap_or_default()))
+    }
+
+    /// Returns the document, if `text` is the very result of [`Self::text`] and is valid JSON.
+    pub(super) fn document_of(&self, text: &Text) -> Option<&Document> {
+        self.text
+            .get()
+            .filter(|own| std::ptr::eq(own.as_str(), text.as_str()))?;
+        self.document().parsed().ok()
     }
 
     /// Returns the body as JSON; an empty or invalid body is an empty map.
@@ -58,7 +79,7 @@ impl Content {
     /// Returns whether there is a body that is not JSON.
     #[must_use]
     pub fn is_invalid_json(&self) -> bool {
-        self.parsed_json().is_none() && !self.is_blank()
+        self.document().parsed().is_err() && self.parsed_json().is_none() && !self.is_blank()
     }
 
     /// Returns whether there is a body that is not XML.
@@ -75,10 +96,10 @@ impl Content {
     }
 
     fn parsed_json(&self) -> Option<&Value> {
-        let parse = || {
-            // Decode lossily, as for text: invalid UTF-8 must not hide a body from conditions.
-            let text = String::from_utf8_lossy(self.bytes.as_deref().unwrap_or_default());
-            parse_json(text.as_bytes()).ok()
+        let parse = || match self.document().parsed() {
+            Ok(document) => Some(document.root().into()),
+            // A byte order mark or invalid UTF-8 must not hide a body from conditions.
+            Err(_) => parse_json(self.text().as_bytes()).ok(),
         };
         self.json.get_or_init(parse).as_ref()
     }

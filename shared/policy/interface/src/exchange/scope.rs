@@ -3,6 +3,7 @@
 use http::{HeaderMap, HeaderValue};
 use indexmap::IndexMap;
 use tidegate_expression::{Key, Lookup, Scope, Segment, Text, TimeAndRandom, Value, ValueMap};
+use tidegate_json::Document;
 
 use super::{Content, ErrorInfo, Exchange, ExchangeRequest, Headers, attributes::without_prefix};
 use crate::{
@@ -39,6 +40,14 @@ impl Scope for Exchange {
     fn time_and_random(&self) -> &dyn TimeAndRandom {
         &*self.time_and_random
     }
+
+    fn json_document(&self, text: &Text) -> Option<&Document> {
+        let message = self.message.as_deref().map(|message| &message.content);
+        let mut contents = [&self.request.content, &self.response.content]
+            .into_iter()
+            .chain(message);
+        contents.find_map(|content| content.document_of(text))
+    }
 }
 
 fn request(request: &ExchangeRequest, path: &[Segment]) -> Lookup {
@@ -65,7 +74,7 @@ fn request(request: &ExchangeRequest, path: &[Segment]) -> Lookup {
         "remoteAddress" => request.remote_address.to_string().into(),
         "localAddress" => request.local_address.ip().to_string().into(),
         "ssl" => request.ssl.clone().unwrap_or_else(no_tls),
-        _ => return content(&request.content, name),
+        _ => return content(&request.content, name, path),
     };
     Lookup::found(value, 1)
 }
@@ -75,7 +84,7 @@ fn response(exchange: &Exchange, path: &[Segment]) -> Lookup {
     match path.first().and_then(Segment::as_key) {
         Some("status") => Lookup::found(response.status.as_u16(), 1),
         Some("headers") => headers(&response.headers, path),
-        Some(name) => content(&response.content, name),
+        Some(name) => content(&response.content, name, path),
         None => Lookup::NoProperty(0),
     }
 }
@@ -117,15 +126,22 @@ fn message(message: &Message, path: &[Segment]) -> Lookup {
         ("attributeNames", _) => {
             Value::list(message.attributes.iter().map(|(name, _)| name.into()))
         }
-        _ => return content(&message.content, name),
+        _ => return content(&message.content, name, path),
     };
     Lookup::found(value, 1)
 }
 
-fn content(content: &Content, name: &str) -> Lookup {
+fn content(content: &Content, name: &str, path: &[Segment]) -> Lookup {
     match name {
         "content" => Lookup::found(content.text(), 1),
-        "jsonContent" => Lookup::found(content.json(), 1),
+        "jsonContent" => {
+            let scalar = content
+                .document()
+                .parsed()
+                .ok()
+                .and_then(|document| Lookup::json_scalar(document, path, 1));
+            scalar.unwrap_or_else(|| Lookup::found(content.json(), 1))
+        }
         "xmlContent" => Lookup::found(content.xml(), 1),
         _ => Lookup::NoProperty(0),
     }

@@ -150,6 +150,36 @@ fn changed_content_is_seen_and_invalid_json_is_an_empty_map() {
 }
 
 #[test]
+fn expressions_and_steps_share_one_parsed_body_until_it_changes() {
+    let mut exchange = full();
+    let shared = |exchange: &Exchange, text: &Text| {
+        tidegate_expression::Scope::json_document(exchange, text)
+            .map(|document| document.root().id())
+    };
+    let (text, of_step) = (
+        exchange.request.content.text(),
+        exchange.request.content.document().clone(),
+    );
+    assert_eq!(
+        shared(&exchange, &text),
+        Some(of_step.parsed().unwrap().root().id())
+    );
+    assert_eq!(shared(&exchange, &Text::from(text.as_str())), None);
+
+    exchange
+        .request
+        .content
+        .set(Bytes::from_static(br#"{"a": 5}"#));
+    assert_eq!(shared(&exchange, &text), None);
+    for source in [
+        "{#jsonPath(#request.content, '$.a')}",
+        "{#request.jsonContent.a}",
+    ] {
+        assert_eq!(eval(&exchange, source), Ok(5.into()), "{source}");
+    }
+}
+
+#[test]
 fn invalid_utf8_does_not_hide_body() {
     let mut exchange = full();
     for body in [

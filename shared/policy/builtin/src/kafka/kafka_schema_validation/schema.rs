@@ -40,8 +40,9 @@ impl Schema {
         let data = if is_framed { unframed(value)?.1 } else { value };
         match self {
             Self::Json(schema) => {
-                let json = serde_json::from_slice(data).map_err(|_none| "it is not valid JSON")?;
-                schema.first_error(&json).map_or(Ok(()), Err)
+                let json =
+                    tidegate_json::Document::parse(data).map_err(|_none| "it is not valid JSON")?;
+                schema.first_error(json.root()).map_or(Ok(()), Err)
             }
             Self::Avro(schema) => {
                 let read = schema.to_json(data, JsonForm::Avro);

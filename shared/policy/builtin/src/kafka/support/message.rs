@@ -1,7 +1,7 @@
 //! Expression scope of a record: `#message`, in addition to the connection's variables.
 
 use bytes::Bytes;
-use tidegate_expression::{Lookup, Scope, Segment, TimeAndRandom, Value, ValueMap, parse_json};
+use tidegate_expression::{Lookup, Scope, Segment, TimeAndRandom, Value, ValueMap, parse_document};
 use tidegate_policy::{KafkaConnection, KafkaRecord};
 
 /// A record on a connection.
@@ -21,10 +21,13 @@ impl Message<'_> {
             "headers" => return self.header(path),
             "content" | "value" => text(record.value.as_ref()),
             "contentLength" => record.value.as_ref().map_or(0, Bytes::len).into(),
-            "jsonContent" => {
-                let json = parse_json(record.value.as_deref().unwrap_or_default());
-                json.unwrap_or_else(|_none| ValueMap::new().into())
-            }
+            "jsonContent" => match parse_document(record.value.as_deref().unwrap_or_default()) {
+                Ok(document) => {
+                    return Lookup::json_scalar(&document, path, 1)
+                        .unwrap_or_else(|| Lookup::found(document.root(), 1));
+                }
+                Err(_) => ValueMap::new().into(),
+            },
             "metadata" => {
                 return match path.get(1).and_then(Segment::as_key) {
                     Some(name) => Lookup::found(self.metadata(name), 2),

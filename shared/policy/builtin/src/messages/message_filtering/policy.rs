@@ -96,4 +96,8 @@ impl Scope for ConsumerScope<'_> {
     fn time_and_random(&self) -> &dyn TimeAndRandom {
         self.0.time_and_random()
     }
+
+    fn json_document(&self, text: &tidegate_expression::Text) -> Option<&tidegate_json::Document> {
+        self.0.json_document(text)
+    }
 }

@@ -2,10 +2,10 @@
 
 use std::{borrow::Cow, sync::Arc};
 
-use bytes::Bytes;
 use http::{HeaderValue, StatusCode};
 use tidegate_expression::Template;
 use tidegate_jolt::{TransformError, Transformation, limits::WORK_MAX};
+use tidegate_json::LazyDocument;
 use tidegate_policy::{
     CompileContext, Compiled, ConfigError, CostEstimate, Exchange, Failure, Outcome, Phase,
     PolicyKind, Progress, Services,
@@ -91,7 +91,7 @@ impl EitherHalf for JsonToJsonStep {
             .map_or(exchange.message.is_some(), |content_type| {
                 content_type.to_ascii_lowercase().contains("json")
             });
-        let Some(body) = half.body(exchange).filter(|_| is_json).cloned() else {
+        let Some(body) = half.json_body(exchange).filter(|_| is_json) else {
             return Progress::CONTINUE;
         };
         Progress::waiting(async move {
@@ -112,12 +112,12 @@ impl EitherHalf for JsonToJsonStep {
 impl Specification {
     async fn transform(
         &self,
-        body: Bytes,
+        body: LazyDocument,
         exchange: &Exchange,
         services: &Services,
     ) -> Result<Vec<u8>, String> {
         let transformation = self.transformation(exchange)?;
-        if CostEstimate::for_bytes(body.len()) == CostEstimate::Small {
+        if CostEstimate::for_bytes(body.text().len()) == CostEstimate::Small {
             match transformed(&transformation, &body, SMALL_WORK_MAX) {
                 Err(ApplyError::Transformation(TransformError::Work)) => {}
                 output => return output.map_err(|error| error.to_string()),
@@ -148,19 +148,22 @@ impl Specification {
 #[derive(Debug, thiserror::Error)]
 enum ApplyError {
     #[error("body: {0}")]
-    Body(serde_json::Error),
+    Body(String),
     #[error(transparent)]
     Transformation(#[from] TransformError),
 }
 
 fn transformed(
     transformation: &Transformation,
-    body: &[u8],
+    body: &LazyDocument,
     work_max: u64,
 ) -> Result<Vec<u8>, ApplyError> {
-    let document = serde_json::from_slice(body).map_err(ApplyError::Body)?;
+    let invalid = |error: &serde_json::Error| ApplyError::Body(error.to_string());
+    let document = body.parsed().map_err(invalid)?.root().to_value();
     let output = transformation.apply_within(work_max, document)?;
-    serde_json::to_vec(&output).map_err(ApplyError::Body)
+    let mut text = Vec::with_capacity(body.text().len());
+    serde_json::to_writer(&mut text, &output).map_err(|error| invalid(&error))?;
+    Ok(text)
 }
 
 fn failure(cause: String) -> Outcome {

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use http::{HeaderValue, StatusCode};
-use serde_json::{Map, Value};
+use tidegate_json::{LazyDocument, View};
 use tidegate_policy::{
     CompileContext, Compiled, ConfigError, CostEstimate, Exchange, Failure, Outcome, Phase,
     PolicyKind, Progress, Services,
@@ -54,11 +54,11 @@ impl EitherHalf for JsonXmlStep {
         exchange: &'a mut Exchange,
         services: &'a Services,
     ) -> Progress<'a> {
-        let Some(body) = half.body(exchange).cloned() else {
+        let Some(body) = half.json_body(exchange) else {
             return Progress::CONTINUE;
         };
         Progress::waiting(async move {
-            let effort = CostEstimate::for_bytes(body.len());
+            let effort = CostEstimate::for_bytes(body.text().len());
             let converting =
                 services.run_or_offload(effort, &self.root, move |root| converted(&body, root));
             let media_type = HeaderValue::from_static("application/xml;charset=UTF-8");
@@ -72,10 +72,15 @@ impl EitherHalf for JsonXmlStep {
     }
 }
 
-fn converted(body: &[u8], root: &str) -> Result<String, String> {
-    let fields: Map<String, Value> =
-        serde_json::from_slice(body).map_err(|error| error.to_string())?;
-    write::write(root, &fields)
+fn converted(body: &LazyDocument, root: &str) -> Result<String, String> {
+    let object = body.parsed().map_err(ToString::to_string)?.root();
+    if object.view() != View::Object {
+        return Err("the body is not a JSON object".to_owned());
+    }
+    // An element has its name twice.
+    let mut xml = String::with_capacity(2 * body.text().len());
+    write::element(root, object, &mut xml)?;
+    Ok(xml)
 }
 
 fn failure(half: MessageSide, cause: String) -> Outcome {

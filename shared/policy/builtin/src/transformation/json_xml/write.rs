@@ -1,67 +1,45 @@
 //! JSON to XML by the rules of `org.json`: fields become elements, and `content` becomes text.
 
-use serde_json::{Map, Value};
+use std::fmt::Write as _;
+
 use tidegate_expression::limits::TEXT_BYTES_MAX;
+use tidegate_json::{Node, View};
 
 /// Writes `value` as the element `name`.
-pub(super) fn write(name: &str, fields: &Map<String, Value>) -> Result<String, String> {
-    let mut out = String::new();
-    object(Some(name), fields, &mut out)?;
-    Ok(out)
-}
-
-fn object(name: Option<&str>, fields: &Map<String, Value>, out: &mut String) -> Result<(), String> {
-    if let Some(name) = name {
-        open(name, out)?;
-    }
-    for (key, value) in fields {
-        match value {
-            Value::Array(values) if key == "content" => {
-                for (index, value) in values.iter().enumerate() {
-                    if index > 0 {
-                        out.push('\n');
-                    }
-                    text(value, out)?;
-                }
-            }
-            value if key == "content" => text(value, out)?,
-            // Every element of a list is an element of its own.
-            Value::Array(values) => {
-                for value in values {
-                    element(key, value, out)?;
-                }
-            }
-            value => element(key, value, out)?,
+pub(super) fn element(name: &str, value: Node<'_>, out: &mut String) -> Result<(), String> {
+    open(name, out)?;
+    match value.view() {
+        View::Object => value.children().try_for_each(|field| member(field, out))?,
+        View::Array => value
+            .children()
+            .try_for_each(|item| element("array", item, out))?,
+        View::String("") => {
+            out.insert(out.len() - 1, '/');
+            return Ok(());
         }
+        _ => text(value, out)?,
     }
-    if let Some(name) = name {
-        close(name, out);
-    }
+    close(name, out);
     Ok(())
 }
 
-fn element(name: &str, value: &Value, out: &mut String) -> Result<(), String> {
-    match value {
-        Value::Object(fields) => object(Some(name), fields, out),
-        Value::Array(values) => {
-            open(name, out)?;
-            for value in values {
-                element("array", value, out)?;
+fn member(field: Node<'_>, out: &mut String) -> Result<(), String> {
+    match (field.name(), field.view()) {
+        ("content", View::Array) => {
+            for (index, value) in field.children().enumerate() {
+                if index > 0 {
+                    out.push('\n');
+                }
+                text(value, out)?;
             }
-            close(name, out);
             Ok(())
         }
-        Value::String(empty) if empty.is_empty() => {
-            open(name, out)?;
-            out.insert(out.len() - 1, '/');
-            Ok(())
-        }
-        value => {
-            open(name, out)?;
-            text(value, out)?;
-            close(name, out);
-            Ok(())
-        }
+        ("content", _) => text(field, out),
+        // Every element of a list is an element of its own.
+        (name, View::Array) => field
+            .children()
+            .try_for_each(|item| element(name, item, out)),
+        (name, _) => element(name, field, out),
     }
 }
 
@@ -85,14 +63,21 @@ fn close(name: &str, out: &mut String) {
 }
 
 /// Writes a value as text: objects and lists in it as JSON.
-fn text(value: &Value, out: &mut String) -> Result<(), String> {
-    match value {
-        Value::String(text) => escape(text, out),
-        value => escape(&value.to_string(), out),
+fn text(value: Node<'_>, out: &mut String) -> Result<(), String> {
+    match value.view() {
+        View::String(text) => escape(text, out),
+        View::Number(number) => write!(out, "{number}").map_err(|error| error.to_string()),
+        _ => escape(&value.to_value().to_string(), out),
     }
 }
 
 fn escape(text: &str, out: &mut String) -> Result<(), String> {
+    if text.bytes().all(|byte| {
+        matches!(byte, b' '..=b'~') && !matches!(byte, b'&' | b'<' | b'>' | b'"' | b'\'')
+    }) {
+        out.push_str(text);
+        return Ok(());
+    }
     for char in text.chars() {
         match char {
             '&' => out.push_str("&amp;"),

@@ -3,10 +3,11 @@
 use std::time::Duration;
 
 use jsonschema::Validator;
-use serde_json::Value;
+use tidegate_json::{Node, View};
 
 use super::{
     error::SchemaViolation,
+    instance::{Documents, Instance},
     patterns,
     schema::{Backtracking, CostProfile},
 };
@@ -25,11 +26,11 @@ const LISTED_DEPTH_MAX: usize = 2;
 
 /// The check of one value.
 pub(super) struct Check<'c> {
-    pub(super) validator: &'c Validator,
+    pub(super) validator: &'c Validator<Documents>,
     pub(super) profile: CostProfile,
     /// The validator's input: the value, or an object that wraps it.
-    pub(super) instance: &'c Value,
-    pub(super) value: &'c Value,
+    pub(super) instance: Instance<'c>,
+    pub(super) value: Node<'c>,
 }
 
 impl Check<'_> {
@@ -87,33 +88,27 @@ impl Check<'_> {
 }
 
 /// Whether a value is within the given depth and node count.
-fn is_small(value: &Value, levels: usize, nodes: &mut usize) -> bool {
+fn is_small(value: Node<'_>, levels: usize, nodes: &mut usize) -> bool {
     let Some(remaining) = nodes.checked_sub(1) else {
         return false;
     };
     *nodes = remaining;
-    let mut below = |part: &Value| match levels.checked_sub(1) {
-        Some(levels) => is_small(part, levels, nodes),
-        None => false,
-    };
-    match value {
-        Value::Array(items) => items.iter().all(below),
-        Value::Object(properties) => properties.values().all(&mut below),
-        _ => true,
-    }
+    value.children().all(|part| {
+        levels
+            .checked_sub(1)
+            .is_some_and(|levels| is_small(part, levels, nodes))
+    })
 }
 
 /// Whether a value's property names are within the limits on count and size.
-fn has_few_names(value: &Value, names: &mut usize) -> bool {
-    match value {
-        Value::Array(items) => items.iter().all(|item| has_few_names(item, names)),
-        Value::Object(properties) => properties.iter().all(|(name, property)| {
-            let Some(remaining) = names.checked_sub(1) else {
-                return false;
-            };
-            *names = remaining;
-            name.len() <= NAME_BYTES_MAX && has_few_names(property, names)
-        }),
-        _ => true,
+fn has_few_names(value: Node<'_>, names: &mut usize) -> bool {
+    if value.view() == View::Object {
+        let Some(remaining) = names.checked_sub(value.children().len()) else {
+            return false;
+        };
+        *names = remaining;
     }
+    value
+        .children()
+        .all(|child| child.name().len() <= NAME_BYTES_MAX && has_few_names(child, names))
 }

@@ -8,11 +8,12 @@
 mod analysis;
 mod check;
 mod error;
+mod instance;
 mod patterns;
 mod schema;
 mod set;
 #[cfg(test)]
 mod tests;
 
-pub(crate) use schema::{BACKTRACKING_TIME_MAX, Schema};
+pub(crate) use schema::{BACKTRACKING_TIME_MAX, Schema, options};
 pub(crate) use set::SchemaSet;

@@ -5,9 +5,12 @@ use std::cell::Cell;
 use std::time::{Duration, Instant};
 
 use jsonschema::error::ValidationErrorKind;
+use jsonschema::json::Node as _;
 use jsonschema::paths::Location;
 use jsonschema::{Keyword, PatternOptions, ValidationError, Validator};
 use serde_json::{Map, Value, json};
+
+use super::instance::{Documents, Instance};
 
 /// Backtracking limit for one pattern on one string.
 const BACKTRACKS_MAX: usize = 20_000;
@@ -47,8 +50,8 @@ pub(super) fn is_linear(pattern: &str) -> bool {
     linear(&json!({"pattern": pattern})).is_some()
 }
 
-fn linear(schema: &Value) -> Option<Validator> {
-    let options = jsonschema::options().with_pattern_options(PatternOptions::regex());
+fn linear(schema: &Value) -> Option<Validator<Documents>> {
+    let options = jsonschema::options_for().with_pattern_options(PatternOptions::regex());
     options.build(schema).ok()
 }
 
@@ -57,7 +60,7 @@ pub(super) fn compile<'a>(
     _schema: &'a Map<String, Value>,
     pattern: &'a Value,
     _at: Location,
-) -> Result<Box<dyn for<'i> Keyword<'i>>, ValidationError<'a>> {
+) -> Result<Box<dyn for<'i> Keyword<'i, Documents>>, ValidationError<'a>> {
     let schema = json!({"pattern": pattern});
     if let Some(validator) = linear(&schema) {
         return Ok(Box::new(Pattern {
@@ -68,7 +71,7 @@ pub(super) fn compile<'a>(
     let backtracking = PatternOptions::fancy_regex()
         .backtrack_limit(BACKTRACKS_MAX)
         .size_limit(PROGRAM_BYTES_MAX);
-    let backtracking = jsonschema::options().with_pattern_options(backtracking);
+    let backtracking = jsonschema::options_for().with_pattern_options(backtracking);
     match backtracking.build(&schema) {
         Ok(validator) => Ok(Box::new(Pattern {
             validator,
@@ -80,14 +83,14 @@ pub(super) fn compile<'a>(
 
 /// A pattern with a schema of its own.
 struct Pattern {
-    validator: Validator,
+    validator: Validator<Documents>,
     is_linear: bool,
 }
 
 impl Pattern {
-    fn check<'i>(&self, value: &'i Value) -> Result<(), ValidationError<'i>> {
-        let text = match value {
-            Value::String(text) if !self.is_linear => text,
+    fn check<'i>(&self, value: Instance<'i>) -> Result<(), ValidationError<'i>> {
+        let text = match value.as_string() {
+            Some(text) if !self.is_linear => text,
             _ => return self.validator.validate(value),
         };
         let time_left = TIME_LEFT.get();
@@ -107,12 +110,12 @@ impl Pattern {
     }
 }
 
-impl<'i> Keyword<'i> for Pattern {
-    fn validate(&self, value: &'i Value) -> Result<(), ValidationError<'i>> {
+impl<'i> Keyword<'i, Documents> for Pattern {
+    fn validate(&self, value: Instance<'i>) -> Result<(), ValidationError<'i>> {
         self.check(value)
     }
 
-    fn is_valid(&self, value: &'i Value) -> bool {
+    fn is_valid(&self, value: Instance<'i>) -> bool {
         match self.is_linear {
             true => self.validator.is_valid(value),
             false => self.check(value).is_ok(),

@@ -1,12 +1,19 @@
 //! Compiles a JSON schema and estimates the cost of a check.
 
-use std::time::Duration;
+use std::{sync::Arc, time::Duration};
 
-use jsonschema::{PatternOptions, ValidationOptions, Validator};
+use jsonschema::{PatternOptions, Retrieve, ValidationOptions, Validator};
 use serde_json::Value;
+use tidegate_json::Node;
 use tidegate_policy::CostEstimate;
 
-use super::{analysis, check::Check, error::SchemaViolation, patterns};
+use super::{
+    analysis,
+    check::Check,
+    error::SchemaViolation,
+    instance::{Documents, Instance},
+    patterns,
+};
 
 /// Backtracking time budget, shared by values that are validated together.
 pub(crate) const BACKTRACKING_TIME_MAX: Duration = Duration::from_millis(100);
@@ -14,10 +21,17 @@ pub(crate) const BACKTRACKING_TIME_MAX: Duration = Duration::from_millis(100);
 /// Backtracking limit for one pattern on one name.
 const NAME_BACKTRACKS_MAX: usize = 500;
 
+pub(super) type Options<'r> = ValidationOptions<'r, Arc<dyn Retrieve>, Documents>;
+
+/// Returns the default options for compiling a schema.
+pub(crate) fn options<'r>() -> Options<'r> {
+    jsonschema::options_for()
+}
+
 /// A compiled schema.
 #[derive(Debug)]
 pub(crate) struct Schema {
-    validator: Validator,
+    validator: Validator<Documents>,
     profile: CostProfile,
 }
 
@@ -55,7 +69,7 @@ impl Schema {
     /// # Errors
     /// Returns why the schema is invalid.
     pub(crate) fn compile(
-        options: &ValidationOptions<'_>,
+        options: &Options<'_>,
         schema: &Value,
         document: &Value,
     ) -> Result<Self, String> {
@@ -77,21 +91,21 @@ impl Schema {
     /// backtracking budget, shared with later validations.
     pub(crate) fn errors(
         &self,
-        value: &Value,
+        value: Node<'_>,
         errors_max: usize,
         time_left: &mut Duration,
     ) -> Vec<SchemaViolation> {
         let check = Check {
             validator: &self.validator,
             profile: self.profile,
-            instance: value,
+            instance: Instance::Node(value),
             value,
         };
         check.errors(errors_max, time_left)
     }
 
     /// Returns the first error, if the value is invalid.
-    pub(crate) fn first_error(&self, value: &Value) -> Option<String> {
+    pub(crate) fn first_error(&self, value: Node<'_>) -> Option<String> {
         let violations = self.errors(value, 1, &mut BACKTRACKING_TIME_MAX.clone());
         let violation = violations.into_iter().next()?;
         Some(match violation.at.as_str() {
@@ -103,9 +117,9 @@ impl Schema {
 
 /// Builds a validator with the least backtracking that the patterns of a schema need.
 pub(super) fn build(
-    options: &ValidationOptions<'_>,
+    options: &Options<'_>,
     schema: &Value,
-) -> Result<(Validator, Backtracking), String> {
+) -> Result<(Validator<Documents>, Backtracking), String> {
     // Patterns match in linear time unless they have lookaround or backreferences.
     let linear = options
         .clone()

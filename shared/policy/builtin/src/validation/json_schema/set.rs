@@ -6,21 +6,23 @@
 
 use std::time::Duration;
 
-use jsonschema::{ValidationOptions, Validator};
-use serde_json::{Map, Value, json};
+use jsonschema::Validator;
+use serde_json::{Value, json};
+use tidegate_json::Node;
 use tidegate_policy::CostEstimate;
 
 use super::{
     analysis,
     check::Check,
     error::SchemaViolation,
-    schema::{CostProfile, build},
+    instance::{Documents, Instance},
+    schema::{CostProfile, Options, build},
 };
 
 /// Compiled schemas, by their index.
 #[derive(Debug)]
 pub(crate) struct SchemaSet {
-    validator: Validator,
+    validator: Validator<Documents>,
     profiles: Vec<CostProfile>,
 }
 
@@ -30,7 +32,7 @@ impl SchemaSet {
     /// # Errors
     /// Returns the index of the first invalid schema and the reason.
     pub(crate) fn compile(
-        options: &ValidationOptions<'_>,
+        options: &Options<'_>,
         schemas: &[Value],
         document: &Value,
     ) -> Result<Self, (usize, String)> {
@@ -56,17 +58,17 @@ impl SchemaSet {
     pub(crate) fn errors(
         &self,
         index: usize,
-        value: Value,
+        value: Node<'_>,
         errors_max: usize,
         time_left: &mut Duration,
     ) -> Vec<SchemaViolation> {
         let name = index.to_string();
-        let instance = Value::Object(Map::from_iter([(name.clone(), value)]));
+
         let check = Check {
             validator: &self.validator,
             profile: self.profiles[index],
-            instance: &instance,
-            value: &instance[&name],
+            instance: Instance::Member(&name, value),
+            value,
         };
         let mut violations = check.errors(errors_max, time_left);
         for violation in violations
@@ -89,11 +91,7 @@ fn combined(schemas: &[Value]) -> Value {
 }
 
 /// Finds by bisection the first of `schemas` that does not compile, given that together they fail for `reason`.
-fn first_invalid(
-    options: &ValidationOptions<'_>,
-    schemas: &[Value],
-    mut reason: String,
-) -> (usize, String) {
+fn first_invalid(options: &Options<'_>, schemas: &[Value], mut reason: String) -> (usize, String) {
     let (mut start, mut end) = (0, schemas.len());
     while end - start > 1 {
         let middle = start.midpoint(end);

@@ -1,9 +1,11 @@
 //! Scans JSON text without building a value.
 
+use std::borrow::Cow;
 use std::cell::Cell;
 use std::collections::HashSet;
 use std::fmt;
 
+use serde::Deserialize;
 use serde::de::{DeserializeSeed, Deserializer, Error, MapAccess, SeqAccess, Visitor};
 use thiserror::Error as ThisError;
 
@@ -103,9 +105,37 @@ impl Walk<'_> {
     }
 }
 
-/// Length as the reference engine counts it.
-fn length(text: &str) -> usize {
-    text.chars().map(char::len_utf16).sum()
+/// Whether a text has at most `max` UTF-16 units, which the reference engine counts. It has no more of them than bytes.
+fn is_within(text: &str, max: usize) -> bool {
+    text.len() <= max || text.encode_utf16().count() <= max
+}
+
+/// The name of a field, which is copied only if it has escapes.
+#[derive(Deserialize, PartialEq, Eq, Hash)]
+struct Name<'t>(#[serde(borrow)] Cow<'t, str>);
+
+/// The names of one object. The first ones are compared one by one, which costs less than hashing them.
+#[derive(Default)]
+struct Names<'t> {
+    first: Vec<Name<'t>>,
+    others: Option<HashSet<Name<'t>>>,
+}
+
+impl<'t> Names<'t> {
+    const FIRST_MAX: usize = 16;
+
+    /// Returns whether the name is new.
+    fn insert(&mut self, name: Name<'t>) -> bool {
+        if self.first.contains(&name) {
+            return false;
+        }
+        if self.first.len() == Self::FIRST_MAX {
+            return self.others.get_or_insert_default().insert(name);
+        }
+        self.first.reserve_exact(Self::FIRST_MAX - self.first.len());
+        self.first.push(name);
+        true
+    }
 }
 
 impl<'de> DeserializeSeed<'de> for Walk<'_> {
@@ -145,7 +175,7 @@ impl<'de> Visitor<'de> for Walk<'_> {
 
     fn visit_str<E: Error>(self, text: &str) -> Result<(), E> {
         self.expect(
-            length(text) <= self.limits.value_length,
+            is_within(text, self.limits.value_length),
             Threat::ValueLength,
         )
     }
@@ -162,10 +192,13 @@ impl<'de> Visitor<'de> for Walk<'_> {
 
     fn visit_map<A: MapAccess<'de>>(self, mut entries: A) -> Result<(), A::Error> {
         let inner = self.descend()?;
-        let mut names: HashSet<String> = HashSet::new();
+        let mut names = Names::default();
         let mut count = 0;
-        while let Some(name) = entries.next_key::<String>()? {
-            self.expect(length(&name) <= self.limits.name_length, Threat::NameLength)?;
+        while let Some(name) = entries.next_key::<Name<'de>>()? {
+            self.expect(
+                is_within(&name.0, self.limits.name_length),
+                Threat::NameLength,
+            )?;
             count += 1;
             self.expect(count <= self.limits.entries, Threat::Entries)?;
             if self.limits.unique_names {
@@ -174,5 +207,30 @@ impl<'de> Visitor<'de> for Walk<'_> {
             entries.next_value_seed(inner)?;
         }
         Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_repeated_name_is_found_at_any_position_and_in_any_spelling() {
+        let limits = Limits {
+            entries: 99,
+            array_size: 0,
+            depth: 1,
+            name_length: 9,
+            value_length: 0,
+            unique_names: true,
+        };
+        let fields: String = (0..2 * Names::FIRST_MAX)
+            .map(|number| format!(r#""a{number}": 1,"#))
+            .collect();
+        let check = |last: &str| limits.check(format!(r#"{{{fields} "{last}": 1}}"#).as_bytes());
+        assert_eq!(check("b"), Ok(()));
+        for number in 0..2 * Names::FIRST_MAX {
+            assert_eq!(check(&format!("\\u0061{number}")), Err(Threat::Duplicate));
+        }
     }
 }

@@ -8,6 +8,7 @@ use http::StatusCode;
 use jsonschema::{Draft, Retrieve, Uri};
 use serde_json::Value;
 use tidegate_expression::{Template, Text};
+use tidegate_json::LazyDocument;
 use tidegate_policy::{
     CompileContext, Compiled, ConfigError, Exchange, Failure, Outcome, Phase, PolicyKind, Progress,
     Services,
@@ -17,7 +18,7 @@ use super::config::JsonValidationConfig;
 use crate::support::failures::{continue_with_error, internal_error};
 use crate::support::half::{EitherHalf, MessageSide, WITH_MESSAGES, on_either_half};
 use crate::support::schema_registry::Referenced;
-use crate::validation::json_schema::Schema;
+use crate::validation::json_schema::{self, Schema};
 
 /// Maximum schema size in bytes.
 const SCHEMA_BYTES_MAX: usize = 1024 * 1024;
@@ -75,7 +76,7 @@ pub(crate) fn compile_schema(text: &str, others: &[Referenced]) -> Result<Schema
             "JSON schema draft 4 or newer",
         ));
     }
-    let mut options = jsonschema::options();
+    let mut options = json_schema::options();
     if dialect.is_none_or(|dialect| dialect.ends_with("json-schema.org/schema#")) {
         options = options.with_draft(Draft::Draft4);
     }
@@ -154,10 +155,11 @@ enum BodyError {
     Payload(String),
 }
 
-fn check(schema: &Schema, body: &[u8]) -> Result<(), BodyError> {
-    let value: Value =
-        serde_json::from_slice(body).map_err(|error| BodyError::Format(error.to_string()))?;
-    match schema.first_error(&value) {
+fn check(schema: &Schema, body: &LazyDocument) -> Result<(), BodyError> {
+    let document = body
+        .parsed()
+        .map_err(|error| BodyError::Format(error.to_string()))?;
+    match schema.first_error(document.root()) {
         None => Ok(()),
         Some(cause) => Err(BodyError::Payload(cause)),
     }
@@ -173,14 +175,13 @@ impl EitherHalf for Validation {
         // As in the reference engine, a missing body is not validated. An empty message would reach the broker.
         let is_published = half == MessageSide::Request && exchange.message.is_some();
         let Some(body) = half
-            .body(exchange)
-            .cloned()
-            .or(is_published.then(Bytes::new))
+            .json_body(exchange)
+            .or_else(|| is_published.then(|| LazyDocument::new(Bytes::new())))
         else {
             return Progress::CONTINUE;
         };
         Progress::waiting(async move {
-            let effort = self.schema.effort(body.len());
+            let effort = self.schema.effort(body.text().len());
             let checking =
                 services.run_or_offload(effort, &self.schema, move |schema| check(schema, &body));
             match checking.await {

@@ -188,8 +188,8 @@ fn a_schema_may_refer_to_others_of_its_registry() {
     for id in ["", id] {
         let order = format!(r#"{{{id} "items": {{"$ref": "item.json"}}}}"#);
         let schema = compile_schema(&order, std::slice::from_ref(&item)).unwrap();
-        assert_eq!(schema.first_error(&json!([{"sku": 1}])), None);
-        assert!(schema.first_error(&json!([{}])).is_some());
+        assert_eq!(schema.first_error_of(&json!([{"sku": 1}])), None);
+        assert!(schema.first_error_of(&json!([{}])).is_some());
         assert!(compile_schema(&order, &[]).is_err());
     }
 }

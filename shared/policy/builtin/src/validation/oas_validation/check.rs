@@ -1,15 +1,16 @@
 //! Checks a request or response against its operation and lists the mismatches. Checks that need
 //! the exchange run first; schema validation, which may be slow, is deferred.
 
-use bytes::Bytes;
 use http::HeaderMap;
 use http::header::COOKIE;
 use percent_encoding::percent_decode_str;
 use serde_json::{Number, Value};
+use tidegate_json::LazyDocument;
 use tidegate_policy::{CostEstimate, Exchange};
 
 use super::config::{ParameterKind, ValidationOptions};
 use super::spec::{Found, Media, Parameter, ParameterLocation, ParameterStyle, SchemaId, Spec};
+use crate::support::half::MessageSide;
 use crate::validation::json_schema::BACKTRACKING_TIME_MAX;
 use crate::validation::threat::media_types;
 
@@ -41,14 +42,8 @@ struct PendingValue {
     /// Label for findings.
     label: String,
     schema: SchemaId,
-    input: Input,
-}
-
-#[derive(Debug)]
-enum Input {
-    Parameter(Value),
-    /// A body that should be JSON.
-    Body(Bytes),
+    /// A body that should be JSON, or the value of a parameter.
+    input: LazyDocument,
 }
 
 impl Checks {
@@ -62,13 +57,9 @@ impl Checks {
 
     /// Estimates the effort of schema validation.
     pub(super) fn effort(&self, spec: &Spec) -> CostEstimate {
-        let efforts = self.pending.iter().map(|described| {
-            let bytes = match &described.input {
-                // Parameters come from the request head, which is small.
-                Input::Parameter(_) => 0,
-                Input::Body(text) => text.len(),
-            };
-            spec.schemas.effort(described.schema.0, bytes)
+        let efforts = self.pending.iter().map(|value| {
+            spec.schemas
+                .effort(value.schema.0, value.input.text().len())
         });
         efforts.max().unwrap_or(CostEstimate::Small)
     }
@@ -83,15 +74,11 @@ impl Checks {
             input,
         } in self.pending
         {
-            let value = match input {
-                Input::Parameter(value) => Ok(value),
-                Input::Body(text) => serde_json::from_slice(&text),
-            };
-            match value {
-                Ok(value) => {
+            match input.parsed() {
+                Ok(document) => {
                     for violation in
                         spec.schemas
-                            .errors(schema.0, value, FINDINGS_MAX, &mut time_left)
+                            .errors(schema.0, document.root(), FINDINGS_MAX, &mut time_left)
                     {
                         findings.add(|| format!("{label}{}: {}", violation.at, violation.reason));
                     }
@@ -128,11 +115,7 @@ pub(super) fn request(
             }
         }
     }
-    let body = exchange
-        .request
-        .content
-        .bytes()
-        .filter(|body| !body.is_empty());
+    let body = MessageSide::Request.json_body(exchange);
     let is_empty = body.is_none() && !has_body(&exchange.request.headers);
     let is_missing = is_empty && found.operation.is_request_required;
     match &found.operation.request {
@@ -175,11 +158,7 @@ pub(super) fn response(
         }
         return checks;
     };
-    let body = exchange
-        .response
-        .content
-        .bytes()
-        .filter(|body| !body.is_empty());
+    let body = MessageSide::Response.json_body(exchange);
     if body.is_some() && !described.is_empty() {
         check_body(
             described,
@@ -241,7 +220,7 @@ fn check_parameter(
         checks.pending.push(PendingValue {
             label,
             schema,
-            input: Input::Parameter(value),
+            input: LazyDocument::new(value.to_string().into()),
         });
     }
 }
@@ -318,7 +297,7 @@ fn has_body(headers: &HeaderMap) -> bool {
 fn check_body(
     described: &[Media],
     headers: &HeaderMap,
-    body: Option<&Bytes>,
+    body: Option<LazyDocument>,
     checks_type: bool,
     checks: &mut Checks,
 ) {
@@ -340,7 +319,7 @@ fn check_body(
         checks.pending.push(PendingValue {
             label: "body".to_owned(),
             schema,
-            input: Input::Body(body.clone()),
+            input: body,
         });
     }
 }

@@ -9,7 +9,7 @@ use jsonschema::{Draft, Registry};
 use serde_json::{Map, Value, json};
 use tidegate_model::{parse_openapi, reference};
 
-use crate::validation::json_schema::SchemaSet;
+use crate::validation::json_schema::{self, SchemaSet};
 
 const URI: &str = "urn:tidegate:openapi";
 
@@ -329,7 +329,7 @@ impl Compiler<'_> {
             .add(URI, self.root)
             .and_then(jsonschema::RegistryBuilder::prepare)
             .map_err(|error| error.to_string())?;
-        let options = jsonschema::options()
+        let options = json_schema::options()
             .with_draft(draft)
             .with_registry(&registry);
         let mut pointers: Vec<_> = self.schemas.into_inner().into_iter().collect();

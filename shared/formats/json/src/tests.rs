@@ -1,0 +1,99 @@
+//! A document has what `serde_json` reads from the same text.
+
+use proptest::prelude::*;
+use serde_json::Value;
+
+use crate::{Document, LazyDocument, Node};
+
+fn assert_members_are_found(node: Node<'_>, expected: &Value) {
+    for name in ["", "a", "b", "aa", "ab", "é", "none"] {
+        assert_eq!(
+            node.member(name).map(Node::to_value).as_ref(),
+            expected.get(name)
+        );
+    }
+    for (position, child) in node.children().enumerate() {
+        let found = node.member(child.name()).or(node.child(position));
+        assert_eq!(found.map(Node::id), Some(child.id()));
+        assert_members_are_found(
+            child,
+            expected
+                .get(child.name())
+                .or(expected.get(position))
+                .unwrap(),
+        );
+    }
+}
+
+fn assert_agrees(text: &[u8]) {
+    let (document, value) = (Document::parse(text), serde_json::from_slice::<Value>(text));
+    if let (Ok(document), Ok(value)) = (&document, &value) {
+        assert_members_are_found(document.root(), value);
+    }
+    // As text, which also compares the order of members.
+    assert_eq!(
+        document
+            .map(|it| it.root().to_value().to_string())
+            .map_err(|error| error.to_string()),
+        value
+            .map(|it| it.to_string())
+            .map_err(|error| error.to_string()),
+    );
+}
+
+/// Texts with objects of both layouts, which often repeat a name.
+fn texts() -> impl Strategy<Value = String> {
+    let scalar = r#"null|true|-?(0|[1-9][0-9]{0,20})(\.5|e3)?|"(a|é|\\n|\\u0061){0,3}""#;
+    scalar.prop_recursive(3, 200, 40, |inner| {
+        let member = (r"(a|b|é|\\u0061){0,4}", inner.clone())
+            .prop_map(|(name, value)| format!("\"{name}\":{value}"));
+        prop_oneof![
+            prop::collection::vec(inner, 0..4).prop_map(|all| format!("[{}]", all.join(","))),
+            prop::collection::vec(member, 0..60).prop_map(|all| format!("{{{}}}", all.join(","))),
+        ]
+    })
+}
+
+proptest! {
+    #[test]
+    fn valid_and_damaged_texts_are_read_alike(text in texts(), at: prop::sample::Index, byte: u8) {
+        let mut text = text.into_bytes();
+        assert_agrees(&text);
+        *at.get_mut(&mut text) = byte;
+        assert_agrees(&text);
+    }
+}
+
+#[test]
+fn limits_and_errors_are_those_of_the_parser() {
+    for depth in [127, 128, 100_000] {
+        assert_agrees(("[".repeat(depth) + &"]".repeat(depth)).as_bytes());
+    }
+    for text in [
+        "",
+        "\u{feff}{}",
+        "{} 1",
+        "1e999",
+        "-0",
+        r#""\ud800""#,
+        "{1:2}",
+    ] {
+        assert_agrees(text.as_bytes());
+    }
+}
+
+/// `serde_json::Value` replaces such an object by the JSON in its string, which no backend does.
+#[test]
+fn no_name_has_a_special_meaning() {
+    let name = "$serde_json::private::RawValue";
+    let document = Document::parse(format!(r#"{{"{name}": "[1]"}}"#).as_bytes()).unwrap();
+    assert_eq!(document.root().to_value()[name], "[1]");
+}
+
+#[test]
+fn clones_share_one_document() {
+    let lazy = LazyDocument::new("[1]".into());
+    let clone = lazy.clone();
+    let id = std::thread::spawn(move || clone.parsed().unwrap().root().id()).join();
+    assert_eq!(id.unwrap(), lazy.parsed().unwrap().root().id());
+}
