@@ -3,6 +3,7 @@
 mod bad_input;
 mod charges;
 mod crowds;
+mod distance;
 mod long_windows;
 mod simulation;
 mod without_owner;

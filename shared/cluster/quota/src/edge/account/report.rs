@@ -35,7 +35,8 @@ impl Account {
         let used = self.running.map_or(0, |lease| lease.used(left));
         let used_ever = self.used_before.saturating_add(used);
         if is_poll {
-            self.demand.next_interval(used_ever);
+            self.demand
+                .next_interval(used_ever, self.spec.poll_interval_ms(), now_ms);
         }
         let waiting = self.waiting.count(now_ms);
         let waiting = waiting.saturating_add(self.debt.weight());
