@@ -1,11 +1,14 @@
 //! The local state that the effects of the session change.
 
 use std::{
+    panic::resume_unwind,
     sync::{Arc, Mutex, PoisonError},
+    thread,
     time::Instant as Clock,
 };
 
 use bytes::Bytes;
+use tidegate_edge_core::outbound::lower_priority;
 use tidegate_proto::sync::v1::RelayedEdge;
 use tidegate_sync::edge::{Alarm, AlarmCode, Input, MinRevisions, Preparation};
 use tidegate_view::VerifiedView;
@@ -129,7 +132,7 @@ pub(super) async fn prepare(local: Arc<Local>, preparation: Preparation) -> Inpu
         let view = Arc::clone(&preparation.view);
         working.write_cache(|writer| writer.store_view(preparation));
         working.store_candidates(&view);
-        let rejections = working.activation.prepare(&view, Trigger::Update);
+        let rejections = behind_workers(|| working.activation.prepare(&view, Trigger::Update));
         working.store_candidates(&view);
         working.store_last_known_good();
         rejections
@@ -162,6 +165,23 @@ pub(super) async fn activate(
     })
     .await;
     Input::Activated
+}
+
+/// Runs `work` on a thread of lower priority, if one can be started. A compilation passes over all APIs, and requests must not
+/// wait for it.
+fn behind_workers<T: Send>(work: impl Fn() -> T + Sync) -> T {
+    thread::scope(|scope| {
+        let started = thread::Builder::new()
+            .name("compile".to_owned())
+            .spawn_scoped(scope, || {
+                lower_priority();
+                work()
+            });
+        started.map_or_else(
+            |_error| work(),
+            |thread| thread.join().unwrap_or_else(|panic| resume_unwind(panic)),
+        )
+    })
 }
 
 /// Runs `work` off the runtime; `None` if it panicked, which is logged.
