@@ -50,6 +50,8 @@ pub(super) fn database_options() -> Options {
     options.set_db_write_buffer_size(MEMTABLE_BYTES_MAX);
     options.set_max_total_wal_size(256 << 20);
     options.set_max_background_jobs(2);
+    // There is one writer.
+    options.set_allow_concurrent_memtable_write(false);
     options.set_keep_log_file_num(4);
     options.set_max_log_file_size(16 << 20);
     options.set_max_open_files(1024);
@@ -87,5 +89,8 @@ fn family_options(name: &str, cache: &Cache) -> Result<Options, Error> {
         options.set_bottommost_compression_type(DBCompressionType::Zstd);
     }
     options.set_write_buffer_size(32 << 20);
+    // Every write looks up keys that do not exist, such as its idempotency key. A filter spares the search of the memtable.
+    options.set_memtable_whole_key_filtering(true);
+    options.set_memtable_prefix_bloom_ratio(0.005);
     Ok(options)
 }
