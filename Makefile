@@ -50,7 +50,7 @@ release: console ## Build the programs for production, compiled with a profile o
 	@sh deploy/setup-debian.sh release
 	@ROCKSDB_COMPILE=1 sh deploy/setup-rocksdb.sh
 	sh deploy/setup-profiler.sh
-	AWS_LC_SYS_NO_JITTER_ENTROPY=0 cargo xtask release $(RELEASE_FLAGS)
+	AWS_LC_SYS_NO_JITTER_ENTROPY=0 cargo xtask release
 
 package: release ## Make a Debian package of them, with units for systemd
 	@sh deploy/package.sh
@@ -110,14 +110,12 @@ fix: fmt ## Run every tool that rewrites files
 	cargo xtask docs
 	UPDATE_GENERATED=1 $(run_tests) --tests -E 'binary(/^(console_names|reference)$$/) | test(the_reference_page_is_current)'
 
-# Only the HTTP comparison needs a third build of the edge: that of `cargo install`.
-bench: RELEASE_FLAGS = $(if $(filter http,$(or $(SUBJECT),http)),$(if $(filter tracing,$(SUBJECT)),,--with-plain-edge))
-bench: setup release ## Compare with peers on this machine; writes benches/results.md. SUBJECT=http, "http tracing", kafka, messages, webhooks, score or "control PART…" for a part, soak for an hour of traffic; PINGORA=off leaves that peer out
+bench: setup release ## Compare with peers on this machine; writes benches/results.md. SUBJECT=http, "http tracing", policies, kafka, messages, webhooks, score or "control PART…" for a part, soak for an hour of traffic; PINGORA=off leaves that peer out
 	sh deploy/setup-peers.sh
-	for subject in $(if $(SUBJECT),"$(SUBJECT)",http "http tracing" kafka messages webhooks score control); do \
+	for subject in $(if $(SUBJECT),"$(SUBJECT)",http "http tracing" policies kafka messages webhooks score control); do \
 		$${CARGO_TARGET_DIR:-target}/release/tidegate-benches $$subject || exit 1; done
 
-phases: setup ## Measure the phases of a request, and 10,000 APIs on one edge; writes benches/results.md
+phases: setup ## Measure the phases of a request, and 10,000 APIs on one edge
 	cargo bench --locked --quiet --package tidegate-benches --bench phases
 
 instructions: setup ## Count the instructions of a request through the edge; needs valgrind

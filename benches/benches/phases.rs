@@ -1,5 +1,5 @@
 //! Measures the time and allocations of request phases, without sockets, and the cost of serving
-//! many APIs. Writes its sections of `benches/results.md`; run it with `make phases`.
+//! many APIs. `make phases` prints them, to compare a change with its parent.
 #![allow(
     clippy::unwrap_used,
     clippy::expect_used,
@@ -8,11 +8,9 @@
 
 use std::{
     fmt::Write as _,
-    fs,
     hint::black_box,
     io::Write as _,
     net::SocketAddr,
-    path::Path,
     rc::Rc,
     sync::Arc,
     time::{Duration, Instant},
@@ -22,7 +20,7 @@ use bytes::Bytes;
 use futures::FutureExt as _;
 use http::{Method, uri::PathAndQuery};
 use serde_json::{Value, json};
-use tidegate_benches::section;
+
 use tidegate_edge_core::{
     clock::SystemTimeAndRandom,
     node::{NodeInfo, ServerIds},
@@ -138,16 +136,15 @@ fn main() {
             ),
         ]
     });
-    let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("results.md");
-    let mut results = fs::read_to_string(&file).unwrap();
-    let run_description = run_description();
     let mut stdout = std::io::stdout();
+    writeln!(
+        stdout,
+        "One thread, without sockets; the median of {ROUNDS} rounds."
+    )
+    .unwrap();
     for (title, tables) in sections {
-        let body = format!("{run_description}\n\n{tables}");
-        results = section::with_section(&results, title, &body);
-        writeln!(stdout, "## {title}\n\n{body}").unwrap();
+        writeln!(stdout, "\n## {title}\n\n{tables}").unwrap();
     }
-    fs::write(file, results).unwrap();
 }
 
 /// Single phases, each on its own.
@@ -336,19 +333,6 @@ fn exchange() -> Exchange {
     let services = Services::isolated(Arc::new(SystemTimeAndRandom));
     let api = Arc::clone(&served.apis()[0].info);
     Exchange::new(info, api, Arc::new(node), &services)
-}
-
-/// Returns the date and hardware of this run.
-fn run_description() -> String {
-    let cpu = fs::read_to_string("/proc/cpuinfo").unwrap_or_default();
-    let model = cpu
-        .lines()
-        .find_map(|line| line.strip_prefix("model name\t: "));
-    format!(
-        "`make phases` on {}: {}. One thread, without sockets; the median of {ROUNDS} rounds.",
-        time::OffsetDateTime::now_utc().date(),
-        model.unwrap_or("an unknown processor")
-    )
 }
 
 fn table(title: &str, rows: &[Row]) -> String {

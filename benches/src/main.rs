@@ -10,6 +10,7 @@ mod messages;
 mod mixed;
 mod page;
 mod peer;
+mod policies;
 mod process;
 mod programs;
 mod rounds;
@@ -29,6 +30,11 @@ struct Arguments {
 enum Subject {
     /// HTTP gateway against nginx, HAProxy, Envoy and Pingora
     Http(http::Arguments),
+    /// The cost of every policy, and of scripts beside njs
+    Policies(policies::Arguments),
+    /// The bare TLS relay, which `http` starts
+    #[command(hide = true)]
+    Relay { settings: std::path::PathBuf },
     /// Send mixed traffic, for profile-guided optimisation
     Train(programs::Programs),
     /// Check that the memory of an edge levels off under mixed traffic
@@ -53,7 +59,13 @@ enum Subject {
 fn main() -> anyhow::Result<()> {
     match Arguments::parse().subject {
         Subject::Http(arguments) => http::run(&arguments),
-        Subject::Train(programs) => mixed::train(&programs.folder()?),
+        Subject::Policies(arguments) => policies::run(&arguments),
+        Subject::Relay { settings } => http::relay::run(&settings),
+        Subject::Train(programs) => {
+            let programs = programs.folder()?;
+            mixed::train(&programs)?;
+            policies::train(&programs)
+        }
         Subject::Soak(arguments) => mixed::soak::run(&arguments),
         Subject::Kafka => kafka::run(),
         Subject::Messages => messages::run(),

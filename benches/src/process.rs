@@ -1,28 +1,14 @@
 //! Process statistics from proc(5).
 
-use std::{fs, process::Command};
+use std::{fs, time::Duration};
 
-use anyhow::{Context as _, bail};
+use anyhow::Context as _;
+use nix::{time::clock_getcpuclockid, unistd::Pid};
 
 /// User and system time of a process so far, in microseconds.
 pub(crate) fn cpu_us(pid: u32) -> anyhow::Result<f64> {
-    let stat = fs::read_to_string(format!("/proc/{pid}/stat"))?;
-    // The name may contain spaces, so fields are counted after its closing parenthesis.
-    let fields = stat.rsplit_once(") ").context("stat has a name")?.1;
-    let fields: Vec<&str> = fields.split(' ').collect();
-    let (Some(user), Some(system)) = (fields.get(11), fields.get(12)) else {
-        bail!("stat is short: {stat}")
-    };
-    let ticks = user.parse::<f64>()? + system.parse::<f64>()?;
-    Ok(ticks * 1_000_000.0 / ticks_per_second()?)
-}
-
-fn ticks_per_second() -> anyhow::Result<f64> {
-    let output = Command::new("getconf").arg("CLK_TCK").output()?;
-    String::from_utf8(output.stdout)?
-        .trim()
-        .parse()
-        .context("CLK_TCK is a number")
+    let clock = clock_getcpuclockid(Pid::from_raw(i32::try_from(pid)?))?;
+    Ok(Duration::from(clock.now()?).as_secs_f64() * 1e6)
 }
 
 /// Resident memory of a process, in MiB.

@@ -18,7 +18,7 @@ use std::{
 
 use anyhow::{Context as _, bail};
 
-const USAGE: &str = "usage: cargo xtask tidy | deny | report | docs [--check] | fuzz MINUTES | release [--with-plain-edge] | kafka-schema DIR";
+const USAGE: &str = "usage: cargo xtask tidy | deny | report | docs [--check] | fuzz MINUTES | release | kafka-schema DIR";
 
 fn main() -> anyhow::Result<ExitCode> {
     let arguments: Vec<String> = std::env::args().skip(1).collect();
@@ -31,8 +31,8 @@ fn main() -> anyhow::Result<ExitCode> {
         ["docs"] => docs::write(&root),
         ["docs", "--check"] => docs::check(&root),
         ["fuzz", minutes] => fuzz::run(&root, minutes.parse().context("MINUTES is a number")?),
-        ["release"] => release::run(&root, false),
-        ["release", "--with-plain-edge"] => release::run(&root, true),
+        ["release"] => release::run(&root),
+
         ["kafka-schema", directory] => kafka_schema::write(&root, Path::new(directory)),
         _ => bail!(USAGE),
     }?;

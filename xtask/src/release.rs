@@ -19,33 +19,14 @@ const COMPANIONS: [&str; 2] = ["tidegate", "tidegate-control"];
 /// Makes the linker group hot code, which would otherwise be scattered over many megabytes.
 const GROUP_HOT_CODE: &str = "-Clink-arg=-Wl,-z,keep-text-section-prefix";
 
-/// Builds the programs into `release/` of the target folder. `with_plain_edge` also installs an edge without a profile
-/// into `plain/bin`, for the benchmarks.
-pub(crate) fn run(root: &Path, with_plain_edge: bool) -> anyhow::Result<()> {
+/// Builds the programs into `release/` of the target folder.
+pub(crate) fn run(root: &Path) -> anyhow::Result<()> {
     let target = env::var_os("CARGO_TARGET_DIR").map_or_else(|| root.join("target"), PathBuf::from);
     let release = target.join("release");
     let compiler = Compiler::detect()?;
     let profdata = compiler.profdata()?;
     let packages = OTHER_PACKAGES.iter().flat_map(|name| ["--package", name]);
     run_checked(cargo(root, &target).arg("--bins").args(packages))?;
-    if with_plain_edge {
-        // It also writes `release/tidegate-edge`, which is replaced below.
-        let mut install = Command::new("cargo");
-        install.current_dir(root).args([
-            "install",
-            "--locked",
-            "--force",
-            "--path",
-            "edge/gateway",
-        ]);
-        run_checked(
-            install
-                .arg("--root")
-                .arg(target.join("plain"))
-                .arg("--target-dir")
-                .arg(&target),
-        )?;
-    }
 
     let folder = target.join("profile");
     let (raw, profile) = (folder.join("raw"), folder.join("edge.profdata"));
@@ -76,7 +57,7 @@ pub(crate) fn run(root: &Path, with_plain_edge: bool) -> anyhow::Result<()> {
     let use_profile = format!("-Cprofile-use={}", profile.display());
     let optimised = compiler.edge(root, &folder, &[&use_profile, GROUP_HOT_CODE])?;
     let edge = release.join("tidegate-edge");
-    // It may be a hard link to Cargo's copy of the plain edge, which must not be overwritten.
+    // It may be a hard link to Cargo's copy of an edge without a profile, which must not be overwritten.
     if edge.exists() {
         fs::remove_file(&edge)?;
     }

@@ -31,8 +31,6 @@ use crate::{
 const CLIENTS: [usize; 3] = [1, 64, 1_000];
 /// Connections shared by the clients, spread round-robin over the nodes, leader first.
 const CONNECTIONS: usize = 100;
-/// Largest shortfall that counts as level with etcd, however noisy the run.
-const NOISE_MAX: f64 = 0.03;
 
 /// Compares both in rounds and publishes the results.
 pub(crate) fn compare(runtime: &Runtime, rounds: usize) -> anyhow::Result<()> {
@@ -153,30 +151,8 @@ fn section(rows: &[(Operation, usize, Comparison)], rounds: usize) -> anyhow::Re
             cpu_us.1,
         )?;
     }
-    writeln!(page, "\n{}", verdicts(rows))?;
-    Ok(page)
-}
 
-/// States whether concurrent writes are level with etcd's. The last row shows the noise.
-fn verdicts(rows: &[(Operation, usize, Comparison)]) -> String {
-    let Some(((_, _, twin), rows)) = rows.split_last() else {
-        return String::new();
-    };
-    let ratio = |compared: &Comparison| median(&compared.ratios(|measured| measured.per_second));
-    let level = 1.0 - (1.0 - ratio(twin)).abs().min(NOISE_MAX);
-    let writes = rows
-        .iter()
-        .filter(|(operation, clients, _)| *operation == Operation::Write && *clients > 1);
-    let verdicts = writes.map(|(_, clients, compared)| {
-        let ratio = ratio(compared);
-        let verdict = if ratio >= level { "met" } else { "missed" };
-        format!("{verdict} with {clients} clients ({ratio:.2})")
-    });
-    format!(
-        "The goal is etcd's rate of writes, with the audit log on. Given how far etcd's median is from its own, that is a \
-         ratio of at least {level:.2}: {}.",
-        verdicts.collect::<Vec<_>>().join(", ")
-    )
+    Ok(page)
 }
 
 /// Applications as records: the smallest thing an operator writes.

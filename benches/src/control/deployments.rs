@@ -118,7 +118,7 @@ fn section(processes: &[Series], count: usize) -> anyhow::Result<String> {
         "`make bench SUBJECT=\"control deployments\"` on {}.\n\n\
          One node with the audit log on takes {count} different deployments of one API of {} bytes. After every \
          {SAMPLE_INTERVAL} the client waits until an edge serves the newest. Figures are MiB of resident memory: the peak since \
-         the previous column. Growth is the peak of the second half over that of the first; the goal is at most {GROWTH_MAX}.\n\n\
+         the previous column. Growth is the peak of the second half over that of the first.\n\n\
          | Deployments | 0 |",
         page::run_info()?,
         definition(count)?.len(),
@@ -132,13 +132,7 @@ fn section(processes: &[Series], count: usize) -> anyhow::Result<String> {
         for peak in series.peaks(PERIODS) {
             write!(page, " {peak:.0} |")?;
         }
-        let growth = series.growth();
-        let verdict = if growth <= GROWTH_MAX {
-            "met"
-        } else {
-            "missed"
-        };
-        writeln!(page, " {growth:.2}: {verdict} |")?;
+        writeln!(page, " {:.2} |", series.growth())?;
     }
     Ok(page)
 }

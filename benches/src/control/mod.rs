@@ -4,6 +4,7 @@
 mod access;
 mod analytics;
 mod capacity;
+mod churn;
 mod cluster;
 mod commits;
 mod definition;
@@ -15,6 +16,7 @@ mod fleet;
 mod load;
 mod phase;
 mod populate;
+mod quota;
 mod run;
 
 pub(crate) use run::{Part, Scale, run};

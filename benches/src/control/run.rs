@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use tokio::runtime::Runtime;
 
-use super::{access, analytics, capacity, commits, deployments, edges, failover};
+use super::{access, analytics, capacity, churn, commits, deployments, edges, failover, quota};
 
 /// One part of the measurements.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, clap::ValueEnum)]
@@ -19,6 +19,10 @@ pub(crate) enum Part {
     Holdings,
     /// Memory of a node and an edge while one API is deployed many times
     Deployments,
+    /// Latency of requests while other APIs are deployed
+    Churn,
+    /// Share of requests that wait for a distant owner of their counter
+    Quota,
     /// Lists of a member, and the cost of the audit log
     Access,
     /// The analytics store: taking a day of requests, dashboards and log searches
@@ -81,6 +85,12 @@ pub(crate) fn run(parts: &[Part], scale: &Scale) -> anyhow::Result<()> {
     }
     if is_selected(Part::Deployments) {
         deployments::measure(&runtime, scale.deployments)?;
+    }
+    if is_selected(Part::Churn) {
+        churn::measure(&runtime, scale.rounds)?;
+    }
+    if is_selected(Part::Quota) {
+        quota::measure(&runtime)?;
     }
     if is_selected(Part::Access) {
         access::measure(&runtime, scale.rounds)?;

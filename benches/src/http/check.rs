@@ -28,7 +28,7 @@ pub(super) fn responses(contender: &Contender<'_>) -> anyhow::Result<()> {
         body.len()
     );
     let wrong = match workload {
-        Workload::PassThrough => return Ok(()),
+        _ if !contender.has_policies() => return Ok(()),
         Workload::Jwt => vec![
             bearer(&Issuer::new()?.token(3600)?),
             bearer(&contender.setup.credentials.issuer.token(-3600)?),

@@ -15,7 +15,7 @@ use super::{
     check,
     contender::{Contender, Server},
     edge::Edge,
-    envoy, haproxy, nginx, pingora, redis,
+    envoy, haproxy, nginx, pingora, redis, relay,
     report::{self, Results},
     setup::{Credentials, Setup},
     workload::{LARGE_BODY_BYTES, Rival, Workload},
@@ -44,16 +44,17 @@ pub(super) struct Options {
     /// Length of a run
     #[arg(long, default_value_t = 2, value_parser = clap::value_parser!(u32).range(1..=60))]
     pub seconds: u32,
-    /// The edge of `cargo install`, or any other to compare with (default: ../plain/bin/tidegate-edge from the programs)
+    /// Another build of tidegate-edge to compare with. The results are then only printed
     #[arg(long, value_name = "FILE")]
-    plain_edge: Option<PathBuf>,
+    other_edge: Option<PathBuf>,
 }
 
 impl Options {
     fn rivals(&self, workload: Workload) -> Vec<Rival> {
         let is_chosen = |rival: &Rival| match rival {
             _ if !self.peers.is_empty() => self.peers.contains(rival),
-            Rival::Plain | Rival::Redis => workload == Workload::Production,
+            Rival::Other => self.other_edge.is_some(),
+            Rival::Relay | Rival::Redis => workload == Workload::Production,
             Rival::Pingora => !pingora::is_off(),
             Rival::Nginx | Rival::Haproxy | Rival::Envoy => true,
         };
@@ -70,17 +71,15 @@ pub(super) fn run(options: &Options, programs: &Path, is_timed: bool) -> anyhow:
         [] => Workload::value_variants(),
         chosen => chosen,
     };
-    let has_plain = workloads
-        .iter()
-        .any(|workload| options.rivals(*workload).contains(&Rival::Plain));
+
     let systems = Systems {
         options,
         programs,
-        plain: if has_plain {
-            with_plain_edge(options, programs)?
-        } else {
-            tempfile::tempdir()?
-        },
+        other: options
+            .other_edge
+            .as_deref()
+            .map(|edge| with_edge(edge, programs))
+            .transpose()?,
         redis: redis::start()?,
     };
     let credentials = Credentials::generate()?;
@@ -119,7 +118,7 @@ pub(super) fn run(options: &Options, programs: &Path, is_timed: bool) -> anyhow:
     }
     match (
         is_timed,
-        options.workloads.is_empty() && options.peers.is_empty(),
+        options.workloads.is_empty() && options.peers.is_empty() && options.other_edge.is_none(),
     ) {
         (false, _) => Ok(()),
         (true, false) => report::print(&all),
@@ -159,8 +158,8 @@ fn measure(
 struct Systems<'a> {
     options: &'a Options,
     programs: &'a Path,
-    /// The same programs with the plain edge.
-    plain: TempDir,
+    /// The same programs with the other edge.
+    other: Option<TempDir>,
     redis: Peer,
 }
 
@@ -178,7 +177,14 @@ impl Systems<'_> {
         };
         let server = match rival {
             None => edge(self.programs, &[])?,
-            Some(Rival::Plain) => edge(self.plain.path(), &[])?,
+            Some(Rival::Other) => edge(
+                self.other
+                    .as_ref()
+                    .context("--peers other needs --other-edge")?
+                    .path(),
+                &[],
+            )?,
+            Some(Rival::Relay) => Server::Relay(relay::start(&setup)?),
             Some(Rival::Redis) => {
                 let url = format!("redis://{}", self.redis.address());
                 edge(
@@ -220,18 +226,11 @@ impl Systems<'_> {
     }
 }
 
-/// Returns a folder in which `tidegate dev` finds the plain edge.
-fn with_plain_edge(options: &Options, programs: &Path) -> anyhow::Result<TempDir> {
-    let edge = options
-        .plain_edge
-        .clone()
-        .unwrap_or_else(|| programs.join("../plain/bin/tidegate-edge"));
-    let edge = edge.canonicalize().with_context(|| {
-        format!(
-            "{} is missing: use make bench, --plain-edge or --peers",
-            edge.display()
-        )
-    })?;
+/// Returns a folder in which `tidegate dev` finds another edge.
+fn with_edge(edge: &Path, programs: &Path) -> anyhow::Result<TempDir> {
+    let edge = edge
+        .canonicalize()
+        .with_context(|| format!("--other-edge {}", edge.display()))?;
     let folder = tempfile::tempdir()?;
     // It looks beside its own file, after following links.
     fs::copy(programs.join("tidegate"), folder.path().join("tidegate"))?;

@@ -28,6 +28,8 @@ const LOG_TIMEOUT: Duration = Duration::from_secs(10);
 pub(super) enum Server {
     Edge(Box<Edge>),
     Peer(Peer),
+    /// It checks no credentials, and keeps no log.
+    Relay(Peer),
 }
 
 /// A system with its load.
@@ -67,7 +69,7 @@ impl<'a> Contender<'a> {
                     edge.access_log(),
                 )
             }
-            Server::Peer(peer) => (
+            Server::Peer(peer) | Server::Relay(peer) => (
                 peer.address(),
                 peer.pid()?,
                 peer.folder().join("access.log"),
@@ -85,6 +87,11 @@ impl<'a> Contender<'a> {
             seconds,
             cpu_us,
         })
+    }
+
+    /// Whether it checks credentials, adds a header and keeps an access log.
+    pub(super) fn has_policies(&self) -> bool {
+        self.setup.workload != Workload::PassThrough && !matches!(self.server, Server::Relay(_))
     }
 
     /// Returns the URL of a path below the API.
@@ -148,34 +155,23 @@ impl<'a> Contender<'a> {
     }
 
     fn run_h2load(&self, load: &[&str], protocol: &str) -> anyhow::Result<Run> {
-        let times = tempfile::NamedTempFile::new()?;
         let mut command = h2load::command();
         command
             .args(load)
             .args(["-H", &format!("{KEY_HEADER}: {KEY}")]);
-        command
-            .arg("--log-file")
-            .arg(times.path())
-            .arg(self.timed_url());
-        let summary = Summary::of(&mut command, "2xx")?;
+        let (summary, times_ms) = Summary::with_latencies(command.arg(self.timed_url()))?;
         for line in [
             "TLS Protocol: TLSv1.3",
             &format!("Application protocol: {protocol}"),
         ] {
             ensure!(summary.0.contains(line), "no {line:?} in {}", summary.0);
         }
-        // The third column has the microseconds of a request.
-        let times = fs::read_to_string(times.path())?;
-        let times = times
-            .lines()
-            .filter_map(|line| line.split('\t').nth(2)?.parse().ok());
-        let mut times: Vec<f64> = times.collect();
-        times.sort_by(f64::total_cmp);
+
         Ok(Run {
             requests: summary.number(" succeeded,")?,
             per_second: summary.number(" req/s,")?,
-            p50_ms: percentile(&times, 50) / 1000.0,
-            p99_ms: percentile(&times, 99) / 1000.0,
+            p50_ms: percentile(&times_ms, 50),
+            p99_ms: percentile(&times_ms, 99),
         })
     }
 
@@ -208,7 +204,7 @@ impl Benchmark for Contender<'_> {
     fn measure(&self) -> anyhow::Result<Measurement> {
         let context = || format!("{} in {}", self.name, self.setup.workload.title());
         let run = self.run().with_context(context)?;
-        if self.setup.workload != Workload::PassThrough {
+        if self.has_policies() {
             self.drain_log(run.requests).with_context(context)?;
         }
         self.requests.set(self.requests.get() + run.requests);

@@ -18,7 +18,7 @@ use super::{
 
 /// The edge under measurement.
 #[derive(Debug)]
-pub(super) struct Edge {
+pub(crate) struct Edge {
     /// Stopped when dropped.
     pub system: System,
     folder: TempDir,
@@ -26,10 +26,20 @@ pub(super) struct Edge {
 
 impl Edge {
     /// Starts the programs in the folder `programs`, without APIs.
-    pub(super) fn start(
+    pub(crate) fn start(
         programs: &Path,
         has_log: bool,
         environment: &[(&str, &str)],
+    ) -> anyhow::Result<Self> {
+        Self::start_with(programs, has_log, environment, &[])
+    }
+
+    /// Like [`Self::start`], with more arguments for `tidegate dev`.
+    pub(crate) fn start_with(
+        programs: &Path,
+        has_log: bool,
+        environment: &[(&str, &str)],
+        arguments: &[&str],
     ) -> anyhow::Result<Self> {
         let folder = tempfile::tempdir()?;
         let log = folder.path().join("access.log");
@@ -39,7 +49,7 @@ impl Edge {
         let program = programs.join("tidegate");
         let system = System::start_with(
             path_text(&program)?,
-            &["--no-sample"],
+            &[&["--no-sample"], arguments].concat(),
             &[&own, environment].concat(),
         )?;
         Ok(Self { system, folder })
@@ -86,11 +96,7 @@ impl Edge {
 
     /// Returns the sum of all series of a metric.
     pub(super) fn total(&self, metric: &str) -> anyhow::Result<u64> {
-        let text = http::get(self.system.address("edges", 0, "technical")?, "/metrics")?.text();
-        let series = text.lines().filter(|line| line.starts_with(metric));
-        Ok(series
-            .filter_map(|line| line.rsplit(' ').next()?.parse::<u64>().ok())
-            .sum())
+        metric_total(self.system.address("edges", 0, "technical")?, metric)
     }
 
     /// Checks that the node has stored analytics, and has leased the tokens of the rate limit.
@@ -103,6 +109,15 @@ impl Edge {
         }
         Ok(())
     }
+}
+
+/// Returns the sum of all series of a metric on a technical port.
+pub(crate) fn metric_total(technical: SocketAddr, metric: &str) -> anyhow::Result<u64> {
+    let text = http::get(technical, "/metrics")?.text();
+    let series = text.lines().filter(|line| line.starts_with(metric));
+    Ok(series
+        .filter_map(|line| line.rsplit(' ').next()?.parse::<u64>().ok())
+        .sum())
 }
 
 pub(crate) fn path_text(path: &Path) -> anyhow::Result<&str> {

@@ -25,6 +25,27 @@ pub(crate) fn command() -> Command {
     command
 }
 
+/// Sends `rate` requests a second for `seconds`, and returns their sorted latencies in milliseconds.
+///
+/// The clients start a millisecond apart and each sends 25 requests a second, so a stall of less than 40 ms delays no request.
+pub(crate) fn at_fixed_rate(url: &str, rate: u32, seconds: u32) -> anyhow::Result<Vec<f64>> {
+    const CLIENT_RATE: u32 = 25;
+    let clients = rate.div_ceil(CLIENT_RATE);
+    let mut command = command();
+    command.args([
+        "--h1",
+        "--rate=1",
+        "--rate-period=1ms",
+        &format!("--rps={CLIENT_RATE}"),
+    ]);
+    command.args([
+        &format!("-c{clients}"),
+        &format!("-n{}", clients * CLIENT_RATE * seconds),
+        url,
+    ]);
+    Ok(Summary::with_latencies(&mut command)?.1)
+}
+
 impl Summary {
     /// Runs the command, and checks that all responses have a status of the class, such as `2xx`.
     pub(crate) fn of(command: &mut Command, class: &str) -> anyhow::Result<Self> {
@@ -46,6 +67,20 @@ impl Summary {
             summary.0
         );
         Ok(summary)
+    }
+
+    /// Runs the command, and also returns the sorted latencies in milliseconds. All responses must be `2xx`.
+    pub(super) fn with_latencies(command: &mut Command) -> anyhow::Result<(Self, Vec<f64>)> {
+        let log = tempfile::NamedTempFile::new()?;
+        let summary = Self::of(command.arg("--log-file").arg(log.path()), "2xx")?;
+        // The third column has the microseconds of a request.
+        let log = std::fs::read_to_string(log.path())?;
+        let times = log
+            .lines()
+            .filter_map(|line| line.split('\t').nth(2)?.parse::<f64>().ok());
+        let mut times_ms = Vec::from_iter(times.map(|us| us / 1000.0));
+        times_ms.sort_by(f64::total_cmp);
+        Ok((summary, times_ms))
     }
 
     /// Returns the number before the first `marker`.

@@ -14,14 +14,15 @@ mod load;
 mod nginx;
 mod pingora;
 mod redis;
+pub(crate) mod relay;
 mod report;
 mod run;
 mod setup;
 mod tracing;
 mod workload;
 
-pub(crate) use edge::{definition, jwt_security, path_text};
+pub(crate) use edge::{Edge, definition, jwt_security, metric_total, path_text};
 pub(crate) use issuer::{CLIENT_ID, Issuer};
 pub(crate) use load::Target;
-pub(crate) use nginx::start_site;
+pub(crate) use nginx::{start_site, start_with_njs};
 pub(crate) use run::{Arguments, run};

@@ -16,6 +16,14 @@ use crate::peer::{Peer, WorkerProcess};
 /// Where `deploy/setup-peers.sh` links a newer release than Debian's.
 const PEER_PROGRAM: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../target/peers/bin/nginx");
 
+/// What an authorisation server or another service that a policy calls would respond with.
+const JSON: &str =
+    r#"{"active":true,"client_id":"bench","sub":"ada","scope":"orders:read","exp":4102444800}"#;
+const SOAP: &str = r#"<e:Envelope xmlns:e="http://schemas.xmlsoap.org/soap/envelope/"><e:Body><done xmlns="urn:shop">7</done></e:Body></e:Envelope>"#;
+
+/// Debian's `libnginx-mod-http-js`, which only Debian's nginx loads.
+const NJS_MODULE: &str = "/usr/lib/nginx/modules/ngx_http_js_module.so";
+
 /// Starts an upstream that responds with a body of `bytes` bytes.
 pub(crate) fn start_upstream(bytes: usize) -> anyhow::Result<Peer> {
     let body = "x".repeat(bytes);
@@ -27,13 +35,15 @@ pub(crate) fn start_upstream(bytes: usize) -> anyhow::Result<Peer> {
 }
 
 /// Starts an upstream that responds by the end of the path: with one of `files`, which have these names and sizes, with
-/// the headers that it has received, without a body, in chunks, with an error, or else with 1 KiB.
+/// the headers that it has received, without a body, in chunks, with JSON or SOAP, with an error, or else with 1 KiB.
 pub(crate) fn start_site(files: &[(&str, usize)]) -> anyhow::Result<Peer> {
     let body = "x".repeat(BODY_BYTES);
     let locations = format!(
         "location / {{ return 200 \"{body}\"; }}
          location ~ /files/([a-z]+)$ {{ try_files /files/$1 =404; }}
          location ~ /echo$ {{ return 200 \"header=$http_x_bench key=$http_x_gravitee_api_key\"; }}
+         location ~ /json {{ default_type application/json; return 200 '{JSON}'; }}
+         location ~ /soap$ {{ default_type text/xml; return 200 '{SOAP}'; }}
          location ~ /empty$ {{ return 204; }}
          location ~ /chunked$ {{ ssi on; ssi_types *; return 200 \"{body}{body}\"; }}
          location ~ /broken$ {{ return 503; }}"
@@ -74,17 +84,44 @@ pub(super) fn start_peer(setup: &Setup<'_>) -> anyhow::Result<Peer> {
     }
     start(
         peer_program(),
-        &format!(
-            "upstream backend {{ server {}; keepalive 128; keepalive_requests 100000000; }}",
-            setup.upstream
-        ),
-        "location / { proxy_pass http://backend; proxy_http_version 1.1; proxy_set_header Connection \"\"; }",
+        &backend(setup.upstream),
+        &format!("location / {{ {PROXY} }}"),
+    )
+}
+
+/// Starts a proxy that sets the header `X-Channel` to the value of the function `channel` of an njs module.
+pub(crate) fn start_with_njs(upstream: SocketAddr, module: &Path) -> anyhow::Result<Peer> {
+    let http = format!(
+        "{} js_import main from {}; js_set $channel main.channel;",
+        backend(upstream),
+        module.display()
+    );
+    let location = format!("location / {{ {PROXY} proxy_set_header X-Channel $channel; }}");
+    launch("nginx", |address, root| {
+        format!(
+            "load_module {NJS_MODULE};\n{}",
+            configuration(address, root, &http, &location)
+        )
+    })
+}
+
+const PROXY: &str =
+    r#"proxy_pass http://backend; proxy_http_version 1.1; proxy_set_header Connection "";"#;
+
+fn backend(upstream: SocketAddr) -> String {
+    format!(
+        "upstream backend {{ server {upstream}; keepalive 128; keepalive_requests 100000000; }}"
     )
 }
 
 fn start(program: impl AsRef<Path>, http: &str, locations: &str) -> anyhow::Result<Peer> {
     launch(program, |address, root| {
-        format!(
+        configuration(address, root, http, locations)
+    })
+}
+
+fn configuration(address: SocketAddr, root: &str, http: &str, locations: &str) -> String {
+    format!(
             "user www-data; worker_processes 1; daemon off; pid {root}/nginx.pid; error_log {root}/error.log;
              events {{ worker_connections 4096; }}
              http {{
@@ -93,9 +130,7 @@ fn start(program: impl AsRef<Path>, http: &str, locations: &str) -> anyhow::Resu
                fastcgi_temp_path {root}/fastcgi; uwsgi_temp_path {root}/uwsgi; scgi_temp_path {root}/scgi;
                {http}
                server {{ listen {address}; root {root}; {locations} }}
-             }}"
-        )
-    })
+             }}" )
 }
 
 fn launch(

@@ -40,38 +40,20 @@ impl Results {
         let (ours, first) = (&self.series[0], &self.series[1]);
         let mut twin = self.series[self.series.len() - 1].against(first);
         twin.ours += " (twin)";
-        let noise =
-            median(&twin.sorted(|round| (round.ours.cpu_us / round.peer.cpu_us - 1.0).abs()));
-        let peers = self.rivals().filter(|(rival, _)| rival.is_peer());
-        let best = peers.min_by(|(_, a), (_, b)| a.median(cpu).total_cmp(&b.median(cpu)));
-        for (rival, series) in self.rivals() {
-            let comparison = match best {
-                Some((_, best)) if rival == Rival::Plain => series.against(best),
-                _ => ours.against(series),
-            };
-            let goal = self
-                .workload
-                .goal(rival, best.is_some_and(|(best, _)| best == rival));
-            let ratio = median(&comparison.ratios(cpu));
-            let goal = goal.map(|goal| format!("{goal:.2}: **{}**", verdict(ratio, goal, noise)));
-            self.write_row(page, &comparison, &goal.unwrap_or_default())?;
+        for (_, series) in self.rivals() {
+            self.write_row(page, &ours.against(series))?;
         }
-        self.write_row(page, &twin, &format!("noise: {:.0} %", noise * 100.0))
+        self.write_row(page, &twin)
     }
 
-    fn write_row(
-        &self,
-        page: &mut String,
-        comparison: &Comparison,
-        goal: &str,
-    ) -> std::fmt::Result {
+    fn write_row(&self, page: &mut String, comparison: &Comparison) -> std::fmt::Result {
         let ratios = comparison.ratios(cpu);
         let cpu_us = comparison.medians(cpu);
         let per_second = comparison.medians(|measured| measured.per_second);
         let p99_ms = comparison.medians(|measured| measured.p99_ms);
         writeln!(
             page,
-            "| {} | {} against {} | {:.1} | {:.1} | {:.2} ({:.2}–{:.2}) | {goal} | {:.0} | {:.0} | {:.1} | {:.1} |",
+            "| {} | {} against {} | {:.1} | {:.1} | {:.2} ({:.2}–{:.2}) | {:.0} | {:.0} | {:.1} | {:.1} |",
             self.workload.title(),
             comparison.ours,
             comparison.peer,
@@ -107,17 +89,6 @@ fn cpu(measured: &Measurement) -> f64 {
     measured.cpu_us
 }
 
-/// Compares a ratio with the highest that meets its goal. `noise` is a share of the goal.
-fn verdict(ratio: f64, goal: f64, noise: f64) -> &'static str {
-    if (ratio / goal - 1.0).abs() <= noise {
-        "level"
-    } else if ratio < goal {
-        "met"
-    } else {
-        "missed"
-    }
-}
-
 /// Prints the table of a partial run.
 pub(super) fn print(all: &[Results]) -> anyhow::Result<()> {
     Ok(write!(io::stdout().lock(), "{}", table(all)?)?)
@@ -136,8 +107,8 @@ pub(super) fn publish(all: &[Results], options: &Options) -> anyhow::Result<()> 
          ![CPU time per request of Tidegate and its peers in each workload]({CHART})\n\n\
          {}\n\
          Medians of {rounds} rounds. A round runs all systems for about {seconds} s each, and again in reverse order. CPU time is that of\n\
-         all threads of the proxy, in and between its runs. A goal is the highest ratio that meets it. The twin is a second\n\
-         instance of a peer, and the noise its median distance from 1: a ratio that close to its goal is level with it.\n\n\
+         all threads of the proxy, in and between its runs. The twin is a second instance of a peer, and shows the noise.\n\
+         The bare relay decrypts with the same TLS library and copies bytes, with one upstream connection for each client.\n\n\
          | Workload | Configuration | Load |\n| --- | --- | --- |\n\
          | Pass-through | no TLS, policy or access log; Tidegate uses its fast path, with analytics | wrk, 64 connections, responses of 1 KiB |\n\
          | Production | TLS, API key, rate limit, an added header, a request ID, a JSON access log in a file | the same |\n\
@@ -147,7 +118,7 @@ pub(super) fn publish(all: &[Results], options: &Options) -> anyhow::Result<()> 
          | New connections | production | h2load, 16 clients, a full handshake for each request |\n\n\
          TLS is 1.3 with AES-128-GCM, X25519 and an ECDSA P-256 certificate; the upstream has HTTP/1.1 without TLS. Each system is\n\
          first checked for the body, the header, and the rejection of wrong credentials and of requests over a limit. After each\n\
-         run, its log must have a line for every request. [The peers' configurations](peers) differ where they must:\n\n\
+         run, its log must have a line for every request. The peers' configurations (`benches/peers`) differ where they must:\n\n\
          | | Tidegate | nginx | HAProxy | Envoy |\n| --- | --- | --- | --- | --- |\n\
          | Rate limit | distributed, per subscription | local, per client | local, per client | local, one bucket |\n\
          | API key | looked up by its HMAC | looked up as text | looked up as text | looked up as text |\n\
@@ -164,8 +135,8 @@ pub(super) fn publish(all: &[Results], options: &Options) -> anyhow::Result<()> 
 }
 
 fn table(all: &[Results]) -> anyhow::Result<String> {
-    let mut page = "| Workload | A against B | CPU µs per request A | B | CPU ratio A:B (range) | Goal | requests/s A | B | p99 ms A | B |\n\
-                    | --- | --- | --- | --- | --- | --- | --- | --- | --- | --- |\n"
+    let mut page = "| Workload | A against B | CPU µs per request A | B | CPU ratio A:B (range) | requests/s A | B | p99 ms A | B |\n\
+                    | --- | --- | --- | --- | --- | --- | --- | --- | --- |\n"
         .to_owned();
     for results in all {
         results.write_rows(&mut page)?;
@@ -192,15 +163,4 @@ fn version(command: &mut Command) -> anyhow::Result<String> {
         .find(|word| word.matches('.').count() == 2 && !word.starts_with('.'))
         .unwrap_or("of unknown version")
         .to_owned())
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn ratio_within_noise_of_goal_is_level() {
-        let verdicts = [0.7, 0.77, 0.83, 0.9].map(|ratio| verdict(ratio, 0.8, 0.05));
-        assert_eq!(verdicts, ["met", "level", "level", "missed"]);
-    }
 }

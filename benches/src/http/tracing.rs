@@ -105,7 +105,7 @@ fn section(comparisons: &[Comparison; 2]) -> anyhow::Result<String> {
     }
     writeln!(
         page,
-        "\nTracing adds to Tidegate {:.2} of what it adds to Envoy; the goal is at most 0.5.",
+        "\nTracing adds to Tidegate {:.2} of what it adds to Envoy.",
         medians[0] / medians[1]
     )?;
     Ok(page)

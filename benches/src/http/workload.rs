@@ -1,4 +1,4 @@
-//! The timed workloads, the systems that Tidegate is compared with, and the goals.
+//! The timed workloads, and the systems that Tidegate is compared with.
 
 /// Size of the response body, in bytes.
 pub(super) const BODY_BYTES: usize = 1024;
@@ -29,8 +29,10 @@ pub(super) enum Rival {
     Haproxy,
     Envoy,
     Pingora,
-    /// The edge that `--plain-edge` names
-    Plain,
+    /// A TLS relay that parses nothing
+    Relay,
+    /// The edge that `--other-edge` names
+    Other,
     /// Tidegate with its rate limit in Redis
     Redis,
 }
@@ -53,17 +55,6 @@ impl Workload {
             _ => BODY_BYTES,
         }
     }
-
-    /// Returns the highest ratio of CPU time that meets the goal. `is_best` marks the peer that takes the least.
-    pub(super) fn goal(self, rival: Rival, is_best: bool) -> Option<f64> {
-        match (self, rival) {
-            (Self::Production, Rival::Nginx | Rival::Haproxy) => Some(0.8),
-            (Self::Production, Rival::Envoy) => Some(0.25),
-            (Self::Jwt, _) if is_best => Some(0.5),
-            (Self::Http2 | Self::Large | Self::Connections, _) if is_best => Some(1.0),
-            _ => None,
-        }
-    }
 }
 
 impl Rival {
@@ -73,14 +64,15 @@ impl Rival {
             Self::Haproxy => "HAProxy",
             Self::Envoy => "Envoy",
             Self::Pingora => "Pingora",
-            Self::Plain => "Tidegate from `cargo install`",
+            Self::Relay => "a bare TLS relay",
+            Self::Other => "the other edge",
             Self::Redis => "Tidegate with the limit in Redis",
         }
     }
 
     /// Whether it is another project's proxy.
     pub(super) fn is_peer(self) -> bool {
-        !matches!(self, Self::Plain | Self::Redis)
+        !matches!(self, Self::Relay | Self::Other | Self::Redis)
     }
 
     pub(super) fn can_run(self, workload: Workload) -> bool {
@@ -89,7 +81,8 @@ impl Rival {
             Self::Nginx => workload != Workload::Jwt,
             Self::Pingora => workload == Workload::PassThrough,
             Self::Redis => workload != Workload::PassThrough,
-            Self::Haproxy | Self::Envoy | Self::Plain => true,
+            Self::Relay => workload == Workload::Production,
+            Self::Haproxy | Self::Envoy | Self::Other => true,
         }
     }
 }

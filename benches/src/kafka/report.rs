@@ -2,8 +2,6 @@
 
 use std::fmt::Write as _;
 
-use anyhow::Context as _;
-
 use super::{
     idle::{CONNECTIONS, WARM_UP},
     load::RunResult,
@@ -11,18 +9,13 @@ use super::{
 };
 use crate::{page, rounds::median};
 
-/// Goal for the CPU time with policies, as a share of the peer's.
-const CPU_SHARE_MAX: f64 = 0.5;
-/// Goal for the memory of an idle connection.
-const IDLE_KIB_MAX: f64 = 10.0;
-
 /// Prints the results and writes them into `results.md`. The first two targets are the cluster itself, the last one is
 /// the peer.
 pub(crate) fn publish(results: &[TargetResults], idle: IdleKib) -> anyhow::Result<()> {
     let [direct, _twin, gateways @ .., peer] = results else {
         anyhow::bail!("nothing was compared")
     };
-    let with_policies = gateways.last().context("no gateway was measured")?;
+
     let mut page = format!(
         "`make bench SUBJECT=kafka` on {}, shared by clients, broker and gateway.\n\n\
          One broker, one partition, acks=all; Kafka's own performance tools, a fresh topic for each run, medians of {ROUNDS} rounds. \
@@ -59,26 +52,11 @@ pub(crate) fn publish(results: &[TargetResults], idle: IdleKib) -> anyhow::Resul
         page,
         "\nAn idle connection, with the one to the broker behind it, adds {:.1} KiB to the resident memory of a new edge in \
          pass-through, and {:.1} KiB with SASL and policies ({CONNECTIONS} connections without TLS, after {WARM_UP} that are not \
-         counted). Kroxylicious grows by {:.1} KiB, which leaves out what it keeps in the resident part of its heap of 1 GiB.\n",
+         counted). Kroxylicious grows by {:.1} KiB, which leaves out what it keeps in the resident part of its heap of 1 GiB.",
         idle.plain, idle.with_policies, idle.peer,
     )?;
-    page.push_str(&goals(with_policies, peer, idle));
-    page::publish("Kafka gateway", &page)
-}
 
-/// Returns a table that says of each goal whether it is met.
-fn goals(with_policies: &TargetResults, peer: &TargetResults, idle: IdleKib) -> String {
-    let verdict = |is_met| if is_met { "met" } else { "missed" };
-    let share = with_policies.cpu() / peer.cpu();
-    let kib = idle.plain.max(idle.with_policies);
-    format!(
-        "| Goal | Measured | Result |\n| --- | --- | --- |\n\
-         | CPU per gigabyte with SASL and policies, over both sizes and directions: at most {CPU_SHARE_MAX} of {} | {share:.2} | {} |\n\
-         | An idle connection: at most {IDLE_KIB_MAX} KiB | {kib:.1} KiB | {} |\n",
-        peer.name,
-        verdict(share <= CPU_SHARE_MAX),
-        verdict(kib <= IDLE_KIB_MAX),
-    )
+    page::publish("Kafka gateway", &page)
 }
 
 /// Each size of message, in each direction.
@@ -170,25 +148,6 @@ mod tests {
         );
         let times = "4.0 times that of ours, and 2.0 times that of ours, governed.";
         assert!(text.ends_with(times), "{text}");
-    }
-
-    #[test]
-    fn each_goal_is_met_or_missed() {
-        let table = |cpu_s_per_gb, with_policies| {
-            let idle = IdleKib {
-                plain: 6.0,
-                with_policies,
-                peer: 7.0,
-            };
-            let ours = results("ours", 90.0, cpu_s_per_gb);
-            goals(&ours, &results("theirs", 50.0, 2.0), idle)
-        };
-        let text = table(1.0, 10.5);
-        assert!(text.contains("of theirs | 0.50 | met |"), "{text}");
-        assert!(text.contains("| 10.5 KiB | missed |"), "{text}");
-        let text = table(1.2, 5.0);
-        assert!(text.contains("of theirs | 0.60 | missed |"), "{text}");
-        assert!(text.contains("| 6.0 KiB | met |"), "{text}");
     }
 
     #[test]

@@ -25,7 +25,7 @@ pub(crate) fn run() -> anyhow::Result<()> {
     let mut page = format!(
         "`make bench SUBJECT=messages` on {}. One broker, one partition, messages of 1 KiB, QoS `auto`, {ROUNDS} rounds\n\
          after a warm-up. The peer is `benches/vertx/Bridge.java`, with the Java client's defaults. One client reads a backlog of\n\
-         {BACKLOG} messages; 64 connections post. CPU time is of all threads, and the goal is a ratio of at most 0.5.\n\n\
+         {BACKLOG} messages; 64 connections post. CPU time is of all threads.\n\n\
          | | CPU µs per message, Tidegate | Vert.x | ratio (range) | messages/s, Tidegate | Vert.x |\n\
          | --- | --- | --- | --- | --- | --- |\n",
         page::run_info()?
@@ -35,6 +35,7 @@ pub(crate) fn run() -> anyhow::Result<()> {
         let posting = |gateway: &Gateway| {
             Target::new(gateway.name, gateway.address, "/inbox", gateway.pid).posting()
         };
+
         // The first comparison is the warm-up of the JVM's compiler.
         Comparison::run(&edge, &bridge, 1)?;
         write_row(
@@ -49,8 +50,8 @@ pub(crate) fn run() -> anyhow::Result<()> {
             &Comparison::run(&posting(&edge), &posting(&bridge), ROUNDS)?,
         )?;
     }
-    page += "\nIdle SSE clients, each with its own consumer group, on a fresh process. The goal is at most 64 KiB of resident memory\n\
-             each. On Kafka a client takes a second file descriptor, for its fetches.\n\n\
+    page += "\nIdle SSE clients, each with its own consumer group, on a fresh process. Memory is resident.\n\
+         On Kafka a client takes a second file descriptor, for its fetches.\n\n\
              | | clients | KiB per client | threads added |\n| --- | --- | --- | --- |\n";
     let on_kafka = u32::try_from(files_max * 2 / 5)
         .unwrap_or(u32::MAX)

@@ -58,7 +58,7 @@ pub(crate) fn run() -> anyhow::Result<()> {
          | | Tidegate | Vert.x | ratio of CPU time (range) |\n| --- | --- | --- | --- |\n\
          | Deliveries per CPU second, one subscription | {ours:.0} | {peer:.0} | {:.2} ({:.2}–{:.2}) |\n\n\
          With {SUBSCRIPTIONS} subscriptions that all work through that backlog, a fresh edge with one worker has at most {mib:.0} MiB of\n\
-         resident memory (goal: 256), and makes {per_second:.0} deliveries per CPU second.\n",
+         resident memory, and makes {per_second:.0} deliveries per CPU second.\n",
         page::run_info()?,
         median(&ratios),
         ratios[0],

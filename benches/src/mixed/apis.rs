@@ -102,13 +102,16 @@ fn events(broker: SocketAddr) -> Value {
             "type": "message", "apiVersion": "1.0",
             "listeners": [{"type": "http", "paths": [{"path": "/events"}], "entrypoints": [
                 {"type": "http-post"}, {"type": "sse", "qos": "none"}, {"type": "http-get", "qos": "none"},
-            ]}],
+            ]}, {"type": "subscription", "entrypoints": [{"type": "webhook", "qos": "none"}]}],
             "endpointGroups": [{
                 "name": "default", "type": "kafka", "sharedConfiguration": {"consumer": side, "producer": side},
                 "endpoints": [{"name": "broker", "type": "kafka", "inheritConfiguration": true, "configuration": {"bootstrapServers": broker.to_string()}}],
             }],
             "flows": [{"name": "large orders", "publish": [filter]}],
-            "plans": [{"name": "Free", "security": {"type": "key-less"}, "status": "published"}],
+            "plans": [
+                {"name": "Free", "security": {"type": "key-less"}, "status": "published"},
+                {"name": "Push", "mode": "push", "status": "published"},
+            ],
         },
     })
 }

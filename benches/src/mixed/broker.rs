@@ -60,7 +60,7 @@ struct Broker {
 }
 
 /// Starts a broker that runs until the program exits, and returns its address.
-pub(super) fn start() -> anyhow::Result<SocketAddr> {
+pub(crate) fn start() -> anyhow::Result<SocketAddr> {
     let listener = TcpListener::bind((own_address(), 0))?;
     let address = listener.local_addr()?;
     let broker = Arc::new(Broker {

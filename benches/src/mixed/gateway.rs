@@ -115,7 +115,7 @@ impl Gateway {
         self.system.deploy("apis.yaml", &documents.join("\n---\n"))
     }
 
-    fn subscribe(
+    pub(super) fn subscribe(
         &self,
         api: &str,
         plan: &str,

@@ -1,7 +1,7 @@
 //! Mixed traffic of proxy, message and Kafka APIs, for profile-guided optimisation and for the soak test.
 
 mod apis;
-mod broker;
+pub(crate) mod broker;
 mod gateway;
 mod requests;
 pub(crate) mod soak;

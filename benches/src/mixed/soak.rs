@@ -57,7 +57,7 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
          All six APIs are deployed again {passes} times, and as often a subscription is created, used and closed.\n\n\
          | Resident MiB: median of the first quarter | second | third | last | peak | Growth from the second to the last |\n\
          | --- | --- | --- | --- | --- | --- |\n\
-         | {first:.1} | {second:.1} | {third:.1} | {last:.1} | {:.1} | {growth:.1} % (goal: at most {GROWTH_MAX} %) |\n",
+         | {first:.1} | {second:.1} | {third:.1} | {last:.1} | {:.1} | {growth:.1} % |\n",
         page::run_info()?,
         process::peak_resident_mib(pid)?,
     );

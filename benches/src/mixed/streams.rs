@@ -1,9 +1,20 @@
 //! The Kafka clients and the subscribers of the mixed traffic.
 
-use std::process::Command;
+use std::{
+    process::Command,
+    sync::{
+        Arc,
+        atomic::{AtomicUsize, Ordering::Relaxed},
+    },
+    time::Duration,
+};
 
 use anyhow::{Context as _, ensure};
-use tidegate_testkit::{http, sse::EventStream};
+use tidegate_testkit::{
+    callback::{Callback, Reply},
+    eventually, http,
+    sse::EventStream,
+};
 
 use super::{
     apis::{GOVERNED_PORT, OPEN_PORT},
@@ -61,7 +72,36 @@ pub(super) fn send(gateway: &Gateway, scale: u32) -> anyhow::Result<()> {
             "not a full page: {page}"
         );
     }
-    Ok(())
+    push(gateway, MESSAGES * scale as usize / 2)
+}
+
+/// Subscribes a webhook until it has got `count` messages.
+fn push(gateway: &Gateway, count: usize) -> anyhow::Result<()> {
+    let received = Arc::new(AtomicUsize::new(0));
+    let counter = Arc::clone(&received);
+    let callback = Callback::start(move |_call| {
+        counter.fetch_add(1, Relaxed);
+        Reply::Status(204)
+    })?
+    .unrecorded();
+    let subscription = gateway.subscribe(
+        "events",
+        "Push",
+        "partner",
+        &["--callback-url", &callback.url("/orders")],
+    )?;
+    eventually(
+        "the deliveries of a webhook",
+        Duration::from_secs(120),
+        || Ok(received.load(Relaxed) >= count),
+    )?;
+    let id = subscription["id"]
+        .as_str()
+        .context("the subscription has no ID")?;
+    gateway
+        .system
+        .ok(&["subscription", "close", "--yes", id])
+        .map(drop)
 }
 
 /// Runs kcat on the API with authentication if there is a SASL mechanism, and returns its output.

@@ -498,4 +498,18 @@ impl Stopped {
     pub fn arguments(&self) -> &[String] {
         &self.arguments
     }
+
+    /// Changes the value that follows a flag.
+    #[must_use]
+    pub fn with_value(mut self, flag: &str, value: &str) -> Self {
+        if let Some(old) = self
+            .arguments
+            .iter_mut()
+            .skip_while(|argument| *argument != flag)
+            .nth(1)
+        {
+            value.clone_into(old);
+        }
+        self
+    }
 }

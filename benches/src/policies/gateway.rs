@@ -1,0 +1,134 @@
+//! An edge with one worker, and an API for each case.
+
+use std::{
+    fs,
+    net::{Ipv4Addr, SocketAddr},
+    path::Path,
+};
+
+use serde_json::{Value, json};
+use tempfile::TempDir;
+use tidegate_testkit::kafka::{NativeApi, own_address};
+
+use super::{
+    cases::{Case, Cases, Phase},
+    inputs::{LARGE, Signer, TRAINING, TYPICAL},
+};
+use crate::{
+    http::{Edge, Issuer, definition, path_text, start_site},
+    mixed::broker,
+    peer::Peer,
+};
+
+/// The Kafka API of a case listens on this port plus ten times the index of the case. Its brokers have the next ports.
+const FIRST_KAFKA_PORT: u16 = 19_100;
+
+pub(super) struct Gateway {
+    pub edge: Edge,
+    pub upstream: Peer,
+    pub cases: Vec<Case>,
+    pub issuer: Issuer,
+    pub signer: Signer,
+    kafka_host: Ipv4Addr,
+    _settings: TempDir,
+}
+
+impl Gateway {
+    /// Starts the programs in the folder `programs`.
+    pub(super) fn start(programs: &Path) -> anyhow::Result<Self> {
+        let (issuer, signer, upstream) = (Issuer::new()?, Signer::new()?, start_site(&[])?);
+        for size in [TYPICAL, LARGE, TRAINING] {
+            fs::write(upstream.folder().join("files").join(size.page), size.html())?;
+        }
+        let (settings, kafka_host) = (tempfile::tempdir()?, own_address());
+        let file = settings.path().join("edge.toml");
+        fs::write(
+            &file,
+            format!(
+                "[policy-settings]\n'policy.jws.kid.default' = {}",
+                json!(signer.certificate.pem())
+            ),
+        )?;
+        let variables = [("TIDEGATE_KAFKA_PLAIN", &*format!("{kafka_host}:9092"))];
+        let edge = Edge::start_with(
+            programs,
+            false,
+            &variables,
+            &["--edge-config", path_text(&file)?],
+        )?;
+
+        let Cases {
+            resources,
+            group,
+            cases,
+        } = Cases::read(upstream.address(), &issuer.public_key()?)?;
+        edge.system.deploy("group.json", &group.to_string())?;
+        let (mut documents, broker) = (Vec::new(), broker::start()?);
+        for (index, case) in cases.iter().enumerate() {
+            let mut api = match case.phase {
+                _ if case.is_kafka() => kafka_api(index, broker)?,
+                Phase::Publish => message_api(index, upstream.address()),
+                _ => definition(
+                    &name(index),
+                    upstream.address(),
+                    &json!({"type": "key-less"}),
+                    &json!([]),
+                ),
+            };
+            let step = json!({"policy": case.policy, "configuration": case.configuration});
+            let steps = [&case.before[..], &[step]].concat();
+            let phase = format!("{:?}", case.phase).to_lowercase();
+            api["spec"]["flows"] = json!([{"name": "case", phase: steps}]);
+            if !case.is_kafka() {
+                api["spec"]["resources"] = resources.clone();
+            }
+            documents.push(api.to_string());
+        }
+        edge.system
+            .deploy("apis.yaml", &documents.join("\n---\n"))?;
+        Ok(Self {
+            edge,
+            upstream,
+            cases,
+            issuer,
+            signer,
+            kafka_host,
+            _settings: settings,
+        })
+    }
+
+    pub(super) fn kafka_address(&self, index: usize) -> anyhow::Result<SocketAddr> {
+        Ok((self.kafka_host, kafka_port(index)?).into())
+    }
+}
+
+/// Returns the name of the API of a case, which is also its path.
+pub(super) fn name(index: usize) -> String {
+    format!("case-{index}")
+}
+
+fn kafka_port(index: usize) -> anyhow::Result<u16> {
+    Ok(FIRST_KAFKA_PORT + 10 * u16::try_from(index)?)
+}
+
+fn kafka_api(index: usize, broker: SocketAddr) -> anyhow::Result<Value> {
+    let name = name(index);
+    let api = NativeApi {
+        port: Some(kafka_port(index)?),
+        ..NativeApi::open(&name, broker.to_string())
+    };
+    Ok(serde_json::from_str(&api.definition())?)
+}
+
+fn message_api(index: usize, upstream: SocketAddr) -> Value {
+    let mut api = definition(
+        &name(index),
+        upstream,
+        &json!({"type": "key-less"}),
+        &json!([]),
+    );
+    api["spec"]["type"] = json!("message");
+    api["spec"]["listeners"][0]["entrypoints"] = json!([{"type": "http-post"}]);
+    api["spec"]["endpointGroups"] = json!([{"name": "default", "type": "mock", "endpoints": [{"name": "mock", "type": "mock"}]}]);
+    api
+}
