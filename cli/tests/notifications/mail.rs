@@ -32,7 +32,10 @@ impl MailServer {
         let server = SocketAddr::from((self.0.host(), Broker::MANAGEMENT_PORT));
         let listed = wait_for(&format!("{count} e-mails"), TEST_TIMEOUT, || {
             let listed = http::get(server, "/api/v1/messages")?.json()?;
-            Ok(Some(listed).filter(|listed| listed["total"] == count))
+            // The server counts after it has made the list, so the total may include a message that the list lacks.
+            let is_complete = listed["total"] == count
+                && listed["messages"].as_array().map(Vec::len) == Some(count);
+            Ok(is_complete.then_some(listed))
         })?;
         let mut messages = Vec::new();
         for summary in listed["messages"].as_array().context("a list")? {
