@@ -242,8 +242,22 @@ pub(super) fn index_subscriptions(
 }
 
 pub(super) fn digest_of(object: &ApiObject) -> [u8; 32] {
+    // Serialising the whole object would parse its definition.
+    let ApiObject {
+        id,
+        environment,
+        definition,
+        started,
+        deployment_number,
+        deployed_ms,
+        groups,
+        owner_group,
+        messaging,
+    } = object;
+    let content = (id, environment, definition.as_str(), groups, owner_group);
+    let deployment = (started, deployment_number, deployed_ms, messaging);
     // Serialising a parsed object cannot fail; an empty text would only mean a needless recompile.
-    sha256(&serde_json::to_vec(object).unwrap_or_default())
+    sha256(&serde_json::to_vec(&(content, deployment)).unwrap_or_default())
 }
 
 fn sha256(content: &[u8]) -> [u8; 32] {

@@ -1,19 +1,16 @@
 //! Compact form of a deployed API definition, kept by edges between compilations.
 
-use serde::{Deserialize, Serialize, Serializer};
-use serde_json::{
-    Value,
-    value::{RawValue, to_raw_value},
-};
+use serde::{Deserialize, Serialize, Serializer, ser::Error as _};
+use serde_json::Value;
 
 /// A canonical document as JSON text. A parsed tree takes ten times the memory and is needed only
 /// while the API is compiled.
 ///
 /// Serialises as the document itself, not as a string.
-#[derive(Debug, Clone, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Deserialize)]
 #[serde(from = "Value")]
 pub struct DefinitionText {
-    json: Box<RawValue>,
+    json: Box<str>,
     /// Listener types, which each protocol uses to find its APIs on every activation.
     listeners: Box<[Box<str>]>,
     mentions_secrets: bool,
@@ -24,7 +21,13 @@ impl DefinitionText {
     /// nesting limit.
     #[must_use]
     pub fn parse(&self) -> Value {
-        serde_json::from_str(self.json.get()).unwrap_or_default()
+        serde_json::from_str(&self.json).unwrap_or_default()
+    }
+
+    /// Returns the JSON text.
+    #[must_use]
+    pub fn as_str(&self) -> &str {
+        &self.json
     }
 
     /// Returns `true` if the document may refer to secrets.
@@ -36,7 +39,7 @@ impl DefinitionText {
     /// Returns `true` if the document contains `word` anywhere.
     #[must_use]
     pub fn mentions(&self, word: &str) -> bool {
-        self.json.get().contains(word)
+        self.json.contains(word)
     }
 
     /// Returns `true` if the API has a listener of a type such as `kafka`, ignoring case.
@@ -52,25 +55,19 @@ impl From<Value> for DefinitionText {
         let listeners = document.get("listeners").and_then(Value::as_array);
         let listeners = listeners.into_iter().flatten();
         let kinds = listeners.filter_map(|listener| listener.get("type")?.as_str());
-        #[expect(clippy::expect_used, reason = "only non-string keys can fail")]
-        let json = to_raw_value(&document).expect("a value can be written");
+        let json = document.to_string().into_boxed_str();
         Self {
-            mentions_secrets: json.get().contains("#secrets"),
+            mentions_secrets: json.contains("#secrets"),
             json,
             listeners: kinds.map(Box::from).collect(),
         }
     }
 }
 
-impl PartialEq for DefinitionText {
-    fn eq(&self, other: &Self) -> bool {
-        self.json.get() == other.json.get()
-    }
-}
-
 impl Serialize for DefinitionText {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        self.json.serialize(serializer)
+        let document: Value = serde_json::from_str(&self.json).map_err(S::Error::custom)?;
+        document.serialize(serializer)
     }
 }
 

@@ -82,12 +82,14 @@ fn limits_and_errors_are_those_of_the_parser() {
     }
 }
 
-/// `serde_json::Value` replaces such an object by the JSON in its string, which no backend does.
+/// Features of `serde_json` that `deny.toml` bans reserve these names, in every crate of the workspace.
 #[test]
 fn no_name_has_a_special_meaning() {
-    let name = "$serde_json::private::RawValue";
-    let document = Document::parse(format!(r#"{{"{name}": "[1]"}}"#).as_bytes()).unwrap();
-    assert_eq!(document.root().to_value()[name], "[1]");
+    for name in ["RawValue", "Number"].map(|name| format!("$serde_json::private::{name}")) {
+        let text = format!(r#"{{"{name}": "1"}}"#);
+        assert_eq!(serde_json::from_str::<Value>(&text).unwrap()[name], "1");
+        assert_agrees(text.as_bytes());
+    }
 }
 
 #[test]

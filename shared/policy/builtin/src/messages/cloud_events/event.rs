@@ -1,30 +1,11 @@
 //! The JSON event format of CloudEvents 1.0.2, in structured mode.
 
 use base64::{Engine as _, engine::general_purpose::STANDARD};
-use serde::Serialize;
-use serde_json::{Map, Value, value::RawValue};
+use serde::de::IgnoredAny;
+use serde_json::{Map, Value};
 use tidegate_policy::Message;
 
 const CONTENT_TYPE: &str = "content-type";
-
-#[derive(Serialize)]
-struct Event<'a> {
-    #[serde(flatten)]
-    attributes: Map<String, Value>,
-    #[serde(flatten)]
-    data: Option<Data<'a>>,
-}
-
-#[derive(Serialize)]
-enum Data<'a> {
-    /// Raw, so that numbers keep their digits.
-    #[serde(rename = "data")]
-    Json(&'a RawValue),
-    #[serde(rename = "data")]
-    Text(&'a str),
-    #[serde(rename = "data_base64")]
-    Binary(String),
-}
 
 /// Replaces the content of a message by an event that holds it. `attributes` take precedence over those in its headers.
 pub(super) fn wrap(
@@ -51,10 +32,7 @@ pub(super) fn wrap(
     let media_type = message.headers.text(CONTENT_TYPE);
     attributes
         .extend(media_type.map(|media_type| ("datacontenttype".to_owned(), media_type.into())));
-    let data = Some(message.payload()).filter(|content| !content.is_empty());
-    let data = data.map(|content| Data::of(content, media_type));
-    let event =
-        serde_json::to_vec(&Event { attributes, data }).map_err(|error| error.to_string())?;
+    let event = encode(attributes, message.payload(), media_type);
 
     message.content.set(event.into());
     // With these headers, consumers would read the message in binary mode.
@@ -79,16 +57,24 @@ fn attribute_name(header: &str) -> Option<String> {
     is_name.then(|| name.to_owned())
 }
 
-impl<'a> Data<'a> {
-    fn of(content: &'a [u8], media_type: Option<&str>) -> Self {
-        let Ok(text) = std::str::from_utf8(content) else {
-            return Self::Binary(STANDARD.encode(content));
-        };
-        let may_be_json =
-            media_type.is_none_or(|media_type| media_type.to_ascii_lowercase().contains("json"));
-        let json = may_be_json
-            .then(|| serde_json::from_str(text).ok())
-            .flatten();
-        json.map_or(Self::Text(text), Self::Json)
+/// Writes an event, which has at least one attribute.
+fn encode(mut event: Map<String, Value>, content: &[u8], media_type: Option<&str>) -> String {
+    let may_be_json =
+        media_type.is_none_or(|media_type| media_type.to_ascii_lowercase().contains("json"));
+    match std::str::from_utf8(content) {
+        Ok("") => {}
+        Ok(json) if may_be_json && serde_json::from_str::<IgnoredAny>(json).is_ok() => {
+            // Inserted as text before the closing brace, so that numbers keep their digits.
+            let mut text = Value::Object(event).to_string();
+            text.pop();
+            return [&text, r#","data":"#, json.trim_ascii(), "}"].concat();
+        }
+        Ok(text) => {
+            event.insert("data".to_owned(), text.into());
+        }
+        Err(_binary) => {
+            event.insert("data_base64".to_owned(), STANDARD.encode(content).into());
+        }
     }
+    Value::Object(event).to_string()
 }

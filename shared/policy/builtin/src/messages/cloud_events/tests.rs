@@ -55,6 +55,11 @@ fn wraps_json_text_and_binary_content() {
         event(br#"{"price":1.10}"#, &[]),
         r#"{"specversion":"1.0","data":{"price":1.10}}"#
     );
+    assert_eq!(event(b"", &[]), r#"{"specversion":"1.0"}"#);
+    assert_eq!(
+        event(br#"1,"id":2"#, &[]),
+        r#"{"specversion":"1.0","data":"1,\"id\":2"}"#
+    );
     assert_eq!(
         event(b"12", &[("Content-Type", "text/plain")]),
         r#"{"specversion":"1.0","datacontenttype":"text/plain","data":"12"}"#
