@@ -10,7 +10,7 @@ use base64::{
     Engine as _,
     engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD},
 };
-use serde_json::json;
+use serde_json::{Value, json};
 
 /// The audience of all tokens, which identifies the application.
 pub(crate) const CLIENT_ID: &str = "bench";
@@ -32,17 +32,8 @@ impl Issuer {
             "sub": format!("user-{:016x}", rand::random::<u64>()),
             "exp": time::OffsetDateTime::now_utc().unix_timestamp() + seconds,
         });
-        let signed = [json!({"alg": "RS256", "typ": "JWT"}), claims]
-            .map(|part| URL_SAFE_NO_PAD.encode(part.to_string()))
-            .join(".");
-        let mut signature = vec![0; self.0.public_modulus_len()];
-        self.0.sign(
-            &RSA_PKCS1_SHA256,
-            &SystemRandom::new(),
-            signed.as_bytes(),
-            &mut signature,
-        )?;
-        Ok(format!("{signed}.{}", URL_SAFE_NO_PAD.encode(signature)))
+        let header = json!({"alg": "RS256", "typ": "JWT"});
+        sign_rs256(&self.0, &header, &claims.to_string())
     }
 
     /// Returns the public key in PEM.
@@ -66,4 +57,19 @@ impl Issuer {
         let e = URL_SAFE_NO_PAD.encode(key.exponent().big_endian_without_leading_zero());
         json!({"keys": [{"kty": "RSA", "alg": "RS256", "n": n, "e": e}]}).to_string()
     }
+}
+
+/// Returns a JWS in its compact form.
+pub(crate) fn sign_rs256(key: &KeyPair, header: &Value, payload: &str) -> anyhow::Result<String> {
+    let signed = [&*header.to_string(), payload]
+        .map(|part| URL_SAFE_NO_PAD.encode(part))
+        .join(".");
+    let mut signature = vec![0; key.public_modulus_len()];
+    key.sign(
+        &RSA_PKCS1_SHA256,
+        &SystemRandom::new(),
+        signed.as_bytes(),
+        &mut signature,
+    )?;
+    Ok(format!("{signed}.{}", URL_SAFE_NO_PAD.encode(signature)))
 }

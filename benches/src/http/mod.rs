@@ -22,7 +22,7 @@ mod tracing;
 mod workload;
 
 pub(crate) use edge::{Edge, definition, jwt_security, metric_total, path_text};
-pub(crate) use issuer::{CLIENT_ID, Issuer};
+pub(crate) use issuer::{CLIENT_ID, Issuer, sign_rs256};
 pub(crate) use load::Target;
 pub(crate) use nginx::{start_site, start_with_njs};
 pub(crate) use run::{Arguments, run};

@@ -1,15 +1,11 @@
 //! The requests and records that policies get. All of their parts grow with the number of lines of an order.
 
-use aws_lc_rs::{
-    rand::SystemRandom,
-    signature::{RSA_PKCS1_SHA256, RsaKeyPair},
-};
-use base64::{
-    Engine as _,
-    engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD},
-};
+use aws_lc_rs::signature::RsaKeyPair;
+use base64::{Engine as _, engine::general_purpose::STANDARD};
 use serde::Deserialize;
 use serde_json::json;
+
+use crate::http::sign_rs256;
 
 /// The format of a body.
 #[derive(Clone, Copy, Debug, Default, Deserialize)]
@@ -130,18 +126,7 @@ impl Signer {
     }
 
     fn sign(&self, payload: &str) -> anyhow::Result<String> {
-        let header =
-            json!({"alg": "RS256", "x5c": [STANDARD.encode(self.certificate.der())]}).to_string();
-        let signed = [&*header, payload]
-            .map(|part| URL_SAFE_NO_PAD.encode(part))
-            .join(".");
-        let mut signature = vec![0; self.key.public_modulus_len()];
-        self.key.sign(
-            &RSA_PKCS1_SHA256,
-            &SystemRandom::new(),
-            signed.as_bytes(),
-            &mut signature,
-        )?;
-        Ok(format!("{signed}.{}", URL_SAFE_NO_PAD.encode(signature)))
+        let header = json!({"alg": "RS256", "x5c": [STANDARD.encode(self.certificate.der())]});
+        sign_rs256(&self.key, &header, payload)
     }
 }
