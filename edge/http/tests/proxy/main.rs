@@ -36,6 +36,7 @@ mod plans;
 mod protocol;
 mod redirects;
 mod routing;
+mod scripts;
 mod steps;
 mod streaming;
 mod swap;
