@@ -13,6 +13,7 @@ use graphql_parser::query::{
     Value, VariableDefinition,
 };
 use thiserror::Error;
+use tidegate_json::{Node, View};
 
 /// Arguments that give the number of items that a field returns.
 const MULTIPLIERS: [&str; 3] = ["first", "last", "limit"];
@@ -52,7 +53,7 @@ pub(super) enum CostError {
 pub(super) struct Query<'q> {
     pub(super) text: &'q str,
     pub(super) operation: Option<&'q str>,
-    pub(super) variables: Option<&'q serde_json::Value>,
+    pub(super) variables: Option<Node<'q>>,
 }
 
 /// Remaining work budget of one request, shared by all its queries.
@@ -138,7 +139,7 @@ enum Spread {
 }
 
 struct CostWalker<'d, 'q> {
-    variables: Option<&'d serde_json::Value>,
+    variables: Option<Node<'d>>,
     defaults: HashMap<&'q str, &'d VariableDefinition<'q, &'q str>>,
     fragments: &'d HashMap<&'q str, &'d FragmentDefinition<'q, &'q str>>,
     spread: HashMap<&'q str, Spread>,
@@ -198,9 +199,9 @@ impl<'q> CostWalker<'_, 'q> {
         match value {
             Value::Int(number) => positive(number.as_i64()?),
             Value::Variable(name) => {
-                let given = self.variables.and_then(|variables| variables.get(*name));
+                let given = self.variables.and_then(|variables| variables.member(name));
                 if let Some(given) = given {
-                    return positive(given.as_i64()?);
+                    return page_size(given);
                 }
                 let defined = self.defaults.get(name)?;
                 match defined.default_value.as_ref()? {
@@ -215,4 +216,23 @@ impl<'q> CostWalker<'_, 'q> {
 
 fn positive(number: i64) -> Option<u64> {
     u64::try_from(number).ok()
+}
+
+/// Reads a variable as a lenient server does, to which `100`, `1e2` and `"100"` are the same integer.
+#[expect(
+    clippy::cast_possible_truncation,
+    clippy::cast_sign_loss,
+    reason = "the cast saturates"
+)]
+fn page_size(variable: Node<'_>) -> Option<u64> {
+    let size: f64 = match variable.view() {
+        View::Number(number) => number.as_f64()?,
+        View::String(text) => text
+            .trim()
+            .parse()
+            .ok()
+            .filter(|size: &f64| size.is_finite())?,
+        _ => return None,
+    };
+    (size >= 0.0).then(|| size.ceil() as u64)
 }

@@ -76,16 +76,17 @@ impl AsyncPolicy for GraphqlRatelimitStep {
         exchange: &'a mut Exchange,
         services: &'a Services,
     ) -> Progress<'a> {
-        let Some(body) = MessageSide::Request.body(exchange).cloned() else {
+        let Some(body) = MessageSide::Request.json_body(exchange) else {
             let weight = cost_of_parameters(exchange);
             return self.count(weight, exchange, services);
         };
         let is_graphql = is_graphql(exchange);
         Progress::waiting(async move {
-            let weighing =
-                services.run_or_offload(CostEstimate::for_bytes(body.len()), &(), move |()| {
-                    cost_of_body(&body, is_graphql)
-                });
+            let weighing = services.run_or_offload(
+                CostEstimate::for_bytes(body.text().len()),
+                &(),
+                move |()| cost_of_body(&body, is_graphql),
+            );
             match weighing.await {
                 Ok(weight) => self.count(weight, exchange, services).outcome().await,
                 Err(error) => internal_error(error),

@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 
 use percent_encoding::percent_decode_str;
-use serde_json::Value;
+use tidegate_json::{Document, LazyDocument, Node, View};
 use tidegate_policy::Exchange;
 
 use super::cost::{Budget, CostError, Query, cost};
@@ -23,10 +23,10 @@ pub(super) fn is_graphql(exchange: &Exchange) -> bool {
 }
 
 /// Returns the cost of a body, which is a raw query or JSON that contains queries.
-pub(super) fn cost_of_body(body: &[u8], is_graphql: bool) -> Result<u64, CostError> {
+pub(super) fn cost_of_body(body: &LazyDocument, is_graphql: bool) -> Result<u64, CostError> {
     if is_graphql {
-        let text =
-            std::str::from_utf8(body).map_err(|error| CostError::Syntax(error.to_string()))?;
+        let text = std::str::from_utf8(body.text())
+            .map_err(|error| CostError::Syntax(error.to_string()))?;
         let query = Query {
             text,
             operation: None,
@@ -34,30 +34,47 @@ pub(super) fn cost_of_body(body: &[u8], is_graphql: bool) -> Result<u64, CostErr
         };
         return cost(query, &mut Budget::default());
     }
-    let body: Value =
-        serde_json::from_slice(body).map_err(|error| CostError::Syntax(error.to_string()))?;
+    let body = body
+        .parsed()
+        .map_err(|error| CostError::Syntax(error.to_string()))?
+        .root();
     let mut budget = Budget::default();
-    match &body {
-        Value::Array(batch) if batch.len() > BATCH_MAX => {
+    match body.view() {
+        View::Array if body.children().len() > BATCH_MAX => {
             Err(CostError::Syntax(format!("more than {BATCH_MAX} queries")))
         }
-        Value::Array(batch) => batch.iter().try_fold(0_u64, |total, query| {
+        View::Array => body.children().try_fold(0_u64, |total, query| {
             Ok(total.saturating_add(cost_of_json(query, &mut budget)?))
         }),
-        one => cost_of_json(one, &mut budget),
+        _ => cost_of_json(body, &mut budget),
     }
 }
 
-fn cost_of_json(query: &Value, budget: &mut Budget) -> Result<u64, CostError> {
-    let Some(text) = query.get("query").and_then(Value::as_str) else {
+fn cost_of_json(query: Node<'_>, budget: &mut Budget) -> Result<u64, CostError> {
+    let string = |name| match query.member(name)?.view() {
+        View::String(text) => Some(text),
+        _ => None,
+    };
+    let Some(text) = string("query") else {
         return Ok(1);
     };
+    // Some servers also accept the variables as a string of JSON.
+    let encoded = parse_variables(string("variables"))?;
+    let encoded = encoded.as_ref().map(Document::root);
     let query = Query {
         text,
-        operation: query.get("operationName").and_then(Value::as_str),
-        variables: query.get("variables"),
+        operation: string("operationName"),
+        variables: encoded.or(query.member("variables")),
     };
     cost(query, budget)
+}
+
+/// Variables that do not parse are not ignored: a more lenient endpoint may find page sizes in them.
+fn parse_variables(text: Option<&str>) -> Result<Option<Document>, CostError> {
+    text.filter(|text| !text.trim().is_empty())
+        .map(|text| Document::parse(text.as_bytes()))
+        .transpose()
+        .map_err(|error| CostError::Syntax(format!("variables: {error}")))
 }
 
 /// Returns the cost of a request without a body: 1 if it has no query.
@@ -76,16 +93,11 @@ pub(super) fn cost_of_parameters(exchange: &Exchange) -> Result<u64, CostError> 
     let operation = operation.transpose().map_err(invalid)?;
     let variables = query.first("variables").map(decoded);
     let variables = variables.transpose().map_err(invalid)?;
-    // Variables that do not parse are not ignored: a more lenient endpoint may find page sizes in them.
-    let variables = variables.filter(|variables| !variables.trim().is_empty());
-    let variables = variables.map(|variables| serde_json::from_str::<Value>(&variables));
-    let variables = variables
-        .transpose()
-        .map_err(|error| CostError::Syntax(format!("variables: {error}")))?;
+    let variables = parse_variables(variables.as_deref())?;
     let query = Query {
         text: &text,
         operation: operation.as_deref().filter(|name| !name.is_empty()),
-        variables: variables.as_ref(),
+        variables: variables.as_ref().map(Document::root),
     };
     cost(query, &mut Budget::default())
 }

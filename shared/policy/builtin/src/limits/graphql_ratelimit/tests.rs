@@ -2,6 +2,7 @@
 
 use http::HeaderValue;
 use serde_json::{Value, json};
+use tidegate_json::Document;
 use tidegate_policy::{Exchange, Phase};
 
 use super::cost::{Budget, CostError, Query, cost};
@@ -44,12 +45,12 @@ fn fields_cost_one_and_lists_multiply() {
 
 #[test]
 fn operations_are_chosen_and_variables_looked_up() {
-    let variables = json!({"n": 9});
+    let variables = Document::parse(br#"{"n": 9}"#).unwrap();
     let cost_of = |operation| {
         let query = Query {
             text: "query A($n: Int = 2) { a(first: $n) { b } } query B { b }",
             operation: Some(operation),
-            variables: Some(&variables),
+            variables: Some(variables.root()),
         };
         cost(query, &mut Budget::default())
     };
@@ -116,8 +117,8 @@ fn the_queries_of_a_batch_share_their_bounds() {
 }
 
 fn request_cost(exchange: &Exchange) -> Result<u64, CostError> {
-    match MessageSide::Request.body(exchange) {
-        Some(body) => cost_of_body(body, is_graphql(exchange)),
+    match MessageSide::Request.json_body(exchange) {
+        Some(body) => cost_of_body(&body, is_graphql(exchange)),
         None => cost_of_parameters(exchange),
     }
 }
@@ -140,6 +141,28 @@ fn with_parameter(query: &str) -> Exchange {
         .query
         .append("query".into(), Some(query.into()));
     exchange
+}
+
+#[test]
+fn a_page_size_counts_however_the_variables_spell_it() {
+    let query = "query($n: Int) { a(first: $n) { b } }";
+    for (variables, expected) in [
+        (r#"{"n": 100}"#, Some(102)),
+        (r#"{"n": 100.0}"#, Some(102)),
+        (r#"{"n": 1e2}"#, Some(102)),
+        (r#"{"n": "100"}"#, Some(102)),
+        (r#""{\"n\": 100}""#, Some(102)),
+        (r#"{"n": 1e30}"#, Some(u64::MAX)),
+        (r#"{"n": -1}"#, Some(3)),
+        (r#"{"n": "all"}"#, Some(3)),
+        (r#""""#, Some(3)),
+        ("null", Some(3)),
+        (r#""{n: 100}""#, None),
+    ] {
+        let body = format!(r#"{{"query": "{query}", "variables": {variables}}}"#);
+        let found = request_cost(&with_body("application/json", &body));
+        assert_eq!(found.ok(), expected, "{variables}");
+    }
 }
 
 #[test]
