@@ -29,6 +29,7 @@ pub use error::{CompileError, EvalError, EvalErrorKind};
 pub use methods::DatePattern;
 pub use program::SecretUse;
 pub use requirements::{EvalCost, Requirements};
-pub use scope::{Key, Lookup, SECRETS, Scope, Segment, TimeAndRandom};
+pub use scope::{Key, Lookup, ParsedBody, SECRETS, Scope, Segment, TimeAndRandom};
 pub use template::{Condition, Piece, Template};
+pub use tidegate_xpath::TreeCache;
 pub use value::{Object, Text, Value, ValueMap, parse_document, parse_json, parse_xml};

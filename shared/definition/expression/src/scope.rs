@@ -5,6 +5,7 @@
 
 use http::HeaderName;
 use tidegate_json::{Document, View};
+use tidegate_xpath::TreeCache;
 
 use crate::value::{Text, Value};
 
@@ -140,8 +141,18 @@ pub trait Scope {
     /// Returns the source of time and randomness.
     fn time_and_random(&self) -> &dyn TimeAndRandom;
 
-    /// Returns the parsed form of `text`, if it is a body that this scope has returned and is strictly valid JSON.
-    fn json_document(&self, _text: &Text) -> Option<&Document> {
+    /// Returns the parsed forms of `text`, if it is a body that this scope has returned. A scope that wraps another
+    /// forwards this call.
+    fn parsed_body(&self, _text: &Text) -> Option<&dyn ParsedBody> {
         None
     }
+}
+
+/// The parsed forms of a body, which all calls of `#jsonPath` and `#xpath` share.
+pub trait ParsedBody {
+    /// Returns the document, if the body is strictly valid JSON.
+    fn json_document(&self) -> Option<&Document>;
+
+    /// Returns the cache of the body's XML tree.
+    fn xml_tree(&self) -> &TreeCache;
 }

@@ -27,5 +27,5 @@ pub use instructions::is_instruction;
 pub use limits::{Limits, WorkBudget};
 pub use number::format_number;
 pub use parser::{Namespaces, compile, compile_path_pattern, qualified};
-pub use query::{XPath, XPathValue};
+pub use query::{TreeCache, XPath, XPathValue};
 pub use value::{Value, to_number};

@@ -3,7 +3,7 @@
 //! An expression declares no namespaces: `a` matches that local name in any namespace, and `p:a`
 //! matches elements written with the prefix `p`.
 
-use std::rc::Rc;
+use std::{cell::OnceCell, sync::Arc};
 
 use crate::error::{CompileError, TransformError};
 use crate::limits::{Limits, WorkBudget};
@@ -16,6 +16,10 @@ use crate::{Context, Environment, Expr, Value, to_number};
 pub struct XPath {
     expression: Expr,
 }
+
+/// Keeps the tree of one document from its first evaluation for later ones.
+#[derive(Clone, Debug, Default)]
+pub struct TreeCache(OnceCell<Arc<Document>>);
 
 /// The result of an XPath expression.
 #[derive(Clone, Debug, PartialEq)]
@@ -50,11 +54,30 @@ impl XPath {
     /// # Errors
     /// The text is not well-formed XML, or a limit was reached.
     pub fn evaluate(&self, document: &str, limits: &Limits) -> Result<XPathValue, TransformError> {
+        self.evaluate_cached(document, &TreeCache::default(), limits)
+    }
+
+    /// Like [`Self::evaluate`], but parses the document only if `cache`, which must belong to it, is empty.
+    ///
+    /// # Errors
+    /// The text is not well-formed XML, or a limit was reached.
+    pub fn evaluate_cached(
+        &self,
+        document: &str,
+        cache: &TreeCache,
+        limits: &Limits,
+    ) -> Result<XPathValue, TransformError> {
         let work = WorkBudget::new(limits);
-        let document = tree::parse(document, &|_| true, &work)?;
+        let document = match cache.0.get() {
+            Some(parsed) => parsed,
+            None => {
+                let parsed = tree::parse(document, &|_| true, &work)?;
+                cache.0.get_or_init(|| Arc::new(parsed))
+            }
+        };
         let query = Query {
             work,
-            document: Rc::new(document),
+            document: Arc::clone(document),
         };
         let root = Context::at(NodeRef {
             document: 0,
@@ -133,7 +156,7 @@ fn prefixes(source: &str) -> impl Iterator<Item = &str> {
 /// One evaluation.
 struct Query {
     work: WorkBudget,
-    document: Rc<Document>,
+    document: Arc<Document>,
 }
 
 impl Environment for Query {
@@ -141,8 +164,8 @@ impl Environment for Query {
         self.work.charge(steps)
     }
 
-    fn document(&self, number: u32) -> Option<Rc<Document>> {
-        (number == 0).then(|| Rc::clone(&self.document))
+    fn document(&self, number: u32) -> Option<Arc<Document>> {
+        (number == 0).then(|| Arc::clone(&self.document))
     }
 
     /// `uri` is the prefix in the expression, since [`XPath::compile`] binds each prefix to itself.

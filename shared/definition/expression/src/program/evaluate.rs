@@ -296,10 +296,11 @@ impl<'s> Evaluator<'s> {
             }
         };
         let parsed = match &document {
-            Value::Text(text) => self.scope.json_document(text),
+            Value::Text(text) => self.scope.parsed_body(text),
             _ => None,
         };
         parsed
+            .and_then(|body| body.json_document())
             .map_or_else(
                 || path.read(&document),
                 |parsed| path.read_parsed(parsed.root()),
@@ -328,14 +329,17 @@ impl<'s> Evaluator<'s> {
                 &computed
             }
         };
-        let selected = path
-            .evaluate(&document, &crate::limits::XPATH)
-            .map_err(|error| {
-                at_position(at)(match error {
-                    TransformError::Limit(limit) => EvalErrorKind::Limit(limit),
-                    other => EvalErrorKind::Method(format!("#xpath: {other}")),
-                })
-            })?;
+        let limits = &crate::limits::XPATH;
+        let selected = match self.scope.parsed_body(&document) {
+            Some(body) => path.evaluate_cached(&document, body.xml_tree(), limits),
+            None => path.evaluate(&document, limits),
+        };
+        let selected = selected.map_err(|error| {
+            at_position(at)(match error {
+                TransformError::Limit(limit) => EvalErrorKind::Limit(limit),
+                other => EvalErrorKind::Method(format!("#xpath: {other}")),
+            })
+        })?;
         Ok(match (result_type, selected) {
             (XPathResultType::Text, selected) => selected.to_text().into(),
             (XPathResultType::Boolean, selected) => selected.to_boolean().into(),

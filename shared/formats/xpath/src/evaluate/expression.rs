@@ -2,6 +2,7 @@
 //! limits.
 
 use std::rc::Rc;
+use std::sync::Arc;
 
 use super::call::Call;
 use crate::{
@@ -25,7 +26,7 @@ pub trait Environment {
     /// A limit is exceeded.
     fn charge(&self, steps: u64) -> TransformResult<()>;
     /// A document by its number.
-    fn document(&self, number: u32) -> Option<Rc<Document>>;
+    fn document(&self, number: u32) -> Option<Arc<Document>>;
     /// The value of a variable.
     ///
     /// # Errors

@@ -3,6 +3,7 @@
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, HashMap};
 use std::rc::Rc;
+use std::sync::Arc;
 
 use tidegate_xpath::number::DecimalSymbols;
 use tidegate_xpath::tree::{Document, Name, NodeRef};
@@ -44,7 +45,7 @@ pub(super) struct Runner<'s> {
     pub(super) work: WorkBudget,
     pub(super) bytes: Cell<usize>,
     /// The source document and the result tree fragments.
-    pub(super) documents: RefCell<Vec<Rc<Document>>>,
+    pub(super) documents: RefCell<Vec<Arc<Document>>>,
     /// Variables in scope, the innermost last; those of the template that runs begin at `frame`.
     pub(super) variables: RefCell<Vec<(Name, Value)>>,
     pub(super) frame: Cell<usize>,
@@ -71,7 +72,7 @@ impl Runner<'_> {
     fn add_document(&self, document: Document) -> Value {
         let mut documents = self.documents.borrow_mut();
         let number = u32::try_from(documents.len()).unwrap_or(u32::MAX);
-        documents.push(Rc::new(document));
+        documents.push(Arc::new(document));
         Value::Fragment(number)
     }
 
@@ -156,7 +157,7 @@ impl Environment for Runner<'_> {
         self.work.charge(steps)
     }
 
-    fn document(&self, number: u32) -> Option<Rc<Document>> {
+    fn document(&self, number: u32) -> Option<Arc<Document>> {
         self.documents.borrow().get(number as usize).cloned()
     }
 

@@ -2,7 +2,7 @@
 
 use std::{
     cell::{Cell, RefCell},
-    rc::Rc,
+    sync::Arc,
 };
 
 use tidegate_xpath::{
@@ -66,7 +66,7 @@ fn run(
         parameters,
         work,
         bytes: Cell::new(0),
-        documents: RefCell::new(vec![Rc::new(source)]),
+        documents: RefCell::new(vec![Arc::new(source)]),
         variables: RefCell::default(),
         frame: Cell::new(0),
         globals: RefCell::default(),

@@ -4,7 +4,8 @@ use std::{borrow::Cow, sync::Arc};
 
 use regex::Regex;
 use tidegate_expression::{
-    EvalCost, Lookup, Requirements, Scope, Segment, Template, TimeAndRandom, Value, ValueMap,
+    EvalCost, Lookup, ParsedBody, Requirements, Scope, Segment, Template, Text, TimeAndRandom,
+    Value, ValueMap,
 };
 use tidegate_pattern::{Pattern, PatternMatch, SOURCE_BYTES_MAX};
 use tidegate_policy::ConfigError;
@@ -111,5 +112,9 @@ impl Scope for Groups<'_> {
 
     fn time_and_random(&self) -> &dyn TimeAndRandom {
         self.scope.time_and_random()
+    }
+
+    fn parsed_body(&self, text: &Text) -> Option<&dyn ParsedBody> {
+        self.scope.parsed_body(text)
     }
 }

@@ -8,7 +8,8 @@ use http::HeaderMap;
 use schemars::JsonSchema;
 use serde::Deserialize;
 use tidegate_expression::{
-    Lookup, Requirements, Scope, Segment, Template, Text, TimeAndRandom, Value, ValueMap,
+    Lookup, ParsedBody, Requirements, Scope, Segment, Template, Text, TimeAndRandom, Value,
+    ValueMap,
 };
 use tidegate_policy::{ConfigError, Exchange};
 
@@ -169,5 +170,9 @@ impl Scope for VariableScope<'_> {
 
     fn time_and_random(&self) -> &dyn TimeAndRandom {
         self.exchange.time_and_random()
+    }
+
+    fn parsed_body(&self, text: &Text) -> Option<&dyn ParsedBody> {
+        self.exchange.parsed_body(text)
     }
 }

@@ -3,7 +3,7 @@
 use std::cell::OnceCell;
 
 use bytes::Bytes;
-use tidegate_expression::{Text, Value, ValueMap, parse_json, parse_xml};
+use tidegate_expression::{ParsedBody, Text, TreeCache, Value, ValueMap, parse_json, parse_xml};
 use tidegate_json::{Document, LazyDocument};
 
 /// A body, if it was buffered.
@@ -15,6 +15,7 @@ pub struct Content {
     /// `None` in the cell if the body does not parse.
     json: OnceCell<Option<Value>>,
     xml: OnceCell<Option<Value>>,
+    xml_tree: TreeCache,
 }
 
 impl Content {
@@ -58,12 +59,10 @@ impl Content {
             .get_or_init(|| LazyDocument::new(self.bytes.clone().unwrap_or_default()))
     }
 
-    /// Returns the document, if `text` is the very result of [`Self::text`] and is valid JSON.
-    pub(super) fn document_of(&self, text: &Text) -> Option<&Document> {
-        self.text
-            .get()
-            .filter(|own| std::ptr::eq(own.as_str(), text.as_str()))?;
-        self.document().parsed().ok()
+    /// Returns whether `text` is the very result of [`Self::text`].
+    pub(super) fn is_source_of(&self, text: &Text) -> bool {
+        let own = self.text.get();
+        own.is_some_and(|own| std::ptr::eq(own.as_str(), text.as_str()))
     }
 
     /// Returns the body as JSON; an empty or invalid body is an empty map.
@@ -107,6 +106,16 @@ impl Content {
     fn parsed_xml(&self) -> Option<&Value> {
         let parse = || parse_xml(&self.text()).ok();
         self.xml.get_or_init(parse).as_ref()
+    }
+}
+
+impl ParsedBody for Content {
+    fn json_document(&self) -> Option<&Document> {
+        self.document().parsed().ok()
+    }
+
+    fn xml_tree(&self) -> &TreeCache {
+        &self.xml_tree
     }
 }
 

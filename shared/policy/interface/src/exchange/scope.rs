@@ -2,8 +2,9 @@
 
 use http::{HeaderMap, HeaderValue};
 use indexmap::IndexMap;
-use tidegate_expression::{Key, Lookup, Scope, Segment, Text, TimeAndRandom, Value, ValueMap};
-use tidegate_json::Document;
+use tidegate_expression::{
+    Key, Lookup, ParsedBody, Scope, Segment, Text, TimeAndRandom, Value, ValueMap,
+};
 
 use super::{Content, ErrorInfo, Exchange, ExchangeRequest, Headers, attributes::without_prefix};
 use crate::{
@@ -41,12 +42,12 @@ impl Scope for Exchange {
         &*self.time_and_random
     }
 
-    fn json_document(&self, text: &Text) -> Option<&Document> {
+    fn parsed_body(&self, text: &Text) -> Option<&dyn ParsedBody> {
         let message = self.message.as_deref().map(|message| &message.content);
         let mut contents = [&self.request.content, &self.response.content]
             .into_iter()
             .chain(message);
-        contents.find_map(|content| content.document_of(text))
+        Some(contents.find(|content| content.is_source_of(text))?)
     }
 }
 

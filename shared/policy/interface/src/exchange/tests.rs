@@ -153,7 +153,8 @@ fn changed_content_is_seen_and_invalid_json_is_an_empty_map() {
 fn expressions_and_steps_share_one_parsed_body_until_it_changes() {
     let mut exchange = full();
     let shared = |exchange: &Exchange, text: &Text| {
-        tidegate_expression::Scope::json_document(exchange, text)
+        tidegate_expression::Scope::parsed_body(exchange, text)
+            .and_then(|body| body.json_document())
             .map(|document| document.root().id())
     };
     let (text, of_step) = (

@@ -1,7 +1,8 @@
 //! Compiles and runs the `message-filtering` policy.
 
 use tidegate_expression::{
-    Condition, EvalCost, EvalError, Lookup, Scope, Segment, Template, TimeAndRandom,
+    Condition, EvalCost, EvalError, Lookup, ParsedBody, Scope, Segment, Template, Text,
+    TimeAndRandom,
 };
 use tidegate_policy::{
     CompileContext, Compiled, ConfigError, Exchange, InlinePolicy, Outcome, Phase, PolicyKind,
@@ -97,7 +98,7 @@ impl Scope for ConsumerScope<'_> {
         self.0.time_and_random()
     }
 
-    fn json_document(&self, text: &tidegate_expression::Text) -> Option<&tidegate_json::Document> {
-        self.0.json_document(text)
+    fn parsed_body(&self, text: &Text) -> Option<&dyn ParsedBody> {
+        self.0.parsed_body(text)
     }
 }

@@ -2,7 +2,9 @@
 
 use std::{borrow::Cow, cell::Cell};
 
-use tidegate_expression::{EvalErrorKind, Lookup, Scope, Segment, Template, TimeAndRandom};
+use tidegate_expression::{
+    EvalErrorKind, Lookup, ParsedBody, Scope, Segment, Template, Text, TimeAndRandom,
+};
 use tidegate_policy::Exchange;
 
 /// Returns the value of an input, or `None` if it is missing, such as the first value of a header
@@ -55,5 +57,9 @@ impl Scope for StrictBody<'_> {
 
     fn time_and_random(&self) -> &dyn TimeAndRandom {
         self.exchange.time_and_random()
+    }
+
+    fn parsed_body(&self, text: &Text) -> Option<&dyn ParsedBody> {
+        self.exchange.parsed_body(text)
     }
 }
