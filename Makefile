@@ -9,6 +9,8 @@ test_tools = nextest schemathesis spyne consul kafka brokers mailpit oidc-provid
 console = TIDEGATE_BIN=$$(realpath $${CARGO_TARGET_DIR:-target})/debug/tidegate $(1) sh deploy/console.sh
 # `$(step) NAME COMMAND` records the result and time of a command for the report that ends a target.
 step = sh deploy/step.sh
+# Lets the compiler's allocator use huge pages, because page faults are slow in virtual machines.
+huge_pages = MALLOC_CONF=thp:always,metadata_thp:always
 programs = --bin tidegate --bin tidegate-control --bin tidegate-edge
 nextest = "$$(sh deploy/setup-nextest.sh)" nextest
 run_tests = $(nextest) run --locked --workspace
@@ -66,7 +68,7 @@ run: console ## Start a whole system on this machine and print what to try; ARGS
 
 check: setup ## Check format and Clippy, and run the tests that start no program
 	$(step) format cargo fmt --all --check
-	$(step) clippy cargo clippy --locked --workspace --all-targets -- -D warnings
+	$(huge_pages) $(step) clippy cargo clippy --locked --workspace --all-targets -- -D warnings
 	$(step) 'build and run the tests' $(run_tests) --tests --profile check
 	@cargo xtask report
 
@@ -77,30 +79,30 @@ ifdef FILTER
 	$(run_tests) $(filtered_targets) --status-level pass -- '$(FILTER)'
 else
 	@(for tool in $(test_tools); do $(call fetch,$$tool) || exit; done) & downloads=$$!; \
-		$(step) 'build the tests' cargo test --locked --workspace --tests --no-run; built=$$?; \
+		$(huge_pages) $(step) 'build the tests' cargo test --locked --workspace --tests --no-run; built=$$?; \
 		wait $$downloads && exit $$built
 	$(step) 'Rust tests' $(run_tests) --tests
 	$(call console,$(step) 'console tests') test
 	@cargo xtask report
 endif
 
-peers: setup build ## Run the tests with slow third-party programs: Kafka clients' own suites, grpcurl, the Collector, Artemis, Keycloak, OpenSearch and Spectral
+peers: setup build ## Run the tests with slow third-party programs: Kafka clients' own suites, grpcurl, the Collector, Artemis, Keycloak, OpenSearch and Spectral; check rustdoc
 	grpcurl=$$(sh deploy/setup-from-conda.sh grpcurl) && collector=$$(sh deploy/setup-collector.sh) && \
 		spectral=$$(sh deploy/setup-spectral.sh) && PATH="$${grpcurl%/*}:$${collector%/*}:$$PATH" SPECTRAL=$$spectral \
 		$(step) peers $(run_tests) --tests --profile peers --run-ignored only --test-threads 2 --status-level pass
 	$(step) 'check the benchmark of decisions' cargo check --locked --manifest-path benches/decisions/Cargo.toml
+	RUSTDOCFLAGS="-D warnings" $(step) rustdoc cargo doc --locked --workspace --no-deps --quiet
 	@cargo xtask report
 
 lint: setup ## Check format, lints, dependencies and the project's own rules; changes nothing
 	$(step) format cargo fmt --all --check
-	$(step) clippy cargo clippy --locked --workspace --all-targets -- -D warnings
+	$(huge_pages) $(step) clippy cargo clippy --locked --workspace --all-targets -- -D warnings
 	$(step) 'lint the scripts' sh deploy/lint-scripts.sh
 	$(step) 'lint the console' sh deploy/console.sh lint
 	$(step) tidy cargo xtask tidy
 	$(step) 'licences and advisories' cargo xtask deny
 	$(step) 'generated pages' cargo xtask docs --check
 	$(step) 'the manual and its links' $(MAKE) --silent docs
-	RUSTDOCFLAGS="-D warnings" $(step) rustdoc cargo doc --locked --workspace --no-deps --quiet
 	@cargo xtask report
 
 fmt: ## Format the code
