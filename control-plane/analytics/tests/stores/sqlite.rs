@@ -96,7 +96,10 @@ async fn retention_deletes_by_age_and_then_by_size() {
     store.write(EdgeBatch::default()).await.unwrap();
     assert_eq!(counts(&store).await, (in_environment_one(&old), 0));
 
-    let (kept, bytes_max) = (files(folder.path(), "rollups-"), store.bytes());
+    // Without the write-ahead logs, which SQLite may delete at any time after the store is dropped.
+    let kept = files(folder.path(), "rollups-");
+    let size = |name| fs::metadata(folder.path().join(name)).unwrap().len();
+    let bytes_max: u64 = kept.iter().map(size).sum();
     drop(store);
     let store = open(
         folder.path(),
