@@ -134,6 +134,8 @@ def transactions():
         producer.begin_transaction()
         for message in work:
             producer.produce(name("out"), f"{end.__name__} {message.value().decode()}")
+        # An abort drops what is queued, and can time out on a request in flight that needs a retry.
+        assert producer.flush(TIMEOUT) == 0, "not delivered in time"
         offsets = source.position(source.assignment())
         producer.send_offsets_to_transaction(offsets, source.consumer_group_metadata(), TIMEOUT)
         end(TIMEOUT)
