@@ -305,7 +305,7 @@ fn apply(
         offset: None,
         timestamp_ms: 0,
         key: None,
-        value: None,
+        value: None.into(),
         headers: Vec::new(),
     };
     let mut rewriter: Option<BatchRewriter> = None;
@@ -369,7 +369,7 @@ fn verdict(steps: &[Arc<dyn KafkaRecords>], record: &mut KafkaRecord) -> KafkaVe
 /// Moves a record's content into the policies' representation.
 fn move_to_policy_record(record: &mut Record, policy_record: &mut KafkaRecord) {
     policy_record.key = record.key.take();
-    policy_record.value = record.value.take();
+    policy_record.value = record.value.take().into();
     policy_record.headers.clear();
     let headers = record.headers.drain(..);
     policy_record

@@ -37,7 +37,7 @@ struct ScriptedStep;
 impl KafkaRecords for ScriptedStep {
     fn apply(&self, record: &mut KafkaRecord) -> KafkaVerdict {
         assert_eq!((&*record.topic, record.partition), ("orders", 3));
-        match record.value.as_deref() {
+        match record.value.bytes().map(|bytes| &bytes[..]) {
             Some(b"drop") => KafkaVerdict::Drop,
             Some(b"refuse") => KafkaVerdict::Reject("as it says".to_owned()),
             Some(b"mark") => {

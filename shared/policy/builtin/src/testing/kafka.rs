@@ -68,7 +68,7 @@ pub(crate) fn record(key: &str, value: &str, headers: &[(&str, &str)]) -> KafkaR
         offset: Some(41),
         timestamp_ms: 1_700_000_000_000,
         key: Some(bytes(key)),
-        value: Some(bytes(value)),
+        value: bytes(value).into(),
         headers: headers.collect(),
     }
 }

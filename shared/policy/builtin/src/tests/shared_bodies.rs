@@ -1,9 +1,9 @@
 //! Tests that a step does not parse a body that an earlier step has parsed.
 
 use serde_json::{Value, json};
-use tidegate_policy::Phase;
+use tidegate_policy::{KafkaVerdict, Phase};
 
-use crate::testing::{exchange, run};
+use crate::testing::{apply, exchange, record, run};
 
 const ITEMS: usize = 20_000;
 
@@ -34,5 +34,24 @@ fn expressions_share_a_body_in_every_scope() {
         let constraint = json!({"type": "MIN", "parameters": ["7"]});
         let rules = json!({"rules": [{"input": input, "constraint": constraint}]});
         assert_parsed_once("policy-request-validation", &rules, &body);
+    }
+}
+
+#[test]
+fn steps_share_the_value_of_a_kafka_record() {
+    let value = json!({"id": 7, "items": vec![0; 10 * ITEMS]}).to_string();
+    for filter in [
+        "{#message.jsonContent.id == 7}",
+        "{#jsonPath(#message.content, '$.id') == 7}",
+    ] {
+        let (mut record, filter) = (record("key", &value, &[]), json!({"filter": filter}));
+        let [first, second] = [(); 2].map(|()| {
+            let step = || {
+                let verdict = apply("kafka-message-filtering", &filter, &mut record);
+                assert_eq!(verdict, KafkaVerdict::Keep);
+            };
+            allocation_counter::measure(step).bytes_total
+        });
+        assert!(second < first / 4, "{filter}: {first}, then {second} bytes");
     }
 }

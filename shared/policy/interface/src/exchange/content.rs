@@ -3,7 +3,9 @@
 use std::cell::OnceCell;
 
 use bytes::Bytes;
-use tidegate_expression::{ParsedBody, Text, TreeCache, Value, ValueMap, parse_json, parse_xml};
+use tidegate_expression::{
+    Lookup, ParsedBody, Segment, Text, TreeCache, Value, ValueMap, parse_json, parse_xml,
+};
 use tidegate_json::{Document, LazyDocument};
 
 /// A body, if it was buffered.
@@ -59,19 +61,35 @@ impl Content {
             .get_or_init(|| LazyDocument::new(self.bytes.clone().unwrap_or_default()))
     }
 
-    /// Returns whether `text` is the very result of [`Self::text`].
-    pub(super) fn is_source_of(&self, text: &Text) -> bool {
+    /// Resolves the property `name` of the body's owner, which is the first segment of `path`.
+    #[must_use]
+    pub fn lookup(&self, name: &str, path: &[Segment]) -> Lookup {
+        match name {
+            "content" => Lookup::found(self.text(), 1),
+            "jsonContent" => {
+                let document = self.json_document();
+                let scalar = document.and_then(|document| Lookup::json_scalar(document, path, 1));
+                scalar.unwrap_or_else(|| Lookup::found(self.json(), 1))
+            }
+            "xmlContent" => Lookup::found(self.xml(), 1),
+            _ => Lookup::NoProperty(0),
+        }
+    }
+
+    /// Returns whether `text` is the very value that a lookup of `content` has found.
+    #[must_use]
+    pub fn is_source_of(&self, text: &Text) -> bool {
         let own = self.text.get();
         own.is_some_and(|own| std::ptr::eq(own.as_str(), text.as_str()))
     }
 
     /// Returns the body as JSON; an empty or invalid body is an empty map.
-    pub(super) fn json(&self) -> Value {
+    fn json(&self) -> Value {
         or_empty(self.parsed_json())
     }
 
     /// Returns the body as a map of its elements; an empty or invalid body is an empty map.
-    pub(super) fn xml(&self) -> Value {
+    fn xml(&self) -> Value {
         or_empty(self.parsed_xml())
     }
 
@@ -121,6 +139,12 @@ impl ParsedBody for Content {
 
 fn or_empty(parsed: Option<&Value>) -> Value {
     parsed.cloned().unwrap_or_else(|| ValueMap::new().into())
+}
+
+impl From<Option<Bytes>> for Content {
+    fn from(bytes: Option<Bytes>) -> Self {
+        bytes.map(Self::from).unwrap_or_default()
+    }
 }
 
 impl From<Bytes> for Content {

@@ -6,7 +6,7 @@ use tidegate_expression::{
     Key, Lookup, ParsedBody, Scope, Segment, Text, TimeAndRandom, Value, ValueMap,
 };
 
-use super::{Content, ErrorInfo, Exchange, ExchangeRequest, Headers, attributes::without_prefix};
+use super::{ErrorInfo, Exchange, ExchangeRequest, Headers, attributes::without_prefix};
 use crate::{
     Message,
     info::{in_map, metadata_attribute},
@@ -75,7 +75,7 @@ fn request(request: &ExchangeRequest, path: &[Segment]) -> Lookup {
         "remoteAddress" => request.remote_address.to_string().into(),
         "localAddress" => request.local_address.ip().to_string().into(),
         "ssl" => request.ssl.clone().unwrap_or_else(no_tls),
-        _ => return content(&request.content, name, path),
+        _ => return request.content.lookup(name, path),
     };
     Lookup::found(value, 1)
 }
@@ -85,7 +85,7 @@ fn response(exchange: &Exchange, path: &[Segment]) -> Lookup {
     match path.first().and_then(Segment::as_key) {
         Some("status") => Lookup::found(response.status.as_u16(), 1),
         Some("headers") => headers(&response.headers, path),
-        Some(name) => content(&response.content, name, path),
+        Some(name) => response.content.lookup(name, path),
         None => Lookup::NoProperty(0),
     }
 }
@@ -127,25 +127,9 @@ fn message(message: &Message, path: &[Segment]) -> Lookup {
         ("attributeNames", _) => {
             Value::list(message.attributes.iter().map(|(name, _)| name.into()))
         }
-        _ => return content(&message.content, name, path),
+        _ => return message.content.lookup(name, path),
     };
     Lookup::found(value, 1)
-}
-
-fn content(content: &Content, name: &str, path: &[Segment]) -> Lookup {
-    match name {
-        "content" => Lookup::found(content.text(), 1),
-        "jsonContent" => {
-            let scalar = content
-                .document()
-                .parsed()
-                .ok()
-                .and_then(|document| Lookup::json_scalar(document, path, 1));
-            scalar.unwrap_or_else(|| Lookup::found(content.json(), 1))
-        }
-        "xmlContent" => Lookup::found(content.xml(), 1),
-        _ => Lookup::NoProperty(0),
-    }
 }
 
 fn context(exchange: &Exchange, path: &[Segment]) -> Lookup {

@@ -4,11 +4,11 @@ use std::{fmt, sync::Arc};
 
 use bytes::Bytes;
 
-use crate::{future::BoxFuture, services::Services};
+use crate::{exchange::Content, future::BoxFuture, services::Services};
 
 /// A record in transit, with the client's name for its topic. Its bytes are slices of the original
 /// batch.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug)]
 pub struct KafkaRecord {
     /// Topic it belongs to.
     pub topic: Arc<str>,
@@ -20,8 +20,8 @@ pub struct KafkaRecord {
     pub timestamp_ms: i64,
     /// Its key.
     pub key: Option<Bytes>,
-    /// Its value; `None` is a tombstone.
-    pub value: Option<Bytes>,
+    /// Its value, whose parsed forms all steps share. A tombstone has no bytes.
+    pub value: Content,
     /// Its headers, in order; names may repeat.
     pub headers: Vec<KafkaHeader>,
 }

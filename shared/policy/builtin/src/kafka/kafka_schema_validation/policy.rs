@@ -2,8 +2,8 @@
 
 use tidegate_expression::Scope as _;
 use tidegate_policy::{
-    BoxFuture, CompileContext, Compiled, ConfigError, KafkaConnection, KafkaRecord, KafkaVerdict,
-    Phase, PolicyKind, Services,
+    BoxFuture, CompileContext, Compiled, ConfigError, Content, KafkaConnection, KafkaRecord,
+    KafkaVerdict, Phase, PolicyKind, Services,
 };
 
 use super::{
@@ -90,7 +90,7 @@ impl Schemas {
     }
 
     /// Checks the value of a record in `topic`.
-    fn check(&self, value: &[u8], topic: &str, now_ms: u64) -> Result<(), ValidationError> {
+    fn check(&self, value: &Content, topic: &str, now_ms: u64) -> Result<(), ValidationError> {
         let registered = match self {
             Self::Inline { schema, is_framed } => {
                 return schema
@@ -99,7 +99,8 @@ impl Schemas {
             }
             Self::Registered(registered) => registered,
         };
-        let (id, _) = unframed(value).map_err(ValidationError::Invalid)?;
+        let bytes = value.bytes().map_or(&[][..], |bytes| bytes);
+        let (id, _) = unframed(bytes).map_err(ValidationError::Invalid)?;
         match registered.find(id, topic, now_ms) {
             Some(SchemaLookup::Schema(schema)) => {
                 schema.check(value, true).map_err(ValidationError::Invalid)
@@ -131,11 +132,11 @@ impl RecordStep for Validation {
         let applies =
             self.topics.is_empty() || topics.any(|topic| topic.rest(&record.topic).is_some());
         // A record without a value is a tombstone.
-        let Some(value) = record.value.as_deref().filter(|_| applies) else {
+        if !applies || record.value.bytes().is_none() {
             return KafkaVerdict::Keep;
-        };
+        }
         let now_ms = connection.time_and_random().now_ms();
-        match self.schemas.check(value, &record.topic, now_ms) {
+        match self.schemas.check(&record.value, &record.topic, now_ms) {
             Ok(()) => KafkaVerdict::Keep,
             Err(ValidationError::SchemaNotCached) => KafkaVerdict::Undecided,
             Err(ValidationError::Invalid(_reason)) if self.skips_invalid => KafkaVerdict::Drop,

@@ -1,6 +1,7 @@
 //! A schema of any format.
 
-use tidegate_policy::ConfigError;
+use tidegate_json::LazyDocument;
+use tidegate_policy::{ConfigError, Content};
 
 use super::SchemaFormat;
 use crate::support::avro::{self, JsonForm};
@@ -36,12 +37,16 @@ impl Schema {
     ///
     /// # Errors
     /// Describes the violation, without any of the value.
-    pub(super) fn check(&self, value: &[u8], is_framed: bool) -> Result<(), String> {
+    pub(super) fn check(&self, content: &Content, is_framed: bool) -> Result<(), String> {
+        let value = &content.bytes().cloned().unwrap_or_default();
         let data = if is_framed { unframed(value)?.1 } else { value };
         match self {
             Self::Json(schema) => {
-                let json =
-                    tidegate_json::Document::parse(data).map_err(|_none| "it is not valid JSON")?;
+                let document = match is_framed {
+                    true => &LazyDocument::new(value.slice_ref(data)),
+                    false => content.document(),
+                };
+                let json = document.parsed().map_err(|_error| "it is not valid JSON")?;
                 schema.first_error(json.root()).map_or(Ok(()), Err)
             }
             Self::Avro(schema) => {

@@ -48,7 +48,7 @@ fn the_example_of_the_readme_asks_orders_for_an_id() {
         }
     }
     let mut deletion = record("k", "", &[]);
-    deletion.value = None;
+    deletion.value.take();
     assert_eq!(
         apply(NAME, &configuration, &mut deletion),
         KafkaVerdict::Keep
@@ -137,7 +137,9 @@ fn step_on_connection(
 /// A record whose value names its schema.
 fn framed(id: u8, data: &str) -> KafkaRecord {
     let mut record = record("k", "", &[]);
-    record.value = Some([&[0, 0, 0, 0, id][..], data.as_bytes()].concat().into());
+    record
+        .value
+        .set([&[0, 0, 0, 0, id][..], data.as_bytes()].concat().into());
     record
 }
 

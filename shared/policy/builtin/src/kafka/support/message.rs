@@ -1,7 +1,9 @@
 //! Expression scope of a record: `#message`, in addition to the connection's variables.
 
 use bytes::Bytes;
-use tidegate_expression::{Lookup, Scope, Segment, TimeAndRandom, Value, ValueMap, parse_document};
+use tidegate_expression::{
+    Lookup, ParsedBody, Scope, Segment, Text, TimeAndRandom, Value, ValueMap,
+};
 use tidegate_policy::{KafkaConnection, KafkaRecord};
 
 /// A record on a connection.
@@ -19,15 +21,10 @@ impl Message<'_> {
         let record = self.record;
         let value = match name {
             "headers" => return self.header(path),
-            "content" | "value" => text(record.value.as_ref()),
-            "contentLength" => record.value.as_ref().map_or(0, Bytes::len).into(),
-            "jsonContent" => match parse_document(record.value.as_deref().unwrap_or_default()) {
-                Ok(document) => {
-                    return Lookup::json_scalar(&document, path, 1)
-                        .unwrap_or_else(|| Lookup::found(document.root(), 1));
-                }
-                Err(_) => ValueMap::new().into(),
-            },
+            "content" | "value" if record.value.bytes().is_none() => Value::Null,
+            "content" | "value" => return record.value.lookup("content", path),
+            "contentLength" => record.value.bytes().map_or(0, Bytes::len).into(),
+            "jsonContent" => return record.value.lookup(name, path),
             "metadata" => {
                 return match path.get(1).and_then(Segment::as_key) {
                     Some(name) => Lookup::found(self.metadata(name), 2),
@@ -90,6 +87,11 @@ impl Scope for Message<'_> {
 
     fn time_and_random(&self) -> &dyn TimeAndRandom {
         self.connection.time_and_random()
+    }
+
+    fn parsed_body(&self, text: &Text) -> Option<&dyn ParsedBody> {
+        let value = &self.record.value;
+        value.is_source_of(text).then_some(value)
     }
 }
 
