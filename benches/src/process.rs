@@ -11,6 +11,12 @@ pub(crate) fn cpu_us(pid: u32) -> anyhow::Result<f64> {
     Ok(Duration::from(clock.now()?).as_secs_f64() * 1e6)
 }
 
+/// Like [`cpu_us`], with the running children of the process, such as those in which an edge runs scripts.
+pub(crate) fn cpu_with_children_us(pid: u32) -> anyhow::Result<f64> {
+    let children = tidegate_testkit::children(pid)?;
+    children.into_iter().chain([pid]).map(cpu_us).sum()
+}
+
 /// Resident memory of a process, in MiB.
 pub(crate) fn resident_mib(pid: u32) -> anyhow::Result<f64> {
     Ok(status_field(pid, "VmRSS:")? / 1024.0)

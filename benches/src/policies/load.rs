@@ -201,7 +201,7 @@ impl Benchmark for Load {
     }
 
     fn measure(&self) -> anyhow::Result<Measurement> {
-        let (before, start) = (process::cpu_us(self.pid)?, Instant::now());
+        let (before, start) = (process::cpu_with_children_us(self.pid)?, Instant::now());
         let count = match &self.traffic {
             Traffic::Requests(arguments, class) => {
                 let count = match self.length {
@@ -222,7 +222,7 @@ impl Benchmark for Load {
         let count = count.with_context(|| self.title.clone())?;
         self.per_second.set(count / start.elapsed().as_secs_f64());
         Ok(Measurement {
-            cpu_us: (process::cpu_us(self.pid)? - before) / count,
+            cpu_us: (process::cpu_with_children_us(self.pid)? - before) / count,
             per_second: self.per_second.get(),
             p50_ms: 0.0,
             p99_ms: 0.0,

@@ -38,7 +38,7 @@ const SECONDS: u32 = 10;
 pub(super) fn section(gateway: &Gateway) -> anyhow::Result<String> {
     Ok(format!(
         "`make bench SUBJECT=policies` on {}. h2load posts 4 KB of JSON over 32 connections to an edge with one worker; \
-         medians of {ROUNDS} rounds. CPU time is that of all threads. The peer is Debian's nginx with `libnginx-mod-http-js`, \
+         medians of {ROUNDS} rounds. CPU time is that of all threads and script processes. The peer is Debian's nginx with `libnginx-mod-http-js`, \
          which runs the script on its worker.\n\n{}\n\
          The next table has the latency of {RATE} requests a second for {SECONDS} s, before and while {ENDLESS_CLIENTS} clients call an \
          endless script of another API.\n\n{}",

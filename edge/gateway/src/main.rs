@@ -17,6 +17,7 @@ mod objects;
 mod query_handlers;
 mod quota;
 mod relay;
+mod script_process;
 mod secrets;
 mod startup;
 mod sync_client;
@@ -61,6 +62,9 @@ struct Arguments {
     /// Exits when the parent process exits.
     #[arg(long, hide = true)]
     parent_bound: bool,
+    /// Runs the scripts of the edge that has started this process.
+    #[arg(long, hide = true)]
+    script_process: bool,
 }
 
 fn main() -> ExitCode {
@@ -76,6 +80,9 @@ fn main() -> ExitCode {
 }
 
 fn start(arguments: Arguments) -> anyhow::Result<()> {
+    if arguments.script_process {
+        return script_process::serve();
+    }
     let raw = config::merge(arguments.settings, arguments.config.as_deref())?;
     // An error means that a provider is already installed, which is fine.
     let _ = rustls::crypto::aws_lc_rs::default_provider().install_default();

@@ -12,6 +12,7 @@ use crate::{
     config::{Config, Server},
     data_planes::DataPlanes,
     query_handlers::QuerySources,
+    script_process::ChildProcesses,
 };
 
 /// Returns the data planes of an edge, and the state that control-plane queries read.
@@ -87,6 +88,7 @@ pub(crate) fn service_settings(config: &Config) -> ServiceSettings {
     ServiceSettings {
         outbound: config.outbound.clone(),
         policy_settings: config.policy_settings.clone(),
+        script_processes: Some(Arc::new(ChildProcesses::default())),
         ..ServiceSettings::default()
     }
 }

@@ -8,12 +8,9 @@ use std::{
 };
 
 use parking_lot::Mutex;
-use tidegate_policy::{Compute, Job, Overloaded};
+use tidegate_policy::{Compute, Job, Overloaded, ScriptId};
 
-use super::compute_pool::{Pool, Task};
-
-/// Timeout of a job that has one. A script that can be interrupted stops long before it, even on a busy machine.
-const TIMEOUT: Duration = Duration::from_secs(5);
+use super::compute_pool::Pool;
 
 /// Minimum interval between warnings about rejected jobs: there may be thousands a second.
 const WARN_INTERVAL: Duration = Duration::from_secs(10);
@@ -38,16 +35,16 @@ impl ComputeThreads {
         }
     }
 
-    fn submit(&self, task: Task) -> Result<(), Overloaded> {
+    fn submit(&self, script: Option<ScriptId>, job: Job) -> Result<(), Overloaded> {
         let pool = self.pool.get_or_init(|| {
-            let started = Pool::start(self.has_low_priority, TIMEOUT);
+            let started = Pool::start(self.has_low_priority);
             started
                 .inspect_err(|error| tracing::error!(%error, "cannot start the compute threads"))
                 .ok()
         });
         pool.as_ref()
             .ok_or(Overloaded)?
-            .submit(task)
+            .submit(script, job)
             .inspect_err(|_full| {
                 if self.should_warn(Instant::now()) {
                     tracing::warn!("rejecting requests: the compute queue is full");
@@ -74,17 +71,11 @@ impl fmt::Debug for ComputeThreads {
 
 impl Compute for ComputeThreads {
     fn run(&self, job: Job) -> Result<(), Overloaded> {
-        self.submit(Task {
-            job,
-            on_timeout: None,
-        })
+        self.submit(None, job)
     }
 
-    fn run_with_timeout(&self, job: Job, on_timeout: Job) -> Result<(), Overloaded> {
-        self.submit(Task {
-            job,
-            on_timeout: Some(on_timeout),
-        })
+    fn run_for(&self, script: ScriptId, job: Job) -> Result<(), Overloaded> {
+        self.submit(Some(script), job)
     }
 }
 
@@ -100,7 +91,7 @@ impl Drop for ComputeThreads {
 mod tests {
     use std::{sync::mpsc::channel, thread};
 
-    use super::{super::compute_pool::QUEUED_MAX, *};
+    use super::{super::fair_queue::QUEUED_MAX, *};
 
     #[test]
     fn rejection_warnings_are_rate_limited() {

@@ -5,6 +5,7 @@ mod background;
 mod client;
 mod compute;
 mod compute_pool;
+mod fair_queue;
 mod names;
 pub mod redirect;
 mod settings;

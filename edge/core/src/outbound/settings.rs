@@ -6,7 +6,7 @@ use tidegate_edge_transport::upstream::{ProxyOptions, UpstreamPools};
 use tidegate_expression::TimeAndRandom;
 use tidegate_model::Secret;
 use tidegate_net::AddressRule;
-use tidegate_policy::{Compute, Limiter, LocalLimiter, Services};
+use tidegate_policy::{Compute, Limiter, LocalLimiter, ScriptProcesses, Services};
 use tidegate_tracer::Tracer;
 
 use super::{
@@ -29,6 +29,8 @@ pub struct ServiceSettings {
     pub scripts: Arc<dyn Compute>,
     /// Runs scripts that have recently run for long. Share one across all workers.
     pub slow_scripts: Arc<dyn Compute>,
+    /// The processes in which scripts run; `None` runs them in this one.
+    pub script_processes: Option<Arc<dyn ScriptProcesses>>,
     /// Records the spans of APIs that opt in; `None` if the edge exports none.
     pub tracer: Option<Tracer>,
     /// Counts and logs traffic; `None` if the edge collects no analytics.
@@ -44,6 +46,7 @@ impl Default for ServiceSettings {
             compute: Arc::new(ComputeThreads::default()),
             scripts: Arc::new(ComputeThreads::default()),
             slow_scripts: Arc::new(ComputeThreads::with_low_priority()),
+            script_processes: None,
             tracer: None,
             analytics: None,
         }
@@ -61,6 +64,7 @@ impl ServiceSettings {
             compute: Arc::clone(&self.compute),
             scripts: Arc::clone(&self.scripts),
             slow_scripts: Arc::clone(&self.slow_scripts),
+            script_processes: self.script_processes.clone(),
             ..services(Arc::new(SystemTimeAndRandom), pools, &self.outbound)
         }
     }

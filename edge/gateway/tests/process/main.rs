@@ -7,6 +7,7 @@ mod certificates;
 mod client_certificates;
 mod limits;
 mod rollouts;
+mod scripts;
 mod settings;
 mod soak;
 mod support;

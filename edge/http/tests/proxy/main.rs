@@ -36,7 +36,6 @@ mod plans;
 mod protocol;
 mod redirects;
 mod routing;
-mod scripts;
 mod steps;
 mod streaming;
 mod swap;

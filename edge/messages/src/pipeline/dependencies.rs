@@ -13,7 +13,8 @@ use std::{
 use bytes::Bytes;
 use http::{Response, StatusCode};
 use tidegate_policy::{
-    BoxFuture, CallError, Compute, Failure, HttpClient, Job, OutboundCall, Overloaded, Services,
+    BoxFuture, CallError, Compute, Failure, HttpClient, Job, OutboundCall, Overloaded, ScriptId,
+    Services,
 };
 
 /// The services of one subscription's steps.
@@ -90,9 +91,9 @@ impl Compute for Watched<Arc<dyn Compute>> {
             .inspect_err(|_| self.was_unavailable.store(true, Relaxed))
     }
 
-    fn run_with_timeout(&self, job: Job, on_timeout: Job) -> Result<(), Overloaded> {
+    fn run_for(&self, script: ScriptId, job: Job) -> Result<(), Overloaded> {
         self.inner
-            .run_with_timeout(job, on_timeout)
+            .run_for(script, job)
             .inspect_err(|_| self.was_unavailable.store(true, Relaxed))
     }
 }

@@ -4,14 +4,13 @@
 //! HTTP response, goes to a [`SlowLane`], which has its own services because the worker's cannot
 //! leave its thread.
 
-use std::{fmt, pin::pin, rc::Rc, sync::Arc};
+use std::{fmt, pin::pin, rc::Rc};
 
 use futures::{
     channel::oneshot,
     future::{Either, select},
 };
 use http::StatusCode;
-use parking_lot::Mutex;
 use tidegate_expression::{EvalCost, Requirements};
 
 use crate::{future::BoxFuture, outcome::Failure, services::Services};
@@ -22,6 +21,10 @@ const SMALL_BYTES_MAX: usize = 64 * 1024;
 /// Work for another thread.
 pub type Job = Box<dyn FnOnce() + Send>;
 
+/// The script that a job belongs to.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, serde::Serialize, serde::Deserialize)]
+pub struct ScriptId(pub u64);
+
 /// A thread pool. Implementations bound their queue.
 pub trait Compute: fmt::Debug + Send + Sync {
     /// Runs `job` as soon as a thread is free.
@@ -30,11 +33,11 @@ pub trait Compute: fmt::Debug + Send + Sync {
     /// Rejects the job if the queue is full.
     fn run(&self, job: Job) -> Result<(), Overloaded>;
 
-    /// Runs a job that may never finish. If it runs for too long, the pool calls `on_timeout` and replaces its thread.
+    /// Runs a job of a script. Scripts take turns, so that the many jobs of one neither delay nor displace those of another.
     ///
     /// # Errors
     /// Rejects the job if the queue is full.
-    fn run_with_timeout(&self, job: Job, _on_timeout: Job) -> Result<(), Overloaded> {
+    fn run_for(&self, _script: ScriptId, job: Job) -> Result<(), Overloaded> {
         self.run(job)
     }
 }
@@ -91,9 +94,6 @@ pub enum OffloadError {
     /// It panicked.
     #[error("offloaded work panicked")]
     Failed,
-    /// It ran for too long, and cannot be stopped.
-    #[error("offloaded work could not be interrupted and was abandoned")]
-    Abandoned,
 }
 
 impl From<Overloaded> for OffloadError {
@@ -141,49 +141,41 @@ impl Services {
         &self,
         work: impl FnOnce() -> T + Send + 'static,
     ) -> Result<T, OffloadError> {
-        let (sender, value) = oneshot::channel();
-        self.compute.run(Box::new(move || {
-            if !sender.is_canceled() {
-                // The receiver may be gone by now.
-                let _ = sender.send(work());
-            }
-        }))?;
-        value.await.map_err(|_dropped| OffloadError::Failed)
+        offload(|job| self.compute.run(job), work).await
     }
 
-    /// Like [`Services::compute`], but on the threads for user scripts of this cost, and with a timeout. `on_timeout` is called
-    /// even if the future has been dropped.
+    /// Like [`Services::compute`], but on the threads for user scripts of this cost.
     ///
     /// # Errors
-    /// Returns [`OffloadError`] if the work was rejected, panicked or timed out.
+    /// Returns [`OffloadError`] if the work was rejected or panicked.
     pub async fn run_script<T: Send + 'static>(
         &self,
+        script: ScriptId,
         effort: CostEstimate,
         work: impl FnOnce() -> T + Send + 'static,
-        on_timeout: impl FnOnce() + Send + 'static,
     ) -> Result<T, OffloadError> {
         let threads = match effort {
             CostEstimate::Small => &self.scripts,
             CostEstimate::Large => &self.slow_scripts,
         };
-        let (sender, value) = oneshot::channel();
-        let sender = Arc::new(Mutex::new(Some(sender)));
-        // The first outcome counts, and the receiver may be gone by then.
-        let send = |sender: &Mutex<Option<oneshot::Sender<_>>>, outcome| {
-            drop(sender.lock().take().map(|it| it.send(outcome)))
-        };
-        let timeout_sender = Arc::clone(&sender);
-        let job = move || {
-            if sender.lock().as_ref().is_some_and(|it| !it.is_canceled()) {
-                send(&sender, Ok(work()));
-            }
-        };
-        let on_timeout = move || {
-            on_timeout();
-            send(&timeout_sender, Err(OffloadError::Abandoned));
-        };
-        threads.run_with_timeout(Box::new(job), Box::new(on_timeout))?;
-        value.await.unwrap_or(Err(OffloadError::Failed))
+        offload(|job| threads.run_for(script, job), work).await
+    }
+}
+
+fn offload<T: Send + 'static>(
+    submit: impl FnOnce(Job) -> Result<(), Overloaded>,
+    work: impl FnOnce() -> T + Send + 'static,
+) -> impl Future<Output = Result<T, OffloadError>> {
+    let (sender, value) = oneshot::channel();
+    let submitted = submit(Box::new(move || {
+        if !sender.is_canceled() {
+            // The receiver may be gone by now.
+            let _ = sender.send(work());
+        }
+    }));
+    async move {
+        submitted?;
+        value.await.map_err(|_dropped| OffloadError::Failed)
     }
 }
 

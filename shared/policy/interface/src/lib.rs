@@ -21,12 +21,15 @@ mod outcome;
 mod phase;
 mod resource;
 mod schema;
+mod script_process;
 mod services;
 #[cfg(test)]
 mod testing;
 
 pub use chain::{Chain, CompiledStep, StepTracer};
-pub use compute::{Compute, CostEstimate, Job, LaneTask, OffloadError, Overloaded, SlowLane};
+pub use compute::{
+    Compute, CostEstimate, Job, LaneTask, OffloadError, Overloaded, ScriptId, SlowLane,
+};
 pub use configuration::{ConfigError, coerce_scalars, read_configuration};
 pub use exchange::{
     Attributes, BodyLimit, Content, ErrorInfo, Exchange, ExchangeRequest, ExchangeResponse,
@@ -59,5 +62,6 @@ pub use resource::{
     Resource, ResourceError, Resources,
 };
 pub use schema::{resolved, schema_of};
+pub use script_process::{ScriptProcessError, ScriptProcesses};
 pub use services::{Services, Tasks};
 pub use tidegate_expression::Requirements;

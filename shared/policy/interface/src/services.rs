@@ -10,6 +10,7 @@ use crate::{
     future::BoxFuture,
     limiter::{Limiter, LocalLimiter},
     outbound::{CallError, HttpClient, NameResolver, OutboundCall},
+    script_process::ScriptProcesses,
 };
 
 /// Capabilities available to policies. Each worker has its own; simulations substitute theirs.
@@ -29,6 +30,8 @@ pub struct Services {
     pub scripts: Arc<dyn Compute>,
     /// Threads for scripts that have recently run for long, so that these do not delay other scripts.
     pub slow_scripts: Arc<dyn Compute>,
+    /// Where those threads send their runs. Without it, as in tests, scripts run in this process and cannot always be stopped.
+    pub script_processes: Option<Arc<dyn ScriptProcesses>>,
     /// Runs steps that wait and whose expressions take long. Without it, as in a slow lane itself, they block the thread.
     pub slow_lane: Option<Rc<dyn SlowLane>>,
     /// Runs the steps of a request that is traced. Such a request has services of its own.
@@ -52,6 +55,7 @@ impl Services {
             compute: Arc::new(Isolated),
             scripts: Arc::new(Isolated),
             slow_scripts: Arc::new(Isolated),
+            script_processes: None,
             slow_lane: None,
             step_tracer: None,
             limiter: Arc::new(LocalLimiter::default()),

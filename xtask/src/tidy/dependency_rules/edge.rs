@@ -168,6 +168,7 @@ pub(super) const RULES: &[Rule] = &[
             "tidegate-edge-secrets",
             "tidegate-edge-tcp",
             "tidegate-edge-transport",
+            "tidegate-expression",
             "tidegate-identity",
             "tidegate-input",
             "tidegate-keystore",

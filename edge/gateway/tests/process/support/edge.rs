@@ -109,6 +109,15 @@ impl Edge {
         Ok(std::fs::read_dir(format!("/proc/{id}/fd"))?.count())
     }
 
+    /// Returns the processes that the edge has started and not yet waited for.
+    pub(crate) fn children(&self) -> Outcome<Vec<nix::unistd::Pid>> {
+        let id = self.child.id().ok_or("the edge has exited")?;
+        let children = tidegate_testkit::children(id)?.into_iter();
+        children
+            .map(|id| Ok(nix::unistd::Pid::from_raw(id.try_into()?)))
+            .collect()
+    }
+
     pub(crate) async fn get(&self, path: &str) -> Outcome<Response> {
         get(self.http, path).await
     }

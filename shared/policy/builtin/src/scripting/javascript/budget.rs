@@ -12,6 +12,9 @@ use tidegate_expression::TimeAndRandom;
 /// Maximum processor time of a script, so that a busy machine does not fail it. Few threads are available for scripts.
 const TIME_MAX: Duration = Duration::from_millis(100);
 
+/// A run with more processor time is slow.
+const FAST_RUN_MAX: Duration = Duration::from_millis(10);
+
 /// Maximum number of interrupt polls, which occur about every ten thousand steps. This bound does
 /// not depend on the clock.
 const INTERRUPT_POLLS_MAX: u32 = 20_000;
@@ -52,6 +55,10 @@ impl Budget {
         self.calls.get().is_some()
             || self.polls.get() > INTERRUPT_POLLS_MAX
             || self.has_taken(TIME_MAX)
+    }
+
+    pub(super) fn is_slow(&self) -> bool {
+        self.has_taken(FAST_RUN_MAX)
     }
 
     /// Returns whether the run has used more processor time than `limit`.

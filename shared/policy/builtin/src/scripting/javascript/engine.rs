@@ -1,7 +1,7 @@
 //! A JavaScript engine, in which a script can access only its input.
 //!
 //! Memory, stack and time are limited. Native built-ins can exceed the time limit because they
-//! never poll the interrupt handler; `abandoned` deals with those. The engine has no files or sockets,
+//! never poll the interrupt handler; the edge then stops the process. The engine has no files or sockets,
 //! and loads no modules.
 
 use std::{rc::Rc, sync::Arc};
@@ -15,8 +15,8 @@ use tidegate_pattern::{Pattern, ReplaceError};
 
 use super::{
     budget::Budget,
-    input::{Arguments, Input},
-    script::Script,
+    calls, prelude,
+    protocol::{Collected, RunOutcome, RunRequest, RunResponse},
 };
 
 /// Maximum memory of a script in bytes, including its data.
@@ -24,24 +24,6 @@ const MEMORY_BYTES_MAX: usize = 32 * 1024 * 1024;
 
 /// Maximum stack size of a script in bytes.
 const STACK_BYTES_MAX: usize = 256 * 1024;
-
-/// Outcome of a run.
-#[derive(Debug, PartialEq, Eq)]
-pub(super) enum RunOutcome {
-    /// The script finished.
-    Finished(Collected),
-    /// The script waits for the HTTP calls in this JSON array.
-    Suspended(String),
-}
-
-/// What the prelude has collected after a run.
-#[derive(Debug, PartialEq, Eq)]
-pub(super) struct Collected {
-    /// The changes, as JSON.
-    pub(super) changes: String,
-    /// The value of the script as text.
-    pub(super) value: Option<String>,
-}
 
 impl<'js> rquickjs::FromJs<'js> for Collected {
     fn from_js(ctx: &Ctx<'js>, pair: Value<'js>) -> rquickjs::Result<Self> {
@@ -53,13 +35,9 @@ impl<'js> rquickjs::FromJs<'js> for Collected {
 /// Calls a function that takes the arguments of the prelude's `begin`.
 pub(super) fn call<'js, T: rquickjs::FromJs<'js>>(
     function: &Function<'js>,
-    input: &Arguments<'_>,
+    request: &RunRequest<'_>,
 ) -> rquickjs::Result<T> {
-    function.call((
-        &*input.json,
-        input.request_body.as_deref(),
-        input.response_body.as_deref(),
-    ))
+    function.call((request.json, request.request_body, request.response_body))
 }
 
 /// A runtime of its own, which stops its code when the budget is used up.
@@ -82,7 +60,8 @@ impl Engine {
 
 /// Checks a script's syntax under the options it will run with. A leading `throw` prevents any of
 /// it from running.
-pub(super) fn check(script: &str) -> Result<(), String> {
+pub(super) fn check(source: &str) -> Result<(), String> {
+    let (script, _) = calls::rewrite(source);
     let stopped = format!("throw 0; {script}");
     let mut options = options();
     // After the `throw`, a `use strict` directive has no effect, so apply it explicitly.
@@ -105,21 +84,19 @@ fn options() -> EvalOptions {
     options
 }
 
-/// Runs a script in a new engine.
+/// Runs a script in a new engine. It fails if there can be no engine.
 pub(super) fn run(
-    script: &Script,
-    input: &Input,
+    request: &RunRequest<'_>,
     clock: &Arc<dyn TimeAndRandom>,
-) -> Result<RunOutcome, String> {
+) -> Result<RunResponse, String> {
     let Engine { context, budget } = Engine::new()?;
-    let input = input.arguments(script, false);
+    let (script, calls) = calls::rewrite(request.source);
     budget.start(clock);
     let collected = context.with(|ctx| {
         let run = || {
-            let prelude: Function<'_> = ctx.eval(&*script.prelude)?;
-            let model: Object<'_> =
-                prelude.call((host(&ctx, &budget)?, script.calls.clone(), Null))?;
-            let begun: Object<'_> = call(&model.get("begin")?, &input)?;
+            let prelude: Function<'_> = ctx.eval(prelude::for_script(request.source))?;
+            let model: Object<'_> = prelude.call((host(&ctx, &budget)?, calls, Null))?;
+            let begun: Object<'_> = call(&model.get("begin")?, request)?;
             let collect: Function<'_> = begun.get("collect")?;
             for global in begun
                 .get::<_, Object<'_>>("globals")?
@@ -128,17 +105,20 @@ pub(super) fn run(
                 let (name, value) = global?;
                 ctx.globals().set(name, value)?;
             }
-            let value: Value<'_> = ctx.eval_with_options(&*script.text, options())?;
+            let value: Value<'_> = ctx.eval_with_options(script, options())?;
             collect.call((value,))
         };
         run().catch(&ctx).map_err(text)
     });
-    script.record(&budget, &**clock);
     // A script can catch the exception that suspends it, so nothing that it did afterwards counts.
-    match budget.calls.get() {
+    let outcome = match budget.calls.get() {
         Some(calls) => Ok(RunOutcome::Suspended(calls.clone())),
         None => collected.map(RunOutcome::Finished),
-    }
+    };
+    Ok(RunResponse {
+        outcome: outcome.map(Some),
+        is_slow: budget.is_slow(),
+    })
 }
 
 /// Builds the native functions of the prelude.

@@ -133,7 +133,7 @@ impl Input {
             }
         };
         // These may be large, and few scripts use them. The first letter is skipped so that the getter matches too.
-        let is_named = |name: &str| script.text.contains(&name[1..]);
+        let is_named = |name: &str| script.source.contains(&name[1..]);
         let shared = |map: &Arc<ValueMap>| to_json(&Value::Map(Arc::clone(map)));
         add("tls", is_named("sslSession"), &|| {
             request_details::tls(&exchange.request)

@@ -1,6 +1,8 @@
 //! `javascript`: scripts that read and change the request and the response.
+//!
+//! The policy prepares the `input` of a run, and its `runner` sends it to a process of its own. There `respond` runs it in an
+//! `engine`, and the policy applies the `changes` that come back. `protocol` has the messages between the two.
 
-mod abandoned;
 mod budget;
 mod calls;
 mod changes;
@@ -13,15 +15,18 @@ mod message;
 mod object_model_tests;
 mod policy;
 mod prelude;
+mod protocol;
 mod request_details;
+mod respond;
 mod reuse;
 #[cfg(test)]
 mod reuse_tests;
+mod runner;
 mod script;
 #[cfg(test)]
 mod tests;
-
 mod tokens;
 
 pub use config::JavascriptConfig;
 pub use policy::{FAILURE_KEY, Javascript};
+pub use respond::respond;

@@ -7,17 +7,17 @@ use http::StatusCode;
 use tidegate_expression::{Requirements, Text};
 use tidegate_policy::{
     CompileContext, Compiled, ConfigError, Exchange, Failure, Outcome, Phase, PolicyKind, Progress,
-    Services,
+    ScriptProcessError, Services,
 };
 
 use super::{
-    abandoned::{ALL_ABANDONED, Run},
     changes::Changes,
     config::JavascriptConfig,
-    engine::{self, RunOutcome},
+    engine,
     http_client::{self, Replay},
     input::Input,
-    reuse,
+    protocol::RunOutcome,
+    runner::{RunError, Runner},
     script::Script,
 };
 use crate::support::half::{EitherHalf, MessageSide, WITH_MESSAGES, on_either_half};
@@ -91,10 +91,9 @@ fn checked(text: Option<&str>, field: &str) -> Result<Option<Script>, ConfigErro
     let Some(text) = text.filter(|text| !text.trim().is_empty()) else {
         return Ok(None);
     };
-    let script = Script::new(text);
-    engine::check(&script.text)
+    engine::check(text)
         .map_err(|error| ConfigError::new(field, error.trim(), "a script that can be parsed"))?;
-    Ok(Some(script))
+    Ok(Some(Script::new(text)))
 }
 
 /// The scripts of a step in its phase.
@@ -182,37 +181,32 @@ async fn run_once(
     script: &Arc<Script>,
     input: Input,
     services: &Services,
-) -> Result<ScriptOutcome, String> {
-    let (script, time_and_random) = (Arc::clone(script), Arc::clone(&services.time_and_random));
-    let effort = script.effort(&*time_and_random);
-    let run = Arc::new(Run::new(&script.abandoned, &ALL_ABANDONED));
-    let timed_out = Arc::clone(&run);
+) -> Result<ScriptOutcome, RunError> {
+    let (script, runner) = (Arc::clone(script), Runner::new(services));
+    let (id, effort) = (script.id, script.effort(&*runner.clock));
     let work = move || {
-        run.admit()?;
-        if script.effort(&*time_and_random) > effort {
+        if script.effort(&*runner.clock) > effort {
             return Ok(ScriptOutcome::Moved);
         }
-        match reuse::run(&script, &input, &time_and_random)? {
+        match runner.run(&script, &input)? {
             RunOutcome::Finished(collected) => {
                 let changes = Changes::parse(&collected.changes)?;
                 Ok(ScriptOutcome::Finished(Box::new(changes), collected.value))
             }
             RunOutcome::Suspended(json) => serde_json::from_str(&json)
                 .map(ScriptOutcome::Suspended)
-                .map_err(|error| error.to_string()),
+                .map_err(|error| RunError::Script(error.to_string())),
         }
     };
-    services
-        .run_script(effort, work, move || timed_out.abandon())
-        .await
-        .map_err(|offload_error| offload_error.to_string())?
+    services.run_script(id, effort, work).await?
 }
 
-fn script_failure(cause: String) -> Outcome {
-    Outcome::fail(
-        Failure::new(StatusCode::INTERNAL_SERVER_ERROR)
-            .with_key(FAILURE_KEY)
-            .with_message(Text::constant("Internal Server Error"))
-            .with_cause(cause),
-    )
+fn script_failure(error: impl Into<RunError>) -> Outcome {
+    let error = error.into();
+    let mut failure = Failure::new(StatusCode::INTERNAL_SERVER_ERROR)
+        .with_key(FAILURE_KEY)
+        .with_message(Text::constant("Internal Server Error"))
+        .with_cause(&error);
+    failure.is_temporary = matches!(error, RunError::Process(ScriptProcessError::Unavailable(_)));
+    Outcome::fail(failure)
 }

@@ -8,21 +8,22 @@ use tidegate_policy::Phase;
 
 use super::{
     changes::Changes,
-    engine::{self, Collected, RunOutcome},
     http_client::Replay,
     input::Input,
     object_model_tests::full_exchange,
+    protocol::{Collected, RunOutcome},
     reuse,
+    runner::{EngineKind, Runner},
     script::Script,
     tests::Ticking,
 };
 use crate::testing::{chain, exchange, failure, services};
 
-fn script(source: &str) -> Arc<Script> {
-    Arc::new(Script {
+fn script(source: &str) -> Script {
+    Script {
         has_value: true,
         ..Script::new(source)
-    })
+    }
 }
 
 fn input() -> Input {
@@ -33,8 +34,16 @@ fn input() -> Input {
 }
 
 /// Returns the changes of a run in the kept engine; nothing if the run needs a new one.
-fn kept(script: &Arc<Script>) -> Option<Collected> {
-    reuse::run_kept(script, &input(), &services().time_and_random).unwrap()
+fn kept(script: &Script) -> Option<Collected> {
+    let outcome = runner().run_in(EngineKind::Kept, script, &input());
+    match outcome.unwrap()? {
+        RunOutcome::Finished(collected) => Some(collected),
+        RunOutcome::Suspended(calls) => panic!("{calls}"),
+    }
+}
+
+fn runner() -> Runner {
+    Runner::new(&services())
 }
 
 fn value(collected: &Collected) -> &str {
@@ -73,13 +82,13 @@ fn a_kept_engine_gives_the_results_of_a_new_one() {
         .chain(scoped)
     {
         let script = script(source);
-        let Ok(RunOutcome::Finished(new)) =
-            engine::run(&script, &input(), &services().time_and_random)
+        let Ok(Some(RunOutcome::Finished(new))) =
+            runner().run_in(EngineKind::New, &script, &input())
         else {
             panic!("{source}")
         };
         for _run in 0..2 {
-            match kept(&script) {
+            match script.is_reusable.then(|| kept(&script)).flatten() {
                 Some(changes) => assert_eq!(outcome(&changes), outcome(&new), "{source}"),
                 None => repeated.push(source),
             }
@@ -112,7 +121,7 @@ fn scripts_that_change_globals_or_built_ins_work_and_leave_nothing() {
     ] {
         let script = script(source);
         for _run in 0..2 {
-            let outcome = reuse::run(&script, &input(), &services().time_and_random);
+            let outcome = runner().run(&script, &input());
             let Ok(RunOutcome::Finished(changes)) = outcome else {
                 panic!("{source}: {outcome:?}")
             };
@@ -143,12 +152,7 @@ fn no_object_that_two_runs_can_reach_can_be_changed() {
             Reflect.defineProperty(object, 'mark', {value: 1, configurable: true});
         }
         [found.size > 500, marked]";
-    let script = Arc::new(Script {
-        has_value: true,
-        is_reusable: true,
-        ..Script::new(source)
-    });
-
+    let script = script(source);
     for _run in 0..2 {
         assert_eq!(value(&kept(&script).unwrap()), "true,0");
     }
@@ -176,11 +180,14 @@ fn limits_apply_to_each_run_and_not_to_their_sum() {
 }
 
 #[test]
-fn scripts_beyond_the_limit_get_an_engine_when_another_is_removed() {
+fn scripts_beyond_the_limit_get_an_engine_when_another_is_idle() {
     let mut scripts = Vec::from_iter((0..=reuse::ENGINES_MAX).map(|_| script("1")));
     let last = scripts.pop().unwrap();
     assert!(scripts.iter().all(|script| kept(script).is_some()));
     assert_eq!(kept(&last), None);
-    scripts.pop();
-    assert!(kept(&last).is_some());
+    let mut later = runner();
+    let nanos = later.clock.nanos() + 60_000_000_000;
+    later.clock = Arc::new(Ticking(nanos.into()));
+    let outcome = later.run_in(EngineKind::Kept, &last, &input());
+    assert!(outcome.unwrap().is_some());
 }

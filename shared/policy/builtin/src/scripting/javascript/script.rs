@@ -1,17 +1,15 @@
 //! A script, prepared for its runs.
 
-use std::{
-    sync::atomic::{AtomicU64, Ordering},
-    time::Duration,
-};
+use std::sync::atomic::{AtomicU64, Ordering};
 
 use tidegate_expression::TimeAndRandom;
-use tidegate_policy::CostEstimate;
+use tidegate_policy::{CostEstimate, ScriptId};
 
-use super::{abandoned::AbandonedCount, budget::Budget, calls, prelude, tokens::Tokens};
+use super::tokens::Tokens;
 
-/// After a run with more processor time, a script counts as slow for a minute.
-const FAST_RUN_MAX: Duration = Duration::from_millis(10);
+static NEXT_ID: AtomicU64 = AtomicU64::new(0);
+
+/// After a slow run, a script counts as slow for a minute.
 const SLOW_NANOS: u64 = 60 * 1_000_000_000;
 
 /// Words whose meaning differs in a reused engine, where the script is a strict function and the built-ins are frozen.
@@ -41,11 +39,9 @@ const NEW_ENGINE_WORDS: &[&str] = &[
 /// The text of a script, with what its runs share.
 #[derive(Debug)]
 pub(super) struct Script {
-    pub(super) text: String,
-    /// The parts of the prelude that it needs.
-    pub(super) prelude: String,
-    /// Properties that it calls as methods.
-    pub(super) calls: Vec<&'static str>,
+    /// Scripts with the same source have different IDs, so that APIs share no engine.
+    pub(super) id: ScriptId,
+    pub(super) source: String,
     /// Whether its value replaces a body.
     pub(super) has_value: bool,
     /// Whether its runs may share an engine. Their isolation does not depend on this.
@@ -54,24 +50,19 @@ pub(super) struct Script {
     pub(super) request_members: Option<Vec<String>>,
     /// The same for `response`.
     pub(super) response_members: Option<Vec<String>>,
-    /// Number of its runs that were abandoned and are still running.
-    pub(super) abandoned: AbandonedCount,
     /// Until when it counts as slow, by the clock of `TimeAndRandom::nanos`.
     pub(super) slow_until: AtomicU64,
 }
 
 impl Script {
     pub(super) fn new(source: &str) -> Self {
-        let (text, calls) = calls::rewrite(source);
         Self {
-            text,
-            prelude: prelude::for_script(source),
-            calls,
+            id: ScriptId(NEXT_ID.fetch_add(1, Ordering::Relaxed)),
+            source: source.to_owned(),
             has_value: false,
             is_reusable: is_reusable(source),
             request_members: members(source, "request"),
             response_members: members(source, "response"),
-            abandoned: AbandonedCount::default(),
             slow_until: AtomicU64::new(0),
         }
     }
@@ -84,12 +75,9 @@ impl Script {
         }
     }
 
-    /// Notes the time that a run has taken.
-    pub(super) fn record(&self, budget: &Budget, clock: &dyn TimeAndRandom) {
-        if budget.has_taken(FAST_RUN_MAX) {
-            self.slow_until
-                .store(clock.nanos().saturating_add(SLOW_NANOS), Ordering::Relaxed);
-        }
+    pub(super) fn mark_slow(&self, clock: &dyn TimeAndRandom) {
+        self.slow_until
+            .store(clock.nanos().saturating_add(SLOW_NANOS), Ordering::Relaxed);
     }
 }
 

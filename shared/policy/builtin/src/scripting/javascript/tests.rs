@@ -8,7 +8,9 @@ use std::sync::{
 use futures::executor::block_on;
 use serde_json::json;
 use tidegate_expression::TimeAndRandom;
-use tidegate_policy::{Chain, Exchange, Outcome, Phase, Query, Services};
+use tidegate_policy::{
+    Chain, Exchange, Outcome, Phase, Query, ScriptProcessError, ScriptProcesses, Services,
+};
 
 use super::engine;
 use crate::testing::{
@@ -166,7 +168,7 @@ fn nothing_survives_a_run() {
 
 /// A clock that advances one second on each read, as on a machine that is very busy.
 #[derive(Debug, Default)]
-pub(super) struct Ticking(AtomicU64);
+pub(super) struct Ticking(pub(super) AtomicU64);
 
 impl TimeAndRandom for Ticking {
     fn now_ms(&self) -> u64 {
@@ -323,4 +325,31 @@ fn a_slow_script_leaves_the_threads_of_the_others() {
     assert!(cause(&services).contains("interrupted"));
     assert!(cause(&services).contains("queue is full"));
     assert!(run(&other, &services).is_continue());
+}
+
+#[derive(Debug)]
+struct FailingProcesses(ScriptProcessError);
+
+impl ScriptProcesses for FailingProcesses {
+    fn call(&self, _request: &[u8]) -> Result<Vec<u8>, ScriptProcessError> {
+        Err(self.0.clone())
+    }
+}
+
+#[test]
+fn a_stopped_process_counts_against_the_script_and_an_unavailable_one_does_not() {
+    for (error, is_at_fault) in [
+        (ScriptProcessError::Stopped("killed".to_owned()), true),
+        (ScriptProcessError::Unavailable("full".to_owned()), false),
+    ] {
+        let step = chain("javascript", &json!({"script": "1"}), Phase::Request);
+        let run =
+            |services: &Services| block_on(step.run(Phase::Request, &mut exchange(), services));
+        let mut services = services();
+        services.slow_scripts = Arc::new(BusyThreads);
+        services.script_processes = Some(Arc::new(FailingProcesses(error)));
+        assert_eq!(failure(run(&services)).is_temporary, !is_at_fault);
+        services.script_processes = None;
+        assert_eq!(run(&services).is_continue(), !is_at_fault);
+    }
 }

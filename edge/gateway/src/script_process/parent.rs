@@ -1,0 +1,132 @@
+//! Starts, calls and replaces the process of each thread.
+
+use std::{
+    cell::Cell,
+    env,
+    io::{self, BufReader, BufWriter},
+    os::{
+        fd::OwnedFd,
+        unix::{
+            net::UnixStream,
+            process::{CommandExt as _, ExitStatusExt as _},
+        },
+    },
+    process::{Child, Command},
+    sync::atomic::{AtomicBool, Ordering::Relaxed},
+    time::Duration,
+};
+
+use nix::libc::SIGKILL;
+use tidegate_policy::{ScriptProcessError, ScriptProcesses};
+
+use super::frame::{self, BUFFER_BYTES};
+
+/// Maximum wait for a process. One that computes for too long is killed much earlier, unless the machine is very busy.
+const TIMEOUT: Duration = Duration::from_secs(5);
+
+/// More than the memory of an engine can hold as UTF-8.
+const RESPONSE_BYTES_MAX: u64 = 256 * 1024 * 1024;
+
+/// The variables that `Date` and the loader need. Others may hold secrets.
+const VARIABLES: [&str; 3] = ["TZ", "TZDIR", "LD_LIBRARY_PATH"];
+
+thread_local! {
+    static PROCESS: Cell<Option<Process>> = const { Cell::new(None) };
+}
+
+/// Runs scripts in child processes of this program.
+#[derive(Debug, Default)]
+pub(crate) struct ChildProcesses {
+    /// Whether the last start failed, so that one cause is logged once and not for each request.
+    has_failed: AtomicBool,
+}
+
+impl ScriptProcesses for ChildProcesses {
+    fn call(&self, request: &[u8]) -> Result<Vec<u8>, ScriptProcessError> {
+        // A process that was killed while it was idle rejects the request, and is replaced.
+        let idle = PROCESS.take().and_then(|idle| idle.send(request).ok());
+        let mut process = idle.map_or_else(|| self.start_with(request), Ok)?;
+        match frame::read(&mut process.responses, RESPONSE_BYTES_MAX) {
+            Ok(response) => {
+                PROCESS.set(Some(process));
+                Ok(response)
+            }
+            Err(error) => {
+                let cause = process.stop(&error);
+                tracing::warn!(%cause, "replacing the process of a script");
+                Err(ScriptProcessError::Stopped(cause))
+            }
+        }
+    }
+}
+
+impl ChildProcesses {
+    fn start_with(&self, request: &[u8]) -> Result<Process, ScriptProcessError> {
+        let started = Process::start().and_then(|process| process.send(request));
+        let had_failed = self.has_failed.swap(started.is_err(), Relaxed);
+        started.map_err(|error| {
+            if !had_failed {
+                tracing::error!(%error, "cannot start a process for scripts");
+            }
+            ScriptProcessError::Unavailable(error.to_string())
+        })
+    }
+}
+
+/// A child process, which is killed when it is dropped.
+struct Process {
+    child: Child,
+    requests: BufWriter<UnixStream>,
+    responses: BufReader<UnixStream>,
+}
+
+impl Process {
+    fn start() -> io::Result<Self> {
+        // With one socket for both directions, each read would also wake the side that waits for the reply.
+        let ((requests, input), (responses, output)) = (UnixStream::pair()?, UnixStream::pair()?);
+        requests.set_write_timeout(Some(TIMEOUT))?;
+        responses.set_read_timeout(Some(TIMEOUT))?;
+        let variables = VARIABLES.map(|name| Some((name, env::var_os(name)?)));
+        // This path names the running program even after an upgrade has replaced its file.
+        let child = Command::new("/proc/self/exe")
+            .arg0("tidegate-script")
+            .arg("--script-process")
+            .env_clear()
+            .envs(variables.into_iter().flatten())
+            .stdin(OwnedFd::from(input))
+            .stdout(OwnedFd::from(output))
+            .spawn()?;
+        Ok(Self {
+            child,
+            requests: BufWriter::with_capacity(BUFFER_BYTES, requests),
+            responses: BufReader::with_capacity(BUFFER_BYTES, responses),
+        })
+    }
+
+    fn send(mut self, request: &[u8]) -> io::Result<Self> {
+        frame::write(&mut self.requests, request)?;
+        Ok(self)
+    }
+
+    /// Ends the process after `error` instead of a response, and returns the cause.
+    fn stop(mut self, error: &io::Error) -> String {
+        // It fails only if the process has exited.
+        let _ = self.child.kill();
+        match (error.kind(), self.child.wait()) {
+            (io::ErrorKind::WouldBlock, _) => format!("no response within {TIMEOUT:?}"),
+            (io::ErrorKind::UnexpectedEof, Ok(status)) if status.signal() == Some(SIGKILL) => {
+                "it exceeded its processor time, or was killed".to_owned()
+            }
+            (io::ErrorKind::UnexpectedEof, Ok(status)) => status.to_string(),
+            _ => error.to_string(),
+        }
+    }
+}
+
+impl Drop for Process {
+    fn drop(&mut self) {
+        // Waiting removes the zombie. Both fail only if it is gone already.
+        let _ = self.child.kill();
+        let _ = self.child.wait();
+    }
+}
