@@ -1,6 +1,6 @@
 //! Runs that share an engine have the results of new engines, and leave nothing for each other.
 
-use std::sync::Arc;
+use std::{sync::Arc, thread};
 
 use futures::executor::block_on;
 use serde_json::json;
@@ -87,8 +87,10 @@ fn a_kept_engine_gives_the_results_of_a_new_one() {
         else {
             panic!("{source}")
         };
-        for _run in 0..2 {
-            match script.is_reusable.then(|| kept(&script)).flatten() {
+        // A thread of its own has room for the engine.
+        let runs = || [(); 2].map(|()| script.is_reusable.then(|| kept(&script)).flatten());
+        for run in thread::scope(|scope| scope.spawn(runs).join().unwrap()) {
+            match run {
                 Some(changes) => assert_eq!(outcome(&changes), outcome(&new), "{source}"),
                 None => repeated.push(source),
             }
