@@ -16,7 +16,7 @@ use std::{
     time::Duration,
 };
 
-use nix::libc::SIGKILL;
+use nix::libc::{EXIT_FAILURE, SIGKILL};
 use tidegate_policy::{ScriptProcessError, ScriptProcesses};
 
 use super::frame::{self, BUFFER_BYTES};
@@ -52,9 +52,9 @@ impl ScriptProcesses for ChildProcesses {
                 Ok(response)
             }
             Err(error) => {
-                let cause = process.stop(&error);
-                tracing::warn!(%cause, "replacing the process of a script");
-                Err(ScriptProcessError::Stopped(cause))
+                let error = process.stop(&error);
+                tracing::warn!(%error, "replacing the process of a script");
+                Err(error)
             }
         }
     }
@@ -108,18 +108,22 @@ impl Process {
         Ok(self)
     }
 
-    /// Ends the process after `error` instead of a response, and returns the cause.
-    fn stop(mut self, error: &io::Error) -> String {
+    /// Ends the process after `error` instead of a response, and returns why it did not respond.
+    fn stop(mut self, error: &io::Error) -> ScriptProcessError {
         // It fails only if the process has exited.
         let _ = self.child.kill();
-        match (error.kind(), self.child.wait()) {
+        ScriptProcessError::Stopped(match (error.kind(), self.child.wait()) {
+            // The process exits like this if it cannot set itself up. A message must then be retried, not dropped.
+            (_, Ok(status)) if status.code() == Some(EXIT_FAILURE) => {
+                return ScriptProcessError::Unavailable(status.to_string());
+            }
             (io::ErrorKind::WouldBlock, _) => format!("no response within {TIMEOUT:?}"),
             (io::ErrorKind::UnexpectedEof, Ok(status)) if status.signal() == Some(SIGKILL) => {
                 "it exceeded its processor time, or was killed".to_owned()
             }
             (io::ErrorKind::UnexpectedEof, Ok(status)) => status.to_string(),
             _ => error.to_string(),
-        }
+        })
     }
 }
 
