@@ -12,9 +12,10 @@ use serde_json::Value;
 
 use crate::install::installed_with;
 
-/// The commits of the first and the latest release.
+/// The commits of the first, the second and the latest release.
 const FIRST: &str = "1a46b3e7";
-const LATEST: &str = "975d98d7";
+const SECOND: &str = "975d98d7";
+const LATEST: &str = "b397792f";
 /// Set at a release, to add the current interfaces to the lists.
 const RECORD_VARIABLE: &str = "RECORD_RELEASE";
 
@@ -165,7 +166,19 @@ pub fn first_edge() -> anyhow::Result<PathBuf> {
 /// # Errors
 /// Fails if they cannot be built.
 pub fn latest_programs() -> anyhow::Result<PathBuf> {
-    let arguments = [LATEST, "tidegate", "tidegate-control", "tidegate-edge"];
+    programs(LATEST)
+}
+
+/// As [`latest_programs`], for the second release, which is the last that does not isolate teams.
+///
+/// # Errors
+/// Fails if they cannot be built.
+pub fn second_programs() -> anyhow::Result<PathBuf> {
+    programs(SECOND)
+}
+
+fn programs(commit: &str) -> anyhow::Result<PathBuf> {
+    let arguments = [commit, "tidegate", "tidegate-control", "tidegate-edge"];
     installed_with("released", &arguments)
 }
 

@@ -1,4 +1,4 @@
-//! A cluster of the latest release in which one team has taken the routes and IDs of another.
+//! A cluster of the second release in which one team has taken the routes and IDs of another.
 
 use serde_json::json;
 use tidegate_testkit::{System, TEST_TIMEOUT, eventually, http};
@@ -7,10 +7,10 @@ use super::{group, group_step};
 use crate::{definitions::TIDEGATE, secrets::fixture, users::caller::Caller};
 
 #[test]
-#[ignore = "builds the latest release; run by make chaos"]
+#[ignore = "builds the second release; run by make chaos"]
 fn collisions_survive_an_upgrade_and_doctor_lists_them() -> anyhow::Result<()> {
     let (released, folder) = (
-        tidegate_testkit::released::latest_programs()?.join("tidegate"),
+        tidegate_testkit::released::second_programs()?.join("tidegate"),
         tempfile::tempdir()?,
     );
     let old = System::start_in(
