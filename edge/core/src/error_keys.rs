@@ -31,6 +31,8 @@ pub const NO_ENDPOINT_FOUND: &str = "NO_ENDPOINT_FOUND";
 pub const ENDPOINT_CONNECTION_ERROR: &str = "GATEWAY_CLIENT_CONNECTION_ERROR";
 /// The endpoint or the whole request took too long. Status: 504.
 pub const REQUEST_TIMEOUT: &str = "REQUEST_TIMEOUT";
+/// The API has used up its share of the edge, or its connections to an endpoint. The record names the resource. Status: 503.
+pub const OVERLOADED: &str = "GATEWAY_OVERLOADED";
 /// The client disconnected before the exchange was complete.
 pub const CLIENT_ABORTED: &str = "CLIENT_ABORTED_DURING_RESPONSE_ERROR";
 /// The endpoint aborted its response after the headers.

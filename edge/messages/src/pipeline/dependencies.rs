@@ -13,7 +13,7 @@ use std::{
 use bytes::Bytes;
 use http::{Response, StatusCode};
 use tidegate_policy::{
-    BoxFuture, CallError, Compute, Failure, HttpClient, Job, OutboundCall, Overloaded, ScriptId,
+    BoxFuture, CallError, Compute, Failure, HttpClient, Job, JobOwner, OutboundCall, Overloaded,
     Services,
 };
 
@@ -91,9 +91,9 @@ impl Compute for Watched<Arc<dyn Compute>> {
             .inspect_err(|_| self.was_unavailable.store(true, Relaxed))
     }
 
-    fn run_for(&self, script: ScriptId, job: Job) -> Result<(), Overloaded> {
+    fn run_for(&self, owner: JobOwner, job: Job) -> Result<(), Overloaded> {
         self.inner
-            .run_for(script, job)
+            .run_for(owner, job)
             .inspect_err(|_| self.was_unavailable.store(true, Relaxed))
     }
 }

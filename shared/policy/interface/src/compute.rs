@@ -4,7 +4,7 @@
 //! HTTP response, goes to a [`SlowLane`], which has its own services because the worker's cannot
 //! leave its thread.
 
-use std::{fmt, pin::pin, rc::Rc};
+use std::{fmt, pin::pin, rc::Rc, sync::Arc};
 
 use futures::{
     channel::oneshot,
@@ -13,7 +13,12 @@ use futures::{
 use http::StatusCode;
 use tidegate_expression::{EvalCost, Requirements};
 
-use crate::{future::BoxFuture, outcome::Failure, services::Services};
+use crate::{
+    budget::{ApiShares, Resource, Shed},
+    future::BoxFuture,
+    outcome::Failure,
+    services::Services,
+};
 
 /// Maximum size of input that a worker processes inline, in bytes.
 const SMALL_BYTES_MAX: usize = 64 * 1024;
@@ -25,6 +30,15 @@ pub type Job = Box<dyn FnOnce() + Send>;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, serde::Serialize, serde::Deserialize)]
 pub struct ScriptId(pub u64);
 
+/// Whose job it is.
+#[derive(Clone, Debug, Default)]
+pub struct JobOwner {
+    /// The ID of the API.
+    pub api: Arc<str>,
+    /// The script, if the job runs one.
+    pub script: Option<ScriptId>,
+}
+
 /// A thread pool. Implementations bound their queue.
 pub trait Compute: fmt::Debug + Send + Sync {
     /// Runs `job` as soon as a thread is free.
@@ -33,11 +47,12 @@ pub trait Compute: fmt::Debug + Send + Sync {
     /// Rejects the job if the queue is full.
     fn run(&self, job: Job) -> Result<(), Overloaded>;
 
-    /// Runs a job of a script. Scripts take turns, so that the many jobs of one neither delay nor displace those of another.
+    /// Runs a job of an API. APIs take turns, as do the scripts of one API, so that the many jobs of one neither delay nor
+    /// displace those of another.
     ///
     /// # Errors
     /// Rejects the job if the queue is full.
-    fn run_for(&self, _script: ScriptId, job: Job) -> Result<(), Overloaded> {
+    fn run_for(&self, _owner: JobOwner, job: Job) -> Result<(), Overloaded> {
         self.run(job)
     }
 }
@@ -51,7 +66,7 @@ pub trait SlowLane: fmt::Debug {
     /// Runs `task` concurrently with others.
     ///
     /// # Errors
-    /// Rejects the task when too many are running.
+    /// The lane cannot be started.
     fn run(&self, task: LaneTask) -> Result<(), Overloaded>;
 }
 
@@ -88,23 +103,20 @@ impl CostEstimate {
 /// Why offloaded work produced no result.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum OffloadError {
-    /// The queue was full, so it never started.
-    #[error("offload queue is full")]
-    Overloaded,
+    /// It was shed, so it never started.
+    #[error(transparent)]
+    Overloaded(#[from] Shed),
     /// It panicked.
     #[error("offloaded work panicked")]
     Failed,
 }
 
-impl From<Overloaded> for OffloadError {
-    fn from(_rejected: Overloaded) -> Self {
-        Self::Overloaded
-    }
-}
-
-/// An internal error: the client did nothing wrong.
+/// The client did nothing wrong.
 impl From<OffloadError> for Box<Failure> {
     fn from(error: OffloadError) -> Self {
+        if let OffloadError::Overloaded(shed) = error {
+            return shed.into();
+        }
         let failure = Failure::new(StatusCode::INTERNAL_SERVER_ERROR);
         let failure = failure.with_message("Internal Server Error");
         Self::new(failure.with_cause(error))
@@ -141,7 +153,7 @@ impl Services {
         &self,
         work: impl FnOnce() -> T + Send + 'static,
     ) -> Result<T, OffloadError> {
-        offload(|job| self.compute.run(job), work).await
+        self.offload(&*self.compute, None, work).await
     }
 
     /// Like [`Services::compute`], but on the threads for user scripts of this cost.
@@ -158,36 +170,49 @@ impl Services {
             CostEstimate::Small => &self.scripts,
             CostEstimate::Large => &self.slow_scripts,
         };
-        offload(|job| threads.run_for(script, job), work).await
+        self.offload(&**threads, Some(script), work).await
     }
-}
 
-fn offload<T: Send + 'static>(
-    submit: impl FnOnce(Job) -> Result<(), Overloaded>,
-    work: impl FnOnce() -> T + Send + 'static,
-) -> impl Future<Output = Result<T, OffloadError>> {
-    let (sender, value) = oneshot::channel();
-    let submitted = submit(Box::new(move || {
-        if !sender.is_canceled() {
-            // The receiver may be gone by now.
-            let _ = sender.send(work());
+    fn offload<T: Send + 'static>(
+        &self,
+        threads: &dyn Compute,
+        script: Option<ScriptId>,
+        work: impl FnOnce() -> T + Send + 'static,
+    ) -> impl Future<Output = Result<T, OffloadError>> {
+        let (sender, value) = oneshot::channel();
+        let submitted = self
+            .shares
+            .acquire(Resource::ComputeJobs, 1)
+            .and_then(|permit| {
+                let job = Box::new(move || {
+                    if !sender.is_canceled() {
+                        // The receiver may be gone by now.
+                        let _ = sender.send(work());
+                    }
+                    drop(permit);
+                });
+                let api = Arc::clone(self.shares.api());
+                let queued = threads.run_for(JobOwner { api, script }, job);
+                queued.map_err(|Overloaded| self.shares.shed(Resource::ComputeJobs))
+            });
+        async move {
+            submitted?;
+            value.await.map_err(|_dropped| OffloadError::Failed)
         }
-    }));
-    async move {
-        submitted?;
-        value.await.map_err(|_dropped| OffloadError::Failed)
     }
 }
 
 /// Runs a future in a slow lane. Dropping the returned future cancels it.
 pub(crate) async fn run_in_lane<T: Send + 'static, F: Future<Output = T> + 'static>(
     lane: &dyn SlowLane,
-    work: impl FnOnce(Rc<Services>) -> F + Send + 'static,
+    shares: &ApiShares,
+    work: impl FnOnce(Services) -> F + Send + 'static,
 ) -> Result<T, OffloadError> {
     let (mut sender, value) = oneshot::channel();
+    let permit = shares.acquire(Resource::SlowSteps, 1)?;
     lane.run(Box::new(move |services| {
         Box::pin(async move {
-            let working = pin!(work(services));
+            let working = pin!(work(services.for_api(permit.shares().api())));
             let value = match select(working, sender.cancellation()).await {
                 Either::Left((value, _)) => value,
                 Either::Right(_) => return,
@@ -195,7 +220,8 @@ pub(crate) async fn run_in_lane<T: Send + 'static, F: Future<Output = T> + 'stat
             // The receiver may be gone by now.
             let _ = sender.send(value);
         })
-    }))?;
+    }))
+    .map_err(|Overloaded| shares.shed(Resource::SlowSteps))?;
     value.await.map_err(|_dropped| OffloadError::Failed)
 }
 
@@ -206,7 +232,6 @@ pub struct Overloaded;
 
 #[cfg(test)]
 mod tests {
-    use std::sync::Arc;
 
     use futures::executor::block_on;
 
@@ -224,6 +249,9 @@ mod tests {
             block_on(working)
         };
         assert_eq!(work(SMALL_BYTES_MAX), Ok(1));
-        assert_eq!(work(SMALL_BYTES_MAX + 1), Err(OffloadError::Overloaded));
+        assert_eq!(
+            work(SMALL_BYTES_MAX + 1),
+            Err(Shed(Resource::ComputeJobs).into())
+        );
     }
 }

@@ -5,6 +5,7 @@
 
 #![warn(missing_docs)]
 
+pub mod budget;
 mod chain;
 mod compression;
 mod compute;
@@ -32,7 +33,7 @@ mod testing;
 pub use chain::{Chain, CompiledStep, StepTracer};
 pub use compression::{Coding, Compression};
 pub use compute::{
-    Compute, CostEstimate, Job, LaneTask, OffloadError, Overloaded, ScriptId, SlowLane,
+    Compute, CostEstimate, Job, JobOwner, LaneTask, OffloadError, Overloaded, ScriptId, SlowLane,
 };
 pub use configuration::{ConfigError, coerce_scalars, read_configuration};
 pub use exchange::{

@@ -1,11 +1,11 @@
 //! Calls that policies and resources make to other systems.
 
-use std::{fmt, net::IpAddr, sync::Arc, time::Duration};
+use std::{fmt, net::IpAddr, rc::Rc, sync::Arc, time::Duration};
 
 use bytes::Bytes;
 use thiserror::Error;
 
-use crate::future::BoxFuture;
+use crate::{budget::ApiShares, future::BoxFuture};
 
 /// An HTTP client with connection pooling.
 pub trait HttpClient: fmt::Debug {
@@ -14,6 +14,11 @@ pub trait HttpClient: fmt::Debug {
     /// # Errors
     /// Fails if no complete response came within the call's limits. A status is never an error.
     fn send(&self, call: OutboundCall) -> BoxFuture<'_, Result<http::Response<Bytes>, CallError>>;
+
+    /// Returns a client whose connections and responses count against the shares of an API; `None` if this one counts nothing.
+    fn for_api(&self, _shares: &ApiShares) -> Option<Rc<dyn HttpClient>> {
+        None
+    }
 }
 
 /// Resolves host names.
@@ -23,6 +28,11 @@ pub trait NameResolver: fmt::Debug {
     /// # Errors
     /// Fails if the name has no address or the lookup timed out.
     fn resolve<'a>(&'a self, host: &'a str) -> BoxFuture<'a, Result<Vec<IpAddr>, CallError>>;
+
+    /// Returns a resolver whose lookups count against the shares of an API; `None` if this one counts nothing.
+    fn for_api(&self, _shares: &ApiShares) -> Option<Rc<dyn NameResolver>> {
+        None
+    }
 }
 
 /// One call.
@@ -34,7 +44,7 @@ pub struct OutboundCall {
     pub options: Arc<CallOptions>,
 }
 
-/// How a call is sent. Compiled with the configuration: calls with equal options share connections.
+/// How a call is sent. Compiled with the configuration: the calls of an API with equal options share connections.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct CallOptions {
     /// Timeout for name lookup, connection and handshake.

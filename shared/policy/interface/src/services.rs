@@ -5,6 +5,7 @@ use std::{collections::BTreeMap, fmt, rc::Rc, sync::Arc, time::Duration};
 use tidegate_expression::TimeAndRandom;
 
 use crate::{
+    budget::{ApiShares, Budgets, Resource, Shed},
     chain::StepTracer,
     compute::{Compute, Job, Overloaded, SlowLane},
     future::BoxFuture,
@@ -43,6 +44,10 @@ pub struct Services {
     pub geolocator: Option<Arc<dyn Geolocator>>,
     /// Settings of the node that policies read, such as `policy.jwt.issuer.<issuer>.<kid>`.
     pub settings: Arc<BTreeMap<String, String>>,
+    /// The totals of what all APIs share.
+    pub budgets: Budgets,
+    /// The shares that the use of these services counts against; see [`Services::for_api`].
+    pub shares: ApiShares,
 }
 
 impl Services {
@@ -50,7 +55,10 @@ impl Services {
     /// are counted here, and long work blocks the caller.
     #[must_use]
     pub fn isolated(time_and_random: Arc<dyn TimeAndRandom>) -> Self {
+        let budgets = Budgets::default();
         Self {
+            shares: budgets.unassigned(),
+            budgets,
             time_and_random,
             http: Rc::new(Isolated),
             names: Rc::new(Isolated),
@@ -66,17 +74,49 @@ impl Services {
             settings: Arc::default(),
         }
     }
-}
 
-/// Timers and background tasks. Implementations bound the number of running tasks.
-pub trait Tasks: fmt::Debug {
-    /// Becomes ready after `duration`.
-    fn sleep(&self, duration: Duration) -> BoxFuture<'static, ()>;
+    /// Returns these services for the API with this ID, so that their use counts against its shares. Call it before
+    /// wrapping a service, and keep the result.
+    #[must_use]
+    pub fn for_api(&self, api: &str) -> Self {
+        let shares = self.budgets.of(api);
+        Self {
+            http: self
+                .http
+                .for_api(&shares)
+                .unwrap_or_else(|| Rc::clone(&self.http)),
+            names: self
+                .names
+                .for_api(&shares)
+                .unwrap_or_else(|| Rc::clone(&self.names)),
+            shares,
+            ..self.clone()
+        }
+    }
 
     /// Runs `task` in the background.
     ///
     /// # Errors
-    /// Rejects the task if too many are running.
+    /// The API has too many background tasks. The loss is counted.
+    pub fn spawn(&self, task: impl Future<Output = ()> + 'static) -> Result<(), Shed> {
+        let permit = self.shares.acquire(Resource::BackgroundTasks, 1)?;
+        let spawned = self.tasks.spawn(Box::pin(async move {
+            task.await;
+            drop(permit);
+        }));
+        spawned.map_err(|Overloaded| self.shares.shed(Resource::BackgroundTasks))
+    }
+}
+
+/// Timers and background tasks.
+pub trait Tasks: fmt::Debug {
+    /// Becomes ready after `duration`.
+    fn sleep(&self, duration: Duration) -> BoxFuture<'static, ()>;
+
+    /// Runs `task` in the background. Policies call [`Services::spawn`], which bounds the number of tasks.
+    ///
+    /// # Errors
+    /// These services run no background tasks.
     fn spawn(&self, task: BoxFuture<'static, ()>) -> Result<(), Overloaded>;
 }
 

@@ -122,7 +122,7 @@ impl CompiledStep {
             }
             (CompiledPolicy::Async(_), Some(lane)) if evaluates => {
                 let (step, mut copy) = (self.clone(), exchange.clone());
-                let running = run_in_lane(&**lane, move |services| async move {
+                let running = run_in_lane(&**lane, &services.shares, move |services| async move {
                     let outcome = step.run(phase, &mut copy, &services).await;
                     (outcome, copy)
                 });
@@ -133,6 +133,8 @@ impl CompiledStep {
             }
             _ => Ok(self.run(phase, exchange, services).await),
         };
+        exchange.request.content.count_memory(&services.shares);
+        exchange.response.content.count_memory(&services.shares);
         done.unwrap_or_else(|error| Outcome::Fail(error.into()))
     }
 }

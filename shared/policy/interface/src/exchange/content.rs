@@ -1,12 +1,17 @@
 //! A buffered body, with its text, JSON and XML forms computed lazily and at most once.
 
-use std::cell::OnceCell;
+use std::{cell::OnceCell, sync::Arc};
 
 use bytes::Bytes;
 use tidegate_expression::{
     Lookup, ParsedBody, Segment, Text, TreeCache, Value, ValueMap, parse_json, parse_xml,
 };
 use tidegate_json::{Document, LazyDocument};
+
+use crate::budget::{ApiShares, Permit, Resource, UNCOUNTED_BYTES_MAX};
+
+/// The memory of a body's text and trees, as a multiple of its size. It is an estimate for documents of short values.
+const PARSED_SIZE_FACTOR: usize = 12;
 
 /// A body, if it was buffered.
 #[derive(Clone, Debug, Default)]
@@ -18,6 +23,8 @@ pub struct Content {
     json: OnceCell<Option<Value>>,
     xml: OnceCell<Option<Value>>,
     xml_tree: TreeCache,
+    /// Counts the forms other than `bytes`.
+    parsed_memory: Option<Arc<Permit>>,
 }
 
 impl Content {
@@ -38,6 +45,42 @@ impl Content {
     /// Takes the body out, for sending.
     pub fn take(&mut self) -> Option<Bytes> {
         std::mem::take(self).bytes
+    }
+
+    /// Counts the body against its API's memory. Its parsed forms are dropped if they exceed the share; a step that needs
+    /// them parses the body again.
+    pub fn count_memory(&mut self, shares: &ApiShares) {
+        let Some(bytes) = self
+            .bytes
+            .as_mut()
+            .filter(|bytes| bytes.len() > UNCOUNTED_BYTES_MAX)
+        else {
+            return;
+        };
+        shares.charge_bytes(bytes);
+        let is_parsed = self.text.get().is_some() || self.document.get().is_some();
+        if is_parsed && self.parsed_memory.is_none() {
+            match shares.try_acquire(
+                Resource::Memory,
+                bytes.len().saturating_mul(PARSED_SIZE_FACTOR),
+            ) {
+                Some(permit) => self.parsed_memory = Some(Arc::new(permit)),
+                None => self.compact(shares),
+            }
+        }
+    }
+
+    /// Drops the parsed forms of a large body, and counts its bytes against its API's memory. Call it before a long wait.
+    #[inline]
+    pub fn compact(&mut self, shares: &ApiShares) {
+        if let Some(mut bytes) = self
+            .bytes
+            .take_if(|bytes| bytes.len() > UNCOUNTED_BYTES_MAX)
+        {
+            *self = Self::default();
+            shares.charge_bytes(&mut bytes);
+            self.bytes = Some(bytes);
+        }
     }
 
     /// Returns the body as text; invalid UTF-8 is replaced, a missing body is empty.
