@@ -57,6 +57,11 @@ impl Records {
         }
     }
 
+    /// Returns the decompressed bytes, which records are slices of, so that a caller can give them another owner.
+    pub fn content_mut(&mut self) -> &mut Bytes {
+        &mut self.content
+    }
+
     /// Reads the next record into `record`, reusing its memory. Returns false if there is none.
     ///
     /// # Errors

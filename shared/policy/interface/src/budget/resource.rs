@@ -38,6 +38,10 @@ pub enum Resource {
     BackgroundTasks,
     /// Responses that are being compressed.
     Compressions,
+    /// Subscribers of message APIs, webhooks included.
+    Subscribers,
+    /// Pipes that splice Kafka responses between sockets.
+    SplicePipes,
 }
 
 impl Resource {
@@ -55,11 +59,13 @@ impl Resource {
             | Self::KafkaConnections
             | Self::TcpConnections
             | Self::UpstreamConnections => 16_384,
-            Self::Http2Streams => 32_768,
+            Self::Http2Streams | Self::Subscribers => 32_768,
             Self::EndpointConnections => 0,
             Self::ComputeJobs => 8192,
             Self::SlowSteps | Self::BackgroundTasks => 2048,
             Self::Compressions => 384,
+            // Each has 16 pages. Once a user's pipes total 16,384 pages, new ones get only two (pipe(7)).
+            Self::SplicePipes => return 512,
         };
         per_worker.saturating_mul(workers)
     }

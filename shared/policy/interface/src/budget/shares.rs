@@ -102,11 +102,18 @@ impl ApiShares {
     /// Charges have taken the API beyond its share, and it still is. The rejection is counted.
     #[inline]
     pub fn check_excess(&self, resource: Resource) -> Result<(), Shed> {
-        let excess = self.0.excess[resource as usize].load(Relaxed);
-        if excess == 0 || self.may_add(resource, 0, self.total(resource).used.load(Relaxed)) {
-            return Ok(());
+        if self.has_excess(resource) {
+            return Err(self.shed(resource));
         }
-        Err(self.shed(resource))
+        Ok(())
+    }
+
+    /// Whether [`ApiShares::check_excess`] would fail. It counts no rejection.
+    #[must_use]
+    #[inline]
+    pub fn has_excess(&self, resource: Resource) -> bool {
+        self.0.excess[resource as usize].load(Relaxed) > 0
+            && !self.may_add(resource, 0, self.total(resource).used.load(Relaxed))
     }
 
     /// Counts a rejection.
