@@ -21,7 +21,7 @@ use std::{
 
 use anyhow::Context as _;
 use clap::Parser as _;
-use tidegate_telemetry::LogFormat;
+use tidegate_telemetry::{LogFormat, output};
 
 use self::config::{Config, RawConfig};
 
@@ -73,14 +73,15 @@ enum Task {
 
 fn main() -> ExitCode {
     let arguments = Arguments::parse();
-    match start(arguments) {
+    let code = match start(arguments) {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
-            // Logging may not be initialised yet, so write to standard error directly.
-            let _ = writeln!(io::stderr().lock(), "tidegate-control: {error:#}");
+            output::write_stderr(format!("tidegate-control: {error:#}\n"));
             ExitCode::FAILURE
         }
-    }
+    };
+    output::flush();
+    code
 }
 
 fn start(arguments: Arguments) -> anyhow::Result<()> {

@@ -13,12 +13,13 @@ use http::{HeaderMap, StatusCode, header};
 use prometheus_client::{
     encoding::text::encode,
     metrics::{
-        counter::ConstCounter,
+        counter::{ConstCounter, Counter},
         family::Family,
         gauge::{ConstGauge, Gauge},
     },
     registry::Registry,
 };
+use tidegate_control_fairness::{Concurrency, FairQueue, SharedResource};
 use tidegate_consensus::Consensus;
 use tidegate_control_admin_certificates as certificates;
 use tidegate_control_admin_identity::tokens::long_lived_join_tokens;
@@ -50,6 +51,7 @@ impl Sources {
     pub(crate) fn collect(&self) -> Option<Registry> {
         let log = |error: &ReadError| tracing::error!(%error, "cannot collect metrics");
         let mut registry = registry(self).inspect_err(log).ok()?;
+register_shed(&mut registry);
         if let Some(export) = &self.export {
             registry.register_collector(Box::new(export.clone()));
         }
@@ -77,17 +79,19 @@ impl Sources {
 /// Serves `/metrics`.
 pub(crate) fn router(sources: Arc<Sources>) -> Router {
     let router = Router::new().route("/metrics", get(show));
-    router.with_state(sources)
+    let scrapes = FairQueue::new(SharedResource::Scrapes, Concurrency { soft: 2, hard: 4 });
+router.with_state((sources, scrapes))
 }
 
-async fn show(State(sources): State<Arc<Sources>>, headers: HeaderMap) -> Response {
-    match sources.authenticator.identify(&headers) {
-        Ok(identity) if sources.authenticator.may_monitor(&identity) => {}
+async fn show(State((sources, scrapes)): State<(Arc<Sources>, FairQueue)>, headers: HeaderMap) -> Response {
+let permit = match sources.authenticator.identify(&headers) {
+        Ok(identity) if sources.authenticator.may_monitor(&identity) => scrapes.acquire(identity.caller()).await,
         Ok(_) => return StatusCode::FORBIDDEN.into_response(),
         Err(error) => return (StatusCode::UNAUTHORIZED, error.to_string()).into_response(),
-    }
+};
+let collect = move || { let _permit = permit; sources.collect() };
     // The leader reads every certificate.
-    let Ok(Some(registry)) = tokio::task::spawn_blocking(move || sources.collect()).await else {
+    let Ok(Some(registry)) = tokio::task::spawn_blocking(collect).await else {
         return StatusCode::INTERNAL_SERVER_ERROR.into_response();
     };
     let mut text = String::new();
@@ -147,6 +151,11 @@ fn registry(sources: &Sources) -> Result<Registry, ReadError> {
             "High-water marks written",
             activity.marks_written,
         ),
+        (
+            names::CONTROL_LOG_DROPPED,
+            "Log lines lost",
+            tidegate_telemetry::output::dropped_lines(),
+        ),
     ] {
         registry.register(name, help, ConstCounter::new(value));
     }
@@ -162,6 +171,14 @@ fn registry(sources: &Sources) -> Result<Registry, ReadError> {
         expiry,
     );
     Ok(registry)
+}
+
+fn register_shed(registry: &mut Registry) {
+let shed = Family::<[(&str, &str); 1], Counter>::default();
+for (resource, count) in SharedResource::shed_counts() {
+shed.get_or_create(&[("resource", resource)]).inc_by(count);
+}
+registry.register(names::CONTROL_SHED, "Calls and connections shed", shed);
 }
 
 fn register_analytics(registry: &mut Registry, analytics: &Analytics) {

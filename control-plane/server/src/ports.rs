@@ -1,13 +1,7 @@
 //! Listeners of a node. They are bound early so that their ports are known, and served once the
 //! node is ready.
 
-use std::{
-    future::Future,
-    io::{self, Write as _},
-    net::SocketAddr,
-    path::Path,
-    time::Duration,
-};
+use std::{future::Future, io, net::SocketAddr, path::Path, time::Duration};
 
 use anyhow::Context as _;
 use serde::Serialize;
@@ -166,9 +160,7 @@ pub(crate) fn announce(config: &Config, addresses: &Addresses) -> anyhow::Result
         "admin_token_file": config.keys.admin_token,
         "ca_file": config.certificates.ca_file,
     });
-    let mut out = io::stdout().lock();
-    writeln!(out, "{line}")
-        .and_then(|()| out.flush())
+    tidegate_telemetry::output::print_ready_line(line.to_string())
         .context("cannot print the ready line")?;
     let Addresses {
         grpc, raft, rest, ..

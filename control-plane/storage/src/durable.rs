@@ -45,7 +45,12 @@ pub fn abort_process(activity: &'static str, error: &dyn StdError) -> ! {
         resume_unwind(Box::new("a simulated process aborted"));
     }
     let remedy = remedy(&causes);
-    tracing::error!(activity, error = causes, "aborting the process: {remedy}");
+    tracing::error!(
+        activity,
+        error = causes,
+        fatal = true,
+        "aborting the process: {remedy}"
+    );
     process::abort();
 }
 

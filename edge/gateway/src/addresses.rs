@@ -1,15 +1,11 @@
 //! Publishes the addresses on which this edge listens.
 
-use std::{
-    fs,
-    io::{self, Write as _},
-    net::SocketAddr,
-    path::Path,
-};
+use std::{fs, net::SocketAddr, path::Path};
 
 use anyhow::Context as _;
 use serde_json::{Value, json};
 use tidegate_edge_core::data_plane::BoundListener;
+use tidegate_telemetry::output;
 
 /// Listen addresses, as written to `endpoints.json` and the ready line.
 #[derive(Debug)]
@@ -63,10 +59,13 @@ pub(crate) fn announce(endpoints: &Endpoints, data_dir: &Path) -> anyhow::Result
     let mut value = endpoints.to_json();
     let path = data_dir.join("endpoints.json");
     let temporary = path.with_extension("json.new");
-    fs::write(&temporary, format!("{value}\n")).context("cannot write endpoints.json")?;
-    fs::rename(&temporary, &path).context("cannot write endpoints.json")?;
+    let written = fs::write(&temporary, format!("{value}\n"));
+    if let Err(error) = written.and_then(|()| fs::rename(&temporary, &path)) {
+        // Only scripts read the file, and a full disk must not keep the edge from serving.
+        tracing::warn!(%error, "cannot write endpoints.json; it may list earlier addresses");
+    }
     value["ready"] = Value::Bool(true);
-    writeln!(io::stdout().lock(), "{value}").context("cannot print the ready line")
+    output::print_ready_line(value.to_string()).context("cannot print the ready line")
 }
 
 #[cfg(test)]

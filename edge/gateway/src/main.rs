@@ -11,6 +11,7 @@ mod config;
 mod data_planes;
 mod export;
 mod geoip;
+mod log_metrics;
 mod mark_stable;
 mod membership;
 mod node_state;
@@ -33,6 +34,7 @@ use std::{
 
 use anyhow::Context as _;
 use clap::Parser as _;
+use tidegate_telemetry::output;
 
 use self::{
     config::{Config, RawConfig, SettingSecrets},
@@ -69,15 +71,16 @@ struct Arguments {
 }
 
 fn main() -> ExitCode {
-    match start(Arguments::parse()) {
+    let code = match start(Arguments::parse()) {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
-            // Logging may not be initialised yet, so write to standard error directly.
             let error = tidegate_telemetry::masking::masked(format!("{error:#}"));
-            let _ = writeln!(io::stderr().lock(), "tidegate-edge: {error}");
+            output::write_stderr(format!("tidegate-edge: {error}\n"));
             ExitCode::FAILURE
         }
-    }
+    };
+    output::flush();
+    code
 }
 
 fn start(arguments: Arguments) -> anyhow::Result<()> {

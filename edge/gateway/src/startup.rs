@@ -40,6 +40,7 @@ use crate::{
     data_planes::{DataPlanes, RunningPlanes},
     export,
     geoip::GeoipDatabase,
+    log_metrics::LogMetrics,
     mark_stable,
     membership::Membership,
     node_state::NodeState,
@@ -367,6 +368,7 @@ fn registry(
     let mut registry = technical::registry(Arc::clone(state), activation.data_planes(), counters);
     let store = Arc::clone(&activation.secrets().store);
     registry.register_collector(Box::new(SecretMetrics(store)));
+    registry.register_collector(Box::new(LogMetrics));
     if let Some(analytics) = analytics {
         registry.register_collector(Box::new(analytics.metrics()));
     }

@@ -4,10 +4,12 @@
 #![warn(missing_docs)]
 
 pub mod clock;
+mod line_queue;
 mod logging;
 pub mod masking;
 pub mod names;
 pub mod open_files;
+pub mod output;
 pub mod service_manager;
 pub mod simulation;
 pub mod tasks;

@@ -1,15 +1,24 @@
 //! The tracing subscriber every program installs first.
 
 use std::{
+    backtrace::{Backtrace, BacktraceStatus},
     io::{self, Write},
+    panic::{self, PanicHookInfo},
     str::FromStr,
+    thread,
 };
 
 use tracing_subscriber::{
     EnvFilter, filter::filter_fn, fmt, layer::SubscriberExt as _, util::SubscriberInitExt as _,
 };
 
-use crate::masking::masker;
+use crate::{
+    masking::{masked, masker},
+    output,
+};
+
+/// The field that marks the last event before an abort.
+const FATAL_FIELD: &str = "fatal";
 
 /// Clients of secrets managers, which log the responses that they receive. No filter enables them.
 const SILENCED_TARGETS: [&str; 3] = ["vaultrs", "rustify", "kube"];
@@ -45,6 +54,9 @@ pub enum LoggingError {
     /// A subscriber is already installed.
     #[error("a log subscriber is already installed")]
     AlreadyInstalled(#[source] tracing_subscriber::util::TryInitError),
+    /// The thread that writes the log cannot be started.
+    #[error("cannot start the log writer")]
+    Writer(#[source] io::Error),
 }
 
 impl FromStr for LogFormat {
@@ -60,6 +72,9 @@ impl FromStr for LogFormat {
 }
 
 /// Installs the global subscriber; lines go to standard error.
+///
+/// Logging never waits for standard error, so call [`output::flush`] before the process exits. An event with the field
+/// `fatal` does that itself.
 ///
 /// `default_filter` applies unless the variable `TIDEGATE_LOG` is set.
 ///
@@ -90,7 +105,10 @@ pub fn init_with_aliases(
     let registry = tracing_subscriber::registry()
         .with(filter)
         .with(filter_fn(move |event| is_allowed(event.target())));
-    let writer = move || MaskedStderr(format);
+    let writer = MaskedStderr {
+        format,
+        is_fatal: false,
+    };
     match format {
         LogFormat::Text => registry
             .with(fmt::layer().with_writer(writer).with_ansi(false))
@@ -99,29 +117,66 @@ pub fn init_with_aliases(
             .with(fmt::layer().json().with_writer(writer))
             .try_init(),
     }
-    .map_err(LoggingError::AlreadyInstalled)
+    .map_err(LoggingError::AlreadyInstalled)?;
+    output::start().map_err(LoggingError::Writer)?;
+    panic::set_hook(Box::new(report_panic));
+    Ok(())
 }
 
-/// Writes to standard error with secrets masked. The subscriber writes each event in one call.
-struct MaskedStderr(LogFormat);
+/// Replaces the default hook, which blocks on standard error even for a panic that is caught.
+fn report_panic(info: &PanicHookInfo<'_>) {
+    let (thread, backtrace) = (thread::current(), Backtrace::capture());
+    let name = thread.name().unwrap_or("<unnamed>");
+    output::write_stderr(masked(match backtrace.status() {
+        BacktraceStatus::Captured => format!("thread '{name}' {info}\n{backtrace}\n"),
+        _ => format!("thread '{name}' {info}\n"),
+    }));
+    if name == "main" {
+        output::flush();
+    }
+}
+
+/// Queues lines for standard error with secrets masked. The subscriber writes each event in one call.
+#[derive(Clone, Copy)]
+struct MaskedStderr {
+    format: LogFormat,
+    is_fatal: bool,
+}
+
+impl fmt::MakeWriter<'_> for MaskedStderr {
+    type Writer = Self;
+
+    fn make_writer(&self) -> Self {
+        *self
+    }
+
+    fn make_writer_for(&self, event: &tracing::Metadata<'_>) -> Self {
+        let is_fatal = event.fields().field(FATAL_FIELD).is_some();
+        Self { is_fatal, ..*self }
+    }
+}
 
 impl Write for MaskedStderr {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-        let Some(masker) = masker() else {
-            return io::stderr().write(bytes);
-        };
-        let line = String::from_utf8_lossy(bytes);
-        let line = line.trim_end_matches('\n');
-        let masked = match self.0 {
-            LogFormat::Text => masker.mask(line),
-            LogFormat::Json => masker.mask_json(line),
-        };
-        io::stderr().write_all(format!("{masked}\n").as_bytes())?;
+        if let Some(masker) = masker() {
+            let line = String::from_utf8_lossy(bytes);
+            let line = line.trim_end_matches('\n');
+            let masked = match self.format {
+                LogFormat::Text => masker.mask(line),
+                LogFormat::Json => masker.mask_json(line),
+            };
+            output::write_stderr(format!("{masked}\n"));
+        } else {
+            output::write_stderr(bytes);
+        }
+        if self.is_fatal {
+            output::flush();
+        }
         Ok(bytes.len())
     }
 
     fn flush(&mut self) -> io::Result<()> {
-        io::stderr().flush()
+        Ok(())
     }
 }
 

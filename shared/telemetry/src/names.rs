@@ -147,6 +147,9 @@ pub const EDGE_QUOTA_RESPONSE_AGE_ALIAS: &str = "tidegate_edge_quota_response_ag
 /// Access-log records dropped because the writer was behind.
 /// Series: counter.
 pub const EDGE_ACCESS_LOG_DROPPED: &str = "tidegate_edge_access_log_dropped";
+/// Lines that were lost because their output was full or failed, by log: `process`, or `access` for all protocols.
+/// Series: counter by `log`.
+pub const EDGE_LOG_DROPPED: &str = "tidegate_edge_log_dropped_lines";
 /// TCP client connections open now, by API.
 /// Series: gauge by `api`.
 pub const EDGE_TCP_CONNECTIONS: &str = "tidegate_edge_tcp_connections";
@@ -244,9 +247,16 @@ pub const CONTROL_RAFT_APPLIED: &str = "tidegate_control_raft_applied_index";
 /// 1 while a control-plane node leads.
 /// Series: gauge.
 pub const CONTROL_RAFT_LEADER: &str = "tidegate_control_raft_leader";
+/// Log lines that were lost because standard error was full or failed.
+/// Series: counter.
+pub const CONTROL_LOG_DROPPED: &str = "tidegate_control_log_dropped_lines";
 /// Edges connected to a control-plane node.
 /// Series: gauge.
 pub const CONTROL_EDGES: &str = "tidegate_control_edges";
+/// Calls and connections that a control-plane node rejected because their caller had used its share of a resource, or
+/// that ended while they waited for their turn.
+/// Series: counter by `resource`.
+pub const CONTROL_SHED: &str = "tidegate_control_shed";
 /// Expiry of long-lived join tokens that still have uses, in seconds since 1970, by token.
 /// Series: gauge by `token`.
 pub const CONTROL_JOIN_TOKEN_EXPIRY: &str = "tidegate_control_join_token_expiry_seconds";

@@ -150,7 +150,7 @@ fn follow_event(views: &Views, event: &Event, backfill: &mut ViewBackfill) {
     if let Some(manifest) = &event.published
         && let Err(mismatch) = views.publish(manifest)
     {
-        tracing::error!(alarm = "VIEW_ROOT_MISMATCH", %mismatch, "this node's state has diverged");
+        tracing::error!(alarm = "VIEW_ROOT_MISMATCH", %mismatch, fatal = true, "this node's state has diverged");
         std::process::abort();
     }
 }
@@ -251,7 +251,7 @@ fn index_of(snapshot: &StateView) -> Result<u64, BuildError> {
 
 /// Aborts the process: a node that cannot read its own state must not serve edges.
 fn fatal(error: &dyn std::fmt::Display) -> ! {
-    tracing::error!(alarm = "VIEW_STATE_UNREADABLE", %error, "cannot build views");
+    tracing::error!(alarm = "VIEW_STATE_UNREADABLE", %error, fatal = true, "cannot build views");
     std::process::abort();
 }
 

@@ -1,6 +1,10 @@
 //! The bounded buffer of lines between the workers and the thread that writes the log.
 
-use std::{mem, time::Duration};
+use std::{
+    mem,
+    sync::atomic::{AtomicU64, Ordering},
+    time::Duration,
+};
 
 use parking_lot::{Condvar, Mutex};
 use tidegate_tracer::{SpanId, TraceId};
@@ -12,6 +16,9 @@ use super::Dropped;
 /// memory.
 pub(super) const LINES_MAX: usize = 4096;
 
+/// The same in bytes, because lines with bodies are large.
+const BYTES_MAX: usize = 16 * 1024 * 1024;
+
 /// Longest wait for more lines after a write. Waking the writer costs more than formatting a line.
 const PAUSE: Duration = Duration::from_millis(10);
 
@@ -20,6 +27,13 @@ const BATCH_LINES: usize = 128;
 
 /// Memory that a batch keeps for its next lines.
 const KEPT_BYTES_MAX: usize = 256 * 1024;
+
+static DROPPED: AtomicU64 = AtomicU64::new(0);
+
+/// Returns the number of lines that this process has lost, because the backlog was full or the write of their batch failed.
+pub fn dropped_lines() -> u64 {
+    DROPPED.load(Ordering::Relaxed)
+}
 
 /// What an export needs to know about a line.
 #[derive(Debug, Clone, Copy)]
@@ -48,6 +62,10 @@ impl Batch {
         })
     }
 
+    pub(super) fn count_as_dropped(&self) {
+        DROPPED.fetch_add(self.lines.len() as u64, Ordering::Relaxed);
+    }
+
     fn clear(&mut self) {
         self.lines.clear();
         self.bytes.clear();
@@ -74,7 +92,8 @@ impl Backlog {
     /// Appends a line, unless the backlog is full.
     pub(super) fn push(&self, line: &[u8], info: LineInfo) -> Result<(), Dropped> {
         let mut state = self.state.lock();
-        if state.batch.lines.len() >= LINES_MAX {
+        if state.batch.lines.len() >= LINES_MAX || state.batch.bytes.len() >= BYTES_MAX {
+            DROPPED.fetch_add(1, Ordering::Relaxed);
             return Err(Dropped);
         }
         state.batch.bytes.extend_from_slice(line);

@@ -15,7 +15,7 @@ mod tests;
 mod writer;
 
 pub use self::{
-    backlog::LineInfo,
+    backlog::{LineInfo, dropped_lines},
     messages::{CREDENTIAL_HEADERS, ExchangeLog, LoggedMessage, MessageLog},
     queue::{AccessLog, AccessLogTarget, AccessLogWriter, Dropped, RecordExport},
     record::AccessRecord,

@@ -113,7 +113,10 @@ pub(super) fn run(backlog: &Backlog, mut output: Outputs) {
     let mut batch = Batch::default();
     while backlog.take(&mut batch) {
         // A full disk fails every batch: log once on failure and once on recovery.
-        match output.write(&batch) {
+        match output
+            .write(&batch)
+            .inspect_err(|_| batch.count_as_dropped())
+        {
             Ok(()) if failing => {
                 failing = false;
                 tracing::info!("access log writes have resumed");
