@@ -9,6 +9,7 @@ mod kafka;
 mod llm;
 mod messages;
 mod mixed;
+mod neighbours;
 mod page;
 mod peer;
 mod policies;
@@ -48,6 +49,8 @@ enum Subject {
     Webhooks,
     /// Streamed chat completions against nginx
     Llm(llm::Arguments),
+    /// One overloaded API beside a healthy one, against Envoy
+    Neighbours(neighbours::Arguments),
     /// `tidegate score` against the Spectral CLI
     Score,
     /// Control plane: against etcd, with many edges, and with a large data set
@@ -74,6 +77,7 @@ fn main() -> anyhow::Result<()> {
         Subject::Messages => messages::run(),
         Subject::Webhooks => messages::webhooks::run(),
         Subject::Llm(arguments) => llm::run(&arguments),
+        Subject::Neighbours(arguments) => neighbours::run(&arguments),
         Subject::Score => score::run(),
         Subject::Control { parts, extent } => control::run(&parts, &extent),
     }

@@ -27,6 +27,11 @@ pub(crate) fn peak_resident_mib(pid: u32) -> anyhow::Result<f64> {
     Ok(status_field(pid, "VmHWM:")? / 1024.0)
 }
 
+/// Makes [`peak_resident_mib`] start again from the current resident memory.
+pub(crate) fn reset_peak_resident(pid: u32) -> anyhow::Result<()> {
+    Ok(fs::write(format!("/proc/{pid}/clear_refs"), "5")?)
+}
+
 /// Number of threads of a process.
 pub(crate) fn threads(pid: u32) -> anyhow::Result<f64> {
     status_field(pid, "Threads:")

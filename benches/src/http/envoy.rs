@@ -64,7 +64,8 @@ pub(super) fn start_with_authorizer(
     })
 }
 
-fn start(configure: impl FnOnce(SocketAddr, &str) -> String) -> anyhow::Result<Peer> {
+/// Starts one worker with the configuration `configure(address, folder)`.
+pub(crate) fn start(configure: impl FnOnce(SocketAddr, &str) -> String) -> anyhow::Result<Peer> {
     Peer::start("envoy.yaml", WorkerProcess::Itself, configure, |file| {
         let mut command = Command::new(program());
         command.args(["-c", file, "--concurrency", "1", "--log-level", "critical"]);

@@ -24,8 +24,9 @@ mod workload;
 
 pub(crate) use compare::with_edge;
 pub(crate) use edge::{Edge, definition, jwt_security, metric_total, path_text, retype};
+pub(crate) use envoy::start as start_envoy;
 pub(crate) use issuer::{CLIENT_ID, Issuer, sign_rs256};
 pub(crate) use load::Target;
 pub(crate) use nginx::{start_site, start_unbuffered, start_with_njs};
-pub(crate) use report::nginx_version;
+pub(crate) use report::{envoy_version, nginx_version};
 pub(crate) use run::{Arguments, run};

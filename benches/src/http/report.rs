@@ -128,7 +128,7 @@ pub(super) fn publish(all: &[Results], options: &Options) -> anyhow::Result<()> 
         page::run_info()?,
         nginx_version()?,
         version(Command::new("haproxy").arg("-v"))?,
-        version(Command::new(envoy::program()).arg("--version"))?,
+        envoy_version()?,
         table(all)?,
     );
     page::publish("HTTP gateway", &section)
@@ -163,6 +163,10 @@ fn version(command: &mut Command) -> anyhow::Result<String> {
         .find(|word| word.matches('.').count() == 2 && !word.starts_with('.'))
         .unwrap_or("of unknown version")
         .to_owned())
+}
+
+pub(crate) fn envoy_version() -> anyhow::Result<String> {
+    version(Command::new(envoy::program()).arg("--version"))
 }
 
 pub(crate) fn nginx_version() -> anyhow::Result<String> {
