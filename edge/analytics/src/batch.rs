@@ -3,8 +3,9 @@
 use bytes::Bytes;
 use prost::Message as _;
 use tidegate_proto::analytics::v1::{Batch, Losses, Rollup};
+use tidegate_shares::Owner;
 
-use crate::records::EncodedRecord;
+use crate::{excess::Excess, records::EncodedRecord};
 
 /// The size at which a batch is full. It is far below the limit of the protocol, so that a slow
 /// link still gets one through before the timeout.
@@ -68,24 +69,34 @@ impl PendingBatch {
         self.records.push(record);
     }
 
-    /// Removes the content of its records, and returns that loss.
-    pub(crate) fn remove_contents(&mut self) -> Losses {
+    /// Returns the API and the memory of each record.
+    pub(crate) fn record_sizes(&self) -> impl Iterator<Item = (Owner, usize)> {
+        self.records
+            .iter()
+            .map(|record| (record.owner, record.bytes.len() + ITEM_OVERHEAD_BYTES))
+    }
+
+    /// Removes the content of records that are in excess, and returns that loss.
+    pub(crate) fn remove_contents(&mut self, excess: &mut Excess) -> Losses {
         let mut lost = Losses::default();
         for record in &mut self.records {
-            let freed = record.remove_content();
+            let freed = excess.reduce(record.owner, || record.remove_content());
             self.item_bytes -= freed;
             lost.contents += u64::from(freed > 0);
         }
         lost
     }
 
-    /// Removes its records, and returns that loss.
-    pub(crate) fn remove_records(&mut self) -> Losses {
+    /// Removes the records that are in excess, and returns that loss.
+    pub(crate) fn remove_records(&mut self, excess: &mut Excess) -> Losses {
         let mut lost = Losses::default();
-        for record in std::mem::take(&mut self.records) {
-            self.item_bytes -= record.bytes.len() + ITEM_OVERHEAD_BYTES;
-            lost.records += 1;
-        }
+        self.records.retain(|record| {
+            let freed = excess.reduce(record.owner, || record.bytes.len() + ITEM_OVERHEAD_BYTES);
+            self.item_bytes -= freed;
+            lost.records += u64::from(freed > 0);
+            freed == 0
+        });
+        self.records.shrink_to_fit();
         lost
     }
 

@@ -4,7 +4,10 @@ use std::collections::VecDeque;
 
 use tidegate_proto::analytics::v1::{Batch, Losses};
 
-use crate::batch::{PendingBatch, add_losses};
+use crate::{
+    batch::{PendingBatch, add_losses},
+    excess::Excess,
+};
 
 /// Maximum number of batches that were sent and not acknowledged.
 pub(crate) const WINDOW_BATCHES: usize = 8;
@@ -26,8 +29,6 @@ pub(crate) struct Buffer {
     /// How many of `sent` were sent on the current stream.
     in_flight: usize,
     unsent: VecDeque<PendingBatch>,
-    /// How many of the oldest of `unsent` are known to have no content, and no records.
-    stripped: [usize; 2],
     last_sequence: u64,
     /// Losses that wait for the next batch.
     unreported: Losses,
@@ -67,31 +68,34 @@ impl Buffer {
         self.shed();
     }
 
-    /// Drops content, then records, then whole batches, each from the oldest on, until the rest fits.
+    /// Drops content and then records of the largest APIs, then whole batches, each from the oldest on, until the rest fits.
     fn shed(&mut self) {
-        let steps = [PendingBatch::remove_contents, PendingBatch::remove_records];
-        for (step, stripped) in steps.into_iter().zip(&mut self.stripped) {
-            while self.bytes > self.bytes_max
-                && let Some(batch) = self.unsent.get_mut(*stripped)
-            {
+        if self.bytes <= self.bytes_max {
+            return;
+        }
+        // More than is needed, because this reads all records.
+        let needed = self.bytes - self.bytes_max + self.bytes_max / 64;
+        let mut excess = Excess::new(
+            self.unsent.iter().flat_map(PendingBatch::record_sizes),
+            needed,
+        );
+        for step in [PendingBatch::remove_contents, PendingBatch::remove_records] {
+            for batch in &mut self.unsent {
+                if excess.is_empty() {
+                    break;
+                }
                 self.bytes -= batch.bytes();
-                let lost = step(batch);
+                let lost = step(batch, &mut excess);
                 self.bytes += batch.bytes();
                 add_losses(&mut batch.losses, lost);
                 add_losses(&mut self.losses, lost);
-                *stripped += 1;
             }
         }
         while self.bytes > self.bytes_max
-            && let Some(batch) = self.pop_unsent()
+            && let Some(batch) = self.unsent.pop_front()
         {
             self.lose(&batch);
         }
-    }
-
-    fn pop_unsent(&mut self) -> Option<PendingBatch> {
-        self.stripped = self.stripped.map(|count| count.saturating_sub(1));
-        self.unsent.pop_front()
     }
 
     /// Accounts for a batch that was removed and will never be stored.
@@ -113,7 +117,7 @@ impl Buffer {
             if self.sent.len() >= WINDOW_BATCHES || sent_bytes > self.bytes_max / 4 {
                 return None;
             }
-            let batch = self.pop_unsent()?;
+            let batch = self.unsent.pop_front()?;
             self.last_sequence += 1;
             self.sent.push_back(SentBatch {
                 sequence: self.last_sequence,

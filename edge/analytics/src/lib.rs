@@ -3,6 +3,7 @@
 
 mod batch;
 mod buffer;
+mod excess;
 mod metrics;
 mod outbox;
 mod records;

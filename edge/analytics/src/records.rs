@@ -13,6 +13,7 @@ use tidegate_edge_core::{
 };
 use tidegate_proto::analytics::v1::{LogRecord, LogType, LoggedContent, LoggedHeader};
 use tidegate_secret::Masker;
+use tidegate_shares::Owner;
 use tidegate_wire::analytics::DIMENSION_BYTES_MAX;
 
 /// Limit of a path, a URL, an error message and the value of an attribute.
@@ -27,6 +28,7 @@ const ENTRY_OVERHEAD_BYTES: usize = 12;
 /// An encoded [`LogRecord`].
 #[derive(Debug)]
 pub(crate) struct EncodedRecord {
+    pub(crate) owner: Owner,
     pub(crate) bytes: Bytes,
     /// Where its content starts, which is its last field.
     content_start: usize,
@@ -86,6 +88,7 @@ impl Sanitiser {
             bytes = [bytes, content.encode_to_vec()].concat();
         }
         EncodedRecord {
+            owner: Owner::of(&fields.api_id),
             bytes: bytes.into(),
             content_start,
         }

@@ -3,21 +3,25 @@
 use ahash::HashMap;
 use tidegate_edge_core::analytics::{Dimensions, Rollup as ThreadRollup};
 use tidegate_proto::analytics::v1::{Measures, Rollup};
+use tidegate_shares::{Owner, Tally};
 use tidegate_wire::analytics::{DIMENSION_BYTES_MAX, measures};
 
 use crate::records::{Sanitiser, truncated};
 
-/// Maximum number of rollups per flush. Further ones are [folded](Dimensions::folded).
+/// Maximum number of rollups per flush. Those beyond an API's share are [folded](Dimensions::folded).
 pub(crate) const ROLLUPS_MAX: usize = 8192;
 
 /// Returns one rollup for each time and combination of dimensions.
 pub(crate) fn merge(counted: &[ThreadRollup], sanitiser: &Sanitiser) -> Vec<Rollup> {
     let mut merged = HashMap::<(u64, Dimensions<&str>), Measures>::default();
+    let mut shares = Tally::default();
     for rollup in counted {
         let added = measures_of(rollup);
 
         let mut key = (rollup.time_ms, rollup.dimensions());
-        if merged.len() >= ROLLUPS_MAX && !merged.contains_key(&key) {
+        if !merged.contains_key(&key)
+            && !shares.admit(Owner::of(key.1.api), 1, merged.len(), ROLLUPS_MAX)
+        {
             key.1 = key.1.folded();
         }
         measures::add(merged.entry(key).or_default(), &added);

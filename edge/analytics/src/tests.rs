@@ -333,3 +333,43 @@ fn every_text_is_masked_and_a_record_is_bounded() {
     assert_eq!(record.content.len(), 4);
     assert!(record.content[3].body.starts_with("*****é"));
 }
+
+#[test]
+fn a_flood_of_series_does_not_fold_those_of_another_api() {
+    let (mut outbox, _) = outbox(usize::MAX);
+    for thread in 0..3 {
+        let recorder = outbox.collector().recorder();
+        for (api, applications) in [("busy", 5000), ("quiet", 50)] {
+            for number in 0..applications {
+                count(&recorder, (api, &format!("{thread}-{number}")), 200);
+            }
+        }
+    }
+    outbox.flush(NOW_MS);
+    let rollups = receive(&mut outbox).rollups;
+    assert_eq!(
+        rollups.iter().filter(|it| it.api_id == "quiet").count(),
+        150
+    );
+}
+
+#[test]
+fn a_flood_of_records_leaves_those_of_another_api_complete() {
+    let (mut outbox, recorder) = outbox(1_000_000);
+    for (api, records) in [("quiet", 3), ("busy", 6000), ("quiet", 3)] {
+        for _ in 0..records {
+            let mut record = record_with_body(60_000);
+            record.access.api_id = Some(api.into());
+            recorder.log(record);
+        }
+    }
+    outbox.flush(NOW_MS);
+    let records = receive(&mut outbox).records;
+    assert_eq!(
+        records
+            .iter()
+            .filter(|it| it.api_id == "quiet" && !it.content.is_empty())
+            .count(),
+        6
+    );
+}

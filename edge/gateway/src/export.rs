@@ -30,11 +30,14 @@ pub(crate) fn start(config: &Config, edge_id: &str) -> Result<Option<Exporter>, 
 pub(crate) fn access_log(exporter: &Exporter) -> Option<RecordExport> {
     let logs = exporter.logs()?;
     Some(Box::new(move |info, body| {
-        logs.send(LogEntry {
-            event: "tidegate.access",
-            time: SystemTime::UNIX_EPOCH + Duration::from_millis(info.timestamp),
-            body,
-            span: info.span,
-        });
+        logs.send(
+            info.owner,
+            LogEntry {
+                event: "tidegate.access",
+                time: SystemTime::UNIX_EPOCH + Duration::from_millis(info.timestamp),
+                body,
+                span: info.span,
+            },
+        );
     }))
 }

@@ -6,11 +6,12 @@ use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
 use parking_lot::Mutex;
 use tidegate_edge_core::metrics::OTHER_APIS;
+use tidegate_shares::may_add;
 use tokio::time::Instant;
 
 use crate::sessions::KafkaSession;
 
-/// Maximum number of series per edge. Further sessions are counted together as `_other`.
+/// Maximum number of series per edge. Sessions beyond their API's share are counted together as `_other`.
 const SERIES_MAX: usize = 4096;
 /// How long an idle series is protected from eviction; its final values have been scraped by then.
 const IDLE_SERIES_RETENTION: Duration = Duration::from_secs(3600);
@@ -63,10 +64,10 @@ impl Applications {
     pub(crate) fn count(&self, session: &Arc<KafkaSession>) -> SessionGuard<'_> {
         let mut series = Series::of(session);
         let mut all = self.0.lock();
-        if all.len() >= SERIES_MAX && !all.contains_key(&series) {
+        if !all.contains_key(&series) && !series.fits(&all) {
             let now = Instant::now();
             all.retain(|_, sessions| sessions.is_active_or_recent(now));
-            if all.len() >= SERIES_MAX {
+            if !series.fits(&all) {
                 series = Series::others();
             }
         }
@@ -100,6 +101,12 @@ impl Drop for SessionGuard<'_> {
 }
 
 impl Series {
+    /// Whether its API may add a series to `all`.
+    fn fits<T>(&self, all: &BTreeMap<Self, T>) -> bool {
+        let held = all.keys().filter(|other| other.api == self.api).count();
+        may_add(1, held, all.len(), SERIES_MAX)
+    }
+
     fn of(session: &KafkaSession) -> Self {
         let text = |text: &Option<String>| text.as_deref().unwrap_or_default().into();
         Self {
@@ -217,16 +224,20 @@ mod tests {
     async fn overflow_series_is_used_until_idle_series_expire() {
         let applications = Applications::default();
         let _stays = applications.count(&session("stays", None));
-        for id in 1..SERIES_MAX {
+        let share = SERIES_MAX / 4 * 3;
+        for id in 1..share {
             drop(applications.count(&session(&id.to_string(), None)));
         }
         for late in ["late", "later"] {
             drop(applications.count(&session(late, None)));
         }
-        assert_eq!(applications.all().len(), SERIES_MAX + 1);
+        assert_eq!(applications.all().len(), share + 1);
         assert_eq!(totals(&applications, "late", ""), None);
         let others = totals(&applications, OTHER_APIS, OTHER_APIS);
         assert_eq!(others, Some([0, 20, 2]));
+        let mut quiet = session("quiet", None);
+        Arc::get_mut(&mut quiet).unwrap().api = ApiId::parse("other").unwrap();
+        assert_eq!(&*applications.count(&quiet).series.application, "quiet");
 
         tokio::time::advance(IDLE_SERIES_RETENTION).await;
         drop(applications.count(&session("late", None)));

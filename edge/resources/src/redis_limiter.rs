@@ -11,6 +11,7 @@ use redis::{
 use tidegate_policy::{
     DEBT_WINDOWS_MAX, Decision, LimitCheck, LimitRequest, Limiter, Mode, OwnerBackoff,
     RateLimitStatus, Receipt, UNCOUNTED_PAUSE, Unreachable,
+    budget::{Budgets, Permit, Resource},
 };
 use tokio::{
     sync::{mpsc, oneshot},
@@ -28,8 +29,8 @@ const RECONNECT_BACKOFF: Duration = Duration::from_millis(500);
 /// Maximum requests in one call: Redis is blocked meanwhile.
 const BATCH_MAX: usize = 256;
 
-/// Maximum requests queued for later batches; further ones are decided without Redis.
-const QUEUED_MAX: usize = 8192;
+/// Room for all of [`Resource::CounterWaits`], and for as many settlements.
+const QUEUED_MAX: usize = 32_768;
 
 /// Lua counts in floating point, exactly up to here.
 const NUMBER_MAX: u64 = 1 << 53;
@@ -97,6 +98,7 @@ pub struct RedisLimiter {
     rest: Arc<OwnerBackoff>,
     clock: MonotonicClock,
     local: EdgeLimiter,
+    budgets: Budgets,
 }
 
 /// Background task that talks to Redis for a [`RedisLimiter`].
@@ -121,6 +123,7 @@ struct CountRequest {
     /// The last argument of [`SCRIPT`].
     windows: i128,
     reply: oneshot::Sender<CountResult>,
+    _permit: Option<Permit>,
 }
 
 /// Redis's result for one request.
@@ -180,6 +183,7 @@ impl RedisLimiter {
             rest: Arc::default(),
             clock: MonotonicClock::start(),
             local,
+            budgets: Budgets::default(),
         };
         let counters = RedisDriver {
             servers,
@@ -192,6 +196,12 @@ impl RedisLimiter {
         Ok((limiter, counters))
     }
 
+    /// Counts waiting requests against the budgets of an edge. Beyond their API's share they are decided without Redis.
+    #[must_use]
+    pub fn with_budgets(self, budgets: Budgets) -> Self {
+        Self { budgets, ..self }
+    }
+
     /// Queues a request for Redis; `None` if it cannot be queued now. The future yields `None` if
     /// it was not counted.
     fn submit(
@@ -202,6 +212,8 @@ impl RedisLimiter {
         if !self.rest.may_wait(self.clock.now_ms()) {
             return None;
         }
+        let shares = self.budgets.of(request.tenant);
+        let permit = shares.acquire(Resource::CounterWaits, 1).ok()?;
         let (reply, counted) = oneshot::channel();
         let length_ms = request.window.length_ms(request.now_ms);
         let queued = CountRequest {
@@ -215,6 +227,7 @@ impl RedisLimiter {
                 0
             },
             reply,
+            _permit: Some(permit),
         };
         self.queue.try_send(queued).ok()?;
         let (rest, clock) = (Arc::clone(&self.rest), self.clock.clone());
@@ -292,6 +305,7 @@ impl Limiter for RedisLimiter {
             length_ms: latest_ms.saturating_sub(self.clock.now_ms()),
             windows: -1,
             reply: oneshot::channel().0,
+            _permit: None,
         };
         // If Redis is unavailable, the reservation stays counted.
         let _ = self.queue.try_send(correction);

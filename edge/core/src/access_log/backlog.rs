@@ -7,6 +7,7 @@ use std::{
 };
 
 use parking_lot::{Condvar, Mutex};
+use tidegate_shares::{Owner, Tally};
 use tidegate_tracer::{SpanId, TraceId};
 
 use super::Dropped;
@@ -38,6 +39,8 @@ pub fn dropped_lines() -> u64 {
 /// What an export needs to know about a line.
 #[derive(Debug, Clone, Copy)]
 pub struct LineInfo {
+    /// Its API.
+    pub owner: Owner,
     /// When the request arrived, in milliseconds since 1970.
     pub timestamp: u64,
     /// The server span, if the API is traced.
@@ -86,13 +89,26 @@ struct State {
     /// The number of lines at which the writer wants to be woken.
     wake_at: usize,
     is_closed: bool,
+    line_shares: Tally,
+    byte_shares: Tally,
+}
+
+impl State {
+    fn admit(&mut self, owner: Owner, length: usize) -> bool {
+        let Batch { bytes, lines } = &self.batch;
+        // An empty backlog takes a line of any length.
+        self.line_shares.admit(owner, 1, lines.len(), LINES_MAX)
+            && self
+                .byte_shares
+                .admit(owner, length.min(BYTES_MAX), bytes.len(), BYTES_MAX)
+    }
 }
 
 impl Backlog {
-    /// Appends a line, unless the backlog is full.
+    /// Appends a line, unless its API's share of the backlog is full.
     pub(super) fn push(&self, line: &[u8], info: LineInfo) -> Result<(), Dropped> {
         let mut state = self.state.lock();
-        if state.batch.lines.len() >= LINES_MAX || state.batch.bytes.len() >= BYTES_MAX {
+        if !state.admit(info.owner, line.len()) {
             DROPPED.fetch_add(1, Ordering::Relaxed);
             return Err(Dropped);
         }

@@ -8,6 +8,8 @@ use std::{
     time::{Duration, Instant},
 };
 
+use tidegate_shares::Owner;
+
 use super::{
     backlog::{Backlog, LineInfo},
     line,
@@ -107,10 +109,11 @@ impl AccessLog {
     /// It is formatted here, where the record is in the CPU cache and its memory is cheap to free.
     ///
     /// # Errors
-    /// The queue is full; the record is lost and should be counted.
+    /// The API's share of the queue is full; the record is lost and should be counted.
     pub fn record(&self, record: &AccessRecord) -> Result<(), Dropped> {
         let line = line::format(record).ok_or(Dropped)?;
         let info = LineInfo {
+            owner: Owner::of(record.api_id.as_deref().unwrap_or_default()),
             timestamp: record.timestamp,
             span: record.trace_id.zip(record.span_id),
         };

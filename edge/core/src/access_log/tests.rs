@@ -99,7 +99,7 @@ fn missing_directory_fails_start() {
 }
 
 #[test]
-fn a_full_queue_drops_the_record_instead_of_waiting() {
+fn a_full_share_drops_only_the_records_of_its_api() {
     let (exported, lines) = mpsc::channel();
     let (resume, stalled) = mpsc::channel::<()>();
     let export = Box::new(move |_, line| {
@@ -109,13 +109,17 @@ fn a_full_queue_drops_the_record_instead_of_waiting() {
     let (log, writer) = AccessLog::start_with(None, Some(export)).unwrap();
     log.record(&record("/first")).unwrap();
     lines.recv_timeout(TEST_TIMEOUT).unwrap();
-    for number in 0..LINES_MAX {
+    let share = LINES_MAX / 8 * 7;
+    for number in 0..share {
         log.record(&record(&format!("/{number}"))).unwrap();
     }
     assert!(log.record(&record("/dropped")).is_err());
+    let mut other = record(&format!("/{share}"));
+    other.api_id = Some("quiet".into());
+    log.record(&other).unwrap();
     drop((resume, log));
     writer.join();
     let uri = |line: String| serde_json::from_str::<Value>(&line).unwrap()["uri"].take();
-    let expected = (0..LINES_MAX).map(|number| Value::from(format!("/{number}")));
+    let expected = (0..=share).map(|number| Value::from(format!("/{number}")));
     assert!(lines.iter().map(uri).eq(expected));
 }

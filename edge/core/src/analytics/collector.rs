@@ -11,13 +11,14 @@ use std::{
 use ahash::RandomState;
 use indexmap::IndexSet;
 use parking_lot::Mutex;
+use tidegate_shares::{Owner, Tally};
 
 use super::{Dimensions, Meter, Record, Recorder, Requests, Transferred, budget::Budget};
 
-/// Beyond this size, the records that wait for a drain lose their content.
+/// Beyond their API's share of this size, the records that wait for a drain lose their content.
 const QUEUE_CONTENT_BYTES_MAX: usize = 24 * 1024 * 1024;
-/// Beyond this size, further records are dropped.
-const QUEUE_BYTES_MAX: usize = 32 * 1024 * 1024;
+/// The room for other records. Those beyond their API's share are dropped.
+const QUEUE_BYTES_MAX: usize = 8 * 1024 * 1024;
 
 /// The settings of a [`Collector`].
 #[derive(Debug, Clone, Copy)]
@@ -50,14 +51,38 @@ pub(super) struct CollectorState {
 #[repr(align(128))]
 pub(super) struct Shard {
     /// The drain holds the lock only to take the set.
-    pub(super) series: Mutex<IndexSet<Meter, RandomState>>,
+    pub(super) series: Mutex<SeriesTable>,
     pub(super) sampled_records: AtomicU64,
+}
+
+#[derive(Debug, Default)]
+pub(super) struct SeriesTable {
+    pub(super) series: IndexSet<Meter, RandomState>,
+    pub(super) shares: Tally,
+}
+
+/// The memory of some of the queued records.
+#[derive(Default)]
+struct QueuedBytes {
+    used: usize,
+    shares: Tally,
+}
+
+impl QueuedBytes {
+    fn add(&mut self, owner: Owner, bytes: usize, total: usize) -> bool {
+        let is_admitted = self.shares.admit(owner, bytes, self.used, total);
+        if is_admitted {
+            self.used += bytes;
+        }
+        is_admitted
+    }
 }
 
 #[derive(Default)]
 struct RecordQueue {
     records: Vec<Record>,
-    bytes: usize,
+    complete: QueuedBytes,
+    without_content: QueuedBytes,
     lost_records: u64,
     lost_contents: u64,
 }
@@ -137,9 +162,8 @@ impl Collector {
         let earlier = all.len();
         let shards = self.0.shards.lock().clone();
         for shard in shards {
-            let empty = IndexSet::default();
-            let series = std::mem::replace(&mut *shard.series.lock(), empty);
-            all.extend(series);
+            let table = std::mem::take(&mut *shard.series.lock());
+            all.extend(table.series);
             drained.sampled_records += shard.sampled_records.swap(0, Relaxed);
         }
         for (position, mut series) in all.into_iter().enumerate() {
@@ -171,18 +195,20 @@ impl Collector {
     }
 
     pub(super) fn enqueue(&self, mut record: Record) {
-        let mut bytes = record.bytes();
+        let bytes = record.bytes();
+        let owner = Owner::of(record.access.api_id.as_deref().unwrap_or_default());
         let mut queue = self.0.queue.lock();
-        let is_stripped = queue.bytes + bytes > QUEUE_CONTENT_BYTES_MAX && record.remove_content();
-        if is_stripped {
-            bytes = record.bytes();
+        if !queue.complete.add(owner, bytes, QUEUE_CONTENT_BYTES_MAX) {
+            let is_stripped = record.remove_content();
+            if !queue
+                .without_content
+                .add(owner, record.bytes(), QUEUE_BYTES_MAX)
+            {
+                queue.lost_records += 1;
+                return;
+            }
+            queue.lost_contents += u64::from(is_stripped);
         }
-        if queue.bytes + bytes > QUEUE_BYTES_MAX {
-            queue.lost_records += 1;
-            return;
-        }
-        queue.lost_contents += u64::from(is_stripped);
-        queue.bytes += bytes;
         queue.records.push(record);
     }
 }

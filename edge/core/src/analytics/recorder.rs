@@ -5,14 +5,18 @@ use std::{
     time::Duration,
 };
 
+use tidegate_shares::Owner;
+
 use super::{
-    Collector, Dimensions, Meter, Record, RecordKind, collector::Shard, series::SeriesKey,
+    Collector, Dimensions, Meter, Record, RecordKind,
+    collector::{SeriesTable, Shard},
+    series::SeriesKey,
 };
 use crate::{
     access_log::AccessRecord, clock::now_ms, outcome::Outcome, plan::ANONYMOUS_APPLICATION,
 };
 
-/// Maximum number of series per thread and drain. Further ones are [folded](Dimensions::folded).
+/// Maximum number of series per thread and drain. Those beyond an API's share are [folded](Dimensions::folded).
 const SERIES_MAX: usize = 4096;
 /// Policies may compute an error key from the request, so its length needs a limit.
 const ERROR_KEY_BYTES_MAX: usize = 256;
@@ -127,8 +131,8 @@ impl Recorder {
 
     /// Decides whether such an error gets a record.
     #[must_use]
-    pub fn samples_error(&self) -> bool {
-        self.count_unless(self.0.collector.0.errors.take(now_ms(), false))
+    pub fn samples_error(&self, api: &str) -> bool {
+        self.count_unless(self.0.collector.0.errors.take(now_ms(), Some(api)))
     }
 
     /// Returns a meter without counting a request.
@@ -144,11 +148,11 @@ impl Recorder {
         }
         let error_key = dimensions.error_key;
         key.dimensions.error_key = &error_key[..error_key.floor_char_boundary(ERROR_KEY_BYTES_MAX)];
-        let mut series = self.0.shard.series.lock();
+        let SeriesTable { series, shares } = &mut *self.0.shard.series.lock();
         if let Some(meter) = series.get(&key) {
             return meter.clone();
         }
-        if series.len() >= SERIES_MAX {
+        if !shares.admit(Owner::of(dimensions.api), 1, series.len(), SERIES_MAX) {
             key.dimensions = key.dimensions.folded();
             if let Some(meter) = series.get(&key) {
                 return meter.clone();
@@ -176,13 +180,13 @@ impl Recorder {
             (false, true) => &shared.with_content,
             (false, false) => &shared.ordinary,
         };
-        self.count_unless(budget.take(now_ms, counted.is_first))
+        self.count_unless(budget.take(now_ms, counted.is_first.then(|| counted.dimensions().api)))
     }
 
     /// Decides again for a request that got no record at its response head, and has failed since.
     #[must_use]
     pub fn samples_late_failure(&self) -> bool {
-        let is_sampled = self.0.collector.0.errors.take(now_ms(), false);
+        let is_sampled = self.0.collector.0.errors.take(now_ms(), None);
         let left_out = &self.0.shard.sampled_records;
         // It is 0 if a drain has already reported the record as left out.
         let _ = left_out.fetch_update(Relaxed, Relaxed, |count| {
@@ -193,8 +197,8 @@ impl Recorder {
 
     /// Decides whether a message that its API has sampled gets a record.
     #[must_use]
-    pub fn samples_message(&self, now_ms: u64) -> bool {
-        self.count_unless(self.0.collector.0.with_content.take(now_ms, false))
+    pub fn samples_message(&self, api: &str, now_ms: u64) -> bool {
+        self.count_unless(self.0.collector.0.with_content.take(now_ms, Some(api)))
     }
 
     #[inline]

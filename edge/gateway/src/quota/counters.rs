@@ -2,15 +2,13 @@
 
 use std::{
     collections::HashMap,
-    sync::{
-        Arc, Mutex, PoisonError,
-        atomic::{AtomicUsize, Ordering},
-    },
+    sync::{Arc, Mutex, PoisonError},
     time::Duration,
 };
 
 use arc_swap::ArcSwap;
 use tidegate_edge_resources::{EdgeLimiter, MonotonicClock};
+use tidegate_policy::budget::{Budgets, Permit, Resource};
 use tidegate_quota::{
     CounterHasher, CounterId, Grant,
     edge::{Bounds, LeasedTokens},
@@ -18,13 +16,10 @@ use tidegate_quota::{
 use tokio::sync::Notify;
 
 use super::{
-    outcomes::OutcomeCounters,
+    outcomes::{Outcome, OutcomeCounters},
     owners::{OwnerHealth, Ownership},
 };
 
-/// Maximum number of requests waiting for owners; further ones are decided as if the owner were
-/// unreachable.
-const WAITING_MAX: usize = 10_000;
 /// Number of notifiers that waiting requests are sharded over; a wake-up for another counter costs
 /// one extra check.
 const NOTIFIERS: usize = 256;
@@ -46,7 +41,7 @@ pub(crate) struct SharedCounters {
     pub(super) outcomes: OutcomeCounters,
     pub(super) clock: MonotonicClock,
     notifiers: Box<[Notify]>,
-    waiting: AtomicUsize,
+    budgets: Budgets,
     keys: Mutex<HashMap<CounterId, Box<str>>>,
 }
 
@@ -60,7 +55,7 @@ pub(super) struct OwnerStatus {
 
 impl SharedCounters {
     /// Creates a table of `counters_max` counters; `local` enforces the limits of further keys.
-    pub(crate) fn new(counters_max: usize, local: EdgeLimiter) -> Arc<Self> {
+    pub(crate) fn new(counters_max: usize, local: EdgeLimiter, budgets: Budgets) -> Arc<Self> {
         Arc::new(Self {
             tokens: LeasedTokens::new(Bounds::of(counters_max)),
             local,
@@ -70,7 +65,7 @@ impl SharedCounters {
             outcomes: OutcomeCounters::default(),
             clock: MonotonicClock::start(),
             notifiers: (0..NOTIFIERS).map(|_| Notify::new()).collect(),
-            waiting: AtomicUsize::new(0),
+            budgets,
             keys: Mutex::default(),
         })
     }
@@ -131,11 +126,16 @@ impl SharedCounters {
         &self.notifiers[usize::from(low)]
     }
 
-    /// Acquires a permit to wait for an owner, unless too many requests are waiting.
-    pub(super) fn try_wait_permit(self: &Arc<Self>) -> Option<WaitPermit> {
-        let permit = WaitPermit(Arc::clone(self));
-        let before = self.waiting.fetch_add(1, Ordering::Relaxed);
-        (before < WAITING_MAX).then_some(permit)
+    /// Acquires a permit to wait for an owner, unless too many requests of the API are waiting. Further ones are decided as
+    /// if the owner were unreachable.
+    pub(super) fn try_wait_permit(&self, api: &str) -> Option<Permit> {
+        self.budgets.of(api).acquire(Resource::CounterWaits, 1).ok()
+    }
+
+    /// Counts a request for whose counter the API had no room.
+    pub(super) fn count_overflow(&self, api: &str) {
+        self.outcomes.count(Outcome::Overflow);
+        self.budgets.of(api).shed(Resource::Counters);
     }
 
     /// Buffers the key of a counter for its owner, which shows it to operators.
@@ -152,15 +152,5 @@ impl SharedCounters {
     pub(super) fn take_key(&self, counter: CounterId) -> Option<Box<str>> {
         let mut keys = self.keys.lock().unwrap_or_else(PoisonError::into_inner);
         keys.remove(&counter)
-    }
-}
-
-/// Permit of a waiting request; released on drop.
-#[derive(Debug)]
-pub(super) struct WaitPermit(Arc<SharedCounters>);
-
-impl Drop for WaitPermit {
-    fn drop(&mut self) {
-        self.0.waiting.fetch_sub(1, Ordering::Relaxed);
     }
 }

@@ -4,7 +4,7 @@ use std::{pin::pin, sync::Arc, time::Duration};
 
 use tidegate_policy::{
     Decision, LimitCheck, LimitRequest, Limiter, Mode, RateLimitStatus, Receipt, UNCOUNTED_PAUSE,
-    Unreachable,
+    Unreachable, budget::Permit,
 };
 use tidegate_quota::{
     CounterId, TenantId,
@@ -14,7 +14,6 @@ use tokio::time::timeout;
 
 use super::{
     SharedCounters,
-    counters::WaitPermit,
     outcomes::Outcome,
     owners::Ownership,
     pending::{OwnedLimitRequest, PendingRequest},
@@ -51,7 +50,7 @@ impl SharedLimiter {
             // yet.
             Ownership::Unknown if request.unreachable == Unreachable::Closed => {
                 return match counters
-                    .try_wait_permit()
+                    .try_wait_permit(request.tenant)
                     .filter(|_| now_ms < STARTUP_GRACE_MS)
                 {
                     Some(permit) => self.wait_for_owners(purpose, request, permit),
@@ -66,8 +65,12 @@ impl SharedLimiter {
         let spec = counters.limit_spec(request);
         let health = owners.health(counter);
         let health = health.filter(|health| health.may_wait(now_ms));
-        let permit =
-            health.and_then(|health| Some((Arc::clone(health), counters.try_wait_permit()?)));
+        let permit = health.and_then(|health| {
+            Some((
+                Arc::clone(health),
+                counters.try_wait_permit(request.tenant)?,
+            ))
+        });
         let turn = match permit {
             Some(_) => AcquireAttempt::First,
             None => AcquireAttempt::NoWait,
@@ -104,7 +107,7 @@ impl SharedLimiter {
         &self,
         purpose: Purpose,
         request: &LimitRequest<'_>,
-        permit: WaitPermit,
+        permit: Permit,
     ) -> LimitCheck<Taken> {
         let limiter = Self(Arc::clone(&self.0));
         let owned = OwnedLimitRequest::new(request);
@@ -156,7 +159,7 @@ impl SharedLimiter {
             .tokens
             .charge(counter, &spec, request.weight, is_lost, now_ms);
         let Some(pause_ms) = pause_ms else {
-            counters.outcomes.count(Outcome::Overflow);
+            counters.count_overflow(request.tenant);
             return counters.charge_unshared(request);
         };
         counters.remember_key(counter, request.key);
@@ -254,7 +257,7 @@ impl SharedCounters {
             QuotaDecision::Denied(status) => Some((self.counted(false, status), None)),
             QuotaDecision::Degraded { is_allowed } => Some((self.uncounted(is_allowed), receipt)),
             QuotaDecision::OverCapacity => {
-                self.outcomes.count(Outcome::Overflow);
+                self.count_overflow(request.tenant);
                 Some(self.decide_unshared(request))
             }
             QuotaDecision::Wait { .. } => None,

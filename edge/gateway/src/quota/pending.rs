@@ -2,14 +2,14 @@
 
 use std::{pin::pin, sync::Arc, time::Duration};
 
-use tidegate_policy::{Decision, LimitRequest, Mode, Receipt, Unreachable, Window};
+use tidegate_policy::{Decision, LimitRequest, Mode, Receipt, Unreachable, Window, budget::Permit};
 use tidegate_quota::{
     CounterId,
     edge::{AcquireAttempt, LimitSpec, Purpose, QuotaDecision, WAIT_MS_MAX},
 };
 use tokio::time::timeout;
 
-use super::{SharedCounters, counters::WaitPermit, owners::OwnerHealth};
+use super::{SharedCounters, owners::OwnerHealth};
 
 /// Owned copy of a request, which outlives the call that submitted it.
 #[derive(Debug)]
@@ -57,7 +57,7 @@ impl OwnedLimitRequest {
 pub(super) struct PendingRequest {
     pub(super) counters: Arc<SharedCounters>,
     pub(super) health: Arc<OwnerHealth>,
-    pub(super) _permit: WaitPermit,
+    pub(super) _permit: Permit,
     pub(super) purpose: Purpose,
     pub(super) counter: CounterId,
     pub(super) spec: LimitSpec,

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use tidegate_edge_resources::{EdgeLimiter, InvalidRedisUrl, RedisDriver, RedisLimiter};
-use tidegate_policy::Limiter;
+use tidegate_policy::{Limiter, budget::Budgets};
 use tidegate_telemetry::tasks::Tasks;
 use tokio::sync::watch;
 
@@ -35,6 +35,7 @@ impl RateLimiting {
         settings: &Counters,
         environment: &str,
         pepper: &[u8],
+        budgets: &Budgets,
     ) -> Result<Self, InvalidRedisUrl> {
         let local = EdgeLimiter::new(settings.local_max());
         Ok(match &settings.store {
@@ -43,7 +44,7 @@ impl RateLimiting {
                 backend: Backend::Local,
             },
             CounterStore::ControlPlane => {
-                let counters = SharedCounters::new(settings.shared_max, local);
+                let counters = SharedCounters::new(settings.shared_max, local, budgets.clone());
                 counters.set_secret(pepper);
                 Self {
                     limiter: Arc::new(SharedLimiter::new(Arc::clone(&counters))),
@@ -58,7 +59,7 @@ impl RateLimiting {
                     local,
                 )?;
                 Self {
-                    limiter: Arc::new(limiter),
+                    limiter: Arc::new(limiter.with_budgets(budgets.clone())),
                     backend: Backend::Redis(Box::new(counters)),
                 }
             }

@@ -4,7 +4,7 @@ use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
 use tidegate_edge_resources::EdgeLimiter;
 use tidegate_policy::{
-    Decision, LimitCheck, LimitRequest, Limiter as _, Mode, Unreachable, Window,
+    Decision, LimitCheck, LimitRequest, Limiter as _, Mode, Unreachable, Window, budget::Budgets,
 };
 use tidegate_quota::{
     EdgeId,
@@ -27,7 +27,7 @@ struct Edge {
 
 /// Capacity for 512 counters per API, and 4,096 local ones.
 fn counters() -> Arc<SharedCounters> {
-    SharedCounters::new(1024, EdgeLimiter::new(4096))
+    SharedCounters::new(1024, EdgeLimiter::new(4096), Budgets::default())
 }
 
 /// An edge that is connected to the owner of all counters.
@@ -248,4 +248,11 @@ async fn fail_closed_limit_waits_for_first_owner_list() {
     edge.counters.owners.store(Arc::new(Ownership::Unowned));
     edge.counters.wake_all();
     assert!(second.await.is_allowed, "every edge counts for itself");
+}
+
+#[test]
+fn the_waiting_requests_of_one_api_leave_room_for_another() {
+    let counters = SharedCounters::new(1024, EdgeLimiter::new(4096), Budgets::default());
+    let _waiting = Vec::from_iter(std::iter::from_fn(|| counters.try_wait_permit("busy")));
+    assert!(counters.try_wait_permit("quiet").is_some());
 }

@@ -12,11 +12,12 @@ use tidegate_edge_core::{
     metrics::OTHER_APIS,
     traffic::{Counts, OUTCOMES},
 };
+use tidegate_shares::{Owner, Tally};
 use tidegate_telemetry::names;
 
 use crate::LiveConfig;
 
-/// Maximum series for plans, and for endpoints; further traffic is summed under `_other`.
+/// Maximum series for plans, and for endpoints; traffic beyond an API's share is summed under `_other`.
 const SERIES_MAX: usize = 4096;
 
 const MICROS_PER_SECOND: f64 = 1_000_000.0;
@@ -37,15 +38,17 @@ impl TrafficMetrics {
     }
 }
 
-/// Adds counts to the series of their labels, or to the one for the rest.
+/// Adds counts to the series of their labels, of which the API is the first, or to the one for the rest.
 fn add<const LABELS: usize>(
     series: &mut Series<LABELS>,
+    shares: &mut Tally,
     labels: [&str; LABELS],
     counts: Option<Counts>,
 ) {
     let Some(counts) = counts else { return };
     let labels = labels.map(str::to_owned);
-    let is_full = series.len() >= SERIES_MAX && !series.contains_key(&labels);
+    let is_full = !series.contains_key(&labels)
+        && !shares.admit(Owner::of(&labels[0]), 1, series.len(), SERIES_MAX);
     let labels = if is_full {
         [const { OTHER_APIS }; LABELS].map(str::to_owned)
     } else {
@@ -61,17 +64,25 @@ impl Collector for TrafficMetrics {
         };
         let (mut plans, mut endpoints) = (Series::<2>::new(), Series::<3>::new());
         let (mut ejected, now_ms) = (Vec::new(), now_ms());
+        let [mut plan_shares, mut endpoint_shares, mut ejected_shares] = <[Tally; 3]>::default();
         for served in snapshot.apis() {
             let api = served.api.id.as_str();
             for plan in served.api.security.plans() {
                 let labels = [api, plan.info.id.as_str()];
-                add(&mut plans, labels, plan.traffic.counts());
+                add(&mut plans, &mut plan_shares, labels, plan.traffic.counts());
             }
             for group in served.api.endpoints.groups() {
                 for endpoint in group.endpoints() {
                     let labels = [api, group.name(), &*endpoint.name];
-                    add(&mut endpoints, labels, endpoint.traffic.counts());
-                    if endpoint.outlier.is_ejected(now_ms) && ejected.len() < SERIES_MAX {
+                    add(
+                        &mut endpoints,
+                        &mut endpoint_shares,
+                        labels,
+                        endpoint.traffic.counts(),
+                    );
+                    if endpoint.outlier.is_ejected(now_ms)
+                        && ejected_shares.admit(Owner::of(api), 1, ejected.len(), SERIES_MAX)
+                    {
                         ejected.push(labels.map(str::to_owned));
                     }
                 }
@@ -173,19 +184,22 @@ mod tests {
 
     #[test]
     fn the_number_of_series_is_bounded_and_nothing_is_lost() {
-        let mut series = Series::<2>::new();
+        let (mut series, shares) = (Series::<2>::new(), &mut Tally::default());
+        let share = SERIES_MAX / 8 * 7;
         let one = Counts {
             outcomes: [0, 1, 0, 0, 0, 0, 0],
             micros: 1,
         };
-        for plan in 0..SERIES_MAX + 10 {
-            add(&mut series, ["api", &plan.to_string()], Some(one));
+        for plan in 0..share + 10 {
+            add(&mut series, shares, ["api", &plan.to_string()], Some(one));
         }
-        add(&mut series, ["api", "idle"], None);
-        assert_eq!(series.len(), SERIES_MAX + 1);
+        add(&mut series, shares, ["api", "idle"], None);
+        assert_eq!(series.len(), share + 1);
         let total: u64 = series.values().map(|counts| counts.outcomes[1]).sum();
-        assert_eq!(total, SERIES_MAX as u64 + 10);
+        assert_eq!(total, share as u64 + 10);
         let rest = [OTHER_APIS, OTHER_APIS].map(str::to_owned);
         assert_eq!(series[&rest].micros, 10);
+        add(&mut series, shares, ["quiet", "plan"], Some(one));
+        assert_eq!(series.len(), share + 2);
     }
 }

@@ -21,6 +21,7 @@ impl SetupSpan {
         Self(tracer.map(|tracer| {
             let mut span = tracer.start("connect", SpanKind::Server);
             span.set_start(accepted);
+            span.set_api(api.id.as_str());
             span.extend(connection_attributes(api, remote));
             Box::new(span)
         }))
@@ -73,11 +74,10 @@ pub(super) fn record_close(span: &mut Span, reason: CloseReason) {
     }
 }
 
-pub(super) fn connection_attributes(api: &KafkaApi, remote: SocketAddr) -> [KeyValue; 4] {
+pub(super) fn connection_attributes(api: &KafkaApi, remote: SocketAddr) -> [KeyValue; 3] {
     [
         KeyValue::new("messaging.system", "kafka"),
         KeyValue::new("client.address", remote.ip().to_canonical().to_string()),
-        text("tidegate.api.id", api.id.as_str()),
         text("tidegate.api.name", &api.name),
     ]
 }

@@ -10,7 +10,7 @@ use tidegate_edge_core::{
     outcome::Outcome,
 };
 use tidegate_expression::Text;
-use tidegate_policy::{Exchange, FailedConditions, Failure};
+use tidegate_policy::{Exchange, FailedConditions, Failure, Services};
 
 use super::{DropReason, State};
 use crate::{
@@ -22,6 +22,7 @@ use crate::{
 pub(crate) struct Ledger {
     pub(crate) worker: Rc<MessageWorker>,
     pub(crate) api: Arc<MessageApi>,
+    pub(crate) services: Rc<Services>,
     operation: Operation,
     meter: Option<Meter>,
     // What a record needs of the request. Most subscriptions keep no exchange.
@@ -44,6 +45,7 @@ impl Ledger {
         Self {
             worker: Rc::clone(worker),
             api: Arc::clone(api),
+            services: worker.services(api),
             operation,
             meter: worker
                 .recorder(api)
@@ -193,11 +195,9 @@ impl Ledger {
             // The log counts what it drops while its writer is behind.
             let _ = log.record(&access);
         }
-        if let Some(recorder) = self
-            .worker
-            .recorder(&self.api)
-            .filter(|recorder| recorder.logs() && recorder.samples_error())
-        {
+        if let Some(recorder) = self.worker.recorder(&self.api).filter(|recorder| {
+            recorder.logs() && recorder.samples_error(access.api_id.as_deref().unwrap_or_default())
+        }) {
             recorder.log(Record {
                 kind: RecordKind::Message,
                 time_ms: access.timestamp,

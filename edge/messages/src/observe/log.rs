@@ -141,7 +141,7 @@ impl MessageLogger {
 
     fn collect(&self, recorder: &Recorder, access: &AccessRecord) {
         let time_ms = now_ms();
-        if !recorder.samples_message(time_ms) {
+        if !recorder.samples_message(access.api_id.as_deref().unwrap_or_default(), time_ms) {
             return;
         }
         let bytes = access

@@ -34,9 +34,9 @@ impl<'a> DeliverySpans<'a> {
             Some(producer) => tracer.resume(NAME, SpanKind::Consumer, producer, true),
             None => tracer.start(NAME, SpanKind::Consumer),
         };
+        span.set_api(subscription.api.as_str());
         span.extend([
             text("messaging.message.id", id),
-            text("tidegate.api.id", subscription.api.as_str()),
             text("tidegate.plan.id", subscription.plan.as_str()),
             text("tidegate.application.id", subscription.application.as_str()),
             text("tidegate.subscription.id", subscription.id.as_str()),
@@ -88,6 +88,7 @@ pub(super) fn finish_attempt(span: Span, result: &Result<StatusCode, AttemptErro
         Err(AttemptError::NoResponse(_)) => Err("no_response"),
         Err(AttemptError::Misconfigured(_)) => Err("misconfigured"),
         Err(AttemptError::Token { .. }) => Err("no_token"),
+        Err(AttemptError::Overloaded(_)) => Err("overloaded"),
     };
     finish_client_span(span, result);
 }

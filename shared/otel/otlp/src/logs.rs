@@ -13,7 +13,7 @@ use opentelemetry_proto::{
     },
 };
 use opentelemetry_sdk::logs::{LogBatch, SdkLoggerProvider};
-use tidegate_tracer::{Queue, SpanId, TraceId};
+use tidegate_tracer::{Owner, Queue, SpanId, TraceId};
 use tokio::sync::{mpsc, oneshot};
 use tokio_util::sync::CancellationToken;
 
@@ -45,10 +45,10 @@ pub struct LogSink {
 pub(crate) type Delivery = (Vec<LogEntry>, oneshot::Sender<bool>);
 
 impl LogSink {
-    /// Queues a record, or drops and counts it; never blocks.
-    pub fn send(&self, entry: LogEntry) {
+    /// Queues a record of an API, or drops and counts it; never blocks.
+    pub fn send(&self, owner: Owner, entry: LogEntry) {
         let bytes = size_of::<LogEntry>() + entry.body.len();
-        self.queue.push(entry, bytes);
+        self.queue.push(Some(owner), entry, bytes);
     }
 
     /// Exports records at once, and returns whether the collector has accepted them. A failure is logged, and the caller

@@ -23,6 +23,7 @@ impl Tracer {
     pub fn deployment(&self, object_hash: &[u8; 32]) -> Parent {
         Parent {
             tracer: self.clone(),
+            owner: None,
             context: context(object_hash, true),
         }
     }

@@ -6,6 +6,7 @@ use std::{
 };
 
 use parking_lot::Mutex;
+use tidegate_shares::{Owner, Tally};
 use tokio::sync::Notify;
 
 /// Bounds the memory of a queue whose items are large, such as verbose spans.
@@ -36,6 +37,21 @@ struct State<T> {
     /// With their sizes in bytes.
     items: VecDeque<(T, usize)>,
     bytes: usize,
+    item_shares: Tally,
+    byte_shares: Tally,
+}
+
+impl<T> State<T> {
+    fn admit(&mut self, owner: Option<Owner>, bytes: usize, items_max: usize) -> bool {
+        let Some(owner) = owner else {
+            return self.items.len() < items_max && self.bytes + bytes <= QUEUE_BYTES_MAX;
+        };
+        self.item_shares
+            .admit(owner, 1, self.items.len(), items_max)
+            && self
+                .byte_shares
+                .admit(owner, bytes, self.bytes, QUEUE_BYTES_MAX)
+    }
 }
 
 impl<T> Queue<T> {
@@ -47,16 +63,18 @@ impl<T> Queue<T> {
             state: Mutex::new(State {
                 items: VecDeque::new(),
                 bytes: 0,
+                item_shares: Tally::default(),
+                byte_shares: Tally::default(),
             }),
             has_batch: Notify::new(),
             dropped: AtomicU64::new(0),
         }
     }
 
-    /// Adds an item of about `bytes` bytes, or drops it if the queue is full.
-    pub fn push(&self, item: T, bytes: usize) {
+    /// Adds an item of about `bytes` bytes, or drops it if the queue or the share of its API is full.
+    pub fn push(&self, owner: Option<Owner>, item: T, bytes: usize) {
         let mut state = self.state.lock();
-        if state.items.len() >= self.limits.queued_max || state.bytes + bytes > QUEUE_BYTES_MAX {
+        if !state.admit(owner, bytes, self.limits.queued_max) {
             drop(state);
             self.dropped.fetch_add(1, Ordering::Relaxed);
             return;
@@ -98,7 +116,11 @@ impl<T> Queue<T> {
     }
 
     fn is_batch(&self, state: &State<T>) -> bool {
-        state.items.len() >= self.limits.batch_max || state.bytes >= BATCH_BYTES_MAX
+        // One API cannot fill the queue, so the consumer must not wait for that.
+        let items = state.items.len();
+        items >= self.limits.batch_max
+            || items > self.limits.queued_max / 2
+            || state.bytes >= BATCH_BYTES_MAX
     }
 }
 
@@ -112,12 +134,12 @@ mod tests {
             queued_max: 5,
             batch_max: 3,
         });
-        (0..7).for_each(|item| queue.push(item, 1));
+        (0..7).for_each(|item| queue.push(None, item, 1));
         assert_eq!(
             (queue.take_batch(), queue.take_batch()),
             (vec![0, 1, 2], vec![3, 4])
         );
-        (0..5).for_each(|item| queue.push(item, QUEUE_BYTES_MAX / 2));
+        (0..5).for_each(|item| queue.push(None, item, QUEUE_BYTES_MAX / 2));
         assert_eq!((queue.take_batch(), queue.dropped()), (vec![0], 5));
     }
 }

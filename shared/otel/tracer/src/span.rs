@@ -7,6 +7,7 @@ use opentelemetry::{
     trace::{Event, Link, SpanContext, SpanId, SpanKind, Status},
 };
 use opentelemetry_sdk::trace::{SpanData, SpanEvents, SpanLinks};
+use tidegate_shares::Owner;
 
 use crate::{Tracer, tracer::new_span_id};
 
@@ -30,6 +31,7 @@ pub struct Span {
 pub struct Parent {
     pub(crate) tracer: Tracer,
     pub(crate) context: SpanContext,
+    pub(crate) owner: Option<Owner>,
 }
 
 /// Returns an attribute with a copy of `value`, cut to 1 KiB.
@@ -74,7 +76,9 @@ impl Parent {
             parent.trace_state(),
         );
         let context = SpanContext::new(id, new_span_id(), flags, false, state.clone());
-        Span::new(&self.tracer, name.into(), kind, context, Some(parent))
+        let mut child = Span::new(&self.tracer, name.into(), kind, context, Some(parent));
+        child.parent.owner = self.owner;
+        child
     }
 }
 
@@ -110,7 +114,11 @@ impl Span {
         });
         let tracer = tracer.clone();
         Self {
-            parent: Parent { tracer, context },
+            parent: Parent {
+                tracer,
+                context,
+                owner: None,
+            },
             data,
         }
     }
@@ -143,6 +151,12 @@ impl Span {
     #[must_use]
     pub fn child(&self, name: impl Into<Cow<'static, str>>, kind: SpanKind) -> Self {
         self.parent.child(name, kind)
+    }
+
+    /// Names its API. The span and its later children count against that API's share of the queue.
+    pub fn set_api(&mut self, id: &str) {
+        self.parent.owner = Some(Owner::of(id));
+        self.set(text("tidegate.api.id", id));
     }
 
     /// Adds an attribute. The caller sets each key once.
@@ -232,7 +246,10 @@ impl Drop for Span {
         let of_events = data.events.iter().flat_map(|event| &event.attributes);
         let attributes: usize = data.attributes.iter().chain(of_events).map(size).sum();
         let bytes = size_of::<SpanData>() + data.name.len() + attributes;
-        self.parent.tracer.queue().push(*data, bytes);
+        self.parent
+            .tracer
+            .queue()
+            .push(self.parent.owner, *data, bytes);
     }
 }
 

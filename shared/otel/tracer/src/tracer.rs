@@ -176,4 +176,16 @@ mod tests {
         assert_eq!(child.attributes[0].value.as_str().len(), 1024);
         assert_eq!((child.events.len(), child.events.dropped_count), (128, 372));
     }
+
+    #[test]
+    fn a_flood_of_spans_leaves_room_for_another_api() {
+        let tracer = tracer(Sampling::default());
+        for (api, children) in [("busy", 1000), ("quiet", 2)] {
+            let mut root = tracer.start(api, SpanKind::Server);
+            root.set_api(api);
+            (0..children).for_each(|_| drop(root.child(api, SpanKind::Client)));
+        }
+        let spans = tracer.queue().take_batch();
+        assert_eq!(spans.iter().filter(|span| span.name == "quiet").count(), 3);
+    }
 }

@@ -33,6 +33,7 @@ pub(super) const RULES: &[Rule] = &[
             "tidegate-model",
             "tidegate-quota",
             "tidegate-secret",
+            "tidegate-shares",
         ],
         never: PURE,
     },
@@ -130,7 +131,12 @@ pub(super) const RULES: &[Rule] = &[
         workspace: &["tidegate-sealing"],
         never: PURE,
     },
-    leaf("tidegate-quota", PURE),
+    Rule {
+        name: "tidegate-quota",
+        workspace: &["tidegate-shares"],
+        never: PURE,
+    },
+    leaf("tidegate-shares", PURE),
     leaf("tidegate-sealing", PURE),
     Rule {
         name: "tidegate-check",
@@ -172,7 +178,11 @@ pub(super) const RULES: &[Rule] = &[
         never: &["tonic"],
     },
     leaf("tidegate-net", &["tonic"]),
-    leaf("tidegate-tracer", &["tonic"]),
+    Rule {
+        name: "tidegate-tracer",
+        workspace: &["tidegate-shares"],
+        never: &["tonic"],
+    },
     Rule {
         name: "tidegate-otlp",
         workspace: &[

@@ -28,6 +28,7 @@ impl Pump<'_> {
         if let Some(setup) = &self.setup_span {
             span.link((**setup).clone());
         }
+        span.set_api(api.id.as_str());
         span.extend(connection_attributes(api, self.session.remote));
         span.extend(session_attributes(&self.session));
         span.extend([

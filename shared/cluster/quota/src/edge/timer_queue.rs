@@ -4,6 +4,7 @@ use std::cmp::Reverse;
 use std::collections::{BinaryHeap, HashMap};
 
 use ahash::RandomState;
+use tidegate_shares::may_add;
 
 use super::Bounds;
 use crate::{CounterId, TenantId};
@@ -19,8 +20,8 @@ pub(super) struct TimerQueue {
 
 impl TimerQueue {
     pub(super) fn has_capacity(&self, tenant: TenantId, bounds: Bounds) -> bool {
-        self.counters < bounds.counters_max
-            && self.tenant_count(tenant) < bounds.tenant_counters_max
+        let held = self.tenant_count(tenant);
+        held < bounds.tenant_counters_max && may_add(1, held, self.counters, bounds.counters_max)
     }
 
     /// Returns whether more than three quarters of the capacity is used, so that idle counters
@@ -83,5 +84,21 @@ impl TimerQueue {
 
     pub(super) fn counters(&self) -> usize {
         self.counters
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn floods_of_several_tenants_leave_room_for_another() {
+        let (mut queue, bounds) = (TimerQueue::default(), Bounds::of(10_000));
+        for tenant in (0..5).map(TenantId) {
+            while queue.has_capacity(tenant, bounds) {
+                queue.add(CounterId(1), tenant, 0);
+            }
+            assert!(queue.tenant_count(tenant) > 100);
+        }
     }
 }

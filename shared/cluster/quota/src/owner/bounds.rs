@@ -4,6 +4,7 @@ use std::collections::HashMap;
 use std::hash::Hash;
 
 use ahash::RandomState;
+use tidegate_shares::may_add;
 
 use crate::{GroupId, TenantId};
 
@@ -71,8 +72,8 @@ impl CounterCount {
     pub(super) fn has_capacity(&self, key: GroupKey) -> bool {
         let of_tenant = self.tenants.get(&key.tenant).copied().unwrap_or(0);
         let of_group = self.groups.get(&key).copied().unwrap_or(0);
-        self.all < self.bounds.counters_max
-            && of_tenant < self.bounds.tenant_counters_max
+        may_add(1, of_group, self.all, self.bounds.counters_max)
+            && may_add(1, of_group, of_tenant, self.bounds.tenant_counters_max)
             && of_group < self.bounds.group_counters_max
     }
 
@@ -105,6 +106,26 @@ fn remove_one<K: Eq + Hash>(counts: &mut HashMap<K, usize, RandomState>, key: &K
         *count -= 1;
         if *count == 0 {
             counts.remove(key);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn floods_of_several_groups_leave_room_for_another() {
+        let mut count = CounterCount::new(Bounds::default());
+        for group in (0..5).map(GroupId) {
+            let key = GroupKey {
+                tenant: TenantId(1),
+                group,
+            };
+            assert!(count.has_capacity(key));
+            while count.has_capacity(key) {
+                count.add(key);
+            }
         }
     }
 }

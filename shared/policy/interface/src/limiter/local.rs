@@ -2,12 +2,12 @@
 //!
 //! Keys are sharded by hash. A take hashes once, holds one shard's lock for one lookup, and
 //! allocates nothing for a known key. The number of keys is bounded. A growing shard sweeps expired
-//! windows. A full shard samples a few windows and evicts one, preferring an expired one, then one
-//! of the new key's tenant, then the one that expires soonest.
+//! windows. A full shard samples a few windows that have expired or belong to its largest tenant,
+//! and evicts the one that ends first.
 
 use std::{fmt, time::Duration};
 
-use ahash::RandomState;
+use ahash::{AHashMap, RandomState};
 use indexmap::{
     IndexMap,
     map::raw_entry_v1::{RawEntryApiV1, RawEntryMut},
@@ -30,6 +30,9 @@ const SWEEP_KEYS_MIN: usize = 64;
 /// Number of windows that a full shard samples for eviction.
 const CANDIDATES: usize = 8;
 
+/// A key counts as one more for each multiple of this length, because clients may choose it.
+const KEY_BYTES: usize = 256;
+
 /// In-memory limiter, used on single nodes and as the local part of distributed limiters.
 pub struct LocalLimiter {
     hasher: RandomState,
@@ -40,10 +43,18 @@ pub struct LocalLimiter {
 #[derive(Default)]
 struct Shard {
     counters: IndexMap<Box<str>, Counter, RandomState>,
+    usage: Usage,
     /// New keys until the next sweep.
     until_sweep: usize,
     /// Position at which the next eviction sample starts.
     cursor: usize,
+}
+
+/// The weights of the keys of a shard.
+#[derive(Default)]
+struct Usage {
+    total: usize,
+    tenants: AHashMap<u64, usize>,
 }
 
 #[derive(Clone, Copy)]
@@ -123,7 +134,7 @@ impl LocalLimiter {
         }
         let mut counter = Counter::open(request, self.hasher.hash_one(request.tenant));
         let result = count(&mut counter, request);
-        shard.make_room(self.shard_keys_max, request.now_ms, counter.tenant);
+        shard.make_room(self.shard_keys_max, request.now_ms);
         shard.insert(hash, request.key, counter);
         result
     }
@@ -166,6 +177,27 @@ impl Limiter for LocalLimiter {
     }
 }
 
+impl Usage {
+    fn weight(key: &str) -> usize {
+        1 + key.len() / KEY_BYTES
+    }
+
+    fn add(&mut self, tenant: u64, key: &str) {
+        self.total += Self::weight(key);
+        *self.tenants.entry(tenant).or_default() += Self::weight(key);
+    }
+
+    fn remove(&mut self, tenant: u64, key: &str) {
+        self.total -= Self::weight(key);
+        if let Some(held) = self.tenants.get_mut(&tenant) {
+            *held -= Self::weight(key);
+            if *held == 0 {
+                self.tenants.remove(&tenant);
+            }
+        }
+    }
+}
+
 impl Shard {
     fn find(&mut self, hash: u64, key: &str) -> Option<&mut Counter> {
         let entries = self.counters.raw_entry_mut_v1();
@@ -180,37 +212,44 @@ impl Shard {
         let entries = self.counters.raw_entry_mut_v1();
         if let RawEntryMut::Vacant(slot) = entries.from_key_hashed_nocheck(hash, key) {
             slot.insert_hashed_nocheck(hash, key.into(), counter);
+            self.usage.add(counter.tenant, key);
         }
     }
 
-    /// Makes room for one more key of a tenant.
-    fn make_room(&mut self, keys_max: usize, now_ms: u64, tenant: u64) {
+    /// Makes room for one more key.
+    fn make_room(&mut self, keys_max: usize, now_ms: u64) {
         if self.until_sweep == 0 {
-            self.counters.retain(|_, counter| counter.reset_ms > now_ms);
+            self.counters.retain(|key, counter| {
+                let is_open = counter.reset_ms > now_ms;
+                if !is_open {
+                    self.usage.remove(counter.tenant, key);
+                }
+                is_open
+            });
             // Wait for as many new keys as are live, so that sweeping is amortised constant time
             // even during a flood.
             self.until_sweep = self.counters.len().max(SWEEP_KEYS_MIN);
         }
         self.until_sweep -= 1;
-        if self.counters.len() >= keys_max {
-            self.evict_one(now_ms, tenant);
+        while self.usage.total >= keys_max
+            && let Some(index) = self.next_to_evict(now_ms)
+            && let Some((key, counter)) = self.counters.swap_remove_index(index)
+        {
+            self.usage.remove(counter.tenant, &key);
         }
     }
 
-    fn evict_one(&mut self, now_ms: u64, tenant: u64) {
-        let len = self.counters.len();
-        let candidates = (0..CANDIDATES.min(len)).map(|step| (self.cursor + step) % len);
-        let victim = candidates.min_by_key(|index| {
-            let counter = self.counters.get_index(*index);
-            counter.map(|(_, counter)| {
-                let is_open = counter.reset_ms > now_ms;
-                (is_open, counter.tenant != tenant, counter.reset_ms)
-            })
-        });
-        self.cursor = (self.cursor + CANDIDATES) % len.max(1);
-        if let Some(index) = victim {
-            self.counters.swap_remove_index(index);
-        }
+    fn next_to_evict(&mut self, now_ms: u64) -> Option<usize> {
+        let (largest, _) = self.usage.tenants.iter().max_by_key(|(_, held)| **held)?;
+        let start = self.cursor.min(self.counters.len());
+        let (index, _) = (start..self.counters.len())
+            .chain(0..start)
+            .map(|index| (index, self.counters[index]))
+            .filter(|(_, counter)| counter.tenant == *largest || counter.reset_ms <= now_ms)
+            .take(CANDIDATES)
+            .min_by_key(|(_, counter)| counter.reset_ms)?;
+        self.cursor = index + 1;
+        Some(index)
     }
 }
 

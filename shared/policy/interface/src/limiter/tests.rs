@@ -160,19 +160,21 @@ fn sweeps_expired_windows_and_bounds_keys() {
 
 #[test]
 fn a_flood_of_keys_leaves_other_tenants_alone() {
-    let limiter = LocalLimiter::new(4096);
+    let limiter = LocalLimiter::new(8192);
     let is_allowed = |tenant: &str, key: &str| {
         let request = request(key, 1, 0, 1);
         limiter
             .take_now(&LimitRequest { tenant, ..request })
             .is_allowed
     };
-    let clients: Vec<String> = (0..20).map(|client| format!("client-{client}")).collect();
-    assert!(clients.iter().all(|client| is_allowed("shop", client)));
+    let clients: Vec<String> = (0..1000).map(|client| format!("client-{client}")).collect();
+    let (early, late) = clients.split_at(700);
+    assert!(early.iter().all(|client| is_allowed("shop", client)));
     for number in 0..100_000 {
         assert!(is_allowed("flooded", &format!("key-{number}")));
     }
-    assert!(limiter.len() <= 4096, "{}", limiter.len());
+    assert!(late.iter().all(|client| is_allowed("shop", client)));
+    assert!(limiter.len() <= 8192, "{}", limiter.len());
     assert!(!clients.iter().any(|client| is_allowed("shop", client)));
 }
 
@@ -272,4 +274,13 @@ proptest! {
             prop_assert_eq!(found, (is_allowed, window.0, window.1));
         }
     }
+}
+
+#[test]
+fn long_keys_count_by_their_size() {
+    let limiter = LocalLimiter::new(4096);
+    for number in 0..4096 {
+        take(&limiter, &format!("{number:1000}"), 1, 0);
+    }
+    assert!(limiter.len() <= 1024, "{}", limiter.len());
 }
