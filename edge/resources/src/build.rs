@@ -59,7 +59,7 @@ pub fn build(
 
 fn build_resource(api: &str, name: &str, config: &ResourceConfig) -> Result<Resource, ConfigError> {
     Ok(match config {
-        ResourceConfig::Cache(config) => Resource::Cache(Arc::new(MemoryCache::new(config))),
+        ResourceConfig::Cache(config) => Resource::Cache(Arc::new(MemoryCache::new(api, config))),
         ResourceConfig::RedisCache(config) => {
             Resource::Cache(Arc::new(RedisCache::new(api, name, config)?))
         }

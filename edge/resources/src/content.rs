@@ -134,9 +134,10 @@ impl ContentProvider for HttpDocument {
             *request.uri_mut() = self.url(reference)?;
             *request.headers_mut() = self.headers.clone();
             let options = Arc::clone(&self.options);
-            let response = services.http.send(OutboundCall { request, options }).await;
-            let response =
-                response.map_err(|error| ResourceError::Unavailable(error.to_string()))?;
+            let response = services
+                .http
+                .send(OutboundCall { request, options })
+                .await?;
             match response.status() {
                 status if status.is_success() => Ok(response.into_body()),
                 // Only 404 is definitive; any other status may be temporary.

@@ -114,9 +114,7 @@ impl AuthenticationProvider for HttpUsers {
                 request: self.request(&scope)?,
                 options: Arc::clone(&self.options),
             };
-            let response = services.http.send(call).await;
-            let response =
-                response.map_err(|error| ResourceError::Unavailable(error.to_string()))?;
+            let response = services.http.send(call).await?;
             let status = response.status();
             let effort =
                 CostEstimate::for_expressions(self.condition.needs(), response.body().len());

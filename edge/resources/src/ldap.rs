@@ -17,7 +17,10 @@ use ldap3::{
 use tidegate_expression::Value;
 use tidegate_model::Secret;
 use tidegate_policies::resources::LdapUsersConfig;
-use tidegate_policy::{AuthenticationProvider, BoxFuture, Identity, ResourceError, Services};
+use tidegate_policy::{
+    AuthenticationProvider, BoxFuture, Identity, ResourceError, Services,
+    budget::{ApiShares, Resource},
+};
 
 use crate::credentials::are_plausible;
 
@@ -120,7 +123,12 @@ impl LdapUsers {
         });
     }
 
-    async fn check(&self, user: &str, password: &str) -> Result<Option<Identity>, LdapError> {
+    async fn check(
+        &self,
+        user: &str,
+        password: &str,
+        shares: &ApiShares,
+    ) -> Result<Option<Identity>, ResourceError> {
         while let Some(mut ldap) = self.take_idle() {
             let checked = self.check_on(&mut ldap, user, password).await;
             match &checked {
@@ -135,18 +143,19 @@ impl LdapUsers {
                 Ok(_) | Err(LdapError::LdapResult { .. }) => self.release(ldap),
                 Err(_) => {}
             }
-            return checked;
+            return checked.map_err(unavailable);
         }
-        let mut ldap = self.connect().await?;
+        let mut ldap = self.connect(shares).await?;
         let checked = self.check_on(&mut ldap, user, password).await;
         if matches!(checked, Ok(_) | Err(LdapError::LdapResult { .. })) {
             self.release(ldap);
         }
-        checked
+        checked.map_err(unavailable)
     }
 
     /// Connects to the first server that accepts; the timeout covers the TLS handshake too.
-    async fn connect(&self) -> Result<Ldap, LdapError> {
+    async fn connect(&self, shares: &ApiShares) -> Result<Ldap, ResourceError> {
+        let permit = shares.acquire(Resource::UpstreamConnections, 1)?;
         let mut last_error = LdapError::EndOfStream;
         for url in &self.urls {
             let settings = LdapConnSettings::new()
@@ -154,13 +163,19 @@ impl LdapUsers {
                 .set_starttls(self.use_start_tls);
             match LdapConnAsync::with_settings(settings, url).await {
                 Ok((connection, ldap)) => {
-                    ldap3::drive!(connection);
+                    // The task ends when `ldap` is dropped.
+                    tokio::spawn(async move {
+                        if let Err(error) = connection.drive().await {
+                            tracing::debug!(%error, "LDAP connection failed");
+                        }
+                        drop(permit);
+                    });
                     return Ok(ldap);
                 }
                 Err(error) => last_error = error,
             }
         }
-        Err(last_error)
+        Err(unavailable(last_error))
     }
 
     async fn check_on(
@@ -206,6 +221,10 @@ impl LdapUsers {
     }
 }
 
+fn unavailable(error: impl fmt::Display) -> ResourceError {
+    ResourceError::Unavailable(error.to_string())
+}
+
 /// One value is text, several are a list.
 fn attributes(entry: SearchEntry) -> BTreeMap<String, Value> {
     let named = entry.attrs.into_iter().map(|(name, values)| {
@@ -223,14 +242,43 @@ impl AuthenticationProvider for LdapUsers {
         &'a self,
         user: &'a str,
         password: &'a str,
-        _services: &'a Services,
+        services: &'a Services,
     ) -> BoxFuture<'a, Result<Option<Identity>, ResourceError>> {
         Box::pin(async move {
             if !are_plausible(user, password) {
                 return Ok(None);
             }
-            let checked = self.check(user, password).await;
-            checked.map_err(|error| ResourceError::Unavailable(error.to_string()))
+            self.check(user, password, &services.shares).await
         })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+    use tidegate_policy::budget::Budgets;
+
+    use super::*;
+
+    #[tokio::test]
+    async fn connections_count_against_the_share_of_their_api() {
+        let server = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+        let url = format!("ldap://{}", server.local_addr().unwrap());
+        let config = json!({"contextSourceUrl": url, "contextSourceBase": "dc=test"});
+        let users = LdapUsers::new(&serde_json::from_value(config).unwrap());
+        let budgets = Budgets::with_total(Resource::UpstreamConnections, 2);
+        let busy = budgets.of("busy");
+        let open = users.connect(&busy).await.unwrap();
+        assert!(users.connect(&busy).await.is_err());
+        users.connect(&budgets.of("quiet")).await.unwrap();
+        drop(open);
+        let closed = async {
+            while budgets.used(Resource::UpstreamConnections) > 0 {
+                tokio::task::yield_now().await;
+            }
+        };
+        tokio::time::timeout(Duration::from_secs(60), closed)
+            .await
+            .unwrap();
     }
 }

@@ -2,7 +2,7 @@
 
 use std::{
     sync::{
-        Arc,
+        Arc, OnceLock,
         atomic::{AtomicU64, Ordering},
     },
     time::Duration,
@@ -11,7 +11,10 @@ use std::{
 use bytes::Bytes;
 use quick_cache::{Weighter, sync::Cache as Entries};
 use tidegate_policies::resources::CacheConfig;
-use tidegate_policy::{BoxFuture, Cache, ResourceError, Services};
+use tidegate_policy::{
+    BoxFuture, Cache, ResourceError, Services,
+    budget::{ApiShares, Budgets, Evict, Shed},
+};
 
 /// Maximum bytes of one cache.
 const BYTES_MAX: u64 = 64 * 1024 * 1024;
@@ -21,12 +24,23 @@ const ENTRIES_DEFAULT: u64 = 1000;
 /// Upper bound of the configurable entry limit.
 const ENTRIES_MAX: u64 = 1_000_000;
 
-/// A bounded cache.
+/// Memory of an entry besides its key and value: four allocations, and its place in the table.
+const ENTRY_OVERHEAD: usize = 320;
+
+/// A bounded cache, whose entries also count against its API's share of the memory for all caches.
 #[derive(Debug)]
 pub(crate) struct MemoryCache {
+    api: Box<str>,
+    table: Arc<Table>,
+    /// Set by the first write, which registers the table for eviction.
+    shares: OnceLock<ApiShares>,
+    ttl_ms: Option<u64>,
+}
+
+#[derive(Debug)]
+struct Table {
     entries: Entries<Arc<str>, Arc<Entry>, Weight>,
     idle_ms: Option<u64>,
-    ttl_ms: Option<u64>,
 }
 
 #[derive(Debug)]
@@ -51,8 +65,37 @@ impl Weighter<Arc<str>, Arc<Entry>> for Weight {
     }
 }
 
+impl Table {
+    fn is_expired(&self, entry: &Entry, now_ms: u64) -> bool {
+        let unused_ms = now_ms.saturating_sub(entry.used_ms.load(Ordering::Relaxed));
+        entry.expires_ms <= now_ms || self.idle_ms.is_some_and(|idle_ms| unused_ms >= idle_ms)
+    }
+}
+
+impl Evict for Table {
+    fn evict(&self, divisor: usize) {
+        let mut keys: Vec<_> = self
+            .entries
+            .iter()
+            .map(|(key, entry)| (entry.used_ms.load(Ordering::Relaxed), key))
+            .collect();
+        let Some(last) = keys.len().div_ceil(divisor).checked_sub(1) else {
+            return;
+        };
+        keys.select_nth_unstable_by_key(last, |(used_ms, _)| *used_ms);
+        for (_, key) in &keys[..=last] {
+            self.entries.remove(key);
+        }
+    }
+
+    fn remove_expired(&self, now_ms: u64) {
+        self.entries
+            .retain(|_, entry| !self.is_expired(entry, now_ms));
+    }
+}
+
 impl MemoryCache {
-    pub(crate) fn new(config: &CacheConfig) -> Self {
+    pub(crate) fn new(api: &str, config: &CacheConfig) -> Self {
         let entries_max = config.max_entries_local_heap.unwrap_or(ENTRIES_DEFAULT);
         let entries_max = if entries_max == 0 {
             ENTRIES_DEFAULT
@@ -66,33 +109,50 @@ impl MemoryCache {
             Some(seconds.saturating_mul(1000))
         };
         Self {
-            entries: Entries::with_weighter(
-                usize::try_from(entries_max).unwrap_or(usize::MAX),
-                BYTES_MAX,
-                Weight { share },
-            ),
-            idle_ms: millis(config.time_to_idle_seconds),
+            api: api.into(),
+            table: Arc::new(Table {
+                entries: Entries::with_weighter(
+                    usize::try_from(entries_max).unwrap_or(usize::MAX),
+                    BYTES_MAX,
+                    Weight { share },
+                ),
+                idle_ms: millis(config.time_to_idle_seconds),
+            }),
+            shares: OnceLock::new(),
             ttl_ms: millis(config.time_to_live_seconds),
         }
     }
 
     fn find(&self, key: &str, now_ms: u64) -> Option<Bytes> {
-        let entry = self.entries.get(key)?;
-        let is_idle = self.idle_ms.is_some_and(|idle_ms| {
-            now_ms.saturating_sub(entry.used_ms.load(Ordering::Relaxed)) >= idle_ms
-        });
-        if is_idle || entry.expires_ms <= now_ms {
-            self.entries.remove(key);
+        let entry = self.table.entries.get(key)?;
+        if self.table.is_expired(&entry, now_ms) {
+            self.table.entries.remove(key);
             return None;
         }
-        if self.idle_ms.is_some() {
+        // Workers would contend for a write at every hit.
+        if entry.used_ms.load(Ordering::Relaxed) != now_ms {
             entry.used_ms.store(now_ms, Ordering::Relaxed);
         }
         Some(entry.value.clone())
     }
 
     /// Stores a value, with the shorter of the caller's TTL and the configured one.
-    fn store(&self, key: &str, value: Bytes, ttl: Option<Duration>, now_ms: u64) {
+    fn store(
+        &self,
+        key: &str,
+        value: &[u8],
+        ttl: Option<Duration>,
+        now_ms: u64,
+        budgets: &Budgets,
+    ) -> Result<(), Shed> {
+        let shares = self.shares.get_or_init(|| {
+            let shares = budgets.of(&self.api);
+            budgets.register_cache(&shares, Arc::<Table>::downgrade(&self.table));
+            shares
+        });
+        let permit = budgets.acquire_cache_memory(shares, ENTRY_OVERHEAD + key.len() + value.len());
+        // The previous value is out of date.
+        let permit = permit.inspect_err(|_| drop(self.table.entries.remove(key)))?;
         let requested = ttl.map(|ttl| u64::try_from(ttl.as_millis()).unwrap_or(u64::MAX));
         let ttl_ms = match (requested, self.ttl_ms) {
             (Some(requested), Some(configured)) => requested.min(configured),
@@ -100,11 +160,13 @@ impl MemoryCache {
             (None, None) => u64::MAX,
         };
         let entry = Entry {
-            value,
+            // A copy, because the caller's bytes may keep a larger buffer, or the permit of a body.
+            value: permit.attach(value.to_vec()),
             expires_ms: now_ms.saturating_add(ttl_ms),
             used_ms: AtomicU64::new(now_ms),
         };
-        self.entries.insert(Arc::from(key), Arc::new(entry));
+        self.table.entries.insert(Arc::from(key), Arc::new(entry));
+        Ok(())
     }
 }
 
@@ -125,8 +187,14 @@ impl Cache for MemoryCache {
         time_to_live: Option<Duration>,
         services: &'a Services,
     ) -> BoxFuture<'a, Result<(), ResourceError>> {
-        self.store(key, value, time_to_live, services.time_and_random.now_ms());
-        Box::pin(std::future::ready(Ok(())))
+        let stored = self.store(
+            key,
+            &value,
+            time_to_live,
+            services.time_and_random.now_ms(),
+            &services.budgets,
+        );
+        Box::pin(std::future::ready(stored.map_err(Into::into)))
     }
 
     fn evict<'a>(
@@ -134,26 +202,31 @@ impl Cache for MemoryCache {
         key: &'a str,
         _services: &'a Services,
     ) -> BoxFuture<'a, Result<(), ResourceError>> {
-        self.entries.remove(key);
+        self.table.entries.remove(key);
         Box::pin(std::future::ready(Ok(())))
     }
 }
 
 #[cfg(test)]
 mod tests {
+    use tidegate_policy::budget::Resource::CacheMemory;
+
     use super::*;
 
     fn cache(idle: u64, ttl: u64, entries: u64) -> MemoryCache {
-        MemoryCache::new(&CacheConfig {
-            time_to_idle_seconds: Some(idle),
-            time_to_live_seconds: Some(ttl),
-            max_entries_local_heap: Some(entries),
-        })
+        MemoryCache::new(
+            "shop",
+            &CacheConfig {
+                time_to_idle_seconds: Some(idle),
+                time_to_live_seconds: Some(ttl),
+                max_entries_local_heap: Some(entries),
+            },
+        )
     }
 
     #[test]
     fn expires_by_shorter_ttl_and_idle_time() {
-        let value = || Bytes::from_static(b"v");
+        let budgets = &Budgets::default();
         for (idle, ttl, requested, read_at, is_there) in [
             (0, 0, None, u64::MAX - 1, true),
             (0, 2, None, 1999, true),
@@ -165,27 +238,81 @@ mod tests {
             (1, 0, None, 1000, false),
         ] {
             let cache = cache(idle, ttl, 10);
-            cache.store("k", value(), requested.map(Duration::from_secs), 0);
+            cache
+                .store("k", b"v", requested.map(Duration::from_secs), 0, budgets)
+                .unwrap();
             let found = cache.find("k", read_at).is_some();
             assert_eq!(found, is_there, "{idle} {ttl} {requested:?} {read_at}");
         }
         let used = cache(1, 0, 10);
-        used.store("k", value(), None, 0);
+        used.store("k", b"v", None, 0, budgets).unwrap();
         assert!(used.find("k", 900).is_some() && used.find("k", 1800).is_some());
         assert!(used.find("k", 2800).is_none());
     }
 
     #[test]
     fn neither_many_nor_large_values_exceed_the_bounds() {
+        let budgets = &Budgets::default();
         let many = cache(0, 0, 100);
         for number in 0..1000 {
-            many.store(&number.to_string(), Bytes::from_static(b"v"), None, 0);
+            many.store(&number.to_string(), b"v", None, 0, budgets)
+                .unwrap();
         }
-        assert!(many.entries.len() <= 100);
+        assert!(many.table.entries.len() <= 100);
         let large = cache(0, 0, 100_000);
         for number in 0..100 {
-            large.store(&number.to_string(), vec![0; 2 << 20].into(), None, 0);
+            large
+                .store(&number.to_string(), &vec![0; 2 << 20], None, 0, budgets)
+                .unwrap();
         }
-        assert!(large.entries.weight() <= BYTES_MAX);
+        assert!(large.table.entries.weight() <= BYTES_MAX);
+    }
+
+    #[test]
+    fn the_caches_of_all_apis_fit_the_total_and_the_largest_is_evicted() {
+        let budgets = &Budgets::with_total(CacheMemory, 4_000_000);
+        let (quiet, value) = (cache(0, 0, 0), vec![0; 10_000]);
+        quiet.store("early", &value, None, 0, budgets).unwrap();
+        let busy = Vec::from_iter((0..40).map(|api| MemoryCache {
+            api: api.to_string().into(),
+            ..cache(0, 0, 0)
+        }));
+        for cache in &busy {
+            for now_ms in 1..=500 {
+                cache
+                    .store(&now_ms.to_string(), &value, None, now_ms, budgets)
+                    .unwrap();
+                assert!(cache.find("1", now_ms).is_some(), "an entry in use stays");
+            }
+        }
+        let entries: usize = busy.iter().map(|cache| cache.table.entries.len()).sum();
+        assert!((200..400).contains(&entries), "{entries}");
+        quiet.store("late", &value, None, 501, budgets).unwrap();
+        assert!(quiet.find("early", 501).is_some() && quiet.find("late", 501).is_some());
+        drop((quiet, busy));
+        assert_eq!(budgets.used(CacheMemory), 0);
+    }
+
+    #[test]
+    fn expired_entries_are_freed_without_a_lookup_once_no_client_reads_them() {
+        let (budgets, cache) = (&Budgets::default(), cache(0, 1, 0));
+        cache.store("k", b"v", None, 0, budgets).unwrap();
+        budgets.remove_expired(999);
+        let read = cache.find("k", 999).unwrap();
+        budgets.remove_expired(1000);
+        assert_eq!(budgets.used(CacheMemory), ENTRY_OVERHEAD + 2);
+        drop(read);
+        assert_eq!(budgets.used(CacheMemory), 0);
+    }
+
+    #[test]
+    fn a_value_that_is_shed_removes_the_previous_one() {
+        let (budgets, cache) = (&Budgets::with_total(CacheMemory, 1000), cache(0, 0, 0));
+        cache.store("k", b"v", None, 0, budgets).unwrap();
+        assert_eq!(
+            cache.store("k", &[0; 1000], None, 0, budgets),
+            Err(Shed(CacheMemory))
+        );
+        assert_eq!(cache.find("k", 0), None);
     }
 }

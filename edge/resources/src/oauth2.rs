@@ -160,8 +160,7 @@ impl OAuth2Server {
             request,
             options: Arc::clone(&self.options),
         };
-        let response = services.http.send(call).await;
-        response.map_err(|error| ResourceError::Unavailable(error.to_string()))
+        Ok(services.http.send(call).await?)
     }
 }
 

@@ -14,7 +14,10 @@ use parking_lot::Mutex as ShortMutex;
 use redis::aio::MultiplexedConnection;
 use redis::{AsyncConnectionConfig, Client, IntoConnectionInfo as _, RedisError};
 use tidegate_policies::resources::{RedisCacheConfig, RedisSentinel};
-use tidegate_policy::{BoxFuture, Cache, ConfigError, ResourceError, Services};
+use tidegate_policy::{
+    BoxFuture, Cache, ConfigError, ResourceError, Services,
+    budget::{ApiShares, Permit, Resource},
+};
 use tokio::sync::Mutex;
 
 use crate::redis_servers::{SentinelSettings, Servers, address};
@@ -30,7 +33,7 @@ const TIMEOUT_MS_MAX: u64 = 60_000;
 const RECONNECT_BACKOFF: Duration = Duration::from_secs(1);
 
 /// A connection, if there is one.
-type Connection = Mutex<Option<MultiplexedConnection>>;
+type Connection = Mutex<Option<(MultiplexedConnection, Permit)>>;
 
 /// One cache.
 pub(crate) struct RedisCache {
@@ -75,7 +78,11 @@ impl RedisCache {
         })
     }
 
-    async fn connect(&self, slot: &Connection) -> Result<MultiplexedConnection, ResourceError> {
+    async fn connect(
+        &self,
+        slot: &Connection,
+        shares: &ApiShares,
+    ) -> Result<MultiplexedConnection, ResourceError> {
         let unreachable_error = || ResourceError::Unavailable("cannot reach Redis".to_owned());
         let since_failure = || self.failed_at.lock().map(|at| at.elapsed());
         let mut current = match since_failure() {
@@ -83,7 +90,7 @@ impl RedisCache {
             Some(passed) if passed < RECONNECT_BACKOFF => return Err(unreachable_error()),
             Some(_) => slot.try_lock().map_err(|_busy| unreachable_error())?,
         };
-        if let Some(connection) = &*current {
+        if let Some((connection, _)) = &*current {
             return Ok(connection.clone());
         }
         // The previous lock holder may just have failed.
@@ -97,7 +104,13 @@ impl RedisCache {
             .with_timeout(async { self.servers.lock().await.connect(&config).await })
             .await;
         *self.failed_at.lock() = connected.is_err().then(Instant::now);
-        *current = connected.as_ref().ok().cloned();
+        *current = connected.as_ref().ok().map(|connection| {
+            // Never rejected: a cache has two at most, and saves calls to endpoints.
+            (
+                connection.clone(),
+                shares.charge(Resource::UpstreamConnections, 1),
+            )
+        });
         connected
     }
 
@@ -122,7 +135,7 @@ impl RedisCache {
             Some(_) => &self.worker_connection,
             None => &self.lane_connection,
         };
-        let mut connection = self.connect(slot).await?;
+        let mut connection = self.connect(slot, &services.shares).await?;
         let response = self
             .with_timeout(command.query_async(&mut connection))
             .await;
@@ -190,7 +203,11 @@ impl Cache for RedisCache {
             let mut command = redis::cmd("GET");
             command.arg(self.key(key));
             let found: Option<Vec<u8>> = self.run(&command, services).await?;
-            Ok(found.map(Bytes::from))
+            Ok(found.map(|value| {
+                let mut value = Bytes::from(value);
+                services.shares.charge_bytes(&mut value);
+                value
+            }))
         })
     }
 
@@ -206,6 +223,8 @@ impl Cache for RedisCache {
                 (Some(requested), Some(configured)) => Some(requested.min(configured)),
                 (requested, configured) => requested.or(configured),
             };
+            // The command and its encoding each copy the value.
+            let _memory = services.shares.acquire(Resource::Memory, 2 * value.len())?;
             let mut command = redis::cmd("SET");
             command.arg(self.key(key)).arg(&value[..]);
             if let Some(ttl) = ttl {

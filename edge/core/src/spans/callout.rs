@@ -61,5 +61,6 @@ fn error_type(error: &CallError) -> &'static str {
         CallError::Timeout => "timeout",
         CallError::TooLarge { .. } => "too_large",
         CallError::Broken(_) => "protocol",
+        CallError::Overloaded(_) => "overloaded",
     }
 }

@@ -5,7 +5,10 @@ use std::{fmt, net::IpAddr, rc::Rc, sync::Arc, time::Duration};
 use bytes::Bytes;
 use thiserror::Error;
 
-use crate::{budget::ApiShares, future::BoxFuture};
+use crate::{
+    budget::{ApiShares, Shed},
+    future::BoxFuture,
+};
 
 /// An HTTP client with connection pooling.
 pub trait HttpClient: fmt::Debug {
@@ -107,4 +110,7 @@ pub enum CallError {
     /// The connection failed or the response was not valid HTTP.
     #[error("broken response: {0}")]
     Broken(String),
+    /// The call was shed.
+    #[error(transparent)]
+    Overloaded(Shed),
 }

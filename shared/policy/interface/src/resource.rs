@@ -8,7 +8,7 @@ use bytes::Bytes;
 use thiserror::Error;
 use tidegate_expression::Value;
 
-use crate::{future::BoxFuture, services::Services};
+use crate::{budget::Shed, future::BoxFuture, outbound::CallError, services::Services};
 
 /// The enabled resources of one API by name.
 #[derive(Clone, Debug, Default)]
@@ -136,6 +136,18 @@ pub enum ResourceError {
     /// Its backend returned an unexpected response.
     #[error("unexpected response: {0}")]
     Unexpected(String),
+    /// The request was shed.
+    #[error(transparent)]
+    Overloaded(#[from] Shed),
+}
+
+impl From<CallError> for ResourceError {
+    fn from(error: CallError) -> Self {
+        match error {
+            CallError::Overloaded(shed) => shed.into(),
+            other => Self::Unavailable(other.to_string()),
+        }
+    }
 }
 
 impl Resources {

@@ -14,7 +14,10 @@ use http::{
     header::{ACCEPT, AUTHORIZATION},
 };
 use parking_lot::Mutex;
-use tidegate_policy::{CallOptions, OutboundCall, Services};
+use tidegate_policy::{
+    CallError, CallOptions, OutboundCall, Services,
+    budget::{Permit, Resource},
+};
 
 /// Minimum interval between fetches after a success.
 const REFETCH_INTERVAL_MS: u64 = 10 * 1000;
@@ -42,6 +45,7 @@ pub(crate) struct FetchSpec<T> {
 pub(crate) struct Fetched<T> {
     pub(crate) value: T,
     fetched_ms: u64,
+    _memory: Permit,
 }
 
 impl<T> Fetched<T> {
@@ -54,6 +58,8 @@ impl<T> Fetched<T> {
 pub(crate) struct Source<T> {
     url: Uri,
     spec: Arc<FetchSpec<T>>,
+    /// Whether a request has supplied the URL.
+    is_derived: bool,
     latest: ArcSwapOption<Fetched<T>>,
     state: Mutex<FetchState>,
 }
@@ -78,6 +84,7 @@ impl<T: Send + Sync + 'static> Source<T> {
         Self {
             url,
             spec: Arc::clone(spec),
+            is_derived: false,
             latest: ArcSwapOption::empty(),
             state: Mutex::default(),
         }
@@ -110,11 +117,7 @@ impl<T: Send + Sync + 'static> Source<T> {
             FetchAction::Fetch(done) => {
                 // Use a separate task, so that a disconnecting client does not cancel the fetch for
                 // other waiters.
-                if services
-                    .tasks
-                    .spawn(Box::pin(self.fetch(services)))
-                    .is_err()
-                {
+                if services.spawn(self.fetch(services)).is_err() {
                     self.fetch(services).await;
                 }
                 done
@@ -126,6 +129,7 @@ impl<T: Send + Sync + 'static> Source<T> {
 
     /// Starts a background fetch, unless one is in flight or the minimum interval has not elapsed.
     pub(crate) fn refresh_in_background(self: &Arc<Self>, services: &Services) {
+        // The API's share of tasks does not apply: shadowed requests must not delay a revocation, and a source has one fetch at most.
         if let FetchAction::Fetch(_) = self.next_action(services.time_and_random.now_ms())
             && services
                 .tasks
@@ -141,9 +145,13 @@ impl<T: Send + Sync + 'static> Source<T> {
         async move {
             let _guard = FetchGuard(Arc::clone(&source));
             match source.download(&services).await {
-                Ok(value) => {
+                Ok((value, memory)) => {
                     let fetched_ms = services.time_and_random.now_ms();
-                    let fetched = Fetched { value, fetched_ms };
+                    let fetched = Fetched {
+                        value,
+                        fetched_ms,
+                        _memory: memory,
+                    };
                     source.latest.store(Some(Arc::new(fetched)));
                     source.state.lock().has_failed = false;
                 }
@@ -152,7 +160,7 @@ impl<T: Send + Sync + 'static> Source<T> {
         }
     }
 
-    async fn download(&self, services: &Services) -> Result<T, String> {
+    async fn download(&self, services: &Services) -> Result<(T, Permit), String> {
         let FetchSpec {
             options,
             accept,
@@ -167,12 +175,27 @@ impl<T: Send + Sync + 'static> Source<T> {
             headers.insert(AUTHORIZATION, authorization.clone());
         }
         let options = Arc::clone(options);
-        let response = services.http.send(OutboundCall { request, options }).await;
+        let call = OutboundCall { request, options };
+        let response = match services.http.send(call.clone()).await {
+            // The API's own traffic must not keep it from learning of a revocation.
+            Err(CallError::Overloaded(_)) => services.for_api("").http.send(call).await,
+            response => response,
+        };
         let response = response.map_err(|error| error.to_string())?;
         if !response.status().is_success() {
             return Err(format!("status {}", response.status()));
         }
-        read(response.body())
+        let (value, bytes) = (read(response.body())?, response.body().len());
+        // Only a further URL can be rejected. An update may withdraw a key or a certificate.
+        let memory = if self.is_derived && self.latest.load().is_none() {
+            let acquired = services
+                .budgets
+                .acquire_cache_memory(&services.shares, bytes);
+            acquired.map_err(|shed| shed.to_string())?
+        } else {
+            services.shares.charge(Resource::CacheMemory, bytes)
+        };
+        Ok((value, memory))
     }
 
     fn next_action(&self, now_ms: u64) -> FetchAction {
@@ -246,7 +269,10 @@ impl<T: Send + Sync + 'static> Sources<T> {
         if let Some(source) = find(&self.entries.load()) {
             return Some(source);
         }
-        let new = Arc::new(Source::new(url.clone(), &self.spec));
+        let new = Arc::new(Source {
+            is_derived: true,
+            ..Source::new(url.clone(), &self.spec)
+        });
         self.entries.rcu(|sources| {
             let mut sources = Vec::clone(sources);
             if find(&sources).is_some() {
@@ -279,9 +305,10 @@ pub(crate) fn parse_http_url(text: &str) -> Option<Uri> {
 #[cfg(test)]
 mod tests {
     use futures::executor::block_on;
+    use tidegate_policy::budget::Budgets;
 
     use super::*;
-    use crate::testing::services;
+    use crate::testing::{fakes::FakeHttp, services};
 
     #[test]
     fn evicts_idle_failed_sources() {
@@ -302,5 +329,28 @@ mod tests {
         }
         assert!(get_or_insert(99, now_ms).is_none());
         assert!(get_or_insert(99, now_ms + REFETCH_INTERVAL_MS).is_some());
+    }
+
+    #[test]
+    fn a_full_share_of_memory_rejects_only_further_urls() {
+        let mut services = services();
+        services.budgets = Budgets::with_total(Resource::CacheMemory, 1000);
+        services.http = FakeHttp::responding(200, &[], &"x".repeat(300));
+        let services = services.for_api("shop");
+        let sources: Sources<()> = Sources::new(Arc::new(FetchSpec {
+            options: Arc::default(),
+            accept: "application/json",
+            authorization: None,
+            read: Box::new(|_content| Ok(())),
+        }));
+        let [first, _, third] =
+            ["https://a.test/", "https://b.test/", "https://c.test/"].map(|url| {
+                let source = sources.get_or_insert(&Uri::from_static(url), 0).unwrap();
+                block_on(source.refresh(&services));
+                source
+            });
+        assert_eq!(services.shares.held(Resource::CacheMemory), 600);
+        assert!(third.cause().unwrap().contains("cache_memory"));
+        assert!(block_on(first.download(&services)).is_ok());
     }
 }

@@ -1,7 +1,7 @@
 //! Username and password authentication against the resources that a policy lists.
 
 use tidegate_expression::{Text, Value};
-use tidegate_policy::{Exchange, Identity, Outcome, Services};
+use tidegate_policy::{Exchange, Identity, Outcome, ResourceError, Services};
 
 use crate::support::failures::internal_error;
 
@@ -14,13 +14,14 @@ pub(crate) struct Credentials {
 /// Tries the providers in order and returns the first identity.
 ///
 /// # Errors
-/// Returns a cause for the log if no provider accepts the credentials.
+/// Calls `reject` with a cause for the log if no provider accepts the credentials, and fails with 503 if a check is shed.
 pub(crate) async fn find_user(
     providers: &[String],
     credentials: &Credentials,
     exchange: &Exchange,
     services: &Services,
-) -> Result<Identity, String> {
+    reject: impl FnOnce(String) -> Outcome,
+) -> Result<Identity, Outcome> {
     let Credentials { user, password } = credentials;
     let mut cause = "no provider accepted the username and password".to_owned();
     for name in providers {
@@ -31,11 +32,12 @@ pub(crate) async fn find_user(
         match result {
             Ok(Some(identity)) => return Ok(identity),
             Ok(None) => {}
+            Err(ResourceError::Overloaded(shed)) => return Err(Outcome::Fail(shed.into())),
             // The next provider may know the user.
             Err(error) => cause = format!("{name}: {error}"),
         }
     }
-    Err(cause)
+    Err(reject(cause))
 }
 
 /// Sets the attributes `user` and `user.<attribute>`.

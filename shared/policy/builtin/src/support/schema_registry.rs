@@ -9,7 +9,10 @@ use std::{
 
 use parking_lot::Mutex;
 use serde::Deserialize;
-use tidegate_policy::{ContentProvider, Exchange, ResourceError, Resources, Services};
+use tidegate_policy::{
+    ContentProvider, Exchange, ResourceError, Resources, Services,
+    budget::{Permit, Resource},
+};
 
 /// Bytes of the header.
 const HEADER_BYTES: usize = 5;
@@ -17,6 +20,9 @@ const HEADER_BYTES: usize = 5;
 const SCHEMAS_MAX: usize = 256;
 /// Maximum number of transitive references of a schema.
 const REFERENCED_MAX: usize = 64;
+
+/// Estimated memory of a compiled schema for each byte of its text.
+const MEMORY_PER_BYTE: usize = 4;
 
 /// How long the latest version of a subject is used before the registry is asked again.
 const LATEST_TTL_MS: u64 = 60_000;
@@ -78,7 +84,7 @@ impl RegisteredSchema for crate::support::avro::Schema {
 /// A schema registry among the resources of an API, with the schemas that were fetched from it.
 pub(crate) struct SchemaRegistry<S> {
     resource: String,
-    cache: Mutex<HashMap<u32, Arc<S>>>,
+    cache: Mutex<HashMap<u32, (Arc<S>, Permit)>>,
     /// The ID of the latest version of the step's subject, and when it expires.
     latest: Mutex<Option<(u32, u64)>>,
 }
@@ -135,7 +141,9 @@ impl<S: RegisteredSchema> SchemaRegistry<S> {
                 .await
         };
         let id = match (fetch.await, known) {
-            (Err(ResourceError::Unavailable(_)), Some((id, _))) => Ok(id),
+            (Err(ResourceError::Unavailable(_) | ResourceError::Overloaded(_)), Some((id, _))) => {
+                Ok(id)
+            }
             (Err(error), _) => Err(error.to_string()),
             (Ok(response), _) => serde_json::from_slice(&response)
                 .map(|Version { id }| id)
@@ -159,22 +167,36 @@ impl<S: RegisteredSchema> SchemaRegistry<S> {
         exchange: &Exchange,
         services: &Services,
     ) -> Result<Arc<S>, SchemaError> {
-        if let Some(cache) = self.cache.lock().get(&id) {
-            return Ok(Arc::clone(cache));
+        if let Some((schema, _)) = self.cache.lock().get(&id) {
+            return Ok(Arc::clone(schema));
         }
         let resources = &exchange.api.resources;
         let fetched = fetch(&self.resource, id, resources, services).await;
-        let schema = Arc::new(fetched.map_err(|error| SchemaError {
+        let (schema, bytes) = fetched.map_err(|error| SchemaError {
             cause: format!("schema {id}: {error}"),
             is_temporary: error.is_temporary(),
-        })?);
+        })?;
+        let schema = Arc::new(schema);
+        let memory = cache_memory(bytes, services, || self.cache.lock().clear());
         let mut cache = self.cache.lock();
         if cache.len() >= SCHEMAS_MAX {
             cache.clear();
         }
-        cache.insert(id, Arc::clone(&schema));
+        cache.insert(id, (Arc::clone(&schema), memory));
         Ok(schema)
     }
+}
+
+/// Takes the memory of a schema whose text has `bytes`. A step needs its newest schema, so beyond the API's share it must `clear` the others.
+pub(crate) fn cache_memory(bytes: usize, services: &Services, clear: impl FnOnce()) -> Permit {
+    let bytes = bytes * MEMORY_PER_BYTE;
+    let acquired = services
+        .budgets
+        .acquire_cache_memory(&services.shares, bytes);
+    acquired.unwrap_or_else(|_shed| {
+        clear();
+        services.shares.charge(Resource::CacheMemory, bytes)
+    })
 }
 
 /// Why a schema is unavailable.
@@ -241,7 +263,7 @@ struct Reference {
     version: i64,
 }
 
-/// Fetches the schema with an ID from the registry named `resource`.
+/// Fetches the schema with an ID from the registry named `resource`, and returns it with the size of its texts.
 ///
 /// # Errors
 /// Fails if the schema is unavailable or unusable.
@@ -250,12 +272,15 @@ pub(crate) async fn fetch<S: RegisteredSchema>(
     id: u32,
     resources: &Resources,
     services: &Services,
-) -> Result<S, SchemaFetchError> {
+) -> Result<(S, usize), SchemaFetchError> {
     let provider = &**resources.content(resource)?;
     let response = fetch_response(provider, &format!("schemas/ids/{id}"), services).await?;
     let others = referenced(provider, response.references, services).await?;
     let language = response.schema_type.as_deref();
-    S::registered(&response.schema, language, &others).map_err(SchemaFetchError::Unusable)
+    let schema =
+        S::registered(&response.schema, language, &others).map_err(SchemaFetchError::Unusable)?;
+    let referenced: usize = others.iter().map(|other| other.text.len()).sum();
+    Ok((schema, response.schema.len() + referenced))
 }
 
 /// Fetches the subjects under which a schema ID is registered.

@@ -4,7 +4,10 @@ use std::sync::Arc;
 
 use http::HeaderValue;
 use serde_json::json;
-use tidegate_policy::{Outcome, Phase};
+use tidegate_policy::{
+    Outcome, Phase,
+    budget::{Resource, Shed},
+};
 
 use crate::support::half::MessageSide;
 use crate::testing::fakes::{BusyThreads, FakeEndpoint, FakeHttp, FakeReply};
@@ -138,10 +141,10 @@ fn offloads_large_bodies() {
     }
 }
 
-/// Whether a step failed because it offloaded its work to a busy thread pool.
+/// Whether a step failed with the standard 503 because it offloaded its work to a busy thread pool.
 fn is_offloaded(outcome: &Outcome) -> bool {
     matches!(outcome, Outcome::Fail(failure)
-        if failure.cause.as_deref() == Some("offload queue is full"))
+        if **failure == Shed(Resource::ComputeJobs).into())
 }
 
 #[test]

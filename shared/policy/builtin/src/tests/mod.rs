@@ -4,3 +4,4 @@ mod definitions;
 mod large_bodies;
 mod messages;
 mod shared_bodies;
+mod shedding;

@@ -50,23 +50,9 @@ impl<C: Conversion> EitherHalf for ConversionStep<C> {
         let Some(body) = half.body(exchange).cloned() else {
             return Progress::CONTINUE;
         };
-        let media_type = HeaderValue::from_static(self.0.media_type());
         Progress::waiting(async move {
-            let converted = self.convert(body, exchange, services).await;
-            match converted.and_then(|body| Ok(half.convert_body(exchange, body, media_type)?)) {
-                Ok(()) => Outcome::Continue,
-                Err(SchemaError {
-                    cause,
-                    is_temporary,
-                }) => {
-                    let failure =
-                        Failure::new(StatusCode::INTERNAL_SERVER_ERROR).with_key(C::FAILURE_KEY);
-                    Outcome::fail(Failure {
-                        is_temporary,
-                        ..failure.with_message(C::FAILURE_MESSAGE).with_cause(cause)
-                    })
-                }
-            }
+            let converted = self.convert(half, body, exchange, services).await;
+            converted.map_or_else(Outcome::Fail, |()| Outcome::Continue)
         })
     }
 }
@@ -74,13 +60,33 @@ impl<C: Conversion> EitherHalf for ConversionStep<C> {
 impl<C: Conversion> ConversionStep<C> {
     async fn convert(
         &self,
+        half: MessageSide,
         body: Bytes,
-        exchange: &Exchange,
+        exchange: &mut Exchange,
         services: &Services,
-    ) -> Result<Vec<u8>, SchemaError> {
+    ) -> Result<(), Box<Failure>> {
         let effort = CostEstimate::for_bytes(body.len());
-        let job = self.0.prepare(body, exchange, services).await?;
-        let result = services.run_or_offload(effort, &(), move |()| job()).await;
-        Ok(result.map_err(|error| error.to_string())??)
+        let job = self
+            .0
+            .prepare(body, exchange, services)
+            .await
+            .map_err(Self::failure)?;
+        let converted = services
+            .run_or_offload(effort, &(), move |()| job())
+            .await?;
+        let media_type = HeaderValue::from_static(self.0.media_type());
+        converted
+            .and_then(|body| half.convert_body(exchange, body, media_type))
+            .map_err(|cause| Self::failure(cause.into()).into())
+    }
+
+    fn failure(error: SchemaError) -> Failure {
+        let failure = Failure::new(StatusCode::INTERNAL_SERVER_ERROR).with_key(C::FAILURE_KEY);
+        Failure {
+            is_temporary: error.is_temporary,
+            ..failure
+                .with_message(C::FAILURE_MESSAGE)
+                .with_cause(error.cause)
+        }
     }
 }

@@ -14,6 +14,9 @@ pub const UNCOUNTED_BYTES_MAX: usize = 8 * 1024;
 pub trait Evict: Send + Sync {
     /// Removes one in `divisor` of its entries, rounded up, preferring those that were used least recently.
     fn evict(&self, divisor: usize);
+
+    /// Removes the entries that have expired, if its entries do expire.
+    fn remove_expired(&self, _now_ms: u64) {}
 }
 
 struct Counted<T> {

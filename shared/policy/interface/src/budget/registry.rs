@@ -109,6 +109,14 @@ impl Budgets {
         self.0.caches.lock().push((shares.clone(), cache));
     }
 
+    /// Frees the expired entries of all caches, which would otherwise stay until they are looked up or evicted.
+    pub fn remove_expired(&self, now_ms: u64) {
+        let caches = self.0.caches.lock().clone();
+        for cache in caches.iter().filter_map(|(_, cache)| cache.upgrade()) {
+            cache.remove_expired(now_ms);
+        }
+    }
+
     /// Takes memory for a cache entry. To make room it evicts from the API with the largest caches, and if that frees nothing, from
     /// the API's own. The caller must hold no lock of a cache.
     ///

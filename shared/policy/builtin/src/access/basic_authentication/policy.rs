@@ -73,9 +73,10 @@ impl PasswordCheck {
         exchange: &mut Exchange,
         services: &Services,
     ) -> Outcome {
-        match find_user(&self.providers, &credentials, exchange, services).await {
+        let reject = |cause| self.reject(cause);
+        match find_user(&self.providers, &credentials, exchange, services, reject).await {
             Ok(identity) => set_user_attributes(identity, exchange),
-            Err(cause) => self.reject(cause),
+            Err(outcome) => outcome,
         }
     }
 

@@ -9,8 +9,9 @@ use http::{
 };
 use percent_encoding::percent_decode_str;
 use tidegate_policy::{
-    AsyncPolicy, CallOptions, CompileContext, Compiled, ConfigError, Exchange, ExchangeRequest,
-    Failure, OutboundCall, Outcome, Phase, PolicyKind, Progress, Requirements, Services,
+    AsyncPolicy, CallError, CallOptions, CompileContext, Compiled, ConfigError, Exchange,
+    ExchangeRequest, Failure, OutboundCall, Outcome, Phase, PolicyKind, Progress, Requirements,
+    Services,
 };
 
 use super::{
@@ -203,14 +204,15 @@ impl Check {
         request: &ExchangeRequest,
         body: Option<&Bytes>,
         services: &Services,
-    ) -> Result<Decision, String> {
+    ) -> Result<Decision, Box<Failure>> {
         let target = match request.query.to_text() {
             Some(query) => format!("{}?{query}", request.path.raw()),
             None => request.path.raw().to_owned(),
         };
         let request = match &self.service {
             Service::Http { base } => {
-                http_check::request(&format!("{base}{target}"), &self.sent, request, body)?
+                http_check::request(&format!("{base}{target}"), &self.sent, request, body)
+                    .map_err(unavailable)?
             }
             Service::Grpc { method } => {
                 grpc_check::request(method, &self.sent, request, &target, body)
@@ -218,11 +220,15 @@ impl Check {
         };
         let options = Arc::clone(&self.options);
         let response = services.http.send(OutboundCall { request, options }).await;
-        let response = response.map_err(|error| error.to_string())?;
-        match self.service {
+        let response = response.map_err(|error| match error {
+            CallError::Overloaded(shed) => shed.into(),
+            other => unavailable(other),
+        })?;
+        let decision = match self.service {
             Service::Http { .. } => http_check::decision(response, &self.owned),
             Service::Grpc { .. } => grpc_check::decision(&response, &self.owned),
-        }
+        };
+        Ok(decision.map_err(unavailable)?)
     }
 }
 
@@ -246,16 +252,15 @@ impl AsyncPolicy for Check {
             };
             match decided {
                 Ok(decision) => decision.apply(&self.owned, exchange),
-                Err(cause) => {
-                    let failure =
-                        Failure::new(StatusCode::SERVICE_UNAVAILABLE).with_key(UNAVAILABLE);
-                    Outcome::fail(
-                        failure
-                            .with_message("Service Unavailable")
-                            .with_cause(format!("external-auth: {cause}")),
-                    )
-                }
+                Err(failure) => Outcome::Fail(failure),
             }
         })
     }
+}
+
+fn unavailable(cause: impl std::fmt::Display) -> Failure {
+    Failure::new(StatusCode::SERVICE_UNAVAILABLE)
+        .with_key(UNAVAILABLE)
+        .with_message("Service Unavailable")
+        .with_cause(format!("external-auth: {cause}"))
 }

@@ -11,7 +11,7 @@ use tidegate_policy::{
 };
 
 use super::{config::JwsConfig, revocation::Revocations, verify::JwsVerifier};
-use crate::support::{failures::internal_error, half::MessageSide};
+use crate::support::{failures::offload_failure, half::MessageSide};
 
 /// The `jws` policy.
 #[derive(Debug)]
@@ -67,7 +67,7 @@ impl AsyncPolicy for JwsStep {
             let signed = match checking.await {
                 Ok(Ok(signed)) => signed,
                 Ok(Err(cause)) => return unauthorized(cause),
-                Err(error) => return internal_error(error),
+                Err(error) => return offload_failure(error),
             };
             if let Some(revocations) = &self.revocations
                 && let Err(cause) = revocations.check(&signed.certificate, services).await

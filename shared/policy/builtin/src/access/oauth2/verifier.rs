@@ -242,6 +242,7 @@ fn digest_of(token: &str) -> String {
 /// Builds the failure for an introspection error.
 pub(super) fn introspection_failure(error: &ResourceError) -> Box<Failure> {
     let failure = match error {
+        ResourceError::Overloaded(shed) => return (*shed).into(),
         ResourceError::Unknown { .. } => {
             // No challenge, because the client cannot fix this.
             let failure = Failure::new(StatusCode::UNAUTHORIZED).with_key(MISSING_SERVER);

@@ -67,6 +67,7 @@ impl UserinfoLookup {
 
 fn lookup_failure(error: &ResourceError) -> Outcome {
     let failure = match error {
+        ResourceError::Overloaded(shed) => return Outcome::Fail((*shed).into()),
         ResourceError::Unknown { .. } => Failure::new(StatusCode::UNAUTHORIZED)
             .with_message("No OpenID Connect authorization server has been configured"),
         ResourceError::Unavailable(_) => Failure::new(StatusCode::SERVICE_UNAVAILABLE)

@@ -9,7 +9,7 @@ use tidegate_policy::{
 use super::config::WssecurityAuthenticationConfig;
 use super::token;
 use crate::access::user_auth::{Credentials, find_user, set_user_attributes};
-use crate::support::failures::internal_error;
+use crate::support::failures::offload_failure;
 use crate::support::half::MessageSide;
 use crate::support::xml_text::decode;
 
@@ -70,11 +70,11 @@ impl AsyncPolicy for PasswordCheck {
             let credentials = match reading.await {
                 Ok(Ok(credentials)) => credentials,
                 Ok(Err(cause)) => return reject(cause),
-                Err(error) => return internal_error(error),
+                Err(error) => return offload_failure(error),
             };
-            match find_user(&self.0, &credentials, exchange, services).await {
+            match find_user(&self.0, &credentials, exchange, services, reject).await {
                 Ok(identity) => set_user_attributes(identity, exchange),
-                Err(cause) => reject(cause),
+                Err(outcome) => outcome,
             }
         })
     }

@@ -8,11 +8,12 @@ use http::{
 };
 use tidegate_expression::{Requirements, Template, Text};
 use tidegate_policy::{
-    CallOptions, CostEstimate, Exchange, Failure, Invoker, MockResponse, OutboundCall, Outcome,
-    Progress, Services,
+    CallError, CallOptions, CostEstimate, Exchange, Failure, Invoker, MockResponse, OutboundCall,
+    Outcome, Progress, Services,
 };
 
 use super::policy::{INVALID_RESPONSE, INVALID_STATUS_CODE, VARIABLE_EXCEPTION};
+use crate::support::failures::offload_failure;
 use crate::{
     integration::aws_signature::{Signer, encoded},
     support::{
@@ -67,6 +68,7 @@ impl EitherHalf for Lambda {
                     self.handle_response(half, exchange, response, services)
                         .await
                 }
+                Err(CallError::Overloaded(shed)) => Outcome::Fail(shed.into()),
                 Err(error) => invalid_response(error),
             }
         })
@@ -155,8 +157,11 @@ impl Lambda {
                     )
                 },
             );
-            let set = setting.await;
-            if let Err(cause) = set.unwrap_or_else(|error| Err(error.to_string())) {
+            let set = match setting.await {
+                Ok(set) => set,
+                Err(error) => return offload_failure(error),
+            };
+            if let Err(cause) = set {
                 return Outcome::fail(
                     Failure::new(StatusCode::INTERNAL_SERVER_ERROR)
                         .with_key(VARIABLE_EXCEPTION)

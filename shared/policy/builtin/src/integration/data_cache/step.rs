@@ -5,7 +5,7 @@ use std::{sync::Arc, time::Duration};
 use bytes::Bytes;
 use http::StatusCode;
 use tidegate_expression::{Template, Text, Value};
-use tidegate_policy::{Cache, Exchange, Failure, Outcome, Progress, Services};
+use tidegate_policy::{Cache, Exchange, Failure, Outcome, Progress, ResourceError, Services};
 
 use super::{
     config::Operation,
@@ -94,6 +94,7 @@ impl EitherHalf for DataCacheStep {
             };
             match result {
                 Ok(()) => Outcome::Continue,
+                Err(ResourceError::Overloaded(shed)) => Outcome::Fail(shed.into()),
                 Err(error) => {
                     let message = Text::constant("The cache is not available");
                     Outcome::fail(failure(NO_CACHE, message, error))

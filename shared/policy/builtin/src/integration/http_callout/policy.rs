@@ -6,11 +6,12 @@ use bytes::Bytes;
 use http::StatusCode;
 use tidegate_expression::{Condition, Requirements, Template, Text};
 use tidegate_policy::{
-    CallOptions, CompileContext, Compiled, ConfigError, CostEstimate, Exchange, Failure,
+    CallError, CallOptions, CompileContext, Compiled, ConfigError, CostEstimate, Exchange, Failure,
     OutboundCall, Outcome, Phase, PolicyKind, Progress, Services,
 };
 
 use super::config::HttpCalloutConfig;
+use crate::support::failures::offload_failure;
 use crate::support::{
     half::{EitherHalf, MessageSide, on_either_half},
     outbound::{CallConfig, CompiledCall},
@@ -141,6 +142,7 @@ impl EitherHalf for Callout {
         Progress::waiting(async move {
             let response = match services.http.send(call).await {
                 Ok(response) => response,
+                Err(CallError::Overloaded(shed)) => return Outcome::Fail(shed.into()),
                 Err(error) => return self.handler.call_failure(error),
             };
             if self.handler.is_ignored() {
@@ -154,8 +156,7 @@ impl EitherHalf for Callout {
                 &self.handler,
                 move |handler, exchange| handler.read(exchange, &response),
             );
-            let read = reading.await;
-            read.unwrap_or_else(|offload_error| self.handler.call_failure(offload_error))
+            reading.await.unwrap_or_else(offload_failure)
         })
     }
 }
@@ -216,12 +217,12 @@ impl Exit {
 
 fn send_and_forget(call: OutboundCall, services: &Services) {
     let http = Rc::clone(&services.http);
-    let task = Box::pin(async move {
+    let task = async move {
         if let Err(error) = http.send(call).await {
             tracing::debug!(%error, "fire-and-forget callout failed");
         }
-    });
-    if let Err(error) = services.tasks.spawn(task) {
-        tracing::warn!(%error, "cannot start fire-and-forget callout");
+    };
+    if let Err(error) = services.spawn(task) {
+        tracing::debug!(%error, "cannot start fire-and-forget callout");
     }
 }

@@ -14,7 +14,7 @@ use std::{
 use arc_swap::ArcSwap;
 use futures::future::{Either, select};
 use parking_lot::Mutex;
-use tidegate_policy::{ApiInfo, ResourceError, Services};
+use tidegate_policy::{ApiInfo, ResourceError, Services, budget::Permit};
 
 use super::schema::Schema;
 use crate::support::schema_registry::{self, SchemaFetchError};
@@ -54,6 +54,7 @@ struct CacheEntry {
     from_ms: u64,
     /// When a negative result expires, in Unix milliseconds.
     until_ms: u64,
+    _memory: Option<Arc<Permit>>,
 }
 
 /// A schema registry and its cache.
@@ -130,8 +131,13 @@ impl RegistryCache {
             if now_ms() < self.retry_at_ms.load(Ordering::Relaxed) {
                 return;
             }
+            let mut memory = None;
             let (found, subjects) = match self.fetch_one(id, api, services).await {
-                Ok((schema, subjects)) => (SchemaLookup::Schema(Arc::new(schema)), subjects),
+                Ok((schema, bytes, subjects)) => {
+                    let clear = || self.cache.store(Arc::default());
+                    memory = Some(schema_registry::cache_memory(bytes, services, clear));
+                    (SchemaLookup::Schema(Arc::new(schema)), subjects)
+                }
                 Err(error @ (SchemaFetchError::Unusable(_) | SchemaFetchError::NotASchema)) => {
                     (SchemaLookup::Unusable(error.to_string()), Vec::new())
                 }
@@ -157,6 +163,7 @@ impl RegistryCache {
                 subjects: subjects.into(),
                 from_ms,
                 until_ms: fetched_ms + NEGATIVE_TTL_MS,
+                _memory: memory.map(Arc::new),
             };
             self.insert(id, cached);
         }
@@ -172,20 +179,20 @@ impl RegistryCache {
         missing.map_or(now_ms + REPLICATION_LAG_MS, |cached| cached.from_ms)
     }
 
-    /// Gets the schema of an ID, and its subjects if they matter.
+    /// Gets the schema of an ID, the size of its text, and its subjects if they matter.
     async fn fetch_one(
         &self,
         id: u32,
         api: &ApiInfo,
         services: &Services,
-    ) -> Result<(Schema, Vec<String>), SchemaFetchError> {
+    ) -> Result<(Schema, usize, Vec<String>), SchemaFetchError> {
         let (resource, resources) = (&self.resource, &api.resources);
-        let schema = schema_registry::fetch(resource, id, resources, services).await?;
+        let (schema, bytes) = schema_registry::fetch(resource, id, resources, services).await?;
         let subjects = match self.has_subjects {
             true => schema_registry::subjects(resource, id, resources, services).await?,
             false => Vec::new(),
         };
-        Ok((schema, subjects))
+        Ok((schema, bytes, subjects))
     }
 
     fn insert(&self, id: u32, newest: CacheEntry) {

@@ -17,7 +17,7 @@ use crate::{
         counting::{Allowance, CompiledLimit, PolicyLabels, WeightedRequest, WindowConfig},
         rate_limit::ShortUnit,
     },
-    support::{failures::internal_error, half::MessageSide},
+    support::{failures::offload_failure, half::MessageSide},
 };
 
 /// Error key used when one query costs too much.
@@ -89,7 +89,7 @@ impl AsyncPolicy for GraphqlRatelimitStep {
             );
             match weighing.await {
                 Ok(weight) => self.count(weight, exchange, services).outcome().await,
-                Err(error) => internal_error(error),
+                Err(error) => offload_failure(error),
             }
         })
     }

@@ -99,12 +99,12 @@ impl Reporter for Report {
         let mut call = self.call.clone();
         *call.request.body_mut() = Bytes::from(body);
         let http = Rc::clone(&services.http);
-        let task = Box::pin(async move {
+        let task = async move {
             if let Err(error) = http.send(call).await {
                 tracing::debug!(%error, "exchange not reported");
             }
-        });
-        if let Err(error) = services.tasks.spawn(task) {
+        };
+        if let Err(error) = services.spawn(task) {
             tracing::debug!(%error, "exchange not reported");
         }
     }

@@ -157,12 +157,12 @@ fn method(exchange: &Exchange) -> Method {
 
 fn send(call: OutboundCall, services: &Services) {
     let http = Rc::clone(&services.http);
-    let task = Box::pin(async move {
+    let task = async move {
         if let Err(error) = http.send(call).await {
             tracing::debug!(%error, "shadow request failed");
         }
-    });
-    if let Err(error) = services.tasks.spawn(task) {
+    };
+    if let Err(error) = services.spawn(task) {
         tracing::debug!(%error, "request not shadowed");
     }
 }

@@ -6,8 +6,8 @@ use bytes::Bytes;
 use http::StatusCode;
 use tidegate_expression::{Requirements, Text};
 use tidegate_policy::{
-    CompileContext, Compiled, ConfigError, Exchange, Failure, Outcome, Phase, PolicyKind, Progress,
-    ScriptProcessError, Services,
+    CompileContext, Compiled, ConfigError, Exchange, Failure, OffloadError, Outcome, Phase,
+    PolicyKind, Progress, ScriptProcessError, Services,
 };
 
 use super::{
@@ -203,6 +203,9 @@ async fn run_once(
 
 fn script_failure(error: impl Into<RunError>) -> Outcome {
     let error = error.into();
+    if let RunError::Offload(OffloadError::Overloaded(shed)) = error {
+        return Outcome::Fail(shed.into());
+    }
     let mut failure = Failure::new(StatusCode::INTERNAL_SERVER_ERROR)
         .with_key(FAILURE_KEY)
         .with_message(Text::constant("Internal Server Error"))

@@ -308,7 +308,7 @@ fn scripts_use_their_own_thread_pool() {
     services.compute = Arc::new(BusyThreads);
     assert!(run(&services).is_continue());
     services.scripts = Arc::new(BusyThreads);
-    assert_eq!(failure(run(&services)).status, 500);
+    assert_eq!(failure(run(&services)).status, 503);
 }
 
 #[test]
@@ -323,7 +323,7 @@ fn a_slow_script_leaves_the_threads_of_the_others() {
     let cause = |services: &Services| format!("{:?}", failure(run(&endless, services)).cause);
     services.slow_scripts = Arc::new(BusyThreads);
     assert!(cause(&services).contains("interrupted"));
-    assert!(cause(&services).contains("queue is full"));
+    assert!(cause(&services).contains("compute_jobs"));
     assert!(run(&other, &services).is_continue());
 }
 

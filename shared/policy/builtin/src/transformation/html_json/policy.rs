@@ -16,7 +16,7 @@ use super::document::Document;
 use super::selector::Selector;
 use super::text::{WORK_MAX, text_of};
 use super::tree;
-use crate::support::failures::internal_error;
+use crate::support::failures::{internal_error, offload_failure};
 use crate::support::half::MessageSide;
 
 /// The `html-json` policy.
@@ -100,7 +100,7 @@ impl AsyncPolicy for Extraction {
                     Outcome::Continue
                 }
                 Ok(Err(cause)) => internal_error(cause),
-                Err(error) => internal_error(error),
+                Err(error) => offload_failure(error),
             }
         })
     }

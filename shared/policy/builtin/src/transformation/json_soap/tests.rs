@@ -55,7 +55,7 @@ fn rejects_other_paths_methods_inputs_and_responses() {
 fn offloads_large_responses() {
     let mut services = services();
     services.compute = Arc::new(BusyThreads);
-    for (length, status) in [(1_000, 502), (100_000, 500)] {
+    for (length, status) in [(1_000, 502), (100_000, 503)] {
         let (mut exchange, _) = call(Method::GET, "/shop/Shop/getItems?page=2");
         let reply = FakeReply::Response(200, &[], "x".repeat(length).leak());
         let called = FakeEndpoint::new([reply]).around(&mut exchange, &services);

@@ -12,6 +12,7 @@ use tidegate_policy::{
 };
 
 use super::config::JsonToJsonConfig;
+use crate::support::failures::offload_failure;
 use crate::support::half::{EitherHalf, MessageSide, WITH_MESSAGES, on_either_half};
 
 /// Error key for an invalid specification or body. The reference engine documents another key but
@@ -99,12 +100,14 @@ impl EitherHalf for JsonToJsonStep {
             let replaced = transformed.and_then(|body| {
                 if self.sets_content_type {
                     let media_type = HeaderValue::from_static("application/json");
-                    return half.convert_body(exchange, body, media_type);
+                    return half
+                        .convert_body(exchange, body, media_type)
+                        .map_err(failure);
                 }
                 half.replace_body(exchange, body.into());
                 Ok(())
             });
-            replaced.map_or_else(failure, |()| Outcome::Continue)
+            replaced.err().unwrap_or(Outcome::Continue)
         })
     }
 }
@@ -115,19 +118,18 @@ impl Specification {
         body: LazyDocument,
         exchange: &Exchange,
         services: &Services,
-    ) -> Result<Vec<u8>, String> {
-        let transformation = self.transformation(exchange)?;
+    ) -> Result<Vec<u8>, Outcome> {
+        let transformation = self.transformation(exchange).map_err(failure)?;
         if CostEstimate::for_bytes(body.text().len()) == CostEstimate::Small {
             match transformed(&transformation, &body, SMALL_WORK_MAX) {
                 Err(ApplyError::Transformation(TransformError::Work)) => {}
-                output => return output.map_err(|error| error.to_string()),
+                output => return output.map_err(|error| failure(error.to_string())),
             }
         }
         let transformation = transformation.into_owned();
         let transforming = services.compute(move || transformed(&transformation, &body, WORK_MAX));
-        let output = transforming.await;
-        let output = output.map_err(|offload_error| offload_error.to_string())?;
-        output.map_err(|error| error.to_string())
+        let output = transforming.await.map_err(offload_failure)?;
+        output.map_err(|error| failure(error.to_string()))
     }
 
     fn transformation(&self, exchange: &Exchange) -> Result<Cow<'_, Arc<Transformation>>, String> {

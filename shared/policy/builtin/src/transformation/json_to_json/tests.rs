@@ -117,7 +117,7 @@ fn offloads_small_but_expensive_body() {
             Outcome::Fail(failure) => failure.cause.as_deref(),
             _ => None,
         };
-        let expected = is_offloaded.then_some("offload queue is full");
+        let expected = is_offloaded.then_some("the API has used up its share of compute_jobs");
         assert_eq!(cause, expected, "{items} items");
     }
 }

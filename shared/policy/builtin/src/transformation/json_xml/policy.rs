@@ -11,7 +11,7 @@ use tidegate_policy::{
 
 use super::{config::JsonXmlConfig, write};
 use crate::support::{
-    failures::internal_error,
+    failures::offload_failure,
     half::{EitherHalf, MessageSide, WITH_MESSAGES, on_either_half},
 };
 
@@ -66,7 +66,7 @@ impl EitherHalf for JsonXmlStep {
                 Ok(xml) => xml
                     .and_then(|xml| half.convert_body(exchange, xml, media_type))
                     .map_or_else(|cause| failure(half, cause), |()| Outcome::Continue),
-                Err(error) => internal_error(error),
+                Err(error) => offload_failure(error),
             }
         })
     }

@@ -8,7 +8,7 @@ use tidegate_policy::{
 
 use super::{config::XmlJsonConfig, parse};
 use crate::support::{
-    failures::internal_error,
+    failures::offload_failure,
     half::{EitherHalf, MessageSide, WITH_MESSAGES, on_either_half},
     xml_text::decode,
 };
@@ -57,7 +57,7 @@ impl EitherHalf for XmlJsonStep {
                 Ok(json) => json
                     .and_then(|json| half.convert_body(exchange, json, media_type))
                     .map_or_else(|cause| failure(half, cause), |()| Outcome::Continue),
-                Err(error) => internal_error(error),
+                Err(error) => offload_failure(error),
             }
         })
     }

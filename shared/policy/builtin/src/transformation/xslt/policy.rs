@@ -11,6 +11,7 @@ use tidegate_policy::{
 use tidegate_xslt::{Limits, Output, Stylesheet};
 
 use super::config::XsltConfig;
+use crate::support::failures::offload_failure;
 use crate::support::half::{EitherHalf, MessageSide, on_either_half};
 
 /// Limits of a transformation. It runs off the worker, but on a small thread pool.
@@ -80,7 +81,7 @@ impl EitherHalf for XsltStep {
                 services.compute(move || transform(&stylesheet, &source, &parameters));
             let output = match transforming.await {
                 Ok(output) => output,
-                Err(error) => Err(error.to_string()),
+                Err(error) => return offload_failure(error),
             };
             output
                 .and_then(|output| replace(exchange, half, output))

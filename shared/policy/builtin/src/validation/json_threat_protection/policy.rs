@@ -8,7 +8,7 @@ use tidegate_policy::{
 
 use super::{config::JsonThreatProtectionConfig, scan::Limits};
 use crate::{
-    support::{failures::internal_error, half::MessageSide},
+    support::{failures::offload_failure, half::MessageSide},
     validation::threat::{limit, media_types, threat_rejection},
 };
 
@@ -62,7 +62,7 @@ impl AsyncPolicy for Protection {
             match checking.await {
                 Ok(Ok(())) => Outcome::Continue,
                 Ok(Err(threat)) => threat_rejection(threat.key(), threat),
-                Err(error) => internal_error(error),
+                Err(error) => offload_failure(error),
             }
         })
     }

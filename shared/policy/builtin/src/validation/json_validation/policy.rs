@@ -15,7 +15,7 @@ use tidegate_policy::{
 };
 
 use super::config::JsonValidationConfig;
-use crate::support::failures::{continue_with_error, internal_error};
+use crate::support::failures::{continue_with_error, offload_failure};
 use crate::support::half::{EitherHalf, MessageSide, WITH_MESSAGES, on_either_half};
 use crate::support::schema_registry::Referenced;
 use crate::validation::json_schema::{self, Schema};
@@ -186,7 +186,7 @@ impl EitherHalf for Validation {
                 services.run_or_offload(effort, &self.schema, move |schema| check(schema, &body));
             match checking.await {
                 Ok(checked) => self.outcome(half, exchange, checked),
-                Err(error) => internal_error(error),
+                Err(error) => offload_failure(error),
             }
         })
     }

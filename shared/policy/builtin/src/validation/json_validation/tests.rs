@@ -154,7 +154,7 @@ fn offloads_expensive_validation() {
         let body = body.to_string();
         assert!(checked(configuration, Phase::Request, &body).is_none());
         let failure = checked_with(&busy, configuration, Phase::Request, &body);
-        let expected = if is_quick { None } else { Some(500) };
+        let expected = if is_quick { None } else { Some(503) };
         let status = failure.map(|failure| failure.status.as_u16());
         assert_eq!(status, expected, "{} bytes of {configuration}", body.len());
     }

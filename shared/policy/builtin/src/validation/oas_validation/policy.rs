@@ -19,7 +19,7 @@ use super::{
     spec::Spec,
 };
 use crate::support::{
-    failures::{continue_with_error, internal_error},
+    failures::{continue_with_error, offload_failure},
     half::{EitherHalf, MessageSide, on_either_half},
 };
 
@@ -120,12 +120,7 @@ impl EitherHalf for Validation {
             Source::Fetched { origin, last } => Progress::waiting(async move {
                 match origin.spec(last, exchange, services).await {
                     Ok(spec) => self.check(half, exchange, &spec, services).await,
-                    Err((key, cause)) => Outcome::fail(
-                        Failure::new(StatusCode::INTERNAL_SERVER_ERROR)
-                            .with_key(key)
-                            .with_message(Text::constant("Internal Server Error"))
-                            .with_cause(cause),
-                    ),
+                    Err(failure) => Outcome::Fail(failure),
                 }
             }),
         }
@@ -145,7 +140,7 @@ impl Validation {
         let checking = services.run_or_offload(effort, spec, move |spec| checks.finish(spec));
         let findings = match checking.await {
             Ok(findings) => findings,
-            Err(offload_error) => return internal_error(offload_error),
+            Err(offload_error) => return offload_failure(offload_error),
         };
         if findings.0.is_empty() {
             return Outcome::Continue;

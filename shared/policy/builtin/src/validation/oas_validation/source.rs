@@ -3,9 +3,11 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
-use http::{Request, Uri};
+use http::{Request, StatusCode, Uri};
 use parking_lot::Mutex;
-use tidegate_policy::{CallOptions, ConfigError, Exchange, OutboundCall, Services};
+use tidegate_policy::{
+    CallOptions, ConfigError, Exchange, Failure, OutboundCall, ResourceError, Services,
+};
 
 use super::config::OasValidationConfig;
 use super::loaded::{LastLoaded, Loaded};
@@ -74,13 +76,13 @@ impl Origin {
         last: &Arc<Mutex<Option<LastLoaded>>>,
         exchange: &Exchange,
         services: &Services,
-    ) -> Result<Arc<Spec>, (&'static str, String)> {
+    ) -> Result<Arc<Spec>, Box<Failure>> {
         let bytes = match self {
             Self::Resource(name) => {
                 let provider = exchange.api.resources.content(name);
-                let provider = provider.map_err(|error| (NO_RESOURCE, error.to_string()))?;
+                let provider = provider.map_err(|error| failure(NO_RESOURCE, error.to_string()))?;
                 let bytes = provider.fetch("", services).await;
-                bytes.map_err(|error| (NOT_PROVIDED, error.to_string()))?
+                bytes.map_err(not_provided)?
             }
             Self::Url(url) => {
                 if let Some(Ok(spec)) = last.lock().as_ref().map(|last| &last.loaded.spec) {
@@ -96,14 +98,21 @@ impl Origin {
                     }),
                 };
                 let response = services.http.send(call).await;
-                let response = response.map_err(|error| (NOT_PROVIDED, error.to_string()))?;
+                let response = response.map_err(|error| not_provided(error.into()))?;
                 if !response.status().is_success() {
-                    return Err((NOT_PROVIDED, format!("status {}", response.status())));
+                    return Err(
+                        failure(NOT_PROVIDED, format!("status {}", response.status())).into(),
+                    );
                 }
                 response.into_body()
             }
         };
-        let usable = |loaded: &Loaded| loaded.spec.clone().map_err(|reason| (NOT_LOADED, reason));
+        let usable = |loaded: &Loaded| {
+            loaded
+                .spec
+                .clone()
+                .map_err(|reason| Box::new(failure(NOT_LOADED, reason)))
+        };
         if let Some(last) = last.lock().as_ref().filter(|last| last.matches(&bytes)) {
             return usable(&last.loaded);
         }
@@ -118,8 +127,20 @@ impl Origin {
             });
             spec
         });
-        compiling
-            .await
-            .map_err(|offload_error| (NOT_LOADED, offload_error.to_string()))?
+        compiling.await?
+    }
+}
+
+fn failure(key: &'static str, cause: String) -> Failure {
+    let failure = Failure::new(StatusCode::INTERNAL_SERVER_ERROR).with_key(key);
+    failure
+        .with_message("Internal Server Error")
+        .with_cause(cause)
+}
+
+fn not_provided(error: ResourceError) -> Failure {
+    match error {
+        ResourceError::Overloaded(shed) => shed.into(),
+        other => failure(NOT_PROVIDED, other.to_string()),
     }
 }

@@ -19,7 +19,7 @@ use tidegate_policy::{
 use super::config::RegexThreatProtectionConfig;
 use crate::{
     support::{
-        failures::internal_error,
+        failures::offload_failure,
         half::MessageSide,
         pattern::{compile, compile_whole},
     },
@@ -92,7 +92,7 @@ impl AsyncPolicy for Protection {
                 let effort = CostEstimate::for_bytes(body.len());
                 let searching =
                     services.run_or_offload(effort, search, move |search| search.in_body(&body));
-                searching.await.map_or_else(internal_error, outcome)
+                searching.await.map_or_else(offload_failure, outcome)
             });
         }
         let headers = request.headers.clone().into_map();
@@ -103,7 +103,7 @@ impl AsyncPolicy for Protection {
                 let found = search.in_head(&headers, &path, &query);
                 found.or_else(|| search.in_body(&body))
             });
-            searching.await.map_or_else(internal_error, outcome)
+            searching.await.map_or_else(offload_failure, outcome)
         })
     }
 }

@@ -11,7 +11,7 @@ use super::{
     scan::{Limits, Threat},
 };
 use crate::{
-    support::{failures::internal_error, half::MessageSide},
+    support::{failures::offload_failure, half::MessageSide},
     validation::threat::{limit, media_types, threat_rejection},
 };
 
@@ -76,7 +76,7 @@ impl AsyncPolicy for Protection {
             match checking.await {
                 Ok(Ok(())) => Outcome::Continue,
                 Ok(Err(threat)) => threat_rejection(threat.key(), threat),
-                Err(error) => internal_error(error),
+                Err(error) => offload_failure(error),
             }
         })
     }

@@ -11,7 +11,7 @@ use tidegate_policy::{
 use tidegate_xsd::Schema;
 
 use super::config::XmlValidationConfig;
-use crate::support::failures::internal_error;
+use crate::support::failures::offload_failure;
 use crate::support::half::MessageSide;
 use crate::support::xml_text::decode;
 
@@ -90,7 +90,7 @@ impl AsyncPolicy for Validation {
             match checking.await {
                 Ok(Ok(())) => Outcome::Continue,
                 Ok(Err(cause)) => self.reject(exchange, &cause),
-                Err(error) => internal_error(error),
+                Err(error) => offload_failure(error),
             }
         })
     }
