@@ -54,6 +54,12 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} raised {{ $labels.code }}"
+      - alert: TidegateApiOverloaded
+        expr: increase(tidegate_edge_shed_total[5m]) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "API {{ $labels.api }} has used up its share of {{ $labels.resource }} on {{ $labels.instance }}"
       - alert: TidegateEndpointDown
         expr: tidegate_edge_endpoint_up == 0
         for: 1m

@@ -5,6 +5,7 @@ mod endpoints;
 mod fallback;
 pub(crate) mod fixtures;
 mod geoip;
+mod shedding;
 mod states;
 mod traffic_split;
 mod waiting;

@@ -21,6 +21,16 @@ pub const EDGE_HTTP_OUTCOMES: &str = "tidegate_edge_http_outcomes";
 /// Conditions of steps, flows and plans that failed to evaluate and counted as false, by API.
 /// Series: counter by `api`.
 pub const EDGE_HTTP_FAILED_CONDITIONS: &str = "tidegate_edge_http_failed_conditions";
+/// Requests, connections and tasks that were shed because their API had used up its share of a resource. The API is empty
+/// for work that belongs to none.
+/// Series: counter by `api`, `resource`.
+pub const EDGE_SHED: &str = "tidegate_edge_shed";
+/// The total of each resource that APIs share, in bytes for memory.
+/// Series: gauge by `resource`.
+pub const EDGE_RESOURCE_LIMIT: &str = "tidegate_edge_resource_limit";
+/// How much of a shared resource an API holds now; absent while it holds none.
+/// Series: gauge by `api`, `resource`.
+pub const EDGE_RESOURCE_USED: &str = "tidegate_edge_resource_used";
 /// Connections to endpoints open now, idle ones included.
 /// Series: gauge.
 pub const EDGE_UPSTREAM_CONNECTIONS: &str = "tidegate_edge_upstream_connections";

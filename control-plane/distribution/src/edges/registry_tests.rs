@@ -244,6 +244,7 @@ fn edge_is_stopping_until_it_connects_again() {
         alarms: Vec::new(),
         is_cache_stale: false,
         expiring_certificate: None,
+        shedding: Vec::new(),
         is_stopping: true,
     };
     registry.report("e", session, &stopping, 1500);
@@ -262,6 +263,7 @@ fn ignores_revisions_of_older_epoch() {
         alarms: Vec::new(),
         is_cache_stale: false,
         expiring_certificate: None,
+        shedding: Vec::new(),
         is_stopping: false,
     };
     registry.published("e", session, &at(1, 900));

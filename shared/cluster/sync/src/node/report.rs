@@ -1,6 +1,6 @@
 //! The status that an edge reports to a node on its stream.
 
-use tidegate_proto::sync::v1::ExpiringCertificate;
+use tidegate_proto::sync::v1::{ExpiringCertificate, Shedding};
 use tidegate_view::{Hash, Position};
 
 /// A status report from an edge.
@@ -18,6 +18,8 @@ pub enum Report {
         is_stopping: bool,
         /// The certificate of its listeners that has expired, or will soon.
         expiring_certificate: Option<ExpiringCertificate>,
+        /// What it has shed in the last minutes.
+        shedding: Vec<Shedding>,
     },
     /// A position is active.
     Active(Position),

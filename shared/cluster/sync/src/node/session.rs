@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use tidegate_proto::sync::v1::{
-    Accept, Answer, Ask, EdgeMessage, ExpiringCertificate, NodeBeat, NodeMessage, Offer,
+    Accept, Answer, Ask, EdgeMessage, ExpiringCertificate, NodeBeat, NodeMessage, Offer, Shedding,
     SignedKeyset, Source, Update, Want, edge_message, node_message,
 };
 use tidegate_view::{EMPTY_ROOT, Hash, Position};
@@ -339,12 +339,22 @@ impl NodeSession {
                     .map(|(code, count)| (shorten(&code), count))
                     .collect();
                 alarms.sort();
+                let shedding = beat
+                    .shedding
+                    .iter()
+                    .take(MAP_ENTRIES_MAX)
+                    .map(|it| Shedding {
+                        api_id: shorten(&it.api_id),
+                        resource: shorten(&it.resource),
+                        count: it.count,
+                    });
                 let active = beat.active.as_ref().and_then(position_from_wire);
                 effects.push(Effect::Report(Report::Alive {
                     active,
                     alarms,
                     is_cache_stale: beat.cache_stale,
                     is_stopping: beat.stopping,
+                    shedding: shedding.collect(),
                     expiring_certificate: beat.expiring_certificate.map(|it| ExpiringCertificate {
                         source: shorten(&it.source),
                         ..it
