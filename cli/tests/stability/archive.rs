@@ -3,7 +3,6 @@
 use std::{
     env,
     fs::{self, File},
-    net::SocketAddr,
     path::{Path, PathBuf},
     process::Command,
 };
@@ -11,12 +10,12 @@ use std::{
 use anyhow::{Context as _, ensure};
 use serde_json::Value;
 use tempfile::TempDir;
-use tidegate_testkit::{System, TEST_TIMEOUT, eventually, http};
+use tidegate_testkit::{EdgeAddresses, System, TEST_TIMEOUT, eventually, http};
 
 use crate::definitions::TIDEGATE;
 
 /// The releases, oldest first, with their feature levels.
-const RELEASES: [(&str, u32); 2] = [("1a46b3e7", 4), ("975d98d7", 5)];
+const RELEASES: [(&str, u32); 3] = [("1a46b3e7", 4), ("975d98d7", 5), ("b397792f", 6)];
 
 /// API keys and the status of a request with each.
 pub(super) const KEYS: [(&str, u16); 4] = [
@@ -33,12 +32,16 @@ pub(super) const BACKUPS: [&str; 2] = ["later.backup", "full.backup"];
 pub(super) const OUTPUTS: &str = "outputs.json";
 /// The same for the analytics files, which only the node's data directory has.
 pub(super) const ANALYTICS_OUTPUTS: &str = "analytics.json";
+/// The same for paths of the Automation API.
+pub(super) const AUTOMATION_OUTPUTS: &str = "automation.json";
+/// The roots of the stored certificates, which archives have from feature level 6 on.
+pub(super) const ROOTS: &str = "roots.pem";
 /// A user's token, and the signing secret of the webhook subscription.
 pub(super) const CREDENTIALS: &str = "credentials.json";
 /// The uploaded file.
 pub(super) const IMAGE: &str = "logo.png";
 pub(super) const NOTIFIER_SECRET: &str = "whsec_dGhlIHNlY3JldCBvZiBhIG5vdGlmaWVyIHRlc3Q=";
-/// Where the notifier and the webhook subscription send. No other test uses this loopback address.
+/// Where notifiers, the webhook subscription and the LLM API send. No other test uses this loopback address.
 pub(super) const CALLBACK: &str = "127.0.97.5:9750";
 /// Settings of nodes, with which nothing in an archive expires.
 pub(super) const KEEP_ALL: &str = "keep-all.toml";
@@ -80,8 +83,8 @@ pub(super) fn start_node(folder: &Path) -> anyhow::Result<System> {
     System::start_in(TIDEGATE, folder, &["--edges=0", "--no-sample", &settings])
 }
 
-/// Starts an edge that knows nothing but what the node has read, and returns its HTTP address once it is ready.
-pub(super) fn add_edge(system: &System, region: &str) -> anyhow::Result<SocketAddr> {
+/// Starts an edge that knows nothing but what the node has read, and returns its addresses once it is ready.
+pub(super) fn add_edge(system: &System, region: &str) -> anyhow::Result<EdgeAddresses> {
     let bundle = system.ok(&["token", "create", "--kind", "edge"])?;
     let bundle = system.write(&format!("{region}.join"), &bundle)?;
     // The bundle has the node's recorded address, but the node uses another if that port is taken.
@@ -89,13 +92,14 @@ pub(super) fn add_edge(system: &System, region: &str) -> anyhow::Result<SocketAd
     let settings = [
         &format!("--control=https://{node}"),
         &format!("--region={region}"),
+        "--https=127.0.0.1:0",
         "--webhook-allowed-networks=127.0.0.0/8",
     ];
     let addresses = system.add_edge(&format!("edge-{region}"), &bundle, &settings)?;
     eventually("the new edge to be ready", TEST_TIMEOUT, || {
         Ok(http::get(addresses.of("technical")?, "/health/ready")?.status == 200)
     })?;
-    addresses.of("http")
+    Ok(addresses)
 }
 
 /// Compares what `run` returns for the commands in a file of outputs with what the release printed.

@@ -43,7 +43,9 @@ fn released_rest_routes_are_kept() -> anyhow::Result<()> {
     for server in document["servers"].as_array().context("servers")? {
         lines.push(format!("server {}", server["url"]));
     }
-    released::check("rest", lines)
+    released::check("rest", lines)?;
+    let automation = serde_json::from_str(&get_from_node(&system, "/automation/openapi.json")?)?;
+    released::check("automation", released::rest_routes(&automation))
 }
 
 /// Names come from the reference page, which is generated from the source; types and labels from a scrape, which lacks

@@ -56,7 +56,10 @@ fn released_users_files_audit_records_and_analytics_are_usable() -> anyhow::Resu
 fn a_released_rollout_completes_and_released_webhooks_are_signed() -> anyhow::Result<()> {
     on_each_node(|system| {
         let callback = Callback::listen(CALLBACK.parse()?, None, |_| Reply::Status(200))?;
-        let (canary, other) = (add_edge(system, "canary")?, add_edge(system, "other")?);
+        let (canary, other) = (
+            add_edge(system, "canary")?.of("http")?,
+            add_edge(system, "other")?.of("http")?,
+        );
         assert_eq!(http::get(canary, "/shop")?.text(), "new");
         assert_eq!(http::get(other, "/shop")?.text(), "old");
         system.ok(&["rollout", "resume", "Shop"])?;

@@ -4,6 +4,8 @@
 mod archive;
 mod interfaces;
 mod level_5;
+mod level_6;
 mod protobuf;
 mod record;
+mod record_level_6;
 mod stored;

@@ -4,15 +4,14 @@ use std::{env, fs, process::Command, time::SystemTime};
 
 use anyhow::{Context as _, ensure};
 use serde_json::{Value, json};
-use tidegate_testkit::{
-    HANG_TIMEOUT, System, TEST_TIMEOUT,
-    callback::{Callback, Reply},
-    eventually, http,
-};
+use tidegate_testkit::{HANG_TIMEOUT, System, TEST_TIMEOUT, callback::Callback, eventually, http};
 
-use super::archive::{
-    self, ANALYTICS_OUTPUTS, BACKUPS, CALLBACK, CREDENTIALS, IMAGE, KEYS, NOTIFIER_SECRET, OUTPUTS,
-    Outputs,
+use super::{
+    archive::{
+        self, ANALYTICS_OUTPUTS, AUTOMATION_OUTPUTS, BACKUPS, CALLBACK, CREDENTIALS, IMAGE, KEYS,
+        NOTIFIER_SECRET, OUTPUTS, Outputs, ROOTS,
+    },
+    level_6, record_level_6,
 };
 use crate::{media::files::png, rollouts::fixture::shop, users::caller::PASSWORD};
 
@@ -54,6 +53,14 @@ const COMMANDS: &[&str] = &[
     "get dashboards",
     "history Shop",
     "rollout status Shop / regions edges",
+    "get certificates / renewsAt",
+    "member list --of bob",
+    "member list --policy-group Banner",
+    "member list --api Chat",
+    "export Chat --format gravitee",
+    "export Till --format gravitee",
+    "subscription list --api Till",
+    "rollout status Banner --kind shared-policy-group / regions edges",
 ];
 
 #[test]
@@ -64,10 +71,11 @@ fn record_a_release() -> anyhow::Result<()> {
     let name = env::var("RELEASE_NAME").context("RELEASE_NAME: its commit")?;
     let folder = tempfile::tempdir()?;
     fs::write(folder.path().join("dev.json"), PLAN)?;
-    let callback = Callback::listen(CALLBACK.parse()?, None, |_| Reply::Status(200))?;
+    let callback = Callback::listen(CALLBACK.parse()?, None, level_6::reply)?;
     let system = System::start_in(&program, folder.path(), &["--no-sample"])?;
     store_apis(&system)?;
     store_resources(&system)?;
+    record_level_6::store(&system)?;
     send_traffic(&system, &callback)?;
     cause_raft_snapshot(&system)?;
     // RocksDB turns its write-ahead log into tables when it opens, so the archive holds both.
@@ -86,9 +94,9 @@ fn record_a_release() -> anyhow::Result<()> {
     tar.args(["--owner=0", "--group=0", "--exclude=LOG*", "-czf"]);
     tar.arg(archive::path(&name));
     tar.args(["control-1", "edge-1", "pki/ca.pem", "pki/cluster.key"]);
-    tar.args(["admin-token", "dev.json", CREDENTIALS, IMAGE]);
+    tar.args(["admin-token", "dev.json", CREDENTIALS, IMAGE, ROOTS]);
     ensure!(
-        tar.args([OUTPUTS, ANALYTICS_OUTPUTS])
+        tar.args([OUTPUTS, ANALYTICS_OUTPUTS, AUTOMATION_OUTPUTS])
             .args(BACKUPS)
             .status()?
             .success()
@@ -196,10 +204,12 @@ fn write_outputs(system: &System) -> anyhow::Result<()> {
     }
     // Whole days, because the finer counts are deleted after one.
     let day = now.split('T').next().context("a date")?;
-    let range = format!("Orders --since {day}T00:00:00Z --until {day}T23:59:59Z");
+    let range = format!("--since {day}T00:00:00Z --until {day}T23:59:59Z");
     let analytics = [
-        format!("stats {range} / gaps"),
-        format!("logs --details {range}"),
+        format!("stats Orders {range} / gaps silentEdges"),
+        format!("logs --details Orders {range}"),
+        format!("stats Chat --by model,region {range} / gaps silentEdges"),
+        format!("logs --details Chat {range}"),
     ];
     for (file, commands) in [(OUTPUTS, &commands[..]), (ANALYTICS_OUTPUTS, &analytics)] {
         let outputs = commands.iter().map(|command| output(system, command));

@@ -3,19 +3,20 @@
 
 use std::{
     ffi::OsStr,
-    fs,
-    net::{Ipv4Addr, SocketAddr, TcpListener},
+    net::{Ipv4Addr, TcpListener},
     path::Path,
     process::{Child, Command, Stdio},
 };
 
-use anyhow::{Context as _, ensure};
-use serde_json::Value;
-use tidegate_testkit::{System, TEST_TIMEOUT, eventually, http, wait_for};
+use anyhow::ensure;
+use tidegate_testkit::{EdgeAddresses, System, TEST_TIMEOUT, eventually, http, wait_for};
 
-use super::archive::{
-    BACKUPS, KEEP_ALL, KEYS, OUTPUTS, RESPONSE, add_edge, compare_outputs, for_each_release,
-    start_node,
+use super::{
+    archive::{
+        BACKUPS, KEEP_ALL, KEYS, OUTPUTS, RESPONSE, ROOTS, add_edge, compare_outputs,
+        for_each_release, start_node,
+    },
+    level_6::check_certificates,
 };
 use crate::definitions::TIDEGATE;
 
@@ -105,16 +106,15 @@ fn an_edge_serves_from_a_released_cache_without_a_node() -> anyhow::Result<()> {
                 "--edge-id=edge-1",
                 "--data-dir=edge-1",
                 "--http=127.0.0.1:0",
+                "--https=127.0.0.1:0",
                 "--technical=127.0.0.1:0",
                 &control,
             ];
             let _edge = Process::start("tidegate-edge", folder, &settings)?;
-            let endpoints: Value = wait_for("the edge to listen", TEST_TIMEOUT, || {
-                Ok(Some(serde_json::from_slice(&fs::read(
-                    folder.join("edge-1/endpoints.json"),
-                )?)?))
+            let edge = wait_for("the edge to listen", TEST_TIMEOUT, || {
+                EdgeAddresses::read(&folder.join("edge-1/endpoints.json")).map(Some)
             })?;
-            check_traffic(endpoints["http"].as_str().context("an address")?.parse()?)
+            check_traffic(folder, &edge)
         },
     )
 }
@@ -146,7 +146,8 @@ impl Drop for Process {
 fn check_node(system: &System) -> anyhow::Result<()> {
     compare_outputs(&system.data_dir().join(OUTPUTS), |it| system.json(it))?;
     let edge = add_edge(system, "new")?;
-    check_traffic(edge)?;
+    check_traffic(system.data_dir(), &edge)?;
+    let edge = edge.of("http")?;
     system.ok(&["rollback", "Orders", "--to", "1"])?;
     eventually("the first deployment to be served", TEST_TIMEOUT, || {
         let response = http::get_with(edge, "/orders", &[("X-Gravitee-Api-Key", KEYS[0].0)])?;
@@ -154,7 +155,11 @@ fn check_node(system: &System) -> anyhow::Result<()> {
     })
 }
 
-fn check_traffic(edge: SocketAddr) -> anyhow::Result<()> {
+fn check_traffic(folder: &Path, addresses: &EdgeAddresses) -> anyhow::Result<()> {
+    if folder.join(ROOTS).exists() {
+        check_certificates(folder, addresses.of("https")?)?;
+    }
+    let edge = addresses.of("http")?;
     for (key, status) in KEYS {
         let response = http::get_with(edge, "/orders", &[("X-Gravitee-Api-Key", key)])?;
         ensure!(
