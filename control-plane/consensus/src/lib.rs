@@ -33,6 +33,7 @@
 #![warn(missing_docs)]
 
 mod admission;
+mod apply_thread;
 mod attempt;
 mod check_quorum;
 mod disk_reserve;

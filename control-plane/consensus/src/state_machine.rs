@@ -23,6 +23,7 @@ use tokio::{
 
 use crate::{
     admission::check_state,
+    apply_thread::ApplyThread,
     disk_reserve::DiskReserve,
     error::{Error, corrupt},
     types::{
@@ -58,6 +59,7 @@ pub(crate) struct StateMachine {
     applied: watch::Sender<u64>,
     checks: mpsc::Sender<CheckRequest>,
     reserve: Arc<DiskReserve>,
+    thread: Arc<ApplyThread>,
 }
 
 impl StateMachine {
@@ -76,6 +78,7 @@ impl StateMachine {
             applied,
             checks,
             reserve,
+            thread: Arc::default(),
         }
     }
 
@@ -115,7 +118,7 @@ impl StateMachine {
     }
 
     /// Applies and commits consecutive entries, stopping after the first state check. Returns one
-    /// outcome per entry consumed. Runs on a blocking thread.
+    /// outcome per entry consumed. Runs on the [`ApplyThread`].
     fn commit(&self, entries: &[Entry]) -> io::Result<(Vec<Outcome>, AppliedBatch)> {
         let mut last = None;
         let mut has_state_check = false;
@@ -193,11 +196,14 @@ impl StateMachine {
         let mut responders = responders.into_iter();
         let mut from = 0;
         while from < entries.len() {
-            let (machine, rest) = (self.clone(), Arc::clone(&entries));
+            // A job must not own its thread.
+            let machine = Self {
+                thread: Arc::default(),
+                ..self.clone()
+            };
+            let rest = Arc::clone(&entries);
             let committing = move || machine.commit(rest.get(from..).unwrap_or_default());
-            let (outcomes, batch) = blocking(committing)
-                .await
-                .map_err(|error| io::Error::other(format!("applying panicked: {error}")))??;
+            let (outcomes, batch) = self.thread.run(committing).await??;
             from += outcomes.len();
             self.notify(batch);
             for (outcome, responder) in outcomes.into_iter().zip(responders.by_ref()) {
