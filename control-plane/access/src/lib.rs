@@ -7,6 +7,8 @@
 mod collections;
 mod error;
 mod grants;
+mod id_set;
+mod member_targets;
 mod membership;
 mod principal;
 mod rights;
@@ -20,6 +22,7 @@ pub use self::{
         ENVIRONMENTS, GROUPS, MEMBERSHIPS, PASSWORDS, ROLES, USERS, decode, encode, role,
     },
     error::AccessError,
+    id_set::IdSet,
     membership::Membership,
     principal::{Principal, Visible},
     rights::Rights,

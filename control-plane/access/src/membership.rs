@@ -219,8 +219,7 @@ pub(crate) fn roles_by_target(
     member: &Member,
     like: &Target,
 ) -> Result<Vec<(String, String)>, ReadError> {
-    let (kind, environment, _) = like.parts();
-    let prefix = format!("{member}/{kind}/{environment}/");
+    let prefix = key_prefix(member, like);
     let keys = all_pages(|after| {
         MEMBERSHIPS.keys_from(state, EnvironmentId::NONE, &prefix, after, PAGE_MAX)
     })?;
@@ -228,6 +227,12 @@ pub(crate) fn roles_by_target(
     Ok(parts
         .map(|(role, id)| (role.to_owned(), id.to_owned()))
         .collect())
+}
+
+/// Returns what precedes the role in the secondary keys of `member` in targets of the kind and environment of `like`.
+pub(crate) fn key_prefix(member: &Member, like: &Target) -> String {
+    let (kind, environment, _) = like.parts();
+    format!("{member}/{kind}/{environment}/")
 }
 
 fn id(target: &Target, member: &Member) -> String {

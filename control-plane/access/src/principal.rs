@@ -3,14 +3,20 @@
 use std::{
     collections::{BTreeMap, BTreeSet},
     fmt,
+    sync::Arc,
 };
 
 use tidegate_model::access::{ADMIN, Action, Permission, Permissions, Scope, USER, built_in_role};
-use tidegate_state::{ApiId, ApplicationId, EnvironmentId, ReadError, StateReader, UserId};
+use tidegate_state::{
+    ApiId, ApplicationId, EnvironmentId, ReadError, StateReader, UserId, derived::DerivedIndex as _,
+};
 
 use crate::{
-    AccessError, Member, Membership, Rights, Target, collections::custom_role,
-    membership::roles_by_target, role,
+    AccessError, IdSet, Member, Membership, Rights, Target,
+    collections::custom_role,
+    member_targets::MemberTargets,
+    membership::{key_prefix, roles_by_target},
+    role,
 };
 
 /// A caller whose rights are read from one state.
@@ -36,7 +42,7 @@ impl fmt::Debug for Principal<'_> {
 pub enum Visible {
     All,
     /// Those with these IDs.
-    Only(BTreeSet<String>),
+    Only(IdSet),
 }
 
 impl Visible {
@@ -282,30 +288,22 @@ impl<'a> Principal<'a> {
     ) -> Result<BTreeSet<ApplicationId>, ReadError> {
         let like = Target::application(environment, ApplicationId::NONE);
         let ids = self.readable(&like, Scope::Application, Permission::Definition)?;
-        Ok(ids.into_iter().map(ApplicationId::from).collect())
+        Ok(ids.iter().map(ApplicationId::from).collect())
     }
 
     fn visible(&self, like: &Target, scope: Scope, name: Permission) -> Result<Visible, ReadError> {
         self.readable(like, scope, name).map(Visible::Only)
     }
 
-    fn readable(
-        &self,
-        like: &Target,
-        scope: Scope,
-        name: Permission,
-    ) -> Result<BTreeSet<String>, ReadError> {
-        let (mut ids, mut allows) = (BTreeSet::new(), BTreeMap::new());
+    fn readable(&self, like: &Target, scope: Scope, name: Permission) -> Result<IdSet, ReadError> {
+        let mut ids = IdSet::default();
         for member in &self.members {
-            for (role_name, id) in roles_by_target(self.state, member, like)? {
-                if !allows.contains_key(&role_name) {
-                    let role = role(self.state, scope, &role_name)?;
-                    allows.insert(
-                        role_name.clone(),
-                        role.is_some_and(|role| role.permissions.allows(name, Action::Read)),
-                    );
+            let targets = MemberTargets::of(self.state, &key_prefix(member, like))?;
+            for (role_name, targets) in &targets.by_role {
+                let role = role(self.state, scope, role_name)?;
+                if role.is_some_and(|role| role.permissions.allows(name, Action::Read)) {
+                    ids.add(Arc::clone(targets));
                 }
-                ids.extend((allows.get(&role_name) == Some(&true)).then_some(id));
             }
         }
         Ok(ids)

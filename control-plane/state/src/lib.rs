@@ -9,6 +9,7 @@
 //! - [`apply()`]: applies one command to a state, producing [`Write`]s, a [`Reply`] and [`Event`]s.
 //! - [`query`]: typed reads; [`key`]: the encoding of every stored key.
 //! - [`Collection`]: the named resources of one kind.
+//! - [`derived`]: indexes in the memory of a node, for reads that would otherwise scan.
 
 #![warn(missing_docs)]
 
@@ -17,11 +18,13 @@ pub mod audit;
 mod bounded_log;
 mod bounds;
 mod collection;
+pub mod derived;
 mod digest;
 mod event;
 mod event_log;
 
 mod idempotency;
+mod index_cache;
 pub mod key;
 pub mod level;
 mod memory;
@@ -31,6 +34,7 @@ mod prost_support;
 pub mod query;
 mod quota;
 mod read_ahead;
+mod reader;
 pub mod record;
 mod rejection;
 mod reply;
@@ -55,6 +59,7 @@ pub use overlay::Overlay;
 pub use query::{Page, Resource};
 pub use quota::{QuotaAccount, QuotaHandover, QuotaMark, QuotaOwner, QuotaOwnersRecord};
 pub use read_ahead::ReadAhead;
+pub use reader::StateReader;
 pub use record::{
     ApiRecord, ApplicationRecord, AssetKind, AssetRecord, AssetSharing, AuthorityRecord,
     ClusterRecord, DeploymentRecord, DocumentRecord, DynamicValuesRecord, EdgeRejection,
@@ -67,7 +72,7 @@ pub use rejection::{ApplyError, code};
 pub use reply::Reply;
 pub use resource_kind::ResourceKind;
 pub use stored_message::display_message;
-pub use table::{ReadError, StateReader, Table, Write};
+pub use table::{ReadError, Table, Write};
 pub use tidegate_id::{
     ApiId, ApplicationId, EnvironmentId, PlanId, SubscriptionId, UserId, stored_id,
 };

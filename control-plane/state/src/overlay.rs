@@ -7,7 +7,7 @@ use std::{
 
 use bytes::Bytes;
 
-use crate::{ReadError, StateReader, Table, Write};
+use crate::{ReadError, StateReader, Table, Write, index_cache::cache::StateVersion};
 
 /// A reader and the writes that are not committed to it yet.
 #[derive(Clone, Debug)]
@@ -52,6 +52,17 @@ impl<R: StateReader> Overlay<R> {
 }
 
 impl<R: StateReader> StateReader for Overlay<R> {
+    fn version(&self) -> Result<Option<StateVersion<'_>>, ReadError> {
+        Ok(self.base.version()?.map(|mut version| {
+            for (table, entries) in &self.pending {
+                version
+                    .pending
+                    .extend(entries.keys().map(|key| (*table, key)));
+            }
+            version
+        }))
+    }
+
     fn get(&self, table: Table, key: &[u8]) -> Result<Option<Bytes>, ReadError> {
         match self
             .pending

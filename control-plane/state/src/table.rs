@@ -1,4 +1,4 @@
-//! The state's tables and the trait for reading them.
+//! The state's tables and their changes.
 
 use std::error::Error;
 
@@ -90,45 +90,6 @@ impl ReadError {
             table,
             detail: detail.into(),
         }
-    }
-}
-
-/// A consistent state to read from. Keys order bytewise.
-pub trait StateReader {
-    /// Reads one value.
-    ///
-    /// # Errors
-    /// When the store cannot be read.
-    fn get(&self, table: Table, key: &[u8]) -> Result<Option<Bytes>, ReadError>;
-
-    /// Reads up to `limit` entries whose key starts with `prefix`, in key order.
-    ///
-    /// `after` is a whole key, prefix included; entries up to and including it are skipped.
-    ///
-    /// # Errors
-    /// When the store cannot be read.
-    fn scan(
-        &self,
-        table: Table,
-        prefix: &[u8],
-        after: Option<&[u8]>,
-        limit: usize,
-    ) -> Result<Vec<(Bytes, Bytes)>, ReadError>;
-}
-
-impl<R: StateReader + ?Sized> StateReader for &R {
-    fn get(&self, table: Table, key: &[u8]) -> Result<Option<Bytes>, ReadError> {
-        (**self).get(table, key)
-    }
-
-    fn scan(
-        &self,
-        table: Table,
-        prefix: &[u8],
-        after: Option<&[u8]>,
-        limit: usize,
-    ) -> Result<Vec<(Bytes, Bytes)>, ReadError> {
-        (**self).scan(table, prefix, after, limit)
     }
 }
 

@@ -1,14 +1,15 @@
 //! The categories of APIs. The entries of a definition's `categories` are resolved when they are read, so no change of a
 //! category rewrites an API.
 
-use tidegate_control_admin_core::{AdminError, DraftSummary};
+use std::collections::BTreeMap;
+
+use tidegate_control_admin_core::AdminError;
 use tidegate_model::{
     category::{CATEGORY, parse_key},
     check_name,
 };
 use tidegate_state::{
-    ApiRecord, Collection as _, DocumentRecord, Documents, EnvironmentId, ReadError, StateReader,
-    level,
+    Collection as _, DocumentRecord, Documents, EnvironmentId, ReadError, StateReader, level,
 };
 
 /// Further entries of a definition are ignored.
@@ -37,20 +38,43 @@ pub fn keys_of(
     Ok(keys)
 }
 
-/// Returns whether an API is in the category with this key, name or ID.
-pub(crate) fn contains(
-    state: &dyn StateReader,
-    environment: &EnvironmentId,
-    category: &str,
-    api: &ApiRecord,
-) -> Result<bool, AdminError> {
-    // Most definitions have none, and need not be parsed.
-    if memchr::memmem::find(&api.document, br#""categories""#).is_none() {
-        return Ok(false);
+/// Finds the APIs of one category.
+pub(crate) struct CategoryFilter<'a> {
+    state: &'a dyn StateReader,
+    environment: &'a EnvironmentId,
+    key: Option<String>,
+    /// The result for each list of entries; many APIs have the same.
+    known: BTreeMap<Vec<String>, bool>,
+}
+
+impl<'a> CategoryFilter<'a> {
+    /// `category` is a key, a name or an ID.
+    pub(crate) fn new(
+        state: &'a dyn StateReader,
+        environment: &'a EnvironmentId,
+        category: &str,
+    ) -> Result<Self, AdminError> {
+        Ok(Self {
+            state,
+            environment,
+            key: resolve(state, environment, category)?,
+            known: BTreeMap::new(),
+        })
     }
-    let wanted = resolve(state, environment, category)?;
-    let keys = keys_of(state, environment, &DraftSummary::of(api)?.categories)?;
-    Ok(wanted.is_some_and(|wanted| keys.iter().any(|key| key.eq_ignore_ascii_case(&wanted))))
+
+    /// Returns whether one of the entries of a draft names the category.
+    pub(crate) fn matches(&mut self, entries: &[String]) -> Result<bool, AdminError> {
+        let Some(wanted) = &self.key else {
+            return Ok(false);
+        };
+        if let Some(known) = self.known.get(entries) {
+            return Ok(*known);
+        }
+        let keys = keys_of(self.state, self.environment, entries)?;
+        let matches = keys.iter().any(|key| key.eq_ignore_ascii_case(wanted));
+        self.known.insert(entries.to_vec(), matches);
+        Ok(matches)
+    }
 }
 
 /// Returns the key of the category that `entry` names, or else `entry`; `None` if it could name none.

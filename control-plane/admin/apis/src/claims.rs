@@ -64,6 +64,14 @@ fn host_path(mut host: &str) -> String {
     parts.collect::<Vec<_>>().join("/")
 }
 
+/// Returns `h` for itself and for `broker-7-h`.
+pub(crate) fn without_brokers(mut host: &str) -> &str {
+    while let Some((_, of)) = split_broker(host) {
+        host = of;
+    }
+    host
+}
+
 /// Splits `broker-<id>-<host>` after the ID.
 fn split_broker(host: &str) -> Option<(&str, &str)> {
     let id_and_host = host.strip_prefix("broker-")?;
@@ -144,7 +152,7 @@ fn parse(text: &str, api_id: ApiId, api_name: String) -> ListenerClaim {
 }
 
 /// Returns the proper prefixes of a claim: `/` and `/a/` for `/a/b/`.
-fn ancestors(claim: &str) -> impl Iterator<Item = &str> {
+pub(crate) fn ancestors(claim: &str) -> impl Iterator<Item = &str> {
     let ends = claim.match_indices('/').map(|(at, _)| at + 1);
     let ends = ends.filter(move |end| *end < claim.len());
     ends.map(move |end| &claim[..end])

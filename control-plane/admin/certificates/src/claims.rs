@@ -2,14 +2,11 @@
 //!
 //! As with routes, a write that would affect something is rejected unless the caller may edit that too.
 
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    sync::Arc,
-};
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Value;
 use tidegate_control_access::{Principal, Target};
-use tidegate_control_admin_apis::{claims::claims_of, isolation::RouteCache};
+use tidegate_control_admin_apis::{claims::claims_of, isolation::RouteIndex};
 use tidegate_control_admin_core::{
     AdminError, PendingWrite, WriteRule, lookup, paging, write::Notices,
 };
@@ -20,7 +17,9 @@ use tidegate_model::{
     validate::{is_preferred_host, without_port},
 };
 use tidegate_state::{
-    ApiId, Collection as _, DocumentRecord, EnvironmentId, Op, ResourceKind, StateReader, key,
+    ApiId, Collection as _, DocumentRecord, EnvironmentId, Op, ResourceKind, StateReader,
+    derived::DerivedIndex as _,
+    key,
     op::{DeleteApi, Deploy, PutDocument},
     query,
 };
@@ -33,7 +32,7 @@ use crate::{
 };
 
 /// The write rule that compares the hosts of certificates with each other, and with those of deployed APIs.
-pub struct HostClaims(pub Arc<RouteCache>);
+pub struct HostClaims;
 
 impl WriteRule for HostClaims {
     fn runs_in_dry_run(&self) -> bool {
@@ -45,7 +44,6 @@ impl WriteRule for HostClaims {
             state: write.state,
             principal: write.principal,
             ops: &write.prepared.ops,
-            routes: &self.0,
         };
         check.ops.iter().try_for_each(|op| match op {
             Op::PutDocument(op) if op.kind == CERTIFICATES.kind => {
@@ -98,7 +96,6 @@ struct Check<'a> {
     state: &'a dyn StateReader,
     principal: &'a Principal<'a>,
     ops: &'a [Op],
-    routes: &'a RouteCache,
 }
 
 impl Check<'_> {
@@ -152,7 +149,7 @@ impl Check<'_> {
         if is_admin && spec.api.is_none() {
             return Ok(());
         }
-        for (routes, _) in self.routes.deployed(self.state, environment)? {
+        for (routes, _) in RouteIndex::of(self.state, environment)?.deployed() {
             for claim in routes
                 .claims
                 .iter()
@@ -282,10 +279,8 @@ impl Check<'_> {
                 hosts.iter().any(|host| is_named_by(claim, host)) && !is_deleted(&claim.api_id)
             };
             if self.ops.iter().any(is_moved)
-                || self
-                    .routes
-                    .deployed(self.state, environment)?
-                    .iter()
+                || RouteIndex::of(self.state, environment)?
+                    .deployed()
                     .any(|(routes, _)| routes.claims.iter().any(uses))
             {
                 let message = format!(

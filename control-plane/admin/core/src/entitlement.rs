@@ -7,7 +7,7 @@ use tidegate_proto::raft::v1::PeerEdge;
 use tidegate_state::{EnvironmentId, LiveRecord, ReadError, StateReader, query};
 
 /// The environment and sharding tags of a deployed object.
-#[derive(Debug, Clone)]
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Entitlement {
     environment: EnvironmentId,
     pub tags: BTreeSet<String>,

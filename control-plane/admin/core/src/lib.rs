@@ -13,6 +13,7 @@
     reason = "only a node uses this crate, and every failure is an `AdminError`"
 )]
 
+pub mod api_index;
 pub mod api_key;
 pub mod asset_kinds;
 pub mod audit_actions;
@@ -41,8 +42,10 @@ pub mod registry;
 pub mod render;
 pub mod resource;
 pub mod resource_calls;
+pub mod search_text;
 mod store;
 mod summary;
+mod threads;
 pub mod watch;
 pub mod write;
 mod write_call;

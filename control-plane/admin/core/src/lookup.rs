@@ -1,6 +1,6 @@
 //! Looks up the resources that a request names, their documents and their deployed objects.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use memchr::memmem;
 use serde::Deserialize;
@@ -8,7 +8,9 @@ use serde_json::Value;
 use tidegate_model::{ApiObject, AssetKind, Kind, check_name, kind::Storage};
 use tidegate_state::{
     ApiId, ApiRecord, ApplicationRecord, Applications, AssetRecord, Collection, DeploymentRecord,
-    Documents, EnvironmentId, EnvironmentRecord, PlanId, Resource, StateReader, SubscriptionRecord,
+    Documents, EnvironmentId, EnvironmentRecord, PlanId, Resource, ResourceKind, StateReader,
+    SubscriptionRecord,
+    derived::{DerivedIndex, InvertedIndex, Source},
     level, query,
 };
 
@@ -17,11 +19,7 @@ use crate::{
     api_key,
     asset_kinds::stored_kind,
     definition::{plan_id, plans_of},
-    paging,
 };
-
-/// Page size of the scan for cross IDs.
-const APIS_PAGE: usize = 100;
 
 /// Rejects an invalid ID or name before it becomes part of a storage key.
 pub fn check(kind: &'static str, text: &str) -> Result<(), AdminError> {
@@ -60,24 +58,38 @@ pub fn api(
     query::api_by_name(state, environment, api)?.ok_or_else(|| AdminError::not_found("API", api))
 }
 
-/// Returns the IDs of all APIs whose drafts have a cross ID, keyed by cross ID.
-///
-/// Cross IDs are not indexed, because only imports of documents without IDs need them. This scans
-/// all drafts, so call it once per request.
-pub fn apis_by_cross_id(
+/// Returns the ID of the API whose draft has a cross ID; the lowest if several have it.
+pub fn api_by_cross_id(
     state: &dyn StateReader,
     environment: &EnvironmentId,
-) -> Result<BTreeMap<String, ApiId>, AdminError> {
-    let mut ids = BTreeMap::new();
-    paging::for_each(
-        |after| query::apis(state, environment, after, APIS_PAGE),
-        |Resource { value: api, .. }| {
-            if let Some(cross_id) = cross_id(&api) {
-                ids.entry(cross_id).or_insert(api.id);
-            }
-        },
-    )?;
-    Ok(ids)
+    cross_id: &str,
+) -> Result<Option<ApiId>, AdminError> {
+    let index = CrossIds::of(state, environment)?;
+    let ids = index.0.by_key().get(cross_id);
+    Ok(ids.and_then(BTreeSet::first).map(ApiId::from))
+}
+
+#[derive(Clone, Default)]
+struct CrossIds(InvertedIndex<String>);
+
+impl DerivedIndex for CrossIds {
+    type Scope = EnvironmentId;
+    type Error = AdminError;
+
+    fn sources(environment: &EnvironmentId) -> Vec<Source> {
+        vec![Source::resources(ResourceKind::Api, environment)]
+    }
+
+    fn refresh(
+        &mut self,
+        state: &dyn StateReader,
+        environment: &EnvironmentId,
+        id: &str,
+    ) -> Result<(), AdminError> {
+        let api = query::api(state, environment, &id.into())?;
+        self.0.set(id, api.and_then(|api| cross_id(&api.value)));
+        Ok(())
+    }
 }
 
 /// Returns the cross ID of a draft.
@@ -296,11 +308,10 @@ mod tests {
         };
         let mut state = MemoryState::new();
         state.commit(apply(&state, 1, &txn).unwrap().writes);
-        let found = apis_by_cross_id(&state, &EnvironmentId::from(&environment)).unwrap();
-        let expected = [("own", "e"), ("shared", "a")];
-        let found = found
-            .iter()
-            .map(|(cross, id)| (cross.as_str(), id.as_str()));
-        assert_eq!(found.collect::<Vec<_>>(), expected);
+        let find = |id| api_by_cross_id(&state, &EnvironmentId::from(&environment), id).unwrap();
+        assert_eq!(
+            ["own", "shared", "of a plan", "7"].map(find),
+            [Some("e".into()), Some("a".into()), None, None]
+        );
     }
 }

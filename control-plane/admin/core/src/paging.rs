@@ -65,7 +65,7 @@ impl Page {
 }
 
 /// Applies the default and the maximum to a requested page size.
-fn page_size(size: u32) -> usize {
+pub fn page_size(size: u32) -> usize {
     let size = match size {
         0 => SIZE_DEFAULT,
         size => size.min(SIZE_MAX),

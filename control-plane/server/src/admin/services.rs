@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use tidegate_control_admin_apis::{
     api_files::ApiFiles, apis::ApiService, assets::AssetService, environments::EnvironmentService,
-    isolation::RouteCache, policy_catalogue::CatalogService, rollouts::RolloutService,
+    policy_catalogue::CatalogService, rollouts::RolloutService,
 };
 use tidegate_control_admin_apply::service::FileService;
 use tidegate_control_admin_automation::AutomationService;
@@ -81,8 +81,8 @@ const ANONYMOUS_REQUEST_BYTES_MAX: usize = 16 * 1024;
 /// Returns all services, to be mounted behind [`tidegate_control_auth::AuthLayer`]. Response
 /// streams run as tasks of `calls`, and the work of the leader and scoring as those of `tasks`.
 pub(crate) fn routes(parts: AdminParts, calls: &Tasks, tasks: &Tasks) -> Routes {
-    let (route_cache, scorer) = (Arc::<RouteCache>::default(), Scorer::default());
-    let rules = write_rules(&route_cache, &scorer, parts.audit);
+    let scorer = Scorer::default();
+    let rules = write_rules(&scorer, parts.audit);
     let store = Store::new(
         parts.consensus.clone(),
         rules,
@@ -101,7 +101,6 @@ pub(crate) fn routes(parts: AdminParts, calls: &Tasks, tasks: &Tasks) -> Routes 
         keys: parts.property_keys.clone(),
         edges: Arc::clone(&parts.edges),
         terms: &PageTerms,
-        issues: Arc::default(),
     };
 
     let mut routes = RoutesBuilder::default();
@@ -121,7 +120,7 @@ pub(crate) fn routes(parts: AdminParts, calls: &Tasks, tasks: &Tasks) -> Routes 
     add_portal(&mut routes, &subscriptions, &analytics, &parts.portal);
     add_subscriptions(&mut routes, subscriptions);
     add_monitoring(&mut routes, &store, &parts, analytics);
-    add_cluster(&mut routes, &store, &parts, route_cache);
+    add_cluster(&mut routes, &store, &parts);
     add_identity(&mut routes, store, parts);
     routes.routes()
 }
@@ -236,12 +235,7 @@ fn add_monitoring(
         .add_service(BroadcastServiceServer::new(broadcasts));
 }
 
-fn add_cluster(
-    routes: &mut RoutesBuilder,
-    store: &Store,
-    parts: &AdminParts,
-    route_cache: Arc<RouteCache>,
-) {
+fn add_cluster(routes: &mut RoutesBuilder, store: &Store, parts: &AdminParts) {
     let (store, edges, signing) = (
         || store.clone(),
         || Arc::clone(&parts.edges),
@@ -254,7 +248,6 @@ fn add_cluster(
         signing: signing(),
         rotation: Rotation::new(Arc::clone(&parts.keys), signing(), parts.tls.clone()),
         analytics: parts.analytics.clone(),
-        routes: route_cache,
         backup_lock: Arc::default(),
     };
     routes

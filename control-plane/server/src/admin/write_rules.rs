@@ -1,10 +1,8 @@
 //! The rules that every write passes.
 
-use std::sync::Arc;
-
 use tidegate_control_admin_apis::{
     apis::{messaging::ConsumerGroupScope, routing_level::RoutingLevel},
-    isolation::{Owners, RouteCache, TeamIsolation, UsedIds},
+    isolation::{Owners, TeamIsolation, UsedIds},
     rollouts::RolloutEnds,
 };
 use tidegate_control_admin_certificates::{HostClaims, PublishCertificates};
@@ -25,16 +23,12 @@ use tidegate_control_score::Scorer;
 use super::kinds::KINDS;
 
 /// Returns the rules in their order. Each sees the operations that the earlier ones have added.
-pub(super) fn write_rules(
-    routes: &Arc<RouteCache>,
-    scorer: &Scorer,
-    audit: AuditSettings,
-) -> WriteRules {
+pub(super) fn write_rules(scorer: &Scorer, audit: AuditSettings) -> WriteRules {
     let rules: Vec<Box<dyn WriteRule>> = vec![
         // What the caller asks for.
         Box::new(Authorization),
-        Box::new(TeamIsolation(Arc::clone(routes))),
-        Box::new(HostClaims(Arc::clone(routes))),
+        Box::new(TeamIsolation),
+        Box::new(HostClaims),
         Box::new(LastAdministrator),
         // What follows from it, and needs no right of the caller.
         Box::new(Owners),

@@ -1,11 +1,13 @@
-//! The filters of API searches, and the list of recent deployments.
+//! The filters of API searches, and the lists that a node serves from its indexes.
 
 use serde_json::json;
 use tidegate_proto::admin::v1::{
-    ApiState, DeploymentState, ListRecentDeploymentsRequest, SearchApisRequest,
+    ApiOrder, ApiState, CreateApplicationRequest, CreateSubscriptionRequest, CreateTokenRequest,
+    DeleteApiRequest, DeploymentState, ListRecentDeploymentsRequest, ListSubscriptionsRequest,
+    SearchApisRequest, StopApiRequest,
 };
 
-use crate::support::{Node, apply, definition};
+use crate::support::{Clients, Node, apply, definition};
 
 #[tokio::test]
 async fn filters_and_recent_deployments_follow_the_changes() {
@@ -78,4 +80,133 @@ async fn filters_and_recent_deployments_follow_the_changes() {
         Vec::from_iter(lines),
         ["tagged 1", "changed 2", "described 1"]
     );
+}
+
+/// Starts with the APIs `00` to `39` of a publisher, and `40` of the administrator. Returns the clients of both.
+async fn publisher_and_admin(node: &Node) -> (Clients, Clients) {
+    let mut admin = node.admin().await.unwrap();
+    let manifest = |kind, spec| json!({"apiVersion": "tidegate/v1", "kind": kind, "metadata": {"name": "ada"}, "spec": spec});
+    let members =
+        json!({"target": "environment", "members": [{"user": "ada", "roles": ["API_PUBLISHER"]}]});
+    let documents = [
+        &manifest("User", json!({})),
+        &manifest("Members", members),
+        &definition("40", "Api 40", "/other"),
+    ];
+    admin.apis.apply(apply(&documents, true)).await.unwrap();
+    let token = CreateTokenRequest {
+        name: "ci".into(),
+        user: "ada".into(),
+        ..Default::default()
+    };
+    let token = admin.tokens.create_token(token).await.unwrap().into_inner();
+    let mut ada = node.clients(Some(&token.secret)).await.unwrap();
+    let own = Vec::from_iter((0..40).map(|n| {
+        definition(
+            &format!("{n:02}"),
+            &format!("Api {n:02}"),
+            &format!("/{}", 99 - n),
+        )
+    }));
+    ada.apis
+        .apply(apply(&Vec::from_iter(&own), true))
+        .await
+        .unwrap();
+    (ada, admin)
+}
+
+#[tokio::test]
+async fn publisher_searches_only_own_apis_as_they_are_now() {
+    let directory = tempfile::tempdir().unwrap();
+    let node = Node::start(directory.path()).unwrap();
+    let (mut ada, mut admin) = publisher_and_admin(&node).await;
+    let mut search = async |change: fn(&mut SearchApisRequest)| {
+        let mut request = SearchApisRequest {
+            page_size: 2,
+            ..Default::default()
+        };
+        change(&mut request);
+        let found = ada.apis.search_apis(request).await.unwrap().into_inner();
+        let ids = Vec::from_iter(found.apis.into_iter().map(|api| api.id));
+        format!("{} of {}", ids.join(" "), found.total_size)
+    };
+    assert_eq!(search(|it| it.descending = true).await, "39 38 of 40");
+    assert_eq!(search(|it| it.skip = 39).await, "39 of 40");
+    assert_eq!(
+        search(|it| it.set_order(ApiOrder::Path)).await,
+        "39 38 of 40"
+    );
+    assert_eq!(search(|it| it.query = "API 1".into()).await, "10 11 of 10");
+    assert_eq!(search(|it| it.query = "other".into()).await, " of 0");
+    assert_eq!(
+        search(|it| it.ids = ["40", "07", "07"].map(String::from).into()).await,
+        "07 of 1"
+    );
+
+    let mut renamed = definition("10", "a first", "/89");
+    renamed["description"] = format!("{} Needle", "long ".repeat(500)).into();
+    admin.apis.apply(apply(&[&renamed], false)).await.unwrap();
+    let stop = StopApiRequest {
+        api: "00".into(),
+        ..Default::default()
+    };
+    admin.apis.stop_api(stop).await.unwrap();
+    let deletion = DeleteApiRequest {
+        api: "00".into(),
+        close_plans: true,
+        ..Default::default()
+    };
+    admin.apis.delete_api(deletion).await.unwrap();
+    assert_eq!(search(|_| ()).await, "10 01 of 39");
+    assert_eq!(search(|it| it.query = "needle".into()).await, " of 0");
+    assert_eq!(
+        search(|it| (it.query, it.in_descriptions) = ("needle".into(), true)).await,
+        "10 of 1"
+    );
+}
+
+#[tokio::test]
+async fn publisher_of_many_apis_pages_through_only_their_subscriptions() {
+    let directory = tempfile::tempdir().unwrap();
+    let node = Node::start(directory.path()).unwrap();
+    let (mut ada, mut admin) = publisher_and_admin(&node).await;
+    let application = CreateApplicationRequest {
+        name: "shop".into(),
+        ..Default::default()
+    };
+    admin
+        .applications
+        .create_application(application)
+        .await
+        .unwrap();
+    let mut expected = Vec::new();
+    for api in ["01", "40", "02", "03", "04"] {
+        let request = CreateSubscriptionRequest {
+            api: api.into(),
+            plan: "Gold".into(),
+            application: "shop".into(),
+            ..Default::default()
+        };
+        let created = admin.subscriptions.create_subscription(request).await;
+        let id = created.unwrap().into_inner().subscription.unwrap().id;
+        expected.extend((api != "40").then_some(id));
+        expected.sort();
+        let mut page_token = String::new();
+        for ids in expected.chunks(2) {
+            let request = ListSubscriptionsRequest {
+                page_size: 2,
+                page_token,
+                ..Default::default()
+            };
+            let page = ada
+                .subscriptions
+                .list_subscriptions(request)
+                .await
+                .unwrap()
+                .into_inner();
+            assert!(page.subscriptions.iter().map(|it| &it.id).eq(ids));
+            page_token = page.next_page_token;
+        }
+        assert_eq!(page_token, "");
+    }
 }

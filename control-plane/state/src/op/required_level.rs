@@ -8,9 +8,9 @@ use crate::{
         SEEN_IDENTITIES, TERMS, USERS, WEBHOOK_POSITIONS, WEBHOOKS,
     },
     query,
+    reader::StateReader,
     record::AssetSharing,
     rejection::{OpError, code, reject},
-    table::StateReader,
 };
 
 /// Returns the level that introduced an operation or the fields that it uses.

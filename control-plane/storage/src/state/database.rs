@@ -3,7 +3,7 @@
 use std::{fmt, path::Path, sync::Arc};
 
 use bytes::Bytes;
-use tidegate_state::{Hash, ReadError, StateReader, Table, Write};
+use tidegate_state::{Hash, ReadError, StateReader, Table, Write, derived::IndexCache};
 
 use super::{
     rocks::RocksTables,
@@ -29,6 +29,7 @@ pub struct Commit<'a> {
 #[derive(Clone)]
 pub struct StateDb {
     tables: Arc<dyn Tables>,
+    pub(super) indexes: Arc<IndexCache>,
 }
 
 impl fmt::Debug for StateDb {
@@ -52,7 +53,10 @@ impl StateDb {
     }
 
     pub(crate) fn on(tables: Arc<dyn Tables>) -> Self {
-        Self { tables }
+        Self {
+            tables,
+            indexes: Arc::default(),
+        }
     }
 
     /// Returns a point-in-time view, unaffected by later commits and installations.
@@ -60,6 +64,7 @@ impl StateDb {
     pub fn snapshot(&self) -> StateView {
         StateView {
             tables: self.tables.view(),
+            indexes: Arc::clone(&self.indexes),
         }
     }
 
@@ -70,6 +75,9 @@ impl StateDb {
     /// # Errors
     /// After any error the batch may or may not be on disk, and the process must abort.
     pub fn commit(&self, commit: Commit<'_>) -> Result<(), Error> {
+        let before = self.applied()?.map_or(0, |applied| applied.index);
+        self.indexes
+            .record(before, commit.applied.index, commit.writes);
         self.tables.commit(commit)
     }
 

@@ -10,6 +10,7 @@ use crate::{Error, LogPosition};
 /// Dropping it without [`Refill::finish`] changes nothing.
 pub struct Refill<'a> {
     tables: Box<dyn Replacement<'a> + 'a>,
+    state: &'a StateDb,
 }
 
 impl fmt::Debug for Refill<'_> {
@@ -26,6 +27,7 @@ impl StateDb {
     pub fn refill(&self) -> Result<Refill<'_>, Error> {
         Ok(Refill {
             tables: self.replace()?,
+            state: self,
         })
     }
 }
@@ -50,6 +52,7 @@ impl Refill<'_> {
     /// # Errors
     /// After an error the process should restart.
     pub fn finish(self, applied: &LogPosition, membership: &[u8]) -> Result<(), Error> {
+        self.state.indexes.clear();
         self.tables
             .seal(Some(applied), Some(membership))?
             .activate()

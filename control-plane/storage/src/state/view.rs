@@ -1,9 +1,12 @@
 //! A point-in-time view of the tables.
 
-use std::fmt;
+use std::{fmt, sync::Arc};
 
 use bytes::Bytes;
-use tidegate_state::{Digest, Hash, ReadError, StateReader, Table};
+use tidegate_state::{
+    Digest, Hash, ReadError, StateReader, Table,
+    derived::{IndexCache, StateVersion},
+};
 
 use super::{
     families,
@@ -17,6 +20,7 @@ use crate::{Error, LogPosition};
 /// not for the life of the process.
 pub struct StateView {
     pub(super) tables: Box<dyn TablesView>,
+    pub(super) indexes: Arc<IndexCache>,
 }
 
 impl fmt::Debug for StateView {
@@ -100,5 +104,16 @@ impl StateReader for StateView {
         limit: usize,
     ) -> Result<Vec<(Bytes, Bytes)>, ReadError> {
         self.tables.scan(table, prefix, after, limit)
+    }
+
+    fn version(&self) -> Result<Option<StateVersion<'_>>, ReadError> {
+        let applied = self
+            .applied()
+            .map_err(|error| ReadError::storage(Table::Meta, error))?;
+        Ok(applied.map(|applied| StateVersion {
+            cache: &self.indexes,
+            revision: applied.index,
+            pending: Vec::new(),
+        }))
     }
 }

@@ -9,6 +9,7 @@ mod draft_losses;
 mod history;
 mod ids;
 pub mod messaging;
+mod plan_closure;
 mod plans;
 mod preview;
 mod progress;
@@ -19,6 +20,7 @@ mod rights;
 mod rollback;
 pub mod routing_level;
 mod search;
+mod search_filter;
 mod service;
 
 pub(crate) use self::rights::change_api;

@@ -3,10 +3,10 @@
 use std::cmp::Reverse;
 
 use tidegate_control_access::Principal;
-use tidegate_control_admin_core::{AdminError, lookup, paging};
+use tidegate_control_admin_core::{AdminError, api_index::ApiIndex, lookup};
 use tidegate_model::access::Permission;
 use tidegate_proto::admin::v1::RecentDeployment;
-use tidegate_state::{EnvironmentId, StateReader, query};
+use tidegate_state::{EnvironmentId, StateReader, derived::DerivedIndex as _, query};
 
 use crate::deployments;
 
@@ -28,32 +28,18 @@ pub(super) fn list(
     };
     let count = usize::try_from(count).unwrap_or_default();
     let visible = principal.visible_apis(environment, Permission::Definition)?;
-    let mut apis = Vec::new();
-    paging::for_each(
-        |after| query::apis(state, environment, after, query::PAGE_MAX),
-        |api| {
-            apis.extend(visible.contains(&api.value.id).then_some((
-                api.value.id,
-                api.value.name,
-                api.value.deployed_number,
-            )))
-        },
-    )?;
-    let mut newest = Vec::new();
-    for (id, name, live) in apis {
-        newest.extend(
-            query::deployment(state, environment, &id, live)?
-                .map(|record| (record.revision, id, name, live)),
-        );
-    }
-    // Only the APIs that were deployed last can have any of the last deployments.
-    newest.sort_by_key(|(revision, ..)| Reverse(*revision));
+    let index = ApiIndex::of(state, environment)?;
+    let newest = index
+        .by_deployment()
+        .filter(|api| visible.contains(&api.id));
     let mut found = Vec::new();
-    for (_, id, name, live) in newest.into_iter().take(count) {
+    // Only the APIs that were deployed last can have any of the last deployments.
+    for api in newest.take(count) {
+        let live = api.deployed_number;
         for number in (1..=live).rev().take(count) {
             found.extend(
-                query::deployment(state, environment, &id, number)?
-                    .map(|record| (name.clone(), deployments::deployment(&record, live))),
+                query::deployment(state, environment, &api.id, number)?
+                    .map(|record| (api.name.clone(), deployments::deployment(&record, live))),
             );
         }
     }

@@ -1,6 +1,10 @@
 //! Warns about deployments that rely on the client address while an edge lets any client forge it.
 
+mod index;
 mod scan;
 mod warning;
 
-pub use self::warning::{ClientAddressUse, REMEDY, warning};
+pub use self::{
+    index::exposed_apis,
+    warning::{ClientAddressUse, REMEDY, warning},
+};

@@ -33,39 +33,8 @@ impl ClientAddressUse {
         kind: &str,
         id: &str,
     ) -> Result<Option<Self>, AdminError> {
-        let candidate = match RolloutSubject::of_object(kind, id) {
-            Some(subject) => query::live(state, environment, &subject.candidate_kind(), id)?,
-            None => None,
-        };
-        let Some(live) = candidate.or(query::live(state, environment, kind, id)?) else {
-            return Ok(None);
-        };
-        let object = query::object(state, &query::hash_of(&live.value.object_hash)?)?;
-        let object = object.and_then(|bytes| serde_json::from_slice::<Value>(&bytes).ok());
-        let object = object.unwrap_or_default();
-        let definition = object.get("definition");
-        let Some(definition) = definition.filter(|definition| scan::is_http(definition)) else {
-            return Ok(None);
-        };
-        if object.get("started") == Some(&Value::Bool(false)) {
-            return Ok(None);
-        }
-        let mut feature = scan::first_use(definition);
-        let groups = object.get("groups").and_then(Value::as_object);
-        for group in groups
-            .into_iter()
-            .flatten()
-            .filter_map(|(_, id)| id.as_str())
-        {
-            if feature.is_none() {
-                let kind = AssetKind::SharedPolicyGroup.as_str();
-                feature = Self::find(state, environment, kind, group)?.map(|usage| usage.feature);
-            }
-        }
-        Ok(feature.map(|feature| Self {
-            feature,
-            entitlement: Entitlement::new(environment, live.value),
-        }))
+        Profile::read(state, environment, kind, id)?
+            .map_or(Ok(None), |profile| profile.usage(state, environment))
     }
 
     /// Examines the object that an applied document deployed.
@@ -86,6 +55,71 @@ impl ClientAddressUse {
     /// Returns whether clients of `edge` can forge the address.
     pub fn is_exposed_on(&self, edge: &PeerEdge) -> bool {
         edge.connected && edge.trusts_all_clients && self.entitlement.includes(edge)
+    }
+}
+
+/// What a deployed object itself says about its use of the client address.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Profile {
+    feature: Option<&'static str>,
+    /// The IDs of the shared policy groups that it runs.
+    groups: Vec<String>,
+    entitlement: Entitlement,
+}
+
+impl Profile {
+    /// Returns `None` for an object that cannot rely on the address, whatever any group does.
+    pub(super) fn read(
+        state: &dyn StateReader,
+        environment: &EnvironmentId,
+        kind: &str,
+        id: &str,
+    ) -> Result<Option<Self>, AdminError> {
+        let candidate = match RolloutSubject::of_object(kind, id) {
+            Some(subject) => query::live(state, environment, &subject.candidate_kind(), id)?,
+            None => None,
+        };
+        let Some(live) = candidate.or(query::live(state, environment, kind, id)?) else {
+            return Ok(None);
+        };
+        let object = query::object(state, &query::hash_of(&live.value.object_hash)?)?;
+        let object = object.and_then(|bytes| serde_json::from_slice::<Value>(&bytes).ok());
+        let object = object.unwrap_or_default();
+        let definition = object.get("definition");
+        let Some(definition) = definition.filter(|definition| scan::is_http(definition)) else {
+            return Ok(None);
+        };
+        if object.get("started") == Some(&Value::Bool(false)) {
+            return Ok(None);
+        }
+        let feature = scan::first_use(definition);
+        let groups = object["groups"].as_object().into_iter().flatten();
+        let groups = Vec::from_iter(groups.filter_map(|(_, id)| id.as_str().map(str::to_owned)));
+        Ok((feature.is_some() || !groups.is_empty()).then(|| Self {
+            feature,
+            groups,
+            entitlement: Entitlement::new(environment, live.value),
+        }))
+    }
+
+    /// Adds what the groups do.
+    pub(super) fn usage(
+        &self,
+        state: &dyn StateReader,
+        environment: &EnvironmentId,
+    ) -> Result<Option<ClientAddressUse>, AdminError> {
+        let mut feature = self.feature;
+        for group in &self.groups {
+            if feature.is_none() {
+                let kind = AssetKind::SharedPolicyGroup.as_str();
+                feature = ClientAddressUse::find(state, environment, kind, group)?
+                    .map(|usage| usage.feature);
+            }
+        }
+        Ok(feature.map(|feature| ClientAddressUse {
+            feature,
+            entitlement: self.entitlement.clone(),
+        }))
     }
 }
 

@@ -1,13 +1,11 @@
 //! Runs all rules on a write.
 
-use std::sync::Arc;
-
 use tidegate_control_admin_core::{AdminError, PendingWrite, WriteRule};
 
-use super::{RouteCache, groups, names, owners, routes, write::Write};
+use super::{groups, names, owners, routes, write::Write};
 
 /// The write rule that applies the rules between teams. The caller has the permissions for the operations.
-pub struct TeamIsolation(pub Arc<RouteCache>);
+pub struct TeamIsolation;
 
 impl WriteRule for TeamIsolation {
     fn runs_in_dry_run(&self) -> bool {
@@ -25,7 +23,7 @@ impl WriteRule for TeamIsolation {
         names::check(write, &mut notices)?;
         groups::check(write, &mut notices)?;
         owners::check(write, &mut notices)?;
-        routes::check(write, &self.0, &mut notices)?;
+        routes::check(write, &mut notices)?;
         pending.notices = notices;
         Ok(())
     }

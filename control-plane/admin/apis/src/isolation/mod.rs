@@ -7,6 +7,7 @@ mod check;
 mod groups;
 mod names;
 mod owners;
+mod route_index;
 mod routes;
 mod used_ids;
 mod write;
@@ -16,6 +17,6 @@ pub use self::{
     groups::require_usable,
     names::{APPLICATIONS, Identifiers, NameSpace, name_space, of_api, of_record},
     owners::{Owners, owner_group, unconfirmed_owner, with_owner_group},
-    routes::RouteCache,
+    route_index::RouteIndex,
     used_ids::{UsedIds, was_used},
 };

@@ -1,7 +1,7 @@
 //! Within a kind and an environment, IDs, cross IDs and names are one name space. The state machine keeps each of them
 //! unique on its own, but a lookup tries one after the other.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use tidegate_control_access::Target;
 use tidegate_control_admin_core::{
@@ -68,10 +68,9 @@ pub fn of_record<C: Collection>(space: NameSpace<C>, record: &C::Record) -> Iden
 }
 
 pub(super) fn check(write: Write<'_>, notices: &mut Notices) -> Result<(), AdminError> {
-    let mut cross_ids = None;
     for op in write.ops {
         match op {
-            Op::PutApi(op) => api(write, &op.environment, &op.record, &mut cross_ids, notices)?,
+            Op::PutApi(op) => api(write, &op.environment, &op.record, notices)?,
             Op::PutApplication(op) => {
                 resource(write, &op.environment, APPLICATIONS, &op.record, notices)?
             }
@@ -114,7 +113,6 @@ fn api(
     write: Write<'_>,
     environment: &EnvironmentId,
     record: &ApiRecord,
-    cross_ids: &mut Option<BTreeMap<String, ApiId>>,
     notices: &mut Notices,
 ) -> Result<(), AdminError> {
     let state = write.state;
@@ -136,10 +134,6 @@ fn api(
         return Err(Violation::new("plans", format!("{id:?}"), "a plan ID without \"/\"").into());
     }
     for (field, text) in added(of_api(record), before.as_ref().map(of_api)) {
-        // Cross IDs have no index, and an administrator would only get a notice.
-        if !is_admin && cross_ids.is_none() {
-            *cross_ids = Some(lookup::apis_by_cross_id(state, environment)?);
-        }
         let found = [
             query::api(state, environment, &ApiId::from(&text))?,
             query::api_by_name(state, environment, &text)?,
@@ -149,7 +143,10 @@ fn api(
             .flatten()
             .map(|api| api.value.id)
             .collect();
-        holders.extend(cross_ids.as_ref().and_then(|ids| ids.get(&text)).cloned());
+        // An administrator would only get a notice.
+        if !is_admin {
+            holders.extend(lookup::api_by_cross_id(state, environment, &text)?);
+        }
         for holder in holders.iter().filter(|holder| **holder != record.id) {
             let is_changed = |op: &Op| match op {
                 Op::PutApi(op) => op.record.id == *holder,

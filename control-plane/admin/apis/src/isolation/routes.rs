@@ -3,96 +3,24 @@
 //! The state machine keeps the listeners of drafts from overlapping on one host. This compares with what edges run, which
 //! may differ from the drafts, and across hosts.
 
-use std::{
-    collections::{BTreeSet, HashMap},
-    sync::{Arc, Mutex, PoisonError},
-};
+use std::collections::BTreeSet;
 
-use bytes::Bytes;
-use serde_json::Value;
 use tidegate_control_access::Target;
-use tidegate_control_admin_core::{AdminError, lookup, paging, write::Notices};
+use tidegate_control_admin_core::{AdminError, lookup, write::Notices};
 use tidegate_model::{
-    ApiObject, Kind, Notice,
+    Kind, Notice,
     access::{Action, Permission},
     validate::ListenerClaim,
 };
 use tidegate_state::{
-    ApiId, EnvironmentId, LiveRecord, Op, StateReader, TagSet, op::PutApi, query,
+    ApiId, EnvironmentId, LiveRecord, Op, TagSet, derived::DerivedIndex as _, op::PutApi, query,
 };
 
-use super::write::Write;
+use super::{
+    route_index::{RouteIndex, Routes},
+    write::Write,
+};
 use crate::claims;
-
-/// The listeners of one version of an API.
-#[derive(Debug)]
-pub struct Routes {
-    pub claims: Vec<ListenerClaim>,
-    /// The servers of an edge that each listener is confined to.
-    servers: Vec<Value>,
-    is_started: bool,
-}
-
-impl Routes {
-    fn of(object: &ApiObject<Value>) -> Self {
-        let listeners = object.definition["listeners"]
-            .as_array()
-            .into_iter()
-            .flatten();
-        Self {
-            claims: claims::claims_of(&object.definition),
-            servers: listeners
-                .map(|listener| listener["servers"].clone())
-                .collect(),
-            is_started: object.started,
-        }
-    }
-
-    fn covers(&self, claim: &ListenerClaim) -> bool {
-        self.claims.iter().any(|own| {
-            (&own.host, own.has_brokers, own.path.is_empty())
-                == (&claim.host, claim.has_brokers, claim.path.is_empty())
-                && claim.path.starts_with(&own.path)
-        })
-    }
-}
-
-/// A version that edges run, or would after a start, with the revision of its deployment or of the last stop.
-pub(super) type Deployed = (Arc<Routes>, u64);
-
-/// The routes of each deployed object by environment and hash, so that a definition is parsed once on each node.
-#[derive(Debug, Default)]
-pub struct RouteCache(Mutex<HashMap<EnvironmentId, HashMap<Bytes, Arc<Routes>>>>);
-
-impl RouteCache {
-    /// Returns the live versions of an environment's APIs, and those that are being rolled out.
-    pub fn deployed(
-        &self,
-        state: &dyn StateReader,
-        environment: &EnvironmentId,
-    ) -> Result<Vec<Deployed>, AdminError> {
-        let mut live = Vec::new();
-        for kind in ["api", query::CANDIDATE_KIND] {
-            paging::for_each(
-                |after| query::live_of_kind(state, environment, kind, after, query::PAGE_MAX),
-                |found| live.push((found.value.object_hash, found.revision)),
-            )?;
-        }
-        let mut cache = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        let mut known = cache.remove(environment).unwrap_or_default();
-        let (mut current, mut deployed) = (HashMap::new(), Vec::new());
-        for (hash, revision) in live {
-            let routes = match known.remove(&hash) {
-                Some(routes) => routes,
-                None => Arc::new(Routes::of(&lookup::object(state, &hash)?)),
-            };
-            deployed.push((Arc::clone(&routes), revision));
-            current.insert(hash, routes);
-        }
-        cache.extend((!current.is_empty()).then(|| (environment.to_owned(), current)));
-        Ok(deployed)
-    }
-}
 
 /// Claims that an operation adds.
 struct Change<'a> {
@@ -104,11 +32,7 @@ struct Change<'a> {
     served_until: u64,
 }
 
-pub(super) fn check(
-    write: Write<'_>,
-    cache: &RouteCache,
-    notices: &mut Notices,
-) -> Result<(), AdminError> {
+pub(super) fn check(write: Write<'_>, notices: &mut Notices) -> Result<(), AdminError> {
     let mut changes = Vec::new();
     for op in write.ops {
         changes.extend(match op {
@@ -139,21 +63,20 @@ pub(super) fn check(
             _ => None,
         })
         .collect();
-    for (routes, revision) in cache.deployed(write.state, first.environment)? {
-        for other in routes
-            .claims
-            .iter()
-            .filter(|other| !replaced.contains(other.api_id.as_str()))
-        {
-            let affected = changes
+    let index = RouteIndex::of(write.state, first.environment)?;
+    for change in &changes {
+        let others =
+            BTreeSet::from_iter(change.claims.iter().flat_map(|own| index.candidates(own)));
+        let others = others
+            .into_iter()
+            .filter(|api| *api != change.api && !replaced.contains(api))
+            .flat_map(|api| index.versions(api))
+            .filter(|(_, revision)| *revision > change.served_until);
+        for other in others.flat_map(|(routes, _)| &routes.claims) {
+            change
+                .claims
                 .iter()
-                .filter(|change| change.api != other.api_id && revision > change.served_until);
-            for change in affected {
-                change
-                    .claims
-                    .iter()
-                    .try_for_each(|own| compare(write, change, own, other, notices))?;
-            }
+                .try_for_each(|own| compare(write, change, own, other, notices))?;
         }
     }
     Ok(())
@@ -195,7 +118,7 @@ fn of_object<'a>(
         servers,
         ..
     } = Routes::of(&parsed);
-    // Paths without a host are the usual case, and take nothing from other hosts. This keeps bulk deployments linear.
+    // Paths without a host are the usual case, and take nothing from other hosts.
     if claims.iter().all(|claim| claim.host.is_none()) && write.administers(environment)? {
         return Ok(None);
     }

@@ -1,9 +1,10 @@
 //! The state of the review of each draft. The governance crate changes and enforces it.
 
+mod filter;
 mod groups;
 mod record;
 
-pub(crate) use self::record::state_name;
+pub(crate) use self::{filter::ReviewFilter, record::state_name};
 pub use self::{
     groups::{is_unchanged_since, of_draft, version},
     record::{REVIEWS, Review, State, require_reviewer},

@@ -1,9 +1,6 @@
 //! Prepares the operations for all documents of one apply request.
 
-use std::{
-    cell::OnceCell,
-    collections::{BTreeMap, BTreeSet},
-};
+use std::collections::{BTreeMap, BTreeSet};
 
 use tidegate_control_access::Principal;
 use tidegate_control_admin_apis::assets::{Assets, NewGroup, group_of};
@@ -21,7 +18,7 @@ use tidegate_state::{ApiId, PlanId, StateReader, query};
 
 use super::{
     contents::{Contents, Rejected},
-    request::ParsedApply,
+    request::{Extent, ParsedApply},
     resources::Pending,
     response,
 };
@@ -62,6 +59,10 @@ fn attempt(
     rejected: &Rejected,
 ) -> Result<Result<PreparedWrite, Rejected>, AdminError> {
     let mut batch = Batch::new(state, principal, parsed, rejected);
+    if parsed.extent == Extent::PrunedApis {
+        batch.prune_apis()?;
+        return batch.finish().map(Ok);
+    }
     // APIs may refer to the groups and roles of the same request.
     batch.add_global(state)?;
     batch.add_users(state)?;
@@ -101,8 +102,10 @@ fn attempt(
     batch.report_terms(state)?;
     batch.report_managers(state)?;
     let write = batch.finish()?;
-    if parsed.dry_run {
+    if parsed.dry_run && parsed.extent == Extent::Atomic {
         dry_run::check(state, &write)?;
+    } else if parsed.dry_run {
+        dry_run::after(state, &write)?;
     }
     Ok(Ok(write))
 }
@@ -133,8 +136,6 @@ pub(super) struct Batch<'a> {
     pub(super) names: BTreeSet<String>,
     pub(super) ids: BTreeSet<String>,
     pub(super) plans: BTreeMap<PlanId, ApiId>,
-    /// IDs of the stored APIs by cross ID, loaded on first use.
-    pub(super) cross_ids: OnceCell<BTreeMap<String, ApiId>>,
     pub(super) bytes: usize,
 }
 
@@ -163,7 +164,6 @@ impl<'a> Batch<'a> {
             names: BTreeSet::new(),
             ids: BTreeSet::new(),
             plans: BTreeMap::new(),
-            cross_ids: OnceCell::new(),
             bytes: 0,
         }
     }
@@ -180,7 +180,7 @@ impl<'a> Batch<'a> {
             true => self.bytes,
             false => self.bytes + response.len(),
         };
-        if bytes > BYTES_MAX {
+        if bytes > BYTES_MAX && self.parsed.extent == Extent::Atomic {
             let expected = format!("at most {BYTES_MAX} bytes in one request, not {bytes}");
             return Err(AdminError::field("documents", &expected));
         }

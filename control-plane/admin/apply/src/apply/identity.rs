@@ -91,15 +91,8 @@ impl Batch<'_> {
     /// The API whose draft has this cross ID.
     fn by_cross_id(&self, cross_id: &str) -> Result<Option<Resource<ApiRecord>>, AdminError> {
         let environment = &self.parsed.environment;
-        let ids = match self.cross_ids.get() {
-            Some(ids) => ids,
-            None => {
-                let ids = lookup::apis_by_cross_id(self.state, environment)?;
-                self.cross_ids.get_or_init(|| ids)
-            }
-        };
-        match ids.get(cross_id) {
-            Some(id) => Ok(query::api(self.state, environment, id)?),
+        match lookup::api_by_cross_id(self.state, environment, cross_id)? {
+            Some(id) => Ok(query::api(self.state, environment, &id)?),
             None => Ok(None),
         }
     }

@@ -1,6 +1,6 @@
 //! Cluster diagnostics: finds problems and suggests a remedy for each.
 
-use std::{sync::Arc, time::Duration};
+use std::time::Duration;
 
 use tidegate_control_admin_core::{AdminError, Call};
 use tidegate_control_admin_identity::tokens::{has_joined_with, long_lived_join_tokens};
@@ -14,7 +14,7 @@ use tidegate_telemetry::clock::now_ms;
 
 use super::{
     doctor_analytics, doctor_certificates, doctor_edges, doctor_edges::listener_certificates,
-    doctor_messages, doctor_releases, doctor_secrets, service::ClusterService,
+    doctor_messages, doctor_releases, doctor_secrets, doctor_shedding, service::ClusterService,
 };
 
 /// Maximum replication lag, in entries, that is not reported.
@@ -58,6 +58,7 @@ impl ClusterService {
         });
         doctor_edges::add(&mut diagnosis, of_edges);
         doctor_edges::add(&mut diagnosis, of_secrets);
+        doctor_edges::add(&mut diagnosis, [doctor_shedding::check(&state, &edges)?]);
         if let Some(analytics) = &self.analytics {
             doctor_edges::add(
                 &mut diagnosis,
@@ -74,9 +75,7 @@ impl ClusterService {
                 .read_local(call, move |state| doctor_certificates::check(state, &edges))
                 .await?,
         );
-        let routes = Arc::clone(&self.routes);
-        let check =
-            move |state: &dyn StateReader| super::doctor_isolation::findings(state, &routes);
+        let check = super::doctor_isolation::findings;
         doctor_edges::add(&mut diagnosis, self.store.read_local(call, check).await?);
         Ok(diagnosis)
     }

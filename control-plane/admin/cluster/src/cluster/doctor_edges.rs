@@ -12,16 +12,19 @@ use tidegate_proto::{
     admin::v1::{Diagnosis, EdgeState, Finding, finding::Severity},
     raft::v1::PeerEdge,
 };
-use tidegate_state::{Collection as _, EnvironmentId, StateReader, query};
+use tidegate_state::{Collection as _, EnvironmentId, StateReader};
+use tidegate_telemetry::clock::now_ms;
 
 use super::doctor::{CheckContext, finding, names};
 use crate::edges::state_of;
 
 /// The result of each check.
-pub(super) type CheckResults = [Option<Finding>; 3];
+pub(super) type CheckResults = [Option<Finding>; 4];
 
-/// Page size when reading APIs and assets.
+/// Page size when reading assets.
 const PAGE: usize = 200;
+/// An edge without a certificate asks for one every minute, so after this time it has stopped.
+const RUNNING_MS: u64 = 3 * 60 * 1000;
 /// The end of the year 9999. An edge may report any time, and a later one cannot be formatted.
 const TIME_MS_MAX: u64 = 253_402_300_799_000;
 
@@ -32,9 +35,11 @@ pub(super) fn check(
     listed: Vec<PeerEdge>,
 ) -> Result<(Vec<PeerEdge>, CheckResults), AdminError> {
     let (mut edges, mut rejected, mut duplicates) = (Vec::new(), Vec::new(), Vec::new());
+    let mut revoked = Vec::new();
     for edge in listed {
+        let is_running = edge.rejected && now_ms().saturating_sub(edge.last_seen_ms) < RUNNING_MS;
         match state_of(state, &edge)? {
-            EdgeState::Revoked => {}
+            EdgeState::Revoked => revoked.extend(is_running.then_some(edge.edge_id)),
             EdgeState::Rejected => rejected.push(edge.edge_id),
             EdgeState::Duplicate => {
                 duplicates.push(edge.edge_id.clone());
@@ -51,9 +56,15 @@ pub(super) fn check(
     let checked = [
         warning(
             "EDGES_REJECTED",
-            "the control plane rejects the settings of edges",
+            "the control plane rejects the settings or the identity of edges",
             &rejected,
             "see the reason, then correct the edge or rejoin it with another token: tidegate edges describe EDGE",
+        ),
+        warning(
+            "EDGES_REVOKED_RUNNING",
+            "revoked edges still run, and get no updates",
+            &revoked,
+            "stop them, or restart them with a new bundle: tidegate token create --kind edge",
         ),
         warning(
             "EDGES_DUPLICATE",
@@ -134,11 +145,11 @@ fn exposed(state: &dyn StateReader, edges: &[PeerEdge]) -> Result<Vec<String>, A
     let mut exposed = Vec::new();
     for (environment, edges) in trusting {
         let environment = &EnvironmentId::from(environment);
+        let is_exposed =
+            |used: ClientAddressUse| edges.values().any(|edge| used.is_exposed_on(edge));
+        let apis = client_address::exposed_apis(state, environment, is_exposed)?;
+        exposed.extend(apis.iter().map(|name| format!("api {name:?}")));
         let mut objects = Vec::new();
-        paging::for_each(
-            |after| query::apis(state, environment, after, PAGE),
-            |api| objects.push(("api", api.value.id.into(), api.value.name)),
-        )?;
         let kind = AssetKind::Organization;
         paging::for_each(
             |after| stored_kind(kind).list(state, environment, after, PAGE),
@@ -146,7 +157,7 @@ fn exposed(state: &dyn StateReader, edges: &[PeerEdge]) -> Result<Vec<String>, A
         )?;
         for (kind, id, name) in objects {
             let used = ClientAddressUse::find(state, environment, kind, &id)?;
-            if used.is_some_and(|used| edges.values().any(|edge| used.is_exposed_on(edge))) {
+            if used.is_some_and(is_exposed) {
                 exposed.push(format!("{kind} {name:?}"));
             }
         }

@@ -1,9 +1,11 @@
 //! What is stored and keeps working, but the rules between teams would reject today.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::OnceLock,
+};
 
 use tidegate_control_access::{Membership, Target, USERS};
-use tidegate_control_admin_apis::{assets::Assets, isolation, isolation::RouteCache};
 use tidegate_control_admin_core::{AdminError, asset_kinds::stored_kind, paging};
 use tidegate_control_admin_monitoring::notifiers;
 use tidegate_model::{
@@ -12,24 +14,55 @@ use tidegate_model::{
 };
 use tidegate_proto::admin::v1::{Finding, finding::Severity};
 use tidegate_state::{
-    ApiId, AssetSharing, Collection, EnvironmentId, NamedRecord as _, StateReader, query,
+    ApiId, AssetSharing, Collection as _, EnvironmentId, StateReader,
+    derived::{DerivedIndex, Source},
+    query,
 };
 
+use super::doctor_indexes::{Names, Overlaps};
 use crate::cluster::finding;
 
 /// Maximum findings of one check. The last one counts the rest.
 const FINDINGS_MAX: usize = 50;
 const PAGE: usize = 200;
 
+/// The findings until the next change of any resource: owners, rights and tokens all affect them.
+#[derive(Clone, Default)]
+struct CachedFindings(OnceLock<[Vec<Finding>; 4]>);
+
+impl DerivedIndex for CachedFindings {
+    type Scope = str;
+    type Error = AdminError;
+
+    fn sources(_: &str) -> Vec<Source> {
+        Source::all().into()
+    }
+
+    fn refresh(&mut self, _: &dyn StateReader, _: &str, _: &str) -> Result<(), AdminError> {
+        self.0.take();
+        Ok(())
+    }
+
+    fn build(_: &dyn StateReader, _: &str) -> Result<Self, AdminError> {
+        Ok(Self::default())
+    }
+}
+
 /// Returns the findings of each check, in all environments.
-pub fn findings(
-    state: &dyn StateReader,
-    cache: &RouteCache,
-) -> Result<[Vec<Finding>; 4], AdminError> {
+pub fn findings(state: &dyn StateReader) -> Result<[Vec<Finding>; 4], AdminError> {
+    let cached = CachedFindings::of(state, "")?;
+    if let Some(found) = cached.0.get() {
+        return Ok(found.clone());
+    }
+    let found = check(state)?;
+    Ok(cached.0.get_or_init(|| found).clone())
+}
+
+fn check(state: &dyn StateReader) -> Result<[Vec<Finding>; 4], AdminError> {
     let mut found = <[Vec<Finding>; 4]>::default();
     for environment in query::environments(state, None, query::PAGE_MAX)?.items {
         let environment = &environment.value.id;
-        found[0].extend(overlaps(state, cache, environment)?);
+        found[0].extend(overlaps(state, environment)?);
         found[1].extend(collisions(state, environment)?);
         found[2].extend(unowned_assets(state, environment)?);
         found[3].extend(notifiers::orphaned(state, environment)?.into_iter().map(|(name, author)| {
@@ -66,12 +99,11 @@ fn severity<'a>(
 
 fn overlaps(
     state: &dyn StateReader,
-    cache: &RouteCache,
     environment: &EnvironmentId,
 ) -> Result<Vec<Finding>, AdminError> {
-    let deployed = cache.deployed(state, environment)?;
+    let index = Overlaps::of(state, environment)?;
     let mut by_host = BTreeMap::<Option<&str>, Vec<&ListenerClaim>>::new();
-    for claim in deployed.iter().flat_map(|(routes, _)| &routes.claims) {
+    for claim in index.claims() {
         by_host
             .entry(claim.host.as_deref())
             .or_default()
@@ -122,45 +154,7 @@ fn collisions(
     state: &dyn StateReader,
     environment: &EnvironmentId,
 ) -> Result<Vec<Finding>, AdminError> {
-    let mut objects = Vec::new();
-    paging::for_each(
-        |after| query::apis(state, environment, after, PAGE),
-        |api| {
-            objects.push((
-                "API",
-                Target::api(environment, &api.value.id),
-                isolation::of_api(&api.value),
-            ))
-        },
-    )?;
-    add_objects(
-        state,
-        environment,
-        isolation::APPLICATIONS,
-        |environment, id| Target::Application(environment, id.into()),
-        &mut objects,
-    )?;
-    add_objects(
-        state,
-        environment,
-        isolation::name_space(Assets(AssetKind::SharedPolicyGroup)),
-        Target::SharedPolicyGroup,
-        &mut objects,
-    )?;
-    add_objects(
-        state,
-        environment,
-        isolation::name_space(Assets(AssetKind::Dictionary)),
-        Target::Dictionary,
-        &mut objects,
-    )?;
-    let mut holders = BTreeMap::<_, BTreeSet<&Target>>::new();
-    for (kind, target, identifiers) in &objects {
-        for (_, text) in identifiers {
-            holders.entry((kind, text)).or_default().insert(target);
-        }
-    }
-    let describe = |((_, text), targets): ((_, &String), BTreeSet<&Target>)| {
+    let describe = |(text, targets): (&String, Vec<Target>)| {
         let listed: Vec<_> = targets.iter().map(ToString::to_string).collect();
         let message = format!(
             "in {environment}, {text:?} identifies {}",
@@ -169,37 +163,16 @@ fn collisions(
         let remedy =
             "change the name or the cross ID of one, or delete it: a lookup finds the ID first";
         Ok(finding(
-            severity(state, targets)?,
+            severity(state, &targets)?,
             "NAMES_COLLIDE",
             message,
             remedy,
         ))
     };
-    holders
-        .into_iter()
-        .filter(|(_, targets)| targets.len() > 1)
+    Names::of(state, environment)?
+        .collisions(environment)
         .map(describe)
         .collect()
-}
-
-fn add_objects<C: Collection>(
-    state: &dyn StateReader,
-    environment: &EnvironmentId,
-    space: isolation::NameSpace<C>,
-    target: fn(EnvironmentId, String) -> Target,
-    objects: &mut Vec<(&'static str, Target, isolation::Identifiers)>,
-) -> Result<(), AdminError> {
-    paging::for_each(
-        |after| space.collection.list(state, environment, after, PAGE),
-        |found| {
-            let target = target(environment.clone(), found.value.id().to_owned());
-            objects.push((
-                space.kind.name(),
-                target,
-                isolation::of_record(space, &found.value),
-            ));
-        },
-    )
 }
 
 fn unowned_assets(

@@ -3,41 +3,75 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use tidegate_control_admin_apis::apis::messaging::{group_scope, is_message_api};
-use tidegate_control_admin_core::{AdminError, lookup, paging};
+use tidegate_control_admin_core::{AdminError, lookup};
 use tidegate_model::api::{
     Api, GroupScope, HTTP_POST, Listener, MessageConnector, Qos, SecurityKind,
 };
 use tidegate_proto::admin::v1::{Finding, finding::Severity};
-use tidegate_state::{StateReader, query};
+use tidegate_state::{
+    EnvironmentId, StateReader,
+    derived::{DerivedIndex, Source},
+    query,
+};
 
 use super::doctor::{finding, names};
 
-#[derive(Default)]
+#[derive(Clone, Default)]
 struct Deployed {
     /// By bootstrap servers and topic, the APIs whose clients read it in groups that are not the API's own.
     readers: BTreeMap<(String, String), BTreeSet<String>>,
     without_vpn_port: BTreeSet<String>,
 }
 
+/// The deployed APIs of one environment that can be part of a finding, by ID.
+#[derive(Clone, Default)]
+struct Affected(BTreeMap<String, Deployed>);
+
+impl DerivedIndex for Affected {
+    type Scope = EnvironmentId;
+    type Error = AdminError;
+
+    fn sources(environment: &EnvironmentId) -> Vec<Source> {
+        Source::deployed_apis(environment).into()
+    }
+
+    fn refresh(
+        &mut self,
+        state: &dyn StateReader,
+        environment: &EnvironmentId,
+        id: &str,
+    ) -> Result<(), AdminError> {
+        let mut found = Deployed::default();
+        if let Some(object) =
+            lookup::live_object(state, environment, &id.into())?.filter(is_message_api)
+            && let Ok(api) = Api::from_canonical(&object.definition)
+        {
+            found.add(
+                &format!("{environment}/{}", api.name),
+                &api,
+                group_scope(&object),
+            );
+        }
+        match found.readers.is_empty() && found.without_vpn_port.is_empty() {
+            true => self.0.remove(id),
+            false => self.0.insert(id.to_owned(), found),
+        };
+        Ok(())
+    }
+}
+
 /// Returns the findings of each check, in all environments.
 pub(super) fn check(state: &dyn StateReader) -> Result<[Vec<Finding>; 2], AdminError> {
     let mut deployed = Deployed::default();
     for environment in query::environments(state, None, query::PAGE_MAX)?.items {
-        let (environment, mut ids) = (environment.value.id, Vec::new());
-        paging::for_each(
-            |after| query::apis(state, &environment, after, query::PAGE_MAX),
-            |api| ids.push(api.value.id),
-        )?;
-        for id in ids {
-            if let Some(object) =
-                lookup::live_object(state, &environment, &id)?.filter(is_message_api)
-                && let Ok(api) = Api::from_canonical(&object.definition)
-            {
-                deployed.add(
-                    &format!("{environment}/{}", api.name),
-                    &api,
-                    group_scope(&object),
-                );
+        for api in Affected::of(state, &environment.value.id)?
+            .0
+            .values()
+            .cloned()
+        {
+            deployed.without_vpn_port.extend(api.without_vpn_port);
+            for (topic, names) in api.readers {
+                deployed.readers.entry(topic).or_default().extend(names);
             }
         }
     }

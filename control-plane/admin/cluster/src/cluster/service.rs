@@ -3,7 +3,6 @@
 use std::sync::Arc;
 
 use prost::Message as _;
-use tidegate_control_admin_apis::isolation::RouteCache;
 use tidegate_control_admin_core::{
     AdminError, Call, Store, WriteCall, audit_actions::record_action,
 };
@@ -38,7 +37,6 @@ pub struct ClusterService {
     pub rotation: Rotation,
     /// `None` if the cluster stores no analytics.
     pub analytics: Option<Arc<Analytics>>,
-    pub routes: Arc<RouteCache>,
     /// Limits this node to one backup at a time.
     pub backup_lock: Arc<tokio::sync::Mutex<()>>,
 }

@@ -9,7 +9,8 @@ use std::{
 use prost::Message as _;
 use tidegate_control_access::{Principal, Target};
 use tidegate_control_admin_core::{
-    AdminError, Call, DraftSummary, PreparedWrite, Store, WriteCall,
+    AdminError, Call, PreparedWrite, Store, WriteCall,
+    api_index::ApiIndex,
     authorization::{Check, KindRules, visibility::sees_edges},
     environment, lookup,
 };
@@ -26,7 +27,8 @@ use tidegate_proto::{
     sync::v1::{EndpointsAsk, KafkaSessionsAsk, answer, ask},
 };
 use tidegate_state::{
-    ApiId, EnvironmentId, Op, ResourceKind, StateReader, op::RevokeIdentity, query,
+    ApiId, EnvironmentId, Op, ResourceKind, StateReader, derived::DerivedIndex as _,
+    op::RevokeIdentity, query,
 };
 use tidegate_telemetry::clock::now_ms;
 use tokio::time::{Instant, timeout_at};
@@ -34,8 +36,6 @@ use tonic::{Request, Response, Status};
 
 use super::{render, secrets::secret_report};
 
-/// Page size when counting tags.
-const PAGE: usize = 200;
 /// Timeout for an edge query. If it expires, the edge is shown without the queried data.
 const QUERY_TIMEOUT: Duration = Duration::from_secs(3);
 
@@ -235,23 +235,15 @@ fn count_tag_uses(
     environment: &EnvironmentId,
 ) -> Result<BTreeMap<String, TagUse>, AdminError> {
     let mut uses = BTreeMap::new();
-    let mut after = None;
-    loop {
-        let page = query::apis(state, environment, after.as_deref(), PAGE)?;
-        for api in &page.items {
-            for tag in &api.value.tags {
-                entry(&mut uses, tag).apis += 1;
-            }
-            let plans = DraftSummary::of(&api.value)?.plans;
-            for tag in plans.iter().flat_map(|plan| &plan.tags) {
-                entry(&mut uses, tag).plans += 1;
-            }
+    for api in ApiIndex::of(state, environment)?.by_name() {
+        for tag in &api.tags {
+            entry(&mut uses, tag).apis += 1;
         }
-        match page.next {
-            Some(next) => after = Some(next),
-            None => return Ok(uses),
+        for tag in &api.plan_tags {
+            entry(&mut uses, tag).plans += 1;
         }
     }
+    Ok(uses)
 }
 
 fn entry<'a>(uses: &'a mut BTreeMap<String, TagUse>, tag: &str) -> &'a mut TagUse {

@@ -1,7 +1,5 @@
 //! What a caller sees of lists and events.
 
-use std::ops::Bound;
-
 use tidegate_control_access::{AccessError, Principal, Target, Visible};
 use tidegate_model::{
     Kind,
@@ -29,10 +27,7 @@ pub fn page<T>(
     let Visible::Only(ids) = visible else {
         return all();
     };
-    let mut ids = ids.range::<str, _>((
-        after.map_or(Bound::Unbounded, Bound::Excluded),
-        Bound::Unbounded,
-    ));
+    let mut ids = ids.after(after);
     let page: Vec<_> = ids.by_ref().take(size).collect();
     Ok(Page {
         items: page

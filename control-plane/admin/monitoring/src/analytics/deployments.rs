@@ -3,10 +3,10 @@
 use std::cmp::Reverse;
 
 use tidegate_control_access::Principal;
-use tidegate_control_admin_core::{AdminError, lookup, lookup::existing, paging};
+use tidegate_control_admin_core::{AdminError, api_index::ApiIndex};
 use tidegate_model::access::Permission;
 use tidegate_proto::admin::v1::DeploymentMarker;
-use tidegate_state::{ApiRecord, StateReader, query};
+use tidegate_state::{StateReader, derived::DerivedIndex as _, query};
 
 use super::scope::Scope;
 
@@ -19,44 +19,39 @@ pub(super) fn markers(
     scope: &Scope,
     (from_ms, to_ms): (u64, u64),
 ) -> Result<Vec<DeploymentMarker>, AdminError> {
-    let mut markers = Vec::new();
+    let mut markers = Vec::<DeploymentMarker>::new();
     for environment in &scope.environments {
         let visible = principal.visible_apis(environment, Permission::Definition)?;
-        let mut apis = Vec::new();
-        let mut add = |api: ApiRecord| {
-            apis.extend(visible.contains(&api.id).then_some((
-                api.id,
-                api.name,
-                api.deployed_number,
-            )));
+        let index = ApiIndex::of(state, environment)?;
+        let mut apis = match scope.filter.apis.is_empty() {
+            true => Vec::from_iter(index.by_deployment()),
+            false => Vec::from_iter(scope.filter.apis.iter().filter_map(|id| index.get(id))),
         };
-        for id in &scope.filter.apis {
-            if let Some(api) = existing(lookup::api(state, environment, id))? {
-                add(api.value);
+        apis.retain(|api| api.deployed_ms >= from_ms);
+        apis.sort_by_key(|api| Reverse(api.deployed_ms));
+        for api in apis.into_iter().filter(|api| visible.contains(&api.id)) {
+            if markers
+                .get(MARKERS_MAX - 1)
+                .is_some_and(|oldest| oldest.time_ms >= api.deployed_ms)
+            {
+                break;
             }
-        }
-        if scope.filter.apis.is_empty() {
-            let list =
-                |after: Option<&str>| query::apis(state, environment, after, query::PAGE_MAX);
-            paging::for_each(list, |api| add(api.value))?;
-        }
-        for (id, name, newest) in apis {
-            for number in (1..=newest).rev() {
-                let found = query::deployment(state, environment, &id, number)?;
+            for number in (1..=api.deployed_number).rev() {
+                let found = query::deployment(state, environment, &api.id, number)?;
                 let Some(record) = found.filter(|record| record.created_ms >= from_ms) else {
                     break;
                 };
                 markers.extend((record.created_ms < to_ms).then(|| DeploymentMarker {
                     time_ms: record.created_ms,
-                    api_id: id.to_string(),
-                    api_name: name.clone(),
+                    api_id: api.id.to_string(),
+                    api_name: api.name.clone(),
                     number,
                     label: record.label,
                 }));
             }
+            markers.sort_by_key(|marker| Reverse(marker.time_ms));
+            markers.truncate(MARKERS_MAX);
         }
     }
-    markers.sort_by_key(|marker| Reverse(marker.time_ms));
-    markers.truncate(MARKERS_MAX);
     Ok(markers)
 }

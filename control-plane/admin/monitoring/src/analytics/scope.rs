@@ -86,7 +86,7 @@ impl Scope {
                 // An empty list would match every API.
                 filter.apis.push(NO_API.to_owned());
             }
-            filter.apis.extend(ids);
+            filter.apis.extend(ids.iter().cloned());
         }
         leave_out_predecessors(state, environment, &mut filter)?;
         Ok(Self {

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet, btree_map::Entry};
 
-use tidegate_control_access::Visible;
+use tidegate_control_access::{IdSet, Visible};
 use tidegate_control_admin_apis::categories::keys_of;
 use tidegate_control_admin_core::{AdminError, bounded, paging};
 use tidegate_model::{access::Permission, media};
@@ -77,7 +77,7 @@ fn visible<'a>(
 ) -> Result<impl Iterator<Item = &'a Listing> + use<'a>, AdminError> {
     let readable = match visitor.principal {
         Some(principal) => principal.visible_apis(visitor.environment, Permission::Definition)?,
-        None => Visible::Only(BTreeSet::new()),
+        None => Visible::Only(IdSet::default()),
     };
     let listings = published.apis.values().map(|listing| &**listing);
     Ok(listings.filter(move |listing| listing.is_public || readable.contains(&listing.summary.id)))

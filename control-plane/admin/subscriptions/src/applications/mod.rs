@@ -1,6 +1,7 @@
 //! Applications: the consumers of APIs.
 
 mod kind;
+mod name_index;
 mod service;
 mod validate;
 

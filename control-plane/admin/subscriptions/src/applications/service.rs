@@ -18,15 +18,13 @@ use tidegate_proto::admin::v1::{
     application_service_server,
 };
 use tidegate_state::{
-    ApplicationRecord, Applications, Collection as _, EnvironmentId, Resource, StateReader, query,
+    ApplicationRecord, Applications, Collection as _, EnvironmentId, Resource, StateReader,
+    derived::DerivedIndex as _, query,
 };
 use tonic::{Request, Response, Status};
 
-use super::{kind::ApplicationType, validate::validate};
+use super::{kind::ApplicationType, name_index::NameIndex, validate::validate};
 use crate::subscriptions::propagate_remaining;
-
-/// Page size when reading applications.
-const PAGE: usize = 500;
 
 /// Serves `tidegate.admin.v1.ApplicationService`.
 #[derive(Debug)]
@@ -205,22 +203,21 @@ fn search(
     lookup::environment(state, environment)?;
     let needle = request.query.to_lowercase();
     let visible = principal.visible_applications(environment, Permission::Definition)?;
-    let mut found = Vec::new();
-    paging::for_each(
-        // Names are indexed: only applications of the page are read.
-        |after| Applications.names(state, environment, after, PAGE),
-        |(name, id)| {
-            let name = name.to_lowercase();
-            if visible.contains(&id) && name.contains(&needle) {
-                found.push((name, id));
-            }
-        },
-    )?;
-    found.sort();
+    let index = NameIndex::of(state, environment)?;
+    let named = index
+        .0
+        .by_key()
+        .iter()
+        .filter(|(name, _)| name.contains(&needle));
+    let found = Vec::from_iter(
+        named
+            .flat_map(|(_, ids)| ids)
+            .filter(|id| visible.contains(id)),
+    );
     let (found, total_size) = paging::by_offset(found, request.skip, request.page_size);
     let applications = found
         .into_iter()
-        .map(|(_, id)| Ok(render(&lookup::application(state, environment, &id)?)));
+        .map(|id| Ok(render(&lookup::application(state, environment, id)?)));
     Ok(SearchApplicationsResponse {
         revision,
         applications: applications.collect::<Result<_, AdminError>>()?,

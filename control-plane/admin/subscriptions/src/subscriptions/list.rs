@@ -11,9 +11,18 @@ use tidegate_control_admin_core::{
 };
 use tidegate_model::access::{Action, Permission};
 use tidegate_proto::admin::v1::{ListSubscriptionsRequest, ListSubscriptionsResponse};
-use tidegate_state::{EnvironmentId, ReadError, Resource, StateReader, SubscriptionRecord, query};
+use tidegate_state::{
+    EnvironmentId, ReadError, Resource, StateReader, SubscriptionRecord,
+    derived::DerivedIndex as _, query,
+};
 
-use super::render::{self, Names};
+use super::{
+    parties::Parties,
+    render::{self, Names},
+};
+
+/// Up to this many APIs and applications, reading their stored lists costs less than a search among all subscriptions.
+const MERGED_LISTS_MAX: usize = 32;
 
 type Subscriptions = query::Page<Resource<SubscriptionRecord>>;
 
@@ -68,22 +77,7 @@ pub(super) fn list(
                 .require(Permission::Subscription, Action::Read)?;
             query::subscriptions_of_api(state, environment, &api.id, after, size)?
         }
-        (None, None) => match Readable::of(principal, environment, Permission::Subscription)? {
-            Readable {
-                apis: Visible::Only(apis),
-                applications: Visible::Only(applications),
-            } => {
-                let provided = apis.iter().map(|id| {
-                    query::subscriptions_of_api(state, environment, &id.into(), after, size)
-                });
-                let consumed = applications.iter().map(|id| {
-                    query::subscriptions_of_application(state, environment, &id.into(), after, size)
-                });
-                merge(provided.chain(consumed), size)?
-            }
-            // Only an administrator reads all applications.
-            _ => query::subscriptions(state, environment, after, size)?,
-        },
+        (None, None) => readable(state, principal, environment, after, size)?,
     };
     let mut names = Names::new(state, environment);
     let subscriptions = found
@@ -94,6 +88,41 @@ pub(super) fn list(
         revision,
         subscriptions: subscriptions.collect::<Result<_, _>>()?,
         next_page_token: page.next(found.next.as_deref()),
+    })
+}
+
+/// Returns one page of the subscriptions of all APIs and applications that the caller may read.
+fn readable(
+    state: &dyn StateReader,
+    principal: &Principal<'_>,
+    environment: &EnvironmentId,
+    after: Option<&str>,
+    size: usize,
+) -> Result<Subscriptions, AdminError> {
+    let readable = Readable::of(principal, environment, Permission::Subscription)?;
+    let (Visible::Only(apis), Visible::Only(applications)) = (readable.apis, readable.applications)
+    else {
+        // Only an administrator reads all applications.
+        return Ok(query::subscriptions(state, environment, after, size)?);
+    };
+    if apis.len() + applications.len() <= MERGED_LISTS_MAX {
+        let provided = apis
+            .iter()
+            .map(|id| query::subscriptions_of_api(state, environment, &id.into(), after, size));
+        let consumed = applications.iter().map(|id| {
+            query::subscriptions_of_application(state, environment, &id.into(), after, size)
+        });
+        return Ok(merge(provided.chain(consumed), size)?);
+    }
+    let mut ids = Parties::of(state, environment)?.find(&apis, &applications, after, size + 1);
+    let has_more = ids.len() > size;
+    ids.truncate(size);
+    let items = ids
+        .iter()
+        .map(|id| lookup::subscription(state, environment, id));
+    Ok(Subscriptions {
+        items: items.collect::<Result<_, _>>()?,
+        next: ids.pop().filter(|_| has_more),
     })
 }
 

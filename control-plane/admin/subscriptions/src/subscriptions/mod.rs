@@ -11,6 +11,7 @@ mod lifecycle;
 mod list;
 mod metadata;
 mod offer;
+mod parties;
 mod propagate;
 mod render;
 mod rights;
@@ -22,7 +23,6 @@ mod webhook;
 pub use self::{
     declare::declare,
     desired::{DeclaredKey, Desired, KeyExpiries, retire},
-    issues::Issues,
     lifecycle::status_name,
     offer::{Terms, is_offered, terms_not_accepted},
     propagate::propagate_remaining,

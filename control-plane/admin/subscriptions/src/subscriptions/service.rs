@@ -27,8 +27,7 @@ use tonic::{Request, Response, Status};
 
 use super::{
     create::{self, NewSubscription, Origin},
-    issues::Issues,
-    keys,
+    issues, keys,
     lifecycle::{self, FirstKey, Period, Transition},
     list,
     metadata::check_metadata,
@@ -48,7 +47,6 @@ pub struct SubscriptionService {
     pub keys: PropertyKeys,
     pub edges: Arc<EdgeDirectory>,
     pub terms: &'static dyn Terms,
-    pub issues: Arc<Issues>,
 }
 
 impl SubscriptionService {
@@ -302,11 +300,11 @@ impl subscription_service_server::SubscriptionService for SubscriptionService {
         request: Request<ListSubscriptionIssuesRequest>,
     ) -> Result<Response<ListSubscriptionIssuesResponse>, Status> {
         let (call, body) = Call::accept(request)?;
-        let (environment, issues) = (environment(&body.environment)?, Arc::clone(&self.issues));
+        let environment = environment(&body.environment)?;
         let read = self
             .store
-            .read_as(&call, move |state, principal, revision| {
-                issues.list(state, principal, &environment, revision)
+            .read_as(&call, move |state, principal, _revision| {
+                issues::list(state, principal, &environment)
             });
         Ok(Response::new(read.await?))
     }

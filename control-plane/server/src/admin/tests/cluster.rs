@@ -1,11 +1,10 @@
 //! A cluster of one state, with the publishers `ada` of the group `team-a`, and `bob`.
 
-use std::{sync::Arc, time::Duration};
+use std::time::Duration;
 
 use prost::Message as _;
 use serde_json::{Value, json};
 use tidegate_control_access::Principal;
-use tidegate_control_admin_apis::isolation::RouteCache;
 use tidegate_control_admin_apply::apply;
 use tidegate_control_admin_core::{
     AdminError, Call, PreparedWrite, audit_settings::AuditSettings, render, write_rules::WriteRules,
@@ -14,19 +13,19 @@ use tidegate_control_score::Scorer;
 use tidegate_proto::admin::v1::{ApplyRequest, ApplyResponse, ApplyResult, SourceDocument};
 use tidegate_sealing::SealingKey;
 use tidegate_state::{
-    EnvironmentId, MemoryState, Op, Reply, Txn, level,
+    EnvironmentId, Op, Reply, Txn, level,
     op::{PutCluster, PutEnvironment, SetFeatureLevel},
 };
 
+use super::state::IndexedState;
 use crate::admin::{kinds::KINDS, write_rules::write_rules};
 
 pub(super) const ENV: &EnvironmentId = &EnvironmentId::from_static("DEFAULT");
 pub(super) const ADMIN: &str = "admin";
 
 pub(super) struct Cluster {
-    pub state: MemoryState,
+    pub state: IndexedState,
     rules: WriteRules,
-    pub routes: Arc<RouteCache>,
     index: u64,
 }
 
@@ -40,11 +39,9 @@ impl Cluster {
             retention: Duration::ZERO,
             bytes_max: 0,
         };
-        let routes = Arc::<RouteCache>::default();
         let mut cluster = Self {
-            state: MemoryState::new(),
-            rules: write_rules(&routes, &Scorer::default(), audit),
-            routes,
+            state: IndexedState::default(),
+            rules: write_rules(&Scorer::default(), audit),
             index: 0,
         };
         let ops = vec![

@@ -2,5 +2,8 @@
 
 mod certificates;
 mod cluster;
+mod indexes;
+mod notifier_limits;
 mod property;
 mod rules;
+mod state;

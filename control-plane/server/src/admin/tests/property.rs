@@ -181,7 +181,7 @@ fn observe(cluster: &Cluster) -> Value {
         "routes": requests.map(|(host, path)| route(cluster, host, path)),
         "live": live.map(|(kind, id)| query::live(state, ENV, kind, id).unwrap().unwrap().revision),
         "apis": (["pay", "Payments", "orders"].map(|name| lookup::api(state, ENV, name).unwrap().value.id)),
-        "crossId": lookup::apis_by_cross_id(state, ENV).unwrap()["cross"],
+        "crossId": lookup::api_by_cross_id(state, ENV, "cross").unwrap().unwrap(),
         "application": lookup::application(state, ENV, "shop").unwrap().value.id,
         "assets": assets.iter().flatten().map(|one| (&one.id, authorization::may_read_asset(state, &bob, ENV, one).unwrap())).collect::<Vec<_>>(),
         "missingGroup": asset(AssetKind::SharedPolicyGroup, "later").filter(|found| [&found.id, &found.alias].contains(&&"later".to_owned())).is_some(),

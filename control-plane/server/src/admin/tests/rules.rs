@@ -24,7 +24,7 @@ pub(super) fn codes(results: Result<Vec<ApplyResult>, AdminError>) -> Vec<String
 }
 
 fn findings(cluster: &Cluster) -> Vec<String> {
-    let found = isolation_findings(&cluster.state, &cluster.routes).unwrap();
+    let found = isolation_findings(&cluster.state).unwrap();
     found
         .into_iter()
         .flatten()

@@ -1,0 +1,85 @@
+//! Holds the indexes of one node between reads.
+
+use std::{
+    any::{Any, TypeId},
+    collections::{BTreeMap, BTreeSet},
+    sync::{Arc, Mutex, MutexGuard, PoisonError},
+};
+
+use bytes::Bytes;
+
+use super::journal::Journal;
+use crate::{Table, Write};
+
+/// Indexes of one type. The least recently used one is dropped for another.
+const SCOPES_MAX: usize = 1024;
+
+/// Identifies the state that a reader sees.
+#[derive(Debug)]
+pub struct StateVersion<'a> {
+    /// The indexes of the reader's database.
+    pub cache: &'a IndexCache,
+    /// The last applied log index.
+    pub revision: u64,
+    /// The keys of the uncommitted writes on top of that revision.
+    pub pending: Vec<(Table, &'a Bytes)>,
+}
+
+/// The derived indexes of one state database.
+#[derive(Debug, Default)]
+pub struct IndexCache {
+    pub(crate) journal: Mutex<Journal>,
+    slots: Mutex<BTreeMap<TypeId, Scopes>>,
+}
+
+/// Each index has its own lock, so that building one delays neither commits nor the readers of another.
+type Slot = Arc<Mutex<Option<Cached>>>;
+
+#[derive(Debug, Default)]
+struct Scopes {
+    uses: u64,
+    /// Each with the number of its last use.
+    slots: BTreeMap<String, (u64, Slot)>,
+}
+
+/// An index with the state that it describes.
+#[derive(Debug)]
+pub(crate) struct Cached {
+    pub(crate) index: Arc<dyn Any + Send + Sync>,
+    pub(crate) revision: u64,
+    /// The entries that were read from uncommitted writes.
+    pub(crate) pending: BTreeSet<String>,
+}
+
+impl IndexCache {
+    /// Records the writes that lead from the revision `before` to `after`. Call it before readers can see them.
+    pub fn record(&self, before: u64, after: u64, writes: &[Write]) {
+        match before < after {
+            true => lock(&self.journal).record(before, after, writes),
+            false => self.clear(),
+        }
+    }
+
+    /// Drops everything, for a recovery that changes the state outside the log. No reader may be running.
+    pub fn clear(&self) {
+        *lock(&self.journal) = Journal::default();
+        lock(&self.slots).clear();
+    }
+
+    pub(crate) fn slot(&self, index: TypeId, scope: &str) -> Slot {
+        let mut all = lock(&self.slots);
+        let Scopes { uses, slots } = all.entry(index).or_default();
+        if slots.len() >= SCOPES_MAX && !slots.contains_key(scope) {
+            let oldest = slots.values().map(|(used, _)| *used).min();
+            slots.retain(|_, (used, _)| Some(*used) != oldest);
+        }
+        *uses = uses.saturating_add(1);
+        let (used, slot) = slots.entry(scope.to_owned()).or_default();
+        *used = *uses;
+        Arc::clone(slot)
+    }
+}
+
+pub(crate) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}
