@@ -19,5 +19,6 @@ mod phase;
 mod populate;
 mod quota;
 mod run;
+mod scale;
 
 pub(crate) use run::{Part, Scale, run};

@@ -7,6 +7,7 @@ use tokio::runtime::Runtime;
 use super::{
     access, analytics, capacity, certificates, churn, commits, deployments, edges, failover, quota,
 };
+use crate::programs::Programs;
 
 /// One part of the measurements.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, clap::ValueEnum)]
@@ -29,12 +30,14 @@ pub(crate) enum Part {
     Quota,
     /// Lists of a member, and the cost of the audit log
     Access,
+    /// CPU time of a publisher's operations at 200 and 2,000 APIs, and a revocation beside many diffs
+    Scale,
     /// The analytics store: taking a day of requests, dashboards and log searches
     Analytics,
 }
 
 /// Size of the benchmarks.
-#[derive(Debug, Clone, clap::Args)]
+#[derive(Debug, clap::Args)]
 pub(crate) struct Scale {
     /// Rounds of each comparison
     #[arg(long, default_value_t = 7)]
@@ -55,7 +58,7 @@ pub(crate) struct Scale {
     #[arg(long, default_value_t = 1_000_000)]
     subscriptions: usize,
     /// Number of deployments of one API
-    #[arg(long, default_value_t = 20_000)]
+    #[arg(long, default_value_t = 100_000)]
     deployments: usize,
     /// Number of requests in the embedded analytics store
     #[arg(long, default_value_t = 10_000_000)]
@@ -66,11 +69,20 @@ pub(crate) struct Scale {
     /// Timeout for each loading phase, in minutes
     #[arg(long, default_value_t = 5)]
     minutes: u64,
+    #[command(flatten)]
+    programs: Programs,
 }
 
 /// Runs the given parts, or all if `parts` is empty.
 pub(crate) fn run(parts: &[Part], scale: &Scale) -> anyhow::Result<()> {
     let is_selected = |part| parts.is_empty() || parts.contains(&part);
+    let programs = scale.programs.folder()?;
+    let takes_programs = |part: &Part| matches!(part, Part::Scale | Part::Deployments);
+    anyhow::ensure!(
+        programs == std::env::current_exe()?.with_file_name("")
+            || (!parts.is_empty() && parts.iter().all(takes_programs)),
+        "--programs applies only to the parts scale and deployments"
+    );
     // TLS connections use the only crypto provider that is compiled in.
     let _ = rustls::crypto::aws_lc_rs::default_provider().install_default();
     let runtime = Runtime::new()?;
@@ -88,7 +100,7 @@ pub(crate) fn run(parts: &[Part], scale: &Scale) -> anyhow::Result<()> {
         capacity::measure(&runtime, scale.apis, scale.subscriptions, limit)?;
     }
     if is_selected(Part::Deployments) {
-        deployments::measure(&runtime, scale.deployments)?;
+        deployments::measure(&runtime, &programs, scale.deployments)?;
     }
     if is_selected(Part::Churn) {
         churn::measure(&runtime, scale.rounds)?;
@@ -101,6 +113,9 @@ pub(crate) fn run(parts: &[Part], scale: &Scale) -> anyhow::Result<()> {
     }
     if is_selected(Part::Access) {
         access::measure(&runtime, scale.rounds)?;
+    }
+    if is_selected(Part::Scale) {
+        runtime.block_on(super::scale::measure(&programs, scale.rounds))?;
     }
     if is_selected(Part::Analytics) {
         analytics::measure(
