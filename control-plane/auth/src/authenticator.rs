@@ -4,6 +4,7 @@ use std::{fmt, sync::Arc};
 
 use http::{HeaderMap, header::AUTHORIZATION};
 use tidegate_control_access::{Principal, Target, User};
+use tidegate_control_fairness::Caller;
 use tidegate_state::{ReadError, StateReader, TokenRecord, UserId, query};
 use tidegate_telemetry::clock::now_ms;
 
@@ -27,6 +28,14 @@ impl Identity {
     /// Returns the name of the user that the caller acts as.
     pub fn user(&self) -> Option<UserId> {
         (self.role == Role::User).then(|| UserId::from(&self.name))
+    }
+
+    /// Returns whose share of the node its calls use.
+    pub fn caller(&self) -> Caller {
+        match self.role == Role::User {
+            true => Caller::User(self.name.as_str().into()),
+            false => Caller::Token(self.token_id.as_str().into()),
+        }
     }
 
     /// Checks that the token still exists and has not expired, and that its user is enabled.

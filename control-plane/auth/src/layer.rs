@@ -4,9 +4,11 @@
 //! An admitted call carries a [`Deadline`] in its extensions and, unless it is anonymous, a
 //! [`crate::Identity`] or a [`crate::EdgeIdentity`]. A user's call also carries the
 //! [`Requirement`] of its method, which the store checks against the request. A method without a rule is denied.
+//! The call runs in the scope of its [`Caller`], with its [`Priority`] as a further extension.
 
 use std::{
     future::Future,
+    net::SocketAddr,
     pin::Pin,
     sync::Arc,
     task::{Context, Poll},
@@ -14,11 +16,15 @@ use std::{
 };
 
 use http::{HeaderMap, Request, Response, header::AUTHORIZATION};
-use tokio::{
-    sync::{OwnedSemaphorePermit, Semaphore},
-    time::Instant,
+use tidegate_control_fairness::{
+    ActionLookup, ByPriority, Caller, FairLimit, LimitPermit, Priority, SharedResource,
 };
-use tonic::{Status, body::Body};
+use tokio::time::Instant;
+use tonic::{
+    Status,
+    body::Body,
+    transport::server::{TcpConnectInfo, TlsConnectInfo},
+};
 use tower::{Layer, Service};
 
 use crate::{
@@ -26,11 +32,11 @@ use crate::{
     rules::{self, Access},
 };
 
-/// Maximum concurrent calls per port. Further calls are rejected rather than queued.
-const CALLS_MAX: usize = 1024;
+/// Maximum concurrent calls per port and priority. Further calls are rejected rather than queued.
+const CALLS_MAX: usize = 1280;
 /// Maximum concurrent calls of public methods. The limit is separate so that unauthenticated
 /// clients cannot lock out operators and edges.
-const PUBLIC_CALLS_MAX: usize = 1024;
+const PUBLIC_CALLS_MAX: usize = 1280;
 /// Timeout of a call whose client sets none.
 const TIMEOUT_DEFAULT: Duration = Duration::from_secs(10);
 /// Maximum timeout that a client can set.
@@ -125,8 +131,11 @@ impl AuthLayer {
             admission: Arc::new(Admission {
                 authenticator,
                 rate_limit,
-                calls: Arc::new(Semaphore::new(CALLS_MAX)),
-                public_calls: Arc::new(Semaphore::new(PUBLIC_CALLS_MAX)),
+                calls: ByPriority {
+                    ordinary: FairLimit::new(SharedResource::Calls, CALLS_MAX),
+                    withdrawal: FairLimit::new(SharedResource::Withdrawals, CALLS_MAX),
+                },
+                public_calls: FairLimit::new(SharedResource::AnonymousCalls, PUBLIC_CALLS_MAX),
             }),
         }
     }
@@ -147,15 +156,16 @@ impl<S> Layer<S> for AuthLayer {
 struct Admission {
     authenticator: Authenticator,
     rate_limit: Option<Arc<RateLimit>>,
-    calls: Arc<Semaphore>,
-    public_calls: Arc<Semaphore>,
+    calls: ByPriority<FairLimit>,
+    public_calls: FairLimit,
 }
 
 /// A concurrency permit for one call. Public calls also get a timeout, since the client may never
 /// send its message.
 #[derive(Debug)]
 struct CallPermit {
-    _permit: OwnedSemaphorePermit,
+    _permit: LimitPermit,
+    caller: Caller,
     timeout: Duration,
 }
 
@@ -167,32 +177,36 @@ impl Admission {
             Access::Visitor if !request.headers().contains_key(AUTHORIZATION) => Access::Public,
             access => access,
         };
-        let (permits, timeout) = match access {
-            Access::Public => (&self.public_calls, TIMEOUT_DEFAULT),
-            _ => (&self.calls, Duration::MAX),
+        let is_action = request.extensions().get::<ActionLookup>().is_some();
+        let priority = match access {
+            Access::Authenticated | Access::Read if is_action => Priority::Withdrawal,
+            _ => rule.priority,
         };
-        let permit = Arc::clone(permits)
-            .try_acquire_owned()
-            .map_err(|_full| AuthError::Overloaded.status())?;
         let deadline = Deadline::of(request.headers());
-        match access {
-            Access::Public => {}
+        let caller = match access {
+            Access::Public => {
+                Caller::anonymous(client_address(request).map(|address| address.ip()))
+            }
             Access::Edge => {
                 let edge = self.authenticator.edge(request.extensions());
                 let edge = edge.map_err(|error| error.status())?;
+                let caller = Caller::Edge(edge.id.as_str().into());
                 request.extensions_mut().insert(edge);
+                caller
             }
             Access::Authenticated | Access::Visitor | Access::Read | Access::Write => {
                 let identity = self.authenticator.identify(request.headers());
                 let identity = identity.map_err(|error| error.status())?;
+                let caller = identity.caller();
                 // Each REST request begins with WhoAmI, which would halve the limit.
                 if let Some(limit) = self
                     .rate_limit
                     .as_ref()
                     .filter(|_| access != Access::Authenticated)
                 {
-                    let caller = identity.user().ok_or(&identity.token_id);
-                    limit.check(caller).map_err(|error| error.status())?;
+                    limit
+                        .check((&caller, priority))
+                        .map_err(|error| error.status())?;
                 }
                 self.authenticator
                     .authorize(&identity, rule)
@@ -201,13 +215,31 @@ impl Admission {
                     request.extensions_mut().insert::<Requirement>(rule.user);
                 }
                 request.extensions_mut().insert(identity);
+                caller
             }
-        }
+        };
+        let (permits, timeout) = match access {
+            Access::Public => (&self.public_calls, TIMEOUT_DEFAULT),
+            _ => (self.calls.get(priority), Duration::MAX),
+        };
+        let permit = permits
+            .try_acquire(caller.clone())
+            .ok_or_else(|| AuthError::Overloaded.status())?;
+        request.extensions_mut().insert(priority);
         request.extensions_mut().insert(deadline);
         Ok(CallPermit {
             _permit: permit,
+            caller,
             timeout,
         })
+    }
+}
+
+fn client_address(request: &Request<Body>) -> Option<SocketAddr> {
+    match request.extensions().get::<TlsConnectInfo<TcpConnectInfo>>() {
+        Some(connection) => connection.get_ref().remote_addr(),
+        // The REST port calls the services in process.
+        None => request.extensions().get().copied(),
     }
 }
 
@@ -240,7 +272,8 @@ where
         // The instance that was polled ready must take the call; its clone waits for the next one.
         let mut ready = std::mem::replace(&mut self.inner, clone);
         Box::pin(async move {
-            let response = tokio::time::timeout(call_permit.timeout, ready.call(request)).await;
+            let handling = call_permit.caller.clone().scope(ready.call(request));
+            let response = tokio::time::timeout(call_permit.timeout, handling).await;
             drop(call_permit);
             response.unwrap_or_else(|_elapsed| {
                 Ok(Status::deadline_exceeded("the call timed out").into_http())

@@ -1,12 +1,10 @@
 //! Password hashes: Argon2id with 19 MiB and two passes, the library's and OWASP's defaults.
 
-use std::sync::Arc;
-
 use argon2::{Argon2, PasswordHasher as _, PasswordVerifier as _};
-use tokio::sync::Semaphore;
+use tidegate_control_fairness::{Caller, Concurrency, FairQueue, SharedResource};
 
 /// Maximum concurrent hashes, so that logins leave processors and memory to the rest of the node.
-const HASHES_MAX: usize = 2;
+const HASHES: Concurrency = Concurrency { soft: 2, hard: 2 };
 
 /// A hash could not be computed.
 #[derive(Debug, thiserror::Error)]
@@ -16,13 +14,13 @@ pub struct PasswordError(String);
 /// Hashes and verifies passwords on blocking threads. Clones share the concurrency limit.
 #[derive(Clone, Debug)]
 pub struct Passwords {
-    permits: Arc<Semaphore>,
+    permits: FairQueue,
 }
 
 impl Default for Passwords {
     fn default() -> Self {
         Self {
-            permits: Arc::new(Semaphore::new(HASHES_MAX)),
+            permits: FairQueue::new(SharedResource::PasswordHashes, HASHES),
         }
     }
 }
@@ -64,10 +62,7 @@ impl Passwords {
         &self,
         work: impl FnOnce() -> T + Send + 'static,
     ) -> Result<T, PasswordError> {
-        let permit = Arc::clone(&self.permits)
-            .acquire_owned()
-            .await
-            .map_err(failed)?;
+        let permit = self.permits.acquire(Caller::current()).await;
         let holding = move || {
             let _permit = permit;
             work()

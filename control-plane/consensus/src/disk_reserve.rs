@@ -2,7 +2,7 @@
 //! working, and resume automatically.
 //!
 //! A leader stops at the reserve and a follower only well into it, so followers keep up as long as
-//! the disks fill evenly.
+//! the disks fill evenly. Withdrawals of access, and the views that take them to edges, go on almost to the end.
 
 use std::{
     fmt,
@@ -14,15 +14,20 @@ use std::{
     time::Duration,
 };
 
+use openraft::EntryPayload;
+use tidegate_state::{Op, Txn};
 use tidegate_storage::FreeBytes;
 use tokio::time::{MissedTickBehavior, interval};
 
-use crate::options::Options;
+use crate::{options::Options, types::Entry};
 
 /// Interval between polls of free space.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// A follower keeps the reserve divided by this free.
 const FOLLOWER_RESERVE_DIVISOR: u64 = 4;
+/// A withdrawal keeps the reserve divided by this free, but at most [`FLOOR_BYTES_MAX`].
+const FLOOR_DIVISOR: u64 = 8;
+const FLOOR_BYTES_MAX: u64 = 32 << 20;
 
 /// Free space of the data directory as of the last poll, and the reserve.
 pub(crate) struct DiskReserve {
@@ -82,7 +87,7 @@ impl DiskReserve {
     }
 
     /// Fails if free space is below the leader's reserve.
-    pub(crate) fn check(&self) -> Result<(), NearlyFull> {
+    fn check(&self) -> Result<(), NearlyFull> {
         self.check_for(self.reserve_bytes)
     }
 
@@ -90,6 +95,38 @@ impl DiskReserve {
     pub(crate) fn check_follower(&self, bytes: u64) -> Result<(), NearlyFull> {
         let reserved = self.reserve_bytes / FOLLOWER_RESERVE_DIVISOR;
         self.check_for(reserved.saturating_add(bytes))
+    }
+
+    /// Fails if a leader has no room for the encoded transaction `txn`.
+    pub(crate) fn check_proposal(&self, txn: &[u8]) -> Result<(), NearlyFull> {
+        self.check()
+            .or_else(|full| self.check_for(self.floor(txn).ok_or(full)?))
+    }
+
+    /// Fails if a follower has no room for `entry`.
+    pub(crate) fn check_entry(&self, entry: &Entry) -> Result<(), NearlyFull> {
+        self.check_follower(0).or_else(|full| {
+            let floor = match &entry.payload {
+                EntryPayload::Normal(command) => self.floor(&command.0).ok_or(full)?,
+                // No withdrawal commits without a leader and its first entry.
+                EntryPayload::Blank | EntryPayload::Membership(_) => self.withdrawal_floor(),
+            };
+            self.check_for(floor / FOLLOWER_RESERVE_DIVISOR)
+        })
+    }
+
+    /// Returns the free space that an encoded transaction needs on a leader, if it may use the reserve.
+    fn floor(&self, txn: &[u8]) -> Option<u64> {
+        let txn = Txn::decode(txn).ok()?;
+        match txn.ops.as_slice() {
+            // Lower, so that the last withdrawal that is admitted still reaches the edges.
+            [Op::PublishView(_)] => Some(self.withdrawal_floor() / 2),
+            _ => txn.uses_reserve.then(|| self.withdrawal_floor()),
+        }
+    }
+
+    fn withdrawal_floor(&self) -> u64 {
+        (self.reserve_bytes / FLOOR_DIVISOR).min(FLOOR_BYTES_MAX)
     }
 
     fn check_for(&self, needed_bytes: u64) -> Result<(), NearlyFull> {
@@ -157,6 +194,34 @@ mod tests {
         let dir = std::env::temp_dir().display().to_string();
         for part in ["node 2", dir.as_str(), "MiB are free", "free some space"] {
             assert!(rejected.contains(part), "{rejected}");
+        }
+    }
+
+    #[test]
+    fn withdrawals_and_then_views_are_the_last_to_stop() {
+        let txns = [
+            Txn::default(),
+            Txn {
+                uses_reserve: true,
+                ..Txn::default()
+            },
+            Txn {
+                ops: vec![tidegate_state::op::PublishView::default().into()],
+                ..Txn::default()
+            },
+        ];
+        for (free_mib, expected) in [
+            (256, [true, true, true]),
+            (200, [false, true, true]),
+            (31, [false, false, true]),
+            (15, [false, false, false]),
+        ] {
+            let probe: FreeBytes = Arc::new(move || Ok(free_mib << 20));
+            let space = DiskReserve::new(1, PathBuf::new(), 256 << 20, probe);
+            let admitted = txns
+                .each_ref()
+                .map(|txn| space.check_proposal(&txn.encode()).is_ok());
+            assert_eq!(admitted, expected, "{free_mib}");
         }
     }
 

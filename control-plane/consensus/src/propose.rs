@@ -36,7 +36,7 @@ pub(crate) async fn propose_local(
     deadline: Instant,
 ) -> Attempt {
     // A follower's free disk space is no indication of the leader's.
-    if let Err(full) = reserve.check()
+    if let Err(full) = reserve.check_proposal(&txn)
         && raft.is_leader()
     {
         return Attempt::DiskFull(full.to_string());

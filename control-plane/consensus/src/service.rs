@@ -101,7 +101,7 @@ impl RaftEndpoint {
             .map_err(|error| Status::invalid_argument(format!("cannot decode message: {error}")))
     }
 
-    /// Decodes an append request, rejecting it if it has entries and the disk is nearly full.
+    /// Decodes an append request, rejecting it if the disk is too full for one of its entries.
     fn decode_append(
         &self,
         envelope: &pb::Envelope,
@@ -109,8 +109,13 @@ impl RaftEndpoint {
         let message: AppendEntriesRequest<TypeConfig> = self.decode_request(envelope)?;
         self.peers.check_own_log(envelope.stamp.as_ref())?;
         // Heartbeats still pass, so this node keeps serving reads while the leader retries.
-        if !message.entries.is_empty() {
-            self.reserve.check_follower(0).map_err(no_space)?;
+        for entry in &message.entries {
+            // A new leader resends stored entries to find where the logs match.
+            if let Err(full) = self.reserve.check_entry(entry)
+                && Some(entry.log_id.index) > self.raft.metrics().borrow_watched().last_log_index
+            {
+                return Err(no_space(full));
+            }
         }
         Ok(message)
     }

@@ -4,6 +4,7 @@ use std::{convert::Infallible, net::SocketAddr, time::Duration};
 
 use base64::{Engine as _, engine::general_purpose::STANDARD};
 use http::{HeaderMap, HeaderName, HeaderValue, Request, Response, header, request::Parts};
+use tidegate_control_fairness::{self as fairness, ActionLookup};
 use tidegate_model::ErrorKind;
 use tidegate_proto::{
     admin::v1::{
@@ -99,11 +100,14 @@ impl Caller {
     }
 
     /// Fails unless the caller has a valid token. Runs before the body is read, so unauthenticated
-    /// requests are cheap.
-    pub(crate) async fn authenticate(&self) -> Result<(), Problem> {
+    /// requests are cheap. Returns whose share of the node the request uses.
+    pub(crate) async fn authenticate(&self) -> Result<fairness::Caller, Problem> {
         let mut tokens = TokenServiceClient::new(self.client.clone());
-        tokens.who_am_i(WhoAmIRequest {}).await?;
-        Ok(())
+        let identity = tokens.who_am_i(WhoAmIRequest {}).await?.into_inner();
+        Ok(match identity.user.as_str() {
+            "" => fairness::Caller::Token(identity.token_id.into()),
+            user => fairness::Caller::User(user.into()),
+        })
     }
 
     pub(crate) fn apis(&self) -> ApiServiceClient<Client> {
@@ -217,6 +221,7 @@ pub(crate) struct Credentials {
     authorization: Option<MetadataValue<Ascii>>,
     /// The key of the rate limit on logins.
     address: Option<SocketAddr>,
+    lookup: Option<ActionLookup>,
 }
 
 impl Credentials {
@@ -231,6 +236,7 @@ impl Credentials {
             Self {
                 authorization,
                 address,
+                lookup: request.extensions.get().copied(),
             },
         )
     }
@@ -244,6 +250,9 @@ impl Interceptor for Credentials {
         }
         if let Some(address) = self.address {
             request.extensions_mut().insert(address);
+        }
+        if let Some(lookup) = self.lookup {
+            request.extensions_mut().insert(lookup);
         }
         request.set_timeout(CALL_TIMEOUT);
         Ok(request)

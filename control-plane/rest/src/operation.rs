@@ -6,6 +6,7 @@ use axum::{extract::Request, response::Response};
 use futures::future::BoxFuture;
 use http::{HeaderMap, Method, header};
 use schemars::{Schema, SchemaGenerator};
+use tidegate_control_fairness::ActionLookup;
 use tidegate_wire::problem::Problem;
 use url::form_urlencoded;
 
@@ -41,6 +42,8 @@ pub(crate) struct Operation {
     /// True if it is also served below the base path of Gravitee's management API v1.
     pub is_v1: bool,
     needs_login: bool,
+    /// Present if it changes something and needs no body, as `_revoke` and `DELETE` do.
+    pub lookup: Option<ActionLookup>,
     pub describe: fn(&mut SchemaGenerator) -> Description,
     run: Arc<Run>,
 }
@@ -104,6 +107,8 @@ impl Operation {
             Box::pin(response) as BoxFuture<'static, _>
         };
         Ok(Self {
+            lookup: (!route.0.is_safe() && B::PRESENCE != Presence::Required)
+                .then_some(ActionLookup),
             id,
             route,
             summary,
@@ -140,6 +145,7 @@ impl Operation {
             Box::pin(response) as BoxFuture<'static, _>
         };
         Ok(Self {
+            lookup: None,
             id,
             route,
             summary,
@@ -187,7 +193,7 @@ impl Operation {
             return Err(invalid_field(header::IF_MATCH.as_str(), message));
         }
         match self.needs_login {
-            true => caller.authenticate().await,
+            true => caller.authenticate().await.map(drop),
             false => Ok(()),
         }
     }

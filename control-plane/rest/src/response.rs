@@ -217,6 +217,11 @@ pub(crate) fn problem(problem: &Problem) -> Response {
         Ok(bytes) => with_body(status, JSON, bytes),
         Err(_unwritable) => status.into_response(),
     };
+    if status == StatusCode::SERVICE_UNAVAILABLE || problem.technical_code == "OVERLOADED" {
+        response
+            .headers_mut()
+            .insert(header::RETRY_AFTER, HeaderValue::from_static("1"));
+    }
     if status == StatusCode::UNAUTHORIZED {
         // RFC 9110 §11.6.1: a 401 must list the accepted schemes.
         let value = HeaderValue::from_static("Bearer, Basic realm=\"Tidegate\"");

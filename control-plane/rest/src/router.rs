@@ -196,7 +196,10 @@ async fn serve(
     path: PathParameters,
     request: Request,
 ) -> Result<Response, Problem> {
-    let (parts, body) = request.into_parts();
+    let (mut parts, body) = request.into_parts();
+    if let Some(lookup) = operation.lookup {
+        parts.extensions.insert(lookup);
+    }
     match admit(admin, operation, path, &parts).await {
         Ok((caller, values)) => {
             let request = Request::from_parts(parts, body);
@@ -283,6 +286,7 @@ fn cors(origins: &Origins) -> CorsLayer {
         .expose_headers([
             header::ETAG,
             header::CONTENT_DISPOSITION,
+            header::RETRY_AFTER,
             HeaderName::from_static(response::TRUNCATED),
             HeaderName::from_static(response::MISSING_NODES),
         ])
@@ -440,6 +444,35 @@ mod tests {
         assert_eq!(response.status(), StatusCode::UNAUTHORIZED);
         assert_eq!(response.headers()[header::WWW_AUTHENTICATE], "Bearer");
         assert_eq!(response.headers()[header::CACHE_CONTROL], "no-store");
+    }
+
+    #[tokio::test]
+    async fn only_actions_mark_their_lookups_and_shed_requests_say_when_to_retry() {
+        let subscription = "/management/v2/environments/DEFAULT/apis/a/subscriptions/s";
+        for (method, action) in [
+            ("GET", ""),
+            ("PUT", ""),
+            ("POST", "/_pause"),
+            ("POST", "/api-keys/k/_revoke"),
+        ] {
+            let busy =
+                tower::service_fn(move |call: http::Request<tonic::body::Body>| async move {
+                    let lookup = call
+                        .extensions()
+                        .get::<tidegate_control_fairness::ActionLookup>();
+                    assert_eq!(lookup.is_some(), method == "POST");
+                    Ok(tidegate_wire::status::error(
+                        ErrorKind::ResourceExhausted,
+                        "OVERLOADED",
+                        "busy",
+                    )
+                    .into_http())
+                });
+            let router = router(&AdminApi::new(busy), None).unwrap();
+            let response = send(&router, method, &format!("{subscription}{action}")).await;
+            assert_eq!(response.status(), StatusCode::TOO_MANY_REQUESTS);
+            assert_eq!(response.headers()[header::RETRY_AFTER], "1");
+        }
     }
 
     #[test]

@@ -9,6 +9,7 @@ use hyper_util::{
     service::TowerToHyperService,
 };
 use rustls::ServerConfig;
+use tidegate_control_fairness::{Caller, FairLimit, LimitPermit, SharedResource};
 use tidegate_telemetry::tasks::Tasks;
 use tokio::{
     net::{TcpListener, TcpStream},
@@ -19,8 +20,8 @@ use tokio_rustls::TlsAcceptor;
 use tokio_util::{either::Either, sync::CancellationToken};
 use tower::ServiceExt as _;
 
-/// Maximum concurrent connections; further ones wait in the backlog.
-const CONNECTIONS_MAX: u32 = 1024;
+/// Maximum concurrent connections; further ones wait in the backlog. Those beyond the share of an address are closed.
+const CONNECTIONS_MAX: u32 = 1280;
 /// TLS handshake timeout.
 const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(10);
 /// Timeout for a request head, counted from the end of the previous request. It is also the idle
@@ -55,6 +56,7 @@ pub async fn serve(
         TlsAcceptor::from(Arc::new(tls))
     });
     let slots = usize::try_from(CONNECTIONS_MAX).unwrap_or(usize::MAX);
+    let shares = FairLimit::new(SharedResource::Connections, slots);
     let slots = Arc::new(Semaphore::new(slots));
     let accept = async {
         loop {
@@ -64,6 +66,14 @@ pub async fn serve(
             };
             match listener.accept().await {
                 Ok((stream, address)) => {
+                    let Some(share) = shares.try_acquire(Caller::anonymous(Some(address.ip())))
+                    else {
+                        continue;
+                    };
+                    let slot = Slot {
+                        _share: share,
+                        _permit: slot,
+                    };
                     let (acceptor, router) = (acceptor.clone(), router.clone());
                     let connection =
                         connection(stream, address, acceptor, router, drain.clone(), slot);
@@ -85,13 +95,20 @@ pub async fn serve(
     tasks.stop(CLOSE_TIMEOUT).await;
 }
 
+/// What an open connection holds.
+struct Slot {
+    /// Dropped before the permit, so that the connection which gets the permit finds a share.
+    _share: LimitPermit,
+    _permit: OwnedSemaphorePermit,
+}
+
 async fn connection(
     stream: TcpStream,
     address: SocketAddr,
     acceptor: Option<TlsAcceptor>,
     router: Router,
     drain: CancellationToken,
-    _slot: OwnedSemaphorePermit,
+    _slot: Slot,
 ) {
     // A failure only adds latency.
     let _ = stream.set_nodelay(true);

@@ -10,9 +10,10 @@ use std::{
 
 use blake3::{Hash, Hasher};
 use quick_cache::{Weighter, sync::Cache};
+use tidegate_control_fairness::{Caller, Concurrency, FairQueue, SharedResource};
 use tidegate_proto::admin::v1::{ScoreReport, ScoreSummary, ScoredDocument, scored_document::Type};
 use tidegate_score::{Finding, LintOptions, NoFiles};
-use tokio::sync::{Mutex, Semaphore, oneshot};
+use tokio::sync::{Mutex, oneshot};
 
 use crate::{
     Job, ScoreKey,
@@ -22,7 +23,7 @@ use crate::{
 };
 
 /// Concurrent jobs. The rest of the cores stay free for consensus and calls.
-const JOBS_MAX: usize = 2;
+const JOBS: Concurrency = Concurrency { soft: 2, hard: 3 };
 /// Cached scores of APIs. A list of more APIs than this never completes.
 const SUMMARIES_MAX: usize = 200_000;
 /// An evicted lock only allows duplicate work.
@@ -51,7 +52,7 @@ pub enum ScorerError {
 #[derive(Clone, Debug)]
 pub struct Scorer {
     caches: Arc<Caches>,
-    permits: Arc<Semaphore>,
+    permits: FairQueue,
     /// A retry waits for the job that it repeats, instead of taking another permit for the same work.
     locks: Arc<Cache<ScoreKey, Arc<Mutex<()>>>>,
 }
@@ -93,7 +94,7 @@ impl Default for Scorer {
         };
         Self {
             caches: Arc::new(caches),
-            permits: Arc::new(Semaphore::new(JOBS_MAX)),
+            permits: FairQueue::new(SharedResource::Scores, JOBS),
             locks: Arc::new(Cache::new(LOCKS_MAX)),
         }
     }
@@ -114,7 +115,7 @@ impl Scorer {
             .locks
             .get_or_insert_with(&job.key, || Ok::<_, Infallible>(Arc::default()));
         let lock = lock.lock_owned().await;
-        let permit = Arc::clone(&self.permits).acquire_owned().await;
+        let permit = self.permits.acquire(Caller::current()).await;
         let (caches, (sender, receiver)) = (Arc::clone(&self.caches), oneshot::channel());
         // Not a blocking task of the runtime, whose shutdown would wait for it.
         thread::Builder::new()

@@ -19,7 +19,6 @@ use prometheus_client::{
     },
     registry::Registry,
 };
-use tidegate_control_fairness::{Concurrency, FairQueue, SharedResource};
 use tidegate_consensus::Consensus;
 use tidegate_control_admin_certificates as certificates;
 use tidegate_control_admin_identity::tokens::long_lived_join_tokens;
@@ -28,6 +27,7 @@ use tidegate_control_admin_subscriptions::webhooks::WebhookStatus;
 use tidegate_control_analytics::Analytics;
 use tidegate_control_auth::Authenticator;
 use tidegate_control_distribution::edges::EdgeDirectory;
+use tidegate_control_fairness::{Concurrency, FairQueue, SharedResource};
 use tidegate_control_quota::Quotas;
 use tidegate_otlp::ExportMetrics;
 use tidegate_state::ReadError;
@@ -51,7 +51,7 @@ impl Sources {
     pub(crate) fn collect(&self) -> Option<Registry> {
         let log = |error: &ReadError| tracing::error!(%error, "cannot collect metrics");
         let mut registry = registry(self).inspect_err(log).ok()?;
-register_shed(&mut registry);
+        register_shed(&mut registry);
         if let Some(export) = &self.export {
             registry.register_collector(Box::new(export.clone()));
         }
@@ -80,16 +80,24 @@ register_shed(&mut registry);
 pub(crate) fn router(sources: Arc<Sources>) -> Router {
     let router = Router::new().route("/metrics", get(show));
     let scrapes = FairQueue::new(SharedResource::Scrapes, Concurrency { soft: 2, hard: 4 });
-router.with_state((sources, scrapes))
+    router.with_state((sources, scrapes))
 }
 
-async fn show(State((sources, scrapes)): State<(Arc<Sources>, FairQueue)>, headers: HeaderMap) -> Response {
-let permit = match sources.authenticator.identify(&headers) {
-        Ok(identity) if sources.authenticator.may_monitor(&identity) => scrapes.acquire(identity.caller()).await,
+async fn show(
+    State((sources, scrapes)): State<(Arc<Sources>, FairQueue)>,
+    headers: HeaderMap,
+) -> Response {
+    let permit = match sources.authenticator.identify(&headers) {
+        Ok(identity) if sources.authenticator.may_monitor(&identity) => {
+            scrapes.acquire(identity.caller()).await
+        }
         Ok(_) => return StatusCode::FORBIDDEN.into_response(),
         Err(error) => return (StatusCode::UNAUTHORIZED, error.to_string()).into_response(),
-};
-let collect = move || { let _permit = permit; sources.collect() };
+    };
+    let collect = move || {
+        let _permit = permit;
+        sources.collect()
+    };
     // The leader reads every certificate.
     let Ok(Some(registry)) = tokio::task::spawn_blocking(collect).await else {
         return StatusCode::INTERNAL_SERVER_ERROR.into_response();
@@ -174,11 +182,11 @@ fn registry(sources: &Sources) -> Result<Registry, ReadError> {
 }
 
 fn register_shed(registry: &mut Registry) {
-let shed = Family::<[(&str, &str); 1], Counter>::default();
-for (resource, count) in SharedResource::shed_counts() {
-shed.get_or_create(&[("resource", resource)]).inc_by(count);
-}
-registry.register(names::CONTROL_SHED, "Calls and connections shed", shed);
+    let shed = Family::<[(&str, &str); 1], Counter>::default();
+    for (resource, count) in SharedResource::shed_counts() {
+        shed.get_or_create(&[("resource", resource)]).inc_by(count);
+    }
+    registry.register(names::CONTROL_SHED, "Calls and connections shed", shed);
 }
 
 fn register_analytics(registry: &mut Registry, analytics: &Analytics) {

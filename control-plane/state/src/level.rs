@@ -9,9 +9,9 @@ use crate::ApplyError;
 /// The highest feature level of this release.
 ///
 /// 1: the first release. 2: node records and replica checks. 3: pruning of departed edges, and
-/// quota counters owned by nodes. 4: SCRAM for API keys of native APIs, and relays. 5 and 6: see the
+/// quota counters owned by nodes. 4: SCRAM for API keys of native APIs, and relays. 5 to 7: see the
 /// constants of those levels below.
-pub const SUPPORTED: u32 = 6;
+pub const SUPPORTED: u32 = 7;
 
 /// Level that introduces node records and replica checks.
 pub const NODE_RECORDS: u32 = 2;
@@ -98,6 +98,9 @@ pub const CERTIFICATES: u32 = 6;
 
 /// Level that introduces the specifications of the Automation API.
 pub const AUTOMATION: u32 = 6;
+
+/// Level from which the notifiers of APIs do not count against their environment. Older nodes read only the first 512.
+pub const NOTIFIERS_PER_API: u32 = 7;
 
 /// Stops the replica when the transaction is of a newer release.
 pub(crate) fn check_release(min_level: u32) -> Result<(), ApplyError> {

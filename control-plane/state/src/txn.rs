@@ -31,6 +31,9 @@ pub struct Txn {
     pub preconditions: Vec<Precondition>,
     /// Applied in order; later ones see earlier ones.
     pub ops: Vec<Op>,
+    /// Whether a node whose disk is nearly full admits it, as it does a withdrawal of access. Applying ignores this, so
+    /// it needs no feature level.
+    pub uses_reserve: bool,
 }
 
 /// Requires that a resource still has the revision that the proposer read.
@@ -92,6 +95,7 @@ impl Txn {
                 .collect(),
             request_digest: self.request_digest.clone(),
             response: self.response.clone(),
+            uses_reserve: self.uses_reserve,
         };
         wire.encode_to_vec()
     }
@@ -121,6 +125,7 @@ impl Txn {
             actor: wire.actor,
             time_ms: wire.time_ms,
             min_level: wire.min_level,
+            uses_reserve: wire.uses_reserve,
             preconditions,
             ops,
         })
@@ -192,6 +197,8 @@ struct TxnWire {
     request_digest: Bytes,
     #[prost(bytes = "bytes", tag = "8")]
     response: Bytes,
+    #[prost(bool, tag = "9")]
+    uses_reserve: bool,
 }
 
 #[derive(Clone, PartialEq, Eq, prost::Message)]

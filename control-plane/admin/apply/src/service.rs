@@ -15,11 +15,17 @@ use tidegate_control_auth::{Requirement, keys::PropertyKeys};
 use tidegate_control_distribution::edges::EdgeDirectory;
 use tidegate_proto::admin::v1::{
     ApplyRequest, ApplyResponse, ExportApiRequest, ExportApiResponse, PromoteApiRequest,
+    apply_result::Outcome,
 };
 use tidegate_state::{EnvironmentId, StateReader};
 use tonic::{Request, Response, Status};
 
-use crate::{apply, domains::RestrictedDomains, export, promotion::Promotion};
+use crate::{
+    apply::{self, ParsedApply, Step},
+    domains::RestrictedDomains,
+    export,
+    promotion::Promotion,
+};
 
 /// Applies, exports and promotes files.
 #[derive(Debug)]
@@ -32,6 +38,54 @@ pub struct FileService {
 }
 
 impl FileService {
+    /// Applies a request in one transaction, or makes its dry run.
+    async fn execute(
+        &self,
+        call: &WriteCall,
+        parsed: ParsedApply,
+    ) -> Result<ApplyResponse, AdminError> {
+        let (environment, dry_run) = (parsed.environment.clone(), parsed.dry_run);
+        let prepare = move |state: &dyn StateReader, principal: &Principal<'_>| {
+            apply::prepare(state, principal, &parsed)
+        };
+        let committed = match dry_run {
+            true => self.store.dry_run(call, prepare).await?,
+            false => self.store.write_as(call, prepare).await?,
+        };
+        self.complete(call, &committed, &environment, dry_run).await
+    }
+
+    /// Applies a request in several transactions, after a dry run of all of it has passed.
+    async fn execute_in_batches(
+        &self,
+        call: &WriteCall,
+        parsed: ParsedApply,
+    ) -> Result<ApplyResponse, Status> {
+        let (dry_run, steps) = self.store.compute(call, || Ok(parsed.split())).await?;
+        let preview = self.execute(call, dry_run).await?;
+        if steps.is_empty() {
+            return Ok(preview);
+        }
+        let (total, mut results) = (steps.len(), Vec::new());
+        for (done, step) in (0..).zip(steps) {
+            let (parsed, prunes) = match step {
+                Step::Store(parsed) => (parsed, false),
+                Step::Prune(parsed) => (parsed, true),
+            };
+            let response = self.execute(&call.follow_up("batch", done), parsed).await;
+            let mut response = response.map_err(|error| interrupted(&error.into(), done, total))?;
+            if prunes {
+                // A result without a source is that of an undescribed resource, which both pruning steps may report.
+                response.results.retain(|one| {
+                    one.outcome() == Outcome::Deleted
+                        || (one.source.is_empty() && !results.contains(one))
+                });
+            }
+            results.append(&mut response.results);
+        }
+        Ok(ApplyResponse { results })
+    }
+
     /// Does what follows the commit of an apply request, and returns its results.
     pub async fn complete(
         &self,
@@ -70,6 +124,13 @@ impl FileService {
     }
 }
 
+/// Adds to an error that earlier batches are stored.
+fn interrupted(status: &Status, done: u32, total: usize) -> Status {
+    let cause = status.message();
+    let message = format!("{cause} (after {done} of {total} batches; apply again for the rest)");
+    Status::with_details(status.code(), message, status.details().to_vec().into())
+}
+
 #[tonic::async_trait]
 impl ApiFiles for FileService {
     async fn apply(
@@ -86,30 +147,22 @@ impl ApiFiles for FileService {
             .map_err(AdminError::from)?;
         let call = WriteCall::new(call, "Apply", &body.idempotency_key, &digest)?;
         let key = keys.key(&environment).map_err(AdminError::from)?;
-        let (target, seed, dry_run) = (environment.clone(), call.seed(), body.dry_run);
+        let seed = call.seed();
         // Documents can be large, so parse them off the runtime's worker threads.
         let (domains, registry) = (self.domains.clone(), self.store.registry());
-        let parsed = tokio::task::spawn_blocking(move || {
-            let mut parsed = apply::parse(registry, target, key, &body, seed)?;
+        let parsed = self.store.compute(&call, move || {
+            let mut parsed = apply::parse(registry, environment, key, &body, seed)?;
             parsed.promoted_from = promoted_from;
             match &domains {
                 Some(domains) => parsed.restricted(domains),
                 None => Ok(parsed),
             }
         });
-        let parsed = parsed
-            .await
-            .map_err(|error| AdminError::Internal(error.to_string()))??;
-        let prepare = move |state: &dyn StateReader, principal: &Principal<'_>| {
-            apply::prepare(state, principal, &parsed)
+        let parsed = parsed.await?;
+        let response = match parsed.is_atomic() {
+            true => self.execute(&call, parsed).await?,
+            false => self.execute_in_batches(&call, parsed).await?,
         };
-        let committed = match dry_run {
-            true => self.store.dry_run(&call, prepare).await?,
-            false => self.store.write_as(&call, prepare).await?,
-        };
-        let response = self
-            .complete(&call, &committed, &environment, dry_run)
-            .await?;
         Ok(Response::new(response))
     }
 

@@ -7,6 +7,7 @@ use std::{
 
 use tidegate_control_access::Principal;
 use tidegate_control_auth::{AuthError, Deadline, Identity, Requirement, Role};
+use tidegate_control_fairness::{Caller, Priority};
 use tidegate_state::{StateReader, UserId};
 use tidegate_telemetry::clock::now_ms;
 use tonic::{Request, Status};
@@ -35,6 +36,9 @@ pub struct Call {
     pub deadline: Deadline,
     /// When its handler started.
     pub started: SystemTime,
+    /// Whose share of the node it uses.
+    pub caller: Caller,
+    pub(crate) priority: Priority,
     authority: Authority,
 }
 
@@ -66,6 +70,8 @@ impl Call {
             identity,
             deadline: Deadline::after(timeout),
             started: SystemTime::now(),
+            caller: Caller::Node,
+            priority: Priority::Ordinary,
             authority: Authority::Internal,
         }
     }
@@ -90,6 +96,8 @@ impl Call {
             identity,
             deadline,
             started: SystemTime::now(),
+            caller: Caller::current(),
+            priority: Priority::Ordinary,
             authority: Authority::Login,
         }
     }
@@ -128,6 +136,8 @@ impl Call {
             identity: identity.clone(),
             deadline: *deadline,
             started: SystemTime::now(),
+            caller: identity.caller(),
+            priority: extensions.get().copied().unwrap_or_default(),
             authority,
         })
     }

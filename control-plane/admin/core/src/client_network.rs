@@ -1,7 +1,8 @@
 //! The address that a call comes from.
 
-use std::net::{IpAddr, Ipv6Addr, SocketAddr};
+use std::net::{IpAddr, SocketAddr};
 
+use tidegate_control_fairness::network_of;
 use tonic::Request;
 
 pub fn client_address<T>(request: &Request<T>) -> Option<IpAddr> {
@@ -12,8 +13,5 @@ pub fn client_address<T>(request: &Request<T>) -> Option<IpAddr> {
 
 /// Returns the client's address; of IPv6 the /64, all of which one client can use.
 pub fn client_network<T>(request: &Request<T>) -> Option<IpAddr> {
-    client_address(request).map(|address| match address {
-        IpAddr::V4(_) => address,
-        IpAddr::V6(address) => Ipv6Addr::from_bits(address.to_bits() >> 64 << 64).into(),
-    })
+    client_address(request).map(network_of)
 }

@@ -8,14 +8,28 @@ use crate::{AdminError, PreparedWrite};
 
 /// A log index after every real one.
 const DRY_RUN_INDEX: u64 = u64::MAX;
+/// The operations, and the preconditions, that one transaction can have.
+const PARTS_MAX: usize = 4096;
 
-/// Returns the state as it would be after a prepared write.
+/// Returns the state as it would be after a prepared write, which may be too large for one transaction.
 pub fn after<'a>(
     state: &'a dyn StateReader,
     write: &PreparedWrite,
 ) -> Result<Overlay<&'a dyn StateReader>, AdminError> {
     let mut after = Overlay::new(state);
-    after.absorb(writes(state, write)?);
+    if write.ops.len().max(write.preconditions.len()) <= PARTS_MAX {
+        after.absorb(writes(state, write)?);
+        return Ok(after);
+    }
+    // The preconditions were read from `state`, and hold only before the first part.
+    for ops in write.ops.chunks(PARTS_MAX) {
+        let part = PreparedWrite {
+            ops: ops.to_vec(),
+            ..PreparedWrite::default()
+        };
+        let written = writes(&after, &part)?;
+        after.absorb(written);
+    }
     Ok(after)
 }
 

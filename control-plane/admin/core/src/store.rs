@@ -7,16 +7,15 @@ use bytes::Bytes;
 use futures::future::BoxFuture;
 use tidegate_consensus::{Consensus, ProposeError};
 use tidegate_control_access::Principal;
-use tidegate_state::{Reply, ResourceKind, StateReader, Txn};
+use tidegate_control_fairness::{Caller, FairLimit, LimitPermit, Priority, SharedResource};
+use tidegate_state::{Op, Reply, ResourceKind, StateReader, Txn};
 use tidegate_telemetry::clock::now_ms;
 use tidegate_tracer::Tracer;
-use tokio::{
-    sync::{Semaphore, oneshot, watch},
-    time::timeout_at,
-};
+use tokio::{sync::watch, time::timeout_at};
 
 use super::{
-    AdminError, Call, WriteCall, deployment_spans::DeploymentSpans, write_queue::KeyedLock,
+    AdminError, Call, WriteCall, deployment_spans::DeploymentSpans, threads::Threads,
+    write_queue::KeyedLock,
 };
 use crate::{
     Committed, PreparedWrite, audit_settings::AuditSettings, registry::Registry, write::Notices,
@@ -26,9 +25,8 @@ use crate::{
 /// Maximum attempts of a write whose preconditions keep failing. Each failure means that another
 /// write succeeded, and conflicting writes of this node are queued.
 const ATTEMPTS_MAX: u32 = 32;
-/// Maximum concurrent blocking reads. More would only compete for the same cores, each with its own
-/// thread and memory.
-const READS_MAX: usize = 16;
+/// Maximum streams that watch changes or deployments.
+const WATCHERS_MAX: usize = 1280;
 
 /// Prepares one attempt of a write.
 type Prepare =
@@ -46,7 +44,8 @@ pub struct Store {
 /// State shared by all calls of a node.
 struct StoreState {
     write_locks: KeyedLock,
-    reads: Arc<Semaphore>,
+    threads: Threads,
+    watchers: FairLimit,
     tracer: Option<Tracer>,
     audit: AuditSettings,
     rules: WriteRules,
@@ -68,7 +67,8 @@ impl Store {
     ) -> Self {
         let shared = StoreState {
             write_locks: KeyedLock::default(),
-            reads: Arc::new(Semaphore::new(READS_MAX)),
+            threads: Threads::default(),
+            watchers: FairLimit::new(SharedResource::Watches, WATCHERS_MAX),
             tracer,
             audit,
             rules,
@@ -101,6 +101,28 @@ impl Store {
         &self.consensus
     }
 
+    /// Counts a stream against its caller's share of the watchers.
+    pub fn admit_watcher(&self, call: &Call) -> Result<LimitPermit, AdminError> {
+        let permit = self.shared.watchers.try_acquire(call.caller.clone());
+        permit.ok_or(AdminError::Exhausted(
+            "this node has reached its limit of watchers",
+        ))
+    }
+
+    /// Runs `work` on a blocking thread, in a turn of the caller.
+    pub async fn compute<T, F>(&self, call: &Call, work: F) -> Result<T, AdminError>
+    where
+        T: Send + 'static,
+        F: FnOnce() -> Result<T, AdminError> + Send + 'static,
+    {
+        let running = self
+            .shared
+            .threads
+            .run(call.caller.clone(), call.priority, work);
+        let result = timeout_at(call.deadline.at(), running).await;
+        result.map_err(|_elapsed| AdminError::Deadline)?
+    }
+
     /// Runs `work` on a snapshot that includes every write acknowledged before the call.
     pub async fn read<T, F>(&self, call: &Call, work: F) -> Result<T, AdminError>
     where
@@ -130,7 +152,7 @@ impl Store {
     {
         self.consensus.read_index(call.deadline.remaining()).await?;
         let (state, caller) = (self.consensus.state(), call.clone());
-        let read = run_blocking(&self.shared.reads, move || {
+        let read = self.compute(call, move || {
             let view = state.snapshot();
             let applied = view.applied();
             let applied = applied.map_err(|error| AdminError::Internal(error.to_string()))?;
@@ -140,8 +162,7 @@ impl Store {
                 applied.map_or(0, |mark| mark.index),
             )
         });
-        let read = timeout_at(call.deadline.at(), read).await;
-        read.map_err(|_elapsed| AdminError::Deadline)?
+        read.await
     }
 
     /// Returns the revision that this node has applied, which may be behind the leader.
@@ -188,13 +209,15 @@ impl Store {
         T: Send + 'static,
         F: FnOnce(&dyn StateReader) -> Result<T, AdminError> + Send + 'static,
     {
-        timeout_at(call.deadline.at(), self.read_unbounded(work))
-            .await
-            .map_err(|_elapsed| AdminError::Deadline)?
+        let state = self.consensus.state();
+        if self.is_inline {
+            return work(&state.snapshot());
+        }
+        self.compute(call, move || work(&state.snapshot())).await
     }
 
     /// Like [`Store::read_local`], for streams that outlive any deadline. `work` must authorise
-    /// the caller itself.
+    /// the caller itself. It takes a turn of the current [`Caller`].
     pub async fn read_unbounded<T, F>(&self, work: F) -> Result<T, AdminError>
     where
         T: Send + 'static,
@@ -204,7 +227,12 @@ impl Store {
             return work(&self.consensus.state().snapshot());
         }
         let state = self.consensus.state();
-        run_blocking(&self.shared.reads, move || work(&state.snapshot())).await
+        self.shared
+            .threads
+            .run(Caller::current(), Priority::Ordinary, move || {
+                work(&state.snapshot())
+            })
+            .await
     }
 
     /// Prepares a write on a fresh snapshot and proposes it, retrying if its preconditions fail.
@@ -284,9 +312,10 @@ impl Store {
         prepare: Prepare,
     ) -> BoxFuture<'a, Result<Committed, AdminError>> {
         Box::pin(async move {
-            let mut guard = None;
+            let (mut guard, mut context) = (None, Call::clone(call));
             for attempt in 0..ATTEMPTS_MAX {
                 let base_txn = Arc::new(transaction(call, attempt));
+                let call = &context;
                 let outcome = match self.write_as_leader(call, &base_txn, &prepare).await? {
                     LeaderWrite::Attempted(outcome) => outcome,
                     LeaderWrite::NotWritten => {
@@ -300,9 +329,13 @@ impl Store {
                 match outcome {
                     AttemptOutcome::Done(committed) => return Ok(committed),
                     AttemptOutcome::Conflict(resource) => {
-                        let waiting = self.shared.write_locks.acquire(guard.take(), &resource);
+                        let waiting =
+                            self.shared
+                                .write_locks
+                                .acquire(guard.take(), &resource, call.priority);
                         let waited = timeout_at(call.deadline.at(), waiting).await;
                         guard = Some(waited.map_err(|_elapsed| AdminError::Contention)?);
+                        context.caller = Caller::LockHolder;
                     }
                 }
             }
@@ -404,35 +437,6 @@ fn traced(reply: Reply, spans: Option<DeploymentSpans<'_>>) -> Reply {
     reply
 }
 
-/// Runs work that may touch the disk on a blocking thread. It holds its permit until it finishes,
-/// even if the caller is cancelled.
-async fn run_blocking<T, W>(permits: &Arc<Semaphore>, work: W) -> Result<T, AdminError>
-where
-    T: Send + 'static,
-    W: FnOnce() -> Result<T, AdminError> + Send + 'static,
-{
-    let (sender, result) = oneshot::channel();
-    // The send fails if the caller is cancelled.
-    run_boxed(permits, Box::new(move || drop(sender.send(work())))).await?;
-    result.await.map_err(|_dropped| AdminError::Shutdown)?
-}
-
-/// The part of [`run_blocking`] that is compiled once: Tokio's code for a task is large, and there are hundreds of reads.
-async fn run_boxed(
-    permits: &Arc<Semaphore>,
-    work: Box<dyn FnOnce() + Send>,
-) -> Result<(), AdminError> {
-    let permit = Arc::clone(permits).acquire_owned().await;
-    let permit = permit.map_err(|_closed| AdminError::Shutdown)?;
-    let working = move || {
-        let _permit = permit;
-        work();
-    };
-    tokio::task::spawn_blocking(working)
-        .await
-        .map_err(|panicked| AdminError::Internal(format!("read failed: {panicked}")))
-}
-
 /// Outcome of a write on the leader's fast path.
 enum LeaderWrite {
     Attempted(AttemptOutcome),
@@ -476,7 +480,13 @@ fn prepare_attempt(
 }
 
 fn complete_txn(base_txn: &Txn, write: PreparedWrite) -> Txn {
+    // A user has to log in to withdraw anything.
+    let is_login = |op: &Op| matches!(op, Op::PutToken(put) if put.record.is_session);
+    // The later waves of a rollout could not be written.
+    let is_rollout = |op: &Op| matches!(op, Op::Deploy(deploy) if deploy.is_candidate);
     Txn {
+        uses_reserve: write.ops.iter().any(is_login)
+            || (base_txn.uses_reserve && !write.ops.iter().any(is_rollout)),
         preconditions: write.preconditions,
         ops: write.ops,
         response: write.response,
@@ -519,6 +529,7 @@ fn transaction(call: &WriteCall, attempt: u32) -> Txn {
         request_digest: Bytes::copy_from_slice(&call.digest),
         actor: call.actor(),
         time_ms: now_ms(),
+        uses_reserve: call.priority == Priority::Withdrawal,
         ..Txn::default()
     }
 }
@@ -536,29 +547,7 @@ fn attempt_key(key: &str, attempt: u32) -> String {
 
 #[cfg(test)]
 mod tests {
-    use tokio::sync::oneshot;
-
     use super::*;
-
-    #[tokio::test]
-    async fn cancelled_read_keeps_its_permit() {
-        let permits = Arc::new(Semaphore::new(1));
-        let (began, started) = oneshot::channel();
-        let (end, ended) = std::sync::mpsc::channel::<()>();
-        let reading = run_blocking(&permits, move || {
-            let _ = began.send(());
-            // Until the other side is dropped.
-            let _ = ended.recv();
-            Ok(())
-        });
-        tokio::select! {
-            read = reading => panic!("{read:?}"),
-            started = started => started.unwrap(),
-        }
-        assert_eq!(permits.available_permits(), 0);
-        drop(end);
-        let _permit = permits.acquire().await.unwrap();
-    }
 
     #[test]
     fn possible_write_is_not_reported_as_failed() {

@@ -2,6 +2,7 @@
 
 use std::ops::Deref;
 
+use tidegate_control_fairness::Priority;
 use tidegate_proto::admin::v1 as proto;
 use tonic::{Request, Status};
 
@@ -82,6 +83,13 @@ impl WriteCall {
             key: format!("follow/{hash}/{round}"),
             ..self.clone()
         }
+    }
+
+    /// Returns this call with the priority of a withdrawal, for a method of which only some requests withdraw access.
+    pub fn to_withdrawal(&self) -> Self {
+        let mut withdrawal = self.clone();
+        withdrawal.call.priority = Priority::Withdrawal;
+        withdrawal
     }
 
     /// Returns the seed for IDs and secrets that the write generates. It is equal only for the same request.

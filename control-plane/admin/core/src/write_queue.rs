@@ -8,6 +8,7 @@ use std::{
     hash::{DefaultHasher, Hash, Hasher as _},
 };
 
+use tidegate_control_fairness::Priority;
 use tokio::sync::{Mutex, MutexGuard};
 
 /// Number of queues per node. Resources that share a queue only wait a little longer.
@@ -15,18 +16,26 @@ const QUEUES: usize = 256;
 
 /// Fair locks, selected by the hash of a resource.
 #[derive(Debug)]
-pub(super) struct KeyedLock([Mutex<()>; QUEUES]);
+pub(super) struct KeyedLock([Queue; QUEUES]);
+
+#[derive(Debug, Default)]
+struct Queue {
+    /// Ordinary writes take this first, so at most one of them is ahead of a withdrawal.
+    ordinary: Mutex<()>,
+    lock: Mutex<()>,
+}
 
 /// Held while a write is prepared and proposed.
 #[derive(Debug)]
 pub(super) struct KeyedGuard<'a> {
     queue: usize,
     _held: MutexGuard<'a, ()>,
+    _ordinary: Option<MutexGuard<'a, ()>>,
 }
 
 impl Default for KeyedLock {
     fn default() -> Self {
-        Self(array::from_fn(|_queue| Mutex::default()))
+        Self(array::from_fn(|_queue| Queue::default()))
     }
 }
 
@@ -37,6 +46,7 @@ impl KeyedLock {
         &'a self,
         held: Option<KeyedGuard<'a>>,
         resource: &impl Hash,
+        priority: Priority,
     ) -> KeyedGuard<'a> {
         let mut hasher = DefaultHasher::new();
         resource.hash(&mut hasher);
@@ -47,8 +57,16 @@ impl KeyedLock {
             // Never hold two locks, which could deadlock.
             other => drop(other),
         }
-        let held = self.0[queue].lock().await;
-        KeyedGuard { queue, _held: held }
+        let ordinary = match priority {
+            Priority::Ordinary => Some(self.0[queue].ordinary.lock().await),
+            Priority::Withdrawal => None,
+        };
+        let held = self.0[queue].lock.lock().await;
+        KeyedGuard {
+            queue,
+            _held: held,
+            _ordinary: ordinary,
+        }
     }
 }
 
@@ -59,28 +77,33 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn lock_is_fifo() {
+    async fn lock_is_fifo_after_withdrawals() {
         let (turns, order) = (KeyedLock::default(), RefCell::new(Vec::new()));
-        let take = async |name: &'static str| {
-            let _turn = turns.acquire(None, &"api").await;
+        let take = async |name: &'static str, priority| {
+            let _turn = turns.acquire(None, &"api", priority).await;
             order.borrow_mut().push(name);
             tokio::task::yield_now().await;
         };
-        let held = turns.acquire(None, &"api").await;
-        tokio::join!(take("first"), take("second"), async { drop(held) });
-        assert_eq!(*order.borrow(), ["first", "second"]);
+        let held = turns.acquire(None, &"api", Priority::Ordinary).await;
+        tokio::join!(
+            take("first", Priority::Ordinary),
+            take("second", Priority::Ordinary),
+            take("revoke", Priority::Withdrawal),
+            async { drop(held) }
+        );
+        assert_eq!(*order.borrow(), ["revoke", "first", "second"]);
     }
 
     #[tokio::test]
     async fn repeated_conflict_keeps_the_lock() {
         let (turns, order) = (KeyedLock::default(), RefCell::new(Vec::new()));
-        let held = turns.acquire(None, &"api").await;
+        let held = turns.acquire(None, &"api", Priority::Ordinary).await;
         let waiting = async {
-            let _turn = turns.acquire(None, &"api").await;
+            let _turn = turns.acquire(None, &"api", Priority::Ordinary).await;
             order.borrow_mut().push("waiting");
         };
         let losing = async {
-            let _turn = turns.acquire(Some(held), &"api").await;
+            let _turn = turns.acquire(Some(held), &"api", Priority::Ordinary).await;
             order.borrow_mut().push("losing");
         };
         tokio::join!(waiting, losing);

@@ -15,9 +15,10 @@ use std::{
     time::Instant,
 };
 
+use tidegate_control_fairness::{Caller, Concurrency, FairQueue, SharedResource};
 use tidegate_proto::analytics::v1::{Cell, EdgeBatch, LogPage, LogQuery, RollupQuery, StoreStatus};
 use tidegate_telemetry::{clock::now_ms, tasks};
-use tokio::sync::{OnceCell, Semaphore, oneshot, watch};
+use tokio::sync::{OnceCell, oneshot, watch};
 
 use super::{
     evictions, rollup_reads,
@@ -31,7 +32,7 @@ use crate::{
 };
 
 /// Maximum number of queries that run at a time, each on a thread.
-const QUERIES_MAX: usize = 4;
+const QUERIES: Concurrency = Concurrency { soft: 4, hard: 6 };
 /// Maximum number of batches that wait for the writer.
 const JOBS_MAX: usize = 4096;
 
@@ -46,7 +47,7 @@ pub struct Sqlite {
     retention: Retention,
     free_bytes_min: u64,
     started: OnceCell<(Arc<Segments>, SyncSender<Job>)>,
-    queries: Arc<Semaphore>,
+    queries: FairQueue,
     bytes: Arc<AtomicU64>,
 }
 
@@ -68,7 +69,7 @@ impl Sqlite {
             retention,
             free_bytes_min,
             started: OnceCell::new(),
-            queries: Arc::new(Semaphore::new(QUERIES_MAX)),
+            queries: FairQueue::new(SharedResource::AnalyticsQueries, QUERIES),
             bytes: Arc::default(),
             may_upgrade: Box::new(|| true),
             is_upgraded: Arc::default(),
@@ -131,7 +132,7 @@ impl Sqlite {
     ) -> Result<T, StoreError> {
         let deadline = Instant::now() + QUERY_TIMEOUT;
         let segments = Arc::clone(&self.start().await?.0);
-        let permit = Arc::clone(&self.queries).acquire_owned();
+        let permit = self.queries.acquire(Caller::current());
         let permit = tokio::time::timeout(QUERY_TIMEOUT, permit).await;
         let permit = permit.map_err(|_elapsed| overloaded())?;
         let result = tasks::blocking(move || {

@@ -2,6 +2,7 @@
 
 mod rule;
 mod table;
+mod withdrawals;
 
 pub use rule::Requirement;
 pub(crate) use rule::{Access, MONITORING, Rule, rule};

@@ -1,8 +1,9 @@
 //! What a rule requires, and how that of a method is found.
 
+use tidegate_control_fairness::Priority;
 use tidegate_model::access::{Action, Permission};
 
-use super::table::RULES;
+use super::{table::RULES, withdrawals};
 use crate::Role;
 
 /// Who may call a method.
@@ -10,12 +11,14 @@ use crate::Role;
 pub(crate) struct Rule {
     pub(crate) access: Access,
     pub(crate) user: Requirement,
+    pub(crate) priority: Priority,
 }
 
 /// The rule of the cluster's status and metrics.
 pub(crate) const MONITORING: Rule = Rule {
     access: Access::Read,
     user: Requirement::Organization(Permission::Installation, Action::Read),
+    priority: Priority::Ordinary,
 };
 
 /// The credentials that a method accepts.
@@ -74,7 +77,11 @@ pub(crate) fn rule(path: &str) -> Option<Rule> {
     let (service, method) = path.strip_prefix('/')?.split_once('/')?;
     let (_, methods) = RULES.iter().find(|(name, _)| *name == service)?;
     let (_, access, user) = *methods.iter().find(|(name, ..)| *name == method)?;
-    Some(Rule { access, user })
+    Some(Rule {
+        access,
+        user,
+        priority: withdrawals::priority(method),
+    })
 }
 
 #[cfg(test)]

@@ -8,6 +8,7 @@ use std::{
     task::{Context, Poll},
 };
 
+use tidegate_control_fairness::{Caller, FairLimit, LimitPermit};
 use tokio::{
     io::{AsyncRead, AsyncWrite, ReadBuf},
     net::TcpStream,
@@ -39,6 +40,8 @@ impl Port {
 #[derive(Debug)]
 pub struct Connection {
     socket: TcpStream,
+    /// Dropped before the permit, so that the connection which gets the permit finds a share.
+    share: Option<LimitPermit>,
     _permit: OwnedSemaphorePermit,
 }
 
@@ -48,8 +51,16 @@ impl Connection {
         let permit = permits.acquire_owned().await.ok()?;
         Some(Self {
             socket,
+            share: None,
             _permit: permit,
         })
+    }
+
+    /// Counts the connection against the share of its client's address, or closes it if that share is used up.
+    pub(super) fn within_share(mut self, shares: &FairLimit) -> Option<Self> {
+        let address = self.socket.peer_addr().ok()?.ip();
+        self.share = Some(shares.try_acquire(Caller::anonymous(Some(address)))?);
+        Some(self)
     }
 
     pub(super) fn socket(&self) -> &TcpStream {

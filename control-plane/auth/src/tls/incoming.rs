@@ -7,6 +7,7 @@
 use std::{io, sync::Arc, time::Duration};
 
 use futures::{Stream, StreamExt as _};
+use tidegate_control_fairness::{FairLimit, SharedResource};
 use tidegate_identity::{Certificate, PeerKind};
 use tidegate_telemetry::{open_files, tasks::spawn};
 use tokio::{
@@ -54,7 +55,9 @@ pub fn incoming(
         .with_nodelay(Some(true))
         .with_keepalive(Some(KEEPALIVE_TIME));
     let handshake_permits = Arc::new(Semaphore::new(HANDSHAKES_MAX));
-    let permits = Arc::new(Semaphore::new(port.connections_max(open_files::limit())));
+    let connections_max = port.connections_max(open_files::limit());
+    let permits = Arc::new(Semaphore::new(connections_max));
+    let shares = FairLimit::new(SharedResource::Connections, connections_max);
     let mut warned: Option<Instant> = None;
     connections
         .filter_map(move |socket| {
@@ -68,6 +71,7 @@ pub fn incoming(
             }
             accepted(socket, Arc::clone(&permits))
         })
+        .filter_map(move |connection| std::future::ready(connection.within_share(&shares)))
         .map(move |stream| {
             let (tls, handshake_permits) = (tls.clone(), Arc::clone(&handshake_permits));
             // One task each, so that they run on all cores.

@@ -1,16 +1,17 @@
 //! Creates APIs from an export, an OpenAPI, WSDL or AsyncAPI document, or another API.
 
-use std::collections::BTreeMap;
+use std::{collections::BTreeMap, sync::LazyLock, time::Duration};
 
 use http::Method;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
+use tidegate_control_fairness::{Concurrency, FairQueue, SharedResource};
 use tidegate_import::{Imported, Options};
-use tidegate_model::{OPENAPI_BYTES_MAX, OpenapiImport, limits, page};
+use tidegate_model::{ErrorKind, OPENAPI_BYTES_MAX, OpenapiImport, limits, page};
 use tidegate_proto::admin::v1::{ApplyRequest, Spelling};
 use tidegate_wire::{problem::Problem, status::violations_status};
-use tokio::sync::Semaphore;
+use tokio::time::timeout;
 
 use super::{
     OfApi, Operations,
@@ -149,7 +150,10 @@ impl RequestPart for DescribedApi {
 }
 
 /// Limits concurrent imports: a parsed document takes many times its size in memory.
-static IMPORTS: Semaphore = Semaphore::const_new(2);
+static IMPORTS: LazyLock<FairQueue> =
+    LazyLock::new(|| FairQueue::new(SharedResource::Imports, Concurrency { soft: 2, hard: 2 }));
+/// Maximum wait of an import for its turn.
+const TURN_TIMEOUT: Duration = Duration::from_secs(30);
 
 async fn import_from_openapi(
     caller: Caller,
@@ -166,7 +170,14 @@ async fn import_from_openapi(
         },
         with_documentation: body.with_documentation,
     };
-    let permit = IMPORTS.acquire().await.map_err(|error| internal(&error))?;
+    let turn = IMPORTS.acquire(caller.authenticate().await?);
+    let permit = timeout(TURN_TIMEOUT, turn).await.map_err(|_elapsed| {
+        Problem::new(
+            ErrorKind::Unavailable,
+            "OVERLOADED",
+            "the node is busy with imports; try again",
+        )
+    })?;
     // Documents can be large, so parse them off the runtime's worker threads.
     let read = tokio::task::spawn_blocking(move || {
         let _permit = permit;

@@ -90,7 +90,7 @@ settings! {
         /// share one busy machine. Use the same value on all nodes.
         #[arg(long, env = "TIDEGATE_TIMING")]
         timing: String = "lan".into();
-        /// Free disk space, in MiB, below which writes are rejected; reads and edges keep working.
+        /// Free disk space, in MiB, below which writes are rejected; reads, edges and withdrawals of access keep working.
         #[arg(long, env = "TIDEGATE_DISK_RESERVE_MIB", value_name = "MIB")]
         // Several times what RocksDB still writes in the background after writes stop.
         disk_reserve_mib: u64 = 256;

@@ -7,6 +7,7 @@
 )]
 
 mod access;
+mod batches;
 mod closed_plans;
 mod contention;
 mod deployments;
@@ -21,10 +22,12 @@ mod retries;
 mod revisions;
 mod search;
 mod secrets;
+mod shares;
 mod streams;
 mod subscriptions;
 mod support;
 mod texts;
+mod withdrawals;
 
 use tidegate_proto::admin::v1::{DeployApiRequest, GetApiRequest};
 

@@ -15,7 +15,7 @@ use crate::{
 };
 
 /// Applies an API with an API-key plan and creates an application for it.
-async fn prepare(admin: &mut Clients) -> Result<Application, Status> {
+pub(crate) async fn prepare(admin: &mut Clients) -> Result<Application, Status> {
     let document = definition("echo", "Echo", "/echo");
     admin.apis.apply(apply(&[&document], true)).await?;
     let request = CreateApplicationRequest {
@@ -26,7 +26,7 @@ async fn prepare(admin: &mut Clients) -> Result<Application, Status> {
     Ok(created.into_inner())
 }
 
-fn subscribe(plan: &str, idempotency_key: &str) -> CreateSubscriptionRequest {
+pub(crate) fn subscribe(plan: &str, idempotency_key: &str) -> CreateSubscriptionRequest {
     CreateSubscriptionRequest {
         api: "Echo".to_owned(),
         plan: plan.to_owned(),

@@ -14,7 +14,8 @@ use tidegate_proto::admin::v1::{
     cluster_service_client::ClusterServiceClient, debug_service_client::DebugServiceClient,
     edge_service_client::EdgeServiceClient, quota_service_client::QuotaServiceClient,
     subscription_service_client::SubscriptionServiceClient,
-    token_service_client::TokenServiceClient, watch_service_client::WatchServiceClient,
+    token_service_client::TokenServiceClient, user_service_client::UserServiceClient,
+    watch_service_client::WatchServiceClient,
 };
 use tidegate_testkit::TEST_TIMEOUT;
 use tonic::{
@@ -140,6 +141,7 @@ impl Node {
             debug: DebugServiceClient::new(channel.clone()),
             edges: EdgeServiceClient::new(channel.clone()),
             quotas: QuotaServiceClient::new(channel.clone()),
+            users: UserServiceClient::new(channel.clone()),
             watch: WatchServiceClient::new(channel),
         })
     }
@@ -167,6 +169,7 @@ pub(crate) struct Clients {
     pub(crate) debug: DebugServiceClient<Authorised>,
     pub(crate) edges: EdgeServiceClient<Authorised>,
     pub(crate) quotas: QuotaServiceClient<Authorised>,
+    pub(crate) users: UserServiceClient<Authorised>,
     pub(crate) watch: WatchServiceClient<Authorised>,
 }
 

@@ -28,6 +28,7 @@ pub(super) const RULES: &[Rule] = &[
     Rule {
         name: "tidegate-rest",
         workspace: &[
+            "tidegate-control-fairness",
             "tidegate-import",
             "tidegate-model",
             "tidegate-proto",
@@ -44,6 +45,11 @@ pub(super) const RULES: &[Rule] = &[
         never: &["openraft", "rocksdb", "tokio"],
     },
     Rule {
+        name: "tidegate-control-fairness",
+        workspace: &[],
+        never: &["openraft", "rocksdb", "tonic"],
+    },
+    Rule {
         name: "tidegate-control-oidc",
         workspace: &["tidegate-net"],
         never: &["openraft", "rocksdb"],
@@ -53,6 +59,7 @@ pub(super) const RULES: &[Rule] = &[
         workspace: &[
             "tidegate-consensus",
             "tidegate-control-access",
+            "tidegate-control-fairness",
             "tidegate-identity",
             "tidegate-model",
             "tidegate-proto",
@@ -115,6 +122,7 @@ pub(super) const RULES: &[Rule] = &[
         name: "tidegate-control-analytics",
         workspace: &[
             "tidegate-control-auth",
+            "tidegate-control-fairness",
             "tidegate-control-peers",
             "tidegate-net",
             "tidegate-proto",
@@ -148,6 +156,7 @@ pub(super) const RULES: &[Rule] = &[
         name: "tidegate-control-score",
         workspace: &[
             "tidegate-control-access",
+            "tidegate-control-fairness",
             "tidegate-model",
             "tidegate-proto",
             "tidegate-score",
@@ -174,6 +183,7 @@ pub(super) const RULES: &[Rule] = &[
             "tidegate-control-analytics",
             "tidegate-control-auth",
             "tidegate-control-distribution",
+            "tidegate-control-fairness",
             "tidegate-control-notify",
             "tidegate-control-oidc",
             "tidegate-control-peers",

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use bytes::Bytes;
 use serde_json::Value;
 use tidegate_control_admin_core::{
-    AdminError, PreparedWrite, etag, lookup, resource::DeploymentAnnotation,
+    AdminError, PreparedWrite, definition::plans_of, etag, lookup, resource::DeploymentAnnotation,
 };
 use tidegate_model::{
     ApiId, ApiObject, Violation, api::Api, asset::DynamicValueSource, deployed_part::map_to_draft,
@@ -67,6 +67,25 @@ pub(super) fn deploy_draft(
     }
     write.ops = deployments::stage(state, deploy, strategy)?;
     Ok(write)
+}
+
+/// Returns whether deploying the draft would remove plans and change nothing else. Edges serve a closed keyless plan
+/// until that deployment.
+pub(super) fn only_removes_plans(
+    state: &dyn StateReader,
+    environment: &EnvironmentId,
+    api: &str,
+) -> Result<bool, AdminError> {
+    let stored = lookup::api(state, environment, api)?;
+    let Some(mut live) = lookup::live_object(state, environment, &stored.value.id)? else {
+        return Ok(false);
+    };
+    let next = deployed_part(&lookup::document(&stored.value)?);
+    let has_fewer = plans_of(&next).len() < plans_of(&live.definition).len();
+    if let Some(Value::Array(plans)) = live.definition.get_mut("plans") {
+        plans.retain(|plan| plans_of(&next).contains(plan));
+    }
+    Ok(has_fewer && live.definition == next)
 }
 
 /// Prepares starting or stopping an API. Starting one that was never deployed deploys it (as in

@@ -8,17 +8,9 @@ use tidegate_control_admin_core::{
     lookup,
 };
 use tidegate_model::document::{SourceDocument, parse_source};
-use tidegate_state::{
-    ApiId, ApiRecord, EnvironmentId, PlanId, Resource, StateReader, SubscriptionStatus,
-    op::PutSubscription, query,
-};
+use tidegate_state::{ApiRecord, EnvironmentId, PlanId, Resource, StateReader};
 
-use super::{closed_plans::ClosedPlans, deploy::groups, draft};
-
-/// Maximum number of subscriptions closed in the same transaction as their plan.
-const SUBSCRIPTIONS_MAX: usize = 1000;
-/// Page size when reading subscriptions.
-const PAGE: usize = 500;
+use super::{closed_plans::ClosedPlans, deploy::groups, draft, plan_closure::PlanClosure};
 
 /// Prepares moving `plan` (ID or name) to status `next`. The response data is the plan ID.
 pub(super) fn advance(
@@ -68,7 +60,12 @@ pub(super) fn advance(
     })?;
     draft::put(&mut write, environment, &checked, stored.revision);
     if next == PlanStage::Closed {
-        close_subscriptions(state, &mut write, environment, &stored.value.id, &id)?;
+        let closure = PlanClosure {
+            environment: environment.clone(),
+            api: stored.value.id,
+            plan: id.into(),
+        };
+        write.append(closure.batch(state, None)?);
     }
     Ok(write)
 }
@@ -195,54 +192,4 @@ fn store(
     };
     draft::put(&mut write, environment, &checked, stored.revision);
     Ok(write)
-}
-
-fn close_subscriptions(
-    state: &dyn StateReader,
-    write: &mut PreparedWrite,
-    environment: &EnvironmentId,
-    api_id: &ApiId,
-    plan: &str,
-) -> Result<(), AdminError> {
-    let mut after = None;
-    let mut closed = 0;
-    loop {
-        let page = query::subscriptions_of_api(state, environment, api_id, after.as_deref(), PAGE)?;
-        for found in page.items {
-            if found.value.plan_id != plan || !found.value.status().is_open() {
-                continue;
-            }
-            closed += 1;
-            if closed > SUBSCRIPTIONS_MAX {
-                return Err(AdminError::precondition(
-                    "PLAN_IN_USE",
-                    format!(
-                        "the plan has more than {SUBSCRIPTIONS_MAX} open subscriptions; close some \
-                         first"
-                    ),
-                ));
-            }
-            write.require_revision(
-                tidegate_state::ResourceKind::Subscription,
-                environment,
-                &found.value.id,
-                found.revision,
-            );
-            let mut record = found.value;
-            record.set_status(SubscriptionStatus::Closed);
-            let environment = environment.to_owned();
-            write.ops.push(
-                PutSubscription {
-                    environment,
-                    record,
-                    object: None,
-                }
-                .into(),
-            );
-        }
-        match page.next {
-            Some(next) => after = Some(next),
-            None => return Ok(()),
-        }
-    }
 }

@@ -22,13 +22,18 @@ use tidegate_proto::admin::v1::{
 };
 use tidegate_state::{EnvironmentId, StateReader};
 use tidegate_telemetry::tasks::Tasks;
-use tokio::sync::{mpsc, watch};
+use tokio::{
+    sync::{mpsc, watch},
+    time::timeout_at,
+};
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::{Request, Response, Status};
 
 use super::{
     delete::delete,
-    deploy, history, plans,
+    deploy, history,
+    plan_closure::PlanClosure,
+    plans,
     preview::{self, Preview},
     progress, recent, render, rollback, search,
 };
@@ -49,7 +54,7 @@ pub struct ApiService {
     pub store: Store,
     pub edges: Arc<EdgeDirectory>,
     pub files: Arc<dyn ApiFiles>,
-    /// Runs the streams of `WatchDeployment`.
+    /// Runs the streams of `WatchDeployment`, and closes the subscriptions of plans.
     pub tasks: Tasks,
 }
 
@@ -150,8 +155,25 @@ impl ApiService {
         let prepare =
             move |state: &dyn StateReader| plans::advance(state, &target, &api, &plan, next);
         let committed = self.store.write(&call, prepare).await?;
-        self.plan_response(&call, &committed, environment, body.api)
-            .await
+        let response = self
+            .plan_response(&call, &committed, environment.clone(), body.api)
+            .await?;
+        if next == PlanStage::Closed {
+            let Plan { api_id, id, .. } = response.get_ref();
+            let closure = PlanClosure {
+                environment,
+                api: api_id.into(),
+                plan: id.into(),
+            };
+            // A task, so that it goes on if the client leaves.
+            let closing = closure.complete(self.store.clone(), Call::clone(&call));
+            let closing = self.tasks.spawn("plan closure", closing);
+            let closed = timeout_at(call.deadline.at(), closing)
+                .await
+                .map_err(|_elapsed| AdminError::Deadline)?;
+            closed.ok().flatten().ok_or(AdminError::Shutdown)??;
+        }
+        Ok(response)
     }
 
     /// Reads the plan whose ID is the write's response data.
@@ -249,6 +271,15 @@ impl api_service_server::ApiService for ApiService {
     ) -> Result<Response<Deployment>, Status> {
         let (call, body) = WriteCall::accept(request, "DeployApi")?;
         let strategy = StrategyChoice::default_unless(body.skip_rollout);
+        let (withdrawal, api) = (call.to_withdrawal(), body.api.clone());
+        let environment = environment(&body.environment)?;
+        let work =
+            move |state: &dyn StateReader| deploy::only_removes_plans(state, &environment, &api);
+        let call = match self.store.read_local(&withdrawal, work).await {
+            Ok(true) => withdrawal,
+            // This node may be behind, so only the write can tell whether the request is wrong.
+            Ok(false) | Err(_) => call,
+        };
         self.deploy(&call, body, strategy).await
     }
 
@@ -388,13 +419,14 @@ impl api_service_server::ApiService for ApiService {
         let environment = environment(&body.environment)?;
         let work = move |state: &dyn StateReader| progress::target(state, &environment, &body);
         let target = self.store.read(&call, work).await?;
+        let permit = self.store.admit_watcher(&call)?;
         call.deadline = call.deadline.or(WATCH_TIMEOUT);
         let (sender, receiver) = mpsc::channel(PROGRESS_QUEUE);
         let (store, edges) = (self.store.clone(), Arc::clone(&self.edges));
-        self.tasks.spawn(
-            "watch_deployment",
-            progress::follow(store, edges, call, target, sender),
-        );
+        self.tasks.spawn("watch_deployment", async move {
+            progress::follow(store, edges, call, target, sender).await;
+            drop(permit);
+        });
         Ok(Response::new(ReceiverStream::new(receiver)))
     }
 

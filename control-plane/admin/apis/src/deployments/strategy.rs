@@ -1,10 +1,12 @@
 //! Turns a deployment into the start of a rollout.
 
+use std::collections::BTreeSet;
+
 use serde_json::{Map, Value, json};
 use tidegate_control_access::{ENVIRONMENTS, decode};
 use tidegate_control_admin_core::{AdminError, lookup, resource::check_level};
 use tidegate_control_distribution::rollouts::Rollout;
-use tidegate_model::{ApiObject, rollout::Strategy};
+use tidegate_model::{Api, ApiObject, PlanId, api::SecurityKind, rollout::Strategy};
 use tidegate_proto::{admin::v1::RolloutStrategy, raft::v1::PeerEdge};
 use tidegate_state::{
     Collection as _, EnvironmentId, Op, RolloutSubject, StateReader, level,
@@ -15,7 +17,7 @@ use tidegate_state::{
 use super::subject::Named;
 
 /// The strategy that a request asks for.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub enum StrategyChoice {
     AllAtOnce,
     /// That of the environment, if it has one.
@@ -56,6 +58,17 @@ pub fn stage(
     let Some(old) = old.filter(|old| old.started && new.started) else {
         return Ok(vec![deploy.into()]);
     };
+    // Later waves would keep the plan open, and a failed gate would reopen it. Other plans close with their subscriptions.
+    if !keyless_plans(&old).is_subset(&keyless_plans(&new)) {
+        let message = "a keyless plan is withdrawn, which must reach all edges at once: deploy this change with \
+                       `tidegate deploy --no-waves`";
+        return match choice {
+            StrategyChoice::Requested(_) => {
+                Err(AdminError::precondition("ROLLOUT_NOT_POSSIBLE", message))
+            }
+            StrategyChoice::Default | StrategyChoice::AllAtOnce => Ok(vec![deploy.into()]),
+        };
+    }
     // An older node would ignore `is_candidate`, and stop at the document.
     let (needed, level) = (level::ROLLOUTS, query::feature_level(state)?);
     if level < needed {
@@ -81,6 +94,21 @@ pub fn stage(
         ..deploy
     };
     Ok(vec![deploy.into(), rollout])
+}
+
+/// Returns the IDs of the plans that admit anonymous clients.
+fn keyless_plans(api: &ApiObject<Value>) -> BTreeSet<PlanId> {
+    let plans = Api::from_canonical(&api.definition)
+        .into_iter()
+        .flat_map(|api| api.plans);
+    plans
+        .filter(|plan| {
+            plan.security
+                .as_ref()
+                .is_some_and(|it| it.kind == SecurityKind::KeyLess)
+        })
+        .map(|plan| plan.id)
+        .collect()
 }
 
 /// Like [`stage`], for an asset. `requested` is its whole strategy: the default one is for APIs.

@@ -20,6 +20,7 @@ mod prune;
 mod request;
 mod resources;
 mod response;
+mod split;
 mod subscription_documents;
 mod terms;
 #[cfg(test)]
@@ -30,4 +31,5 @@ pub(crate) use self::{
     members::entry_name,
     request::ParsedApply,
     response::{complete, updated_applications},
+    split::Step,
 };

@@ -1,5 +1,7 @@
 //! Parses the files and options of an apply request.
 
+use std::sync::Arc;
+
 use tidegate_control_access::Target;
 use tidegate_control_admin_apis::deployments::StrategyChoice;
 use tidegate_control_admin_core::{AdminError, registry::Registry, resource::DeploymentAnnotation};
@@ -15,26 +17,40 @@ use super::{import, prune, resources::has_own_step};
 use crate::domains::RestrictedDomains;
 
 /// Maximum number of files per request.
-const FILES_MAX: usize = 1000;
+const FILES_MAX: usize = DOCUMENTS_MAX + DECLARED_MAX;
 /// Maximum number of documents per request, across all files.
-const DOCUMENTS_MAX: usize = 500;
+const DOCUMENTS_MAX: usize = 5000;
+/// Maximum number of those that are applied in one transaction.
+const ATOMIC_DOCUMENTS_MAX: usize = 500;
 /// Maximum number of users, member lists and media files besides those.
 const DECLARED_MAX: usize = 4000;
 
+/// What is prepared of a request.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Extent {
+    /// Everything, within the limits of one transaction.
+    Atomic,
+    /// Everything, without those limits: for a dry run, or when the documents are stored already.
+    Unlimited,
+    /// Only the deletion of APIs.
+    PrunedApis,
+}
+
 /// A parsed apply request.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct ParsedApply {
     pub environment: EnvironmentId,
     pub(super) registry: Registry,
     /// Source name and document.
     pub(super) documents: Vec<(String, SourceDocument)>,
+    pub(super) extent: Extent,
     pub(super) deploy: bool,
     pub(super) strategy: StrategyChoice,
     /// Whether content that a gate has rolled back is deployed too.
     pub(super) is_forced: bool,
     pub(super) if_match: String,
     pub(super) annotation: DeploymentAnnotation,
-    pub(super) dry_run: bool,
+    pub(crate) dry_run: bool,
     pub(super) mode: ApplyMode,
     /// Manager of the described resources; may be empty.
     pub(super) managed_by: String,
@@ -45,7 +61,7 @@ pub struct ParsedApply {
     /// Seed for generated IDs.
     pub(super) seed: String,
     /// Key that seals properties.
-    pub(super) key: SealingKey,
+    pub(super) key: Arc<SealingKey>,
     /// The API in another environment that the only document is a copy of.
     pub promoted_from: Option<Target>,
 }
@@ -105,6 +121,7 @@ pub fn parse(
         registry,
         environment,
         documents,
+        extent: Extent::Atomic,
         deploy: request.deploy,
         strategy: StrategyChoice::default_unless(request.skip_rollout),
         is_forced: request.force,
@@ -116,14 +133,18 @@ pub fn parse(
         copied_from: request.copied_from.clone(),
         prunable,
         seed,
-        key,
+        key: Arc::new(key),
         promoted_from: None,
     })
 }
 
-fn check_counts(documents: &[(String, SourceDocument)]) -> Result<(), AdminError> {
+fn declared_count(documents: &[(String, SourceDocument)]) -> usize {
     let is_declared = |one: &SourceDocument| matches!(one, SourceDocument::Manifest(manifest) if has_own_step(manifest));
-    let declared = documents.iter().filter(|(_, one)| is_declared(one)).count();
+    documents.iter().filter(|(_, one)| is_declared(one)).count()
+}
+
+fn check_counts(documents: &[(String, SourceDocument)]) -> Result<(), AdminError> {
+    let declared = declared_count(documents);
     let others = documents.len() - declared;
     if documents.is_empty() || others > DOCUMENTS_MAX {
         return Err(AdminError::field(
@@ -140,6 +161,11 @@ fn check_counts(documents: &[(String, SourceDocument)]) -> Result<(), AdminError
 }
 
 impl ParsedApply {
+    /// Returns whether it is small enough to be applied in one transaction.
+    pub(crate) fn is_atomic(&self) -> bool {
+        self.documents.len() - declared_count(&self.documents) <= ATOMIC_DOCUMENTS_MAX
+    }
+
     /// Restricts API listeners to the configured domains.
     pub fn restricted(mut self, domains: &RestrictedDomains) -> Result<Self, AdminError> {
         let mut violations = Vec::new();

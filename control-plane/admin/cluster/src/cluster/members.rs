@@ -197,6 +197,7 @@ impl ClusterService {
                 actor: call.actor(),
                 time_ms: now_ms(),
                 ops: vec![PutNode { record }.into()],
+                uses_reserve: true,
                 ..Txn::default()
             };
             // Propose without reading first: if this is the removed node, it no longer receives

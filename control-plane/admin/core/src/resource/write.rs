@@ -89,6 +89,26 @@ pub fn check_count(
     Err(AdminError::precondition("LIMIT", message))
 }
 
+/// Like [`check_count`], but without the resources that belong to an API, which have a limit of their own.
+pub fn check_unowned_count(
+    state: &dyn StateReader,
+    environment: &EnvironmentId,
+    collection: Documents<'_>,
+    limit: usize,
+) -> Result<(), AdminError> {
+    let mut count = 0;
+    crate::paging::for_each(
+        |after| collection.list(state, environment, after, query::PAGE_MAX),
+        |stored| count += usize::from(stored.value.owners.is_empty()),
+    )?;
+    if count < limit {
+        return Ok(());
+    }
+    let kind = collection.kind;
+    let message = format!("an environment has at most {limit} {kind}s besides those of APIs");
+    Err(AdminError::precondition("LIMIT", message))
+}
+
 /// Adds the deletion of a resource to a write.
 pub fn delete<K: ResourceType>(
     state: &dyn StateReader,

@@ -1,7 +1,5 @@
 //! The `WatchService` handlers.
 
-use std::sync::Arc;
-
 use tidegate_model::Kind;
 use tidegate_proto::admin::v1::{WatchEvent, WatchRequest, watch_service_server};
 use tidegate_state::{
@@ -9,15 +7,13 @@ use tidegate_state::{
     query::{self, EventCursor},
 };
 use tidegate_telemetry::tasks::Tasks;
-use tokio::sync::{Semaphore, mpsc};
+use tokio::sync::mpsc;
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::{Request, Response, Status};
 
 use super::stream::{Filter, follow, kinds};
 use crate::{AdminError, Call, Store, environment};
 
-/// Maximum number of watchers per node.
-const WATCHERS_MAX: usize = 1024;
 /// Events buffered for a slow watcher before reading pauses.
 const QUEUE: usize = 64;
 
@@ -26,16 +22,11 @@ const QUEUE: usize = 64;
 pub struct WatchService {
     store: Store,
     tasks: Tasks,
-    watchers: Arc<Semaphore>,
 }
 
 impl WatchService {
     pub fn new(store: Store, tasks: Tasks) -> Self {
-        Self {
-            store,
-            tasks,
-            watchers: Arc::new(Semaphore::new(WATCHERS_MAX)),
-        }
+        Self { store, tasks }
     }
 }
 
@@ -60,11 +51,7 @@ impl watch_service_server::WatchService for WatchService {
             let kinds: Vec<_> = kinds(registry).map(Kind::name).collect();
             return Err(AdminError::field("kind", &format!("one of {}", kinds.join(", "))).into());
         }
-        let permit = Arc::clone(&self.watchers)
-            .try_acquire_owned()
-            .map_err(|_full| {
-                AdminError::Exhausted("this node has reached its limit of watchers")
-            })?;
+        let permit = self.store.admit_watcher(&call)?;
         let after = body.after_revision;
         let work =
             move |state: &dyn StateReader, applied| Ok((query::events_pruned_to(state)?, applied));
@@ -82,7 +69,8 @@ impl watch_service_server::WatchService for WatchService {
         let store = self.store.clone();
         self.tasks.spawn("watch", async move {
             let cursor = EventCursor::after_revision(start);
-            if let Err(status) = follow(&store, &call.identity, &filter, cursor, &sender).await {
+            let following = follow(&store, &call.identity, &filter, cursor, &sender);
+            if let Err(status) = call.caller.scope(following).await {
                 let _ = sender.send(Err(status)).await;
             }
             drop(permit);

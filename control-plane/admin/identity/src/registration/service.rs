@@ -8,6 +8,7 @@ use tidegate_control_admin_core::{
     mint::SecretDeriver, portal_settings, resource::check_level,
 };
 use tidegate_control_auth::{AuthError, RateLimit};
+use tidegate_control_fairness::{Caller, FairLimit, SharedResource};
 use tidegate_control_notify::{Smtp, is_address};
 use tidegate_model::portal::Portal;
 use tidegate_proto::portal::v1::{
@@ -15,7 +16,6 @@ use tidegate_proto::portal::v1::{
 };
 use tidegate_state::{StateReader, UserId, level};
 use tidegate_telemetry::clock::now_ms;
-use tokio::sync::Semaphore;
 use tonic::{Request, Response, Status};
 
 use super::{
@@ -30,7 +30,7 @@ const PER_RECIPIENT: NonZeroU32 = NonZeroU32::MIN.saturating_add(4);
 /// The node sends at most as many e-mails as this many clients may ask for.
 const CLIENTS_PER_NODE: NonZeroU32 = NonZeroU32::MIN.saturating_add(49);
 /// Concurrent connections to the mail server.
-const CONNECTIONS_MAX: usize = 8;
+const CONNECTIONS_MAX: usize = 10;
 
 /// The settings of a node that concern registration.
 pub struct RegistrationSettings {
@@ -49,7 +49,7 @@ pub struct AccountService {
     per_client: RateLimit,
     per_recipient: RateLimit,
     per_node: RateLimit,
-    connections: Semaphore,
+    connections: FairLimit,
 }
 
 /// Chooses the subject and the text of the e-mail for a request.
@@ -73,7 +73,7 @@ impl AccountService {
             per_client: limit(settings.rate_limit),
             per_recipient: limit(PER_RECIPIENT),
             per_node: limit(settings.rate_limit.saturating_mul(CLIENTS_PER_NODE)),
-            connections: Semaphore::new(CONNECTIONS_MAX),
+            connections: FairLimit::new(SharedResource::MailConnections, CONNECTIONS_MAX),
             store,
             passwords,
             signer,
@@ -133,8 +133,8 @@ impl AccountService {
             .map_err(AdminError::from)?;
         let _connection = self
             .connections
-            .try_acquire()
-            .map_err(|_busy| AuthError::Overloaded.status())?;
+            .try_acquire(Caller::current())
+            .ok_or_else(|| AuthError::Overloaded.status())?;
         smtp.send_text(&address, subject, text)
             .await
             .map_err(|error| {

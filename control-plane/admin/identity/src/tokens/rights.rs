@@ -8,6 +8,8 @@ use tidegate_control_admin_core::{
 use tidegate_model::access::{Action, Permission};
 use tidegate_state::{Op, TokenRecord, query};
 
+use super::user_tokens::is_expired;
+
 /// The rules of the kind `Token`.
 pub struct TokenRules;
 
@@ -16,6 +18,12 @@ impl KindRules for TokenRules {
         match op {
             Op::PutToken(op) => change_token(check, &op.record, Action::Create),
             Op::DeleteToken(op) => query::token(check.state, &op.id)?.map_or(Ok(()), |token| {
+                // Creating a token may delete expired ones.
+                if is_expired(&token.value)
+                    && change_token(check, &token.value, Action::Create).is_ok()
+                {
+                    return Ok(());
+                }
                 change_token(check, &token.value, Action::Delete)
             }),
             _ => check.require_admin(),

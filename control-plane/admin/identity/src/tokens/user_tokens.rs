@@ -3,7 +3,9 @@
 use tidegate_control_access::{Principal, Target};
 use tidegate_control_admin_core::{AdminError, PreparedWrite, paging};
 use tidegate_model::access::{Action, Permission};
-use tidegate_state::{Resource, StateReader, TokenRecord, UserId, query};
+use tidegate_state::{
+    EnvironmentId, Resource, ResourceKind, StateReader, TokenRecord, UserId, op::DeleteToken, query,
+};
 use tidegate_telemetry::clock::now_ms;
 
 use crate::accounts;
@@ -11,7 +13,7 @@ use crate::accounts;
 /// Maximum tokens of one user, besides sessions.
 const TOKENS_MAX: usize = 100;
 
-/// Returns the write to which a new token of the user `name` is added.
+/// Returns the write to which a new token of the user `name` is added. At the limit, it deletes the expired ones.
 pub(super) fn prepare(
     state: &dyn StateReader,
     principal: &Principal<'_>,
@@ -21,17 +23,34 @@ pub(super) fn prepare(
         principal.require(&Target::Organization, Permission::UserToken, Action::Create)?;
     }
     let user = accounts::find(state, name)?;
-    if query::tokens_of_user(state, name)?
-        .iter()
-        .filter(|stored| !stored.value.is_session)
-        .count()
-        >= TOKENS_MAX
-    {
+    // Written unchanged, so that a concurrent deletion of the user does not miss the token.
+    let mut write = accounts::put(state, &user.value, user.revision)?;
+    let mut tokens = query::tokens_of_user(state, name)?;
+    tokens.retain(|stored| !stored.value.is_session);
+    // While there is room, an expired token stays, so that its holder is told why it fails.
+    if tokens.len() >= TOKENS_MAX {
+        for expired in tokens.extract_if(.., |stored| is_expired(&stored.value)) {
+            let id = expired.value.id;
+            write.require_revision(
+                ResourceKind::Token,
+                EnvironmentId::NONE,
+                &id,
+                expired.revision,
+            );
+            write.ops.push(DeleteToken { id }.into());
+        }
+    }
+    if tokens.len() >= TOKENS_MAX {
         let message = format!("a user has at most {TOKENS_MAX} tokens; revoke one first");
         return Err(AdminError::precondition("TOO_MANY_TOKENS", message));
     }
-    // Written unchanged, so that a concurrent deletion of the user does not miss the token.
-    accounts::put(state, &user.value, user.revision)
+    Ok(write)
+}
+
+pub(super) fn is_expired(token: &TokenRecord) -> bool {
+    token
+        .expires_ms
+        .is_some_and(|expires_ms| expires_ms <= now_ms())
 }
 
 /// Returns the tokens that the caller may see, without expired sessions.

@@ -122,7 +122,10 @@ impl user_service_server::UserService for UserService {
         &self,
         request: Request<UpdateUserRequest>,
     ) -> Result<Response<proto::User>, Status> {
-        let (call, body) = WriteCall::accept(request, "UpdateUser")?;
+        let (mut call, body) = WriteCall::accept(request, "UpdateUser")?;
+        if body.disabled == Some(true) {
+            call = call.to_withdrawal();
+        }
         let name = body.user.clone();
         let committed = self
             .store

@@ -31,9 +31,9 @@ use crate::{
     stored_alerts::{ALERTS, read_alert},
 };
 
-/// Alerts per environment. The leader evaluates all of them every 10 seconds.
+/// Alerts per environment, besides those of APIs. The leader evaluates all of them every 10 seconds.
 const ALERTS_MAX: usize = 500;
-/// Alerts per API, so that one team does not use up those of the environment.
+/// Alerts per API.
 const API_ALERTS_MAX: usize = 20;
 
 pub struct Alerts;
@@ -138,8 +138,9 @@ impl PlainHooks for Alerts {
         before: Option<&DocumentRecord>,
         record: &DocumentRecord,
     ) -> Result<(), AdminError> {
-        if before.is_none() {
-            resource::check_count(state, environment, ALERTS, ALERTS_MAX)?;
+        let is_new_to_owner = before.is_none_or(|before| before.owners != record.owners);
+        if is_new_to_owner && record.owners.is_empty() {
+            resource::check_unowned_count(state, environment, ALERTS, ALERTS_MAX)?;
         }
         let alert = read_alert(record)?;
         if alert.region.is_some() || alert.repeat_every.is_some() {
@@ -152,8 +153,7 @@ impl PlainHooks for Alerts {
         if alert.condition.is_about_webhooks() {
             resource::check_level(state, "an alert on webhooks", level::MONITORING)?;
         }
-        let is_new_to_api = before.is_none_or(|before| before.owners != record.owners);
-        if let Some(api) = record.owners.first().filter(|_| is_new_to_api) {
+        if let Some(api) = record.owners.first().filter(|_| is_new_to_owner) {
             let others = ALERTS.owned_by(state, environment, api, None, API_ALERTS_MAX)?;
             if others.items.len() >= API_ALERTS_MAX {
                 let message = format!("an API has at most {API_ALERTS_MAX} alerts");

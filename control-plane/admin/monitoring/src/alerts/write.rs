@@ -77,7 +77,9 @@ pub(super) fn prepare(
         return Ok(write);
     };
     let event = event_of(state, environment, stored, event_type, status, *time_ms)?;
-    for (id, notifier) in notifiers::read_all(state, environment)? {
+    for (id, notifier) in
+        notifiers::read_covering(state, environment, std::slice::from_ref(&event))?
+    {
         // A named notifier may have moved to another API since.
         let is_named =
             stored.alert.notifiers.contains(&id) && notifier.covers(stored.alert.api.as_deref());

@@ -9,6 +9,7 @@ use tidegate_control_admin_core::{
 };
 use tidegate_control_analytics::{Analytics, Partial, ReportQuery, to_csv};
 use tidegate_control_distribution::edges::EdgeDirectory;
+use tidegate_control_fairness::{Concurrency, FairQueue, QueuePermit, SharedResource};
 use tidegate_model::access::Permission;
 use tidegate_proto::{
     admin::v1::{
@@ -19,6 +20,7 @@ use tidegate_proto::{
 };
 use tidegate_state::{ApiId, StateReader, level};
 use tidegate_telemetry::clock::now_ms;
+use tokio::time::timeout_at;
 use tonic::{Request, Response, Status};
 
 use super::{
@@ -30,12 +32,16 @@ use super::{
     silent_edges::store_error,
 };
 
+/// Concurrent queries. Callers take turns here, because other nodes and OpenSearch cannot tell them apart.
+const QUERIES: Concurrency = Concurrency { soft: 8, hard: 32 };
+
 /// Serves `tidegate.admin.v1.AnalyticsService`.
 #[derive(Clone, Debug)]
 pub struct AnalyticsService {
     store: Store,
     analytics: Option<Arc<Analytics>>,
     edges: Arc<EdgeDirectory>,
+    queries: FairQueue,
 }
 
 impl AnalyticsService {
@@ -44,6 +50,7 @@ impl AnalyticsService {
             store,
             analytics,
             edges,
+            queries: FairQueue::new(SharedResource::AnalyticsQueries, QUERIES),
         }
     }
 
@@ -63,6 +70,17 @@ impl AnalyticsService {
             range,
         )
         .await
+    }
+
+    async fn turn(&self, call: &Call) -> Result<QueuePermit, AdminError> {
+        let turn = timeout_at(
+            call.deadline.at(),
+            self.queries.acquire(call.caller.clone()),
+        );
+        turn.await.map_err(|_elapsed| AdminError::Unreachable {
+            key: "OVERLOADED",
+            message: "the node is busy with queries of analytics; try again".to_owned(),
+        })
     }
 
     fn analytics(&self) -> Result<&Analytics, AdminError> {
@@ -116,6 +134,7 @@ impl AnalyticsService {
             });
         let (scope, query, deployments) = read.await?;
         let range = (group_by == Dimension::Unspecified).then(|| query.range_ms());
+        let _turn = self.turn(call).await?;
         let (report, silent_edges) = tokio::join!(
             self.analytics()?.report(&query),
             self.silent_edges(&scope, range)
@@ -213,6 +232,7 @@ impl AnalyticsService {
             .then_some((request.from_ms, request.to_ms));
         let (scope, mut query) = self.prepare(call, request, skip).await?;
         query.count_limit = if with_total { RECORDS_MAX } else { 0 };
+        let _turn = self.turn(call).await?;
         let mut skipped = None;
         if skip > 0 {
             // Skipped records are read without their details.
@@ -268,6 +288,7 @@ impl AnalyticsService {
         request.page_token.clear();
         let range = Some((request.from_ms, request.to_ms));
         let (scope, query) = self.prepare(call, request, RECORDS_MAX).await?;
+        let _turn = self.turn(call).await?;
         let (page, silent_edges) = tokio::join!(
             self.analytics()?.search(query),
             self.silent_edges(&scope, range)

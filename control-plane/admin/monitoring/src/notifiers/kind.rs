@@ -1,12 +1,14 @@
 //! The hooks of the kind `Notifier`.
 
+use std::collections::BTreeSet;
+
 use bytes::Bytes;
 use serde_json::Value;
 use tidegate_control_access::{Target, decode};
 use tidegate_control_admin_core::{
     AdminError, PreparedWrite,
     authorization::{Check, DocumentChange, KindRules, Watcher},
-    lookup, resource,
+    lookup, paging, resource,
     resource::{
         Request,
         plain::{PlainHooks, Viewer},
@@ -20,7 +22,7 @@ use tidegate_model::{
     Violation,
     access::Action,
     document::PlainKind,
-    notifier::{Channel, EventType, NOTIFIER, Notifier},
+    notifier::{Channel, Event, EventType, NOTIFIER, Notifier},
 };
 use tidegate_sealing::{
     SealingKey, is_sealed,
@@ -28,15 +30,15 @@ use tidegate_sealing::{
 };
 use tidegate_state::{
     Collection as _, DocumentRecord, EnvironmentId, ReadError, ResourceKind, StateReader, key,
-    level,
+    level, query,
 };
 
 use super::rights::may_read;
 use crate::stored_alerts;
 
-/// Notifiers per environment. Every write that has an event reads all of them.
+/// Notifiers per environment, besides those of APIs. Every write that has an event reads all of them.
 const NOTIFIERS_MAX: usize = 256;
-/// Notifiers per API, so that one team does not use up those of the environment.
+/// Notifiers per API.
 const API_NOTIFIERS_MAX: usize = 10;
 
 pub struct Notifiers;
@@ -139,11 +141,21 @@ impl PlainHooks for Notifiers {
         before: Option<&DocumentRecord>,
         record: &DocumentRecord,
     ) -> Result<(), AdminError> {
-        if before.is_none() {
-            resource::check_count(state, environment, NOTIFIERS, NOTIFIERS_MAX)?;
+        let is_new_to_owner = before.is_none_or(|before| before.owners != record.owners);
+        if is_new_to_owner && record.owners.is_empty() {
+            resource::check_unowned_count(state, environment, NOTIFIERS, NOTIFIERS_MAX)?;
         }
-        let is_new_to_api = before.is_none_or(|before| before.owners != record.owners);
-        if let Some(api) = record.owners.first().filter(|_| is_new_to_api) {
+        if before.is_none()
+            && NOTIFIERS
+                .names(state, environment, None, NOTIFIERS_MAX)?
+                .items
+                .len()
+                >= NOTIFIERS_MAX
+        {
+            let what = format!("an environment with more than {NOTIFIERS_MAX} notifiers");
+            resource::check_level(state, &what, level::NOTIFIERS_PER_API)?;
+        }
+        if let Some(api) = record.owners.first().filter(|_| is_new_to_owner) {
             let others = NOTIFIERS.owned_by(state, environment, api, None, API_NOTIFIERS_MAX)?;
             if others.items.len() >= API_NOTIFIERS_MAX {
                 let message = format!("an API has at most {API_NOTIFIERS_MAX} notifiers");
@@ -225,18 +237,28 @@ fn seal_values(key: &SealingKey, id: &str, canonical: &mut Value) -> Result<(), 
     Ok(())
 }
 
-/// Returns the active notifiers of an environment, each with its ID.
-pub(crate) fn read_all(
+/// Returns the active notifiers of an environment and of the APIs of `events`, each with its ID.
+pub(crate) fn read_covering(
     state: &dyn StateReader,
     environment: &EnvironmentId,
+    events: &[Event],
 ) -> Result<Vec<(String, Notifier)>, AdminError> {
-    // Concurrent writes can exceed the limit by a few.
-    let stored = NOTIFIERS.list(state, environment, None, 2 * NOTIFIERS_MAX)?;
+    let apis = events.iter().filter_map(|event| event.api.as_ref());
+    let apis =
+        BTreeSet::from_iter(apis.map(|api| key::resource(ResourceKind::Api, environment, &api.id)));
+    let mut covering = Vec::new();
+    paging::for_each(
+        |after| NOTIFIERS.list(state, environment, after, query::PAGE_MAX),
+        |stored| {
+            if stored.value.owners.iter().all(|api| apis.contains(api)) {
+                covering.push(stored.value);
+            }
+        },
+    )?;
     let read = |record: DocumentRecord| Ok((record.id.clone(), read_notifier(&record)?));
-    let mut all = stored
-        .items
+    let mut all = covering
         .into_iter()
-        .map(|one| read(one.value))
+        .map(read)
         .collect::<Result<Vec<_>, AdminError>>()?;
     all.retain(|(_, notifier)| !notifier.is_suspended);
     Ok(all)

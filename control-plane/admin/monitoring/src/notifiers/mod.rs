@@ -17,4 +17,4 @@ pub use self::{
     service::NotifierService,
     suspension::{NotifierSuspension, orphaned, suspend_authored},
 };
-pub(crate) use self::{kind::read_all, notifications::Dispatcher};
+pub(crate) use self::{kind::read_covering, notifications::Dispatcher};

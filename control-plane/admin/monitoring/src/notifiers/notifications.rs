@@ -11,7 +11,7 @@ use tidegate_state::{
 };
 
 use super::{
-    read_all,
+    read_covering,
     reader::{EventReader, environment_of},
 };
 use crate::{inbox, inbox::Pending};
@@ -144,7 +144,7 @@ impl<'a> Dispatcher<'a> {
         if events.is_empty() {
             return Ok(());
         }
-        for (id, notifier) in read_all(self.state, environment)? {
+        for (id, notifier) in read_covering(self.state, environment, events)? {
             let selected = Vec::from_iter(events.iter().filter(|event| notifier.selects(event)));
             let selected = self.within_budget(&selected, ops);
             if !selected.is_empty() {

@@ -102,11 +102,12 @@ fn authored_in(
     state: &dyn StateReader,
     environment: &EnvironmentId,
 ) -> Result<Vec<Authored>, AdminError> {
-    let mut active = Vec::new();
-    for stored in NOTIFIERS
-        .list(state, environment, None, query::PAGE_MAX)?
-        .items
-    {
+    let (mut all, mut active) = (Vec::new(), Vec::new());
+    paging::for_each(
+        |after| NOTIFIERS.list(state, environment, after, query::PAGE_MAX),
+        |stored| all.push(stored),
+    )?;
+    for stored in all {
         let notifier = read_notifier(&stored.value)?;
         let author = stored
             .actor

@@ -1,16 +1,14 @@
 //! Limits what the portal's visitors take of a node, so that half of the store's threads are left to operators.
 
-use std::{net::IpAddr, num::NonZeroU32, sync::Arc};
+use std::{net::IpAddr, num::NonZeroU32};
 
 use tidegate_control_admin_core::{AdminError, Call};
 use tidegate_control_auth::{AuthError, RateLimit};
-use tokio::{
-    sync::{OwnedSemaphorePermit, Semaphore},
-    time::timeout_at,
-};
+use tidegate_control_fairness::{Concurrency, FairQueue, QueuePermit, SharedResource};
+use tokio::time::timeout_at;
 
 /// Concurrent reads of anonymous visitors, and also of those who are logged in.
-const READS_MAX: usize = 4;
+const READS: Concurrency = Concurrency { soft: 3, hard: 4 };
 /// Downloads that an address may make for each call: a browser requests all images of a page at once.
 const DOWNLOADS_PER_CALL: NonZeroU32 = NonZeroU32::MIN.saturating_add(9);
 
@@ -19,8 +17,8 @@ const DOWNLOADS_PER_CALL: NonZeroU32 = NonZeroU32::MIN.saturating_add(9);
 pub struct Admission {
     calls: Option<RateLimit>,
     downloads: Option<RateLimit>,
-    anonymous_reads: Arc<Semaphore>,
-    user_reads: Arc<Semaphore>,
+    anonymous_reads: FairQueue,
+    user_reads: FairQueue,
 }
 
 impl Admission {
@@ -30,8 +28,8 @@ impl Admission {
         Self {
             calls: rate_limit.map(|limit| RateLimit::per_second(limit, "anonymous calls")),
             downloads: downloads.map(|limit| RateLimit::per_second(limit, "downloads")),
-            anonymous_reads: Arc::new(Semaphore::new(READS_MAX)),
-            user_reads: Arc::new(Semaphore::new(READS_MAX)),
+            anonymous_reads: FairQueue::new(SharedResource::PortalReads, READS),
+            user_reads: FairQueue::new(SharedResource::PortalReads, READS),
         }
     }
 
@@ -41,7 +39,7 @@ impl Admission {
         &self,
         call: &Call,
         address: Option<IpAddr>,
-    ) -> Result<OwnedSemaphorePermit, AdminError> {
+    ) -> Result<QueuePermit, AdminError> {
         if let Some(calls) = &self.calls {
             calls.check(address)?;
         }
@@ -49,7 +47,7 @@ impl Admission {
     }
 
     /// Like [`Admission::anonymous`], for a caller who is logged in.
-    pub(super) async fn user(&self, call: &Call) -> Result<OwnedSemaphorePermit, AdminError> {
+    pub(super) async fn user(&self, call: &Call) -> Result<QueuePermit, AdminError> {
         wait(&self.user_reads, call).await
     }
 
@@ -58,7 +56,7 @@ impl Admission {
         &self,
         call: &Call,
         address: Option<IpAddr>,
-    ) -> Result<OwnedSemaphorePermit, AdminError> {
+    ) -> Result<QueuePermit, AdminError> {
         if let Some(downloads) = &self.downloads {
             downloads.check(address)?;
         }
@@ -66,9 +64,7 @@ impl Admission {
     }
 }
 
-async fn wait(permits: &Arc<Semaphore>, call: &Call) -> Result<OwnedSemaphorePermit, AdminError> {
-    let waited = timeout_at(call.deadline.at(), Arc::clone(permits).acquire_owned()).await;
-    waited
-        .map_err(|_elapsed| AuthError::Overloaded)?
-        .map_err(|_closed| AdminError::Shutdown)
+async fn wait(permits: &FairQueue, call: &Call) -> Result<QueuePermit, AdminError> {
+    let waited = timeout_at(call.deadline.at(), permits.acquire(call.caller.clone())).await;
+    waited.map_err(|_elapsed| AuthError::Overloaded.into())
 }

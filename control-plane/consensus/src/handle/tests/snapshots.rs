@@ -209,6 +209,27 @@ async fn full_follower_rejects_entries_and_keeps_running() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_cluster_of_full_disks_elects_a_leader_and_commits_only_withdrawals() {
+    let mut cluster = Cluster::start(3).await;
+    write(cluster.node(1), "before").await;
+    cluster.check_equal().await;
+    for id in 1..=3 {
+        cluster.stop(id).await;
+    }
+    for id in 1..=3 {
+        cluster.restart_full(id).await;
+    }
+    let node = cluster.node(cluster.follower().await);
+    let mut txn = put("after");
+    assert!(node.consensus.propose(txn.clone(), TIMEOUT).await.is_err());
+    txn.uses_reserve = true;
+    node.consensus.propose(txn, TIMEOUT).await.unwrap();
+    node.consensus.read_index(TIMEOUT).await.unwrap();
+    assert!(node.has("after"));
+    cluster.finish().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_wiped_node_returns_under_a_new_id_from_a_snapshot() {
     let mut cluster = Cluster::start(3).await;
     write(cluster.node(1), "before").await;

@@ -171,7 +171,7 @@ fn rejects_bad_files_with_position() {
             "line 1 has a no-break space",
         ),
         (b"{} x".to_vec(), "x:1:4", "the end of the file"),
-        ("{}".repeat(1001).into_bytes(), "x:1:", "at most 1000"),
+        ("{}".repeat(5001).into_bytes(), "x:1:", "at most 5000"),
         (vec![b' '; SOURCE_BYTES_MAX + 1], "x", "4194304 bytes"),
         (deep("[", "]").into_bytes(), "x:1:65", "64 levels"),
         (deep("{\"a\":[", "]}").into_bytes(), "x:1:", "64 levels"),

@@ -16,7 +16,7 @@ use tidegate_proto::admin::v1::apply_result::Outcome;
 use tidegate_state::{Collection as _, Op, Overlay, StateReader};
 
 use super::{
-    super::batch::Batch,
+    super::{batch::Batch, request::Extent},
     files::File,
     take::{Contents, MEDIA_FIELD, PAGES_FIELD},
 };
@@ -44,7 +44,10 @@ impl Batch<'_> {
             .iter()
             .filter(|op| !matches!(op, Op::PutApi(_)));
         let reserved = others.count() + OPS_PER_DOCUMENT * self.parsed.documents.len();
-        self.content_ops_left = OPS_MAX.saturating_sub(reserved);
+        self.content_ops_left = match self.parsed.extent {
+            Extent::Unlimited => usize::MAX,
+            Extent::Atomic | Extent::PrunedApis => OPS_MAX.saturating_sub(reserved),
+        };
         for contents in std::mem::take(&mut self.contents) {
             let rejected = self.newly_rejected.len();
             for file in &contents.files {

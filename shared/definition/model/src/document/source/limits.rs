@@ -16,7 +16,7 @@ const VALUES_MAX: usize = 1_000_000;
 /// Maximum bytes of text in such a file after alias expansion.
 const TEXT_BYTES_MAX: usize = 4 * SOURCE_BYTES_MAX;
 /// Maximum number of documents per file.
-const DOCUMENTS_MAX: usize = 1000;
+const DOCUMENTS_MAX: usize = 5000;
 
 /// The limits of one kind of file, and how its numbers are read.
 #[derive(Clone, Copy, Debug)]
