@@ -28,6 +28,7 @@ pub mod outbound;
 pub mod outcome;
 pub mod plan;
 pub mod redactor;
+pub mod shares;
 pub mod spans;
 pub mod tls;
 pub mod token_rule;

@@ -8,7 +8,7 @@ use std::{
     },
 };
 
-use tokio::sync::OwnedSemaphorePermit;
+use tidegate_edge_core::shares::Unrouted;
 
 use crate::routes::PortTarget;
 
@@ -27,8 +27,9 @@ pub(crate) struct AcceptedConnection {
     pub(crate) stream: std::net::TcpStream,
     pub(crate) remote: SocketAddr,
     pub(crate) ingress: Ingress,
+    pub(crate) unrouted: Unrouted,
     /// Held for the lifetime of the connection.
-    pub(crate) _guards: (OwnedSemaphorePermit, LoadGuard),
+    pub(crate) _load: LoadGuard,
 }
 
 /// Guard that counts a connection towards its worker's load.

@@ -58,6 +58,8 @@ close_reasons! {
     Policy = "policy";
     /// A connection rate limit or the API's connection limit was reached.
     ConnectionLimit = "connection_limit";
+    /// A frame waited too long for the API's share of memory.
+    Overloaded = "overloaded";
     /// The client waited too long for a quota that its other connections had exceeded.
     Quota = "quota";
     /// A produce request with `acks=0` was denied, so no response can report it.
@@ -105,6 +107,7 @@ impl CloseReason {
             | Self::SaslOrder => Outcome::ClientError,
             Self::Broken => Outcome::Abandoned,
             Self::AuthUnavailable
+            | Self::Overloaded
             | Self::ClusterUnreachable
             | Self::Login
             | Self::ClusterBroken

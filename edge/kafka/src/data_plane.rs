@@ -23,10 +23,6 @@ const TLS: TlsProfile = TlsProfile {
     accepts_pinned: true,
 };
 
-/// Maximum number of splice pipes between Kafka clients and brokers. Each uses two file
-/// descriptors, like a client with its upstream connection.
-const KAFKA_PIPES: usize = 512;
-
 /// The settings of the Kafka data plane.
 #[derive(Debug)]
 pub struct KafkaSettings {
@@ -115,10 +111,7 @@ impl DataPlane for KafkaDataPlane {
 
     fn connections_max(&self) -> usize {
         if self.is_enabled() {
-            self.settings
-                .limits
-                .connections_max
-                .saturating_add(KAFKA_PIPES)
+            self.settings.limits.connections_max
         } else {
             0
         }

@@ -12,6 +12,7 @@ use std::{
 
 use bytes::{Buf, BufMut as _, Bytes, BytesMut};
 use tidegate_kafka_codec::{Frame, OtherProtocol, detect_protocol};
+use tidegate_policy::budget::{ApiShares, Resource};
 use tokio::{
     io::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _},
     time::{Instant, timeout_at},
@@ -43,6 +44,8 @@ pub(crate) struct FrameReader<R> {
     /// Size of the next read; adapts to the connection's traffic.
     read_size: usize,
     bytes_max: usize,
+    /// Tell when memory is scarce.
+    shares: Option<ApiShares>,
 }
 
 /// Error reading a frame.
@@ -66,7 +69,13 @@ impl<R: AsyncRead + Unpin> FrameReader<R> {
             buffer: BytesMut::new(),
             read_size: READ_SIZE_MIN,
             bytes_max,
+            shares: None,
         }
+    }
+
+    /// Keeps reads between frames small while memory is scarce, because their bytes arrive before they can be reserved.
+    pub(crate) fn limit_read_ahead(&mut self, shares: &ApiShares) {
+        self.shares = Some(shares.clone());
     }
 
     /// Returns the underlying reader.
@@ -158,9 +167,9 @@ impl<R: AsyncRead + Unpin> FrameReader<R> {
             Some(length) => {
                 let missing = (LENGTH_BYTES + length).saturating_sub(self.buffer.len());
                 // The buffer for a large frame grows only as its bytes arrive.
-                missing.clamp(1, self.buffer.len().max(FRAME_RESERVE_BYTES))
+                Some(missing.clamp(1, self.buffer.len().max(FRAME_RESERVE_BYTES)))
             }
-            None => self.read_size,
+            None => None,
         };
         match self.fill(needed).await? {
             0 if self.buffer.is_empty() => Ok(false),
@@ -171,7 +180,7 @@ impl<R: AsyncRead + Unpin> FrameReader<R> {
 
     /// Waits for more of a frame whose first bytes were discarded.
     pub(crate) async fn read_more(&mut self) -> Result<(), FrameError> {
-        match self.fill(self.read_size).await? {
+        match self.fill(Some(self.read_size)).await? {
             0 => Err(FrameError::Truncated),
             _ => Ok(()),
         }
@@ -180,12 +189,13 @@ impl<R: AsyncRead + Unpin> FrameReader<R> {
     /// Reads to the end of the connection and discards what comes.
     pub(crate) async fn discard(&mut self) {
         self.buffer.clear();
-        while matches!(self.fill(READ_SIZE_MIN).await, Ok(1..)) {
+        while matches!(self.fill(Some(READ_SIZE_MIN)).await, Ok(1..)) {
             self.buffer.clear();
         }
     }
 
-    async fn fill(&mut self, needed: usize) -> io::Result<usize> {
+    /// `needed` is `None` between frames.
+    async fn fill(&mut self, needed: Option<usize>) -> io::Result<usize> {
         let read = poll_fn(|context| self.poll_fill(context, needed)).await?;
         // With room to spare: a frame that does not fit has to be moved, and takes another call.
         let wanted = (2 * read).next_power_of_two().max(self.read_size / 2);
@@ -194,7 +204,16 @@ impl<R: AsyncRead + Unpin> FrameReader<R> {
     }
 
     /// Reads into the buffer. While it waits between frames, it holds no memory.
-    fn poll_fill(&mut self, context: &mut Context<'_>, needed: usize) -> Poll<io::Result<usize>> {
+    fn poll_fill(
+        &mut self,
+        context: &mut Context<'_>,
+        needed: Option<usize>,
+    ) -> Poll<io::Result<usize>> {
+        let is_scarce = |shares: &ApiShares| shares.is_scarce(Resource::Memory);
+        if needed.is_none() && self.shares.as_ref().is_some_and(is_scarce) {
+            self.read_size = READ_SIZE_MIN;
+        }
+        let needed = needed.unwrap_or(self.read_size);
         // If the rest of the frame already fits, reserving more would needlessly move the buffered
         // bytes.
         if self.buffer.capacity() - self.buffer.len() < needed {

@@ -11,11 +11,8 @@ pub struct KafkaLimits {
     pub session_lifetime: Option<Duration>,
     /// Maximum size of a request, in bytes.
     pub request_bytes_max: usize,
-    /// Memory budget for requests larger than 1 MiB, of which one API may use half; further
-    /// requests wait.
-    pub large_requests_bytes_max: usize,
-    /// The same for responses, until clients have read them.
-    pub large_responses_bytes_max: usize,
+    /// Time for which a frame waits for its API's share of memory, before its connection is closed.
+    pub memory_timeout: Duration,
     /// Base timeout for a client to finish sending a request or reading a response. Progress
     /// extends it up to four times.
     pub frame_timeout: Duration,
@@ -23,7 +20,7 @@ pub struct KafkaLimits {
     pub response_timeout: Duration,
     /// Time without a request or response after which a connection is closed.
     pub idle_timeout: Duration,
-    /// Maximum number of open connections; one API may use half of them.
+    /// The total of connections that the data plane asks of the edge's budgets.
     pub connections_max: usize,
     /// Time for which a connection keeps its old configuration after a deployment.
     pub config_grace_period: Duration,
@@ -40,8 +37,8 @@ impl Default for KafkaLimits {
             session_lifetime: None,
             // The default limit of Kafka brokers.
             request_bytes_max: 100 * 1024 * 1024,
-            large_requests_bytes_max: 1024 * 1024 * 1024,
-            large_responses_bytes_max: 1024 * 1024 * 1024,
+            // Clients give up after two minutes at most.
+            memory_timeout: Duration::from_secs(120),
             frame_timeout: Duration::from_secs(30),
             response_timeout: Duration::from_secs(35),
             // Longer than most clients, which close after nine minutes, and shorter than brokers, whose close would look like a

@@ -17,21 +17,21 @@ use std::{
 use arc_swap::ArcSwap;
 use rustls::ServerConfig;
 use tidegate_edge_core::{
-    access_log::AccessLog, analytics::Collector, node::NodeInfo, outbound::ServiceSettings,
+    access_log::AccessLog,
+    analytics::Collector,
+    node::NodeInfo,
+    outbound::ServiceSettings,
+    shares::{ApiStates, UnroutedConnections},
 };
 use tidegate_edge_transport::{
     io::{configure_long_lived, listen},
     runtime::runtime,
     tls::ClientVerifier,
     trusted_proxies::TrustedProxies,
-    upstream::UpstreamPools,
 };
 use tidegate_kafka_codec::Text;
-use tokio::{
-    net::TcpListener,
-    sync::{Semaphore, mpsc},
-    task::LocalSet,
-};
+use tidegate_policy::budget::Resource;
+use tokio::{net::TcpListener, sync::mpsc, task::LocalSet};
 use tokio_util::{
     sync::CancellationToken,
     task::{AbortOnDropHandle, TaskTracker},
@@ -39,16 +39,12 @@ use tokio_util::{
 
 use crate::{
     accepted::{AcceptedConnection, Ingress, LoadGuard},
-    authentication::Worker,
     cluster::{BrokerDiscovery, Cluster, DiscoveryRequest, refresh_loop},
-    connection_limit::ConnectionLimit,
     limits::KafkaLimits,
-    memory_budget::MemoryBudget,
     metrics::{KafkaMetrics, RejectReason},
     routes::{AdvertisedListeners, KafkaLive, OpenedPort, PlainPorts, Ports},
-    session::{Server, SharedBudgets, serve},
+    session::{Server, serve},
     sessions::KafkaSessions,
-    splice::SPLICE_PIPES_MAX,
     throttle::Throttles,
 };
 
@@ -132,7 +128,7 @@ pub struct KafkaEdge {
 #[derive(Clone, Debug)]
 struct Dispatcher {
     threads: Vec<(mpsc::Sender<AcceptedConnection>, Arc<AtomicUsize>)>,
-    slots: Arc<Semaphore>,
+    unrouted: Arc<UnroutedConnections>,
     metrics: KafkaMetrics,
 }
 
@@ -153,23 +149,16 @@ impl KafkaEdge {
         });
         let listener = listener.transpose()?;
         let address = listener.as_ref().map(|(address, _)| *address);
-        let budgets = Arc::new(SharedBudgets {
-            requests: MemoryBudget::new(parts.limits.large_requests_bytes_max),
-            responses: MemoryBudget::new(parts.limits.large_responses_bytes_max),
-            splice_pipes: Semaphore::new(SPLICE_PIPES_MAX),
-            connection_limit: ConnectionLimit::new(parts.limits.connections_max),
-            throttles: Throttles::default(),
-        });
+        let throttles = Arc::<Throttles>::default();
         let (ports, requests) = plain_ports(&parts);
         let plain = PlainPorts {
             ports: ports.clone(),
             live: Arc::clone(&parts.live),
         };
         let parts = Arc::new(parts);
-        let slots = parts.limits.connections_max.min(Semaphore::MAX_PERMITS);
         let mut dispatcher = Dispatcher {
             threads: Vec::new(),
-            slots: Arc::new(Semaphore::new(slots)),
+            unrouted: UnroutedConnections::new(&parts.settings.budgets, Resource::KafkaConnections),
             metrics: parts.metrics.clone(),
         };
         let mut threads = Vec::new();
@@ -177,8 +166,8 @@ impl KafkaEdge {
             let (sender, accept_queue) = mpsc::channel(ACCEPT_QUEUE_MAX);
             dispatcher.threads.push((sender, Arc::default()));
             let (parts, ports, stop) = (Arc::clone(&parts), ports.clone(), stop.clone());
-            let budgets = Arc::clone(&budgets);
-            let working = move || run_worker(&parts, address, ports, stop, budgets, accept_queue);
+            let throttles = Arc::clone(&throttles);
+            let working = move || run_worker(&parts, address, ports, stop, throttles, accept_queue);
             threads.push(thread(&format!("kafka-{number}"), working)?);
         }
         let (listener, stopped) = (listener.map(|(_, listener)| listener), stop.clone());
@@ -238,7 +227,8 @@ fn plain_ports(parts: &KafkaParts) -> (Option<Arc<Ports>>, PortRequests) {
     let (sender, opened) = mpsc::channel(OPENED_MAX);
     let (discovery, discoveries) = BrokerDiscovery::new();
     let plain = parts.advertised.plain;
-    let ports = plain.map(|address| Arc::new(Ports::new(address, sender)));
+    let ports =
+        plain.map(|address| Arc::new(Ports::new(address, sender, parts.settings.budgets.clone())));
     if let Some(ports) = &ports {
         parts
             .live
@@ -276,18 +266,18 @@ fn run_worker(
     address: Option<SocketAddr>,
     ports: Option<Arc<Ports>>,
     stop: CancellationToken,
-    budgets: Arc<SharedBudgets>,
+    throttles: Arc<Throttles>,
     mut accept_queue: mpsc::Receiver<AcceptedConnection>,
 ) -> io::Result<bool> {
     runtime()?.block_on(async {
-        let services = parts.settings.services(&UpstreamPools::new(parts.threads));
+        let services = parts
+            .settings
+            .services(&parts.settings.pools(parts.threads));
         let (listen, advertised) = (parts.listen.as_ref(), &parts.advertised);
         let server = Rc::new(Server {
-            worker: Worker {
-                services,
-                node: parts.node.for_policies(),
-                session_lifetime: parts.limits.session_lifetime,
-            },
+            services,
+            node: parts.node.for_policies(),
+            apis: ApiStates::default(),
             balancers: parts.balancers.clone(),
             tls: listen.map(|listen| Arc::clone(&listen.tls)),
             client_verifier: listen.and_then(|listen| listen.client_verifier.clone()),
@@ -307,7 +297,7 @@ fn run_worker(
             edge_id: parts.node.id.as_str().into(),
             limits: parts.limits.clone(),
             stop,
-            budgets,
+            throttles,
         });
         let connections = TaskTracker::new();
         while let Some(accepted) = accept_queue.recv().await {
@@ -333,7 +323,9 @@ fn run_acceptor(
         .enable_all()
         .build()?;
     let acceptor = async {
-        let services = parts.settings.services(&UpstreamPools::new(parts.threads));
+        let services = parts
+            .settings
+            .services(&parts.settings.pools(parts.threads));
         if let Some(listener) = listener {
             let listener = TcpListener::from_std(listener)?;
             let never = CancellationToken::new();
@@ -360,7 +352,8 @@ fn run_acceptor(
             for (number, api) in wanted {
                 clusters.entry(number).or_insert_with(|| {
                     let cluster = Arc::clone(&api.cluster);
-                    let refresh = refresh_loop(cluster, api.id.clone(), services.clone());
+                    let refresh =
+                        refresh_loop(cluster, api.id.clone(), services.for_api(api.id.as_str()));
                     AbortOnDropHandle::new(tokio::task::spawn_local(refresh))
                 });
             }
@@ -405,7 +398,7 @@ async fn accept_all(
 impl Dispatcher {
     /// Sends a connection to the least loaded worker.
     async fn dispatch(&self, stream: tokio::net::TcpStream, remote: SocketAddr, ingress: &Ingress) {
-        let Ok(slot) = Arc::clone(&self.slots).try_acquire_owned() else {
+        let Ok(unrouted) = self.unrouted.accept() else {
             return self.metrics.rejected(RejectReason::TooMany);
         };
         let workers = self.threads.iter();
@@ -423,7 +416,8 @@ impl Dispatcher {
             stream,
             remote,
             ingress: ingress.clone(),
-            _guards: (slot, load),
+            unrouted,
+            _load: load,
         };
         // The send fails only during shutdown.
         let _ = thread.send(accepted).await;

@@ -7,42 +7,38 @@ use std::{
 };
 
 use nix::fcntl::{FcntlArg, SpliceFFlags, fcntl, splice};
-use tokio::{
-    io::Interest,
-    net::TcpStream,
-    sync::{Semaphore, SemaphorePermit},
-};
+use tidegate_policy::budget::{ApiShares, Budgets, Permit, Resource};
+use tokio::{io::Interest, net::TcpStream};
 
-/// Maximum number of open pipes. Each uses two file descriptors and 16 pages. A user's pipes may
-/// total 16,384 pages; beyond that new pipes get only two, which costs more than it saves
-/// (pipe(7)).
-pub(crate) const SPLICE_PIPES_MAX: usize = 512;
-/// How many of them are enlarged, so that a response takes fewer calls. These add 3,584 pages.
+/// How many pipes are enlarged, so that a response takes fewer calls. These add 3,584 pages.
 const LARGE_PIPES_MAX: usize = 32;
 const LARGE_PIPE_BYTES: i32 = 512 * 1024;
 
 /// A pipe that buffers spliced bytes between two sockets.
 #[derive(Debug)]
-pub(crate) struct SplicePipe<'p> {
+pub(crate) struct SplicePipe {
     writer: PipeWriter,
     reader: PipeReader,
-    _permit: SemaphorePermit<'p>,
+    _permits: [Permit; 2],
 }
 
-impl<'p> SplicePipe<'p> {
-    /// Creates an empty pipe; `None` if `permits` is exhausted or the process has too many open
+impl SplicePipe {
+    /// Creates an empty pipe; `None` if the API has used up a share or the process has too many open
     /// files.
-    pub(crate) fn open(permits: &'p Semaphore) -> Option<Self> {
-        let permit = permits.try_acquire().ok()?;
+    pub(crate) fn open(budgets: &Budgets, shares: &ApiShares) -> Option<Self> {
+        let permits = [
+            shares.try_acquire(Resource::SplicePipes, 1)?,
+            shares.try_acquire(Resource::OpenFiles, 2)?,
+        ];
         let (reader, writer) = io::pipe().ok()?;
-        if permits.available_permits() >= SPLICE_PIPES_MAX - LARGE_PIPES_MAX {
+        if budgets.used(Resource::SplicePipes) <= LARGE_PIPES_MAX {
             // If the system does not allow it, the default size will do.
             let _ = fcntl(&writer, FcntlArg::F_SETPIPE_SZ(LARGE_PIPE_BYTES));
         }
         Some(Self {
             writer,
             reader,
-            _permit: permit,
+            _permits: permits,
         })
     }
 
@@ -111,8 +107,8 @@ mod tests {
             receiver.read_to_end(&mut all).await.unwrap();
             all
         });
-        let permits = Semaphore::new(1);
-        let pipe = SplicePipe::open(&permits).unwrap();
+        let budgets = Budgets::default();
+        let pipe = SplicePipe::open(&budgets, &budgets.of("api")).unwrap();
         let mut left = 2_000_000;
         while left > 0 {
             let len = pipe.fill(&from, left).await.unwrap();
@@ -130,21 +126,22 @@ mod tests {
     }
 
     #[test]
-    fn open_pipes_are_limited_by_permits() {
-        let permits = Semaphore::new(1);
-        let first = SplicePipe::open(&permits);
-        assert!(first.is_some());
-        assert!(SplicePipe::open(&permits).is_none());
-        drop(first);
-        assert!(SplicePipe::open(&permits).is_some());
+    fn an_api_leaves_pipes_for_others() {
+        let budgets = Budgets::with_total(Resource::SplicePipes, 8);
+        let open = |api| SplicePipe::open(&budgets, &budgets.of(api));
+        let held = Vec::from_iter(std::iter::from_fn(|| open("noisy")));
+        assert_eq!(held.len(), 6);
+        assert!(open("quiet").is_some());
     }
 
     #[test]
     fn only_the_first_pipes_are_large() {
-        let permits = Semaphore::new(SPLICE_PIPES_MAX);
-        let open = || SplicePipe::open(&permits).unwrap();
-        let size = |pipe: SplicePipe<'_>| fcntl(&pipe.writer, FcntlArg::F_GETPIPE_SZ).unwrap();
-        let _others = permits.try_acquire_many(u32::try_from(LARGE_PIPES_MAX - 1).unwrap());
+        let budgets = Budgets::default();
+        let open = || SplicePipe::open(&budgets, &budgets.of("api")).unwrap();
+        let size = |pipe: SplicePipe| fcntl(&pipe.writer, FcntlArg::F_GETPIPE_SZ).unwrap();
+        let _others = budgets
+            .of("other")
+            .charge(Resource::SplicePipes, LARGE_PIPES_MAX - 1);
         let (last_large, next) = (open(), open());
         assert_eq!(size(last_large), LARGE_PIPE_BYTES);
         assert_ne!(size(next), LARGE_PIPE_BYTES);
@@ -153,8 +150,8 @@ mod tests {
     #[tokio::test]
     async fn detects_close_on_both_sides() {
         let (sender, from) = connected().await;
-        let permits = Semaphore::new(1);
-        let pipe = SplicePipe::open(&permits).unwrap();
+        let budgets = Budgets::default();
+        let pipe = SplicePipe::open(&budgets, &budgets.of("api")).unwrap();
         drop(sender);
         assert_eq!(pipe.fill(&from, 10).await.unwrap(), 0);
 

@@ -2,6 +2,7 @@
 
 use std::{
     net::SocketAddr,
+    pin::pin,
     sync::Arc,
     time::{Duration, Instant},
 };
@@ -13,19 +14,21 @@ use tidegate_edge_core::{
     analytics::{Counted, Dimensions, Recorder},
     clock::now_ms,
     outcome::Outcome,
+    shares::Unrouted,
 };
 use tidegate_edge_transport::{
     proxy_protocol::{self, HeaderError, ProxiedAddresses},
     trusted_proxies::TrustedProxies,
 };
 use tidegate_model::api::TCP_PROXY;
+use tidegate_policy::budget::{Budgets, Permit, Resource, Shed};
 use tokio::net::TcpStream;
 use tokio_rustls::LazyConfigAcceptor;
 
 use crate::{
     live::LiveTcpConfig,
     metrics::{CloseReason, RejectReason, TcpMetrics},
-    pipe::{PipeError, PipeStats, Stream, pipe},
+    pipe::{BUFFER_BYTES, PipeError, PipeStats, Stream, pipe},
     record::{ConnectionSummary, record},
     routes::TcpApi,
     target::{ConnectError, Target},
@@ -41,6 +44,7 @@ pub(crate) struct Server {
     pub(crate) balancers: Option<TrustedProxies>,
     pub(crate) live: Arc<LiveTcpConfig>,
     pub(crate) metrics: TcpMetrics,
+    pub(crate) budgets: Budgets,
     pub(crate) access_log: Option<AccessLog>,
     pub(crate) analytics: Option<Recorder>,
     pub(crate) edge_id: Arc<str>,
@@ -49,46 +53,53 @@ pub(crate) struct Server {
     pub(crate) retire_grace: Duration,
 }
 
+/// A client with the permits of its connection and its buffers, unless its API has used up a share.
+type Admitted<S> = Result<(S, [Permit; 2]), Shed>;
+
 impl Server {
-    pub(crate) async fn serve(&self, stream: TcpStream, remote: SocketAddr) {
+    pub(crate) async fn serve(&self, stream: TcpStream, remote: SocketAddr, unrouted: Unrouted) {
         let started = Instant::now();
         let accepting = async {
             let mut stream = stream;
             let addresses = self.addresses(&mut stream, remote).await?;
-            Ok::<_, RejectReason>((addresses, self.handshake(stream).await?))
+            Ok::<_, RejectReason>((addresses, self.handshake(stream, &unrouted).await?))
         };
+        let accepting = unrouted.unless_evicted(Box::pin(accepting));
         let accepted = tokio::time::timeout(self.handshake_timeout, accepting).await;
         let (addresses, (client, api, name)) = match accepted {
-            Ok(Ok(accepted)) => accepted,
-            Ok(Err(rejected)) => return self.metrics.rejected(rejected),
+            Ok(Some(Ok(accepted))) => accepted,
+            Ok(None) => return self.metrics.rejected(RejectReason::TooMany),
+            Ok(Some(Err(rejected))) => return self.metrics.rejected(rejected),
             Err(_elapsed) => return self.metrics.rejected(RejectReason::Handshake),
         };
         let counters = self
             .metrics
             .api(api.id.as_str(), |id| self.live.load().api(id).is_some());
         let _open = counters.opened();
-        let connected = tokio::time::timeout(self.connect_timeout, connect_endpoint(&api)).await;
-        let connected = connected.unwrap_or(Err(Some(ConnectError::Timeout)));
-        let counted = self.count(&api, connected.is_err().then_some(CloseReason::Endpoint));
+        let mut grace = pin!(async {
+            api.retired.cancelled().await;
+            tokio::time::sleep(self.retire_grace).await;
+        });
+        let connected = match client {
+            Ok(client) => self
+                .connect(&api, &mut grace)
+                .await
+                .map(|endpoint| (client, endpoint)),
+            Err(shed) => {
+                self.metrics.rejected(RejectReason::TooMany);
+                Err(CloseReason::Overloaded(shed))
+            }
+        };
+        let counted = self.count(&api, connected.as_ref().err().copied());
         let mut flows = PipeStats::new();
         flows.meter = counted.as_ref().map(|counted| counted.meter.clone());
         let (endpoint, close_reason) = match connected {
-            Ok((target, endpoint)) => {
+            Ok(((client, _permits), (target, endpoint))) => {
                 let piping = pipe(client, endpoint, target.idle(), &flows);
-                let close_reason = self.until_retired(&api, piping).await;
+                let close_reason = Self::until_retired(&api, piping, grace).await;
                 (Some(target), close_reason)
             }
-            Err(error) => {
-                let api = api.id.as_str();
-                let cause = error.map(|error| error.to_string()).unwrap_or_default();
-                tracing::debug!(
-                    cause,
-                    tidegate.api.id = api,
-                    "cannot connect to any endpoint"
-                );
-                self.metrics.rejected(RejectReason::Endpoint);
-                (None, CloseReason::Endpoint)
-            }
+            Err(close_reason) => (None, close_reason),
         };
         let bytes = flows.byte_counts();
         counters.record_close(bytes, close_reason);
@@ -103,6 +114,31 @@ impl Server {
             edge_id: &self.edge_id,
         };
         self.log(summary, counted);
+    }
+
+    /// Connects to an endpoint, unless the grace period of an undeployed API expires first.
+    async fn connect(
+        &self,
+        api: &TcpApi,
+        grace: impl Future<Output = ()>,
+    ) -> Result<(Arc<Target>, Box<dyn Stream>), CloseReason> {
+        let connecting = tokio::time::timeout(self.connect_timeout, connect_endpoint(api));
+        let connected = tokio::select! {
+            connected = Box::pin(connecting) => connected,
+            () = grace => return Err(CloseReason::Undeployed),
+        };
+        connected
+            .unwrap_or(Err(Some(ConnectError::Timeout)))
+            .map_err(|error| {
+                let cause = error.map(|error| error.to_string()).unwrap_or_default();
+                tracing::debug!(
+                    cause,
+                    tidegate.api.id = api.id.as_str(),
+                    "cannot connect to any endpoint"
+                );
+                self.metrics.rejected(RejectReason::Endpoint);
+                CloseReason::Endpoint
+            })
     }
 
     /// Counts a connection for analytics, once it has reached an endpoint or failed to.
@@ -136,29 +172,26 @@ impl Server {
     /// Pipes until both sides have closed, or the API was undeployed and the grace period has
     /// expired.
     async fn until_retired(
-        &self,
         api: &TcpApi,
         piping: impl Future<Output = Result<(), PipeError>>,
+        grace: impl Future<Output = ()>,
     ) -> CloseReason {
-        let grace = async {
-            api.retired.cancelled().await;
-            tokio::time::sleep(self.retire_grace).await;
+        let ended = tokio::select! {
+            ended = piping => ended,
+            () = grace => return CloseReason::Undeployed,
         };
-        tokio::select! {
-                    ended = piping => match ended {
-                        Ok(()) => CloseReason::Complete,
-                        Err(PipeError::Idle) => CloseReason::Idle,
-                        Err(PipeError::Endpoint(error)) => {
-         tracing::debug!(%error, tidegate.api.id = api.id.as_str(), "connection to the endpoint broken");
-         CloseReason::EndpointBroken
+        match ended {
+            Ok(()) => CloseReason::Complete,
+            Err(PipeError::Idle) => CloseReason::Idle,
+            Err(PipeError::Endpoint(error)) => {
+                tracing::debug!(%error, tidegate.api.id = api.id.as_str(), "connection to the endpoint broken");
+                CloseReason::EndpointBroken
+            }
+            Err(PipeError::Io(error)) => {
+                tracing::debug!(%error, tidegate.api.id = api.id.as_str(), "connection broken");
+                CloseReason::Broken
+            }
         }
-        Err(PipeError::Io(error)) => {
-                            tracing::debug!(%error, tidegate.api.id = api.id.as_str(), "connection broken");
-                            CloseReason::Broken
-                        }
-                    },
-                    () = grace => CloseReason::Undeployed,
-                }
     }
 
     /// Returns the addresses of a connection, from the PROXY header if there is a load balancer.
@@ -174,11 +207,12 @@ impl Server {
         })
     }
 
-    /// Reads the SNI name, and completes the handshake only if an API has that name.
+    /// Reads the SNI name, and completes the handshake only if an API has that name and room for the connection.
     async fn handshake(
         &self,
         stream: TcpStream,
-    ) -> Result<(impl Stream + use<>, Arc<TcpApi>, String), RejectReason> {
+        unrouted: &Unrouted,
+    ) -> Result<(Admitted<impl Stream + use<>>, Arc<TcpApi>, String), RejectReason> {
         let acceptor = LazyConfigAcceptor::new(rustls::server::Acceptor::default(), stream);
         let hello = acceptor.await.map_err(|_error| RejectReason::Handshake)?;
         let (api, name) = {
@@ -190,8 +224,20 @@ impl Server {
                 .ok_or(RejectReason::UnknownName)?;
             (Arc::clone(api), name.to_owned())
         };
+        let shares = self.budgets.of(api.id.as_str());
+        let acquire = || {
+            Ok([
+                unrouted.route(&shares)?,
+                shares.acquire(Resource::Memory, 2 * BUFFER_BYTES)?,
+            ])
+        };
+        let permits = match acquire() {
+            Ok(permits) => permits,
+            Err(shed) => return Ok((Err(shed), api, name)),
+        };
         let client = hello.into_stream(self.tls.load_full()).await;
-        Ok((client.map_err(|_error| RejectReason::Handshake)?, api, name))
+        let client = client.map_err(|_error| RejectReason::Handshake)?;
+        Ok((Ok((client, permits)), api, name))
     }
 }
 

@@ -94,6 +94,7 @@ impl DataPlane for TcpDataPlane {
             access_log: ctx.access_log.cloned(),
             analytics: ctx.services.analytics.clone(),
             edge_id: ctx.node.id.clone(),
+            budgets: ctx.services.budgets.clone(),
             limits: self.settings.limits.clone(),
             threads: self.settings.threads,
         });

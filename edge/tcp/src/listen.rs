@@ -4,12 +4,15 @@ use std::{io, net::SocketAddr, sync::Arc, time::Duration};
 
 use arc_swap::ArcSwap;
 use rustls::ServerConfig;
-use tidegate_edge_core::{access_log::AccessLog, analytics::Collector};
+use tidegate_edge_core::{
+    access_log::AccessLog, analytics::Collector, shares::UnroutedConnections,
+};
 use tidegate_edge_transport::{
     io::{configure_long_lived, listen},
     trusted_proxies::TrustedProxies,
 };
-use tokio::{net::TcpListener, runtime::Runtime, sync::Semaphore};
+use tidegate_policy::budget::{Budgets, Resource};
+use tokio::{net::TcpListener, runtime::Runtime};
 use tokio_util::{sync::CancellationToken, task::TaskTracker};
 
 use crate::{
@@ -32,7 +35,7 @@ pub struct TcpLimits {
     pub handshake_timeout: Duration,
     /// Time to reach an endpoint, all attempts included.
     pub connect_timeout: Duration,
-    /// Connections open at a time.
+    /// The total of connections that the data plane asks of the edge's budgets.
     pub connections_max: usize,
     /// Grace period for connections after their API is undeployed.
     pub retire_grace: Duration,
@@ -80,6 +83,8 @@ pub struct TcpParts {
     pub analytics: Option<Collector>,
     /// ID of the edge, for the log.
     pub edge_id: String,
+    /// What all APIs share.
+    pub budgets: Budgets,
     /// Limits.
     pub limits: TcpLimits,
     /// Threads that serve connections.
@@ -126,7 +131,7 @@ impl TcpEdge {
             .build()
             .map_err(StartError::Threads)?;
         let (stop, connections) = (CancellationToken::new(), TaskTracker::new());
-        let slots = Arc::new(Semaphore::new(parts.limits.connections_max));
+        let unrouted = UnroutedConnections::new(&parts.budgets, Resource::TcpConnections);
         let edge_id = parts.edge_id.as_str().into();
         let mut addresses = Vec::with_capacity(parts.listeners.len());
         let mut listening = Vec::with_capacity(parts.listeners.len());
@@ -139,6 +144,7 @@ impl TcpEdge {
                 id: listen.id.into(),
                 tls: listen.tls,
                 balancers: listen.balancers,
+                budgets: parts.budgets.clone(),
                 live: Arc::clone(&parts.live),
                 metrics: parts.metrics.clone(),
                 access_log: parts.access_log.clone(),
@@ -152,7 +158,7 @@ impl TcpEdge {
         }
         for (listener, server) in listening {
             let (stopped, connections) = (stop.clone(), connections.clone());
-            let accepting = accept_all(listener, server, Arc::clone(&slots), connections);
+            let accepting = accept_all(listener, server, Arc::clone(&unrouted), connections);
             runtime.spawn(async move { stopped.run_until_cancelled(accepting).await });
         }
         Ok(Self {
@@ -199,7 +205,7 @@ fn bind(address: SocketAddr, runtime: &Runtime) -> io::Result<TcpListener> {
 async fn accept_all(
     listener: TcpListener,
     server: Arc<Server>,
-    slots: Arc<Semaphore>,
+    unrouted: Arc<UnroutedConnections>,
     connections: TaskTracker,
 ) {
     loop {
@@ -211,7 +217,7 @@ async fn accept_all(
                 continue;
             }
         };
-        let Ok(slot) = Arc::clone(&slots).try_acquire_owned() else {
+        let Ok(connection) = unrouted.accept() else {
             server.metrics.rejected(RejectReason::TooMany);
             continue;
         };
@@ -221,8 +227,7 @@ async fn accept_all(
         }
         let server = Arc::clone(&server);
         connections.spawn(async move {
-            let _slot = slot;
-            server.serve(stream, remote).await;
+            server.serve(stream, remote, connection).await;
         });
     }
 }

@@ -18,6 +18,7 @@ use tidegate_edge_core::{
     metrics::{PerApi, PerApiCounters},
     outcome::Outcome,
 };
+use tidegate_policy::budget::{OVERLOADED_KEY, Shed};
 use tidegate_telemetry::names;
 
 use crate::pipe::ByteCounts;
@@ -60,9 +61,18 @@ pub(crate) enum CloseReason {
     Endpoint,
     /// Its API was undeployed.
     Undeployed,
+    /// Its API has used up a share.
+    Overloaded(Shed),
 }
 
-const CLOSE_REASONS: [&str; 5] = ["complete", "idle", "broken", "endpoint", "undeployed"];
+const CLOSE_REASONS: [&str; 6] = [
+    "complete",
+    "idle",
+    "broken",
+    "endpoint",
+    "undeployed",
+    "overloaded",
+];
 
 impl CloseReason {
     /// Returns the class of a connection that closes for this reason.
@@ -70,7 +80,7 @@ impl CloseReason {
         match self {
             Self::Complete | Self::Idle | Self::Undeployed => Outcome::Success,
             Self::Broken => Outcome::Abandoned,
-            Self::Endpoint | Self::EndpointBroken => Outcome::Failed,
+            Self::Endpoint | Self::EndpointBroken | Self::Overloaded(_) => Outcome::Failed,
         }
     }
 
@@ -82,6 +92,7 @@ impl CloseReason {
             Self::Broken | Self::EndpointBroken => 2,
             Self::Endpoint => 3,
             Self::Undeployed => 4,
+            Self::Overloaded(_) => 5,
         }
     }
 
@@ -95,6 +106,7 @@ impl CloseReason {
             }
             CloseReason::Endpoint => Some(error_keys::ENDPOINT_CONNECTION_ERROR),
             CloseReason::Undeployed => Some(error_keys::TCP_API_UNDEPLOYED),
+            CloseReason::Overloaded(_) => Some(OVERLOADED_KEY),
         }
     }
 }

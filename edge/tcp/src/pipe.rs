@@ -10,7 +10,7 @@ use tidegate_edge_core::analytics::Meter;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 
 /// Bytes read at once. Two of these are all that a connection holds.
-const BUFFER_BYTES: usize = 16 * 1024;
+pub(crate) const BUFFER_BYTES: usize = 16 * 1024;
 
 /// Maximum interval between idle checks; short timeouts are checked more often.
 const CHECK_INTERVAL_MAX: Duration = Duration::from_secs(5);

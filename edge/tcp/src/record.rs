@@ -49,6 +49,10 @@ pub(crate) fn record(summary: ConnectionSummary<'_>) -> Box<AccessRecord> {
         response_content_length: Some(summary.bytes.to_client),
         outcome: Some(summary.close_reason.outcome()),
         error_key: summary.close_reason.error_key().map(str::to_owned),
+        error_message: match summary.close_reason {
+            CloseReason::Overloaded(shed) => Some(shed.to_string()),
+            _ => None,
+        },
         gateway: Arc::clone(summary.edge_id),
         ..AccessRecord::default()
     })

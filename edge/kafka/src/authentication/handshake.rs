@@ -35,7 +35,7 @@ pub(super) const HANDSHAKE_VERSIONS: std::ops::RangeInclusive<i16> = 0..=1;
 /// once.
 pub(super) const RETRY_DELAY: Duration = Duration::from_millis(500);
 
-/// Per-thread services for connections.
+/// The services of one API on one thread.
 #[derive(Debug)]
 pub(crate) struct Worker {
     pub(crate) services: Services,

@@ -5,6 +5,7 @@ use std::{
     time::Duration,
 };
 
+use tidegate_model::ApiId;
 use tidegate_policy::Services;
 use tokio::{sync::mpsc, task::JoinSet, time::timeout};
 
@@ -20,7 +21,7 @@ pub(crate) struct BrokerDiscovery(mpsc::Sender<DiscoveryRequest>);
 /// Clusters whose brokers a compilation waits for.
 #[derive(Debug)]
 pub(crate) struct DiscoveryRequest {
-    clusters: Vec<Arc<Cluster>>,
+    clusters: Vec<(ApiId, Arc<Cluster>)>,
     done: blocking::SyncSender<()>,
 }
 
@@ -34,9 +35,14 @@ impl BrokerDiscovery {
     }
 
     /// Blocks until those of `clusters` that were never contacted have named their brokers, have failed or have timed out.
-    pub(crate) fn discover<'a>(&self, clusters: impl Iterator<Item = &'a Arc<Cluster>>) {
-        let new = clusters.filter(|cluster| *cluster.refreshes.borrow() == 0);
-        let clusters: Vec<_> = new.cloned().collect();
+    pub(crate) fn discover<'a>(
+        &self,
+        clusters: impl Iterator<Item = (&'a ApiId, &'a Arc<Cluster>)>,
+    ) {
+        let new = clusters.filter(|(_, cluster)| *cluster.refreshes.borrow() == 0);
+        let clusters: Vec<_> = new
+            .map(|(api, cluster)| (api.clone(), Arc::clone(cluster)))
+            .collect();
         let (done, finished) = blocking::sync_channel(1);
         if !clusters.is_empty() && self.0.try_send(DiscoveryRequest { clusters, done }).is_ok() {
             // Without a response, the brokers stay unknown and only the ports of APIs are compared.
@@ -49,8 +55,8 @@ impl DiscoveryRequest {
     /// Contacts each cluster once. Needs a `LocalSet`.
     pub(crate) async fn run(self, services: Services) {
         let mut lookups = JoinSet::new();
-        for cluster in self.clusters {
-            let services = services.clone();
+        for (api, cluster) in self.clusters {
+            let services = services.for_api(api.as_str());
             lookups.spawn_local(async move {
                 let mut refreshes = cluster.refreshes.subscribe();
                 // The first signal comes when the brokers are known. Errors are logged once the API is active.

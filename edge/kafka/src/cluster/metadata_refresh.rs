@@ -13,7 +13,7 @@ use tidegate_kafka_codec::{
 };
 use tidegate_model::ApiId;
 use tidegate_net::Backoff;
-use tidegate_policy::Services;
+use tidegate_policy::{Services, budget::Resource};
 use tokio::task::JoinSet;
 
 use super::{
@@ -91,6 +91,8 @@ pub(super) async fn refresh(
         // Fails only during shutdown.
         let _ = tokio::task::spawn_blocking(move || certificates.refresh()).await;
     }
+    // Charged, because these connections are few, and all clients of the API depend on them.
+    let _permit = services.shares.charge(Resource::UpstreamConnections, 1);
     let mut connection = BrokerConnection::open(cluster, None).await?;
     let versions = fetch_api_versions(&mut connection).await?;
     let (_, last) = versions.versions(ApiKey::METADATA).unwrap_or_default();
@@ -108,7 +110,7 @@ pub(super) async fn refresh(
     .await;
     // Wakes waiters now, so that they do not wait for brokers that may be down.
     cluster.refreshes.send_modify(|count| *count += 1);
-    fetch_missing_versions(cluster).await;
+    fetch_missing_versions(cluster, services).await;
     result
 }
 
@@ -211,9 +213,12 @@ async fn fetch_auto_create_topics(
 
 /// Fetches the API versions of brokers that have not reported them yet: a new or upgraded broker
 /// differs from the others.
-async fn fetch_missing_versions(cluster: &Arc<Cluster>) {
+async fn fetch_missing_versions(cluster: &Arc<Cluster>, services: &Services) {
     let pending = cluster.brokers.lock().needing_versions();
     for addresses in pending.chunks(CONCURRENT_REQUESTS_MAX) {
+        let _permit = services
+            .shares
+            .charge(Resource::UpstreamConnections, addresses.len());
         let mut requests = JoinSet::new();
         for address in addresses {
             let (cluster, address) = (Arc::clone(cluster), address.clone());

@@ -38,7 +38,7 @@ impl PortClaims {
         if let Some((ports, discovery)) = live.plain.get().filter(|_| default_port.is_some()) {
             let port = |api: &KafkaApi| api.port.or(default_port);
             if apis.windows(2).any(|pair| port(&pair[0]) != port(&pair[1])) {
-                discovery.discover(apis.iter().map(|api| &api.cluster));
+                discovery.discover(apis.iter().map(|api| (&api.id, &api.cluster)));
             }
             open = ports.brokers();
         }

@@ -14,6 +14,7 @@ use ahash::RandomState;
 use parking_lot::Mutex;
 use tidegate_edge_transport::io::listen;
 use tidegate_model::ApiId;
+use tidegate_policy::budget::{Budgets, Permit, Resource};
 use tokio::sync::mpsc;
 use tokio_util::sync::{CancellationToken, DropGuard};
 
@@ -65,6 +66,7 @@ pub(crate) struct Ports {
     address: SocketAddr,
     ports: Mutex<HashMap<PortTarget, PortState, RandomState>>,
     opened: mpsc::Sender<OpenedPort>,
+    budgets: Budgets,
 }
 
 /// State of a port: open, or to be retried.
@@ -72,16 +74,21 @@ pub(crate) struct Ports {
 struct PortState {
     /// The requested port number; 0 for any.
     requested: u16,
-    open: Option<(u16, DropGuard)>,
+    open: Option<(u16, DropGuard, Permit)>,
 }
 
 impl Ports {
     /// Creates the set of ports at `address`; the receiver of `opened` accepts connections on them.
-    pub(crate) fn new(address: SocketAddr, opened: mpsc::Sender<OpenedPort>) -> Self {
+    pub(crate) fn new(
+        address: SocketAddr,
+        opened: mpsc::Sender<OpenedPort>,
+        budgets: Budgets,
+    ) -> Self {
         Self {
             address,
             ports: Mutex::default(),
             opened,
+            budgets,
         }
     }
 
@@ -96,7 +103,7 @@ impl Ports {
         let mut ports = self.ports.lock();
         if let Some(PortState {
             requested: current,
-            open: Some((port, _)),
+            open: Some((port, ..)),
         }) = ports.get(&target)
             && *current == requested
         {
@@ -114,7 +121,7 @@ impl Ports {
             tracing::warn!(%error, %address, tidegate.api.id = api, node, "cannot open a port for Kafka clients");
         }
         let open = opened.ok();
-        let port = open.as_ref().map(|(port, _)| *port);
+        let port = open.as_ref().map(|(port, ..)| *port);
         ports.insert(target, PortState { requested, open });
         port
     }
@@ -127,7 +134,12 @@ impl Ports {
         port_number(api.port.unwrap_or(self.address.port()), node)
     }
 
-    fn open(&self, target: &PortTarget, requested: u16) -> io::Result<(u16, DropGuard)> {
+    fn open(&self, target: &PortTarget, requested: u16) -> io::Result<(u16, DropGuard, Permit)> {
+        // A cluster decides how many ports its API has, and each takes a file descriptor.
+        let shares = self.budgets.of(target.api.as_str());
+        let permit = shares
+            .acquire(Resource::OpenFiles, 1)
+            .map_err(io::Error::other)?;
         let listener = listen(SocketAddr::new(self.address.ip(), requested))?;
         let port = listener.local_addr()?.port();
         let closed = CancellationToken::new();
@@ -138,7 +150,7 @@ impl Ports {
         };
         let full = |_error| io::Error::other("too many ports are opened at once");
         self.opened.try_send(opened).map_err(full)?;
-        Ok((port, closed.drop_guard()))
+        Ok((port, closed.drop_guard(), permit))
     }
 
     /// Opens the ports of all APIs and their known brokers, and closes those of removed APIs.

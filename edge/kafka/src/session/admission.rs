@@ -5,10 +5,11 @@ use std::sync::Arc;
 use bytes::Bytes;
 use tidegate_kafka_codec::{Frame, RequestHead, Text};
 use tidegate_kafka_rewrite::{self as rewrite, Rewriter};
-use tidegate_policy::{KafkaClient, KafkaConnection};
+use tidegate_policy::{KafkaClient, KafkaConnection, budget::Permit};
 use tokio::time::{Instant, timeout_at};
 
 use super::{
+    api_worker::ApiWorker,
     connection_rate::wait_for_permit,
     server::{ClientConnection, Server},
 };
@@ -76,7 +77,7 @@ impl Server {
         advertised: &Arc<AdvertisedBrokers>,
         broker: &mut LazyConnection<'_>,
     ) -> Result<Authenticated, CloseReason> {
-        let limits = &self.limits;
+        let (limits, api_worker) = (&self.limits, self.api_worker(&advertised.api));
         let timed_out = |_elapsed| CloseReason::AuthTimeout;
         let mut deadline = Instant::now() + limits.authentication_timeout;
         loop {
@@ -87,7 +88,8 @@ impl Server {
             if is_anonymous {
                 deadline = Instant::now() + limits.authentication_timeout;
             }
-            let next_frame = downstream.next_auth_frame(authentication);
+            let mut memory = None;
+            let next_frame = downstream.next_auth_frame(authentication, &api_worker, &mut memory);
             let frame = timeout_at(deadline, next_frame)
                 .await
                 .map_err(timed_out)??;
@@ -117,7 +119,8 @@ impl Server {
         broker: &mut LazyConnection<'_>,
     ) -> Result<Option<Authenticated>, CloseReason> {
         let access = self.access(&advertised.api);
-        let step = authentication.handle_frame(frame, &access, &self.worker, broker);
+        let api_worker = self.api_worker(&advertised.api);
+        let step = authentication.handle_frame(frame, &access, &api_worker.worker, broker);
         match step.await {
             AuthStep::Versions(head) => {
                 let client_info = ClientInfo::read(&head, frame);
@@ -158,7 +161,9 @@ impl Server {
         api: &KafkaApi,
         access: &Access,
     ) -> rewrite::ClientPolicy {
-        let connection = authentication.pre_evaluate(access, &self.worker).await;
+        let connection = authentication
+            .pre_evaluate(access, &self.api_worker(api).worker)
+            .await;
         let policy = connection.and_then(|connection| api.steps.bind(&connection).ok());
         policy.map(|policy| policy.client).unwrap_or_default()
     }
@@ -188,7 +193,7 @@ impl Server {
             );
             return Err(CloseReason::Policy);
         }
-        match wait_for_permit(&self.worker.services, id, &policy.rates).await {
+        match wait_for_permit(&self.api_worker(api).worker.services, id, &policy.rates).await {
             true => Ok(policy),
             false => Err(CloseReason::ConnectionLimit),
         }
@@ -232,6 +237,8 @@ impl ClientConnection {
     async fn next_auth_frame(
         &mut self,
         authentication: &Authentication,
+        api_worker: &ApiWorker,
+        memory: &mut Option<Permit>,
     ) -> Result<Bytes, CloseReason> {
         loop {
             let prefix = self.requests.partial_frame();
@@ -252,6 +259,8 @@ impl ClientConnection {
             if let Some(frame) = arrived.map_err(|error| CloseReason::from(&error))? {
                 return Ok(frame);
             }
+            let bytes = self.requests.declared_len().min(UNAUTHENTICATED_BYTES_MAX);
+            api_worker.reserve(memory, bytes).await?;
             self.read().await?;
         }
     }

@@ -6,10 +6,11 @@
 
 mod admission;
 mod analytics;
+mod api_worker;
 mod connection_rate;
 mod pump;
 mod routing;
 mod server;
 mod spans;
 
-pub(crate) use self::server::{Server, SharedBudgets, serve};
+pub(crate) use self::server::{Server, serve};

@@ -4,13 +4,17 @@ use std::{net::SocketAddr, sync::Arc};
 
 use arc_swap::ArcSwap;
 use rustls::server::Acceptor;
+use tidegate_edge_core::shares::Unrouted;
 use tidegate_edge_transport::{
     io::Io,
     proxy_protocol::{self, HeaderError, ProxiedAddresses},
     tls::TlsInfo,
 };
 use tidegate_kafka_codec::Text;
-use tidegate_policy::KafkaClient;
+use tidegate_policy::{
+    KafkaClient,
+    budget::{Permit, Shed},
+};
 use tokio::{io::AsyncWriteExt as _, net::TcpStream};
 use tokio_rustls::LazyConfigAcceptor;
 use uuid::Uuid;
@@ -31,7 +35,8 @@ const UNRECOGNIZED_NAME: [u8; 7] = [21, 3, 3, 0, 2, 2, 112];
 /// A client that has been routed to its API.
 #[derive(Debug)]
 pub(super) struct RoutedClient {
-    pub(super) io: Io,
+    /// An error if the API has used up its share of connections. The connection is closed then.
+    pub(super) io: Result<(Io, Permit), Shed>,
     pub(super) peer: Peer,
     /// The cluster as advertised to it.
     pub(super) advertised: Arc<AdvertisedBrokers>,
@@ -48,6 +53,7 @@ impl Server {
         stream: std::net::TcpStream,
         remote: SocketAddr,
         ingress: &Ingress,
+        unrouted: &Unrouted,
     ) -> Result<Box<RoutedClient>, RejectReason> {
         let mut stream = TcpStream::from_std(stream).map_err(|_gone| RejectReason::Handshake)?;
         let addresses = proxy_protocol::addresses(&mut stream, remote, self.balancers.as_ref());
@@ -63,7 +69,7 @@ impl Server {
             client: KafkaClient::default(),
         };
         let (Ingress::Plain(target), Some(ports)) = (ingress, &self.ports) else {
-            return self.accept_tls(stream, peer).await;
+            return self.accept_tls(stream, peer, unrouted).await;
         };
         let routes = self.live.load();
         let api = routes
@@ -77,8 +83,9 @@ impl Server {
             ports: Arc::clone(ports),
             host,
         };
+        let permit = unrouted.route(&self.services.budgets.of(api.id.as_str()));
         Ok(Box::new(RoutedClient {
-            io: Io::Plain(stream),
+            io: permit.map(|permit| (Io::Plain(stream), permit)),
             peer,
             advertised: Arc::new(AdvertisedBrokers {
                 api: Arc::clone(api),
@@ -89,11 +96,12 @@ impl Server {
         }))
     }
 
-    /// Reads the SNI, and completes the TLS handshake only for a known name.
+    /// Reads the SNI, and completes the TLS handshake only for an API that has room for the connection.
     async fn accept_tls(
         &self,
         stream: TcpStream,
-        peer: Peer,
+        mut peer: Peer,
+        unrouted: &Unrouted,
     ) -> Result<Box<RoutedClient>, RejectReason> {
         let mut first = [0];
         let peeked = stream.peek(&mut first).await;
@@ -119,24 +127,28 @@ impl Server {
             let _ = hello.io.write_all(&UNRECOGNIZED_NAME).await;
             return Err(RejectReason::UnknownName);
         };
-        let config = self
-            .tls
-            .as_ref()
-            .ok_or(RejectReason::Handshake)?
-            .load_full();
-        let stream = hello.into_stream(config).await;
-        let stream = stream.map_err(|_error| RejectReason::Handshake)?;
-        let verifier = self.client_verifier.as_deref().map(ArcSwap::load_full);
-        let tls_info = TlsInfo::of(stream.get_ref().1, verifier.as_deref()).shared;
-        if api.access.subscriptions.excludes(&tls_info) {
-            return Err(RejectReason::Handshake);
-        }
+        let io = match unrouted.route(&self.services.budgets.of(api.id.as_str())) {
+            Err(shed) => Err(shed),
+            Ok(permit) => {
+                let config = self
+                    .tls
+                    .as_ref()
+                    .ok_or(RejectReason::Handshake)?
+                    .load_full();
+                let stream = hello.into_stream(config).await;
+                let stream = stream.map_err(|_error| RejectReason::Handshake)?;
+                let verifier = self.client_verifier.as_deref().map(ArcSwap::load_full);
+                let tls_info = TlsInfo::of(stream.get_ref().1, verifier.as_deref()).shared;
+                if api.access.subscriptions.excludes(&tls_info) {
+                    return Err(RejectReason::Handshake);
+                }
+                peer.tls = Some(tls_info);
+                Ok((Io::Tls(Box::new(stream.into())), permit))
+            }
+        };
         Ok(Box::new(RoutedClient {
-            io: Io::Tls(Box::new(stream.into())),
-            peer: Peer {
-                tls: Some(tls_info),
-                ..peer
-            },
+            io,
+            peer,
             advertised: Arc::new(AdvertisedBrokers {
                 api,
                 listener_kind: ListenerKind::Sni {

@@ -12,17 +12,22 @@ use rustls::ServerConfig;
 use tidegate_edge_core::{
     access_log::{AccessLog, AccessRecord},
     analytics::{Counted, Recorder},
+    shares::ApiStates,
 };
 use tidegate_edge_transport::{tls::ClientVerifier, trusted_proxies::TrustedProxies};
 use tidegate_kafka_codec::Text;
-use tidegate_policy::KafkaConnection;
+use tidegate_policy::{
+    KafkaConnection, NodeInfo, Services,
+    budget::{Resource, Shed},
+};
 use tidegate_tracer::{SpanKind, Tracer};
-use tokio::{io::AsyncWriteExt as _, sync::Semaphore, time::timeout};
+use tokio::{io::AsyncWriteExt as _, time::timeout};
 use tokio_util::sync::CancellationToken;
 use tracing::Instrument as _;
 
 use super::{
     admission::Admitted,
+    api_worker::ApiWorker,
     pump,
     pump::{Ends, Pump},
     routing::RoutedClient,
@@ -33,10 +38,8 @@ use crate::{
     authentication::Worker,
     close_reason::CloseReason,
     cluster::{BrokerConnection, LazyConnection, find_brokers},
-    connection_limit::ConnectionLimit,
     frames::FrameReader,
     limits::KafkaLimits,
-    memory_budget::MemoryBudget,
     metrics::{KafkaCells, KafkaMetrics, RejectReason},
     naming::HostPatterns,
     record::Connection,
@@ -56,7 +59,10 @@ const REJECT_DELAY_MS: std::ops::Range<u64> = 100..1000;
 /// State shared by the connections of one thread.
 #[derive(Debug)]
 pub(crate) struct Server {
-    pub(crate) worker: Worker,
+    /// They belong to no API; see [`Server::api_worker`].
+    pub(crate) services: Services,
+    pub(crate) node: Arc<NodeInfo>,
+    pub(crate) apis: ApiStates<ApiWorker>,
     /// Load balancers that send PROXY protocol headers.
     pub(crate) balancers: Option<TrustedProxies>,
     pub(crate) tls: Option<Arc<ArcSwap<ServerConfig>>>,
@@ -77,19 +83,8 @@ pub(crate) struct Server {
     pub(crate) edge_id: Arc<str>,
     pub(crate) limits: KafkaLimits,
     pub(crate) stop: CancellationToken,
-    /// Budgets shared by all threads.
-    pub(crate) budgets: Arc<SharedBudgets>,
-}
-
-/// Edge-wide budgets: memory for large frames, connections and quota debt.
-#[derive(Debug)]
-pub(crate) struct SharedBudgets {
-    pub(crate) requests: MemoryBudget,
-    pub(crate) responses: MemoryBudget,
-    /// Permits for splice pipes, used by streamed responses, which need no memory reservation.
-    pub(crate) splice_pipes: Semaphore,
-    pub(crate) connection_limit: ConnectionLimit,
-    pub(crate) throttles: Throttles,
+    /// The quota debts, which all threads share.
+    pub(crate) throttles: Arc<Throttles>,
 }
 
 /// The client side of a connection.
@@ -119,12 +114,20 @@ struct Established<'s, G> {
 /// Serves a connection.
 pub(crate) async fn serve(server: Rc<Server>, accepted: AcceptedConnection) {
     let started = Instant::now();
-    let routing = server.route(accepted.stream, accepted.remote, &accepted.ingress);
+    let routing = server.route(
+        accepted.stream,
+        accepted.remote,
+        &accepted.ingress,
+        &accepted.unrouted,
+    );
     // Boxed: a TLS handshake is large, and this future lasts as long as the connection.
-    let routing = timeout(server.limits.authentication_timeout, Box::pin(routing));
+    let routing = accepted.unrouted.unless_evicted(Box::pin(routing));
+    let routing = timeout(server.limits.authentication_timeout, routing);
     let Some(routed) = server.stop.run_until_cancelled(routing).await else {
         return;
     };
+    drop(accepted.unrouted);
+    let routed = routed.map(|routed| routed.unwrap_or(Err(RejectReason::TooMany)));
     let routed_client = match routed.unwrap_or(Err(RejectReason::Handshake)) {
         Ok(routed_client) => routed_client,
         Err(reason) => return server.metrics.rejected(reason),
@@ -135,6 +138,7 @@ pub(crate) async fn serve(server: Rc<Server>, accepted: AcceptedConnection) {
     let cells = server.metrics.api(api.id.as_str(), is_live);
     let _open = cells.opened();
     let name = routed_client.name.clone();
+    let shed = routed_client.io.as_ref().err().copied();
     let mut progress = Progress::default();
     let span = tracing::debug_span!(
         "kafka_session",
@@ -166,6 +170,8 @@ pub(crate) async fn serve(server: Rc<Server>, accepted: AcceptedConnection) {
     let duration = started.elapsed();
     let mut record = connection.close_record(name, close_reason, duration);
     record.outcome = Some(close_reason.outcome());
+    let shed = shed.or((close_reason == CloseReason::Overloaded).then_some(Shed(Resource::Memory)));
+    record.error_message = shed.map(|shed| shed.to_string());
     if !progress.has_reached_broker {
         progress.counted = server.count(&api, session, Some(close_reason));
     }
@@ -176,6 +182,18 @@ pub(crate) async fn serve(server: Rc<Server>, accepted: AcceptedConnection) {
 }
 
 impl Server {
+    /// Returns this thread's state of an API, whose services count against its shares.
+    pub(super) fn api_worker(&self, api: &KafkaApi) -> Rc<ApiWorker> {
+        self.apis.get(api.id.as_str(), || {
+            let worker = Worker {
+                services: self.services.for_api(api.id.as_str()),
+                node: Arc::clone(&self.node),
+                session_lifetime: self.limits.session_lifetime,
+            };
+            ApiWorker::new(worker, self.limits.memory_timeout)
+        })
+    }
+
     /// Whether the API's newest version has its analytics enabled.
     pub(super) fn is_logged(&self, api: &KafkaApi) -> bool {
         let routes = self.live.load();
@@ -236,21 +254,24 @@ impl Server {
             ..
         } = *client;
         let api = Arc::clone(&advertised.api);
+        let Ok((io, permit)) = io else {
+            setup.reject(CloseReason::ConnectionLimit);
+            return Err(CloseReason::ConnectionLimit);
+        };
         let (read, write) = split(io);
         let mut downstream = ClientConnection {
             requests: FrameReader::new(read, self.limits.request_bytes_max),
             responses: write,
         };
-        let Some(permit) = self.budgets.connection_limit.try_acquire(&api.id) else {
-            let close_reason = CloseReason::ConnectionLimit;
-            return Err(self.reject(downstream, setup, close_reason).await);
-        };
+        let api_worker = self.api_worker(&api);
+        let shares = &api_worker.worker.services.shares;
+        downstream.requests.limit_read_ahead(shares);
         let remote = peer.remote;
         let mut broker = LazyConnection::new(&api.cluster, node);
         // Boxed: each future that wraps it would store it twice.
         let admitting = Box::pin(self.admit(&mut downstream, peer, &advertised, &mut broker));
         let admitting = setup.stage("authenticate", SpanKind::Internal, admitting);
-        let admitted = match self.unless_stopped(admitting).await {
+        let admitted = match self.unless_stopped(&api, admitting).await {
             Ok(admitted) => admitted,
             Err(close_reason) => return Err(self.reject(downstream, setup, close_reason).await),
         };
@@ -259,20 +280,17 @@ impl Server {
         progress.session = Some(Arc::clone(&registered));
         let registration = self.sessions.register(&registered);
         let counted = self.metrics.admitted(&registered);
-        let connecting = timeout(
-            BROKER_CONNECT_TIMEOUT,
-            self.connect_broker(&api, broker, &admitted.connection),
-        );
         let connecting = async {
-            connecting
-                .await
-                .unwrap_or(Err(CloseReason::ClusterUnreachable))
+            let connecting = self.connect_broker(&api, broker, &admitted.connection);
+            let connected = timeout(BROKER_CONNECT_TIMEOUT, connecting).await;
+            connected.unwrap_or(Err(CloseReason::ClusterUnreachable))
         };
         let connecting = setup.stage("connect broker", SpanKind::Client, Box::pin(connecting));
-        let (upstream, renewal) = match self.unless_stopped(connecting).await {
+        let (mut upstream, renewal) = match self.unless_stopped(&api, connecting).await {
             Ok(reached) => reached,
             Err(close_reason) => return Err(self.reject(downstream, setup, close_reason).await),
         };
+        upstream.responses.limit_read_ahead(shares);
         let mut pump = Pump::new(
             self,
             advertised,
@@ -298,13 +316,24 @@ impl Server {
         }))
     }
 
-    /// Runs a setup step, cancelling it on shutdown: nothing is in flight yet.
+    /// Runs a setup step, cancelling it on shutdown or when the API is undeployed: nothing is in flight yet.
     async fn unless_stopped<T>(
         &self,
+        api: &KafkaApi,
         work: impl Future<Output = Result<T, CloseReason>>,
     ) -> Result<T, CloseReason> {
-        let done = self.stop.run_until_cancelled(work).await;
-        done.unwrap_or(Err(CloseReason::Stopped))
+        let undeployed = async {
+            let mut changes = self.live.changes();
+            while self.live.load().api(api.id.as_str()).is_some() && changes.changed().await.is_ok()
+            {
+            }
+        };
+        tokio::select! {
+            biased;
+            () = self.stop.cancelled() => Err(CloseReason::Stopped),
+            () = undeployed => Err(CloseReason::Undeployed),
+            done = work => done,
+        }
     }
 
     /// Connects and logs in to a broker as the API's definition specifies.
@@ -326,7 +355,9 @@ impl Server {
         let login = api.cluster.login();
         let login = login.bind(&upstream.address.0, Some(connection));
         let login = login.map_err(|error| failed(&error))?;
-        let lifetime = login.log_in(&mut upstream, &self.worker.services).await;
+        let lifetime = login
+            .log_in(&mut upstream, &self.api_worker(api).worker.services)
+            .await;
         let lifetime = lifetime.map_err(|error| failed(&error))?;
         if let Some(node) = node
             && !api.cluster.is_at(node, &upstream.address)

@@ -8,6 +8,7 @@ use tidegate_edge_kafka::KafkaLimits;
 use tidegate_kafka_codec::{
     ApiKey, Direction, Frame, Struct, Value, layout, response, response_body,
 };
+use tidegate_policy::budget::{Budgets, Resource};
 use tidegate_testkit::TEST_TIMEOUT;
 use tokio::io::AsyncWriteExt as _;
 
@@ -31,11 +32,11 @@ pub(crate) fn framed(content: &[u8]) -> Vec<u8> {
     [&length[..], content].concat()
 }
 
-fn ended(close_reason: &str, count: u32) -> String {
+pub(crate) fn ended(close_reason: &str, count: u32) -> String {
     format!(r#"tidegate_edge_kafka_ended_total{{api="orders",ending="{close_reason}"}} {count}"#)
 }
 
-fn fetched(correlation: i32, records: usize) -> Bytes {
+pub(crate) fn fetched(correlation: i32, records: usize) -> Bytes {
     let mut body = Struct::blank(layout(Direction::Response, ApiKey::FETCH, 11).unwrap());
     let mut topic = element(&body, "Responses");
     let mut partition = element(&topic, "Partitions");
@@ -141,17 +142,15 @@ async fn the_first_request_is_held_to_the_limits_of_all_others() {
 }
 
 #[tokio::test]
-async fn an_api_that_has_half_of_all_connections_gets_no_more() {
+async fn an_api_that_has_its_share_of_connections_gets_no_more() {
     let (mut broker, mut other) = (Broker::start().await, Broker::start().await);
     let apis = [("orders", &broker), ("stock", &other)];
     let apis = apis.map(|(id, broker)| open_api(id, broker.address));
-    let limits = KafkaLimits {
-        connections_max: 4,
-        ..KafkaLimits::default()
-    };
-    let edge = Edge::start(&apis, None, limits);
+    let edge = Edge::start_as(&apis, None, |parts| {
+        parts.settings.budgets = Budgets::with_total(Resource::KafkaConnections, 4)
+    });
     let mut served = Vec::new();
-    for number in 1..=2 {
+    for number in 1..=3 {
         let mut client = FrameStream::connect(edge.port_of("orders")).await;
         client.send(&heartbeat(number)).await;
         let mut upstream = broker.accept().await;
@@ -168,9 +167,11 @@ async fn an_api_that_has_half_of_all_connections_gets_no_more() {
     client.send(&heartbeat(3)).await;
     assert_eq!(other.accept().await.receive().await.unwrap(), heartbeat(3));
 
+    drop(client);
     let (client, _upstream) = served.pop().unwrap();
     drop(client);
     until(|| has(&edge, &ended("complete", 1))).await;
+    until(|| has(&edge, r#"tidegate_edge_kafka_connections{api="stock"} 0"#)).await;
     let mut client = FrameStream::connect(edge.port_of("orders")).await;
     client.send(&heartbeat(4)).await;
     assert_eq!(broker.accept().await.receive().await.unwrap(), heartbeat(4));
@@ -178,12 +179,11 @@ async fn an_api_that_has_half_of_all_connections_gets_no_more() {
 
 #[tokio::test]
 async fn waiting_for_memory_is_not_a_slow_frame() {
-    let (mut broker, edge) = limited(KafkaLimits {
-        large_requests_bytes_max: 4 * 1024 * 1024,
-        frame_timeout: Duration::from_millis(250),
-        ..KafkaLimits::default()
-    })
-    .await;
+    let mut broker = Broker::start().await;
+    let edge = Edge::start_as(&[open_api("orders", broker.address)], None, |parts| {
+        parts.settings.budgets = Budgets::with_total(Resource::Memory, 4 << 20);
+        parts.limits.frame_timeout = Duration::from_millis(250);
+    });
     let long = produce(9, 1, 1, 5_000_000);
     let mut slow = Vec::new();
     for _ in 0..2 {
@@ -212,11 +212,8 @@ async fn stalled_readers_release_memory() {
     let edge = Edge::start_as(&[open_api("orders", broker.address)], None, |parts| {
         // That requires buffering whole responses.
         count_topics(parts);
-        parts.limits = KafkaLimits {
-            large_responses_bytes_max: 4 * 1024 * 1024,
-            frame_timeout: Duration::from_millis(500),
-            ..KafkaLimits::default()
-        };
+        parts.settings.budgets = Budgets::with_total(Resource::Memory, 4 << 20);
+        parts.limits.frame_timeout = Duration::from_millis(500);
     });
     let long = fetched(1, 20_000_000);
     let mut lagging = Vec::new();

@@ -22,6 +22,7 @@ mod permissions;
 mod ports;
 mod producing;
 mod quotas;
+mod shares;
 mod streaming;
 mod versions;
 
@@ -36,6 +37,7 @@ use tidegate_kafka_codec::{
     ApiKey, Direction, Frame, RequestHead, Struct, Text, Value, layout, request, response,
     response_body,
 };
+use tidegate_policy::budget::{Budgets, Resource};
 use tidegate_testkit::TEST_TIMEOUT;
 use tokio::net::TcpSocket;
 
@@ -244,11 +246,9 @@ async fn long_frames_pass_both_ways() {
 #[tokio::test]
 async fn large_requests_share_memory_budget() {
     let mut broker = Broker::start().await;
-    let limits = KafkaLimits {
-        large_requests_bytes_max: 4 * 1024 * 1024,
-        ..KafkaLimits::default()
-    };
-    let edge = Edge::start(&[open_api("orders", broker.address)], None, limits);
+    let edge = Edge::start_as(&[open_api("orders", broker.address)], None, |parts| {
+        parts.settings.budgets = Budgets::with_total(Resource::Memory, 4 << 20);
+    });
     let long = produce(9, 1, 1, 5_000_000);
     // A stalled large request holds the budget; small ones still pass.
     let mut slow = FrameStream::connect(edge.port_of("orders")).await;

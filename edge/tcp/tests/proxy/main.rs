@@ -9,6 +9,7 @@ mod analytics;
 mod balancer;
 mod discovery;
 mod health;
+mod shares;
 mod stores;
 
 use std::{
@@ -33,6 +34,7 @@ use tidegate_edge_tcp::{
 use tidegate_model::{
     ApiId, ApiObject, ConfigSnapshot, Epoch, Revision, Secret, SharedObjects, TagSelector,
 };
+use tidegate_policy::budget::Budgets;
 use tidegate_testkit::TEST_TIMEOUT;
 use tokio::{
     io::{AsyncReadExt, AsyncWriteExt},
@@ -156,6 +158,10 @@ impl Rig {
 
     /// Starts an edge behind load balancers that use the PROXY protocol.
     fn behind(balancers: Option<&str>, definitions: Vec<Value>) -> Self {
+        Self::with(balancers, Budgets::default(), definitions)
+    }
+
+    fn with(balancers: Option<&str>, budgets: Budgets, definitions: Vec<Value>) -> Self {
         let Identity {
             certificate,
             server,
@@ -180,6 +186,7 @@ impl Rig {
             access_log: Some(log),
             analytics: Some(analytics.collector()),
             edge_id: "edge-1".to_owned(),
+            budgets,
             limits: TcpLimits {
                 // Rejected connections are closed sooner.
                 handshake_timeout: 2 * TEST_TIMEOUT,

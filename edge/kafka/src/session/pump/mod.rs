@@ -8,6 +8,7 @@
 
 mod counting;
 mod in_flight;
+mod memory;
 mod quotas;
 mod requests;
 mod responses;

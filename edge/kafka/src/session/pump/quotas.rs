@@ -22,7 +22,7 @@ impl Pump<'_> {
         measure: KafkaMeasure,
         amount: usize,
     ) -> Result<u32, CloseReason> {
-        let services = &self.server.worker.services;
+        let services = &self.api.worker.services;
         let api = self.advertised.api.id.as_str();
         let mut pause = Duration::ZERO;
         for (rate, throttle) in self.quotas(measure) {

@@ -23,7 +23,6 @@ use crate::{
     close_reason::CloseReason,
     cluster::{ClientInfo, resolve_topic_ids},
     frames::{FrameReader, Outbox, frame_timeout},
-    memory_budget::LARGE_FRAME_BYTES,
     streams::{Sink, Source},
 };
 
@@ -67,28 +66,28 @@ impl RequestLoop<'_, '_> {
     /// Forwards requests until the client has sent its last one.
     pub(super) async fn run(&mut self) -> Result<(), CloseReason> {
         let pump = self.pump;
-        let budget = pump
-            .server
-            .budgets
-            .requests
-            .for_api(&pump.advertised.api.id);
         let mut reservation = None;
         // Time spent waiting for the client to continue the current frame; the edge's own pauses do
         // not count.
         let mut waited = Duration::ZERO;
         loop {
             if self.requests.has_frame() {
+                pump.api
+                    .reserve(&mut reservation, self.requests.buffered_len())
+                    .await?;
+                pump.is_request_holding_memory.set(reservation.is_some());
                 Box::pin(self.forward_buffered()).await?;
-                // The large request has been sent, so its reservation is released.
+                pump.is_request_holding_memory.set(false);
+                // The requests have been sent, so their reservation is released.
                 (reservation, waited) = (None, Duration::ZERO);
             }
             if let Some((close_reason, _)) = pump.closing.get() {
                 return Err(close_reason);
             }
             let buffered = self.requests.buffered_len();
-            if buffered >= LARGE_FRAME_BYTES && reservation.is_none() {
-                reservation = budget.reserve(self.requests.declared_len()).await;
-            }
+            pump.api
+                .reserve(&mut reservation, self.requests.declared_len())
+                .await?;
             let started = Instant::now();
             let timeout = frame_timeout(pump.server.limits.frame_timeout, buffered);
             tokio::select! {
@@ -163,7 +162,7 @@ impl RequestLoop<'_, '_> {
         }
         let head = RequestHead::read(&frame).map_err(|_unreadable| CloseReason::Unreadable)?;
         pump.cells.record_request(head.key, frame.len());
-        let now_ms = pump.server.worker.services.time_and_random.now_ms();
+        let now_ms = pump.api.worker.services.time_and_random.now_ms();
         match head.key {
             ApiKey::API_VERSIONS => self.respond_api_versions(&head, &frame).await,
             ApiKey::SASL_HANDSHAKE | ApiKey::SASL_AUTHENTICATE => {
@@ -186,8 +185,8 @@ impl RequestLoop<'_, '_> {
         // After the charge, which may wait until the session with the broker has expired.
         self.renew(outbox).await?;
         loop {
-            let decision = pump.rewriter.borrow_mut().request(head, frame.clone());
-            match decision {
+            let decide = || pump.rewriter.borrow_mut().request(head, frame.clone());
+            match pump.api.turns.run(decide).await {
                 Decision::Forward {
                     frame: forwarded,
                     mut pending,
@@ -292,12 +291,9 @@ impl RequestLoop<'_, '_> {
             broker: self.broker,
         };
         pump.is_reauthenticating.set(true);
-        let handling = self.authentication.handle_frame(
-            &frame,
-            &access,
-            &pump.server.worker,
-            &mut side_channel,
-        );
+        let handling =
+            self.authentication
+                .handle_frame(&frame, &access, &pump.api.worker, &mut side_channel);
         // Boxed to keep this future small: most connections never need it.
         match Box::pin(handling).await {
             AuthStep::Versions(head) => self.respond_api_versions(&head, &frame).await?,
@@ -341,7 +337,7 @@ impl RequestLoop<'_, '_> {
             return Ok(());
         }
         self.flush(outbox).await?;
-        let services = &self.pump.server.worker.services;
+        let services = &self.pump.api.worker.services;
         let mut side_channel = SideChannel {
             pump: self.pump,
             broker: self.broker,

@@ -10,13 +10,13 @@ use tokio::time::Instant;
 
 use super::{
     in_flight::InFlight,
+    memory::ResponseMemory,
     run::{BATCH_BYTES, Pump},
     spans,
 };
 use crate::{
     close_reason::CloseReason,
     frames::{FrameReader, Outbox},
-    memory_budget::{LARGE_FRAME_BYTES, Reservation},
     streams::{Sink, Source},
 };
 
@@ -28,23 +28,13 @@ impl Pump<'_> {
         from_broker: &mut FrameReader<Source>,
         client: &mut Sink,
     ) -> Result<(), CloseReason> {
-        let budget = self
-            .server
-            .budgets
-            .responses
-            .for_api(&self.advertised.api.id);
-        let mut reservation = None;
+        let mut memory = ResponseMemory::default();
         loop {
             if from_broker.buffered_len() > 0 || self.in_flight.borrow().has_local_response() {
-                Box::pin(self.forward_buffered(from_broker, client, &mut reservation)).await?;
+                Box::pin(self.forward_buffered(from_broker, client, &mut memory)).await?;
             }
-            if from_broker.buffered_len() < LARGE_FRAME_BYTES {
-                reservation = None;
-            } else if reservation.is_none() {
-                reservation = self
-                    .without_broker_timeout(budget.reserve(from_broker.declared_len()))
-                    .await;
-            }
+            self.reserve_response(&mut memory, from_broker.declared_len())
+                .await?;
             if self.is_input_closed.get() && self.in_flight.borrow().is_empty() {
                 return Ok(());
             }
@@ -66,15 +56,22 @@ impl Pump<'_> {
     }
 
     /// Forwards responses until the next one has to be waited for.
-    async fn forward_buffered(
-        &self,
+    async fn forward_buffered<'p>(
+        &'p self,
         from_broker: &mut FrameReader<Source>,
         client: &mut Sink,
-        reservation: &mut Option<Reservation>,
+        memory: &mut ResponseMemory<'p>,
     ) -> Result<(), CloseReason> {
         let mut outbox = Outbox::default();
+        // Whether `memory` is for frames that have been taken, and not for the one that is arriving.
+        let mut has_taken = false;
         loop {
             self.take_local_responses(&mut outbox);
+            if from_broker.has_frame() {
+                self.reserve_response(memory, from_broker.buffered_len())
+                    .await?;
+                has_taken = true;
+            }
             let frame = from_broker.try_next().map_err(|error| {
                 tracing::warn!(%error, "cannot read a frame from a Kafka broker");
                 CloseReason::ClusterBroken
@@ -99,11 +96,16 @@ impl Pump<'_> {
                         ErrorKind::TimedOut => CloseReason::SlowFrame,
                         _ => CloseReason::Broken,
                     })?;
-                // The large response has been sent, so its reservation is released.
-                *reservation = None;
                 continue;
             }
-            if !has_more && !self.stream_response(from_broker, client).await? {
+            if has_more {
+                continue;
+            }
+            if has_taken {
+                *memory = ResponseMemory::default();
+            }
+            has_taken = self.stream_response(from_broker, client, memory).await?;
+            if !has_taken {
                 return Ok(());
             }
         }
@@ -154,10 +156,12 @@ impl Pump<'_> {
             pending.throttle_ms = pending.throttle_ms.max(pause);
         }
         loop {
-            let outcome = self
-                .rewriter
-                .borrow_mut()
-                .response(&mut pending, frame.clone());
+            let rewrite = || {
+                self.rewriter
+                    .borrow_mut()
+                    .response(&mut pending, frame.clone())
+            };
+            let outcome = self.api.turns.run(rewrite).await;
             match outcome.map_err(|error| self.protocol_error(&error.to_string()))? {
                 ResponseAction::Forward(response) => {
                     if has_records {

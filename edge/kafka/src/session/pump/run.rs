@@ -3,6 +3,7 @@
 use std::{
     cell::{Cell, RefCell},
     pin::pin,
+    rc::Rc,
     sync::{Arc, atomic::Ordering},
     time::Duration,
 };
@@ -34,6 +35,7 @@ use crate::{
     record::{Connection, Denials, is_administrative, names},
     session::{
         admission::Admitted,
+        api_worker::ApiWorker,
         server::{CLOSE_TIMEOUT, ClientConnection, Server},
     },
     sessions::KafkaSession,
@@ -52,6 +54,7 @@ const RENEW_AFTER: f64 = 0.85;
 #[derive(Debug)]
 pub(in crate::session) struct Pump<'s> {
     pub(super) server: &'s Server,
+    pub(super) api: Rc<ApiWorker>,
     pub(super) advertised: Arc<AdvertisedBrokers>,
     pub(super) node: Option<i32>,
     pub(super) cells: &'s KafkaCells,
@@ -77,6 +80,8 @@ pub(in crate::session) struct Pump<'s> {
     pub(super) is_input_closed: Cell<bool>,
     /// A request that gets no response may still be on its way to the broker.
     pub(super) has_unacked_request: Cell<bool>,
+    /// A request with reserved memory is waiting to reach the broker.
+    pub(super) is_request_holding_memory: Cell<bool>,
     /// The client is re-authenticating.
     pub(super) is_reauthenticating: Cell<bool>,
     /// When the last request or response passed.
@@ -130,7 +135,7 @@ impl<'s> Pump<'s> {
         admitted: &Admitted,
     ) -> Self {
         let policy = &admitted.policy;
-        let setting = server.worker.services.settings.get(usage::SETTING);
+        let setting = server.services.settings.get(usage::SETTING);
         let is_counted = setting.is_some_and(|text| text.trim() == "true");
         let client = rewrite::ClientPolicy {
             learns_topics: is_counted || server.tracer(&advertised.api).is_some(),
@@ -138,10 +143,10 @@ impl<'s> Pump<'s> {
             ..policy.client.clone()
         };
         let rewriter = Rewriter::new(client, Arc::clone(&advertised) as Arc<_>);
-        let with_throttle =
-            |rate: &KafkaRate| (rate.clone(), server.budgets.throttles.get(&rate.key));
+        let with_throttle = |rate: &KafkaRate| (rate.clone(), server.throttles.get(&rate.key));
         Self {
             server,
+            api: server.api_worker(&advertised.api),
             advertised,
             node,
             cells,
@@ -158,6 +163,7 @@ impl<'s> Pump<'s> {
             outdated_since: Cell::default(),
             is_input_closed: Cell::default(),
             has_unacked_request: Cell::default(),
+            is_request_holding_memory: Cell::default(),
             is_reauthenticating: Cell::default(),
             last_activity: Cell::new(Instant::now()),
             awaiting_broker_since: Cell::new(Some(Instant::now())),
@@ -226,6 +232,8 @@ impl<'s> Pump<'s> {
     /// immediately.
     async fn watch(&self, client: &RefCell<AuthenticatedClient>) -> CloseReason {
         let mut changes = self.server.live.changes();
+        // Access may have been withdrawn while the edge connected to the broker.
+        changes.mark_changed();
         loop {
             let is_open = self.closing.get().is_none();
             tokio::select! {
@@ -268,7 +276,7 @@ impl<'s> Pump<'s> {
         let Some(newest) = routes.api(own.id.as_str()) else {
             return Some(CloseReason::Undeployed);
         };
-        let now_ms = self.server.worker.services.time_and_random.now_ms();
+        let now_ms = self.api.worker.services.time_and_random.now_ms();
         let entitlement = client.entitlement(&newest.access, now_ms);
         if entitlement == Entitlement::Revoked {
             return Some(CloseReason::Revoked);
@@ -319,7 +327,7 @@ impl<'s> Pump<'s> {
     pub(super) async fn prepare(&self, steps: &[Arc<dyn KafkaRecords>]) {
         let preparing = async {
             for step in steps {
-                step.prepare(&self.server.worker.services).await;
+                step.prepare(&self.api.worker.services).await;
             }
         };
         self.timed_lookup(preparing).await;

@@ -14,7 +14,7 @@ use tokio::{
     time::{Instant, timeout},
 };
 
-use super::{in_flight::InFlight, run::Pump};
+use super::{in_flight::InFlight, memory::ResponseMemory, run::Pump};
 use crate::{
     close_reason::CloseReason,
     frames::{FrameReader, LENGTH_BYTES, frame_timeout},
@@ -27,6 +27,8 @@ const STREAMED_BYTES_MIN: usize = 128 * 1024;
 /// More than a first read returns. If this much has arrived, an earlier attempt to stream the
 /// response was declined.
 const PREFIX_BYTES_MAX: usize = 2 * STREAMED_BYTES_MIN;
+/// The memory of a streamed response: what is left of one read, and the next read.
+const BUFFER_BYTES: usize = 256 * 1024;
 /// Smallest piece that is worth a call to write or splice.
 const CHUNK_BYTES: usize = 64 * 1024;
 
@@ -37,7 +39,7 @@ struct Transfer<'a, 's> {
     from_broker: &'a mut FrameReader<Source>,
     client: &'a mut Sink,
     /// For splicing, if neither side has TLS.
-    pipe: Option<SplicePipe<'a>>,
+    pipe: Option<SplicePipe>,
     sent: SendProgress,
 }
 
@@ -51,10 +53,11 @@ struct SendProgress {
 impl Pump<'_> {
     /// Streams the response that is arriving, if possible; returns false if it still has to be read. No other response may be
     /// on its way to the client.
-    pub(super) async fn stream_response(
-        &self,
+    pub(super) async fn stream_response<'p>(
+        &'p self,
         from_broker: &mut FrameReader<Source>,
         client: &mut Sink,
+        memory: &mut ResponseMemory<'p>,
     ) -> Result<bool, CloseReason> {
         let length = from_broker.declared_len();
         if length < STREAMED_BYTES_MIN || from_broker.buffered_len() > PREFIX_BYTES_MAX {
@@ -65,12 +68,15 @@ impl Pump<'_> {
             return Ok(false);
         };
         let pause = self.charge_fetched(length).await?;
+        self.reserve_response(memory, length.min(BUFFER_BYTES))
+            .await?;
+        let services = &self.api.worker.services;
         let (head, replaced) = response.head(throttle_ms.max(pause));
         from_broker.replace(replaced, &head);
         let mut transfer = Transfer {
             pump: self,
             pipe: sockets(from_broker.source(), client)
-                .and_then(|_clear| SplicePipe::open(&self.server.budgets.splice_pipes)),
+                .and_then(|_clear| SplicePipe::open(&services.budgets, &services.shares)),
             from_broker,
             client,
             sent: SendProgress::default(),
