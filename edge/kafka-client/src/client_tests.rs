@@ -1,6 +1,6 @@
-//! The client against a stand-in for a broker that throttles it.
+//! The client against a stand-in for a broker.
 
-use std::{sync::Arc, time::Duration};
+use std::{rc::Rc, sync::Arc, time::Duration};
 
 use bytes::Buf as _;
 use futures::FutureExt as _;
@@ -9,18 +9,24 @@ use tidegate_kafka_codec::{
     records::Compression,
     typed::{
         self,
-        messages::{FetchRequest, FetchResponse, HeartbeatRequest, HeartbeatResponse},
+        messages::{
+            FetchRequest, FetchResponse, HeartbeatRequest, HeartbeatResponse,
+            fetch_response::{FetchableTopicResponse, PartitionData},
+        },
     },
 };
 use tidegate_model::api::KafkaSasl;
-use tidegate_policy::Services;
+use tidegate_policy::{
+    Services,
+    budget::{Budgets, Resource, Shed},
+};
 use tokio::{
     io::{AsyncReadExt as _, AsyncWriteExt as _},
     net::{TcpListener, TcpStream},
 };
 
 use crate::{
-    Client, ClientConfig,
+    Client, ClientConfig, ClientError,
     connection::{Address, Versioned},
     login::Login,
 };
@@ -63,8 +69,7 @@ async fn respond<R: Versioned>(
     Ok(stream)
 }
 
-#[tokio::test]
-async fn a_throttled_fetch_delays_the_next_one_and_its_connection_is_not_shared() {
+async fn start(budgets: &Budgets) -> (TcpListener, Address, Rc<Client>) {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = Address::new("127.0.0.1", listener.local_addr().unwrap().port().into());
     let config = ClientConfig {
@@ -73,10 +78,21 @@ async fn a_throttled_fetch_delays_the_next_one_and_its_connection_is_not_shared(
         login: Login::compile(&KafkaSasl::None, "", &Nothing).unwrap(),
         compression: Compression::None,
     };
-    let (client, limit) = (
-        Client::new(Arc::new(config), Services::isolated(Arc::new(Nothing))),
-        Duration::from_secs(30),
-    );
+    let services = Services {
+        budgets: budgets.clone(),
+        ..Services::isolated(Arc::new(Nothing))
+    };
+    (
+        listener,
+        address,
+        Client::new(Arc::new(config), services.for_api("api")),
+    )
+}
+
+#[tokio::test]
+async fn a_throttled_fetch_delays_the_next_one_and_its_connection_is_not_shared() {
+    let (listener, address, client) = start(&Budgets::default()).await;
+    let limit = Duration::from_secs(30);
 
     let (fetch, throttled) = (
         FetchRequest::default(),
@@ -100,4 +116,46 @@ async fn a_throttled_fetch_delays_the_next_one_and_its_connection_is_not_shared(
         .unwrap()
         .1
         .unwrap();
+}
+
+#[tokio::test]
+async fn no_connection_is_opened_beyond_the_share() {
+    let resource = Resource::UpstreamConnections;
+    let (_listener, address, client) = start(&Budgets::with_total(resource, 4)).await;
+    let _share = client.services.shares.charge(resource, 3);
+    let sent = client
+        .send(
+            &address,
+            &HeartbeatRequest::default(),
+            Duration::from_secs(30),
+        )
+        .await;
+    assert!(matches!(sent, Err(ClientError::Overloaded(shed)) if shed == Shed(resource)));
+}
+
+#[tokio::test]
+async fn a_fetch_waits_for_memory_and_counts_until_its_records_are_dropped() {
+    let (listener, address, client) = start(&Budgets::with_total(Resource::Memory, 100_000)).await;
+    let (shares, request) = (&client.services.shares, FetchRequest::default());
+    let share = shares.charge(Resource::Memory, 75_000);
+    let partition = PartitionData::default().with_records(Some(vec![0; 20_000].into()));
+    let response = FetchResponse::default().with_responses(vec![
+        FetchableTopicResponse::default().with_partitions(vec![partition]),
+    ]);
+    let release = async {
+        while shares.shed_count(Resource::Memory) == 0 {
+            tokio::task::yield_now().await;
+        }
+        drop(share);
+    };
+    let limit = Duration::from_secs(30);
+    let (fetched, _open, released) = tokio::join!(
+        client.send(&address, &request, limit),
+        respond::<FetchRequest>(&listener, &response),
+        tokio::time::timeout(limit, release)
+    );
+    released.unwrap();
+    assert!(shares.held(Resource::Memory) > 20_000);
+    drop(fetched.unwrap());
+    assert_eq!(shares.held(Resource::Memory), 0);
 }

@@ -1,17 +1,21 @@
 //! One connection to a broker, with one request in flight.
 
-use std::{fmt, io, sync::Arc, time::Duration};
+use std::{fmt, io, rc::Rc, sync::Arc, time::Duration};
 
 use bytes::{Buf as _, Bytes};
+use tidegate_edge_core::shares::wait_for_memory;
 use tidegate_edge_transport::io::{Io, connect};
 use tidegate_kafka_codec::{
     Frame, correlation,
     typed::{
         self, Request,
-        messages::{self, ApiVersionsRequest, MetadataRequest},
+        messages::{self, ApiVersionsRequest, FetchRequest, MetadataRequest},
     },
 };
-use tidegate_policy::Services;
+use tidegate_policy::{
+    Services,
+    budget::{Permit, Resource, UNCOUNTED_BYTES_MAX},
+};
 use tokio::{
     io::{AsyncReadExt as _, AsyncWriteExt as _},
     time::{Instant, timeout},
@@ -99,14 +103,17 @@ pub(crate) struct Connection {
     pub(crate) muted_until: Instant,
     /// Known after its first `Metadata` request.
     metadata_version: Option<i16>,
+    services: Rc<Services>,
+    _permit: Permit,
 }
 
 impl Connection {
     pub(crate) async fn open(
         address: &Address,
         config: &ClientConfig,
-        services: &Services,
+        services: &Rc<Services>,
     ) -> Result<Self, ClientError> {
+        let permit = services.shares.acquire(Resource::UpstreamConnections, 1)?;
         let failed = |error: &dyn fmt::Display| ClientError::Connect(address.describe(error));
         let tls = match &config.tls {
             Some(tls) => Some(tls.current().await),
@@ -121,6 +128,8 @@ impl Connection {
             expires: None,
             muted_until: Instant::now(),
             metadata_version: None,
+            services: Rc::clone(services),
+            _permit: permit,
         };
         let login = config
             .login
@@ -190,20 +199,26 @@ impl Connection {
         self.correlation = self.correlation.wrapping_add(1);
         let frame = typed::request(version, self.correlation, CLIENT_ID, request)
             .map_err(ClientError::protocol)?;
-        let response = timeout(limit, self.round_trip(frame))
+        let receive = async {
+            let length = timeout(limit, self.start(frame)).await??;
+            // Other responses are dropped at once, and a late heartbeat would cost the session.
+            if R::KEY != FetchRequest::KEY || length <= UNCOUNTED_BYTES_MAX {
+                return timeout(limit, self.read(length)).await?.map(Bytes::from);
+            }
+            let memory = wait_for_memory(&self.services, length).await;
+            Ok(memory.attach(timeout(limit, self.read(length)).await??))
+        };
+        let response = receive
             .await
-            .unwrap_or_else(|elapsed| Err(elapsed.into()));
-        let response =
-            response.map_err(|error| ClientError::Disconnected(address.describe(error)))?;
+            .map_err(|error: io::Error| ClientError::Disconnected(address.describe(error)))?;
         if correlation(&response).ok() != Some(self.correlation) {
             return Err(ClientError::protocol("the response is for another request"));
         }
         typed::read_response::<R>(version, &response).map_err(ClientError::protocol)
     }
-}
 
-impl RoundTrip for Connection {
-    async fn round_trip(&mut self, request: Frame) -> io::Result<Bytes> {
+    /// Sends a request, and returns the length of its response.
+    async fn start(&mut self, request: Frame) -> io::Result<usize> {
         let length = request.pieces().first().cloned().unwrap_or_default();
         self.io
             .write_all_buf(&mut length.chain(request.content()))
@@ -217,13 +232,24 @@ impl RoundTrip for Connection {
                 "the response is too large; check the port and security.protocol",
             ));
         }
-        let mut response = Vec::with_capacity(length as usize);
-        let mut rest = (&mut self.io).take(length.into());
+        Ok(length as usize)
+    }
+
+    async fn read(&mut self, length: usize) -> io::Result<Vec<u8>> {
+        let mut response = Vec::with_capacity(length);
+        let mut rest = (&mut self.io).take(length as u64);
         while rest.limit() > 0 {
             if rest.read_buf(&mut response).await? == 0 {
                 return Err(io::ErrorKind::UnexpectedEof.into());
             }
         }
-        Ok(response.into())
+        Ok(response)
+    }
+}
+
+impl RoundTrip for Connection {
+    async fn round_trip(&mut self, request: Frame) -> io::Result<Bytes> {
+        let length = self.start(request).await?;
+        Ok(self.read(length).await?.into())
     }
 }

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use tidegate_kafka_codec::{records::RecordError, typed::ResponseError};
+use tidegate_policy::{OffloadError, budget::Shed};
 
 /// An error of the client. It is cloned for every message of a batch.
 #[derive(Clone, Debug, thiserror::Error)]
@@ -13,6 +14,9 @@ pub enum ClientError {
     /// The connection failed after a request was sent.
     #[error("no response from {0}")]
     Disconnected(Arc<str>),
+    /// The API has used up a share.
+    #[error(transparent)]
+    Overloaded(#[from] Shed),
     /// The broker has not accepted the credentials.
     #[error("cannot log in: {0}")]
     Login(Arc<str>),
@@ -37,7 +41,7 @@ impl ClientError {
     /// Whether the same request may succeed later.
     pub fn is_retriable(&self) -> bool {
         match self {
-            Self::Connect(_) | Self::Disconnected(_) => true,
+            Self::Connect(_) | Self::Disconnected(_) | Self::Overloaded(_) => true,
             Self::Broker(code) => code.is_retriable(),
             _ => false,
         }
@@ -62,6 +66,15 @@ impl ClientError {
 
     pub(crate) fn protocol(error: impl std::fmt::Display) -> Self {
         Self::Protocol(error.to_string().into())
+    }
+}
+
+impl From<OffloadError> for ClientError {
+    fn from(error: OffloadError) -> Self {
+        match error {
+            OffloadError::Overloaded(shed) => shed.into(),
+            OffloadError::Failed => Self::protocol(error),
+        }
     }
 }
 

@@ -90,7 +90,7 @@ impl MessageWorker {
         task: &BrokerTask,
     ) -> Result<String, String> {
         let run = async |Route { endpoint, topics }: Route| {
-            let connector = self.connector(&endpoint);
+            let connector = self.connector(api, &endpoint);
             let BrokerTask::Remove(subscription) = task else {
                 return connector.end_position(&topics).await;
             };
@@ -100,6 +100,7 @@ impl MessageWorker {
                 client_identifier: subscription.as_str(),
                 qos: Qos::Auto,
                 cursor: None,
+                tasks: &self.tasks,
                 kind: &SubscriberKind::Stream,
                 attributes: &Attributes::default(),
             };

@@ -3,7 +3,7 @@
 use http::StatusCode;
 use tidegate_edge_core::error_keys;
 use tidegate_expression::Text;
-use tidegate_policy::Failure;
+use tidegate_policy::{Failure, budget::OVERLOADED_KEY};
 
 use crate::{
     endpoint::{EndpointError, Position},
@@ -13,6 +13,14 @@ use crate::{
 /// Whether a failure shows that no broker could be used, which counts for the circuit breaker.
 pub fn is_endpoint_failure(failure: &Failure) -> bool {
     failure.key.as_deref() == Some(error_keys::BROKER_CONNECTION_FAILED)
+}
+
+/// Whether the API has used up a share, which passes by itself.
+pub(crate) fn is_overload(failure: &Failure) -> bool {
+    matches!(
+        failure.key.as_deref(),
+        Some(OVERLOADED_KEY | error_keys::TOO_MANY_SUBSCRIBERS)
+    )
 }
 
 /// Describes a failure for operators.
@@ -37,6 +45,7 @@ impl From<EndpointError> for Box<Failure> {
     fn from(error: EndpointError) -> Self {
         let internal = StatusCode::INTERNAL_SERVER_ERROR;
         let mut failure = match &error {
+            EndpointError::Overloaded(shed) => return (*shed).into(),
             EndpointError::Unreachable(_) | EndpointError::Disconnected(_) => failure(
                 internal,
                 error_keys::BROKER_CONNECTION_FAILED,

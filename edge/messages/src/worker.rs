@@ -2,7 +2,7 @@
 
 use std::{cell::RefCell, collections::HashMap, rc::Rc, sync::Arc};
 
-use tidegate_edge_core::{access_log::AccessLog, analytics::Recorder};
+use tidegate_edge_core::{access_log::AccessLog, analytics::Recorder, shares::ApiStates};
 use tidegate_policy::Services;
 use tokio_util::task::TaskTracker;
 
@@ -14,7 +14,7 @@ use crate::{
 /// Dependencies of a [`MessageWorker`].
 #[derive(Debug)]
 pub struct WorkerParts {
-    /// The services of policies.
+    /// The services of policies, which belong to no API yet.
     pub services: Services,
     /// The counters of the edge.
     pub metrics: MessageMetrics,
@@ -34,6 +34,7 @@ pub struct MessageWorker {
     pub(crate) parts: WorkerParts,
     /// The tasks of subscriptions, which still commit and leave their groups after their clients have gone.
     pub(crate) tasks: TaskTracker,
+    services: ApiStates<Services>,
     /// By the ID of their endpoint.
     connectors: RefCell<HashMap<u64, Rc<dyn Connector>>>,
 }
@@ -44,6 +45,7 @@ impl MessageWorker {
         Rc::new(Self {
             parts,
             tasks: TaskTracker::new(),
+            services: ApiStates::default(),
             connectors: RefCell::default(),
         })
     }
@@ -70,16 +72,30 @@ impl MessageWorker {
         !self.tasks.is_empty()
     }
 
+    /// Returns the services that count against the shares of an API.
+    pub(crate) fn services(&self, api: &MessageApi) -> Rc<Services> {
+        let id = api.identity.id.as_str();
+        self.services.get(id, || self.parts.services.for_api(id))
+    }
+
     /// Returns this thread's client of an endpoint. It is dropped when the endpoint is.
-    pub(crate) fn connector(self: &Rc<Self>, endpoint: &Endpoint) -> Rc<dyn Connector> {
+    pub(crate) fn connector(
+        self: &Rc<Self>,
+        api: &MessageApi,
+        endpoint: &Endpoint,
+    ) -> Rc<dyn Connector> {
         let mut connectors = self.connectors.borrow_mut();
         let connector = connectors.entry(endpoint.id).or_insert_with(|| {
             let (worker, id, dropped) = (Rc::clone(self), endpoint.id, endpoint.dropped());
+            let services = self.services(api);
+            let connector = Arc::clone(&endpoint.broker).connector(&services);
             tokio::task::spawn_local(async move {
                 dropped.await;
                 worker.connectors.borrow_mut().remove(&id);
+                // Kept until now, so that requests do not have to create them.
+                drop(services);
             });
-            Arc::clone(&endpoint.broker).connector(&self.parts.services, &self.tasks)
+            connector
         });
         Rc::clone(connector)
     }

@@ -1,5 +1,7 @@
 //! Streaming bodies and protocol upgrades.
 
+mod message_shares;
+
 use std::{
     io::{BufReader, Read as _, Write as _},
     net::{Ipv4Addr, TcpListener},

@@ -6,7 +6,7 @@ use tidegate_kafka_codec::typed::{
     Request as _,
     messages::{FetchRequest, ProduceRequest},
 };
-use tidegate_policy::Services;
+use tidegate_policy::{Services, budget::Resource};
 use tokio::time::{Instant, sleep_until};
 
 use super::{metadata::MetadataCache, producer::Producers};
@@ -20,6 +20,8 @@ use crate::{
 pub(crate) const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
 /// Maximum number of idle connections per broker.
 const IDLE_MAX: usize = 64;
+/// The same while the edge is short of connections.
+const SCARCE_IDLE_MAX: usize = 2;
 /// Shorter than the idle timeouts of brokers and of common load balancers.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(180);
 
@@ -27,7 +29,7 @@ const IDLE_TIMEOUT: Duration = Duration::from_secs(180);
 #[derive(Debug)]
 pub struct Client {
     pub(crate) config: Arc<ClientConfig>,
-    pub(crate) services: Services,
+    pub(crate) services: Rc<Services>,
     pub(crate) metadata: MetadataCache,
     pub(crate) producers: Producers,
     idle: RefCell<HashMap<Address, Vec<(Connection, Instant)>>>,
@@ -42,7 +44,7 @@ impl Client {
     pub fn new(config: Arc<ClientConfig>, services: Services) -> Rc<Self> {
         Rc::new(Self {
             config,
-            services,
+            services: Rc::new(services),
             metadata: MetadataCache::default(),
             producers: Producers::default(),
             idle: RefCell::default(),
@@ -62,7 +64,7 @@ impl Client {
         let mut connection = match self.take_idle(address) {
             Some(connection) => connection,
             // Boxed, because idle consumers hold this future.
-            None => Box::pin(Connection::open(address, &self.config, &self.services)).await?,
+            None => Box::pin(self.connect(address)).await?,
         };
         let response = connection.send(address, request, limit).await?;
         // Other requests do not wait: a late heartbeat would cost the session.
@@ -75,10 +77,26 @@ impl Client {
         }
         let mut idle = self.idle.borrow_mut();
         let idle = idle.entry(address.clone()).or_default();
-        if idle.len() < IDLE_MAX {
-            idle.push((connection, Instant::now()));
-        }
+        idle.push((connection, Instant::now()));
+        let idle_max = match self
+            .services
+            .shares
+            .is_scarce(Resource::UpstreamConnections)
+        {
+            true => SCARCE_IDLE_MAX,
+            false => IDLE_MAX,
+        };
+        idle.drain(..idle.len().saturating_sub(idle_max));
         Ok(response)
+    }
+
+    async fn connect(&self, address: &Address) -> Result<Connection, ClientError> {
+        let opened = Connection::open(address, &self.config, &self.services).await;
+        if let Err(ClientError::Overloaded(_)) = opened {
+            // Idle connections to other brokers must not fail the next attempt too.
+            self.idle.take();
+        }
+        opened
     }
 
     /// Waits while a broker throttles requests of this kind. All connections of a client share its quota.

@@ -8,11 +8,12 @@ use std::{
 };
 
 use futures::{FutureExt as _, StreamExt as _, future::LocalBoxFuture, stream::FuturesUnordered};
+use tidegate_edge_core::shares::SHARE_BACKOFF;
 use tidegate_kafka_codec::{
     records::{Batch, Compression, Record, RecordError, Records},
     typed::ResponseError,
 };
-use tidegate_policy::CostEstimate;
+use tidegate_policy::{CostEstimate, OffloadError, budget::Resource};
 use tokio::{sync::Notify, time::Instant};
 use tokio_util::{sync::CancellationToken, task::TaskTracker};
 
@@ -300,6 +301,7 @@ impl Consumer {
         }
     }
 
+    /// Waits while the API is over a share, because the batch may be committed already.
     async fn decompress(&self, batch: &Batch) -> Result<Result<Records, RecordError>, ClientError> {
         let is_compressed = batch
             .compression()
@@ -309,13 +311,29 @@ impl Consumer {
         } else {
             0
         });
-        let records = self
-            .handle
-            .shared
-            .client
-            .services
-            .run_or_offload(effort, batch, |batch| batch.records(BATCH_BYTES_MAX));
-        records.await.map_err(ClientError::protocol)
+        let (services, mut backoff) = (&self.handle.shared.client.services, SHARE_BACKOFF);
+        loop {
+            let shares = services.shares.clone();
+            let decompress = move |batch: &Batch| {
+                // The size is known only afterwards. The job checks, so that queued jobs see each other's charges.
+                if is_compressed {
+                    shares.check_excess(Resource::Memory)?;
+                }
+                let mut records = batch.records(BATCH_BYTES_MAX);
+                if let Ok(records) = &mut records {
+                    shares.charge_bytes(records.content_mut());
+                }
+                Ok(records)
+            };
+            match services
+                .run_or_offload(effort, batch, decompress)
+                .await
+                .flatten()
+            {
+                Err(OffloadError::Overloaded(_)) => tokio::time::sleep(backoff.next_delay()).await,
+                records => return Ok(records?),
+            }
+        }
     }
 
     fn start_fetches(&mut self) {

@@ -15,7 +15,7 @@ use futures::{
 };
 use tidegate_expression::Text;
 use tidegate_model::{Messaging, api::Qos};
-use tidegate_policy::{Attributes, Message, Services};
+use tidegate_policy::{Attributes, Message, Services, budget::Shed};
 use tokio_util::task::TaskTracker;
 
 use super::BrokerReceipt;
@@ -23,7 +23,7 @@ use super::BrokerReceipt;
 /// The settings of one broker, with its address and credentials evaluated. All workers share it.
 pub(crate) trait Broker: Debug + Send + Sync {
     /// Creates its client for one worker.
-    fn connector(self: Arc<Self>, services: &Services, tasks: &TaskTracker) -> Rc<dyn Connector>;
+    fn connector(self: Arc<Self>, services: &Services) -> Rc<dyn Connector>;
 
     /// Whether its messages have IDs at this level, from which a client can resume.
     fn has_positions(&self, _qos: Qos) -> bool {
@@ -101,6 +101,8 @@ pub(crate) struct SubscribeRequest<'a> {
     pub(crate) kind: &'a SubscriberKind,
     /// The attributes of the request.
     pub(crate) attributes: &'a Attributes,
+    /// For the tasks of the subscription, which may outlive its client.
+    pub(crate) tasks: &'a TaskTracker,
 }
 
 /// How a client takes its messages.
@@ -174,6 +176,8 @@ pub(crate) enum EndpointError {
     Unroutable,
     #[error("{0}")]
     Unreadable(String),
+    #[error(transparent)]
+    Overloaded(#[from] Shed),
 }
 
 /// Returns a subscription whose messages can flow at once.

@@ -3,7 +3,11 @@
 use std::{cell::Cell, rc::Rc};
 
 use futures::{StreamExt as _, stream};
-use tidegate_policy::Message;
+use tidegate_edge_core::shares::SHARE_BACKOFF;
+use tidegate_policy::{
+    Message,
+    budget::{ApiShares, Permit, Resource},
+};
 use tokio::sync::{Notify, mpsc};
 
 use super::{
@@ -14,13 +18,14 @@ use super::{
 /// How many messages a broker may send ahead of what a client has taken.
 pub(super) const WINDOW: u16 = 32;
 
-/// A message, what identifies it to its broker, and whether that keeps it until it is acknowledged.
-type Received<A> = Result<(Box<Message>, A, bool), EndpointError>;
+/// A message, what identifies it to its broker, whether that keeps it until it is acknowledged, and its memory in the queue.
+type Received<A> = Result<(Box<Message>, A, bool, Permit), EndpointError>;
 
 /// The task's side. `A` identifies a message to its broker.
 pub(super) struct DeliverySender<A> {
     messages: mpsc::Sender<Received<A>>,
     demand: Rc<Demand>,
+    shares: ApiShares,
 }
 
 /// What a client that polls, or a webhook, still wants.
@@ -75,6 +80,7 @@ pub(super) fn first_window(kind: &SubscriberKind) -> u16 {
 
 pub(super) fn delivery_channel<A: 'static>(
     kind: &SubscriberKind,
+    shares: &ApiShares,
 ) -> (DeliverySender<A>, Acknowledged<A>, Subscription) {
     let (messages, mut receiver) = mpsc::channel::<Received<A>>(WINDOW.into());
     let (acknowledge, acknowledged) = mpsc::unbounded_channel();
@@ -91,6 +97,7 @@ pub(super) fn delivery_channel<A: 'static>(
         DeliverySender {
             messages,
             demand: Rc::clone(&demand),
+            shares: shares.clone(),
         },
         Rc::clone(&demand),
     );
@@ -103,7 +110,7 @@ pub(super) fn delivery_channel<A: 'static>(
         received
     });
     let events = received.map(move |received| {
-        let (message, id, is_kept) = received?;
+        let (message, id, is_kept, _memory) = received?;
         let (acknowledge, held) = (acknowledge.clone(), Held(Some(Rc::clone(&demand))));
         let receipt = BrokerReceipt::Windowed(Box::new(move |sent| {
             held.acknowledge();
@@ -131,11 +138,29 @@ impl<A> DeliverySender<A> {
     pub(super) async fn deliver(&self, message: Message, id: A, is_kept: bool) {
         self.demand.held.update(|held| held.saturating_add(1));
         self.demand.is_waiting.set(false);
+        let memory = self
+            .shares
+            .charge(Resource::Memory, message.payload().len());
         // If the client has left, the message stays unacknowledged.
         let _ = self
             .messages
-            .send(Ok((Box::new(message), id, is_kept)))
+            .send(Ok((Box::new(message), id, is_kept, memory)))
             .await;
+    }
+
+    /// Waits while the API is over its share of memory and the client has messages left to take.
+    pub(super) async fn wait_for_memory(&self) {
+        let mut backoff = SHARE_BACKOFF;
+        while self.shares.has_excess(Resource::Memory)
+            && self.messages.capacity() < WINDOW.into()
+            && !self.messages.is_closed()
+        {
+            if backoff.failures() == 0 {
+                self.shares.shed(Resource::Memory);
+            }
+            // Boxed, because idle clients hold this future.
+            Box::pin(tokio::time::sleep(backoff.next_delay())).await;
+        }
     }
 
     pub(super) async fn fail(&self, error: EndpointError) {

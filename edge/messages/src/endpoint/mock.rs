@@ -11,7 +11,6 @@ use futures::{
 use tidegate_expression::{Text, TimeAndRandom, Value};
 use tidegate_model::api::{MockOptions, Qos};
 use tidegate_policy::{Attributes, Message, MessageHeaders, Services};
-use tokio_util::task::TaskTracker;
 
 use super::{
     BrokerEvent, BrokerReceipt, Connector, Delivery, EndpointError, Published, SubscribeRequest,
@@ -57,7 +56,7 @@ impl Mock {
 }
 
 impl Broker for Mock {
-    fn connector(self: Arc<Self>, services: &Services, _tasks: &TaskTracker) -> Rc<dyn Connector> {
+    fn connector(self: Arc<Self>, services: &Services) -> Rc<dyn Connector> {
         Rc::new(MockConnector {
             mock: self,
             time_and_random: Arc::clone(&services.time_and_random),

@@ -11,7 +11,10 @@ use percent_encoding::percent_decode_str;
 use tidegate_edge_core::error_keys;
 use tidegate_expression::Text;
 use tidegate_model::api::{HttpGetOptions, Qos};
-use tidegate_policy::{CostEstimate, Exchange, Failure};
+use tidegate_policy::{
+    CostEstimate, Exchange, Failure,
+    budget::{ApiShares, Resource},
+};
 
 use super::{
     accept,
@@ -52,13 +55,15 @@ pub(super) async fn serve(
 
     let mut receipts = Vec::new();
     let bytes_max = worker.parts.message_bytes_max;
+    let services = worker.services(&request.api);
     tokio::select! {
-        result = collect(&mut events, &mut page, &mut receipts, bytes_max) => result?,
-        () = tokio::time::sleep(time_left(worker, exchange)) => {}
+        biased;
         // To a client that must reconnect, the messages so far are a page like any other.
         reason = &mut request.closing => if reason == CloseReason::Unauthorized {
             return Err(unauthorized());
         },
+        () = tokio::time::sleep(time_left(worker, exchange)) => {}
+        result = collect(&mut events, &mut page, &mut receipts, bytes_max, &services.shares) => result?,
     }
     drop(events);
     if let Some(error) = &page.error {
@@ -66,13 +71,9 @@ pub(super) async fn serve(
     }
 
     let format = Format::ALL[position];
-    let rendering =
-        worker
-            .parts
-            .services
-            .run_or_offload(CostEstimate::for_bytes(page.bytes), &(), move |()| {
-                page.render(format)
-            });
+    let rendering = services.run_or_offload(CostEstimate::for_bytes(page.bytes), &(), move |()| {
+        page.render(format)
+    });
     exchange.response.content.set(rendering.await?.into());
     exchange.response.status = StatusCode::OK;
     let headers = &mut exchange.response.headers;
@@ -126,12 +127,14 @@ fn limit(exchange: &Exchange) -> Result<Option<u32>, Box<Failure>> {
     })
 }
 
-/// Fills a page up to its count, its time or `bytes_max`. A failure after the start is part of the page.
+/// Fills a page up to its count, its time, `bytes_max` or the API's share of memory.
+/// A failure after the start is part of the page.
 async fn collect(
     events: &mut Events,
     page: &mut Page,
     receipts: &mut Vec<Receipt>,
     bytes_max: usize,
+    shares: &ApiShares,
 ) -> Result<(), Box<Failure>> {
     // The time counts from the start of the subscription, so that joining a group does not use it up.
     if let Some(Event::Position(Some(start))) = events.next().await.transpose()? {
@@ -152,9 +155,14 @@ async fn collect(
             Some(Ok(Event::Position(position))) => {
                 page.next_cursor = position.or(page.next_cursor.take())
             }
-            Some(Ok(Event::Message(message, receipt))) => {
+            Some(Ok(Event::Message(message, mut receipt))) => {
+                let before = page.bytes;
                 page.push(*message);
+                receipt.charge_copy(page.bytes - before);
                 receipts.push(receipt);
+                if shares.check_excess(Resource::Memory).is_err() {
+                    break;
+                }
             }
             // The group waits for the acknowledgements, and then gives the messages to another member.
             Some(Ok(Event::Rebalance)) if !receipts.is_empty() => break,

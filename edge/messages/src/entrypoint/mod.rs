@@ -9,6 +9,7 @@ mod sse;
 mod sse_event;
 mod websocket;
 mod websocket_frames;
+mod websocket_memory;
 
 pub(crate) use select::Entrypoints;
 pub use sse::reconnect_later;

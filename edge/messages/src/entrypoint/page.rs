@@ -70,6 +70,7 @@ impl Page {
         if let Some(content) = message.content.take() {
             message.content.set(content.to_vec().into());
         }
+        message.key = None;
         let headers = message
             .headers
             .iter()

@@ -9,7 +9,10 @@ use std::{
 };
 
 use bytes::Bytes;
-use futures::{FutureExt as _, StreamExt as _, future::LocalBoxFuture};
+use futures::{
+    FutureExt as _, StreamExt as _,
+    future::{LocalBoxFuture, Shared},
+};
 use http::{
     HeaderName, HeaderValue, StatusCode,
     header::{CACHE_CONTROL, CONTENT_TYPE},
@@ -21,7 +24,8 @@ use tidegate_edge_transport::{
 };
 use tidegate_expression::Text;
 use tidegate_model::api::{Qos, SseOptions};
-use tidegate_policy::{Exchange, Failure};
+use tidegate_policy::{Exchange, Failure, budget::UNCOUNTED_BYTES_MAX};
+use tokio_util::task::AbortOnDropHandle;
 
 use super::sse_event::{GO_AWAY, HEARTBEAT, write_failure, write_id, write_message};
 use crate::{
@@ -34,6 +38,8 @@ use crate::{
 static LAST_EVENT_ID: HeaderName = HeaderName::from_static("last-event-id");
 /// Events that are ready are written together, up to this size.
 const CHUNK_BYTES: usize = 32 * 1024;
+/// Time for a client to take the last events of a stream that must end.
+const CLOSE_TIMEOUT: Duration = Duration::from_secs(5);
 /// Each client gets its own delay, so that they do not all reconnect at once after an edge restarts.
 const RETRY_MS: std::ops::Range<u32> = 1000..5000;
 
@@ -60,10 +66,18 @@ pub(super) async fn serve(
 
     let out = start(exchange);
     let unwritten = Rc::<RefCell<Vec<Receipt>>>::default();
+    let (events, closing) = (
+        Rc::new(RefCell::new(Some(events))),
+        request.closing.shared(),
+    );
+    let unsubscribing =
+        unsubscribe_after(closing.clone(), Rc::clone(&events), Rc::clone(&unwritten));
     let stream = EventStream {
         options,
-        events: Some(events),
-        closing: request.closing,
+        events,
+        closing,
+        _unsubscribing: AbortOnDropHandle::new(tokio::task::spawn_local(unsubscribing)),
+        is_finished: false,
         failure: request.failure,
         heartbeat: Deadline::new(),
         unwritten: Rc::clone(&unwritten),
@@ -74,6 +88,18 @@ pub(super) async fn serve(
     Ok(MessageResponse::Stream(
         Body::stream(stream).confirmed(acknowledge),
     ))
+}
+
+/// Ends the subscription of a client that does not read, because its body is not polled and so does not see `closing`.
+async fn unsubscribe_after(
+    closing: impl Future,
+    events: Rc<RefCell<Option<Events>>>,
+    unwritten: Rc<RefCell<Vec<Receipt>>>,
+) {
+    closing.await;
+    events.take();
+    Box::pin(tokio::time::sleep(CLOSE_TIMEOUT)).await;
+    unwritten.take();
 }
 
 /// Turns a failure to subscribe into a stream with only an error event. A browser gives up for good after any other status,
@@ -110,9 +136,12 @@ fn start(exchange: &mut Exchange) -> String {
 /// The response body. It is polled only while the socket takes more, which is the back-pressure on the broker.
 struct EventStream {
     options: SseOptions,
-    /// `None` after the last event.
-    events: Option<Events>,
-    closing: LocalBoxFuture<'static, CloseReason>,
+    /// `None` once it has unsubscribed.
+    events: Rc<RefCell<Option<Events>>>,
+    closing: Shared<LocalBoxFuture<'static, CloseReason>>,
+    _unsubscribing: AbortOnDropHandle<()>,
+    /// Whether the last event is gathered.
+    is_finished: bool,
     failure: StreamFailure,
     heartbeat: Deadline,
     /// The receipts of the messages that were yielded but not written yet.
@@ -126,9 +155,6 @@ struct EventStream {
 impl EventStream {
     /// Adds the events that are ready to the next chunk; returns whether that chunk is the last.
     fn gather(&mut self, cx: &mut Context<'_>) -> bool {
-        let Some(events) = &mut self.events else {
-            return true;
-        };
         if let Poll::Ready(reason) = self.closing.poll_unpin(cx) {
             self.position
                 .iter()
@@ -139,6 +165,10 @@ impl EventStream {
             }
             return true;
         }
+        let mut events = self.events.borrow_mut();
+        let Some(events) = &mut *events else {
+            return true;
+        };
         while self.out.len() < CHUNK_BYTES {
             let failure = match events.poll_next_unpin(cx) {
                 Poll::Pending => break,
@@ -148,9 +178,14 @@ impl EventStream {
                     self.position = position.or(self.position.take());
                     continue;
                 }
-                Poll::Ready(Some(Ok(Event::Message(message, receipt)))) => {
+                Poll::Ready(Some(Ok(Event::Message(message, mut receipt)))) => {
                     self.position = None;
+                    let before = self.out.len();
                     write_message(&mut self.out, &message, self.options);
+                    let bytes = self.out.len() - before;
+                    if bytes > UNCOUNTED_BYTES_MAX {
+                        receipt.charge_copy(bytes);
+                    }
                     self.unwritten.borrow_mut().push(receipt);
                     continue;
                 }
@@ -184,11 +219,12 @@ impl http_body::Body for EventStream {
         mut self: Pin<&mut Self>,
         cx: &mut Context<'_>,
     ) -> Poll<Option<Result<Frame<Bytes>, BodyError>>> {
-        if self.gather(cx) {
-            self.events = None;
+        if !self.is_finished && self.gather(cx) {
+            self.is_finished = true;
+            self.events.take();
         }
         if self.out.is_empty() {
-            if self.events.is_none() {
+            if self.is_finished {
                 return Poll::Ready(None);
             }
             std::task::ready!(self.heartbeat.poll_expired(cx));

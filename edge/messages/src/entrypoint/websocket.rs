@@ -28,7 +28,10 @@ use tokio_tungstenite::tungstenite::{
     protocol::{CloseFrame, Role, WebSocketConfig, frame::coding::CloseCode},
 };
 
-use super::websocket_frames::{CLOSE_TIMEOUT, Publishing, Receiver, Socket, close, close_for};
+use super::{
+    websocket_frames::{CLOSE_TIMEOUT, Publishing, Receiver, Socket, close, close_for},
+    websocket_memory::{Buffers, CountedStream},
+};
 use crate::{
     CloseReason, MessageRequest, MessageResponse, MessageWorker, StreamFailure,
     endpoint::{Operation, SubscriberKind},
@@ -48,6 +51,7 @@ const READ_BUFFER_BYTES: usize = 4096;
 
 struct Connection {
     worker: Rc<MessageWorker>,
+    buffers: Rc<Buffers>,
     publishing: Option<Publishing>,
     events: Events,
     closing: LocalBoxFuture<'static, CloseReason>,
@@ -93,6 +97,7 @@ pub(super) async fn serve(
     });
     let connection = Connection {
         worker: Rc::clone(worker),
+        buffers: Buffers::new(worker.services(&request.api)),
         publishing,
         events,
         closing: request.closing,
@@ -143,6 +148,7 @@ impl Connection {
             .read_buffer_size(READ_BUFFER_BYTES)
             .max_message_size(bytes_max)
             .max_frame_size(bytes_max);
+        let client = CountedStream::new(client, &self.buffers);
         let (mut sink, mut frames) =
             Socket::from_partially_read(client, read.to_vec(), Role::Server, Some(config))
                 .await
@@ -150,11 +156,15 @@ impl Connection {
         drop(read);
         let (receiver, unwritten) = (Receiver::new(&self.worker, &self.failure), Cell::new(None));
         {
-            let mut receiving = pin!(receiver.run(&mut frames, &mut self.publishing).fuse());
+            let mut receiving = pin!(
+                receiver
+                    .run(&mut frames, &mut self.publishing, &self.buffers)
+                    .fuse()
+            );
             let frame = tokio::select! {
                 () = &mut receiving => None,
                 frame = receiver.rejection() => Some(frame),
-                frame = send(&mut sink, self.events, &receiver.missed_pings, &unwritten, &self.failure) => frame,
+                frame = send(&mut sink, self.events, &receiver.missed_pings, &unwritten, &self.failure, &self.buffers) => frame,
                 reason = self.closing => Some(match reason {
                     CloseReason::Reconnect => close(CloseCode::Again, "reconnect"),
                     CloseReason::Unauthorized => {
@@ -184,7 +194,7 @@ impl Connection {
         // Responds to the client's close frame, if that has come last.
         let _ = timeout(CLOSE_TIMEOUT, sink.flush()).await;
         if let Ok(socket) = sink.reunite(frames) {
-            let _ = timeout(CLOSE_TIMEOUT, Box::pin(linger(socket.into_inner()))).await;
+            let _ = timeout(CLOSE_TIMEOUT, Box::pin(linger(socket.into_inner().client))).await;
         }
     }
 }
@@ -202,6 +212,7 @@ async fn send(
     missed_pings: &Cell<u8>,
     unwritten: &Cell<Option<Receipt>>,
     ended_by: &StreamFailure,
+    buffers: &Buffers,
 ) -> Option<CloseFrame> {
     let mut pings = interval_at(Instant::now() + PING_INTERVAL, PING_INTERVAL);
     loop {
@@ -225,8 +236,16 @@ async fn send(
                 }
             },
         };
+        let memory = match receipt {
+            Some(_) => buffers.charge_write(frame.len()),
+            None => buffers.check_needed(),
+        };
         unwritten.set(receipt);
         timeout(WRITE_TIMEOUT, sink.send(frame)).await.ok()?.ok()?;
         unwritten.take().into_iter().for_each(Receipt::delivered);
+        if let Err(failure) = memory.map_err(Failure::from) {
+            ended_by.set_subscribing(&failure);
+            return Some(close_for(&failure));
+        }
     }
 }

@@ -1,12 +1,14 @@
 //! Reads the frames of a WebSocket client, and publishes them.
 
-use std::{cell::Cell, time::Duration};
+use std::{cell::Cell, io::ErrorKind, time::Duration};
 
 use bytes::Bytes;
 use futures::{StreamExt as _, stream::SplitStream};
 use http::StatusCode;
-use tidegate_edge_transport::upstream::ClientStream;
-use tidegate_policy::{Exchange, Failure, Message};
+use tidegate_policy::{
+    Exchange, Failure, Message,
+    budget::{Resource, Shed},
+};
 use tokio::{
     sync::Notify,
     time::{sleep, timeout},
@@ -20,7 +22,11 @@ use tokio_tungstenite::{
 };
 use tokio_util::sync::CancellationToken;
 
-use crate::{CloseReason, MessageWorker, StreamFailure, observe::DropReason, pipeline::Publisher};
+use super::websocket_memory::{Buffers, CountedStream};
+use crate::{
+    CloseReason, MessageWorker, StreamFailure, failures::is_overload, observe::DropReason,
+    pipeline::Publisher,
+};
 
 /// Time for each step of the closing handshake, and for each frame within it.
 pub(super) const CLOSE_TIMEOUT: Duration = Duration::from_secs(5);
@@ -29,7 +35,7 @@ const PUBLISH_AFTER_CLOSE: Duration = Duration::from_secs(120);
 /// The longest reason that a close frame can have.
 const REASON_BYTES_MAX: usize = 123;
 
-pub(super) type Socket = WebSocketStream<Box<dyn ClientStream>>;
+pub(super) type Socket = WebSocketStream<CountedStream>;
 
 /// Absent if the client's frames are ignored.
 pub(super) struct Publishing {
@@ -70,6 +76,7 @@ impl<'a> Receiver<'a> {
         &self,
         frames: &mut SplitStream<Socket>,
         publishing: &mut Option<Publishing>,
+        buffers: &Buffers,
     ) {
         loop {
             let silence = async {
@@ -85,14 +92,21 @@ impl<'a> Receiver<'a> {
             let (content, is_text) = match frame {
                 Some(Ok(WireMessage::Text(text))) => (Bytes::from(text), true),
                 Some(Ok(WireMessage::Binary(bytes))) => (bytes, false),
+                Some(Err(Error::Io(error))) if error.kind() == ErrorKind::OutOfMemory => {
+                    return self.shed(publishing.as_mut());
+                }
                 None
                 | Some(
                     Ok(WireMessage::Close(_))
                     | Err(Error::Io(_) | Error::ConnectionClosed | Error::AlreadyClosed),
                 ) => return,
-                Some(Ok(_)) => continue,
+                Some(Ok(control)) => {
+                    buffers.received_control(control.len());
+                    continue;
+                }
                 Some(Err(error)) => return self.reject_malformed(&error, publishing.as_mut()),
             };
+            buffers.received_message();
             let Some(Publishing {
                 publisher,
                 exchange,
@@ -115,6 +129,16 @@ impl<'a> Receiver<'a> {
                 self.reject(close_for(&failure));
             }
         }
+    }
+
+    /// Rejects a message for which there is no memory.
+    fn shed(&self, publishing: Option<&mut Publishing>) {
+        let failure = Failure::from(Shed(Resource::Memory));
+        if let Some(publishing) = publishing {
+            publishing.publisher.discard(DropReason::NotPublished, 0);
+        }
+        self.ended_by.set_publishing(&failure);
+        self.reject(close_for(&failure));
     }
 
     fn reject_malformed(&self, error: &Error, publishing: Option<&mut Publishing>) {
@@ -178,8 +202,10 @@ impl<'a> Receiver<'a> {
             sleep(CLOSE_TIMEOUT).await;
         };
         tokio::select! {
-            () = running => {}
+            // A revocation takes effect before any further frame is read.
+            biased;
             () = publishing => {}
+            () = running => {}
         }
     }
 }
@@ -195,6 +221,7 @@ pub(super) fn close_for(failure: &Failure) -> CloseFrame {
     let code = match failure.status {
         StatusCode::PAYLOAD_TOO_LARGE => CloseCode::Size,
         StatusCode::UNAUTHORIZED => CloseCode::Policy,
+        _ if is_overload(failure) => CloseCode::Again,
         _ => CloseCode::Error,
     };
     if failure.status.is_server_error() {

@@ -3,6 +3,7 @@
 //! Policies give both the same status. Watching their services covers every policy, and the calls of scripts too.
 
 use std::{
+    cell::Cell,
     rc::Rc,
     sync::{
         Arc,
@@ -14,13 +15,15 @@ use bytes::Bytes;
 use http::{Response, StatusCode};
 use tidegate_policy::{
     BoxFuture, CallError, Compute, Failure, HttpClient, Job, JobOwner, OutboundCall, Overloaded,
-    Services,
+    Services, budget::Resource,
 };
 
 /// The services of one subscription's steps.
 pub(super) struct Dependencies {
     pub(super) services: Services,
     was_unavailable: Arc<AtomicBool>,
+    /// [`Self::shed_jobs`] before the current message.
+    shed_before: Cell<u64>,
 }
 
 #[derive(Debug)]
@@ -51,15 +54,28 @@ impl Dependencies {
         Self {
             services,
             was_unavailable: flag,
+            shed_before: Cell::default(),
         }
+    }
+
+    /// Call before the steps of each message.
+    pub(super) fn begin(&self) {
+        self.shed_before.set(self.shed_jobs());
+    }
+
+    /// Returns how many jobs of the API were shed. They reach no service that is watched.
+    fn shed_jobs(&self) -> u64 {
+        let shares = &self.services.shares;
+        shares.shed_count(Resource::ComputeJobs) + shares.shed_count(Resource::SlowSteps)
     }
 
     /// Call after the steps of each message. Marks their failure, if any, as temporary if they may pass the same message later.
     pub(super) fn classify(&self, failure: Option<&mut Failure>) {
         let was_unavailable = self.was_unavailable.swap(false, Relaxed);
         if let Some(failure) = failure {
-            failure.is_temporary |=
-                was_unavailable || matches!(failure.status.as_u16(), 429 | 502..=504);
+            failure.is_temporary |= was_unavailable
+                || self.shed_jobs() != self.shed_before.get()
+                || matches!(failure.status.as_u16(), 429 | 502..=504);
         }
     }
 }

@@ -56,9 +56,10 @@ impl Processor {
             reporting.is_enabled && (request.is_logged || request.flows.has_steps(operation));
         let logger = may_log.then(|| MessageLogger::new(worker, request, operation, exchange));
         let is_watched = operation == Operation::Subscribe && request.flows.has_steps(operation);
+        let ledger = Rc::new(Ledger::new(worker, &request.api, operation, exchange));
         Self {
-            ledger: Rc::new(Ledger::new(worker, &request.api, operation, exchange)),
-            dependencies: is_watched.then(|| Box::new(Dependencies::watch(&worker.parts.services))),
+            dependencies: is_watched.then(|| Box::new(Dependencies::watch(&ledger.services))),
+            ledger,
             operation,
             flows: request.flows.clone(),
             newer_info: Rc::clone(&request.newer_info),
@@ -96,9 +97,7 @@ impl Processor {
         let services = self
             .dependencies
             .as_ref()
-            .map_or(&self.ledger.worker.parts.services, |watched| {
-                &watched.services
-            });
+            .map_or(&*self.ledger.services, |watched| &watched.services);
         let mut observation = Observation::default();
         let is_sampled = self.sampler.sample();
         if let (Some(spans), Some(message)) = (&self.spans, &exchange.message)
@@ -115,7 +114,11 @@ impl Processor {
             .span
             .as_deref()
             .map_or(services, |(_, services)| services);
+        self.dependencies.iter().for_each(|watched| watched.begin());
         let mut outcome = self.flows.run(self.operation, exchange, services).await;
+        if let Some(message) = &mut exchange.message {
+            message.content.compact(&services.shares);
+        }
         if let Some(watched) = &self.dependencies {
             watched.classify(if let StepOutcome::Fail(failure) = &mut outcome {
                 Some(failure)

@@ -113,14 +113,20 @@ impl Publisher {
         exchange: &mut Exchange,
         used: &mut Option<Route>,
     ) -> Result<Published, Box<Failure>> {
-        let Ledger { worker, api, .. } = &*self.processor.ledger;
-        let mut routes = routes(api, Operation::Publish, exchange, &worker.parts.services).await?;
+        let Ledger {
+            worker,
+            api,
+            services,
+            ..
+        } = &*self.processor.ledger;
+        let mut routes = routes(api, Operation::Publish, exchange, services).await?;
         let message = exchange.message.as_deref();
         let message = message
             .filter(|message| message.payload().len() <= worker.parts.message_bytes_max)
             .ok_or(EndpointError::TooLarge)?;
-        let attempt =
-            async |route: &Route| publish_on(worker, route, message, &exchange.attributes).await;
+        let attempt = async |route: &Route| {
+            publish_on(worker, api, route, message, &exchange.attributes).await
+        };
         let result = first_reachable(api, &routes, false, attempt).await;
         *used = Some(routes.swap_remove(result.as_ref().map_or(0, |(_, position)| *position)));
         result.map(|(published, _)| published)
@@ -133,10 +139,10 @@ pub(crate) async fn publish_unprocessed(
     api: &Arc<MessageApi>,
     exchange: &mut Exchange,
 ) -> Result<(), Box<Failure>> {
-    let routes = routes(api, Operation::Publish, exchange, &worker.parts.services).await?;
+    let routes = routes(api, Operation::Publish, exchange, &worker.services(api)).await?;
     let message = exchange.message.as_deref().ok_or(EndpointError::TooLarge)?;
     let attempt =
-        async |route: &Route| publish_on(worker, route, message, &exchange.attributes).await;
+        async |route: &Route| publish_on(worker, api, route, message, &exchange.attributes).await;
     match first_reachable(api, &routes, true, attempt).await? {
         (Published::Stored, _) => Ok(()),
         (Published::Unroutable, _) => Err(EndpointError::Unroutable.into()),
@@ -146,11 +152,12 @@ pub(crate) async fn publish_unprocessed(
 /// A message is stored if any of its topics has it.
 async fn publish_on(
     worker: &Rc<MessageWorker>,
+    api: &MessageApi,
     route: &Route,
     message: &Message,
     attributes: &Attributes,
 ) -> Result<Published, EndpointError> {
-    let connector = worker.connector(&route.endpoint);
+    let connector = worker.connector(api, &route.endpoint);
     let publish = |topic| connector.publish(topic, message, attributes);
     match &route.topics[..] {
         // An empty routing key is valid, and other connectors reject it.

@@ -3,7 +3,10 @@
 use std::rc::Rc;
 
 use tidegate_expression::Text;
-use tidegate_policy::{Failure, Message};
+use tidegate_policy::{
+    Failure, Message,
+    budget::{Permit, Resource},
+};
 
 use crate::{
     endpoint::{BrokerReceipt, Position},
@@ -25,6 +28,7 @@ pub(crate) struct Receipt {
     is_counted: bool,
     /// Whether a client may have got it, or the subscription has read on.
     pub(crate) is_passed_on: bool,
+    memory: Option<Permit>,
 }
 
 /// A message from a broker that would fail again.
@@ -63,7 +67,13 @@ impl Receipt {
             failure: None,
             is_counted: false,
             is_passed_on: false,
+            memory: None,
         }
+    }
+
+    /// Counts a copy of the message against the API's memory, until the message is settled.
+    pub(crate) fn charge_copy(&mut self, bytes: usize) {
+        self.memory = Some(self.ledger.services.shares.charge(Resource::Memory, bytes));
     }
 
     pub(crate) fn delivered(self) {

@@ -11,7 +11,11 @@ use tidegate_edge_core::error_keys;
 use tidegate_expression::Text;
 use tidegate_model::api::{Qos, incompatible_qos};
 use tidegate_net::Backoff;
-use tidegate_policy::{Attributes, Exchange, Failure, Message, Outcome as StepOutcome};
+use tidegate_policy::{
+    Attributes, Exchange, Failure, Message, Outcome as StepOutcome,
+    budget::{ApiShares, Resource},
+};
+use tokio_util::task::task_tracker::{TaskTracker, TaskTrackerToken};
 
 use super::{
     FailedMessage, Receipt,
@@ -29,8 +33,6 @@ use crate::{
     observe::{DropReason, Ledger, State, Subscriber},
 };
 
-/// Maximum number of subscriptions per worker. Those whose clients have left count until their brokers know.
-const SUBSCRIPTIONS_MAX: usize = 32 * 1024;
 /// The delays before a subscription is opened again.
 const BACKOFF: Backoff =
     Backoff::new(Duration::from_millis(500), Duration::from_secs(8)).with_jitter(1.0, 1.5);
@@ -79,20 +81,9 @@ pub(crate) async fn subscribe(
     options: SubscribeOptions<'_>,
     exchange: &mut Exchange,
 ) -> Result<Events, Box<Failure>> {
-    if worker.tasks.len() >= SUBSCRIPTIONS_MAX {
-        return Err(failure(
-            StatusCode::SERVICE_UNAVAILABLE,
-            error_keys::TOO_MANY_SUBSCRIBERS,
-            "Too many subscribers",
-        ));
-    }
-    let routes = routes(
-        &request.api,
-        Operation::Subscribe,
-        exchange,
-        &worker.parts.services,
-    )
-    .await?;
+    let services = worker.services(&request.api);
+    let tasks = count_subscriber(worker, &services.shares)?;
+    let routes = routes(&request.api, Operation::Subscribe, exchange, &services).await?;
     // Deployment checks the default group, but dynamic routing may have chosen another.
     let endpoint = &routes[0].endpoint;
     if let Some(message) =
@@ -122,6 +113,7 @@ pub(crate) async fn subscribe(
         processor,
         routes,
         route: 0,
+        tasks,
         subscription: stream::empty().boxed_local(),
 
         entrypoint: exchange.entrypoint.map_or("", |entrypoint| entrypoint.id),
@@ -143,6 +135,27 @@ pub(crate) async fn subscribe(
     Ok(stream::try_unfold(Box::new(source), next).boxed_local())
 }
 
+/// Counts a subscriber until the token is dropped and the tasks of its tracker have ended, which is when its broker knows.
+fn count_subscriber(
+    worker: &MessageWorker,
+    shares: &ApiShares,
+) -> Result<TaskTrackerToken, Box<Failure>> {
+    shares.check_excess(Resource::Memory)?;
+    let permit = shares.acquire(Resource::Subscribers, 1).map_err(|shed| {
+        Failure::from(shed)
+            .with_key(error_keys::TOO_MANY_SUBSCRIBERS)
+            .with_message("Too many subscribers")
+    })?;
+    let tasks = TaskTracker::new();
+    let token = tasks.token();
+    tasks.close();
+    worker.spawn(async move {
+        tasks.wait().await;
+        drop(permit);
+    });
+    Ok(token)
+}
+
 /// A subscription with what is needed to open it again.
 struct Source {
     processor: Processor,
@@ -152,6 +165,7 @@ struct Source {
     /// The position of the one in use.
     route: usize,
     subscription: Subscription,
+    tasks: TaskTrackerToken,
     entrypoint: &'static str,
     client_identifier: String,
     attributes: Attributes,
@@ -173,9 +187,13 @@ impl Source {
                 qos: self.qos,
                 cursor,
                 kind: &self.kind,
+                tasks: self.tasks.task_tracker(),
                 attributes: &self.attributes,
             };
-            worker.connector(&route.endpoint).subscribe(request).await
+            worker
+                .connector(api, &route.endpoint)
+                .subscribe(request)
+                .await
         };
         (self.subscription, self.route) = first_reachable(api, &self.routes, true, attempt).await?;
         Ok(())

@@ -10,6 +10,7 @@ use tidegate_edge_core::{
     outcome::Outcome,
 };
 use tidegate_model::api::WEBHOOK;
+use tidegate_policy::budget::OVERLOADED_KEY;
 
 use super::{Attempt, delivery::Deliverer, outcome::AttemptError};
 
@@ -77,6 +78,7 @@ impl Deliverer<'_> {
 
 fn error_key(error: &AttemptError) -> &'static str {
     match error {
+        AttemptError::Overloaded(_) => OVERLOADED_KEY,
         AttemptError::Status { .. } => error_keys::WEBHOOK_REJECTED,
         AttemptError::NoResponse(_) => error_keys::WEBHOOK_NO_RESPONSE,
         AttemptError::Misconfigured(_) => error_keys::WEBHOOK_MISCONFIGURED,

@@ -54,6 +54,7 @@ pub(super) struct Callback {
 impl Callback {
     /// Decrypts and compiles the webhook of the subscription `id`. A key store can make that slow.
     pub(super) fn compile(
+        api: &str,
         id: &str,
         webhook: &WebhookObject,
         key: &SealingKey,
@@ -97,7 +98,7 @@ impl Callback {
                 (
                     None,
                     Some(TokenSource::new(
-                        Destination::new(&credentials.endpoint, &tls, entrypoint, networks)?,
+                        Destination::new(api, &credentials.endpoint, &tls, entrypoint, networks)?,
                         credentials,
                     )),
                 )
@@ -116,7 +117,7 @@ impl Callback {
             Some((opened.parse().ok()?, secret.expires_ms.unwrap_or(u64::MAX)))
         });
         Ok(Self {
-            destination: Destination::new(&configuration.url, &tls, entrypoint, networks)?,
+            destination: Destination::new(api, &configuration.url, &tls, entrypoint, networks)?,
             channel: configuration.channel,
             headers,
             retry: configuration.retry,

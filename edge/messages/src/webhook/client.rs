@@ -8,9 +8,11 @@ use http_body::Body as _;
 use tidegate_edge_transport::{
     body::Body,
     message::{RequestParts, Response},
-    upstream::{TargetOptions, TlsOptions, UpstreamError, UpstreamPools, UpstreamTarget},
+    upstream::{
+        TargetOptions, TargetOwner, TlsOptions, UpstreamError, UpstreamPools, UpstreamTarget,
+    },
 };
-use tidegate_model::api::Qos;
+use tidegate_model::api::{Qos, WEBHOOK};
 use tidegate_net::{AddressRule, AllowedNetworks};
 use tokio::time::{Instant, timeout_at};
 use url::{Position, Url};
@@ -19,7 +21,7 @@ use super::{WebhookEntrypoint, outcome::AttemptError};
 
 /// No more of a response is read, and its connection is then closed.
 const RESPONSE_BYTES_MAX: usize = 64 * 1024;
-/// Subscriptions to one host share its pool. Each has its own small limit, so none may wait for another's connections.
+/// An API's subscriptions to one host share its pool. Each has its own small limit, so none may wait for another's connections.
 const CONNECTIONS_MAX: usize = 1 << 20;
 
 /// One URL, with the options of its connections.
@@ -31,6 +33,7 @@ pub(super) struct Destination {
 
 impl Destination {
     pub(super) fn new(
+        api: &str,
         url: &Url,
         tls: &TlsOptions,
         entrypoint: &WebhookEntrypoint,
@@ -48,6 +51,10 @@ impl Destination {
             keep_alive_timeout: millis(settings.idle_timeout_ms),
             tolerates_duplicates: settings.qos != Qos::AtMostOnce,
             connections_max: CONNECTIONS_MAX,
+            owner: TargetOwner {
+                api: api.into(),
+                endpoint: WEBHOOK.into(),
+            },
             proxy: entrypoint.proxy.clone(),
             addresses: AddressRule::Public(networks.clone()),
             ..TargetOptions::new(host, url.port_or_known_default().unwrap_or_default())
@@ -101,6 +108,7 @@ impl Destination {
 impl From<UpstreamError> for AttemptError {
     fn from(error: UpstreamError) -> Self {
         match error {
+            UpstreamError::Shed(shed) => Self::Overloaded(shed),
             UpstreamError::Forbidden(_) => Self::Misconfigured(format!(
                 "{error}; see the edge's setting webhook-allowed-networks"
             )),

@@ -217,6 +217,7 @@ impl MessageWorker {
                     .zip(api.webhook.as_ref())
                     .ok_or("no webhook")?;
                 Callback::compile(
+                    subscription.api.as_str(),
                     subscription.id.as_str(),
                     webhook,
                     &key,
@@ -224,7 +225,7 @@ impl MessageWorker {
                     &networks,
                 )
             };
-            match self.parts.services.compute(compile).await {
+            match self.services(&task.api).compute(compile).await {
                 Ok(compiled) => return compiled,
                 Err(_overloaded) => retries.wait().await,
             }

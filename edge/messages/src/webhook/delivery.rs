@@ -14,6 +14,7 @@ use super::{
     callback::Callback,
     headers,
     outcome::{AttemptError, Decision},
+    retries::Retries,
     spans::{DeliverySpans, finish_attempt},
 };
 use crate::{
@@ -52,9 +53,12 @@ impl Deliverer<'_> {
     /// Delivers a message and settles it. A request in flight is completed also if the task must stop.
     pub(super) async fn deliver(
         &self,
-        message: Box<Message>,
+        mut message: Box<Message>,
         mut receipt: Receipt,
     ) -> Result<(), Undelivered> {
+        message
+            .content
+            .compact(&self.worker.services(&self.task.api).shares);
         self.task
             .stop
             .run_until_cancelled(self.callback.ready())
@@ -103,7 +107,9 @@ impl Deliverer<'_> {
                     .ok_or(Undelivered::Stopped)?;
             }
             number += 1;
-            let (attempt, error) = self.attempt(&id, number, &message, spans.as_deref()).await;
+            let (attempt, error) = self
+                .attempt_within_share(&id, number, &message, spans.as_deref())
+                .await?;
             let Some(error) = error else {
                 self.record(attempt, AttemptOutcome::Delivered);
                 return Ok(State::Delivered);
@@ -151,6 +157,33 @@ impl Deliverer<'_> {
                 .for_each(|spans| spans.fail(outcome.name()));
             self.record(attempt, outcome);
             return result;
+        }
+    }
+
+    /// Waits while the API has no connection to spare. The callback is not at fault, so that costs none of its retries.
+    async fn attempt_within_share(
+        &self,
+        id: &Arc<str>,
+        number: u32,
+        message: &Message,
+        spans: Option<&DeliverySpans<'_>>,
+    ) -> Result<(Attempt, Option<AttemptError>), Undelivered> {
+        let mut retries = None::<Retries>;
+        loop {
+            let attempted = self.attempt(id, number, message, spans).await;
+            let (_, Some(AttemptError::Overloaded(shed))) = attempted else {
+                if retries.is_some() {
+                    self.task.state.set_outage(String::new());
+                }
+                return Ok(attempted);
+            };
+            self.task.report_outage(&shed.to_string());
+            let waiting = retries.get_or_insert_default().wait();
+            self.task
+                .stop
+                .run_until_cancelled(waiting)
+                .await
+                .ok_or(Undelivered::Stopped)?;
         }
     }
 

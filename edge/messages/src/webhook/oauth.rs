@@ -90,11 +90,12 @@ impl TokenSource {
             .endpoint
             .post(pools, headers, self.form.expose().clone())
             .await;
-        let (response, body) = posted.map_err(|error| {
-            failed(
+        let (response, body) = posted.map_err(|error| match error {
+            AttemptError::Overloaded(_) => error,
+            _ => failed(
                 error.to_string(),
                 matches!(error, AttemptError::NoResponse(_)),
-            )
+            ),
         })?;
         if !response.status.is_success() {
             return Err(failed(

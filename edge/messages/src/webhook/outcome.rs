@@ -7,6 +7,7 @@ use tidegate_model::{
     api::{FailureClass, WebhookOptions},
     webhook::RetryPolicy,
 };
+use tidegate_policy::budget::Shed;
 
 /// Why an attempt has failed. No text holds a credential, a URL or the body of a response.
 #[derive(Clone, Debug, thiserror::Error)]
@@ -18,6 +19,9 @@ pub(super) enum AttemptError {
     },
     #[error("{0}")]
     NoResponse(String),
+    /// Nothing was sent, so it does not count as an attempt.
+    #[error(transparent)]
+    Overloaded(Shed),
     /// No message can be delivered until the configuration changes.
     #[error("{0}")]
     Misconfigured(String),
@@ -74,6 +78,7 @@ impl AttemptError {
             } if is_transient(*status) => (true, Some(FailureClass::ServerError), *retry_after),
             Self::Status { .. } => (false, Some(FailureClass::ClientError), None),
             Self::NoResponse(_) => (true, Some(FailureClass::Exception), None),
+            Self::Overloaded(_) => (true, None, None),
             Self::Misconfigured(_) => (false, None, None),
             Self::Token { is_transient, .. } => (*is_transient, None, None),
         };

@@ -6,7 +6,7 @@ use http::StatusCode;
 use tidegate_net::Backoff;
 use tidegate_policy::Failure;
 
-use crate::is_endpoint_failure;
+use crate::failures::{is_endpoint_failure, is_overload};
 
 /// The delays between attempts.
 const BACKOFF: Backoff =
@@ -31,10 +31,10 @@ impl Default for Retries {
 }
 
 impl Retries {
-    /// Whether to try again. An outage always is. A missing topic or permission, a limit or a failed call of a step
+    /// Whether to try again. An outage or an overload always is. A missing topic or permission, a limit or a failed call of a step
     /// may pass, but needs a person if it does not.
     pub(super) fn allow(&mut self, failure: &Failure) -> bool {
-        if is_endpoint_failure(failure) {
+        if is_endpoint_failure(failure) || is_overload(failure) {
             self.errors = 0;
             return true;
         }

@@ -2,10 +2,10 @@
 
 use std::{cell::Cell, rc::Rc, sync::Arc, time::Duration};
 
-use tidegate_edge_core::clock::now_ms;
+use tidegate_edge_core::{clock::now_ms, plan::KeyHash};
 use tidegate_edge_messages::CloseReason;
 use tidegate_model::SubscriptionObject;
-use tidegate_policy::{ApiInfo, Exchange};
+use tidegate_policy::{ApiInfo, Exchange, PlanInfo};
 use tokio_util::sync::CancellationToken;
 
 use crate::{
@@ -25,6 +25,8 @@ pub(super) struct StreamWatch {
     ends_with_deployment: bool,
     /// `None` for an anonymous client.
     subscription: Option<Arc<SubscriptionObject>>,
+    plan: Option<Arc<PlanInfo>>,
+    key: Option<KeyHash>,
     /// When the stream ends by itself, in Unix milliseconds.
     expiry: Option<(u64, CloseReason)>,
     newer_info: Rc<Cell<Option<Arc<ApiInfo>>>>,
@@ -45,7 +47,7 @@ impl StreamWatch {
             .token_expiry_ms
             .into_iter()
             .chain(subscription.and_then(|subscription| subscription.ending_ms));
-        // Which key the client has used is not kept. It connects again, and is rejected if it was this one.
+        // The client connects again, and is rejected if it has used this key.
         let keys = subscription
             .into_iter()
             .flat_map(|subscription| &subscription.keys)
@@ -59,6 +61,8 @@ impl StreamWatch {
             api: Arc::clone(&served.api),
             ends_with_deployment: true,
             subscription: subscription.cloned(),
+            plan: exchange.plan.clone(),
+            key: exchange.key_hash,
             expiry: ends
                 .map(|at| (at, CloseReason::Unauthorized))
                 .chain(keys)
@@ -95,6 +99,24 @@ impl StreamWatch {
         }
     }
 
+    fn has_plan_and_key(&self, served: &ServedApi) -> bool {
+        self.plan.as_ref().is_none_or(|own| {
+            let is_known = |key| {
+                served
+                    .subscriptions
+                    .find_by_key(key, &own.id, now_ms())
+                    .is_some()
+            };
+            served
+                .api
+                .security
+                .plans()
+                .iter()
+                .any(|plan| plan.info.id == own.id)
+                && self.key.as_ref().is_none_or(is_known)
+        })
+    }
+
     fn check(&self) -> Option<CloseReason> {
         if let Some((_, reason)) = self.expiry.filter(|(at, _)| *at <= now_ms()) {
             return Some(reason);
@@ -110,6 +132,9 @@ impl StreamWatch {
         match subscriptions {
             _ if served.api.is_unavailable => Some(CloseReason::Reconnect),
             Some((_, None)) => Some(CloseReason::Unauthorized),
+            _ if !self.ends_with_deployment && !self.has_plan_and_key(served) => {
+                Some(CloseReason::Unauthorized)
+            }
             // Its keys or its plan may have changed, which the next request will check.
             Some((before, Some(now))) if before != now => Some(CloseReason::Reconnect),
             _ if self.ends_with_deployment && !Arc::ptr_eq(&served.api, &self.api) => {

@@ -298,7 +298,9 @@ impl TopicSender {
             .services
             .run_or_offload(effort, &(), move |()| new.encode())
             .await;
-        Ok(encoded.map_err(ClientError::protocol)??)
+        let mut encoded = encoded??;
+        self.client.services.shares.charge_bytes(&mut encoded);
+        Ok(encoded)
     }
 }
 

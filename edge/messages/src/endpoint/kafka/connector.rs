@@ -19,7 +19,6 @@ use tidegate_model::api::{
 };
 use tidegate_pattern::Pattern;
 use tidegate_policy::{Attributes, Message, Services};
-use tokio_util::task::TaskTracker;
 
 use super::reader::{self, Format};
 use crate::endpoint::{
@@ -68,7 +67,6 @@ struct KafkaConnector {
     cluster: Arc<Cluster>,
     client: Rc<Client>,
     time_and_random: Arc<dyn TimeAndRandom>,
-    tasks: TaskTracker,
 }
 
 impl Cluster {
@@ -230,12 +228,11 @@ fn compile_login(options: &KafkaOptions, scope: &DeployScope<'_>) -> Result<Logi
 }
 
 impl Broker for Cluster {
-    fn connector(self: Arc<Self>, services: &Services, tasks: &TaskTracker) -> Rc<dyn Connector> {
+    fn connector(self: Arc<Self>, services: &Services) -> Rc<dyn Connector> {
         Rc::new(KafkaConnector {
             client: Client::new(Arc::clone(&self.config), services.clone()),
             cluster: self,
             time_and_random: Arc::clone(&services.time_and_random),
-            tasks: tasks.clone(),
         })
     }
 
@@ -253,7 +250,7 @@ impl Connector for KafkaConnector {
             let options = self.cluster.consumer_options(&request)?;
             let is_kept =
                 options.commits == Commits::AfterAcknowledgement || owns_position(&request);
-            let consumer = Consumer::open(&self.client, options, &self.tasks).await?;
+            let consumer = Consumer::open(&self.client, options, request.tasks).await?;
             Ok(reader::subscription(
                 consumer,
                 &request,
@@ -311,6 +308,7 @@ impl Connector for KafkaConnector {
 impl From<ClientError> for EndpointError {
     fn from(error: ClientError) -> Self {
         match &error {
+            ClientError::Overloaded(shed) => Self::Overloaded(*shed),
             ClientError::Connect(_) | ClientError::Login(_) => Self::unreachable(error),
             ClientError::InvalidCursor(reason) => Self::InvalidCursor(reason.to_string()),
             ClientError::Broker(

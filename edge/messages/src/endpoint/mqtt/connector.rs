@@ -10,12 +10,12 @@ use rumqttc::{
 use tidegate_edge_core::compile::ApiRejection;
 use tidegate_expression::{Text, TimeAndRandom};
 use tidegate_model::api::{BrokerServer, MqttOptions, Qos};
-use tidegate_policy::{Attributes, Message, Services};
-use tokio::sync::oneshot;
-use tokio_util::{
-    io::InspectReader,
-    task::{AbortOnDropHandle, TaskTracker},
+use tidegate_policy::{
+    Attributes, Message, Services,
+    budget::{ApiShares, Permit, Resource},
 };
+use tokio::sync::oneshot;
+use tokio_util::{io::InspectReader, task::AbortOnDropHandle};
 
 use super::{
     session::{EmptySessions, SESSIONS, Takeover},
@@ -57,7 +57,7 @@ struct MqttConnector {
     mqtt: Arc<Mqtt>,
     publisher: SharedConnection<Publisher>,
     time_and_random: Arc<dyn TimeAndRandom>,
-    tasks: TaskTracker,
+    shares: ApiShares,
 }
 
 struct Publisher {
@@ -65,6 +65,7 @@ struct Publisher {
     /// The broker's limit. A larger packet would close the connection for all publishers.
     packet_bytes_max: usize,
     task: AbortOnDropHandle<()>,
+    _permit: Permit,
 }
 
 impl Mqtt {
@@ -139,7 +140,8 @@ impl Mqtt {
         }
     }
 
-    async fn publisher(self: &Arc<Self>) -> Result<Publisher, EndpointError> {
+    async fn publisher(self: &Arc<Self>, shares: &ApiShares) -> Result<Publisher, EndpointError> {
+        let permit = shares.acquire(Resource::UpstreamConnections, 1)?;
         let (client, mut events, limit) = self
             .connect(self.client_options(None, Takeover::default()))
             .await?;
@@ -149,6 +151,7 @@ impl Mqtt {
             client,
             packet_bytes_max: limit.map_or(usize::MAX, |limit| limit as usize),
             task: AbortOnDropHandle::new(task),
+            _permit: permit,
         })
     }
 
@@ -192,12 +195,12 @@ fn check_topic(topic: &str) -> Result<&str, EndpointError> {
 }
 
 impl Broker for Mqtt {
-    fn connector(self: Arc<Self>, services: &Services, tasks: &TaskTracker) -> Rc<dyn Connector> {
+    fn connector(self: Arc<Self>, services: &Services) -> Rc<dyn Connector> {
         Rc::new(MqttConnector {
             mqtt: self,
             publisher: SharedConnection::new(),
             time_and_random: Arc::clone(&services.time_and_random),
-            tasks: tasks.clone(),
+            shares: services.shares.clone(),
         })
     }
 
@@ -229,6 +232,7 @@ impl Connector for MqttConnector {
                 }
                 SubscriberKind::Stream | SubscriberKind::Push(_) => WINDOW,
             };
+            let permit = self.shares.acquire(Resource::UpstreamConnections, 1)?;
             let takeover = Takeover::default();
             let mut options = self
                 .mqtt
@@ -240,7 +244,8 @@ impl Connector for MqttConnector {
             let (client, events, _) = self.mqtt.connect(options).await?;
 
             send_subscription(&client, &request, &name, topic).await?;
-            let (deliveries, acknowledged, subscription) = delivery_channel(request.kind);
+            let (deliveries, acknowledged, subscription) =
+                delivery_channel(request.kind, &self.shares);
             let (subscribed, result) = oneshot::channel();
             let subscriber = Subscriber::new(
                 client,
@@ -248,11 +253,11 @@ impl Connector for MqttConnector {
                 takeover,
                 Arc::clone(&self.time_and_random),
             );
-            self.tasks.spawn_local(async move {
+            request.tasks.spawn_local(async move {
                 subscriber
                     .run(events, acknowledged, subscribed, has_session)
                     .await;
-                drop(lock);
+                drop((lock, permit));
             });
             result.await.map_err(|_exited| {
                 EndpointError::disconnected("the broker closed the connection")
@@ -275,7 +280,7 @@ impl Connector for MqttConnector {
                 .publisher
                 .get(
                     |publisher| !publisher.task.is_finished(),
-                    async || self.mqtt.publisher().await,
+                    async || self.mqtt.publisher(&self.shares).await,
                 )
                 .await?;
             // The packet ID adds two bytes, and may lengthen the size field.

@@ -97,6 +97,7 @@ impl Subscriber {
                     self.deliveries
                         .deliver(self.message(publish), id, id.is_some())
                         .await;
+                    self.deliveries.wait_for_memory().await;
                     continue;
                 }
                 Event::Incoming(Packet::SubAck(response)) => match response.return_codes.first() {

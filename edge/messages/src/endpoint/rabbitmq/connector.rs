@@ -12,9 +12,11 @@ use lapin::{
 use tidegate_edge_core::compile::ApiRejection;
 use tidegate_expression::{Text, TimeAndRandom};
 use tidegate_model::api::{BrokerServer, Qos, RabbitMqOptions};
-use tidegate_policy::{Attributes, Message, Services};
+use tidegate_policy::{
+    Attributes, Message, Services,
+    budget::{ApiShares, Resource},
+};
 use tokio::time::timeout;
-use tokio_util::task::TaskTracker;
 
 use super::{
     consumer,
@@ -58,7 +60,7 @@ struct RabbitConnector {
     publishers: SharedConnection<Connection>,
     channels: Publishers,
     time_and_random: Arc<dyn TimeAndRandom>,
-    tasks: TaskTracker,
+    shares: ApiShares,
 }
 
 impl RabbitMq {
@@ -84,7 +86,8 @@ impl RabbitMq {
         })
     }
 
-    async fn connect(&self) -> Result<Connection, EndpointError> {
+    async fn connect(&self, shares: &ApiShares) -> Result<Connection, EndpointError> {
+        let permit = shares.acquire(Resource::UpstreamConnections, 1)?;
         let server = &self.server;
         let mut uri = AMQPUri::default();
         if let Some((user, password)) = &server.login {
@@ -118,6 +121,8 @@ impl RabbitMq {
         let stream =
             parking_lot::Mutex::new(Some(stream.map_err(|error| server.unreachable(error))?));
         let take = async move |_uri, _runtime| {
+            // The library keeps this closure until the connection closes, which is after its last channel.
+            let _permit = &permit;
             stream
                 .lock()
                 .take()
@@ -134,11 +139,12 @@ impl RabbitMq {
     async fn channel(
         &self,
         shared: &SharedConnection<Connection>,
+        shares: &ApiShares,
     ) -> Result<Channel, EndpointError> {
         let connection = shared
             .get(
                 |connection| connection.status().connected(),
-                async || self.connect().await,
+                async || self.connect(shares).await,
             )
             .await?;
         if let Ok(channel) = connection.create_channel().await {
@@ -147,7 +153,7 @@ impl RabbitMq {
         let other = shared
             .get(
                 |current| !std::ptr::eq(current, &*connection),
-                async || self.connect().await,
+                async || self.connect(shares).await,
             )
             .await?;
         other
@@ -158,14 +164,14 @@ impl RabbitMq {
 }
 
 impl Broker for RabbitMq {
-    fn connector(self: Arc<Self>, services: &Services, tasks: &TaskTracker) -> Rc<dyn Connector> {
+    fn connector(self: Arc<Self>, services: &Services) -> Rc<dyn Connector> {
         Rc::new(RabbitConnector {
             rabbit: self,
             subscribers: SharedConnection::new(),
             publishers: SharedConnection::new(),
             channels: Publishers::default(),
             time_and_random: Arc::clone(&services.time_and_random),
-            tasks: tasks.clone(),
+            shares: services.shares.clone(),
         })
     }
 }
@@ -176,7 +182,7 @@ impl Connector for RabbitConnector {
         request: SubscribeRequest<'a>,
     ) -> LocalBoxFuture<'a, Result<Subscription, EndpointError>> {
         async move {
-            let open = async || self.rabbit.channel(&self.subscribers).await;
+            let open = async || self.rabbit.channel(&self.subscribers, &self.shares).await;
             let (channel, name) = match &self.rabbit.queue {
                 Some(existing) => (open().await?, short(existing)?),
                 None => {
@@ -203,10 +209,10 @@ impl Connector for RabbitConnector {
             consumer::start(
                 channel,
                 name,
-                request.kind,
+                &request,
                 is_kept,
                 Arc::clone(&self.time_and_random),
-                &self.tasks,
+                &self.shares,
             )
             .await
         }
@@ -228,7 +234,7 @@ impl Connector for RabbitConnector {
             );
             let mut publisher = self
                 .channels
-                .take(async || self.rabbit.channel(&self.publishers).await)
+                .take(async || self.rabbit.channel(&self.publishers, &self.shares).await)
                 .await?;
             publisher.declare(exchange, &name).await?;
             match publisher
@@ -252,7 +258,7 @@ impl Connector for RabbitConnector {
                 &self.rabbit.queue,
                 self.rabbit.consumer.name(request.attributes),
             ) {
-                let channel = self.rabbit.channel(&self.subscribers).await?;
+                let channel = self.rabbit.channel(&self.subscribers, &self.shares).await?;
                 channel
                     .queue_delete(queue::name(&request, &exchange)?, Default::default())
                     .await?;

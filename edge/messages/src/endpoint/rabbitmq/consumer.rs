@@ -18,12 +18,12 @@ use lapin::{
     types::{FieldTable, ShortString},
 };
 use tidegate_expression::TimeAndRandom;
+use tidegate_policy::budget::ApiShares;
 use tokio::time::{sleep, timeout};
-use tokio_util::task::TaskTracker;
 
 use super::convert;
 use crate::endpoint::{
-    EndpointError, SubscriberKind, Subscription,
+    EndpointError, SubscribeRequest, Subscription,
     connector::BACKLOG_INTERVAL,
     delivery_channel::{Acknowledged, DeliverySender, confirm, delivery_channel, first_window},
 };
@@ -44,12 +44,12 @@ struct Reader {
 pub(super) async fn start(
     channel: Channel,
     queue: ShortString,
-    kind: &SubscriberKind,
+    SubscribeRequest { kind, tasks, .. }: &SubscribeRequest<'_>,
     is_kept: bool,
     time_and_random: Arc<dyn TimeAndRandom>,
-    tasks: &TaskTracker,
+    shares: &ApiShares,
 ) -> Result<Subscription, EndpointError> {
-    let (deliveries, acknowledged, subscription) = delivery_channel(kind);
+    let (deliveries, acknowledged, subscription) = delivery_channel(kind, shares);
     let backlog = kind.push().map(|push| Arc::clone(&push.backlog));
     let (reader, window) = (
         Reader {

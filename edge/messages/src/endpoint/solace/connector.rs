@@ -7,9 +7,11 @@ use futures::{FutureExt as _, future::LocalBoxFuture};
 use tidegate_edge_core::compile::{ApiRejection, rejection};
 use tidegate_expression::{Text, TimeAndRandom};
 use tidegate_model::api::{BrokerServer, SslOptions};
-use tidegate_policy::{Attributes, Message, Services};
+use tidegate_policy::{
+    Attributes, Message, Services,
+    budget::{ApiShares, Resource},
+};
 use tokio::sync::Mutex;
-use tokio_util::task::TaskTracker;
 use url::Url;
 
 use super::{
@@ -47,7 +49,7 @@ struct SolaceConnector {
     solace: Arc<Solace>,
     publisher: SharedConnection<Mutex<Publisher>>,
     time_and_random: Arc<dyn TimeAndRandom>,
-    tasks: TaskTracker,
+    shares: ApiShares,
 }
 
 struct Publisher {
@@ -98,7 +100,8 @@ impl Solace {
         })
     }
 
-    async fn connect(&self) -> Result<OpenSession, EndpointError> {
+    async fn connect(&self, shares: &ApiShares) -> Result<OpenSession, EndpointError> {
+        let permit = shares.acquire(Resource::UpstreamConnections, 1)?;
         let server = &self.server;
         let profile = server
             .login
@@ -127,6 +130,7 @@ impl Solace {
         Ok(OpenSession {
             session,
             connection,
+            _permit: permit,
         })
     }
 }
@@ -141,12 +145,12 @@ fn address(topic: &str) -> Result<String, EndpointError> {
 }
 
 impl Broker for Solace {
-    fn connector(self: Arc<Self>, services: &Services, tasks: &TaskTracker) -> Rc<dyn Connector> {
+    fn connector(self: Arc<Self>, services: &Services) -> Rc<dyn Connector> {
         Rc::new(SolaceConnector {
             solace: self,
             publisher: SharedConnection::new(),
             time_and_random: Arc::clone(&services.time_and_random),
-            tasks: tasks.clone(),
+            shares: services.shares.clone(),
         })
     }
 }
@@ -158,12 +162,13 @@ impl Connector for SolaceConnector {
     ) -> LocalBoxFuture<'a, Result<Subscription, EndpointError>> {
         async move {
             address(request.topics.first().map_or("", Text::as_str))?;
-            let (mut open, mut links) = (self.solace.connect().await?, Vec::new());
+            let (mut open, mut links) = (self.solace.connect(&self.shares).await?, Vec::new());
             for topic in request.topics {
                 links.push(Link::attach(&mut open, topic, address(topic)?, &request).await?);
             }
-            let (deliveries, acknowledged, subscription) = delivery_channel(request.kind);
-            self.tasks.spawn_local(consume(
+            let (deliveries, acknowledged, subscription) =
+                delivery_channel(request.kind, &self.shares);
+            request.tasks.spawn_local(consume(
                 open,
                 links,
                 deliveries,
@@ -180,7 +185,7 @@ impl Connector for SolaceConnector {
         request: SubscribeRequest<'a>,
     ) -> LocalBoxFuture<'a, Result<(), EndpointError>> {
         async move {
-            let mut open = self.solace.connect().await?;
+            let mut open = self.solace.connect(&self.shares).await?;
             for topic in request.topics {
                 let address = address(topic)?;
                 if is_topic(&address) {
@@ -212,7 +217,7 @@ impl Connector for SolaceConnector {
             let open = async || {
                 Ok(Mutex::new(Publisher {
                     senders: HashMap::new(),
-                    open: self.solace.connect().await?,
+                    open: self.solace.connect(&self.shares).await?,
                 }))
             };
             let shared = self.publisher.get(is_usable, open).await?;

@@ -18,6 +18,7 @@ use futures::{
 };
 use tidegate_expression::{Text, TimeAndRandom};
 use tidegate_model::api::Qos;
+use tidegate_policy::budget::Permit;
 use tokio::time::timeout;
 
 use super::convert;
@@ -34,6 +35,7 @@ const WRITE_TIMEOUT: Duration = Duration::from_secs(10);
 pub(super) struct OpenSession {
     pub(super) session: SessionHandle<()>,
     pub(super) connection: ConnectionHandle<()>,
+    pub(super) _permit: Permit,
 }
 
 pub(super) struct Link {
