@@ -103,11 +103,11 @@ pub(crate) fn failure_trailers(error: &BodyError) -> Option<HeaderMap> {
         return None;
     }
     let mut trailers = HeaderMap::new();
-    add_status(
-        &mut trailers,
-        Code::Unavailable,
-        "the upstream's response is incomplete",
-    );
+    let (code, message) = match error {
+        BodyError::Withdrawn => (Code::Unauthenticated, "access was withdrawn"),
+        _ => (Code::Unavailable, "the upstream's response is incomplete"),
+    };
+    add_status(&mut trailers, code, message);
     Some(trailers)
 }
 

@@ -34,3 +34,4 @@ pub mod timers;
 pub mod tls;
 pub mod trusted_proxies;
 pub mod upstream;
+pub mod withdrawal;

@@ -1,5 +1,7 @@
 //! Why a body is incomplete.
 
+use tidegate_policy::budget::Shed;
+
 use crate::h1::ChunkError;
 use crate::server::Rejection;
 
@@ -30,6 +32,12 @@ pub enum BodyError {
     /// The socket failed.
     #[error("connection failed")]
     Io(#[source] std::io::Error),
+    /// The body does not fit into its API's share of memory.
+    #[error(transparent)]
+    Shed(#[from] Shed),
+    /// The client's access was withdrawn.
+    #[error("the client's access was withdrawn")]
+    Withdrawn,
 }
 
 impl BodyError {
@@ -42,7 +50,9 @@ impl BodyError {
             BodyError::ClientAborted
             | BodyError::UpstreamAborted
             | BodyError::Http2(_)
-            | BodyError::Io(_) => None,
+            | BodyError::Io(_)
+            | BodyError::Shed(_)
+            | BodyError::Withdrawn => None,
         }
     }
 }

@@ -3,15 +3,20 @@
 mod encoded;
 mod error;
 mod http2;
+mod memory;
 mod observed;
 mod stream;
 mod with_trailers;
 
-pub(crate) use self::http2::Sender;
 pub use self::{
     encoded::{BodyEncoder, EncodedBody, Flush},
     error::BodyError,
     http2::Http2Body,
+    memory::STREAM_BUFFER_BYTES,
     observed::{BodyEnd, BodyObserver, ObservedBody},
     stream::Body,
+};
+pub(crate) use self::{
+    http2::Sender,
+    memory::{BULK_FRAME_BYTES_MIN, SHORT_BYTES_MAX},
 };

@@ -10,6 +10,7 @@ use http::HeaderMap;
 use http_body::{Body as _, Frame, SizeHint};
 
 use super::{Body, BodyError};
+use crate::withdrawal::Withdrawal;
 
 /// How a body ended.
 #[derive(Clone, Copy, Debug)]
@@ -55,6 +56,7 @@ pub struct ObservedBody {
     observer: Option<Box<dyn BodyObserver>>,
     on_data: Option<OnData>,
     on_written: Option<Box<dyn FnMut()>>,
+    withdrawal: Option<Withdrawal>,
 }
 
 impl std::fmt::Debug for ObservedBody {
@@ -68,34 +70,39 @@ impl ObservedBody {
         Self::followed(body, Box::new(OnEnd(0, on_end)))
     }
 
-    pub(super) fn followed(body: Body, observer: Box<dyn BodyObserver>) -> ObservedBody {
+    fn without_callbacks(body: Body) -> ObservedBody {
         ObservedBody {
             body,
             bytes: 0,
-            observer: Some(observer),
+            observer: None,
             on_data: None,
             on_written: None,
+            withdrawal: None,
         }
+    }
+
+    pub(super) fn followed(body: Body, observer: Box<dyn BodyObserver>) -> ObservedBody {
+        let mut body = Self::without_callbacks(body);
+        body.observer = Some(observer);
+        body
     }
 
     pub(super) fn tapped(body: Body, on_data: impl FnMut(&Bytes) + 'static) -> ObservedBody {
-        ObservedBody {
-            body,
-            bytes: 0,
-            observer: None,
-            on_data: Some(Box::new(on_data)),
-            on_written: None,
-        }
+        let mut body = Self::without_callbacks(body);
+        body.on_data = Some(Box::new(on_data));
+        body
     }
 
     pub(super) fn confirmed(body: Body, on_written: impl FnMut() + 'static) -> ObservedBody {
-        ObservedBody {
-            body,
-            bytes: 0,
-            observer: None,
-            on_data: None,
-            on_written: Some(Box::new(on_written)),
-        }
+        let mut body = Self::without_callbacks(body);
+        body.on_written = Some(Box::new(on_written));
+        body
+    }
+
+    pub(super) fn until(body: Body, withdrawal: Withdrawal) -> ObservedBody {
+        let mut body = Self::without_callbacks(body);
+        body.withdrawal = Some(withdrawal);
+        body
     }
 
     pub(super) fn is_confirmed(&self) -> bool {
@@ -113,6 +120,13 @@ impl ObservedBody {
         &mut self,
         cx: &mut Context<'_>,
     ) -> Poll<Option<Result<Frame<Bytes>, BodyError>>> {
+        if self
+            .withdrawal
+            .as_ref()
+            .is_some_and(|withdrawal| withdrawal.is_signalled(cx))
+        {
+            return Poll::Ready(Some(Err(BodyError::Withdrawn)));
+        }
         let polled = std::task::ready!(Pin::new(&mut self.body).poll_frame(cx));
         match &polled {
             Some(Ok(frame)) => {

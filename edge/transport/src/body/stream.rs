@@ -5,9 +5,9 @@ use std::{
     task::{Context, Poll},
 };
 
-use bytes::{Bytes, BytesMut};
+use bytes::Bytes;
 use http::HeaderMap;
-use http_body::{Body as _, Frame, SizeHint};
+use http_body::{Frame, SizeHint};
 
 use super::{
     encoded::{BodyEncoder, EncodedBody},
@@ -16,10 +16,7 @@ use super::{
     observed::{BodyEnd, BodyObserver, ObservedBody},
     with_trailers::BodyWithTrailers,
 };
-use crate::{server::ClientBody, upstream::UpstreamBody};
-
-/// Maximum preallocation based on a length that a peer announced.
-const COLLECT_RESERVE_MAX: u64 = 64 * 1024;
+use crate::{server::ClientBody, upstream::UpstreamBody, withdrawal::Withdrawal};
 
 /// A streaming message body. Bytes are pulled, so not polling applies backpressure to the sender.
 #[derive(Default)]
@@ -105,6 +102,12 @@ impl Body {
         Body::Observed(Box::new(ObservedBody::confirmed(self, on_written)))
     }
 
+    /// Makes the body fail with [`BodyError::Withdrawn`] from the signal on.
+    #[must_use]
+    pub fn until(self, withdrawal: Withdrawal) -> Body {
+        Body::Observed(Box::new(ObservedBody::until(self, withdrawal)))
+    }
+
     pub(crate) fn is_confirmed(&self) -> bool {
         match self {
             Body::Observed(body) => body.is_confirmed(),
@@ -125,53 +128,6 @@ impl Body {
     /// Whether the body can be sent a second time, because nothing of it is consumed by sending.
     pub fn is_replayable(&self) -> bool {
         matches!(self, Body::Empty | Body::Full(_))
-    }
-
-    /// Reads the whole body into memory.
-    ///
-    /// # Errors
-    /// [`BodyError::TooLarge`] as soon as more than `bytes_max` bytes are announced or read, and every error of the
-    /// body itself. Trailers are dropped.
-    pub async fn collect(self, bytes_max: u64) -> Result<Bytes, BodyError> {
-        let (content, _trailers) = self.collect_with_trailers(bytes_max).await?;
-        Ok(content)
-    }
-
-    /// As [`Body::collect`], with the trailers.
-    ///
-    /// # Errors
-    /// As [`Body::collect`].
-    pub async fn collect_with_trailers(
-        mut self,
-        bytes_max: u64,
-    ) -> Result<(Bytes, Option<HeaderMap>), BodyError> {
-        if let Body::Full(bytes) = &self
-            && bytes.len() as u64 <= bytes_max
-        {
-            return Ok((bytes.clone(), None));
-        }
-        let announced = self.size_hint().lower();
-        if announced > bytes_max {
-            return Err(BodyError::TooLarge { bytes_max });
-        }
-        let reserve = usize::try_from(announced.min(COLLECT_RESERVE_MAX)).unwrap_or(0);
-        let mut content = BytesMut::with_capacity(reserve);
-        let mut trailers = None;
-        while let Some(frame) = std::future::poll_fn(|cx| Pin::new(&mut self).poll_frame(cx)).await
-        {
-            let data = match frame?.into_data() {
-                Ok(data) => data,
-                Err(frame) => {
-                    trailers = frame.into_trailers().ok();
-                    continue;
-                }
-            };
-            if content.len() as u64 + data.len() as u64 > bytes_max {
-                return Err(BodyError::TooLarge { bytes_max });
-            }
-            content.extend_from_slice(&data);
-        }
-        Ok((content.freeze(), trailers))
     }
 
     /// Returns a copy of the body if it is replayable.

@@ -23,6 +23,7 @@ use super::{
     connection::ClientConnection,
     http1::{self, ServeOutcome},
     http2,
+    slots::{ConnectionSlot, Slots},
 };
 use crate::{
     io::Io,
@@ -46,6 +47,7 @@ pub(crate) struct Worker<H> {
     pub(super) limits: Limits,
     pub(super) draining: Cell<bool>,
     connections: Cell<usize>,
+    slots: Rc<Slots>,
     balancers: Balancers,
     client_verifier: Option<Arc<ArcSwap<ClientVerifier>>>,
 }
@@ -76,6 +78,7 @@ pub(crate) async fn run<H: Handler>(
     let handler = Rc::new(handler);
     Rc::clone(&handler).start();
     let worker = Rc::new(Worker {
+        slots: Slots::new(handler.budgets().unassigned()),
         handler,
         limits,
         draining: Cell::new(false),
@@ -129,24 +132,22 @@ pub(crate) async fn run<H: Handler>(
 async fn accept_plain<H: Handler>(worker: &Rc<Worker<H>>, listener: TcpListener) {
     loop {
         let (mut stream, remote) = accept(&listener).await;
-        let Some(permit) = ConnectionPermit::try_acquire(worker) else {
-            continue;
-        };
-        let worker = Rc::clone(worker);
-        tokio::task::spawn_local(async move {
-            let _permit = permit;
-            let balancers = worker.balancers.http.as_ref();
-            let Some(addresses) = worker.prepare(&mut stream, remote, balancers).await else {
-                return;
-            };
-            let info = ConnectionInfo {
-                remote: addresses.client,
-                local: addresses.server,
-                tls: None,
-                server_id: "http",
-            };
-            serve_http1(worker, Io::Plain(stream), Rc::new(info)).await;
-        });
+        worker
+            .spawn(async move |worker, slot| {
+                let balancers = worker.balancers.http.as_ref();
+                let Some(addresses) = worker.prepare(&mut stream, remote, balancers).await else {
+                    return;
+                };
+                let info = ConnectionInfo {
+                    remote: addresses.client,
+                    local: addresses.server,
+                    tls: None,
+                    server_id: "http",
+                    slot,
+                };
+                serve_http1(worker, Io::Plain(stream), Rc::new(info)).await;
+            })
+            .await;
     }
 }
 
@@ -157,15 +158,10 @@ async fn accept_tls<H: Handler>(
 ) {
     loop {
         let (stream, remote) = accept(&listener).await;
-        let Some(permit) = ConnectionPermit::try_acquire(worker) else {
-            continue;
-        };
-        let worker = Rc::clone(worker);
         let config = config.load_full();
-        tokio::task::spawn_local(async move {
-            let _permit = permit;
-            serve_tls(worker, stream, remote, config).await;
-        });
+        worker
+            .spawn(async move |worker, slot| serve_tls(worker, stream, remote, config, slot).await)
+            .await;
     }
 }
 
@@ -174,6 +170,7 @@ async fn serve_tls<H: Handler>(
     mut stream: TcpStream,
     remote: SocketAddr,
     config: Arc<ServerConfig>,
+    slot: ConnectionSlot,
 ) {
     let balancers = worker.balancers.https.as_ref();
     let Some(addresses) = worker.prepare(&mut stream, remote, balancers).await else {
@@ -193,6 +190,7 @@ async fn serve_tls<H: Handler>(
         local: addresses.server,
         tls: Some(tls),
         server_id: "https",
+        slot,
     };
     let io = Io::Tls(Box::new(tokio_rustls::TlsStream::Server(stream)));
     if speaks_http2 {
@@ -228,6 +226,20 @@ async fn accept(listener: &TcpListener) -> (TcpStream, SocketAddr) {
 }
 
 impl<H: Handler> Worker<H> {
+    /// Serves a new connection in a task, or closes it if the worker or the edge is at its limit.
+    async fn spawn(self: &Rc<Self>, serve: impl AsyncFnOnce(Rc<Self>, ConnectionSlot) + 'static) {
+        let Some(permit) = ConnectionPermit::try_acquire(self) else {
+            return;
+        };
+        let counted = |slot| async move {
+            serve(Rc::clone(&permit.0), slot).await;
+            drop(permit);
+        };
+        if !self.slots.spawn(counted).await {
+            self.handler.rejected(Rejection::TooManyConnections);
+        }
+    }
+
     /// Sets the options of a client socket and returns its addresses; `None` if it must not be
     /// served.
     async fn prepare(

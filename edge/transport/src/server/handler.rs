@@ -2,7 +2,9 @@
 
 use std::{future::Future, net::SocketAddr, rc::Rc};
 
-use super::rejection::Rejection;
+use tidegate_policy::budget::Budgets;
+
+use super::{rejection::Rejection, slots::ConnectionSlot};
 use crate::{
     message::{Request, Response},
     tls::TlsInfo,
@@ -21,6 +23,11 @@ pub trait Handler: 'static {
         request: Request,
         connection: &Rc<ConnectionInfo>,
     ) -> impl Future<Output = Reply>;
+
+    /// Returns the budgets that count the connections of clients.
+    fn budgets(&self) -> Budgets {
+        Budgets::default()
+    }
 
     /// Called on the worker's runtime before the first connection, to start background work.
     fn start(self: Rc<Self>) {}
@@ -51,6 +58,8 @@ pub struct ConnectionInfo {
     pub tls: Option<TlsInfo>,
     /// Names the bind that accepted the connection: `http` or `https`.
     pub server_id: &'static str,
+    /// Its place in the budget of connections.
+    pub slot: ConnectionSlot,
 }
 
 /// The handler's response to a request. Boxed because it is moved often.

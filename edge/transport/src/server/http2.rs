@@ -124,7 +124,13 @@ fn builder(
         .max_pending_accept_reset_streams(limits.pending_resets_max)
         .max_local_error_reset_streams(limits.local_resets_max)
         .initial_stream_window_size(limits.stream_window_bytes)
-        .initial_connection_window_size(limits.connection_window_bytes)
+        // With less, the stalled uploads of one API would block those of others on a proxy's connection.
+        .initial_connection_window_size(
+            limits
+                .stream_window_bytes
+                .saturating_mul(limits.streams_max)
+                .min(i32::MAX.unsigned_abs()),
+        )
         .max_send_buf_size(limits.send_buffer_bytes)
         .keep_alive_interval(limits.ping_interval)
         .keep_alive_timeout(limits.ping_timeout);

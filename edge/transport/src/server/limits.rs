@@ -54,8 +54,7 @@ pub struct Http2Limits {
     pub local_resets_max: usize,
     /// Flow-control window of one stream in bytes.
     pub stream_window_bytes: u32,
-    /// Flow-control window of the connection in bytes.
-    pub connection_window_bytes: u32,
+
     /// Maximum response bytes buffered for one stream.
     pub send_buffer_bytes: usize,
     /// Idle time after which the peer is pinged.
@@ -95,7 +94,7 @@ impl Default for Http2Limits {
             abandoned_max: 500,
             local_resets_max: 64,
             stream_window_bytes: 256 * 1024,
-            connection_window_bytes: 1024 * 1024,
+
             send_buffer_bytes: 64 * 1024,
             ping_interval: Duration::from_secs(30),
             ping_timeout: Duration::from_secs(10),

@@ -14,6 +14,7 @@ mod http2;
 mod limits;
 mod rejection;
 mod respond;
+mod slots;
 mod streams;
 mod tapped_stream;
 #[cfg(test)]
@@ -28,5 +29,6 @@ pub use self::{
     handler::{ConnectionInfo, Handler, Reply},
     limits::{Http2Limits, Limits},
     rejection::Rejection,
+    slots::ConnectionSlot,
     websocket::websocket_accept,
 };

@@ -19,7 +19,7 @@ use crate::{
 /// Read size of one direction; also the maximum held for a slow receiver.
 const COPY_BYTES: usize = 16 * 1024;
 
-/// Copies until both sides have closed, one fails, or both are idle for `idle`.
+/// Copies until both sides have closed, one fails, access is withdrawn, or both are idle for `idle`.
 ///
 /// When one side closes, the other's sending half is shut down.
 pub(super) async fn tunnel(
@@ -28,11 +28,15 @@ pub(super) async fn tunnel(
     upstream: UpgradedIo,
     idle: Duration,
 ) {
-    let UpgradedIo { peer, tap } = upstream;
+    let UpgradedIo {
+        peer,
+        tap,
+        withdrawal,
+    } = upstream;
     let mut client = TappedStream { stream, tap };
     client.report(TunnelEvent::FromClient(read.len() as u64));
-    let (mut backend, backend_read, _guards) = match peer {
-        UpgradedPeer::Upstream { io, read, guards } => (io, read, guards),
+    let (mut backend, backend_read, _guard) = match peer {
+        UpgradedPeer::Upstream { io, read, guard } => (io, read, guard),
         UpgradedPeer::Local(serve) => return serve(Box::new(client), read).await,
     };
     let mut up = Direction::starting_with(read.freeze());
@@ -42,6 +46,13 @@ pub(super) async fn tunnel(
     let deadline = Deadline::new();
     deadline.arm(idle);
     poll_fn(|cx| {
+        if withdrawal
+            .as_ref()
+            .is_some_and(|withdrawal| withdrawal.is_signalled(cx))
+        {
+            client.report(TunnelEvent::Withdrawn);
+            return Poll::Ready(());
+        }
         let before = up.moved + down.moved;
         let up_ended = up.poll_copy(&mut client, &mut backend, |_| (), cx);
         let down_ended = down.poll_copy(&mut backend, &mut client, |read| scanner.scan(read), cx);

@@ -9,13 +9,14 @@ use std::{
 };
 
 use http::header::UPGRADE;
+use tidegate_policy::budget::{Budgets, Resource};
 
 use super::{
     error::UpstreamError,
     http1, http2,
     limit::{self, ConnectionLimit},
     metrics::PoolMetrics,
-    pool::Pool,
+    pool::{Pool, PoolLimits},
     reply::UpstreamReply,
     resolve::Resolver,
     target::{TargetOptions, UpstreamTarget, UpstreamVersion},
@@ -46,6 +47,7 @@ struct Shared {
     /// Whether connections are limited separately from the workers'.
     is_isolated: bool,
     metrics: Arc<PoolMetrics>,
+    budgets: Budgets,
     has_sweeper: Cell<bool>,
 }
 
@@ -60,21 +62,26 @@ impl std::fmt::Debug for UpstreamPools {
 
 impl UpstreamPools {
     /// Creates the pools of one of `workers` workers, which share the connections that a target
-    /// allows.
+    /// allows. The pools have budgets of their own.
     pub fn new(workers: usize) -> UpstreamPools {
-        Self::with_metrics(workers, 0, Arc::default())
+        Self::for_worker(workers, 0, Arc::default(), Budgets::default())
     }
 
     /// Creates the pools of the worker with index `worker`, and counts their connections in
-    /// `metrics`.
-    pub fn with_metrics(workers: usize, worker: usize, metrics: Arc<PoolMetrics>) -> UpstreamPools {
-        Self::make(workers, worker, false, metrics)
+    /// `metrics` and `budgets`.
+    pub fn for_worker(
+        workers: usize,
+        worker: usize,
+        metrics: Arc<PoolMetrics>,
+        budgets: Budgets,
+    ) -> UpstreamPools {
+        Self::make(workers, worker, false, metrics, budgets)
     }
 
     /// Creates pools whose connections are limited separately from the workers': a health check
     /// must reach a busy endpoint.
     pub fn isolated() -> UpstreamPools {
-        Self::make(1, 0, true, Arc::default())
+        Self::make(1, 0, true, Arc::default(), Budgets::default())
     }
 
     fn make(
@@ -82,6 +89,7 @@ impl UpstreamPools {
         worker: usize,
         is_isolated: bool,
         metrics: Arc<PoolMetrics>,
+        budgets: Budgets,
     ) -> UpstreamPools {
         let shared = Shared {
             pools: RefCell::default(),
@@ -90,6 +98,7 @@ impl UpstreamPools {
             worker,
             is_isolated,
             metrics,
+            budgets,
             has_sweeper: Cell::new(false),
         };
         UpstreamPools {
@@ -167,6 +176,7 @@ impl UpstreamPools {
             worker,
             is_isolated,
             metrics,
+            budgets,
             ..
         } = &*self.shared;
         let connections_max = target.options().connections_max;
@@ -177,8 +187,13 @@ impl UpstreamPools {
         };
         let pool = Rc::new(Pool::new(
             Arc::clone(target),
-            limit,
-            limit::fair_share(connections_max, *workers, *worker),
+            PoolLimits {
+                limit,
+                share: limit::fair_share(connections_max, *workers, *worker),
+                shares: budgets.of(&target.options().owner.api),
+                window_bytes_max: u32::try_from(budgets.total(Resource::Memory) / 4)
+                    .unwrap_or(u32::MAX),
+            },
             Rc::clone(resolver),
             Arc::clone(metrics),
         ));

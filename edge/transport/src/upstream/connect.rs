@@ -49,12 +49,12 @@ async fn connect_untimed(
     let attempt_delay = ATTEMPT_DELAY.min(options.connect_timeout / ATTEMPTS_MAX);
     let stream = match &options.proxy {
         None => {
-            let addresses = resolve(resolver, &options.host, options.port).await?;
+            let addresses = resolve(resolver, options, &options.host, options.port).await?;
             connect_any(&options.addresses.filter(addresses)?, attempt_delay).await
         }
         Some(proxy) => {
             let host = tunnel_host(options, resolver).await?;
-            let addresses = resolve(resolver, &proxy.host, proxy.port).await?;
+            let addresses = resolve(resolver, options, &proxy.host, proxy.port).await?;
             let stream = connect_any(&addresses, attempt_delay)
                 .await
                 .map_err(UpstreamError::Connect)?;
@@ -92,7 +92,7 @@ async fn tunnel_host(
     }
     let addresses = options
         .addresses
-        .filter(resolve(resolver, &options.host, options.port).await?)?;
+        .filter(resolve(resolver, options, &options.host, options.port).await?)?;
     // Many proxies have no route to IPv6.
     let preferred = addresses.iter().min_by_key(|address| address.is_ipv6());
     Ok(preferred
@@ -102,11 +102,12 @@ async fn tunnel_host(
 
 async fn resolve(
     resolver: &Resolver,
+    options: &TargetOptions,
     host: &str,
     port: u16,
 ) -> Result<Vec<SocketAddr>, UpstreamError> {
     resolver
-        .addresses(host, port)
+        .addresses(&options.owner.api, host, port)
         .await
         .map_err(UpstreamError::Resolve)
 }

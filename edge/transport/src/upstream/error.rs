@@ -1,6 +1,7 @@
 //! Why a request got no response from an upstream.
 
 use tidegate_net::ForbiddenAddress;
+use tidegate_policy::budget::{Resource, Shed};
 
 use crate::{body::BodyError, h1::HeadError};
 
@@ -25,12 +26,9 @@ pub enum UpstreamError {
     /// A timeout expired.
     #[error("the upstream timed out ({0})")]
     Timeout(TimeoutPhase),
-    /// Every connection is busy and none became free in time.
-    #[error("all {connections_max} connections to the upstream are busy")]
-    PoolExhausted {
-        /// The limit of the target.
-        connections_max: usize,
-    },
+    /// The API has no connection or memory left, or no connection to the target became free in time.
+    #[error(transparent)]
+    Shed(#[from] Shed),
     /// The connection failed before the response head.
     #[error("connection to the upstream failed")]
     Io(#[source] std::io::Error),
@@ -80,7 +78,11 @@ impl UpstreamError {
                 | Self::Proxy(_)
                 | Self::Tls(_)
                 | Self::Timeout(TimeoutPhase::Connect)
-                | Self::PoolExhausted { .. }
+                | Self::Shed(Shed(
+                    Resource::EndpointConnections
+                        | Resource::OpenFiles
+                        | Resource::UpstreamConnections
+                ))
         )
     }
 

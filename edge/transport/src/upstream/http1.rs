@@ -10,10 +10,11 @@ use http::StatusCode;
 use http::header;
 use http_body::{Body as _, Frame, SizeHint};
 use tidegate_policy::Headers;
+use tidegate_policy::budget::{Permit, Resource, Shed};
 
 use super::pool::{LeasedConnection, Pool};
 use super::{TimeoutPhase, UpstreamError, UpstreamReply};
-use crate::body::{Body, BodyError};
+use crate::body::{BULK_FRAME_BYTES_MIN, Body, BodyError, SHORT_BYTES_MAX, STREAM_BUFFER_BYTES};
 use crate::expectation::Expectation;
 use crate::h1::{
     BodyDecoder, BodyEncoder, Decoded, Framing, HeadError, HeadLimits, HeadScan, MessageKind,
@@ -118,6 +119,7 @@ async fn exchange(
         awaits_client: false,
         taken,
         scan: HeadScan::default(),
+        buffers: None,
         leased,
     };
     let mut waiting = HeadWait {
@@ -166,6 +168,8 @@ struct Exchange {
     /// Bytes written when the read timeout was last armed, including those queued for a batch.
     taken: u64,
     scan: HeadScan,
+    /// Counts the buffers of a long response.
+    buffers: Option<Box<Permit>>,
     leased: LeasedConnection,
 }
 
@@ -234,6 +238,12 @@ impl Exchange {
                     .into_head(text, &waiting.request.method)
                     .map_err(UpstreamError::Protocol)?;
                 if !is_interim(head.status) {
+                    // Another request has had its effect, and must not be repeated.
+                    if matches!(head.framing, Framing::Length(length) if length > SHORT_BYTES_MAX)
+                        && waiting.request.method.is_safe()
+                    {
+                        self.reserve_buffers()?;
+                    }
                     return Poll::Ready(Ok(head));
                 }
                 let interim = &waiting.request.interim;
@@ -264,6 +274,15 @@ impl Exchange {
                 }
             }
         }
+    }
+
+    fn reserve_buffers(&mut self) -> Result<(), Shed> {
+        self.buffers = Some(Box::new(
+            self.leased
+                .shares()
+                .acquire(Resource::Memory, STREAM_BUFFER_BYTES)?,
+        ));
+        Ok(())
     }
 
     /// Becomes ready when the upstream has been idle for `timeout`. It is not idle while it waits
@@ -425,6 +444,17 @@ fn poll_decode(
         {
             Decoded::Data(data) => {
                 connection.deadline.disarm();
+                if data.len() >= BULK_FRAME_BYTES_MIN
+                    && exchange.buffers.is_none()
+                    && !decoder.is_done()
+                {
+                    exchange.buffers = Some(Box::new(
+                        exchange
+                            .leased
+                            .shares()
+                            .charge(Resource::Memory, STREAM_BUFFER_BYTES),
+                    ));
+                }
                 return Poll::Ready(Ok(Some(Frame::data(data))));
             }
             Decoded::Trailers(trailers) => {

@@ -20,9 +20,8 @@ use hyper::client::conn::http2::{Builder, SendRequest};
 use hyper_util::rt::{TokioIo, TokioTimer};
 
 use super::{
-    TimeoutPhase, UpstreamError, UpstreamReply,
-    connect::connect,
-    http1,
+    TimeoutPhase, UpstreamError, UpstreamReply, http1,
+    http2_memory::{connection_window, counted},
     limit::ConnectionPermit,
     pool::{LeasedConnection, Pool},
 };
@@ -219,7 +218,11 @@ async fn exchange(
             return Body::Empty;
         }
         let body = Http2Body::new(incoming, Sender::Upstream, None, idle_timeout);
-        Body::Http2(Box::new(body.with_stream(stream)))
+        counted(
+            Body::Http2(Box::new(body.with_stream(stream))),
+            pool,
+            streams_max(pool),
+        )
     });
     strip_hop_by_hop(response.headers_mut());
     Ok(UpstreamReply {
@@ -291,13 +294,7 @@ impl http_body::Body for Upload {
 /// Returns a connection with capacity for a stream, opening one if needed and the limit allows.
 async fn ready(pool: &Rc<Pool>) -> Result<Ready, UpstreamError> {
     let connections = &pool.http2;
-    let streams_max = pool
-        .target
-        .options()
-        .http2
-        .streams_max
-        .unwrap_or(STREAMS_MAX)
-        .max(1);
+    let streams_max = streams_max(pool);
     if connections.uses_http1.get() {
         return Ok(Ready::Http1(None));
     }
@@ -336,19 +333,29 @@ async fn ready(pool: &Rc<Pool>) -> Result<Ready, UpstreamError> {
     opened
 }
 
+fn streams_max(pool: &Pool) -> usize {
+    pool.target
+        .options()
+        .http2
+        .streams_max
+        .unwrap_or(STREAMS_MAX)
+        .max(1)
+}
+
 /// Copies a connect error for another request.
 fn copy_error(failure: &UpstreamError) -> UpstreamError {
     match failure {
         UpstreamError::Timeout(phase) => UpstreamError::Timeout(*phase),
+        UpstreamError::Shed(shed) => UpstreamError::Shed(*shed),
         other => UpstreamError::Connect(io::Error::other(other.to_string())),
     }
 }
 
 async fn open(pool: &Rc<Pool>, slot: Option<ConnectionPermit>) -> Result<Ready, UpstreamError> {
-    let connected = connect(&pool.target, &pool.resolver).await?;
+    let (connected, permit) = pool.connect().await?;
     if pool.target.tls().is_some() && !connected.is_http2 {
         pool.http2.uses_http1.set(true);
-        let leased = slot.map(|slot| pool.adopt(connected.io, slot));
+        let leased = slot.map(|slot| pool.adopt(connected.io, slot, permit));
         return Ok(Ready::Http1(leased));
     }
     let options = pool.target.options().http2;
@@ -358,9 +365,18 @@ async fn open(pool: &Rc<Pool>, slot: Option<ConnectionPermit>) -> Result<Ready, 
         .keep_alive_interval(PING_INTERVAL)
         .keep_alive_timeout(PING_TIMEOUT)
         .max_header_list_size(HEADER_LIST_BYTES_MAX);
-    if let Some(bytes) = options.connection_window_bytes {
-        builder.initial_connection_window_size(bytes);
+    let window = connection_window(pool);
+    if options
+        .connection_window_bytes
+        .is_some_and(|bytes| bytes > window)
+    {
+        tracing::warn!(
+            tidegate.api.id = &**pool.shares.api(),
+            window,
+            "http2ConnectionWindowSize is capped by the memory budget"
+        );
     }
+    builder.initial_connection_window_size(window);
     if let Some(bytes) = options.stream_window_bytes {
         builder.initial_stream_window_size(bytes);
     }
@@ -373,7 +389,7 @@ async fn open(pool: &Rc<Pool>, slot: Option<ConnectionPermit>) -> Result<Ready, 
         Ok(result) => result.map_err(UpstreamError::Http2)?,
         Err(_) => return Err(UpstreamError::Timeout(TimeoutPhase::Connect)),
     };
-    let open = pool.metrics.upstream_connection();
+    let open = pool.metrics.upstream_connection(permit);
     tokio::task::spawn_local(async move {
         let _held = (open, slot);
         if let Err(error) = driver.await {

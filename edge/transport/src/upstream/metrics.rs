@@ -2,6 +2,8 @@
 
 use std::sync::Arc;
 
+use tidegate_policy::budget::Permit;
+
 use crate::tally::LocalCounter;
 
 /// Connection counters of one worker's pools.
@@ -15,18 +17,24 @@ pub struct PoolMetrics {
 
 impl PoolMetrics {
     /// Counts a connection to an upstream until the result is dropped, on this worker's thread.
-    pub(crate) fn upstream_connection(self: &Arc<Self>) -> UpstreamConnectionGuard {
+    pub(crate) fn upstream_connection(self: &Arc<Self>, permit: Permit) -> UpstreamConnectionGuard {
         self.opened.add(1);
-        UpstreamConnectionGuard(Arc::clone(self))
+        UpstreamConnectionGuard {
+            metrics: Arc::clone(self),
+            _permit: permit,
+        }
     }
 }
 
 /// Guard that counts an open upstream connection.
 #[derive(Debug)]
-pub(crate) struct UpstreamConnectionGuard(Arc<PoolMetrics>);
+pub(crate) struct UpstreamConnectionGuard {
+    metrics: Arc<PoolMetrics>,
+    _permit: Permit,
+}
 
 impl Drop for UpstreamConnectionGuard {
     fn drop(&mut self) {
-        self.0.closed.add(1);
+        self.metrics.closed.add(1);
     }
 }

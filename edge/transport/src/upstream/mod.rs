@@ -7,6 +7,7 @@ mod connect;
 mod error;
 mod http1;
 mod http2;
+mod http2_memory;
 mod limit;
 mod metrics;
 mod pool;
@@ -31,7 +32,10 @@ pub use self::{
     reply::{ClientStream, TunnelEvent, UpgradedIo, UpstreamReply},
     resolve::Resolver,
     stores::{TlsStoreError, tls_options},
-    target::{Http2Options, TargetError, TargetOptions, UpstreamTarget, UpstreamVersion, retarget},
+    target::{
+        Http2Options, TargetError, TargetOptions, TargetOwner, UpstreamTarget, UpstreamVersion,
+        retarget,
+    },
     tls::{ClientIdentity, TlsError, TlsOptions, Verification, plain_client_config},
     uri::{TargetPath, upstream_target, upstream_uri},
 };

@@ -14,11 +14,12 @@ use std::{
     time::Duration,
 };
 
+use tidegate_policy::budget::{ApiShares, Permit, Resource};
 use tokio::sync::oneshot;
 
 use super::{
     UpgradedIo, UpgradedPeer, UpstreamError, UpstreamTarget,
-    connect::connect,
+    connect::{Connected, connect},
     http2::Http2Connections,
     limit::{ConnectionLimit, ConnectionPermit},
     metrics::{PoolMetrics, UpstreamConnectionGuard},
@@ -37,7 +38,7 @@ const WAITERS_MAX: usize = 1024;
 /// reused.
 const HOLD_MIN: Duration = Duration::from_secs(1);
 
-/// Idle time after which a connection is closed for the benefit of other waiting workers.
+/// Idle time after which a connection is closed for the benefit of waiting workers or of other APIs.
 const CONTENDED_IDLE_TIMEOUT: Duration = Duration::from_millis(200);
 
 /// One HTTP/1 connection with its buffers.
@@ -90,11 +91,23 @@ impl Connection {
     }
 }
 
+/// The limits of a pool, as the fields of [`Pool`] describe them.
+pub(super) struct PoolLimits {
+    pub(super) limit: Arc<ConnectionLimit>,
+    pub(super) share: usize,
+    pub(super) shares: ApiShares,
+    pub(super) window_bytes_max: u32,
+}
+
 pub(super) struct Pool {
     pub(super) target: Arc<UpstreamTarget>,
     pub(super) resolver: Rc<Resolver>,
     pub(super) http2: Http2Connections,
     pub(super) metrics: Arc<PoolMetrics>,
+    /// The shares of the target's API.
+    pub(super) shares: ApiShares,
+    /// The largest HTTP/2 window that the memory budget allows.
+    pub(super) window_bytes_max: u32,
     limit: Arc<ConnectionLimit>,
     /// Connections that stay here while exchanges of other workers wait too.
     share: usize,
@@ -120,8 +133,7 @@ pub(super) struct LeasedConnection {
 impl Pool {
     pub(super) fn new(
         target: Arc<UpstreamTarget>,
-        limit: Arc<ConnectionLimit>,
-        share: usize,
+        limits: PoolLimits,
         resolver: Rc<Resolver>,
         metrics: Arc<PoolMetrics>,
     ) -> Pool {
@@ -130,8 +142,10 @@ impl Pool {
             resolver,
             http2: Http2Connections::default(),
             metrics,
-            limit,
-            share,
+            limit: limits.limit,
+            share: limits.share,
+            shares: limits.shares,
+            window_bytes_max: limits.window_bytes_max,
             idle: RefCell::new(Vec::new()),
             held: Rc::default(),
             waiters: RefCell::default(),
@@ -180,12 +194,23 @@ impl Pool {
         self: &Rc<Self>,
         slot: ConnectionPermit,
     ) -> Result<LeasedConnection, UpstreamError> {
-        let connected = connect(&self.target, &self.resolver).await?;
-        Ok(self.adopt(connected.io, slot))
+        let (connected, permit) = self.connect().await?;
+        Ok(self.adopt(connected.io, slot, permit))
+    }
+
+    /// Opens a connection within the API's share.
+    pub(super) async fn connect(&self) -> Result<(Connected, Permit), UpstreamError> {
+        let permit = self.shares.acquire(Resource::UpstreamConnections, 1)?;
+        Ok((connect(&self.target, &self.resolver).await?, permit))
     }
 
     /// Adds a new connection to the pool.
-    pub(super) fn adopt(self: &Rc<Self>, io: Io, slot: ConnectionPermit) -> LeasedConnection {
+    pub(super) fn adopt(
+        self: &Rc<Self>,
+        io: Io,
+        slot: ConnectionPermit,
+        permit: Permit,
+    ) -> LeasedConnection {
         let connection = Box::new(Connection {
             wire: Http1Stream::new(io),
             incoming: ReadBuffer::new(MessageKind::Responses),
@@ -193,7 +218,7 @@ impl Pool {
             idle_since: ticks(),
             opened: ticks(),
             idle_max: u64::MAX,
-            open: self.metrics.upstream_connection(),
+            open: self.metrics.upstream_connection(permit),
             slot,
         });
         LeasedConnection {
@@ -217,7 +242,9 @@ impl Pool {
                 else => None,
             }
         };
-        let freed = tokio::time::timeout(self.target.options().connect_timeout, freed).await;
+        let options = self.target.options();
+        let wait = options.connect_timeout.saturating_add(options.read_timeout);
+        let freed = tokio::time::timeout(wait, freed).await;
         drop(waiting);
         let slot = match freed.ok().flatten().ok_or_else(|| self.exhausted())? {
             ReleasedSlot::Connection(leased) if may_reuse => return Ok(leased),
@@ -241,9 +268,7 @@ impl Pool {
     }
 
     fn exhausted(&self) -> UpstreamError {
-        UpstreamError::PoolExhausted {
-            connections_max: self.target.options().connections_max,
-        }
+        self.shares.shed(Resource::EndpointConnections).into()
     }
 
     /// Whether other workers are waiting for a connection.
@@ -281,7 +306,7 @@ impl Pool {
     /// empty.
     pub(super) fn sweep(&self) -> bool {
         let mut timeout = self.target.options().keep_alive_timeout;
-        if self.is_contended() {
+        if self.is_contended() || self.shares.is_scarce(Resource::UpstreamConnections) {
             timeout = timeout.min(CONTENDED_IDLE_TIMEOUT);
         }
         let mut idle = self.idle.borrow_mut();
@@ -324,6 +349,10 @@ impl LeasedConnection {
         &self.pool.target
     }
 
+    pub(super) fn shares(&self) -> &ApiShares {
+        &self.pool.shares
+    }
+
     /// Returns the connection and its target.
     pub(super) fn connection_and_target(&mut self) -> (&mut Connection, &UpstreamTarget) {
         (&mut self.connection, &self.pool.target)
@@ -350,13 +379,12 @@ impl LeasedConnection {
         }
     }
 
-    /// Takes the stream for another protocol; it still counts against the limit.
+    /// Takes the stream for another protocol; it leaves the target's limit, but stays in the API's share.
     pub(super) fn into_upgraded(self) -> UpgradedIo {
         let Connection {
             wire,
             incoming,
             open,
-            slot,
             ..
         } = *self.connection;
         #[expect(clippy::expect_used, reason = "a batch holds wires weakly")]
@@ -364,7 +392,7 @@ impl LeasedConnection {
         UpgradedIo::new(UpgradedPeer::Upstream {
             io,
             read: incoming.bytes.freeze(),
-            guards: (slot, open),
+            guard: open,
         })
     }
 }

@@ -5,8 +5,8 @@ use std::pin::Pin;
 use bytes::{Bytes, BytesMut};
 use tokio::io::{AsyncRead, AsyncWrite};
 
-use super::{limit::ConnectionPermit, metrics::UpstreamConnectionGuard};
-use crate::{io::Io, message::Response};
+use super::metrics::UpstreamConnectionGuard;
+use crate::{io::Io, message::Response, withdrawal::Withdrawal};
 
 /// An upstream's response, boxed like [`crate::server::Reply`].
 #[derive(Debug)]
@@ -21,6 +21,8 @@ pub struct UpstreamReply {
 pub struct UpgradedIo {
     pub(crate) peer: UpgradedPeer,
     pub(crate) tap: Option<TunnelTap>,
+    /// Ends a tunnel to an upstream.
+    pub withdrawal: Option<Withdrawal>,
 }
 
 /// What happens in a tunnel. The failures mean something only if it carries a WebSocket.
@@ -34,6 +36,8 @@ pub enum TunnelEvent {
     UpstreamAborted,
     /// The upstream has sent a close frame with the code of a server error.
     UpstreamFailed,
+    /// The client's access was withdrawn.
+    Withdrawn,
 }
 
 pub(crate) type TunnelTap = Box<dyn FnMut(TunnelEvent)>;
@@ -43,8 +47,8 @@ pub(crate) enum UpgradedPeer {
         io: Io,
         /// Bytes that arrived right after the response head.
         read: Bytes,
-        /// Keeps the connection counted, in its pool and in metrics.
-        guards: (ConnectionPermit, UpstreamConnectionGuard),
+        /// Keeps the connection counted, in its API's share and in metrics.
+        guard: UpstreamConnectionGuard,
     },
     Local(Box<LocalProtocol>),
 }
@@ -59,7 +63,11 @@ impl<T: AsyncRead + AsyncWrite + Unpin> ClientStream for T {}
 
 impl UpgradedIo {
     pub(crate) fn new(peer: UpgradedPeer) -> Self {
-        Self { peer, tap: None }
+        Self {
+            peer,
+            tap: None,
+            withdrawal: None,
+        }
     }
 
     /// Calls `tap` for every event, after the earlier ones, and drops it when the tunnel ends.

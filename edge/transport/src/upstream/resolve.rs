@@ -6,11 +6,14 @@ use std::collections::HashMap;
 use std::io;
 use std::net::{IpAddr, SocketAddr};
 use std::rc::Rc;
-use std::sync::Arc;
+use std::sync::{Arc, Weak};
 use std::time::{Duration, Instant};
 
 use futures::FutureExt as _;
 use futures::future::{LocalBoxFuture, Shared};
+use tokio::sync::{OwnedSemaphorePermit, Semaphore};
+
+use crate::runtime::BLOCKING_THREADS_MAX;
 
 /// How long a result is cached: the system resolver does not expose the record's TTL.
 const CACHE_TTL: Duration = Duration::from_secs(10);
@@ -27,6 +30,9 @@ const ADDRESSES_MAX: usize = 32;
 /// Maximum cached names; requests can supply any number of them.
 const NAMES_MAX: usize = 1024;
 
+/// Maximum running lookups of one API. Each holds one of the worker's blocking threads, and cannot be cancelled.
+const API_LOOKUPS_MAX: usize = BLOCKING_THREADS_MAX / 8;
+
 /// Looks up the addresses of a name. Their port is ignored.
 type ResolveFn = dyn Fn(Box<str>) -> LocalBoxFuture<'static, io::Result<Vec<SocketAddr>>>;
 
@@ -34,6 +40,8 @@ type ResolveFn = dyn Fn(Box<str>) -> LocalBoxFuture<'static, io::Result<Vec<Sock
 pub struct Resolver {
     resolve_fn: Box<ResolveFn>,
     names: RefCell<HashMap<Box<str>, Rc<CacheEntry>, ahash::RandomState>>,
+    /// The limits of the APIs that have lookups running.
+    limits: RefCell<HashMap<Box<str>, Weak<Semaphore>, ahash::RandomState>>,
     /// Logical clock for LRU eviction.
     clock: Cell<u64>,
 }
@@ -89,20 +97,21 @@ impl Resolver {
         Self {
             resolve_fn: Box::new(resolve_fn),
             names: RefCell::default(),
+            limits: RefCell::default(),
             clock: Cell::new(0),
         }
     }
 
-    /// Returns the addresses to try, rotated round-robin.
+    /// Returns the addresses to try, rotated round-robin. `api` is the ID of the API that needs them.
     ///
     /// # Errors
     /// The name cannot be resolved.
-    pub async fn addresses(&self, host: &str, port: u16) -> io::Result<Vec<SocketAddr>> {
+    pub async fn addresses(&self, api: &str, host: &str, port: u16) -> io::Result<Vec<SocketAddr>> {
         if let Ok(address) = host.parse::<IpAddr>() {
             return Ok(vec![SocketAddr::new(address, port)]);
         }
         let name = self.name(host);
-        let mut addresses = self.find(&name, host).await?.to_vec();
+        let mut addresses = self.find(api, &name, host).await?.to_vec();
         let rotation = name.rotation.get();
         name.rotation.set(rotation.wrapping_add(1));
         let first = rotation % addresses.len();
@@ -128,7 +137,12 @@ impl Resolver {
         Rc::clone(name)
     }
 
-    async fn find(&self, name: &Rc<CacheEntry>, host: &str) -> io::Result<Rc<[SocketAddr]>> {
+    async fn find(
+        &self,
+        api: &str,
+        name: &Rc<CacheEntry>,
+        host: &str,
+    ) -> io::Result<Rc<[SocketAddr]>> {
         let cached = name.resolved.borrow().clone();
         let cached = cached.filter(|resolved| resolved.at.elapsed() < STALE_MAX);
         if let Some(resolved) = &cached
@@ -136,7 +150,22 @@ impl Resolver {
         {
             return Ok(Rc::clone(&resolved.addresses));
         }
-        let Lookup { started, found } = self.lookup(name, host);
+        let running = name.lookup.borrow().clone();
+        let Lookup { started, found } = match (running, &cached) {
+            (Some(lookup), _) => lookup,
+            (None, None) => {
+                let permit = self
+                    .limit(api)
+                    .acquire_owned()
+                    .await
+                    .map_err(io::Error::other)?;
+                self.lookup(name, host, permit)
+            }
+            (None, Some(stale)) => match self.limit(api).try_acquire_owned() {
+                Ok(permit) => self.lookup(name, host, permit),
+                Err(_busy) => return Ok(Rc::clone(&stale.addresses)),
+            },
+        };
         let Some(cached) = cached else {
             let found = found.await;
             return found.map_err(|error| io::Error::new(error.kind(), error));
@@ -150,8 +179,18 @@ impl Resolver {
         }
     }
 
+    fn limit(&self, api: &str) -> Arc<Semaphore> {
+        let mut limits = self.limits.borrow_mut();
+        limits.get(api).and_then(Weak::upgrade).unwrap_or_else(|| {
+            limits.retain(|_, limit| limit.strong_count() > 0);
+            let limit = Arc::new(Semaphore::new(API_LOOKUPS_MAX));
+            limits.insert(api.into(), Arc::downgrade(&limit));
+            limit
+        })
+    }
+
     /// Returns the in-flight lookup of a name, or starts one. It continues even without waiters.
-    fn lookup(&self, name: &Rc<CacheEntry>, host: &str) -> Lookup {
+    fn lookup(&self, name: &Rc<CacheEntry>, host: &str, permit: OwnedSemaphorePermit) -> Lookup {
         if let Some(lookup) = &*name.lookup.borrow() {
             return lookup.clone();
         }
@@ -159,6 +198,7 @@ impl Resolver {
         let entry = Rc::clone(name);
         let found = async move {
             let found = lookups.await;
+            drop(permit);
             entry.lookup.take();
             entry.store(found)
         };
@@ -224,11 +264,11 @@ mod tests {
     fn addresses_take_turns_and_literals_need_no_lookup() {
         run(async {
             let (resolver, lookups) = counting(|| async { Ok(addresses()) }.boxed_local());
-            let literal = resolver.addresses("127.0.0.1", 80).await.unwrap();
+            let literal = resolver.addresses("api", "127.0.0.1", 80).await.unwrap();
             assert_eq!(literal, ["127.0.0.1:80".parse().unwrap()]);
             assert_eq!(lookups.get(), 0);
-            let first = resolver.addresses("two.test", 80).await.unwrap();
-            let second = resolver.addresses("two.test", 81).await.unwrap();
+            let first = resolver.addresses("api", "two.test", 80).await.unwrap();
+            let second = resolver.addresses("api", "two.test", 81).await.unwrap();
             assert_eq!(first[0], "10.0.0.1:80".parse().unwrap());
             assert_eq!(second[0], "10.0.0.2:81".parse().unwrap());
             assert_eq!(first[0].ip(), second[1].ip());
@@ -241,7 +281,10 @@ mod tests {
         run(async {
             let (resolver, lookups) = counting(|| std::future::pending().boxed_local());
             let with_lookup = (0..5).map(|_| {
-                tokio::time::timeout(Duration::from_millis(10), resolver.addresses("a.test", 80))
+                tokio::time::timeout(
+                    Duration::from_millis(10),
+                    resolver.addresses("api", "a.test", 80),
+                )
             });
             assert!(join_all(with_lookup).await.iter().all(Result::is_err));
             assert_eq!(lookups.get(), 1, "those who ask share a lookup");
@@ -251,7 +294,7 @@ mod tests {
             };
             *resolver.name("a.test").resolved.borrow_mut() = Some(old);
             for _ in 0..2 {
-                let found = resolver.addresses("a.test", 80).await.unwrap();
+                let found = resolver.addresses("api", "a.test", 80).await.unwrap();
                 assert_eq!(found.len(), 2);
             }
             assert_eq!(lookups.get(), 1);
@@ -271,14 +314,17 @@ mod tests {
                 }
                 .boxed_local()
             });
-            let with_lookup = (0..3).map(|_| resolver.addresses("none.test", 80));
+            let with_lookup = (0..3).map(|_| resolver.addresses("api", "none.test", 80));
             let (found, ()) = join(join_all(with_lookup), async { end.notify_one() }).await;
             for found in found {
                 assert_eq!(found.unwrap_err().kind(), io::ErrorKind::NotFound);
             }
             assert_eq!(lookups.get(), 1);
             end.notify_one();
-            resolver.addresses("none.test", 80).await.unwrap_err();
+            resolver
+                .addresses("api", "none.test", 80)
+                .await
+                .unwrap_err();
             assert_eq!(lookups.get(), 2);
         });
     }
@@ -292,5 +338,33 @@ mod tests {
         }
         assert_eq!(resolver.names.borrow().len(), NAMES_MAX);
         assert!(resolver.names.borrow().contains_key("kept.test"));
+    }
+
+    #[test]
+    fn hanging_lookups_of_one_api_leave_threads_to_another() {
+        crate::runtime::runtime().unwrap().block_on(async {
+            let started = Rc::new(Cell::new(0));
+            let counted = Rc::clone(&started);
+            let resolver = Resolver::with_lookup(move |_| {
+                counted.set(counted.get() + 1);
+                std::future::pending().boxed_local()
+            });
+            for number in 0..BLOCKING_THREADS_MAX {
+                assert!(
+                    resolver
+                        .addresses("noisy", &format!("{number}.test"), 80)
+                        .now_or_never()
+                        .is_none()
+                );
+            }
+            assert_eq!(started.get(), API_LOOKUPS_MAX);
+            assert!(
+                resolver
+                    .addresses("other", "other.test", 80)
+                    .now_or_never()
+                    .is_none()
+            );
+            assert_eq!(started.get(), API_LOOKUPS_MAX + 1);
+        });
     }
 }

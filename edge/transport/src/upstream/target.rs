@@ -21,12 +21,23 @@ use super::{
     tls::{Protocols, TlsError, TlsOptions},
 };
 
-/// Interned targets are swept when the table has grown by this many since the last sweep.
+/// Interned targets are swept when the table has doubled since the last sweep, and grown by this many.
 const SWEEP_GROWTH: usize = 64;
+
+/// The endpoint that a target belongs to. Targets of different owners share neither connections nor their limit.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+pub struct TargetOwner {
+    /// The ID of the API whose shares count the connections.
+    pub api: Arc<str>,
+    /// The name of the endpoint, or of its group if it is discovered; empty for the calls of policies.
+    pub endpoint: Arc<str>,
+}
 
 /// Everything that makes one upstream differ from another. Equal options share connections.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct TargetOptions {
+    /// Whose connections these are.
+    pub owner: TargetOwner,
     /// Host name or IP literal (IPv6 without brackets).
     pub host: String,
     /// TCP port.
@@ -37,7 +48,8 @@ pub struct TargetOptions {
     pub tls: Option<TlsOptions>,
     /// Protocol to use.
     pub version: UpstreamVersion,
-    /// Time for name lookup, connection and handshake, and for a free connection when all are busy.
+    /// Time for name lookup, connection and handshake. When all connections are busy, a request waits for this
+    /// time and `read_timeout`, within which a request that hangs has given up its connection.
     pub connect_timeout: Duration,
     /// Time from sending the request to the response head.
     pub read_timeout: Duration,
@@ -95,6 +107,7 @@ impl TargetOptions {
     /// Options for `host:port` with the defaults of an http-proxy endpoint.
     pub fn new(host: impl Into<String>, port: u16) -> TargetOptions {
         TargetOptions {
+            owner: TargetOwner::default(),
             host: host.into(),
             port,
             virtual_host: None,
@@ -163,7 +176,7 @@ impl UpstreamTarget {
             return Ok(target);
         }
         let target = Arc::new(UpstreamTarget::compile(options.clone())?);
-        if interned.targets.len() >= interned.swept_at + SWEEP_GROWTH {
+        if interned.targets.len() >= 2 * interned.swept_at + SWEEP_GROWTH {
             interned
                 .targets
                 .retain(|_, target| target.strong_count() > 0);

@@ -24,6 +24,7 @@ use tidegate_edge_transport::{
     },
 };
 use tidegate_keystore::pem_certificates;
+use tidegate_policy::budget::{Resource, Shed};
 use tidegate_testkit::TEST_TIMEOUT;
 use tokio::{
     io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt},
@@ -118,7 +119,7 @@ fn a_busy_pool_makes_exchanges_wait_and_fail_in_time() {
         let rejected = pools.send(&target, request(Method::GET)).await.unwrap_err();
         assert!(matches!(
             rejected,
-            UpstreamError::PoolExhausted { connections_max: 1 }
+            UpstreamError::Shed(Shed(Resource::EndpointConnections))
         ));
         assert!(started.elapsed() >= Duration::from_secs(2));
         let waiting = tokio::task::spawn_local({
@@ -176,7 +177,7 @@ fn the_limit_of_a_target_holds_for_all_workers() {
         let open = join_all((0..2).map(|_| one.send(&target, request(Method::GET)))).await;
         assert!(open.iter().all(Result::is_ok));
         let rejected = other.send(&target, request(Method::GET)).await;
-        assert!(matches!(rejected, Err(UpstreamError::PoolExhausted { .. })));
+        assert!(matches!(rejected, Err(UpstreamError::Shed(_))));
         drop(open);
         other.send(&target, request(Method::GET)).await.unwrap();
     });

@@ -47,7 +47,7 @@ fn http_configuration_has_the_defaults_of_the_connector() {
             http.http.connect_timeout_ms,
             http.http.max_concurrent_connections
         ),
-        (3000, 20)
+        (3000, 100)
     );
     assert_eq!(
         (http.http.version, http.proxy),

@@ -1,6 +1,9 @@
 //! The shared resources, and the error of work that exceeds a share.
 
-use http::{HeaderValue, StatusCode, header::RETRY_AFTER};
+use http::{
+    HeaderValue, StatusCode,
+    header::{CONNECTION, RETRY_AFTER},
+};
 use strum::VariantArray;
 
 use crate::outcome::Failure;
@@ -18,6 +21,8 @@ pub enum Resource {
     Memory,
     /// Bytes of cache entries.
     CacheMemory,
+    /// File descriptors. The permits of connections include theirs.
+    OpenFiles,
     /// Connections of HTTP clients.
     HttpConnections,
     /// Open requests of HTTP/2 clients.
@@ -38,6 +43,10 @@ pub enum Resource {
     BackgroundTasks,
     /// Responses that are being compressed.
     Compressions,
+    /// Requests that wait for the owner of a shared counter, or for Redis.
+    CounterWaits,
+    /// Counters of limits that edges share. Their tables have their own limits, so only rejections are counted here.
+    Counters,
     /// Subscribers of message APIs, webhooks included.
     Subscribers,
     /// Pipes that splice Kafka responses between sockets.
@@ -60,7 +69,10 @@ impl Resource {
             | Self::TcpConnections
             | Self::UpstreamConnections => 16_384,
             Self::Http2Streams | Self::Subscribers => 32_768,
-            Self::EndpointConnections => 0,
+            Self::OpenFiles => 1 << 20,
+            Self::EndpointConnections | Self::Counters => 0,
+            // All workers wait for the same connections.
+            Self::CounterWaits => return 16_384,
             Self::ComputeJobs => 8192,
             Self::SlowSteps | Self::BackgroundTasks => 2048,
             Self::Compressions => 384,
@@ -68,6 +80,15 @@ impl Resource {
             Self::SplicePipes => return 512,
         };
         per_worker.saturating_mul(workers)
+    }
+
+    /// Returns the number of [`Resource::OpenFiles`] that one unit takes. A client of Kafka or TCP has its own upstream connection.
+    pub(super) fn open_files(self) -> usize {
+        match self {
+            Self::HttpConnections | Self::UpstreamConnections => 1,
+            Self::KafkaConnections | Self::TcpConnections => 2,
+            _ => 0,
+        }
     }
 }
 
@@ -79,12 +100,18 @@ pub struct Shed(pub Resource);
 /// The record names the resource; the client learns only that it may try again.
 impl From<Shed> for Failure {
     fn from(shed: Shed) -> Self {
-        Self::new(StatusCode::SERVICE_UNAVAILABLE)
+        let failure = Self::new(StatusCode::SERVICE_UNAVAILABLE)
             .with_key(OVERLOADED_KEY)
             .with_message("The API is overloaded")
             .with_header(RETRY_AFTER, HeaderValue::from_static("1"))
             .with_cause(shed)
-            .temporary()
+            .temporary();
+        match shed.0 {
+            Resource::HttpConnections | Resource::OpenFiles => {
+                failure.with_header(CONNECTION, HeaderValue::from_static("close"))
+            }
+            _ => failure,
+        }
     }
 }
 

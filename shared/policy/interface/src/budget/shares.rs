@@ -10,10 +10,6 @@ use std::{
 
 use super::resource::{Resource, Shed};
 
-/// An API may hold this multiple of `free² / total`, which is three quarters of the total when a quarter is free. With a linear
-/// threshold, each API that fills its share and keeps it would divide the free part by four.
-const THRESHOLD_FACTOR: u128 = 12;
-
 pub(super) type PerResource<T> = [T; Resource::ALL.len()];
 
 /// The total of one resource. All workers write to it, so it has its own cache line.
@@ -27,8 +23,7 @@ pub(super) struct Total {
 impl Total {
     /// Whether an API may hold `held` while all APIs hold `used`.
     fn is_within_threshold(&self, held: usize, used: usize) -> bool {
-        let free = self.limit.saturating_sub(used) as u128;
-        held as u128 * self.limit as u128 <= (free * free).saturating_mul(THRESHOLD_FACTOR)
+        tidegate_shares::is_within_share(held, used, self.limit)
     }
 }
 
@@ -67,13 +62,22 @@ impl ApiShares {
     /// # Errors
     /// The API would exceed its share. The rejection is counted.
     pub fn acquire(&self, resource: Resource, amount: usize) -> Result<Permit, Shed> {
-        self.try_acquire(resource, amount)
-            .ok_or_else(|| self.shed(resource))
+        self.reserve(resource, amount)
+            .map_err(|lacking| self.shed(lacking))
     }
 
     /// Like [`ApiShares::acquire`], but counts no rejection, for a caller that waits or can do without.
     #[must_use]
     pub fn try_acquire(&self, resource: Resource, amount: usize) -> Option<Permit> {
+        self.reserve(resource, amount).ok()
+    }
+
+    /// Fails with the resource that is lacking, which for a connection may be its files.
+    fn reserve(&self, resource: Resource, amount: usize) -> Result<Permit, Resource> {
+        let files = match resource.open_files() {
+            0 => None,
+            each => Some(Box::new(self.reserve(Resource::OpenFiles, each * amount)?)),
+        };
         let total = self.total(resource);
         let reserve = |used: usize| {
             let used = used
@@ -81,8 +85,13 @@ impl ApiShares {
                 .filter(|used| *used <= total.limit)?;
             self.may_add(resource, amount, used).then_some(used)
         };
-        total.used.fetch_update(Relaxed, Relaxed, reserve).ok()?;
-        Some(self.hold(resource, amount))
+        total
+            .used
+            .fetch_update(Relaxed, Relaxed, reserve)
+            .map_err(|_used| resource)?;
+        let mut permit = self.hold(resource, amount);
+        permit.files = files;
+        Ok(permit)
     }
 
     /// Counts what is in use already and so cannot be rejected. Beyond the API's share it takes nothing from the total, which
@@ -141,6 +150,7 @@ impl ApiShares {
     pub fn is_scarce(&self, resource: Resource) -> bool {
         let total = self.total(resource);
         total.used.load(Relaxed) > total.limit / 2
+            || resource.open_files() > 0 && self.is_scarce(Resource::OpenFiles)
     }
 
     /// Whether a clone or a permit exists.
@@ -169,6 +179,7 @@ impl ApiShares {
             resource,
             amount,
             excess: 0,
+            files: None,
         }
     }
 }
@@ -195,6 +206,8 @@ pub struct Permit {
     amount: usize,
     /// The part of `amount` that was charged beyond the share.
     excess: usize,
+    /// The file descriptors of connections.
+    files: Option<Box<Permit>>,
 }
 
 impl Permit {
@@ -205,7 +218,7 @@ impl Permit {
         &self.shares
     }
 
-    /// Raises its amount to `amount`, if that is more.
+    /// Raises its amount to `amount`, if that is more. It is not for connections.
     ///
     /// # Errors
     /// As [`ApiShares::acquire`]; the permit is then unchanged.
@@ -228,6 +241,9 @@ impl Permit {
         }
         if self.excess > 0 || !to.may_add(resource, amount, to.total(resource).used.load(Relaxed)) {
             return Err(to.shed(resource));
+        }
+        if let Some(files) = &mut self.files {
+            files.transfer(to)?;
         }
         to.0.held[resource as usize].fetch_add(amount, Relaxed);
         let from = std::mem::replace(&mut self.shares, to.clone());

@@ -78,6 +78,25 @@ fn a_permit_grows_and_moves_only_within_a_share() {
 }
 
 #[test]
+fn the_connections_of_all_protocols_share_the_open_files() {
+    let budgets = Budgets::with_total(Resource::OpenFiles, 200);
+    let (noisy, other) = (budgets.of("noisy"), budgets.of("other"));
+    let held = Vec::from_iter(iter::from_fn(|| {
+        noisy.acquire(Resource::TcpConnections, 1).ok()
+    }));
+    assert_eq!((held.len(), noisy.shed_count(Resource::OpenFiles)), (75, 1));
+    let mut client = budgets
+        .unassigned()
+        .acquire(Resource::HttpConnections, 1)
+        .unwrap();
+    assert_eq!(client.transfer(&noisy), Err(Shed(Resource::OpenFiles)));
+    client.transfer(&other).unwrap();
+    assert_eq!(other.held(Resource::OpenFiles), 1);
+    drop((held, client));
+    assert_eq!(budgets.used(Resource::OpenFiles), 0);
+}
+
+#[test]
 fn bytes_count_once_until_their_last_slice_is_dropped() {
     let shares = Budgets::default().of("api");
     let mut body = Bytes::from(vec![0; 10_000]);

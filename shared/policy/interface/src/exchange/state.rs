@@ -55,6 +55,8 @@ pub struct Exchange {
     /// Expiry of the client's token in milliseconds since the Unix epoch, if it has one.
     /// Connections may outlive it.
     pub token_expiry_ms: Option<u64>,
+    /// The hash of the API key that the security chain has accepted.
+    pub key_hash: Option<[u8; 32]>,
     /// The entrypoint, if the request is for a message API.
     pub entrypoint: Option<&'static EntrypointInfo>,
     /// The current message; present only while the steps of a message phase run.
@@ -90,6 +92,7 @@ impl Exchange {
             error: None,
             anonymous: None,
             token_expiry_ms: None,
+            key_hash: None,
             entrypoint: None,
             message: None,
             ai: None,

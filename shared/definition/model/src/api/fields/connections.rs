@@ -37,8 +37,8 @@ object! {
         /// Milliseconds for which an idle connection stays open. An endpoint's `Keep-Alive: timeout=N` shortens that to N − 1 s
         /// (0.5 s for 1).
         keepAliveTimeout: integer(0..=DAY_MS, 30_000),
-        /// The connections of the whole edge, with at least one for each worker. Health checks have their own.
-        maxConcurrentConnections: integer(1..=65_536, 20),
+        /// The connections of one edge to this endpoint, with at least one for each worker. WebSockets and health checks do not count.
+        maxConcurrentConnections: integer(1..=65_536, 100),
         /// While this is true, the edge requests uncompressed content and ignores `propagateClientAcceptEncoding`.
         useCompression: flag(true),
         /// Whether the client's `Accept-Encoding` is forwarded.
