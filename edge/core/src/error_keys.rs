@@ -82,7 +82,7 @@ pub const MESSAGE_UNREADABLE: &str = "MESSAGE_UNREADABLE";
 pub const MESSAGE_TOO_LARGE: &str = "MESSAGE_TOO_LARGE";
 /// The edge dropped a message instead of delivering it. The log record has the position and the cause.
 pub const MESSAGE_DROPPED: &str = "MESSAGE_DROPPED";
-/// The subscription or the token of an open stream is no longer valid. Status: 401.
+/// The key, subscription or plan of an open stream, or the token of a message stream, is no longer valid. Status: 401.
 pub const NO_LONGER_AUTHORIZED: &str = "NO_LONGER_AUTHORIZED";
 /// Another request has subscribed with the same client identifier. Status: 409.
 pub const SESSION_TAKEN_OVER: &str = "SESSION_TAKEN_OVER";

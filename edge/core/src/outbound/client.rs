@@ -4,6 +4,7 @@ use std::{
     cell::{Cell, RefCell},
     collections::HashMap,
     error::Error,
+    rc::Rc,
     sync::Arc,
 };
 
@@ -21,18 +22,21 @@ use tidegate_edge_transport::{
     },
 };
 use tidegate_keystore::pem_certificates;
-use tidegate_policy::{BoxFuture, CallError, CallOptions, HttpClient, OutboundCall};
+use tidegate_policy::{
+    BoxFuture, CallError, CallOptions, HttpClient, OutboundCall, budget::ApiShares,
+};
 
 use super::{OutboundSettings, redirect};
 
 /// Maximum cached targets. A URL may hold expressions, so requests can choose hosts.
 const TARGETS_MAX: usize = 256;
 
-/// Calls other systems. Calls to one origin with equal options share connections.
+/// Calls other systems for one API. Calls to one origin with equal options share connections.
 #[derive(Debug)]
 pub(super) struct PooledClient {
     pools: UpstreamPools,
     settings: OutboundSettings,
+    shares: ApiShares,
     targets: RefCell<HashMap<TargetKey, CachedTarget, ahash::RandomState>>,
     /// Logical clock for LRU eviction.
     clock: Cell<u64>,
@@ -53,8 +57,9 @@ struct CachedTarget {
 }
 
 impl PooledClient {
-    pub(super) fn new(pools: UpstreamPools, settings: OutboundSettings) -> Self {
+    pub(super) fn new(pools: UpstreamPools, settings: OutboundSettings, shares: ApiShares) -> Self {
         Self {
+            shares,
             pools,
             settings,
             targets: RefCell::default(),
@@ -100,11 +105,12 @@ impl PooledClient {
         let (mut parts, body) = Response::from(*reply.response).into_parts();
         let bytes_max = options.response_bytes_max;
         let (content, trailers) = body
-            .collect_with_trailers(bytes_max)
+            .collect_with_trailers(bytes_max, Some(&self.shares))
             .await
             .map_err(|error| match error {
                 BodyError::TooLarge { bytes_max } => CallError::TooLarge { bytes_max },
                 BodyError::Timeout => CallError::Timeout,
+                BodyError::Shed(shed) => CallError::Overloaded(shed),
                 other => CallError::Broken(error_chain(&other)),
             })?;
         if let Some(trailers) = trailers.filter(|_| options.is_http2) {
@@ -146,6 +152,7 @@ impl PooledClient {
             .transpose()
             .map_err(|error| CallError::Connect(error_chain(&error)))?;
         let mut options = TargetOptions::new(&*key.host, key.port);
+        options.owner.api = Arc::clone(self.shares.api());
         options.connect_timeout = call.connect_timeout;
         options.read_timeout = call.timeout;
         options.idle_timeout = call.timeout;
@@ -173,6 +180,14 @@ impl PooledClient {
 }
 
 impl HttpClient for PooledClient {
+    fn for_api(&self, shares: &ApiShares) -> Option<Rc<dyn HttpClient>> {
+        Some(Rc::new(Self::new(
+            self.pools.clone(),
+            self.settings.clone(),
+            shares.clone(),
+        )))
+    }
+
     fn send(&self, call: OutboundCall) -> BoxFuture<'_, Result<Response<Bytes>, CallError>> {
         Box::pin(async move {
             let OutboundCall { request, options } = call;
@@ -214,10 +229,10 @@ fn from_upstream_error(error: &UpstreamError, target: &UpstreamTarget) -> CallEr
     match error {
         UpstreamError::Resolve(_) => CallError::UnknownHost(target.options().host.clone()),
         UpstreamError::Forbidden(_) => CallError::Refused(error.to_string()),
-        UpstreamError::Connect(_)
-        | UpstreamError::Proxy(_)
-        | UpstreamError::Tls(_)
-        | UpstreamError::PoolExhausted { .. } => CallError::Connect(error_chain(error)),
+        UpstreamError::Connect(_) | UpstreamError::Proxy(_) | UpstreamError::Tls(_) => {
+            CallError::Connect(error_chain(error))
+        }
+        UpstreamError::Shed(shed) => CallError::Overloaded(*shed),
         UpstreamError::Timeout(_) => CallError::Timeout,
         UpstreamError::Io(_)
         | UpstreamError::Closed

@@ -4,23 +4,17 @@
 use std::{
     fmt,
     sync::{Arc, OnceLock},
-    time::{Duration, Instant},
 };
 
-use parking_lot::Mutex;
-use tidegate_policy::{Compute, Job, Overloaded, ScriptId};
+use tidegate_policy::{Compute, Job, JobOwner, Overloaded};
 
 use super::compute_pool::Pool;
-
-/// Minimum interval between warnings about rejected jobs: there may be thousands a second.
-const WARN_INTERVAL: Duration = Duration::from_secs(10);
 
 /// Runs CPU-heavy jobs off the workers. After it is dropped, the threads exit once the last job
 /// finishes.
 #[derive(Default)]
 pub struct ComputeThreads {
     pool: OnceLock<Option<Arc<Pool>>>,
-    warned: Mutex<Option<Instant>>,
     has_low_priority: bool,
 }
 
@@ -30,36 +24,8 @@ impl ComputeThreads {
     pub fn with_low_priority() -> Self {
         Self {
             pool: OnceLock::new(),
-            warned: Mutex::default(),
             has_low_priority: true,
         }
-    }
-
-    fn submit(&self, script: Option<ScriptId>, job: Job) -> Result<(), Overloaded> {
-        let pool = self.pool.get_or_init(|| {
-            let started = Pool::start(self.has_low_priority);
-            started
-                .inspect_err(|error| tracing::error!(%error, "cannot start the compute threads"))
-                .ok()
-        });
-        pool.as_ref()
-            .ok_or(Overloaded)?
-            .submit(script, job)
-            .inspect_err(|_full| {
-                if self.should_warn(Instant::now()) {
-                    tracing::warn!("rejecting requests: the compute queue is full");
-                }
-            })
-    }
-
-    /// Whether a rejected job should be logged now.
-    fn should_warn(&self, now: Instant) -> bool {
-        let mut warned = self.warned.lock();
-        let is_due = warned.is_none_or(|warned| now.duration_since(warned) >= WARN_INTERVAL);
-        if is_due {
-            *warned = Some(now);
-        }
-        is_due
     }
 }
 
@@ -71,11 +37,17 @@ impl fmt::Debug for ComputeThreads {
 
 impl Compute for ComputeThreads {
     fn run(&self, job: Job) -> Result<(), Overloaded> {
-        self.submit(None, job)
+        self.run_for(JobOwner::default(), job)
     }
 
-    fn run_for(&self, script: ScriptId, job: Job) -> Result<(), Overloaded> {
-        self.submit(Some(script), job)
+    fn run_for(&self, owner: JobOwner, job: Job) -> Result<(), Overloaded> {
+        let pool = self.pool.get_or_init(|| {
+            let started = Pool::start(self.has_low_priority);
+            started
+                .inspect_err(|error| tracing::error!(%error, "cannot start the compute threads"))
+                .ok()
+        });
+        pool.as_ref().ok_or(Overloaded)?.submit(owner, job)
     }
 }
 
@@ -91,15 +63,9 @@ impl Drop for ComputeThreads {
 mod tests {
     use std::{sync::mpsc::channel, thread};
 
-    use super::{super::fair_queue::QUEUED_MAX, *};
+    use parking_lot::Mutex;
 
-    #[test]
-    fn rejection_warnings_are_rate_limited() {
-        let (threads, now) = (ComputeThreads::default(), Instant::now());
-        let moments = [0, 1, 9, 10, 11, 20].map(|second| now + Duration::from_secs(second));
-        let warns = moments.map(|moment| threads.should_warn(moment));
-        assert_eq!(warns, [true, false, false, true, false, true]);
-    }
+    use super::{super::fair_queue::QUEUED_MAX, *};
 
     #[test]
     fn survives_panic_and_rejects_when_full() {

@@ -5,12 +5,13 @@ use std::{
     panic::{AssertUnwindSafe, catch_unwind},
     sync::Arc,
     thread,
+    time::Instant,
 };
 
 use parking_lot::{Condvar, Mutex};
-use tidegate_policy::{Job, Overloaded, ScriptId};
+use tidegate_policy::{Job, JobOwner, Overloaded};
 
-use super::fair_queue::FairQueue;
+use super::job_queue::JobQueue;
 
 /// A third of a worker's share. With much less, a script that keeps its limit of processor time would time out on a busy edge.
 const LOW_PRIORITY_NICENESS: i32 = 5;
@@ -33,7 +34,7 @@ pub(super) struct Pool {
 
 #[derive(Default)]
 struct State {
-    jobs: FairQueue<Option<ScriptId>, Job>,
+    jobs: JobQueue<Job>,
     is_closed: bool,
 }
 
@@ -51,8 +52,8 @@ impl Pool {
         Ok(pool)
     }
 
-    pub(super) fn submit(&self, script: Option<ScriptId>, job: Job) -> Result<(), Overloaded> {
-        self.state.lock().jobs.push(script, job)?;
+    pub(super) fn submit(&self, owner: JobOwner, job: Job) -> Result<(), Overloaded> {
+        self.state.lock().jobs.push(owner, job)?;
         self.has_job.notify_one();
         Ok(())
     }
@@ -67,15 +68,17 @@ impl Pool {
         if has_low_priority {
             lower_priority();
         }
-        while let Some(job) = self.next_job() {
+        while let Some((api, job)) = self.next_job() {
+            let started = Instant::now();
             // The waiter is notified when the job's state is dropped.
             if catch_unwind(AssertUnwindSafe(job)).is_err() {
                 tracing::error!("compute job panicked");
             }
+            self.state.lock().jobs.finish(api, started.elapsed());
         }
     }
 
-    fn next_job(&self) -> Option<Job> {
+    fn next_job(&self) -> Option<(Arc<str>, Job)> {
         let mut state = self.state.lock();
         self.has_job.wait_while(&mut state, |state| {
             state.jobs.is_empty() && !state.is_closed

@@ -6,6 +6,7 @@ mod client;
 mod compute;
 mod compute_pool;
 mod fair_queue;
+mod job_queue;
 mod names;
 pub mod redirect;
 mod settings;

@@ -3,10 +3,11 @@
 use std::{collections::BTreeMap, rc::Rc, sync::Arc};
 
 use tidegate_edge_transport::upstream::{ProxyOptions, UpstreamPools};
-use tidegate_expression::TimeAndRandom;
 use tidegate_model::Secret;
 use tidegate_net::AddressRule;
-use tidegate_policy::{Compute, Geolocator, Limiter, LocalLimiter, ScriptProcesses, Services};
+use tidegate_policy::{
+    Compute, Geolocator, Limiter, LocalLimiter, ScriptProcesses, Services, budget::Budgets,
+};
 use tidegate_tracer::Tracer;
 
 use super::{
@@ -37,6 +38,8 @@ pub struct ServiceSettings {
     pub tracer: Option<Tracer>,
     /// Counts and logs traffic; `None` if the edge collects no analytics.
     pub analytics: Option<Collector>,
+    /// What all APIs share. Share one across all workers and data planes.
+    pub budgets: Budgets,
 }
 
 impl Default for ServiceSettings {
@@ -52,11 +55,18 @@ impl Default for ServiceSettings {
             geolocator: None,
             tracer: None,
             analytics: None,
+            budgets: Budgets::default(),
         }
     }
 }
 
 impl ServiceSettings {
+    /// Creates the connection pools of one of `workers` threads.
+    #[must_use]
+    pub fn pools(&self, workers: usize) -> UpstreamPools {
+        UpstreamPools::for_worker(workers, 0, Arc::default(), self.budgets.clone())
+    }
+
     /// Builds the policy services of a worker, using `pools` for outbound connections. Call it on
     /// the worker's thread.
     #[must_use]
@@ -69,7 +79,21 @@ impl ServiceSettings {
             slow_scripts: Arc::clone(&self.slow_scripts),
             script_processes: self.script_processes.clone(),
             geolocator: self.geolocator.clone(),
-            ..services(Arc::new(SystemTimeAndRandom), pools, &self.outbound)
+            budgets: self.budgets.clone(),
+            shares: self.budgets.unassigned(),
+            time_and_random: Arc::new(SystemTimeAndRandom),
+            http: Rc::new(PooledClient::new(
+                pools.clone(),
+                self.outbound.clone(),
+                self.budgets.unassigned(),
+            )),
+            names: Rc::new(SharedResolver {
+                resolver: Rc::clone(pools.resolver()),
+                api: Arc::default(),
+            }),
+            tasks: Rc::new(BackgroundTasks),
+            slow_lane: None,
+            step_tracer: None,
         }
     }
 }
@@ -90,19 +114,5 @@ impl Default for OutboundSettings {
             addresses: AddressRule::NotLinkLocal,
             system_proxy: None,
         }
-    }
-}
-
-/// Builds the services of one worker, sharing its endpoints' connection pools.
-pub(crate) fn services(
-    time_and_random: Arc<dyn TimeAndRandom>,
-    pools: &UpstreamPools,
-    settings: &OutboundSettings,
-) -> Services {
-    Services {
-        http: Rc::new(PooledClient::new(pools.clone(), settings.clone())),
-        names: Rc::new(SharedResolver(Rc::clone(pools.resolver()))),
-        tasks: Rc::new(BackgroundTasks::default()),
-        ..Services::isolated(time_and_random)
     }
 }

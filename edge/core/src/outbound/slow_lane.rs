@@ -1,27 +1,20 @@
 //! The slow lane of a worker: a second thread with its own services, for asynchronous steps that
 //! also evaluate slow expressions. It starts with the first such step and exits with the worker.
 
-use std::{cell::OnceCell, fmt, io, rc::Rc, sync::Arc, thread};
+use std::{cell::OnceCell, fmt, io, rc::Rc, thread};
 
-use tidegate_edge_transport::{runtime::runtime, upstream::UpstreamPools};
+use tidegate_edge_transport::runtime::runtime;
 use tidegate_policy::{LaneTask, Overloaded, SlowLane};
-use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
+use tokio::sync::mpsc;
 
 use super::ServiceSettings;
-
-/// Maximum concurrent steps. Nearly all of them wait for another system, as requests do on the
-/// worker.
-const TASKS_MAX: usize = 1024;
-
-/// A task that counts against [`TASKS_MAX`] until the permit is dropped.
-type Permitted = (LaneTask, OwnedSemaphorePermit);
 
 /// The slow lane of one worker.
 pub struct WorkerLane {
     settings: ServiceSettings,
     workers: usize,
-    permits: Arc<Semaphore>,
-    tasks: OnceCell<Option<mpsc::UnboundedSender<Permitted>>>,
+    /// Each task holds a permit of its API, which bounds the queue.
+    tasks: OnceCell<Option<mpsc::UnboundedSender<LaneTask>>>,
 }
 
 impl fmt::Debug for WorkerLane {
@@ -36,7 +29,7 @@ impl WorkerLane {
         Self {
             settings,
             workers,
-            permits: Arc::new(Semaphore::new(TASKS_MAX)),
+
             tasks: OnceCell::new(),
         }
     }
@@ -44,8 +37,6 @@ impl WorkerLane {
 
 impl SlowLane for WorkerLane {
     fn run(&self, task: LaneTask) -> Result<(), Overloaded> {
-        let permit = Arc::clone(&self.permits).try_acquire_owned();
-        let permit = permit.map_err(|_full| Overloaded)?;
         let tasks = self.tasks.get_or_init(|| {
             let started = start(self.settings.clone(), self.workers);
             started
@@ -53,14 +44,11 @@ impl SlowLane for WorkerLane {
                 .ok()
         });
         let tasks = tasks.as_ref().ok_or(Overloaded)?;
-        tasks.send((task, permit)).map_err(|_ended| Overloaded)
+        tasks.send(task).map_err(|_ended| Overloaded)
     }
 }
 
-fn start(
-    settings: ServiceSettings,
-    workers: usize,
-) -> io::Result<mpsc::UnboundedSender<Permitted>> {
+fn start(settings: ServiceSettings, workers: usize) -> io::Result<mpsc::UnboundedSender<LaneTask>> {
     let (sender, tasks) = mpsc::unbounded_channel();
     thread::Builder::new()
         .name("slow-lane".to_owned())
@@ -75,15 +63,12 @@ fn start(
 async fn serve(
     settings: &ServiceSettings,
     workers: usize,
-    mut tasks: mpsc::UnboundedReceiver<Permitted>,
+    mut tasks: mpsc::UnboundedReceiver<LaneTask>,
 ) {
-    let services = Rc::new(settings.services(&UpstreamPools::new(workers)));
-    while let Some((task, permit)) = tasks.recv().await {
+    let services = Rc::new(settings.services(&settings.pools(workers)));
+    while let Some(task) = tasks.recv().await {
         let services = Rc::clone(&services);
-        tokio::task::spawn_local(async move {
-            task(services).await;
-            drop(permit);
-        });
+        tokio::task::spawn_local(async move { task(services).await });
     }
 }
 
@@ -94,10 +79,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn runs_tasks_concurrently_up_to_limit() {
+    fn runs_tasks_concurrently() {
+        const TASKS: usize = 100;
         let lane = WorkerLane::new(ServiceSettings::default(), 1);
         let (started, begins) = channel();
-        for _ in 0..TASKS_MAX {
+        for _ in 0..TASKS {
             let started = started.clone();
             let task: LaneTask = Box::new(move |services| {
                 Box::pin(async move {
@@ -109,11 +95,9 @@ mod tests {
             });
             lane.run(task).unwrap();
         }
-        for started in begins.iter().take(TASKS_MAX) {
+        for started in begins.iter().take(TASKS) {
             assert_eq!(started, (Some("slow-lane".to_owned()), false));
         }
-        let one_more: LaneTask = Box::new(|_services| Box::pin(std::future::ready(())));
-        assert_eq!(lane.run(one_more), Err(Overloaded));
         drop((lane, started));
         // All tasks are cancelled with the worker.
         assert!(begins.recv().is_err());

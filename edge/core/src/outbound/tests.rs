@@ -1,19 +1,15 @@
 use std::{
-    cell::Cell,
     io::{Read as _, Write as _},
     net::{SocketAddr, TcpListener},
-    rc::Rc,
     sync::Arc,
     time::Duration,
 };
 
 use bytes::Bytes;
 use http::{Request, Response, header::LOCATION};
-use tidegate_edge_transport::upstream::UpstreamPools;
-use tidegate_policy::{CallError, CallOptions, OutboundCall, Services};
+use tidegate_policy::{CallError, CallOptions, OutboundCall, Services, budget::Resource};
 
-use super::{OutboundSettings, background::TASKS_MAX, redirect::next_request, settings::services};
-use crate::clock::SystemTimeAndRandom;
+use super::{ServiceSettings, redirect::next_request};
 
 fn run(work: impl AsyncFnOnce(Services)) {
     let runtime = tokio::runtime::Builder::new_current_thread()
@@ -21,9 +17,8 @@ fn run(work: impl AsyncFnOnce(Services)) {
         .build_local(Default::default())
         .unwrap();
     runtime.block_on(async {
-        let pools = UpstreamPools::new(1);
-        let settings = OutboundSettings::default();
-        work(services(Arc::new(SystemTimeAndRandom), &pools, &settings)).await;
+        let settings = ServiceSettings::default();
+        work(settings.services(&settings.pools(1))).await;
     });
 }
 
@@ -165,19 +160,17 @@ fn a_redirect_to_another_origin_carries_no_credentials_and_never_leaves_tls() {
 }
 
 #[test]
-fn background_tasks_are_bounded() {
+fn hanging_background_tasks_of_one_api_leave_room_for_another() {
     run(async |services| {
-        let ended = Rc::new(Cell::new(0));
-        for _ in 0..TASKS_MAX {
-            let ended = Rc::clone(&ended);
-            let task = Box::pin(async move { ended.set(ended.get() + 1) });
-            services.tasks.spawn(task).unwrap();
+        let (noisy, other) = (services.for_api("noisy"), services.for_api("other"));
+        while noisy.spawn(std::future::pending()).is_ok() {}
+        assert_eq!(noisy.shares.shed_count(Resource::BackgroundTasks), 1);
+        for _ in 0..40 {
+            other.spawn(async {}).unwrap();
         }
-        assert!(services.tasks.spawn(Box::pin(async {})).is_err());
-        while ended.get() < TASKS_MAX {
-            services.tasks.sleep(Duration::from_millis(1)).await;
+        while other.shares.held(Resource::BackgroundTasks) > 0 {
+            tokio::task::yield_now().await;
         }
-        assert!(services.tasks.spawn(Box::pin(async {})).is_ok());
     });
 }
 

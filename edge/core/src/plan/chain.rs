@@ -326,6 +326,7 @@ impl Attempt<'_> {
             return Decision::Reject("the API key belongs to no subscription to it");
         };
         self.choose(plan, Arc::clone(&entry.info));
+        self.exchange.key_hash = hash.copied();
         let is_expired = entry.expires_ms.is_some_and(|expires| expires <= now_ms);
         Decision::Chosen(if is_expired {
             Err(unauthorized(API_KEY_INVALID))
@@ -406,6 +407,7 @@ impl Attempt<'_> {
         let result = match &*result {
             Ok(result) if result.is_active => result,
             Ok(_) => return Decision::Reject(NOT_ACCEPTED),
+            Err(ResourceError::Overloaded(shed)) => return Decision::Chosen(Err((*shed).into())),
             // A missing or malformed response says nothing about the token.
             Err(error) => return Decision::Undecided(error.to_string()),
         };
@@ -459,6 +461,8 @@ fn rule_decision(holds: Result<bool, OffloadError>) -> Result<(), Decision> {
     match holds {
         Ok(true) => Ok(()),
         Ok(false) => Err(Decision::Skip(RULE)),
+        // Not `Undecided`, after which a later plan could admit the request.
+        Err(OffloadError::Overloaded(shed)) => Err(Decision::Chosen(Err(shed.into()))),
         Err(unfinished) => Err(Decision::Undecided(unfinished.to_string())),
     }
 }
