@@ -305,6 +305,7 @@ fn connection() -> Rc<ConnectionInfo> {
         local: SocketAddr::from(([192, 0, 2, 2], 80)),
         tls: None,
         server_id: "http",
+        slot: Default::default(),
     })
 }
 

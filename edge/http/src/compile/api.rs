@@ -172,7 +172,7 @@ fn compile_decrypted(
         (Endpoints::default(), Some(Arc::new(messages)))
     } else {
         let existing = previous.map(|previous| &previous.endpoints);
-        let built = endpoint::build(api, node, ctx.scope(), rand::random(), existing);
+        let built = endpoint::build(&object.id, api, node, ctx.scope(), rand::random(), existing);
         (
             built.map_err(|error| rejection(error.path(), &error))?,
             None,

@@ -1,23 +1,22 @@
-//! The compressors, and the limit on how many a worker has.
+//! The compressors, each within the shares of its API.
 
-use std::{cell::Cell, io, mem};
+use std::{io, mem};
 
 use bytes::Bytes;
 use flate2::write::GzEncoder;
 use tidegate_edge_transport::body::{BodyEncoder, Flush};
-use tidegate_policy::Coding;
+use tidegate_policy::{
+    Coding,
+    budget::{ApiShares, Permit, Resource},
+};
 
-/// The most responses that a worker compresses at once. Each takes up to about 2 MiB, for as long as its client reads.
-const ENCODERS_MAX: usize = 256;
+/// The memory that a compressor takes at most, for as long as its client reads.
+const ENCODER_BYTES: usize = 2 * 1024 * 1024;
 
 /// The window of Brotli and Zstandard, as a power of two. Their defaults take many megabytes.
 const WINDOW_LOG: u32 = 17;
 
 const BROTLI_BUFFER_BYTES: usize = 4096;
-
-thread_local! {
-    static ENCODERS: Cell<usize> = const { Cell::new(0) };
-}
 
 enum Writer {
     Gzip(GzEncoder<Vec<u8>>),
@@ -26,14 +25,22 @@ enum Writer {
 }
 
 /// Compresses one body. It stays on its worker.
-pub(super) struct Encoder(Option<Writer>);
+pub(super) struct Encoder {
+    writer: Option<Writer>,
+    _permits: [Permit; 2],
+}
 
 impl Encoder {
-    /// Returns `None` if the worker is at its limit.
-    pub(super) fn new(coding: Coding, level: u8) -> Option<Self> {
-        if ENCODERS.get() >= ENCODERS_MAX {
+    /// Returns `None` if the API has used up a share. Compression is optional, so it also leaves scarce memory to bodies.
+    pub(super) fn new(coding: Coding, level: u8, shares: &ApiShares) -> Option<Self> {
+        if shares.is_scarce(Resource::Memory) && shares.held(Resource::Compressions) > 0 {
+            shares.shed(Resource::Compressions);
             return None;
         }
+        let permits = [
+            shares.acquire(Resource::Compressions, 1).ok()?,
+            shares.acquire(Resource::Memory, ENCODER_BYTES).ok()?,
+        ];
         let writer = match coding {
             Coding::Gzip => Writer::Gzip(GzEncoder::new(
                 Vec::new(),
@@ -52,27 +59,23 @@ impl Encoder {
                 Writer::Zstd(encoder)
             }
         };
-        ENCODERS.set(ENCODERS.get() + 1);
-        Some(Self(Some(writer)))
-    }
-}
-
-impl Drop for Encoder {
-    fn drop(&mut self) {
-        ENCODERS.set(ENCODERS.get() - 1);
+        Some(Self {
+            writer: Some(writer),
+            _permits: permits,
+        })
     }
 }
 
 impl BodyEncoder for Encoder {
     fn encode(&mut self, input: &[u8], flush: Flush) -> io::Result<Bytes> {
-        let mut writer = self.0.take().ok_or(io::ErrorKind::BrokenPipe)?;
+        let mut writer = self.writer.take().ok_or(io::ErrorKind::BrokenPipe)?;
         writer.input().write_all(input)?;
         match flush {
             Flush::None => {}
             Flush::Sync => writer.input().flush()?,
             Flush::Finish => return writer.finish().map(Bytes::from),
         }
-        Ok(mem::take(self.0.insert(writer).output()).into())
+        Ok(mem::take(self.writer.insert(writer).output()).into())
     }
 }
 
@@ -104,14 +107,16 @@ impl Writer {
 
 #[cfg(test)]
 mod tests {
+    use tidegate_policy::budget::Budgets;
+
     use super::*;
 
     #[test]
-    fn a_worker_has_a_limited_number_of_encoders() {
-        let mut open =
-            Vec::from_iter(std::iter::from_fn(|| Encoder::new(Coding::Zstd, 1)).take(1000));
-        assert_eq!(open.len(), ENCODERS_MAX);
-        open.pop();
-        assert!(Encoder::new(Coding::Gzip, 1).is_some());
+    fn the_encoders_of_one_api_leave_room_for_another() {
+        let budgets = Budgets::with_total(Resource::Compressions, 20);
+        let encoder = |api| Encoder::new(Coding::Zstd, 1, &budgets.of(api));
+        let open = Vec::from_iter(std::iter::from_fn(|| encoder("noisy")));
+        assert_eq!(open.len(), 15);
+        assert!(encoder("other").is_some());
     }
 }

@@ -9,7 +9,7 @@ use http::{
 };
 use http_body::Body as _;
 use tidegate_edge_transport::{body::Body, message::Response};
-use tidegate_policy::{Compression, ExchangeRequest, Headers};
+use tidegate_policy::{Compression, ExchangeRequest, Headers, budget::ApiShares};
 
 use super::{accept::Accepted, encoder::Encoder};
 use crate::coding::is_encoded;
@@ -22,12 +22,13 @@ const DIGESTS: [HeaderName; 4] = [
     HeaderName::from_static("content-md5"),
 ];
 
-/// Compresses `response` if it and its request allow that. Returns `false` if it is sent as it is only because the worker
+/// Compresses `response` if it and its request allow that. Returns `false` if it is sent as it is only because its API
 /// compresses too many others.
 pub(crate) fn compress(
     settings: &Compression,
     request: &ExchangeRequest,
     response: &mut Response,
+    shares: &ApiShares,
 ) -> bool {
     let Response {
         status,
@@ -65,7 +66,7 @@ pub(crate) fn compress(
     let Some((coding, level)) = chosen.filter(|_| !is_small || accepted.excludes_identity()) else {
         return true;
     };
-    let Some(encoder) = Encoder::new(coding, level) else {
+    let Some(encoder) = Encoder::new(coding, level, shares) else {
         return false;
     };
     // For HEAD too: the body is not sent, but its unknown length keeps the head free of `Content-Length`.

@@ -15,9 +15,11 @@ use tidegate_edge_core::{
     traffic::Traffic,
 };
 use tidegate_edge_transport::upstream::{
-    Http2Options, TargetOptions, TargetPath, UpstreamTarget, UpstreamVersion, tls_options,
+    Http2Options, TargetOptions, TargetOwner, TargetPath, UpstreamTarget, UpstreamVersion,
+    tls_options,
 };
 use tidegate_expression::Scope;
+use tidegate_model::ApiId;
 use tidegate_model::api::{
     Api, DiscoveryConfiguration, Endpoint, EndpointGroup, HTTP_PROXY, HttpEndpointConfiguration,
     HttpOptions, HttpVersion, LLM_PROXY, MCP_PROXY, Service, is_http_connector,
@@ -37,6 +39,7 @@ use super::{
 /// # Errors
 /// The first endpoint that cannot be built.
 pub fn build(
+    id: &ApiId,
     api: &Api,
     node: &NodeInfo,
     scope: &dyn Scope,
@@ -55,7 +58,7 @@ pub fn build(
                 continue;
             }
             let path = format!("{path}.endpoints[{index}]");
-            let built = Arc::new(build_endpoint(group, endpoint, &path, node, scope)?);
+            let built = Arc::new(build_endpoint(id, group, endpoint, &path, node, scope)?);
             if let Some(before) =
                 previous.and_then(|previous| previous.static_endpoint(&endpoint.name))
             {
@@ -91,6 +94,7 @@ pub fn build(
                 let existing = previous.and_then(|previous| previous.group(&group.name));
                 let existing = existing.and_then(CompiledGroup::discovery);
                 let discovered = Discovered {
+                    api: id,
                     group,
                     service,
                     path: &path,
@@ -136,6 +140,7 @@ fn propagated_headers(http: &HttpOptions) -> PropagatedHeaders {
 /// A group with its discovery service and its path in the definition.
 #[derive(Clone, Copy)]
 struct Discovered<'d> {
+    api: &'d ApiId,
     group: &'d EndpointGroup,
     service: &'d Service,
     path: &'d str,
@@ -150,6 +155,7 @@ fn discovery(
     previous: Option<&Arc<Discovery<HttpEndpointFactory>>>,
 ) -> Result<Discovery<HttpEndpointFactory>, BuildError> {
     let Discovered {
+        api,
         group,
         service,
         path,
@@ -162,6 +168,10 @@ fn discovery(
     let factory = |discovery: &DiscoveryConfiguration| {
         let any = Uri::from_static("http://discovered");
         let mut options = target_options(&configuration, &any, path)?;
+        options.owner = TargetOwner {
+            api: api.to_shared(),
+            endpoint: group.name.as_str().into(),
+        };
         options.proxy = proxy_options(&configuration.proxy, node, path)?;
         let headers = headers(&configuration, path, scope)?;
         let check = group.health_check().map(|check| {
@@ -207,6 +217,7 @@ fn headers(
 }
 
 fn build_endpoint(
+    api: &ApiId,
     group: &EndpointGroup,
     endpoint: &Endpoint,
     path: &str,
@@ -227,6 +238,10 @@ fn build_endpoint(
         .parse()
         .map_err(|_invalid| invalid(location.clone(), &url, "an absolute URL"))?;
     let mut target = target_options(&configuration, &uri, path)?;
+    target.owner = TargetOwner {
+        api: api.to_shared(),
+        endpoint: endpoint.name.as_str().into(),
+    };
     target.proxy = proxy_options(&configuration.proxy, node, path)?;
     let target = UpstreamTarget::intern(target).map_err(|source| BuildError::Target {
         path: location,

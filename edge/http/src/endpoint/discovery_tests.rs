@@ -53,7 +53,15 @@ fn compiled(name: &str, shared: &Value, previous: Option<&Endpoints>) -> Result<
         keys: Default::default(),
     };
     let scope = NoVariables(SystemTimeAndRandom);
-    build(&api, &node, &scope, 1, previous).map_err(|error| error.path().to_owned())
+    build(
+        &tidegate_model::ApiId::parse("api").unwrap(),
+        &api,
+        &node,
+        &scope,
+        1,
+        previous,
+    )
+    .map_err(|error| error.path().to_owned())
 }
 
 fn group(name: &str) -> Endpoints {

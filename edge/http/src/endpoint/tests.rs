@@ -47,8 +47,15 @@ fn endpoints(members: &Value, tenant: Option<&str>) -> Result<Endpoints, String>
         servers: ServerIds::default(),
         keys: Default::default(),
     };
-    build(&api, &node, &NoVariables(SystemTimeAndRandom), 1, None)
-        .map_err(|error| error.path().to_owned())
+    build(
+        &tidegate_model::ApiId::parse("api").unwrap(),
+        &api,
+        &node,
+        &NoVariables(SystemTimeAndRandom),
+        1,
+        None,
+    )
+    .map_err(|error| error.path().to_owned())
 }
 
 fn endpoint(name: &str, target: &str) -> Value {

@@ -70,9 +70,7 @@ impl<'s> BalancedCall<'s> {
             Some(Ok(reply)) => reply.response.status.is_server_error(),
             // These are faults of the client or limits of the edge, with which a client could eject a healthy endpoint.
             Some(Err(
-                UpstreamError::Request(_)
-                | UpstreamError::RequestBody(_)
-                | UpstreamError::PoolExhausted { .. },
+                UpstreamError::Request(_) | UpstreamError::RequestBody(_) | UpstreamError::Shed(_),
             )) => return,
             None if self.is_uploading => return,
             Some(Err(_)) | None => true,

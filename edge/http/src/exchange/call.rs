@@ -24,7 +24,7 @@ use tidegate_edge_transport::{
 use tidegate_expression::{Text, Value};
 use tidegate_policy::{
     BoxFuture, Exchange, ExchangeResponse, Failure, Headers, Interceptor, Invocation, Invoker,
-    MockResponse,
+    MockResponse, Services,
 };
 
 use super::{
@@ -33,7 +33,9 @@ use super::{
     balancing::{self, BalancedCall},
     body_limit::limited,
     failover,
-    failures::{body_failure, connection_error, failure, invalid_uri, no_endpoint},
+    failures::{
+        body_failure, connection_error, failure, invalid_uri, no_endpoint, response_failure,
+    },
     pipeline::{Interruption, RequestPipeline},
     redirect::SentRequest,
     spans::RequestSpans,
@@ -57,10 +59,12 @@ pub(super) struct EndpointCall<'s> {
 }
 
 /// Transport state of an exchange, which policies do not see.
-#[derive(Debug, Default)]
+#[derive(Debug)]
 pub(super) struct Transfer<'s> {
+    /// The services of the API, whose use counts against its shares.
+    pub(super) services: &'s Services,
     /// Address of the connection's peer.
-    pub(super) peer: Option<IpAddr>,
+    pub(super) peer: IpAddr,
     pub(super) request_body: Body,
     /// Where the endpoint's interim responses go.
     pub(super) interim: InterimResponses,
@@ -88,7 +92,34 @@ pub(super) struct Transfer<'s> {
     pub(super) pinned: Option<Box<Destination<'s>>>,
 }
 
-impl Transfer<'_> {
+impl<'s> Transfer<'s> {
+    #[inline]
+    pub(super) fn new(
+        services: &'s Services,
+        peer: IpAddr,
+        request_body: Body,
+        interim: InterimResponses,
+    ) -> Self {
+        Self {
+            services,
+            peer,
+            request_body,
+            interim,
+            response_body: Body::Empty,
+            response_trailers: None,
+            upgrade: None,
+            called: None,
+            tried: Vec::new(),
+            awaited: None,
+            has_responded: false,
+            capture: None,
+            spans: None,
+            messages: None,
+            ai: None,
+            pinned: None,
+        }
+    }
+
     /// Sets the attribute `request.endpoint` to the name of the endpoint that was called last,
     /// unless a policy has set it.
     ///
@@ -116,10 +147,8 @@ impl Transfer<'_> {
     /// Completes the headers of an attempt.
     #[inline]
     fn complete_headers(&self, headers: &mut Headers, exchange: &Exchange, gateway: &Gateway) {
-        if let Some(peer) = self.peer {
-            let forwarding = &gateway.context.settings.forwarding;
-            forwarding.add_headers(&exchange.request, peer, headers);
-        }
+        let forwarding = &gateway.context.settings.forwarding;
+        forwarding.add_headers(&exchange.request, self.peer, headers);
         // The edge reads such responses as they pass.
         if self.ai.is_some() {
             headers.discard(&ACCEPT_ENCODING);
@@ -149,8 +178,8 @@ impl Transfer<'_> {
         let body = std::mem::take(&mut self.request_body);
         let limit = exchange.request.body_limit.as_deref();
         let bytes_max = limit.map_or(bytes_max, |limit| bytes_max.min(limit.bytes_max));
-        let content = body
-            .collect(bytes_max)
+        let (content, _trailers) = body
+            .collect_with_trailers(bytes_max, Some(&self.services.shares))
             .await
             .map_err(|error| Box::new(body_failure(&error, limit).with_cause(error)))?;
         exchange.request.content.set(content);
@@ -172,9 +201,8 @@ impl Transfer<'_> {
             return Ok(());
         }
         let body = std::mem::take(&mut self.response_body);
-        let read = body.collect_with_trailers(bytes_max).await;
-        let read = read.map_err(|error| Box::new(connection_error().with_cause(error)));
-        let (content, trailers) = read?;
+        let read = body.collect_with_trailers(bytes_max, Some(&self.services.shares));
+        let (content, trailers) = read.await.map_err(response_failure)?;
         exchange.response.content.set(content);
         self.response_trailers = trailers;
         Ok(())
@@ -230,7 +258,7 @@ impl Invocation for Layer<'_, '_> {
             Some((outermost, around)) => {
                 let before = self.before;
                 Box::pin(async move {
-                    let services = &gateway.context.services;
+                    let services = transfer.services;
                     let stage = transfer
                         .spans
                         .as_deref()
@@ -274,7 +302,7 @@ async fn respond<'s>(
             Ok(())
         }
         (Invoker::Computed(responder), _) => {
-            let (responder, services) = (Arc::clone(responder), &gateway.context.services);
+            let (responder, services) = (Arc::clone(responder), transfer.services);
             let effort = exchange.effort(responder.needs());
             let computing =
                 exchange.run_or_offload(services, effort, &responder, |responder, exchange| {
@@ -361,6 +389,7 @@ pub(super) async fn attempt<'s>(
     let span =
         spans.and_then(|spans| spans.attempt(&destination.endpoint.name, target, &mut parts));
     parts.interim = transfer.interim.clone();
+    exchange.request.content.compact(&transfer.services.shares);
     let body = build_body(exchange, &mut transfer.request_body);
     if let Some(group) = destination.group {
         transfer.awaited = Some(BalancedCall::begin(group, &destination.endpoint, &body));

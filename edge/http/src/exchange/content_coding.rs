@@ -11,6 +11,7 @@ use http::{
 use tidegate_edge_core::error_keys;
 use tidegate_policy::{
     CostEstimate, ExchangeRequest, ExchangeResponse, Failure, Headers, OffloadError, Services,
+    budget::Resource,
 };
 
 use super::failures::connection_error;
@@ -105,9 +106,16 @@ async fn decode(
     }
     let effort = CostEstimate::for_bytes(encoded.len().saturating_mul(EXPANSION));
     let (headers, encoded) = (headers.clone(), encoded.clone());
-    let decoding = services.run_or_offload(effort, &(), move |()| {
-        coding::decode(&headers, &encoded, bytes_max)
+    let decoding = services.run_or_offload(effort, &services.shares, move |shares| {
+        Ok(match coding::decode(&headers, &encoded, bytes_max) {
+            Ok(Some(decoded)) => Ok(Some(
+                shares
+                    .acquire(Resource::Memory, decoded.len())?
+                    .attach(decoded),
+            )),
+            other => other,
+        })
     });
     // Boxed to keep every exchange's future small.
-    Box::pin(decoding).await
+    Box::pin(decoding).await?
 }

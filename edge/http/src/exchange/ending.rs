@@ -148,6 +148,7 @@ impl OpenExchange {
                     .for_each(|(_, counted)| counted.meter().add_request_bytes(bytes));
             }
             TunnelEvent::ToClient(bytes) => self.add_response_bytes(bytes),
+            TunnelEvent::Withdrawn => self.end = Class::WITHDRAWN,
             _ if !is_websocket => {}
             TunnelEvent::UpstreamAborted => self.end = Class::UPSTREAM_ABORTED,
             TunnelEvent::UpstreamFailed => self.end = Class::WEBSOCKET_FAILED,
@@ -217,7 +218,9 @@ impl Drop for OpenExchange {
                 complete(&mut record);
                 record
             }
-            Some(OpenRecord::Short(short)) if outcome == Outcome::Failed => {
+            Some(OpenRecord::Short(short))
+                if matches!(outcome, Outcome::Failed | Outcome::Rejected) =>
+            {
                 emit(short.into_pending())
             }
             Some(OpenRecord::Short(_)) | None => return,

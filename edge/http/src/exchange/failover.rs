@@ -48,6 +48,10 @@ pub(super) async fn call<'s>(
             "attempt failed"
         );
         if attempts >= failover.retries_max || !may_retry && may_be_processed(&error) {
+            // A limit of the edge says nothing about the endpoints.
+            if let AttemptError::Upstream(UpstreamError::Shed(shed)) = error {
+                return Err(shed.into());
+            }
             permit.failed();
             return Err(exhausted(&cause));
         }

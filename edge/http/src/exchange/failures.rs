@@ -39,10 +39,14 @@ fn too_large(limit: Option<&BodyLimit>) -> Failure {
 
 /// The failure of a request whose body cannot be read; `limit` is the size limit that a policy set.
 ///
-/// The status is 4xx, so that policies do not attribute it to the endpoint.
+/// Unless the request is shed, the status is 4xx, so that policies do not attribute it to the endpoint.
 pub(super) fn body_failure(error: &BodyError, limit: Option<&BodyLimit>) -> Failure {
     match error {
         BodyError::TooLarge { .. } => too_large(limit),
+        BodyError::Shed(shed) => (*shed).into(),
+        BodyError::Withdrawn => {
+            Failure::new(StatusCode::UNAUTHORIZED).with_key(error_keys::NO_LONGER_AUTHORIZED)
+        }
         BodyError::Timeout => Failure::new(StatusCode::REQUEST_TIMEOUT),
         BodyError::Malformed(_) => Failure::new(StatusCode::BAD_REQUEST),
         BodyError::ClientAborted
@@ -54,11 +58,20 @@ pub(super) fn body_failure(error: &BodyError, limit: Option<&BodyLimit>) -> Fail
     }
 }
 
+/// The failure of a response whose body cannot be read.
+pub(super) fn response_failure(error: BodyError) -> Box<Failure> {
+    match error {
+        BodyError::Shed(shed) => shed.into(),
+        error => Box::new(connection_error().with_cause(error)),
+    }
+}
+
 /// Maps a failed call to the failure that the client sees; `limit` is the body size limit that a
 /// policy set.
 pub(super) fn failure(error: UpstreamError, limit: Option<&BodyLimit>) -> Box<Failure> {
     let failure = match &error {
         UpstreamError::RequestBody(error) => body_failure(error, limit),
+        UpstreamError::Shed(shed) => (*shed).into(),
         error if error.is_timeout() => {
             Failure::new(StatusCode::GATEWAY_TIMEOUT).with_key(error_keys::REQUEST_TIMEOUT)
         }

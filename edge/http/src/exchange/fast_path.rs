@@ -53,6 +53,7 @@ use super::{
     ending::Observers,
     failures::{self, invalid_uri, no_endpoint, request_timeout},
     gateway::{Arrival, client_closed_request, status},
+    open_streams::Access,
     outcome::Class,
     pipeline::RequestPipeline,
     timeout::with_timeout,
@@ -166,13 +167,18 @@ impl<'a> FastPath<'a> {
 
     /// Forwards the request and returns the response.
     pub(super) async fn run(mut self, request: Request) -> Reply {
-        let Request { mut parts, body } = request;
+        let Request {
+            mut parts,
+            mut body,
+        } = request;
+        self.watch(&mut body);
         let result = {
             let forwarding_call = pin!(self.forward(&mut parts, body));
             AssertUnwindSafe(forwarding_call).catch_unwind().await
         };
         let failure = match result {
-            Ok(Ok((response, elapsed))) => {
+            Ok(Ok((mut response, elapsed))) => {
+                self.watch(&mut response.body);
                 let (status, mut reply) = (response.status, Reply::Response(response));
                 let observers =
                     self.count(status, Class::of_head(&reply, None, false), None, elapsed);
@@ -190,6 +196,16 @@ impl<'a> FastPath<'a> {
         self.target.get_or_insert_with(|| parts.uri.clone());
         // Boxed to keep every exchange's future small.
         Box::pin(self.fail(parts, failure)).await
+    }
+
+    /// Makes a long body end when the plan is closed.
+    #[inline]
+    fn watch(&self, body: &mut Body) {
+        if body.is_long_stream() {
+            self.gateway
+                .streams
+                .watch(Access::anonymous(self.route.info, self.plan), body);
+        }
     }
 
     /// Calls the endpoint; returns its response with the time it took.
@@ -266,7 +282,7 @@ impl<'a> FastPath<'a> {
         pipeline.ids = self.correlation.ids.clone();
         pipeline.client_identifier = Some(self.correlation.client_identifier.clone());
         match failure {
-            Some(failure) => pipeline.fail(failure, &self.gateway.context.services).await,
+            Some(failure) => pipeline.fail(failure).await,
             None => pipeline.handle_panic(),
         }
         let mut reply = pipeline.finish();

@@ -1,13 +1,7 @@
 //! The request handler of one worker: routes each request to the fast path or the full path.
 
 use std::{
-    cell::RefCell,
-    net::IpAddr,
-    panic::AssertUnwindSafe,
-    pin::pin,
-    rc::Rc,
-    sync::Arc,
-    time::{Duration, Instant},
+    cell::RefCell, net::IpAddr, panic::AssertUnwindSafe, pin::pin, rc::Rc, sync::Arc, time::Instant,
 };
 
 use futures::FutureExt as _;
@@ -18,7 +12,6 @@ use tidegate_edge_core::{
     analytics::{Collector, Dimensions, Recorder},
     clock::now_ms,
     outbound::WorkerLane,
-    outcome::Outcome,
     spans::ApiTracing,
 };
 use tidegate_edge_messages::{MessageWorker, WorkerParts};
@@ -27,21 +20,24 @@ use tidegate_edge_transport::{
     server::{ConnectionInfo, Handler, Rejection, Reply},
     upstream::UpstreamPools,
 };
-use tidegate_model::api::HTTP_PROXY;
 use tidegate_policies::access::mtls;
-use tidegate_policy::{Headers, NodeInfo as PolicyNode, Services};
-use tidegate_tracer::{Span, Tracer};
+use tidegate_policy::{
+    Headers, NodeInfo as PolicyNode, Services,
+    budget::{Budgets, Shed},
+};
+use tidegate_tracer::Tracer;
 use tokio_util::sync::CancellationToken;
 
 use super::{
-    access_record::{PendingRecord, RequestSummary, ShortRecord},
-    acme_challenge, ai,
+    access_record::{PendingRecord, RequestSummary},
+    acme_challenge, admission, ai,
     client::AnonymousClients,
-    collection::{Completion, CountedRequest, Upload},
+    collection::Completion,
     ending::Observers,
     fast_path::FastPath,
+    in_flight::InFlight,
+    open_streams::OpenStreams,
     outcome::Class,
-    pipeline::RequestPipeline,
     settings::{GatewayParts, GatewaySettings},
     spans::RequestSpans,
     transaction_ids, webhooks,
@@ -69,6 +65,9 @@ pub struct Gateway {
     analytics: Option<Recorder>,
     /// Whether the access log or analytics may take the record of a request.
     pub(super) has_records: bool,
+    /// The services from which those of each API are made; see [`Route::services`].
+    pub(super) services: Services,
+    pub(super) streams: OpenStreams,
     pub(super) context: Context,
     pub(super) messages: Rc<MessageWorker>,
     /// Cancelled when the worker drains.
@@ -77,11 +76,10 @@ pub struct Gateway {
     pub(super) workers: usize,
 }
 
-/// Services that phases use besides the exchange. Each worker has its own copies, so that counting
+/// What phases use besides the exchange. Each worker has its own copies, so that counting
 /// references to them touches no memory of another worker.
 #[derive(Debug)]
 pub(super) struct Context {
-    pub(super) services: Services,
     pub(super) node: Arc<PolicyNode>,
     pub(super) settings: GatewaySettings,
     /// The header in which a proxy forwards the client's certificate.
@@ -101,23 +99,25 @@ impl Gateway {
     pub fn new(parts: GatewayParts<'_>) -> Self {
         parts.metrics.watch_runtime();
         let worker = parts.metrics.number();
-        let pools = UpstreamPools::with_metrics(parts.workers, worker, parts.metrics.pools());
+        let budgets = parts.settings.services.budgets.clone();
+        let pools =
+            UpstreamPools::for_worker(parts.workers, worker, parts.metrics.pools(), budgets);
         let certificate_header = parts.settings.services.policy_settings.expose();
         let certificate_header = certificate_header.get(mtls::HEADER_SETTING);
         let lane = WorkerLane::new(parts.settings.services.clone(), parts.workers);
         let analytics = parts.settings.services.analytics.as_ref();
         let analytics = analytics.map(Collector::recorder);
+        let services = Services {
+            slow_lane: Some(Rc::new(lane)),
+            ..parts.settings.services.services(&pools)
+        };
         let context = Context {
             certificate_header: certificate_header.and_then(|name| name.parse().ok()),
-            services: Services {
-                slow_lane: Some(Rc::new(lane)),
-                ..parts.settings.services.services(&pools)
-            },
             node: parts.node.for_policies(),
             settings: parts.settings,
         };
         let messages = MessageWorker::new(WorkerParts {
-            services: context.services.clone(),
+            services: services.clone(),
             metrics: parts.metrics.messages.clone(),
             access_log: parts.access_log.clone(),
             analytics: analytics.clone(),
@@ -129,6 +129,8 @@ impl Gateway {
             messages,
             draining: CancellationToken::new(),
             workers: parts.workers,
+            services,
+            streams: OpenStreams::new(Arc::clone(&parts.live)),
             live: parts.live,
             current: RefCell::default(),
             pools,
@@ -187,32 +189,19 @@ impl Gateway {
         forwarding.client(request, peer)
     }
 
-    /// Starts handling a request for an API.
-    #[inline]
-    fn begin<'a>(
-        &'a self,
-        snapshot: &'a WorkerSnapshot,
-        route: &Route<'a>,
-        mut request: Request,
+    /// Responds to a request that was not admitted, and records it.
+    async fn shed(
+        &self,
+        shed: Shed,
+        snapshot: &WorkerSnapshot,
+        route: &Route<'_>,
+        request: Request,
         connection: &ConnectionInfo,
-    ) -> InFlight<'a> {
-        let arrival = Arrival {
-            instant: Instant::now(),
-            timestamp_ms: now_ms(),
-        };
-        let is_recorded = route.served.api.analytics.is_enabled;
-        let log = self.access_log.as_ref().filter(|_| is_recorded);
-        let recorder = self.recorder(&route.served.api);
-        InFlight {
-            gateway: self,
-            recorder,
-            upload: recorder.and_then(|_| Upload::tap(&mut request.body)),
-            counters: snapshot.counters(route, &self.metrics),
-            arrival,
-            head: log.map(|_| RequestSummary::of(&request.parts)),
-            pipeline: RequestPipeline::begin(self, route, request, connection, arrival),
-            has_responded: false,
-        }
+    ) -> Reply {
+        let is_head = request.parts.method == Method::HEAD;
+        let mut in_flight = InFlight::begin(self, snapshot, route, request, connection);
+        in_flight.pipeline.shed(shed).await;
+        in_flight.finish(is_head)
     }
 
     fn not_found(&self, request: &RequestParts, connection: &ConnectionInfo) -> Reply {
@@ -269,202 +258,6 @@ impl Gateway {
     }
 }
 
-/// A request that has no response yet. Dropping it records a client disconnect.
-struct InFlight<'a> {
-    gateway: &'a Gateway,
-    counters: &'a Arc<ApiCounters>,
-    recorder: Option<&'a Recorder>,
-    upload: Option<Rc<Upload>>,
-    arrival: Arrival,
-    /// Present if the request may be written to the access log.
-    head: Option<RequestSummary>,
-    pipeline: RequestPipeline<'a>,
-    has_responded: bool,
-}
-
-impl<'a> InFlight<'a> {
-    /// Finalises the response: adds the common headers, then records metrics and the access-log
-    /// record.
-    fn finish(&mut self, is_head: bool) -> Reply {
-        let failure = self
-            .pipeline
-            .transfer
-            .messages
-            .as_ref()
-            .map(|messages| messages.failure.clone())
-            .or_else(|| self.pipeline.transfer.ai.as_ref()?.stream_failure());
-        let mut reply = self.pipeline.finish();
-        let (status, is_own) = (status(&reply), self.pipeline.transfer.called.is_none());
-        let class = Class::of_head(&reply, self.pipeline.error.as_deref(), is_own);
-        let observers = Observers {
-            failure,
-            ..self.record_completion(status, class)
-        };
-        self.pipeline.report_grpc_failure(&mut reply);
-        observers.follow(&mut reply, is_head, || self.short_record(status));
-        reply
-    }
-
-    fn short_record(&self, status: StatusCode) -> Option<ShortRecord> {
-        let (gateway, exchange) = (self.gateway, &self.pipeline.exchange);
-        let is_recorded = gateway.has_records && self.pipeline.served.api.analytics.is_enabled;
-        is_recorded.then(|| ShortRecord {
-            ids: self.pipeline.ids.clone(),
-            method: exchange.request.method.clone(),
-            path: exchange.request.path.raw().to_owned(),
-            api: exchange.api.id.as_str().to_owned(),
-            status,
-            started: self.arrival.instant,
-            log: gateway.access_log.clone(),
-            metrics: Arc::clone(&gateway.metrics),
-            node: Arc::clone(&gateway.context.node),
-        })
-    }
-
-    /// Returns the server span with its last attributes, if the request is sampled.
-    fn complete_span(&mut self, status: StatusCode, class: Class) -> Option<Span> {
-        let RequestPipeline {
-            exchange,
-            transfer,
-            error,
-            ..
-        } = &mut self.pipeline;
-        transfer
-            .spans
-            .take()?
-            .complete(exchange, status, error.as_deref(), class)
-    }
-
-    /// Whether to log the request: errors (including those that policies allowed), requests with
-    /// message logging, and a sample of the rest.
-    fn is_logged(&self, log: &AccessLog, outcome: Outcome) -> bool {
-        let is_notable = outcome != Outcome::Success
-            || self.pipeline.error.is_some()
-            || !self.pipeline.tolerated_errors().is_empty()
-            || self.pipeline.transfer.capture.is_some();
-        is_notable
-            || self
-                .gateway
-                .random(|random| log.sample_rate().samples(random))
-    }
-
-    /// Counts the request for analytics.
-    fn collect(
-        &mut self,
-        status: StatusCode,
-        class: Class,
-        latency: Duration,
-    ) -> Option<CountedRequest> {
-        let (recorder, pipeline) = (self.recorder?, &self.pipeline);
-        let (api, exchange) = (&pipeline.served.api, &pipeline.exchange);
-        let mapped_path = (!api.path_mappings.is_empty())
-            .then(|| exchange.attributes.get_platform("mapped-path")?.to_text())
-            .flatten();
-        let error_key = pipeline
-            .error
-            .as_ref()
-            .and_then(|error| error.key.as_deref());
-        let mut dimensions = Dimensions {
-            status: status.as_u16(),
-            mapped_path: mapped_path.as_deref().unwrap_or_default(),
-            error_key: class.error_key.or(error_key).unwrap_or_default(),
-            ..Dimensions::of(exchange)
-        };
-        if let Some(ai) = &pipeline.transfer.ai {
-            ai.describe(&mut dimensions);
-        } else if api.messages.is_none() {
-            dimensions.entrypoint = HTTP_PROXY;
-        }
-        if api.endpoints.has_split()
-            && let Some(group) = pipeline
-                .transfer
-                .called
-                .as_ref()
-                .and_then(|called| called.destination.group)
-        {
-            dimensions.endpoint_group = group.name();
-        }
-        let completion = Completion {
-            dimensions,
-            outcome: class.outcome,
-            started: self.arrival.instant,
-            latency,
-            now_ms: now_ms(),
-            upload: self.upload.take(),
-            has_content: pipeline.transfer.capture.is_some(),
-        };
-        let counted = completion.count(recorder);
-        if let Some(ai) = &pipeline.transfer.ai {
-            ai.count_with(counted.meter());
-        }
-        Some(counted)
-    }
-
-    /// Counts the request, once, and returns what waits for its end.
-    fn record_completion(&mut self, status: StatusCode, class: Class) -> Observers<'a> {
-        self.has_responded = true;
-        let duration = self.arrival.instant.elapsed();
-        let counted = self.collect(status, class, duration);
-        let is_sampled = counted.as_ref().is_some_and(|counted| counted.is_sampled);
-        let gateway = self.gateway;
-        gateway
-            .metrics
-            .record_response(self.counters, status, duration);
-        let failed_conditions = self.pipeline.exchange.take_failed_conditions();
-        if let Some(failed) = &failed_conditions {
-            self.counters.conditions_failed(failed.count);
-        }
-        if let Some(plan) = self.pipeline.plan {
-            let worker = gateway.metrics.number();
-            plan.traffic.count(worker, Some(status), duration);
-        }
-        let log = gateway.access_log.as_ref().filter(|_| self.head.is_some());
-        let is_selected = log.is_some_and(|log| self.is_logged(log, class.outcome));
-        // Reporting policies receive the record even without an access log.
-        let pending = (is_selected || is_sampled || self.pipeline.is_reported()).then(|| {
-            let head = self.head.take();
-            let head =
-                head.unwrap_or_else(|| RequestSummary::from_exchange(&self.pipeline.exchange));
-            let mut record = head.record(&self.pipeline, status, self.arrival);
-            record.error_key = class
-                .error_key
-                .map(str::to_owned)
-                .or(record.error_key.take());
-            if let Some(failed) = failed_conditions {
-                record.set_failed_conditions(&failed);
-            }
-            let (metrics, services) = (&gateway.metrics, &gateway.context.services);
-            PendingRecord::from_exchange(
-                record,
-                &mut self.pipeline,
-                log,
-                is_selected,
-                metrics,
-                services,
-            )
-        });
-        Observers {
-            outcome: class.outcome,
-            counters: self.counters,
-            recorder: self.recorder,
-            counted,
-            span: self.complete_span(status, class),
-            pending,
-            failure: None,
-        }
-    }
-}
-
-impl Drop for InFlight<'_> {
-    fn drop(&mut self) {
-        if self.has_responded {
-            return;
-        }
-        self.record_completion(client_closed_request(), Class::CLIENT_ABORTED)
-            .abandon();
-    }
-}
-
 /// The status recorded for a request whose client disconnected before the response. It is never
 /// sent.
 pub(super) fn client_closed_request() -> StatusCode {
@@ -486,12 +279,20 @@ impl Handler for Gateway {
         else {
             return self.not_found(&request.parts, connection);
         };
+        let shares = &route.services(&self.services).shares;
+        let permits = match admission::admit(shares, &request, connection) {
+            Ok(permits) => permits,
+            // Boxed to keep every exchange's future small.
+            Err(shed) => {
+                return Box::pin(self.shed(shed, &snapshot, &route, request, connection)).await;
+            }
+        };
         if let Some(fast_path) = FastPath::begin(self, &snapshot, &route, &mut request, connection)
         {
-            return fast_path.run(request).await;
+            return permits.hold_for(fast_path.run(request).await);
         }
         let is_head = request.parts.method == Method::HEAD;
-        let mut in_flight = self.begin(&snapshot, &route, request, connection);
+        let mut in_flight = InFlight::begin(self, &snapshot, &route, request, connection);
         if let Some((tracer, tracing)) = self.tracing(&route.served.api) {
             let pipeline = &mut in_flight.pipeline;
             let spans = RequestSpans::start(
@@ -500,6 +301,7 @@ impl Handler for Gateway {
                 &mut pipeline.exchange,
                 connection,
                 &self.context,
+                pipeline.transfer.services,
             );
             pipeline.transfer.spans = Some(spans);
         }
@@ -511,10 +313,16 @@ impl Handler for Gateway {
         if result.is_err() {
             in_flight.pipeline.handle_panic();
         }
-        in_flight.finish(is_head)
+        permits.hold_for(in_flight.finish(is_head))
+    }
+
+    fn budgets(&self) -> Budgets {
+        self.services.budgets.clone()
     }
 
     fn start(self: Rc<Self>) {
+        let gateway = Rc::clone(&self);
+        tokio::task::spawn_local(async move { gateway.streams.supervise().await });
         tokio::task::spawn_local(webhooks::serve_broker_calls(Rc::clone(&self)));
         tokio::task::spawn_local(webhooks::supervise(self));
     }

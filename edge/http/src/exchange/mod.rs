@@ -2,6 +2,7 @@
 
 mod access_record;
 mod acme_challenge;
+mod admission;
 mod ai;
 mod balancing;
 mod body_limit;
@@ -15,7 +16,9 @@ mod failures;
 mod fast_path;
 mod gateway;
 mod grpc_failure;
+mod in_flight;
 mod messages;
+mod open_streams;
 mod outcome;
 mod pipeline;
 mod platform;

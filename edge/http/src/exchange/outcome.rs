@@ -28,6 +28,9 @@ impl Class {
     /// The endpoint has closed its WebSocket with the code of a server error.
     pub(super) const WEBSOCKET_FAILED: Self =
         Self::new(Outcome::Failed, error_keys::WEBSOCKET_SERVER_ERROR);
+    /// The client's access was withdrawn during the response.
+    pub(super) const WITHDRAWN: Self =
+        Self::new(Outcome::Rejected, error_keys::NO_LONGER_AUTHORIZED);
     /// No API matches the request.
     pub(super) const UNMATCHED: Self = Self {
         outcome: Outcome::Rejected,
@@ -76,6 +79,7 @@ impl Class {
                 .get(&GRPC_STATUS)
                 .map_or_else(Self::default, |code| Self::of_grpc_status(code.as_bytes())),
             BodyEnd::Abandoned | BodyEnd::Failed(BodyError::ClientAborted) => Self::CLIENT_ABORTED,
+            BodyEnd::Failed(BodyError::Withdrawn) => Self::WITHDRAWN,
             BodyEnd::Failed(_) => Self::UPSTREAM_ABORTED,
         }
     }

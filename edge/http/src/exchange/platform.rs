@@ -25,7 +25,7 @@ impl RequestPipeline<'_> {
     }
 
     /// 12: runs the response steps of the organisation's flows, also on errors. A failure here is a
-    /// bare 500, since no later stage can render it.
+    /// bare 500, as in Gravitee, unless the request is shed.
     pub(super) async fn leave_platform(&mut self, gateway: &Gateway) {
         self.add_common_headers();
         let selection = std::mem::take(&mut self.platform);
@@ -41,6 +41,12 @@ impl RequestPipeline<'_> {
                 self.exchange.response.status = response.status;
                 self.exchange.response.headers = response.headers.into();
                 self.replace_body(Body::full(response.body));
+            }
+            Ok(Err(Interruption::Failed(failure)))
+                if failure.key.as_deref() == Some(error_keys::OVERLOADED) =>
+            {
+                self.has_common_headers = false;
+                self.fail(failure).await;
             }
             Ok(Err(Interruption::Failed(failure))) => self.set_bare_error(failure),
             Err(Elapsed) => {

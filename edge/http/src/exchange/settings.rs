@@ -36,7 +36,6 @@ impl Default for GatewaySettings {
         Self {
             // Gravitee's default for v4 APIs.
             request_timeout: Some(Duration::from_millis(30_000)),
-            // A worker holds hundreds of requests at once: this keeps the worst case in gigabytes.
             content_bytes_max: 10 * 1024 * 1024,
             forwarding: Forwarding::default(),
             trusted_tracing_clients: None,

@@ -4,19 +4,19 @@ use std::{cell::OnceCell, sync::Arc};
 
 use http::header::HOST;
 use tidegate_edge_transport::message::RequestParts;
-use tidegate_policy::{ApiInfo, alternative_interpretations};
+use tidegate_policy::{ApiInfo, Services, alternative_interpretations};
 
 use crate::{
     compile::{CompiledSnapshot, ServedApi},
     metrics::{ApiCounters, WorkerMetrics},
 };
 
-/// The configuration plus the worker's lazily created state for each API: its counters, and its own
+/// The configuration plus the worker's lazily created state for each API: its counters, services and
 /// copies of shared metadata.
 #[derive(Debug, Default)]
 pub(super) struct WorkerSnapshot {
     snapshot: Option<Arc<CompiledSnapshot>>,
-    apis: Box<[OnceCell<WorkerApi>]>,
+    apis: Box<[OnceCell<Box<WorkerApi>>]>,
 }
 
 #[derive(Debug)]
@@ -24,6 +24,7 @@ struct WorkerApi {
     info: Arc<ApiInfo>,
     context_paths: Box<[Arc<str>]>,
     counters: OnceCell<Arc<ApiCounters>>,
+    services: OnceCell<Services>,
 }
 
 /// The API a request is for.
@@ -36,7 +37,15 @@ pub(super) struct Route<'s> {
     local: &'s WorkerApi,
 }
 
-impl Route<'_> {
+impl<'s> Route<'s> {
+    /// Returns the worker's services for this API.
+    #[inline]
+    pub(super) fn services(&self, worker: &Services) -> &'s Services {
+        self.local
+            .services
+            .get_or_init(|| worker.for_api(&self.info.id))
+    }
+
     /// The context path, shared by all exchanges of the worker.
     pub(super) fn shared_context_path(&self) -> Arc<str> {
         let mut paths = self.local.context_paths.iter();
@@ -90,7 +99,10 @@ impl WorkerSnapshot {
     fn route_at<'s>(&'s self, index: usize, context_path: &'s str) -> Option<Route<'s>> {
         let snapshot = self.snapshot.as_deref()?;
         let served = snapshot.apis().get(index)?;
-        let local = self.apis.get(index)?.get_or_init(|| WorkerApi::new(served));
+        let local = self
+            .apis
+            .get(index)?
+            .get_or_init(|| Box::new(WorkerApi::new(served)));
         Some(Route {
             served,
             snapshot,
@@ -127,6 +139,7 @@ impl WorkerApi {
             info: Arc::new(ApiInfo::clone(&served.info)),
             context_paths: paths.collect(),
             counters: OnceCell::new(),
+            services: OnceCell::new(),
         }
     }
 }

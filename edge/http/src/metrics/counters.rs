@@ -230,7 +230,7 @@ fn upstream_error_index(error: &UpstreamError) -> usize {
         UpstreamError::Connect(_) | UpstreamError::Proxy(_) => 1,
         UpstreamError::Tls(_) => 2,
         UpstreamError::Timeout(_) => 3,
-        UpstreamError::PoolExhausted { .. } => 4,
+        UpstreamError::Shed(_) => 4,
         UpstreamError::Io(_) => 5,
         UpstreamError::Closed => 6,
         UpstreamError::Protocol(_) | UpstreamError::Http2(_) => 7,

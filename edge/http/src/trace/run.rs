@@ -193,6 +193,7 @@ async fn trace(
             local,
             tls: None,
             server_id,
+            slot: Default::default(),
         };
         let traced = gateway.trace(message(), &connection, deadline);
         if let Some(outcome) = traced.await {

@@ -118,7 +118,7 @@ fn a_worker_does_not_decode_long_bodies() {
     let text: Vec<u8> = text.take(40_000).collect();
     for (coding, body, status) in [
         ("identity", text.clone(), 200),
-        ("gzip", gzip(&text), 500),
+        ("gzip", gzip(&text), 503),
         ("gzip", gzip(&text[..1_000]), 200),
     ] {
         let response = post(&edge, coding, &body);

@@ -305,7 +305,7 @@ fn a_worker_does_not_parse_long_bodies_to_choose_flows() {
     };
     let configuration = snapshot(1, vec![object(definition)], vec![]);
     let edge = Edge::with(&configuration, settings, None);
-    for (length, status) in [(10, 200), (100_000, 500)] {
+    for (length, status) in [(10, 200), (100_000, 503)] {
         let body = json!({"name": "Ada", "more": "x".repeat(length)}).to_string();
         let response = send(edge.address, "POST", "/", &[], &body);
         assert_eq!(response.status, status, "{length}");

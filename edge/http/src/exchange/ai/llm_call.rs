@@ -5,7 +5,7 @@ use std::{rc::Rc, sync::Arc};
 use http::{StatusCode, header::CONTENT_LENGTH};
 use tidegate_edge_core::error_keys::LLM_PROVIDER_KEY_REJECTED;
 use tidegate_llm::{Assumptions, Request};
-use tidegate_policy::{AiCall, Exchange, Failure, Reservation};
+use tidegate_policy::{AiCall, Exchange, Failure, Reservation, budget::Resource};
 
 use super::{
     llm_provider::hide_account,
@@ -41,6 +41,10 @@ pub(super) struct ModelCall<'a, 's> {
 
 impl<'s> ModelCall<'_, 's> {
     pub(super) async fn run(mut self) -> Result<(), Box<Failure>> {
+        // The parsed request is another copy of the body, which stays until the provider responds.
+        let shares = &self.transfer.services.shares;
+        self.exchange.request.content.compact(shares);
+        let _memory = shares.acquire(Resource::Memory, self.request.body.len())?;
         let first = self.choose(&[]).ok_or_else(no_endpoint)?;
         let attempted = match &self.api.failover {
             Some(failover) => self.fail_over(first, failover).await?,
@@ -64,7 +68,7 @@ impl<'s> ModelCall<'_, 's> {
                 decode_response(
                     &mut self.exchange.response,
                     ERROR_BYTES_MAX,
-                    &self.gateway.context.services,
+                    self.transfer.services,
                 )
                 .await?;
                 self.hide_account();
@@ -205,11 +209,7 @@ impl<'s> ModelCall<'_, 's> {
         );
         for budget in budgets {
             match budget
-                .reserve(
-                    self.exchange,
-                    &self.gateway.context.services,
-                    bounded.tokens,
-                )
+                .reserve(self.exchange, self.transfer.services, bounded.tokens)
                 .await
             {
                 Ok(reservation) => reservations.push(reservation),

@@ -128,7 +128,7 @@ async fn parse(
 ) -> Result<Request, Box<Failure>> {
     let (bytes_max, services) = (
         gateway.context.settings.content_bytes_max,
-        &gateway.context.services,
+        transfer.services,
     );
     transfer.read_request(exchange, bytes_max).await?;
     decode_request(&mut exchange.request, bytes_max, services).await?;

@@ -128,7 +128,7 @@ impl<'s> RequestPipeline<'s> {
         }
         request.headers.set(CONTENT_TYPE, JSON);
         let body = request.content.bytes().cloned().unwrap_or_default();
-        let (services, effort) = (&context.services, CostEstimate::for_bytes(body.len()));
+        let (services, effort) = (self.transfer.services, CostEstimate::for_bytes(body.len()));
         call.message = Arc::new(
             services
                 .run_or_offload(effort, &body, |body| Message::parse(body))

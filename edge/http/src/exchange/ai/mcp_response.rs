@@ -53,7 +53,7 @@ impl RequestPipeline<'_> {
         };
         if let Err(failure) = completed {
             self.has_common_headers = false;
-            self.fail(failure, &context.services).await;
+            self.fail(failure).await;
             self.write_error(api);
         }
         self.add_common_headers();
@@ -113,13 +113,14 @@ impl RequestPipeline<'_> {
             self.error
                 .get_or_insert_with(|| failure(status, MCP_TOOL_FAILED, status.to_string()));
         }
-        let wrapping = context
-            .services
-            .run_or_offload(effort, &tools.server, move |server| {
-                server
-                    .tool_result(&message, status.as_u16(), &media_type, &body)
-                    .to_string()
-            });
+        let wrapping =
+            self.transfer
+                .services
+                .run_or_offload(effort, &tools.server, move |server| {
+                    server
+                        .tool_result(&message, status.as_u16(), &media_type, &body)
+                        .to_string()
+                });
         self.set_json(wrapping.await?);
         Ok(())
     }
@@ -163,7 +164,8 @@ impl RequestPipeline<'_> {
             return Ok(());
         }
         let (body, effort) = self.whole_response(context).await?;
-        let filtered = context
+        let filtered = self
+            .transfer
             .services
             .run_or_offload(effort, &body, move |body| filter.apply_to_text(body))
             .await?;

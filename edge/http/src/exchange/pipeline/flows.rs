@@ -67,7 +67,7 @@ impl<'s> RequestPipeline<'s> {
             self.buffer_request(context).await?;
         }
         let effort = self.exchange.effort(needs);
-        let services = &context.services;
+        let services = self.transfer.services;
         let querying = self.exchange.run_or_offload(services, effort, flows, query);
         Ok(querying.await.map_err(Box::<Failure>::from)?)
     }
@@ -95,8 +95,7 @@ impl<'s> RequestPipeline<'s> {
         if flows.needs(position).request_content {
             self.buffer_request(context).await?;
         }
-        self.run_flow(context, flows, position, Phase::Request)
-            .await
+        self.run_flow(flows, position, Phase::Request).await
     }
 
     /// Runs the response steps of the flows that were entered.
@@ -113,24 +112,23 @@ impl<'s> RequestPipeline<'s> {
             if flows.needs(position).response_content {
                 self.buffer_response(context).await?;
             }
-            self.run_flow(context, flows, position, Phase::Response)
-                .await?;
+            self.run_flow(flows, position, Phase::Response).await?;
         }
         Ok(())
     }
 
     async fn run_flow(
         &mut self,
-        context: &Context,
         flows: &Flows,
         position: usize,
         phase: Phase,
     ) -> Result<(), Interruption> {
         let spans = self.transfer.spans.as_deref_mut();
-        let stage = spans.and_then(|spans| spans.flow(flows, position, phase, &context.services));
+        let stage =
+            spans.and_then(|spans| spans.flow(flows, position, phase, self.transfer.services));
         let services = stage
             .as_ref()
-            .map_or(&context.services, |stage| &stage.services);
+            .map_or(self.transfer.services, |stage| &stage.services);
         match flows
             .run(position, phase, &mut self.exchange, services)
             .await
@@ -155,7 +153,7 @@ impl<'s> RequestPipeline<'s> {
         let read = self.transfer.read_request(&mut self.exchange, bytes_max);
         read.await?;
         let request = &mut self.exchange.request;
-        Ok(content_coding::decode_request(request, bytes_max, &context.services).await?)
+        Ok(content_coding::decode_request(request, bytes_max, self.transfer.services).await?)
     }
 
     pub(in crate::exchange) async fn buffer_response(
@@ -166,6 +164,6 @@ impl<'s> RequestPipeline<'s> {
         let read = self.transfer.read_response(&mut self.exchange, bytes_max);
         read.await?;
         let response = &mut self.exchange.response;
-        Ok(content_coding::decode_response(response, bytes_max, &context.services).await?)
+        Ok(content_coding::decode_response(response, bytes_max, self.transfer.services).await?)
     }
 }

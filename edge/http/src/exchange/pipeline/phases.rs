@@ -18,7 +18,7 @@ use tidegate_edge_messages::MessageFlows;
 use tidegate_edge_transport::{
     body::Body, grpc::GrpcProtocol, message::Request, server::ConnectionInfo,
 };
-use tidegate_policy::{Exchange, ExchangeRequest, Failure, Services};
+use tidegate_policy::{Exchange, ExchangeRequest, Failure, budget::Shed};
 
 use crate::{
     analytics::Logging,
@@ -30,6 +30,7 @@ use crate::{
         call::{self, Transfer},
         failures::request_timeout,
         gateway::{Arrival, Context},
+        open_streams::Access,
         timeout::{Elapsed, with_timeout},
         transaction_ids::TransactionIds,
         worker_snapshot::Route,
@@ -128,7 +129,7 @@ impl<'s> RequestPipeline<'s> {
             .and_then(GrpcProtocol::from_content_type);
         ids.write(&mut parts.headers);
         info.headers = parts.headers;
-        let Context { services, node, .. } = &gateway.context;
+        let (services, node) = (route.services(&gateway.services), &gateway.context.node);
         let mut exchange = Exchange::new(info, route.info.clone(), node.clone(), services);
         let client = exchange.request.remote_address;
         let anonymous = gateway.clients.borrow_mut().get(client).clone();
@@ -141,12 +142,7 @@ impl<'s> RequestPipeline<'s> {
             plan: None,
             error: None,
             endpoint_ids: forwarding.endpoint_ids,
-            transfer: Transfer {
-                request_body: body,
-                interim: parts.interim,
-                peer: Some(peer),
-                ..Transfer::default()
-            },
+            transfer: Transfer::new(services, peer, body, parts.interim),
             grpc,
             cors: None,
             platform: Selection::default(),
@@ -175,9 +171,12 @@ impl<'s> RequestPipeline<'s> {
     }
 
     /// Starts capturing the messages if the logging condition holds.
-    async fn start_capture(&mut self, logging: &Logging, services: &Services) {
+    async fn start_capture(&mut self, logging: &Logging) {
         if let Some(condition) = logging.condition() {
-            let is_logged = self.exchange.evaluate_condition(condition, services).await;
+            let is_logged = self
+                .exchange
+                .evaluate_condition(condition, self.transfer.services)
+                .await;
             if !is_logged.unwrap_or(false) {
                 return;
             }
@@ -197,7 +196,7 @@ impl<'s> RequestPipeline<'s> {
             && gateway.has_records
         {
             // Boxed to keep every exchange's future small.
-            Box::pin(self.start_capture(logging, &gateway.context.services)).await;
+            Box::pin(self.start_capture(logging)).await;
         }
         self.run_api(gateway).await;
         if !self.platform.is_empty() {
@@ -206,6 +205,18 @@ impl<'s> RequestPipeline<'s> {
         if self.transfer.ai.is_some() {
             Box::pin(self.leave_ai(&gateway.context)).await;
         }
+    }
+
+    /// Responds to a request that the edge has no room for. No plan or flow runs.
+    pub(in crate::exchange) async fn shed(&mut self, shed: Shed) {
+        self.classify_origin(&self.served.api);
+        self.fail(shed.into()).await;
+    }
+
+    /// Returns what has admitted the request; `None` without a plan, and for a message API, which ends its streams itself.
+    pub(in crate::exchange) fn access(&self) -> Option<Access> {
+        let plan = self.plan.filter(|_| !self.is_message_api())?;
+        Some(Access::of(self.served, plan, &self.exchange))
     }
 
     /// Returns the request timeout.
@@ -246,7 +257,7 @@ impl<'s> RequestPipeline<'s> {
             }
             // Boxed to keep every exchange's future small.
             Interruption::Failed(failure) => {
-                Box::pin(self.fail(failure, &gateway.context.services)).await;
+                Box::pin(self.fail(failure)).await;
             }
         }
     }
@@ -271,6 +282,13 @@ impl<'s> RequestPipeline<'s> {
         if !is_preflight {
             self.serve_resource_metadata()?;
             self.authenticate(context).await?;
+            if self.transfer.request_body.is_long_stream()
+                && let Some(access) = self.access()
+            {
+                gateway
+                    .streams
+                    .watch(access, &mut self.transfer.request_body);
+            }
             if self.transfer.ai.is_some() {
                 self.admit_ai(gateway)?;
             }
@@ -326,10 +344,10 @@ impl<'s> RequestPipeline<'s> {
         }
         let hasher = self.snapshot.hasher();
         let spans = self.transfer.spans.as_deref();
-        let stage = spans.and_then(|spans| spans.security(&context.services));
+        let stage = spans.and_then(|spans| spans.security(self.transfer.services));
         let services = stage
             .as_ref()
-            .map_or(&context.services, |stage| &stage.services);
+            .map_or(self.transfer.services, |stage| &stage.services);
         // The plan is known even when its own check fails, for logs and templates.
         let plan = api
             .security

@@ -2,7 +2,7 @@
 
 use http::{HeaderMap, HeaderValue, StatusCode, header::CONTENT_LENGTH};
 use tidegate_edge_transport::{body::Body, message::Response, server::Reply};
-use tidegate_policy::{Failure, Services};
+use tidegate_policy::Failure;
 
 use super::phases::RequestPipeline;
 use crate::{
@@ -34,11 +34,7 @@ impl<'s> RequestPipeline<'s> {
     }
 
     /// Builds the error response for a failure.
-    pub(in crate::exchange) async fn fail(
-        &mut self,
-        mut failure: Box<Failure>,
-        services: &Services,
-    ) {
+    pub(in crate::exchange) async fn fail(&mut self, mut failure: Box<Failure>) {
         if let Some(secrets) = &self.exchange.api.secrets {
             failure.mask(secrets.masker());
         }
@@ -49,7 +45,12 @@ impl<'s> RequestPipeline<'s> {
         self.transfer.set_endpoint_attribute(&mut self.exchange);
         let templates = &self.served.api.templates;
         let rendered = (*failure).clone();
-        let response = error_response::render(&mut self.exchange, templates, rendered, services);
+        let response = error_response::render(
+            &mut self.exchange,
+            templates,
+            rendered,
+            self.transfer.services,
+        );
         let response = response.await;
         self.set_error_response(failure, response);
     }
@@ -64,7 +65,10 @@ impl<'s> RequestPipeline<'s> {
     }
 
     /// Replaces the response body, discarding the previous one whether or not it was buffered.
-    pub(in crate::exchange) fn replace_body(&mut self, body: Body) {
+    pub(in crate::exchange) fn replace_body(&mut self, mut body: Body) {
+        if let Body::Full(content) = &mut body {
+            self.transfer.services.shares.charge_bytes(content);
+        }
         self.exchange.response.content.take();
         self.transfer.replace_body(body);
     }
@@ -134,8 +138,10 @@ impl<'s> RequestPipeline<'s> {
                 upstream,
             };
         }
+        let shares = &self.transfer.services.shares;
         let body = match info.content.take() {
-            Some(content) => {
+            Some(mut content) => {
+                shares.charge_bytes(&mut content);
                 headers.discard(&CONTENT_LENGTH);
                 Body::with_trailers(content, self.transfer.response_trailers.take())
             }
@@ -155,9 +161,9 @@ impl<'s> RequestPipeline<'s> {
             body,
         });
         if let Some(settings) = info.compression.take()
-            && !compress(&settings, &self.exchange.request, &mut response)
+            && !compress(&settings, &self.exchange.request, &mut response, shares)
         {
-            let cause = "not compressed: the worker is at its limit of compressed responses";
+            let cause = "not compressed: the API has used up its share of the edge";
             self.exchange
                 .reporting_mut()
                 .tolerated_errors

@@ -12,7 +12,7 @@ use tidegate_edge_core::{
 use tidegate_edge_transport::{
     message::RequestParts, server::ConnectionInfo, upstream::UpstreamTarget,
 };
-use tidegate_policy::{Exchange, Failure, Headers};
+use tidegate_policy::{Exchange, Failure, Headers, Services};
 use tidegate_tracer::{BAGGAGE, KeyValue, Parent, Span, SpanContext, SpanKind, Tracer, text};
 
 use crate::exchange::{
@@ -39,6 +39,7 @@ impl RequestSpans {
         exchange: &mut Exchange,
         connection: &ConnectionInfo,
         context: &Context,
+        services: &Services,
     ) -> Box<Self> {
         let request = &mut exchange.request;
         let extracted = tracer
@@ -66,7 +67,7 @@ impl RequestSpans {
             Rc::new(SpanScope {
                 is_verbose: tracing.is_verbose,
                 redactor: Redactor::of(request, tracing),
-                http: Rc::clone(&context.services.http),
+                http: Rc::clone(&services.http),
             })
         });
         let mut spans = Box::new(Self {
@@ -176,13 +177,13 @@ impl RequestSpans {
             return;
         };
         let span = &mut self.server;
+        span.set_api(&exchange.api.id);
         span.extend([
             KeyValue::new("http.request.method", method_name(&request.method).1),
             KeyValue::new("url.scheme", request.scheme),
             text("url.path", &scope.redactor.text(request.path.raw())),
             protocol_version(request.version),
             KeyValue::new("client.address", request.remote_address.to_string()),
-            text("tidegate.api.id", &exchange.api.id),
             text("tidegate.api.name", &exchange.api.name),
             text("tidegate.request.id", &request.id),
         ]);

@@ -70,7 +70,7 @@ pub(super) async fn admit(
     let flows = flows.map_err(|interruption| failure_of(interruption, &route.served.info))?;
     let (api, services, mut exchange) = (
         &route.served.api,
-        &gateway.context.services,
+        pipeline.transfer.services,
         Box::new(pipeline.exchange),
     );
     let is_logged = match api
@@ -117,6 +117,7 @@ fn begin<'s>(gateway: &Gateway, route: &Route<'s>, channel: &str) -> RequestPipe
         local: unspecified,
         tls: None,
         server_id: "",
+        slot: Default::default(),
     };
     let arrival = Arrival {
         instant: Instant::now(),

@@ -1,0 +1,147 @@
+//! Open streams end when their access is withdrawn, and only then.
+
+use std::{
+    io::{Read as _, Write as _},
+    net::TcpStream,
+};
+
+use serde_json::{Value, json};
+use tidegate_edge_core::error_keys;
+use tidegate_edge_http::GatewaySettings;
+use tidegate_edge_testkit::definition::{api, key_plan, object, snapshot, subscription};
+use tidegate_model::{ConfigSnapshot, SubscriptionObject};
+
+use crate::{
+    client::{connect, read_head},
+    edge::{Edge, LogFile},
+    upstream::ManualUpstream,
+};
+
+const EVENT: &[u8; 6] = b"1\r\nx\r\n";
+
+/// The fields of a request, and the head of its response.
+const STREAMS: [(&str, &str); 3] = [
+    (
+        "",
+        "200 OK\r\nContent-Type: text/event-stream\r\nTransfer-Encoding: chunked",
+    ),
+    ("", "200 OK\r\nContent-Length: 1000000"),
+    (
+        "Connection: Upgrade\r\nUpgrade: websocket\r\n",
+        "101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: websocket",
+    ),
+];
+
+struct Stream {
+    client: TcpStream,
+    backend: TcpStream,
+}
+
+impl Stream {
+    fn open(
+        edge: &Edge,
+        upstream: &ManualUpstream,
+        key: &str,
+        (fields, response): (&str, &str),
+    ) -> Self {
+        let mut client = connect(edge.address);
+        write!(
+            client,
+            "GET /?api-key={key} HTTP/1.1\r\nHost: a\r\n{fields}\r\n"
+        )
+        .unwrap();
+        let (mut backend, _) = upstream.accept();
+        write!(backend, "HTTP/1.1 {response}\r\n\r\n").unwrap();
+        read_head(&mut client);
+        let mut stream = Self { client, backend };
+        stream.assert_open();
+        stream
+    }
+
+    fn assert_open(&mut self) {
+        self.backend.write_all(EVENT).unwrap();
+        self.client.read_exact(&mut [0; EVENT.len()]).unwrap();
+    }
+
+    /// Both connections close, and the client gets nothing that looks like a complete response.
+    fn assert_ends(mut self) {
+        assert_eq!(self.client.read(&mut [0]).unwrap(), 0);
+        assert_eq!(self.backend.read(&mut [0]).unwrap(), 0);
+    }
+}
+
+fn definition(upstream: &ManualUpstream) -> Value {
+    let mut definition = api("api", "/", &[&upstream.url()]);
+    definition["endpointGroups"][0]["sharedConfiguration"] =
+        json!({"http": {"idleTimeout": 3_600_000}});
+    definition
+}
+
+/// An API with one subscription, which has the keys `old` and `new`.
+fn configuration(upstream: &ManualUpstream, change: fn(&mut SubscriptionObject)) -> ConfigSnapshot {
+    let mut definition = definition(upstream);
+    definition["plans"] = json!([key_plan("gold")]);
+    let mut subscribed = subscription("s", "api", "gold", "old");
+    subscribed.keys = [
+        subscribed.keys,
+        subscription("s", "api", "gold", "new").keys,
+    ]
+    .concat()
+    .into();
+    change(&mut subscribed);
+    snapshot(1, vec![object(definition)], vec![subscribed])
+}
+
+#[test]
+fn a_revoked_or_expired_key_ends_its_streams_and_not_those_of_another_key() {
+    let changes: [fn(&mut SubscriptionObject); 2] = [
+        |it| it.keys = it.keys[1..].into(),
+        |it| it.keys[0].expires_ms = Some(tidegate_edge_core::clock::now_ms() + 200),
+    ];
+    for change in changes {
+        let (upstream, (log, file)) = (ManualUpstream::bind(), LogFile::start());
+        let edge = Edge::with(
+            &configuration(&upstream, |_| ()),
+            GatewaySettings::default(),
+            Some(log),
+        );
+        let [old, mut new] =
+            ["old", "new"].map(|key| STREAMS.map(|kind| Stream::open(&edge, &upstream, key, kind)));
+        edge.swap(&configuration(&upstream, change));
+        old.into_iter().for_each(Stream::assert_ends);
+        new.iter_mut().for_each(Stream::assert_open);
+        drop(new);
+        // The access log gets the record of a WebSocket when it opens.
+        assert_eq!(
+            file.text(edge)
+                .matches(error_keys::NO_LONGER_AUTHORIZED)
+                .count(),
+            2
+        );
+    }
+}
+
+#[test]
+fn a_closed_keyless_plan_or_a_stopped_api_ends_its_streams() {
+    let upstream = ManualUpstream::bind();
+    for next in [
+        configuration(&upstream, |_| ()),
+        snapshot(2, vec![], vec![]),
+    ] {
+        let edge = Edge::serving(vec![definition(&upstream)]);
+        let streams = STREAMS.map(|kind| Stream::open(&edge, &upstream, "", kind));
+        edge.swap(&next);
+        streams.into_iter().for_each(Stream::assert_ends);
+    }
+}
+
+#[test]
+fn an_upload_of_a_subscription_that_ends_is_rejected() {
+    let upstream = ManualUpstream::bind();
+    let edge = Edge::start(&configuration(&upstream, |_| ()));
+    let mut client = connect(edge.address);
+    client.write_all(b"POST /?api-key=old HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n1\r\nx\r\n").unwrap();
+    let _backend = upstream.accept();
+    edge.swap(&configuration(&upstream, |it| it.ending_ms = Some(1)));
+    assert!(read_head(&mut client).starts_with("HTTP/1.1 401"));
+}
