@@ -11,6 +11,7 @@ use tidegate_edge_core::{
     watch::{EndpointWatcher, WatchSource},
 };
 use tidegate_edge_transport::tls::{ManagedCertificates, PinnedCertificates};
+use tidegate_policy::budget::Budgets;
 
 use crate::{
     certificates::{CertificateError, Certificates},
@@ -41,6 +42,8 @@ pub(crate) struct DataPlanes {
     pub(crate) pinned: Arc<PinnedCertificates>,
     /// The server certificates of the active view.
     pub(crate) certificates: Arc<ManagedCertificates>,
+    /// What the APIs of all protocols share.
+    pub(crate) budgets: Budgets,
 }
 
 /// The data planes while they serve clients.
@@ -57,11 +60,13 @@ impl DataPlanes {
     /// Takes the data planes in the order in which they start, activate and drain.
     pub(crate) fn new(
         certificates: Arc<ManagedCertificates>,
+        budgets: Budgets,
         planes: Vec<Box<dyn DataPlane>>,
     ) -> Self {
         Self {
             planes: planes.into(),
             pinned: Arc::default(),
+            budgets,
             certificates,
         }
     }

@@ -7,8 +7,10 @@ use tidegate_edge_http::{GatewaySettings, HttpDataPlane, HttpSettings, LiveConfi
 use tidegate_edge_kafka::{KafkaDataPlane, KafkaLimits, KafkaSessions, KafkaSettings};
 use tidegate_edge_tcp::{TcpDataPlane, TcpLimits, TcpSettings};
 use tidegate_edge_transport::server::Limits;
+use tidegate_policy::budget::{Budgets, Resource};
 
 use crate::{
+    budget_totals,
     config::{Config, Server},
     data_planes::DataPlanes,
     query_handlers::QuerySources,
@@ -18,34 +20,55 @@ use crate::{
 /// Returns the data planes of an edge, and the state that control-plane queries read.
 pub(crate) fn data_planes(config: &Config) -> (DataPlanes, QuerySources) {
     let (live, sessions) = (Arc::<LiveConfig>::default(), KafkaSessions::default());
-    let http = http(config);
+    let (tcp, kafka) = (tcp(config), kafka(config));
+    let budgets = budget_totals::budgets(
+        config,
+        &[
+            (
+                Resource::HttpConnections,
+                limits(config)
+                    .connections_max
+                    .saturating_mul(config.workers),
+            ),
+            (Resource::TcpConnections, tcp.limits.connections_max),
+            (Resource::KafkaConnections, kafka.limits.connections_max),
+        ],
+    );
+    let http = http(config, &budgets);
+    // A trace must not see or change the state of the APIs that are deployed.
+    let trace_settings = GatewaySettings {
+        webhooks: Arc::default(),
+        certificates: Arc::default(),
+        ..http.gateway.clone()
+    };
     let webhooks = Arc::clone(&http.gateway.webhooks);
     let certificates = Arc::clone(&http.gateway.certificates);
     let planes = DataPlanes::new(
         certificates,
+        budgets,
         vec![
             Box::new(HttpDataPlane::new(http, Arc::clone(&live))),
-            Box::new(TcpDataPlane::new(tcp(config))),
-            Box::new(KafkaDataPlane::new(kafka(config), sessions.clone())),
+            Box::new(TcpDataPlane::new(tcp)),
+            Box::new(KafkaDataPlane::new(kafka, sessions.clone())),
         ],
     );
     let sources = QuerySources {
         live,
-        trace_settings: gateway_settings(config),
+        trace_settings,
         sessions,
         webhooks,
     };
     (planes, sources)
 }
 
-fn http(config: &Config) -> HttpSettings {
+fn http(config: &Config, budgets: &Budgets) -> HttpSettings {
     let https = config.listen.https.as_ref();
     HttpSettings {
         http: listener(config, &config.listen.http),
         https: https.map(|server| listener(config, server)),
         workers: config.workers,
         limits: limits(config),
-        gateway: gateway_settings(config),
+        gateway: gateway_settings(config, budgets),
     }
 }
 
@@ -88,8 +111,9 @@ fn listener(config: &Config, server: &Server) -> ListenerSettings {
 }
 
 /// Returns the settings of the policy services, with a new limiter and compute threads.
-pub(crate) fn service_settings(config: &Config) -> ServiceSettings {
+pub(crate) fn service_settings(config: &Config, budgets: &Budgets) -> ServiceSettings {
     ServiceSettings {
+        budgets: budgets.clone(),
         outbound: config.outbound.clone(),
         policy_settings: config.policy_settings.clone(),
         script_processes: Some(Arc::new(ChildProcesses::default())),
@@ -98,20 +122,23 @@ pub(crate) fn service_settings(config: &Config) -> ServiceSettings {
 }
 
 /// Returns the request-handling settings from the edge configuration.
-fn gateway_settings(config: &Config) -> GatewaySettings {
+fn gateway_settings(config: &Config, budgets: &Budgets) -> GatewaySettings {
     let defaults = GatewaySettings::default();
     let limits = config.limits;
     GatewaySettings {
         request_timeout: limits.request_timeout.unwrap_or(defaults.request_timeout),
-        content_bytes_max: limits
-            .content_bytes_max
-            .unwrap_or(defaults.content_bytes_max),
+        content_bytes_max: budget_totals::capped_content_max(
+            config,
+            limits
+                .content_bytes_max
+                .unwrap_or(defaults.content_bytes_max),
+        ),
         forwarding: config.forwarding.clone(),
         trusted_tracing_clients: config
             .opentelemetry
             .as_ref()
             .and_then(|settings| settings.trusted_clients.clone()),
-        services: service_settings(config),
+        services: service_settings(config, budgets),
         webhook_networks: config.webhook_networks.clone(),
         ..defaults
     }

@@ -237,6 +237,10 @@ fn limits(raw: &RawConfig) -> Result<HttpLimits, ConfigError> {
         head_bytes_max: raw.head_max,
         body_bytes_max: raw.body_max,
         content_bytes_max: raw.content_max,
+        memory_budget_bytes: raw
+            .memory_budget_mib
+            .unwrap_or_else(super::machine_memory::default_budget_mib)
+            << 20,
         connections_max: raw.connections_max,
     })
 }

@@ -7,6 +7,7 @@ mod file_access;
 mod kafka;
 mod listen;
 mod load;
+mod machine_memory;
 mod raw;
 mod secrets;
 mod settings;

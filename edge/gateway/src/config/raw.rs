@@ -194,6 +194,10 @@ settings! {
         /// Maximum size of a body buffered in memory for steps that read or change it.
         #[arg(long, env = "TIDEGATE_CONTENT_MAX", value_name = "BYTES")]
         content_max: u64 = GatewaySettings::default().content_bytes_max;
+        /// Memory for the bodies and caches of all APIs; by default half of the cgroup's limit or of the machine's memory.
+        #[arg(long, env = "TIDEGATE_MEMORY_BUDGET_MIB", value_name = "N")]
+        memory_budget_mib: u64 = super::machine_memory::default_budget_mib()
+            => [Require(|n| (16..=1 << 24).contains(n), "from 16 to 16777216")];
         /// Maximum number of concurrent HTTP client connections; by default 16,384 for each worker.
         #[arg(long, env = "TIDEGATE_CONNECTIONS_MAX", value_name = "N")]
         connections_max: usize = Limits::default().connections_max.saturating_mul(raw.workers())

@@ -109,6 +109,8 @@ pub(crate) struct HttpLimits {
     pub(crate) head_bytes_max: Option<u32>,
     pub(crate) body_bytes_max: Option<u64>,
     pub(crate) content_bytes_max: Option<u64>,
+    /// For all protocols.
+    pub(crate) memory_budget_bytes: u64,
     /// Across all workers.
     pub(crate) connections_max: Option<usize>,
 }

@@ -68,6 +68,26 @@ async fn raises_soft_open_file_limit() -> Outcome {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn more_clients_than_open_files_leave_a_reserve() -> Outcome {
+    install_provider();
+    let (directory, node) = published().await?;
+    let edge = Edge::start_within(256, 256, directory.path(), node.address).await?;
+    edge.until_ready().await?;
+    let mut clients = Vec::new();
+    for _ in 0..400 {
+        clients.push(TcpStream::connect(edge.address()).await?);
+    }
+    eventually("clients to be shed", || async {
+        let (_, metrics) = edge.technical("/metrics").await.ok()?;
+        metrics.contains("tidegate_edge_shed_total{").then_some(())
+    })
+    .await?;
+    assert!(edge.open_files()? < 200);
+    assert_eq!(edge.technical("/health/live").await?.0, 200);
+    assert_serves(&edge).await
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn edges_share_limit_and_degrade_as_configured() -> Outcome {
     install_provider();
     let (directory, other) = (TempDir::new()?, TempDir::new()?);
