@@ -77,6 +77,34 @@ fn an_edge_with_tags_that_its_token_forbids_is_listed_as_rejected() -> anyhow::R
     })
 }
 
+#[test]
+fn a_revoked_edge_that_starts_is_not_ready_and_doctor_names_it() -> anyhow::Result<()> {
+    let system = System::start(TIDEGATE, &["--no-sample", "--edges", "0"])?;
+    let used = bundle(&system, "fra", &[])?;
+    let start = |bundle: &str, status| {
+        let edge = system.add_edge("fra", bundle, &[])?.of("technical")?;
+        eventually("the readiness", TEST_TIMEOUT, || {
+            Ok(http::get(edge, "/health/ready")?.status == status)
+        })
+    };
+    let stop = || -> anyhow::Result<()> {
+        system.kill("fra")?;
+        Ok(std::fs::remove_file(
+            system.data_dir().join("fra/endpoints.json"),
+        )?)
+    };
+    start(&used, 200)?;
+    stop()?;
+    system.ok(&["edges", "revoke", "fra"])?;
+    start(&used, 503)?;
+    let found = wait_for("a finding", TEST_TIMEOUT, || {
+        finding(&system, "EDGES_REVOKED_RUNNING")
+    })?;
+    assert!(found.ends_with(": fra"), "{found}");
+    stop()?;
+    start(&bundle(&system, "new", &[])?, 200)
+}
+
 /// A process that is killed when dropped.
 struct Running(Child);
 

@@ -64,7 +64,16 @@ fn a_default_strategy_applies_and_users_can_end_a_rollout_at_once() -> anyhow::R
         .replace("Shop", "Other")
         .replace("/shop", "/other");
     fleet.system.deploy("other.yaml", &other)?;
-    fleet.deploy(&tagged("newer"), "")?;
+
+    // No wave or rollback keeps a keyless plan open.
+    let closed = |version| tagged(version).replacen("status: published", "status: closed", 1);
+    let error = fleet.deploy(&closed("new"), "--soak 1h").unwrap_err();
+    assert!(error.to_string().contains("keyless plan"), "{error}");
+    fleet.deploy(&closed("new"), "--wait")?;
+    for edge in fleet.addresses()? {
+        assert_eq!(tidegate_testkit::http::get(edge, "/shop")?.status, 401);
+    }
+    fleet.deploy(&closed("newer"), "")?;
     fleet
         .system
         .ok(&["delete", "api", "Shop", "--close-plans"])?;

@@ -88,8 +88,15 @@ impl Authenticator {
             .map_err(AuthError::Unreadable)?
             .ok_or(AuthError::IdentityUnknown)?
             .value;
-        if record.revoked_ms.is_some() {
-            return Err(AuthError::Revoked);
+        if let Some(revoked_ms) = record.revoked_ms {
+            // A later certificate comes from a join that this node lacks, as after a restore.
+            let issued = certificate.not_before + tidegate_identity::BACKDATE;
+            let has_rejoined = issued.unix_timestamp_nanos() / 1_000_000 > i128::from(revoked_ms);
+            return Err(if has_rejoined {
+                AuthError::IdentityUnknown
+            } else {
+                AuthError::Revoked
+            });
         }
         if record.key_hash != certificate.key_hash[..] {
             return Err(AuthError::CertificateInvalid);

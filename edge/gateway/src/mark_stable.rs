@@ -12,7 +12,7 @@ pub(crate) async fn run(local: Arc<Local>, period: Duration) {
     loop {
         let active = local.state.active();
         sleep(period).await;
-        let Some(active) = active.filter(|active| !active.is_quarantined) else {
+        let Some(active) = active.filter(|active| !active.is_withheld) else {
             continue;
         };
         let revision = active.position.revision;

@@ -4,12 +4,13 @@
 use std::{
     collections::BTreeMap,
     sync::{
-        Arc, Mutex, PoisonError,
+        Arc, Mutex, MutexGuard, PoisonError,
         atomic::{AtomicBool, AtomicI64, AtomicU64, Ordering},
     },
 };
 
 use arc_swap::{ArcSwap, ArcSwapOption};
+use tidegate_proto::sync::v1::Shedding;
 use tidegate_sync::edge::{Alarm, Position};
 use tokio_util::sync::CancellationToken;
 
@@ -30,20 +31,20 @@ pub(crate) struct ApiInfo {
 pub(crate) struct ActiveViewInfo {
     pub(crate) view_id: String,
     pub(crate) position: Position,
-    pub(crate) apis: Vec<Arc<ApiInfo>>,
     pub(crate) subscriptions: usize,
     /// Objects that could not be compiled.
     pub(crate) rejected: usize,
     /// True if an object waits for the first read of a secret.
     pub(crate) has_pending_secrets: bool,
-    /// True if the whole view is quarantined because it crashed the process repeatedly.
-    pub(crate) is_quarantined: bool,
+    /// True if none of it is served, because of a quarantine or because the cluster has excluded this edge.
+    pub(crate) is_withheld: bool,
 }
 
 /// Shared status of this edge.
 #[derive(Debug, Default)]
 pub(crate) struct NodeState {
     active: ArcSwapOption<ActiveViewInfo>,
+    apis: Mutex<BTreeMap<String, Arc<ApiInfo>>>,
     control: ArcSwap<String>,
     is_connected: AtomicBool,
     /// Cancelled when the edge is asked to stop.
@@ -51,12 +52,15 @@ pub(crate) struct NodeState {
     /// Cancelled when its data planes have drained, and it no longer needs the control plane.
     pub(crate) drained: CancellationToken,
     pub(crate) rollouts: Arc<RolloutCounters>,
+    /// What was shed in the last minutes.
+    pub(crate) shedding: ArcSwap<Vec<Shedding>>,
     /// The server certificates that the settings name.
     pub(crate) file_certificates: ArcSwap<Vec<Expiry>>,
     /// The server certificates of the active view that secret providers have.
     pub(crate) secret_certificates: ArcSwap<Vec<Expiry>>,
     /// Whether the secrets of the first view have been read, or have failed.
     has_read_secrets: AtomicBool,
+    was_accepted: AtomicBool,
     is_identity_rejected: AtomicBool,
     is_cache_stale: AtomicBool,
     /// Full transfer counts: without a previous view, and with one.
@@ -81,11 +85,11 @@ impl NodeState {
         all
     }
 
-    /// Returns true if a view is active and not quarantined, the first reads of secrets have ended, and shutdown has
+    /// Returns true if a view is active and not withheld, the first reads of secrets have ended, and shutdown has
     /// not started.
     pub(crate) fn is_ready(&self) -> bool {
         let active = self.active.load();
-        active.as_ref().is_some_and(|active| !active.is_quarantined)
+        active.as_ref().is_some_and(|active| !active.is_withheld)
             && self.has_read_secrets.load(Ordering::Acquire)
             && !self.stopping.is_cancelled()
     }
@@ -94,8 +98,13 @@ impl NodeState {
         self.active.load_full()
     }
 
+    /// Locks the APIs of the active view, by ID.
+    pub(crate) fn apis(&self) -> MutexGuard<'_, BTreeMap<String, Arc<ApiInfo>>> {
+        self.apis.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
     pub(crate) fn set_active(&self, info: ActiveViewInfo) {
-        let has_read = !info.has_pending_secrets;
+        let has_read = !info.has_pending_secrets && !info.is_withheld;
         self.active.store(Some(Arc::new(info)));
         self.has_read_secrets.fetch_or(has_read, Ordering::Release);
     }
@@ -116,6 +125,15 @@ impl NodeState {
 
     pub(crate) fn disconnected(&self) {
         self.is_connected.store(false, Ordering::Relaxed);
+    }
+
+    pub(crate) fn mark_accepted(&self) {
+        self.was_accepted.store(true, Ordering::Relaxed);
+    }
+
+    /// Whether a node or a relay has accepted a stream of this process.
+    pub(crate) fn was_accepted(&self) -> bool {
+        self.was_accepted.load(Ordering::Relaxed)
     }
 
     /// Records that a node rejected this edge's identity.

@@ -49,6 +49,7 @@ use crate::{
     relay,
     relay::{Relay, Reports},
     secrets::{SecretMetrics, Secrets},
+    shedding::{self, BudgetMetrics},
     sync_client,
     sync_client::{Local, Sources, SyncClient, recompile_on_change},
     technical, wiring,
@@ -80,7 +81,7 @@ pub(crate) fn run(config: &Config, secrets: &Secrets) -> anyhow::Result<()> {
         .context("cannot listen for signals")?;
 
     let edge_id = edge_id(config)?;
-    let member = membership(config, &edge_id)?;
+    let member = membership(config, &edge_id, &runtime)?;
     let config = &with_token_region(config, &member);
     // Dropped last, so that it exports the spans and records of the drain.
     let exporter = export::start(config, &edge_id)?;
@@ -90,6 +91,7 @@ pub(crate) fn run(config: &Config, secrets: &Secrets) -> anyhow::Result<()> {
     boot.alarms.iter().for_each(|alarm| state.raise(alarm));
     let node = node_info(config, &edge_id)?;
     let activation = activation(&node, &member, &boot, &planes, secrets, exporter);
+    activation.set_excluded(member.stored.is_excluded, &state);
     // Before the first compilation, so that no later change is missed.
     let secret_changes = secrets.store.changes();
     let mut cache = CacheWriter::new(begin_probation(config, cache, &state));
@@ -98,18 +100,18 @@ pub(crate) fn run(config: &Config, secrets: &Secrets) -> anyhow::Result<()> {
     let rejections = activate_cached(&boot, &activation, &state, &mut cache);
 
     let drain = CancellationToken::new();
-    let rate_limiting =
-        RateLimiting::new(&config.counters, member.environment(), boot.pepper.expose())?;
+    let (environment, pepper) = (member.environment(), boot.pepper.expose());
+    let limits = RateLimiting::new(&config.counters, environment, pepper, &planes.budgets)?;
     let relay = relay_port(config, &runtime, &boot, drain.clone())?;
     let analytics = config
         .analytics
         .map(|it| Analytics::new(it, &state.rollouts));
     let tasks = Tasks::new();
-    let mut services = services(config, &rate_limiting, exporter, analytics.as_ref());
+    let mut services = services(config, &planes, &limits, exporter, analytics.as_ref());
     services.geolocator = geolocator(config, &runtime, &tasks)?;
     let log_export = exporter.and_then(export::access_log);
     let mut running = planes.start(config, &node, &services, log_export)?;
-    let counters = rate_limiting.shared();
+    let counters = limits.shared();
     let registry = registry(&state, &activation, counters, exporter, analytics.as_ref());
     let info = technical_context(config, &member, &edge_id, &state, planes, registry);
     let technical = technical::start(config.listen.technical, info)?;
@@ -123,7 +125,7 @@ pub(crate) fn run(config: &Config, secrets: &Secrets) -> anyhow::Result<()> {
         query_handlers: Arc::new(QueryHandlers::new(&activation, &state, query_sources)),
         activation,
         state,
-        counters: rate_limiting.shared(),
+        counters: limits.shared(),
     });
     let ((sender, identity), control) = (watch::channel(None), member.control());
     let (relay, relaying) = relay.map(RelayPort::split).unzip();
@@ -141,7 +143,7 @@ pub(crate) fn run(config: &Config, secrets: &Secrets) -> anyhow::Result<()> {
             Relay::serve(&relay, listener, identity.clone(), nodes, &tasks);
         }
 
-        rate_limiting.start(&tasks, identity, endpoints.id, control);
+        limits.start(&tasks, identity, endpoints.id, control);
         spawn_background_tasks(config, &mut running, &local, secret_changes, &tasks);
     }
 
@@ -207,6 +209,12 @@ fn spawn_background_tasks(
         let mark_stable = mark_stable::run(Arc::clone(local), config.probation);
         tasks.spawn("probation", mark_stable);
     }
+    if local.activation.has_quarantine() {
+        let retry = sync_client::retry_quarantined(Arc::clone(local), config.probation);
+        tasks.spawn("quarantine retry", retry);
+    }
+    let budgets = local.activation.data_planes().budgets.clone();
+    tasks.spawn("budgets", shedding::monitor(budgets, local.state.clone()));
     tasks.spawn("cache retry", cache_retry::run(Arc::clone(local)));
     tasks.spawn("token eviction", async {
         loop {
@@ -345,6 +353,7 @@ fn geolocator(
 /// Returns the services that all workers share, so that client limits apply across them.
 fn services(
     config: &Config,
+    planes: &DataPlanes,
     rate_limiting: &RateLimiting,
     exporter: Option<&Exporter>,
     analytics: Option<&Analytics>,
@@ -353,7 +362,7 @@ fn services(
         limiter: Arc::clone(&rate_limiting.limiter),
         tracer: exporter.and_then(Exporter::tracer),
         analytics: analytics.map(Analytics::collector),
-        ..wiring::service_settings(config)
+        ..wiring::service_settings(config, &planes.budgets)
     }
 }
 
@@ -369,6 +378,8 @@ fn registry(
     let store = Arc::clone(&activation.secrets().store);
     registry.register_collector(Box::new(SecretMetrics(store)));
     registry.register_collector(Box::new(LogMetrics));
+    let budgets = activation.data_planes().budgets.clone();
+    registry.register_collector(Box::new(BudgetMetrics(budgets)));
     if let Some(analytics) = analytics {
         registry.register_collector(Box::new(analytics.metrics()));
     }
@@ -405,7 +416,7 @@ fn technical_context(
 }
 
 /// Opens the stored membership, or creates one from the join bundle.
-fn membership(config: &Config, edge_id: &str) -> anyhow::Result<Membership> {
+fn membership(config: &Config, edge_id: &str, runtime: &Runtime) -> anyhow::Result<Membership> {
     let bundle = config.control.join.as_ref().map(JoinSource::read);
     let bundle = match bundle.transpose() {
         Ok(bundle) => bundle,
@@ -418,6 +429,9 @@ fn membership(config: &Config, edge_id: &str) -> anyhow::Result<Membership> {
     let mut member = Membership::open(&config.data_dir, bundle, edge_id)?;
     if !config.control.urls.is_empty() {
         member.set_control(config.control.urls.clone());
+    }
+    if member.stored.has_joined() {
+        runtime.block_on(sync_client::check_membership(&mut member));
     }
     Ok(member)
 }

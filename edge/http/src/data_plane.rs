@@ -1,6 +1,6 @@
 //! HTTP as a [`DataPlane`].
 
-use std::sync::Arc;
+use std::{collections::BTreeSet, sync::Arc};
 
 use prometheus_client::registry::Registry;
 use tidegate_edge_core::{
@@ -22,7 +22,7 @@ use tokio_util::sync::CancellationToken;
 
 use crate::{
     Gateway, GatewayParts, GatewaySettings, LiveConfig,
-    compile::{CompiledSnapshot, compile},
+    compile::{CompiledSnapshot, compile, compile_changes},
     metrics::{Metrics, TrafficMetrics},
 };
 
@@ -147,6 +147,20 @@ struct StagedHttp {
 impl StagedConfig for StagedHttp {
     fn compile(&mut self, snapshot: &ConfigSnapshot, node: &NodeInfo) -> Vec<ObjectRejection> {
         let compilation = compile(snapshot, self.compiled.as_deref(), node);
+        self.compiled = Some(Arc::new(compilation.snapshot));
+        compilation.rejected
+    }
+
+    fn compile_changes(
+        &mut self,
+        snapshot: &ConfigSnapshot,
+        ids: &BTreeSet<String>,
+        node: &NodeInfo,
+    ) -> Vec<ObjectRejection> {
+        let Some(previous) = &self.compiled else {
+            return self.compile(snapshot, node);
+        };
+        let compilation = compile_changes(snapshot, ids, previous, node);
         self.compiled = Some(Arc::new(compilation.snapshot));
         compilation.rejected
     }

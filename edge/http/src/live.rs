@@ -6,7 +6,7 @@ use arc_swap::ArcSwapOption;
 use tidegate_edge_core::{
     discovery::DiscoveredGroup,
     endpoint::CompiledGroup,
-    watch::{CheckedEndpoint, WatchSource},
+    watch::{CheckedEndpoint, WatchChanges, WatchSource, Watched},
 };
 use tokio::sync::watch;
 
@@ -68,6 +68,22 @@ impl WatchSource for LiveConfig {
 
     fn checked(&self) -> Vec<CheckedEndpoint> {
         collect_groups(self, CheckedEndpoint::of)
+    }
+
+    fn changes(&self, before: &dyn Any, after: &dyn Any) -> Option<WatchChanges> {
+        let after: &CompiledSnapshot = after.downcast_ref()?;
+        let [removed, added] = after.watched_changes(before.downcast_ref()?).map(|apis| {
+            let mut watched = Watched::default();
+            for served in apis {
+                let id = served.api.id.as_str();
+                for group in served.api.endpoints.groups() {
+                    watched.discovered.extend(DiscoveredGroup::of(id, group));
+                    watched.checked.extend(CheckedEndpoint::of(id, group));
+                }
+            }
+            watched
+        });
+        Some(WatchChanges { removed, added })
     }
 
     fn has_analytics(&self, api: &str) -> bool {

@@ -38,7 +38,15 @@ impl join_service_server::JoinService for JoinService {
     }
 
     async fn renew(&self, request: Request<RenewRequest>) -> Result<Response<Credentials>, Status> {
-        let renewal = self.endpoint.renew(request.into_inner()).await;
+        let request = request.into_inner();
+        let csr = request.request.clone();
+        let renewal = self.endpoint.renew(request).await;
+        if let Err(JoinError::Renewal(error)) = &renewal
+            && error.is_of_former_member()
+            && let Ok(csr) = tidegate_identity::Request::read(&csr)
+        {
+            self.last_seen.rejected(csr.name(), error);
+        }
         let renewal = renewal.map_err(status)?;
         self.last_seen.renewed(&renewal.identity);
         Ok(Response::new(renewal.credentials))

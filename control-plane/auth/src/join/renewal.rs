@@ -33,6 +33,14 @@ pub enum RenewalError {
 }
 
 impl RenewalError {
+    /// Whether the request is known to come from the edge that it names, which now gets no updates.
+    pub fn is_of_former_member(&self) -> bool {
+        matches!(
+            self,
+            Self::GraceExpired | Self::Auth(AuthError::Revoked | AuthError::IdentityUnknown)
+        )
+    }
+
     pub fn status(&self) -> Status {
         let key = match self {
             Self::Auth(error) => return error.status(),

@@ -215,6 +215,13 @@ impl EdgeDirectory {
         self.notify();
     }
 
+    pub(super) fn reject_identity(&self, edge_id: &str, reason: Option<String>) {
+        self.registry
+            .lock()
+            .reject_identity(edge_id, reason, now_ms());
+        self.notify();
+    }
+
     pub(super) fn report(&self, edge_id: &str, session: u64, report: &Report) {
         self.registry
             .lock()

@@ -10,7 +10,10 @@
 use std::{collections::BTreeSet, mem, sync::Arc, time::Duration};
 
 use tidegate_consensus::Consensus;
-use tidegate_control_auth::join::GRACE_LIFETIMES;
+use tidegate_control_auth::{
+    AuthError,
+    join::{GRACE_LIFETIMES, RenewalError},
+};
 use tidegate_state::{
     IdentityRecord, Op, ReadError, Reply, Txn, level,
     op::{ForgetIdentities, SeeIdentities},
@@ -41,6 +44,7 @@ const PROPOSE_TIMEOUT: Duration = Duration::from_secs(10);
 pub struct LastSeenTracker {
     seen: mpsc::Sender<String>,
     lifetime: Duration,
+    edges: Arc<EdgeDirectory>,
 }
 
 impl LastSeenTracker {
@@ -55,7 +59,19 @@ impl LastSeenTracker {
         let (seen, renewals) = mpsc::channel(QUEUE_MAX);
         let task = run(consensus.clone(), Arc::clone(edges), renewals, lifetime);
         tasks.spawn("attendance", task);
-        Self { seen, lifetime }
+        Self {
+            seen,
+            lifetime,
+            edges: Arc::clone(edges),
+        }
+    }
+
+    /// Lists an edge that runs but gets no certificate, however long it was away.
+    pub fn rejected(&self, edge_id: &str, error: &RenewalError) {
+        // The state of a revoked edge is its reason.
+        let is_revoked = matches!(error, RenewalError::Auth(AuthError::Revoked));
+        let reason = (!is_revoked).then(|| format!("IDENTITY: {error}"));
+        self.edges.reject_identity(edge_id, reason);
     }
 
     /// Records that an edge renewed its certificate.

@@ -165,6 +165,15 @@ impl Registry {
         last_rejection::set(edge, reason, 0, now_ms);
     }
 
+    /// Lists an edge whose renewal was rejected, with what is still known of it.
+    pub(super) fn reject_identity(&mut self, edge_id: &str, reason: Option<String>, now_ms: u64) {
+        let known = PeerEdge {
+            edge_id: edge_id.to_owned(),
+            ..self.entry_or_new(edge_id).edge.clone()
+        };
+        self.reject(known, reason.unwrap_or_default(), now_ms);
+    }
+
     fn entry_or_new(&mut self, edge_id: &str) -> &mut Entry {
         if !self.edges.contains_key(edge_id) && self.edges.len() >= EDGES_MAX {
             self.evict_one();
@@ -186,9 +195,11 @@ impl Registry {
                 is_cache_stale,
                 is_stopping,
                 expiring_certificate,
+                shedding,
                 ..
             } => {
                 edge.expiring_certificate.clone_from(expiring_certificate);
+                edge.shedding.clone_from(shedding);
                 edge.cache_stale = *is_cache_stale;
                 edge.stopping = *is_stopping;
                 edge.alarms = alarms.iter().cloned().collect::<HashMap<_, _>>();

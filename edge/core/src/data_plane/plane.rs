@@ -1,6 +1,6 @@
 //! A data plane and its configurations.
 
-use std::{fmt::Debug, sync::Arc};
+use std::{collections::BTreeSet, fmt::Debug, sync::Arc};
 
 use prometheus_client::registry::Registry;
 use tidegate_model::ConfigSnapshot;
@@ -58,6 +58,19 @@ pub trait StagedConfig: Send {
     /// again with fallback versions in place of rejected objects; each call replaces the result of
     /// the one before.
     fn compile(&mut self, snapshot: &ConfigSnapshot, node: &NodeInfo) -> Vec<ObjectRejection>;
+
+    /// Like [`StagedConfig::compile`], for a `snapshot` that has only the APIs of `ids`, with their subscriptions. An API of
+    /// `ids` that it lacks is removed, and all other APIs are unchanged.
+    ///
+    /// `ids` has every API with a listener of another protocol than HTTP, so the default suits those.
+    fn compile_changes(
+        &mut self,
+        snapshot: &ConfigSnapshot,
+        _ids: &BTreeSet<String>,
+        node: &NodeInfo,
+    ) -> Vec<ObjectRejection> {
+        self.compile(snapshot, node)
+    }
 
     /// Whether a version of the API `id` is known to be in the compiled configuration.
     ///

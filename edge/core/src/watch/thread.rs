@@ -16,7 +16,11 @@ use tidegate_edge_transport::{runtime::BLOCKING_THREADS_MAX, upstream::UpstreamP
 use tokio::task::AbortHandle;
 use tokio_util::sync::CancellationToken;
 
-use super::{analytics::CheckRecorder, health_report::CheckedEndpoint, watched::WatchSource};
+use super::{
+    analytics::CheckRecorder,
+    health_report::CheckedEndpoint,
+    watched::{WatchSource, Watched},
+};
 use crate::{
     analytics::{Collector, Recorder},
     clock::now_ms,
@@ -118,6 +122,26 @@ struct Tasks {
     discoveries: RunningTasks<dyn DiscoveryHandle>,
 }
 
+impl Tasks {
+    /// Removes and returns the tasks of `watched`.
+    fn take(&mut self, watched: &Watched) -> Self {
+        let checks = watched.checked.iter().map(|it| key_of(&it.health));
+        let discoveries = watched.discovered.iter().map(|it| key_of(&it.discovery));
+        Self {
+            checks: checks
+                .filter_map(|key| self.checks.remove_entry(&key))
+                .collect(),
+            discoveries: discoveries
+                .filter_map(|key| self.discoveries.remove_entry(&key))
+                .collect(),
+        }
+    }
+}
+
+fn key_of<T: ?Sized>(subject: &Arc<T>) -> usize {
+    Arc::as_ptr(subject).cast::<()>() as usize
+}
+
 /// The tasks of one data plane, and the configuration that they were started for.
 #[derive(Default)]
 struct WatchState {
@@ -156,17 +180,51 @@ async fn reconcile_loop(watched: &[Arc<dyn WatchSource>], recorder: Option<Recor
         for (plane, state) in watched.iter().zip(&mut states) {
             let active = plane.active_config();
             if is_changed || !state.is_for(active.as_ref()) {
-                state.config = active;
-                reconcile(plane, &mut state.tasks, &shared);
+                let before = std::mem::replace(&mut state.config, active);
+                reconcile(
+                    plane,
+                    before.filter(|_| !is_changed).as_deref(),
+                    state,
+                    &shared,
+                );
             }
         }
     }
 }
 
 /// Starts tasks for new endpoints and groups, and cancels those of removed ones.
-fn reconcile(plane: &Arc<dyn WatchSource>, running: &mut Tasks, shared: &Shared) {
-    let mut before = std::mem::take(running);
-    for found in plane.discovered() {
+fn reconcile(
+    plane: &Arc<dyn WatchSource>,
+    before: Option<&(dyn Any + Send + Sync)>,
+    state: &mut WatchState,
+    shared: &Shared,
+) {
+    let configs = before.zip(state.config.as_deref());
+    if let Some(changes) = configs.and_then(|(before, after)| plane.changes(before, after)) {
+        let removed = state.tasks.take(&changes.removed);
+        return start(plane, changes.added, removed, &mut state.tasks, shared);
+    }
+    let all = Watched {
+        discovered: plane.discovered(),
+        checked: plane.checked(),
+    };
+    // If these are of a later configuration, the next round cannot start from the recorded one.
+    if !state.is_for(plane.active_config().as_ref()) {
+        state.config = None;
+    }
+    let before = std::mem::take(&mut state.tasks);
+    start(plane, all, before, &mut state.tasks, shared);
+}
+
+/// Adds the tasks of `watched` to `running`. It takes them from `before` if they exist, and cancels the rest of those.
+fn start(
+    plane: &Arc<dyn WatchSource>,
+    watched: Watched,
+    mut before: Tasks,
+    running: &mut Tasks,
+    shared: &Shared,
+) {
+    for found in watched.discovered {
         let subject = Arc::clone(&found.discovery);
         keep_or_start(
             &mut before.discoveries,
@@ -184,7 +242,7 @@ fn reconcile(plane: &Arc<dyn WatchSource>, running: &mut Tasks, shared: &Shared)
             },
         );
     }
-    for endpoint in plane.checked() {
+    for endpoint in watched.checked {
         let subject = Arc::clone(&endpoint.health);
         keep_or_start(&mut before.checks, &mut running.checks, &subject, || {
             let recorder = shared.recorder.clone().map(|recorder| CheckRecorder {
@@ -204,7 +262,7 @@ fn keep_or_start<T: ?Sized>(
     subject: &Arc<T>,
     start: impl FnOnce() -> AbortHandle,
 ) {
-    let key = Arc::as_ptr(subject).cast::<()>() as usize;
+    let key = key_of(subject);
     let kept = before.remove(&key).unwrap_or_else(|| Running {
         _subject: Arc::clone(subject),
         task: start(),

@@ -5,6 +5,24 @@ use std::{any::Any, fmt::Debug, sync::Arc};
 use super::health_report::CheckedEndpoint;
 use crate::discovery::DiscoveredGroup;
 
+/// The groups and endpoints of some APIs that need a task.
+#[derive(Debug, Default)]
+pub struct Watched {
+    /// Groups that use discovery.
+    pub discovered: Vec<DiscoveredGroup>,
+    /// Health-checked endpoints.
+    pub checked: Vec<CheckedEndpoint>,
+}
+
+/// The APIs that differ between two configurations. What is on both sides keeps its task.
+#[derive(Debug)]
+pub struct WatchChanges {
+    /// Their old versions.
+    pub removed: Watched,
+    /// Their new versions.
+    pub added: Watched,
+}
+
 /// A live configuration with endpoints that are discovered or health-checked.
 pub trait WatchSource: Debug + Send + Sync {
     /// Returns the active configuration, if there is one. The watch compares it by address, and walks the endpoints only
@@ -16,6 +34,11 @@ pub trait WatchSource: Debug + Send + Sync {
 
     /// Returns the active configuration's health-checked endpoints.
     fn checked(&self) -> Vec<CheckedEndpoint>;
+
+    /// Compares two results of [`WatchSource::active_config`]. After `None`, the watch walks all endpoints.
+    fn changes(&self, _before: &dyn Any, _after: &dyn Any) -> Option<WatchChanges> {
+        None
+    }
 
     /// Whether the active version of an API has its analytics enabled.
     fn has_analytics(&self, api: &str) -> bool;

@@ -1,6 +1,6 @@
 //! Compiles a view for all data planes, with fallbacks in place of rejected objects.
 
-use std::{sync::Arc, time::Duration};
+use std::{mem, sync::Arc, time::Duration};
 
 use tidegate_edge_core::node::NodeInfo;
 use tidegate_model::{ConfigSnapshot, Epoch, ObjectKind, Revision, SECRET_PENDING, SharedObjects};
@@ -10,13 +10,15 @@ use tidegate_view::VerifiedView;
 use super::{
     compiled::Compiled,
     steps::{Activation, CompileState, Prepared, Trigger},
+    withdrawals::Newest,
 };
 use crate::{
     analytics::CountedRollout,
     cache::Quarantine,
     certificates::Loader,
     node_state::ActiveViewInfo,
-    objects::{Fallbacks, Objects},
+    objects::{CONFLICT, Fallbacks, Objects, Scope},
+    secrets::KeptVersions as _,
 };
 
 /// How long a compilation waits for the first read of a new secret. Usually the API is then activated with its view;
@@ -39,6 +41,9 @@ impl Activation {
         quarantine: &Quarantine,
         trigger: Trigger,
     ) -> Vec<ObjectRejection> {
+        if mem::take(&mut work.has_new_keys) || trigger != Trigger::Update {
+            work.objects.scope = Scope::All;
+        }
         let labels = self.labels(view);
         let (mut selection, compiled, mut rejections) = loop {
             let selection = work.candidates.select(view, &labels);
@@ -67,17 +72,17 @@ impl Activation {
         let info = ActiveViewInfo {
             view_id: view.manifest().view_id.clone(),
             position,
-            apis: work.objects.api_infos(),
-            subscriptions: compiled.subscriptions,
+            subscriptions: work.objects.subscription_count(),
             rejected: rejections.len(),
             has_pending_secrets: rejections.iter().any(|one| one.code == SECRET_PENDING),
-            is_quarantined: self.quarantine.whole_view == Some(view.root()),
+            is_withheld: work.is_excluded || work.quarantine.affects_all(view),
         };
         work.prepared = Some(Prepared {
             position,
             tags: work.tags.clone(),
             compiled,
             info,
+            apis: work.objects.api_infos(),
             rollouts: Vec::from_iter(selection.rollouts.into_iter().map(|(subject, rollout)| {
                 CountedRollout {
                     apis: work.objects.users(&subject),
@@ -103,7 +108,9 @@ impl Activation {
             work.tags.clone_from(&node.tags);
         }
         let decode_errors = work.objects.update(view, quarantine);
-        let mut compiled = Compiled::stage(&self.planes, work.active_tags != node.tags);
+        let scope = work.objects.scope.clone();
+        let mut compiled = Compiled::stage(&self.planes, work.active_tags != node.tags, scope);
+        work.withdrawals.begin();
         let mut fallbacks = Fallbacks::default();
         work.objects.is_from_cache = trigger == Trigger::Start;
         work.binder
@@ -113,7 +120,16 @@ impl Activation {
             .record_rejections(&[&*decode_errors, &*rejected].concat());
         for kinds in FALLBACK_ORDER {
             let is_served = |id: &str| compiled.serves(id);
-            if !fallbacks.add(work.objects.fallbacks(view, kinds, &rejected, is_served)) {
+            let newest = Newest {
+                view,
+                quarantine: &work.quarantine,
+                tags: &node.tags,
+            };
+            let is_too_open = |older: &_| newest.withdraws_from(older);
+            let more = work
+                .objects
+                .fallbacks(view, kinds, &rejected, is_served, is_too_open);
+            if !fallbacks.add(more) {
                 continue;
             }
             let rejected_again = self.compile_with(work, view, &fallbacks, &mut compiled, &node);
@@ -130,13 +146,14 @@ impl Activation {
         work.binder.end();
         let mut rejections = [decode_errors, rejected].concat();
         for rejection in &mut rejections {
+            compiled.retry(rejection);
             let kept = work.objects.kept_deployment(view, rejection);
             rejection.kept_deployment = kept.filter(|_| !compiled.is_unavailable(rejection));
         }
         (compiled, rejections)
     }
 
-    /// Binds the secrets of the view with `fallbacks` in it, and compiles it.
+    /// Binds the secrets of the view with `fallbacks` in it, applies its withdrawals, and compiles it.
     fn compile_with(
         &self,
         work: &mut CompileState,
@@ -146,8 +163,37 @@ impl Activation {
         node: &NodeInfo,
     ) -> Vec<ObjectRejection> {
         let mut snapshot = self.snapshot(view, work, fallbacks);
+        if work.is_excluded {
+            snapshot.apis.clear();
+        }
         let mut rejected = work.binder.bind(&mut snapshot, &work.objects, node);
-        rejected.extend(compiled.compile(&snapshot, node));
+        let newest = Newest {
+            view,
+            quarantine: &work.quarantine,
+            tags: &node.tags,
+        };
+        work.withdrawals
+            .apply(&mut snapshot, &work.objects, &newest);
+        let failed = compiled.compile(&snapshot, node);
+        // If an older version fails too, its data plane keeps what it has compiled before, with all of its plans.
+        let count = snapshot.apis.len();
+        for one in failed
+            .iter()
+            .filter(|it| it.kind == ObjectKind::Api && it.code != CONFLICT)
+        {
+            let kept = work.objects.kept_api(&one.id);
+            if work.withdrawals.has_restricted(&one.id)
+                || kept.is_some_and(|it| newest.withdraws_from(&it))
+            {
+                snapshot
+                    .apis
+                    .retain(|api| api.id.as_str() != one.id || work.objects.is_newest(api, view));
+            }
+        }
+        if snapshot.apis.len() < count {
+            compiled.compile(&snapshot, node);
+        }
+        rejected.extend(failed);
         let rejections = rejected.into_iter().map(|rejected| ObjectRejection {
             kind: rejected.kind.as_str().to_owned(),
             id: rejected.id,
@@ -175,7 +221,7 @@ impl Activation {
         }
     }
 
-    /// Builds the full configuration snapshot of a view.
+    /// Builds the configuration snapshot of a view, with the APIs of the current scope.
     pub(super) fn snapshot(
         &self,
         view: &VerifiedView,

@@ -8,30 +8,36 @@ use tidegate_edge_core::{
 use tidegate_model::{ConfigSnapshot, ObjectKind};
 use tidegate_sync::edge;
 
-use crate::data_planes::DataPlanes;
+use crate::{data_planes::DataPlanes, objects::Scope};
+
+/// Listeners whose data plane takes single APIs. The others get all of their APIs in every compilation.
+const INCREMENTAL_LISTENERS: [&str; 2] = ["http", "subscription"];
 
 /// The staged configurations of all data planes.
 pub(super) struct Compiled {
     /// One for each data plane.
     staged: Vec<Box<dyn StagedConfig>>,
-    /// Fingerprints of the client certificates of all subscriptions.
-    pinned: Vec<[u8; 32]>,
-    pub(super) subscriptions: usize,
-    /// IDs of the APIs that lack a secret and have no other version.
-    unavailable: HashSet<String>,
+    /// Fingerprints of the client certificates of all subscriptions; `None` if they are unchanged.
+    pinned: Option<Vec<[u8; 32]>>,
+    pub(super) scope: Scope,
+    /// What the next compilation covers even if it has not changed.
+    pub(super) next_scope: Scope,
+    /// IDs of the APIs that the data planes were given.
+    included: HashSet<String>,
 }
 
 impl Compiled {
     /// Starts from the active configuration of each data plane.
-    pub(super) fn stage(planes: &DataPlanes, tags_changed: bool) -> Self {
+    pub(super) fn stage(planes: &DataPlanes, tags_changed: bool, scope: Scope) -> Self {
         Self {
             staged: planes
                 .iter()
                 .map(|plane| plane.stage(tags_changed))
                 .collect(),
-            pinned: Vec::new(),
-            subscriptions: 0,
-            unavailable: HashSet::new(),
+            pinned: None,
+            scope,
+            next_scope: Scope::Apis([].into()),
+            included: HashSet::new(),
         }
     }
 
@@ -41,29 +47,51 @@ impl Compiled {
         snapshot: &ConfigSnapshot,
         node: &NodeInfo,
     ) -> Vec<ObjectRejection> {
-        self.pinned = pinned_certificates(&snapshot.subscriptions).collect();
-        self.subscriptions = snapshot.subscriptions.len();
-        let unavailable = snapshot.shared.unavailable_apis.iter();
-        self.unavailable = unavailable.map(|api| api.id.to_string()).collect();
+        self.pinned = (self.scope == Scope::All)
+            .then(|| pinned_certificates(&snapshot.subscriptions).collect());
+        for api in &snapshot.apis {
+            // A secret is kept current only while each compilation binds it.
+            if snapshot.shared.secrets.contains_key(api.id.as_str())
+                || !api.definition.has_only_listeners(&INCREMENTAL_LISTENERS)
+            {
+                self.next_scope.add(api.id.as_str());
+            }
+        }
+        self.included = snapshot.apis.iter().map(|api| api.id.to_string()).collect();
         let staged = self.staged.iter_mut();
         staged
-            .flat_map(|staged| staged.compile(snapshot, node))
+            .flat_map(|staged| match &self.scope {
+                Scope::All => staged.compile(snapshot, node),
+                Scope::Apis(ids) => staged.compile_changes(snapshot, ids, node),
+            })
             .collect()
     }
 
-    /// Whether `rejection` is of an API that is left out for lack of a secret.
+    /// Has the next compilation try a rejected object again, and so report it again.
+    pub(super) fn retry(&mut self, rejection: &edge::ObjectRejection) {
+        match rejection.kind.parse() {
+            Ok(ObjectKind::Api) => self.next_scope.add(&rejection.id),
+            _ => self.next_scope = Scope::All,
+        }
+    }
+
+    /// Whether `rejection` is of an API that is left out, for lack of a secret or because of a withdrawal.
     pub(super) fn is_unavailable(&self, rejection: &edge::ObjectRejection) -> bool {
-        rejection.kind == ObjectKind::Api.as_str() && self.unavailable.contains(&rejection.id)
+        rejection.kind == ObjectKind::Api.as_str() && !self.included.contains(&rejection.id)
     }
 
     pub(super) fn serves(&self, api: &str) -> bool {
         self.staged.iter().any(|staged| staged.serves(api))
     }
 
-    pub(super) fn activate(self, planes: &DataPlanes) {
-        planes.pinned.store(self.pinned);
+    /// Activates all data planes, and returns the scope of the next compilation.
+    pub(super) fn activate(self, planes: &DataPlanes) -> Scope {
+        if let Some(pinned) = self.pinned {
+            planes.pinned.store(pinned);
+        }
         for staged in self.staged {
             staged.activate();
         }
+        self.next_scope
     }
 }

@@ -4,6 +4,8 @@ mod candidates;
 mod compile;
 mod compiled;
 mod deployment_spans;
+mod older_version;
 mod steps;
+mod withdrawals;
 
 pub(crate) use steps::{Activation, Rejections, Trigger};

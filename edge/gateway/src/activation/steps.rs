@@ -2,7 +2,7 @@
 
 use std::{
     collections::HashSet,
-    fmt,
+    fmt, mem,
     sync::{Arc, Mutex, MutexGuard, PoisonError},
     time::{Duration, SystemTime},
 };
@@ -15,14 +15,16 @@ use tidegate_tracer::{Span, Tracer};
 use tidegate_view::{Hash, VerifiedView};
 use tokio::sync::watch;
 
-use super::{candidates::Candidates, compiled::Compiled, deployment_spans};
+use super::{
+    candidates::Candidates, compiled::Compiled, deployment_spans, withdrawals::Withdrawals,
+};
 use crate::{
     analytics::CountedRollout,
     cache::{Quarantine, Quarantined},
     certificates::ViewCertificates,
     data_planes::DataPlanes,
-    node_state::{ActiveViewInfo, NodeState},
-    objects::{Fallbacks, Objects},
+    node_state::{ActiveViewInfo, ApiInfo, NodeState},
+    objects::{Fallbacks, Objects, Scope},
     secrets::{Binder, Secrets},
 };
 
@@ -36,7 +38,7 @@ pub(crate) enum Trigger {
     Start,
     /// It has just arrived.
     Update,
-    /// A secret has changed.
+    /// A secret has changed, or what this edge may serve.
     Rotation,
 }
 
@@ -46,7 +48,6 @@ pub(crate) struct Activation {
     pub(super) node: NodeInfo,
     pub(super) environment: String,
     pub(super) planes: DataPlanes,
-    pub(super) quarantine: Quarantine,
     secrets: Secrets,
     tracer: Option<Tracer>,
     rejections: watch::Sender<Rejections>,
@@ -56,6 +57,12 @@ pub(crate) struct Activation {
 pub(super) struct CompileState {
     pub(super) pepper: Secret<Vec<u8>>,
     pub(super) property_key: Secret<Vec<u8>>,
+    /// Whether one of these two has changed since the last compilation.
+    pub(super) has_new_keys: bool,
+    pub(super) quarantine: Quarantine,
+    /// Whether the cluster has excluded this edge, which then serves no API.
+    pub(super) is_excluded: bool,
+    pub(super) withdrawals: Withdrawals,
     /// Tags of the newest view: the configured tags, restricted by this edge's token.
     pub(super) tags: TagSelector,
     /// Tags of the active view; the newest view may never have become active.
@@ -78,6 +85,8 @@ pub(super) struct Prepared {
     pub(super) tags: TagSelector,
     pub(super) compiled: Compiled,
     pub(super) info: ActiveViewInfo,
+    /// Those of the scope of `compiled`.
+    pub(super) apis: Vec<Arc<ApiInfo>>,
     pub(super) rollouts: Vec<CountedRollout>,
 }
 
@@ -102,6 +111,10 @@ impl Activation {
         let work = Mutex::new(CompileState {
             pepper,
             property_key: Secret::default(),
+            has_new_keys: false,
+            quarantine,
+            is_excluded: false,
+            withdrawals: Withdrawals::default(),
             tags: TagSelector::default(),
             active_tags: TagSelector::default(),
             view: None,
@@ -117,7 +130,6 @@ impl Activation {
             node,
             environment,
             planes,
-            quarantine,
             secrets,
             tracer: None,
             rejections: watch::Sender::new(None),
@@ -144,7 +156,9 @@ impl Activation {
 
     /// Sets the API-key hash pepper for the next compilation.
     pub(crate) fn set_pepper(&self, pepper: &[u8]) {
-        self.work().pepper = Secret::new(pepper.to_vec());
+        let mut work = self.work();
+        work.has_new_keys |= work.pepper.expose() != pepper;
+        work.pepper = Secret::new(pepper.to_vec());
     }
 
     /// Returns the state shared with the data plane.
@@ -167,7 +181,9 @@ impl Activation {
 
     /// Sets the key of encrypted properties for the next compilation.
     pub(crate) fn set_property_key(&self, key: &[u8]) {
-        self.work().property_key = Secret::new(key.to_vec());
+        let mut work = self.work();
+        work.has_new_keys |= work.property_key.expose() != key;
+        work.property_key = Secret::new(key.to_vec());
     }
 
     /// Requests served since the start.
@@ -222,7 +238,8 @@ impl Activation {
     ) -> Vec<ObjectRejection> {
         let mut work = self.work();
         let started = SystemTime::now();
-        let rejections = self.compile(&mut work, view, &self.quarantine, trigger);
+        let quarantine = work.quarantine.clone();
+        let rejections = self.compile(&mut work, view, &quarantine, trigger);
         if let (Some(tracer), Trigger::Update) = (&self.tracer, trigger) {
             work.spans = deployment_spans::start(tracer, &work.objects, &rejections, started);
         }
@@ -240,7 +257,8 @@ impl Activation {
             return;
         };
         let is_active = work.prepared.is_none();
-        let rejections = self.compile(&mut work, &view, &self.quarantine, Trigger::Rotation);
+        let quarantine = work.quarantine.clone();
+        let rejections = self.compile(&mut work, &view, &quarantine, Trigger::Rotation);
         if let Some(prepared) = work.prepared.take_if(|_| is_active) {
             self.swap(&mut work, prepared, state);
         }
@@ -256,6 +274,25 @@ impl Activation {
         new.for_each(log);
     }
 
+    /// Whether this process has started with a quarantine, and has not lifted it.
+    pub(crate) fn has_quarantine(&self) -> bool {
+        !self.work().quarantine.is_empty()
+    }
+
+    /// Runs the quarantined objects again.
+    pub(crate) fn lift_quarantine(&self, state: &NodeState) {
+        self.work().quarantine = Quarantine::default();
+        self.recompile(state);
+    }
+
+    /// Stops or resumes serving all APIs.
+    pub(crate) fn set_excluded(&self, is_excluded: bool, state: &NodeState) {
+        let was_excluded = mem::replace(&mut self.work().is_excluded, is_excluded);
+        if was_excluded != is_excluded {
+            self.recompile(state);
+        }
+    }
+
     /// Activates `view` as the previous process ran it, with `last_known_good` replacing the
     /// objects that it rejected. Call `prepare` afterwards: those objects may be usable now.
     pub(crate) fn restore(
@@ -264,7 +301,7 @@ impl Activation {
         last_known_good: &[Quarantined],
         state: &NodeState,
     ) {
-        let mut quarantine = self.quarantine.clone();
+        let mut quarantine = self.work().quarantine.clone();
         quarantine.objects.extend_from_slice(last_known_good);
         self.compile(&mut self.work(), view, &quarantine, Trigger::Start);
         self.activate(view, state);
@@ -299,7 +336,14 @@ impl Activation {
 
     fn swap(&self, work: &mut CompileState, prepared: Prepared, state: &NodeState) {
         work.certificates.activate(&self.planes.certificates, state);
-        prepared.compiled.activate(&self.planes);
+        let mut apis = state.apis();
+        match &prepared.compiled.scope {
+            Scope::All => apis.clear(),
+            Scope::Apis(ids) => ids.iter().for_each(|id| drop(apis.remove(id))),
+        }
+        apis.extend(prepared.apis.into_iter().map(|api| (api.id.clone(), api)));
+        drop(apis);
+        work.objects.scope = prepared.compiled.activate(&self.planes);
         state.rollouts.follow(prepared.rollouts);
         state.set_active(prepared.info);
         work.active_tags = prepared.tags;

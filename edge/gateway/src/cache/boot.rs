@@ -8,7 +8,7 @@ use tidegate_view::{Hash, RootPin, SignedKeyset, SignedManifest, TrustedKeyset, 
 
 use super::{
     Quarantine, Quarantined,
-    layout::{FLOOR, LAST_KNOWN_GOOD, POINTER, PROBATION, SECRETS, SLOTS},
+    layout::{FLOOR, LAST_KNOWN_GOOD, OUTDATED, POINTER, PROBATION, SECRETS, SLOTS},
     probation::LastKnownGood,
     sealed_file::{SealedFileError, StoredKeyset, StoredMinRevisions, read_sealed},
     slot::{LoadedSlot, alarm_for, load_slot},
@@ -65,7 +65,14 @@ impl Cache {
         self.probation = read_sealed(&self.sealer, &self.path(PROBATION)).unwrap_or_default();
         boot.crashed_candidates = self.probation.candidates();
         if let Some((keyset, _)) = &trust {
-            let slots = self.read_slots(keyset, &mut boot.alarms);
+            let mut slots = self.read_slots(keyset, &mut boot.alarms);
+            let had_slots = !slots.is_empty();
+            self.discard_outdated(&mut slots, min_revisions.as_ref());
+            if had_slots && slots.is_empty() {
+                tracing::warn!(
+                    "the cached view may be older than the last active one, and is not served"
+                );
+            }
             self.select_slot(slots, &min_revisions, &mut boot);
         }
         boot.trust = trust;
@@ -153,6 +160,25 @@ impl Cache {
         slots
     }
 
+    /// Discards the slots that may lack a withdrawal although their revision is not below a floor.
+    fn discard_outdated(&self, slots: &mut Vec<(usize, LoadedSlot)>, floor: Option<&MinRevisions>) {
+        let pointer = fs::read_to_string(self.path(POINTER)).ok();
+        let is_current = |index: usize| pointer.as_deref().map(str::trim) == Some(SLOTS[index]);
+        let is_marked = pointer.is_none() && self.path(OUTDATED).exists();
+        let has_intact_current = slots
+            .iter()
+            .any(|(index, slot)| is_current(*index) && slot.tail.is_none());
+        if is_marked || (floor.is_none() && !has_intact_current) {
+            slots.clear();
+        }
+        // The view of earlier tags has not been updated since they changed.
+        let last_active = floor.and_then(|floor| floor.views().last());
+        slots.retain(|(index, slot)| match last_active {
+            Some((view_id, _)) => view_id == slot.view.manifest().view_id,
+            None => is_current(*index),
+        });
+    }
+
     /// Selects the newest slot of the last active view; it is served only if it is not below the
     /// floor.
     fn select_slot(
@@ -173,19 +199,13 @@ impl Cache {
             let position = base.manifest().position();
             (position.epoch, position.revision)
         });
-        // Revisions of different views are not comparable, so the most recently active view wins.
-        let last_active = |slot: &LoadedSlot| {
-            let mut views = min_revisions.iter().flat_map(MinRevisions::views);
-            views.position(|(view_id, _)| view_id == slot.view.manifest().view_id)
-        };
         let best = slots
             .into_iter()
             .enumerate()
             .max_by(|(rank_a, (_, a)), (rank_b, (_, b))| {
                 let key = |slot: &LoadedSlot, rank: usize| {
                     let position = slot.view.manifest().position();
-                    let same_view_order = (position.epoch, position.revision);
-                    let order = (last_active(slot), same_view_order);
+                    let order = (position.epoch, position.revision);
                     (servable(slot), order, std::cmp::Reverse(rank))
                 };
                 key(a, *rank_a).cmp(&key(b, *rank_b))

@@ -4,7 +4,7 @@
 //! A version that was active long enough is *stable*. When the process crashes too often on an
 //! unstable version, the objects that changed since the stable version are *quarantined*: the edge
 //! runs their last known good versions, reports them as rejected, and applies all other changes. An
-//! object leaves quarantine as soon as its content changes.
+//! object leaves quarantine as soon as its content changes, or when a retry runs without a crash.
 
 use bytes::Bytes;
 use prost::Message;
@@ -14,7 +14,7 @@ use tidegate_model::{
 };
 use tidegate_sync::{
     edge::{Alarm, AlarmCode, Position},
-    waves::ROLLOUT_KINDS,
+    waves::{ROLLOUT_KINDS, Subject},
 };
 use tidegate_view::{Hash, Leaf, TreeChange, VerifiedView, diff};
 
@@ -107,6 +107,9 @@ pub(crate) struct Probation {
     /// a clean shutdown.
     #[prost(bytes = "vec", repeated, tag = "8")]
     candidates: Vec<Vec<u8>>,
+    /// How often the current quarantine has been lifted for a retry.
+    #[prost(uint32, tag = "9")]
+    pub(super) retries: u32,
 }
 
 /// The parts of the configuration that are quarantined at startup.
@@ -116,6 +119,26 @@ pub(crate) struct Quarantine {
     /// Root of a version that is quarantined entirely, because there is no stable version to fall
     /// back to.
     pub(crate) whole_view: Option<Hash>,
+}
+
+impl Quarantine {
+    pub(crate) fn is_empty(&self) -> bool {
+        self.whole_view.is_none() && self.objects.is_empty()
+    }
+
+    /// Returns the objects whose version in `view` is quarantined.
+    pub(crate) fn subjects_in(&self, view: &VerifiedView) -> impl Iterator<Item = Subject> {
+        let objects = self.objects.iter().filter(|one| one.is_in(view));
+        objects.filter_map(|one| Some((one.kind.parse().ok()?, one.id.clone())))
+    }
+
+    /// Whether no API of `view` can be served.
+    pub(crate) fn affects_all(&self, view: &VerifiedView) -> bool {
+        self.whole_view == Some(view.root())
+            || self
+                .subjects_in(view)
+                .any(|(kind, _)| kind == ObjectKind::Organization)
+    }
 }
 
 impl Probation {
@@ -144,6 +167,9 @@ impl Probation {
         self.quarantined
             .retain(|one| one.is_in(cached) || base.is_some_and(|base| one.is_in(base)));
         if self.crashes < CRASHES_MAX {
+            if self.quarantined.is_empty() {
+                self.retries = 0;
+            }
             return (self.quarantine(), None);
         }
         let revision = cached.manifest().revision;
@@ -157,7 +183,7 @@ impl Probation {
                 ..self.quarantine()
             };
             let detail = format!(
-                "{summary}; there is no stable revision to fall back to, waiting for a new one"
+                "{summary}; there is no stable revision to fall back to, so it is tried again later"
             );
             return (quarantine, Some(Alarm::new(AlarmCode::CrashLoop, detail)));
         };
@@ -171,7 +197,7 @@ impl Probation {
             .map(|one| format!("{} {}", one.kind, one.id))
             .collect();
         let detail = format!(
-            "{summary}; using revision {} of these objects until they change: {}{}",
+            "{summary}; using revision {} of these objects until they change or are tried again: {}{}",
             base.manifest().revision,
             names.join(", "),
             if suspects.len() > ALARM_OBJECTS_MAX {
@@ -238,6 +264,11 @@ impl Probation {
         self.epoch = position.epoch;
         self.revision = position.revision;
         self.crashes = 0;
+    }
+
+    pub(super) fn end_quarantine(&mut self) {
+        self.quarantined.clear();
+        (self.retries, self.crashes) = (0, 0);
     }
 
     /// Records a clean shutdown.

@@ -18,7 +18,7 @@ use super::{
     disk::{Disk, FileSystem, replace},
     error::{OpenError, StoreError},
     key_store::{KeyFile, KeyStore},
-    layout::{FLOOR, LAST_KNOWN_GOOD, POINTER, PROBATION, SECRETS, SLOTS},
+    layout::{FLOOR, LAST_KNOWN_GOOD, OUTDATED, POINTER, PROBATION, SECRETS, SLOTS},
     probation::{LastKnownGood, Probation, Quarantined},
     record::{RecordHeader, write_record},
     seal::{SealError, Sealer},
@@ -262,6 +262,33 @@ impl Cache {
     pub(super) fn store_candidates(&mut self, candidates: &[Hash]) -> Result<(), StoreError> {
         self.probation.set_candidates(candidates);
         self.write_probation()
+    }
+
+    /// Returns how often the current quarantine has been lifted for a retry.
+    pub(crate) fn retries(&self) -> u32 {
+        self.probation.retries
+    }
+
+    pub(crate) fn store_retries(&mut self, retries: u32) -> Result<(), StoreError> {
+        self.probation.retries = retries;
+        self.write_probation()
+    }
+
+    /// Records that the quarantined objects have run without a crash.
+    pub(crate) fn end_quarantine(&mut self) -> Result<(), StoreError> {
+        self.probation.end_quarantine();
+        self.write_probation()
+    }
+
+    /// Keeps the next process from serving the slots, until a full copy is stored. A rename needs no free space.
+    pub(super) fn mark_outdated(&mut self) -> Result<(), StoreError> {
+        if let Some(current) = &mut self.current {
+            current.is_appendable = false;
+        }
+        match self.disk.rename(&self.path(POINTER), &self.path(OUTDATED)) {
+            Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error.into()),
+            Ok(()) | Err(_) => Ok(self.disk.sync_directory(&self.directory)?),
+        }
     }
 
     /// Records a clean shutdown.

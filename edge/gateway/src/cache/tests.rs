@@ -643,6 +643,46 @@ fn an_edge_whose_tags_have_changed_starts_with_its_new_view() {
 }
 
 #[test]
+fn the_second_copy_is_not_served_without_a_floor_or_for_earlier_tags() {
+    for view_id in ["DEFAULT/", "DEFAULT/eu"] {
+        let (mut view_signer, directory) = filled(2);
+        view_signer.view_id = view_id;
+        let (mut cache, mut boot) = view_signer
+            .open(directory.path(), Arc::new(FileSystem))
+            .unwrap();
+        let newer = view_signer.preparation(None, 3);
+        cache.store(&newer).unwrap();
+        boot.min_revisions
+            .raise(view_id, newer.view.manifest().position());
+        cache.store_min_revisions(&boot.min_revisions).unwrap();
+        fs::write(cache.path("slot-b"), b"").unwrap();
+        if view_id == "DEFAULT/" {
+            fs::remove_file(cache.path("floor")).unwrap();
+        }
+        let boot = view_signer.boot(directory.path());
+        assert!(!boot.is_servable && !boot.alarms.is_empty(), "{view_id}");
+    }
+}
+
+#[test]
+fn a_crash_during_a_retry_restores_the_quarantine() {
+    let (view_signer, directory) = on_probation();
+    for _ in 0..3 {
+        crash(&view_signer, directory.path());
+    }
+    let open = || {
+        view_signer
+            .open(directory.path(), Arc::new(FileSystem))
+            .unwrap()
+    };
+    open().0.store_retries(1).unwrap();
+    let (mut cache, boot) = open();
+    assert_eq!((cache.retries(), boot.quarantine.objects.len()), (1, 1));
+    cache.end_quarantine().unwrap();
+    assert!(open().1.quarantine.is_empty());
+}
+
+#[test]
 fn missing_floor_raises_alarm() {
     let (view_signer, directory) = filled(2);
     fs::remove_file(directory.path().join("cache/floor")).unwrap();

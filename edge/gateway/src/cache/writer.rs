@@ -72,6 +72,15 @@ impl CacheWriter {
         self.write(Part::View, move |cache| cache.store(&preparation))
     }
 
+    /// Marks the cache as outdated if the view that is about to be activated could not be stored. On a full disk the floor
+    /// cannot be raised either, and a restart would undo the withdrawals of that view.
+    pub(crate) fn before_activation(&mut self) -> Result<(), StoreError> {
+        match self.pending.contains_key(&Part::View) {
+            true => self.cache.mark_outdated(),
+            false => Ok(()),
+        }
+    }
+
     /// Stores the hashes of the candidates that a crash would be blamed on, if they have changed.
     pub(crate) fn store_candidates(&mut self, candidates: Vec<Hash>) -> Result<(), StoreError> {
         if self.cache.probation.candidates() == candidates {

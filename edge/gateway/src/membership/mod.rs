@@ -1,7 +1,7 @@
 //! Cluster membership of this edge: its key, its certificate and the CAs it trusts.
 //!
 //! The key never leaves this machine. A certificate is renewed after two thirds of its lifetime; an
-//! expired one can still be renewed for some days with the key alone. None of this affects traffic.
+//! expired one can still be renewed for some days with the key alone.
 
 mod credentials;
 mod rpc;

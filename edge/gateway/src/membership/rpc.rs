@@ -5,6 +5,7 @@ use std::{fmt::Write as _, time::Duration};
 use tidegate_proto::join::v1::{
     Credentials, JoinRequest, RenewRequest, join_service_client::JoinServiceClient,
 };
+use time::OffsetDateTime;
 use tonic::{Code, Status, transport::Endpoint};
 
 use super::state::{Membership, Secrets};
@@ -88,6 +89,33 @@ impl Membership {
         Ok(response?.into_inner())
     }
 
+    /// Whether a failed renewal shows that this edge is revoked or past renewal. An unknown edge is neither, because the
+    /// cluster may have been restored.
+    pub(crate) fn is_excluded_by(&self, error: &CallError) -> bool {
+        let CallError::Rejected(status) = error else {
+            return false;
+        };
+        match tidegate_wire::status::key_of(status).as_deref() {
+            Some("REVOKED") => true,
+            // Both clocks must agree, since either may be wrong.
+            Some("CERTIFICATE_TOO_OLD") => self
+                .stored
+                .certificate()
+                .is_some_and(|it| it.not_after < OffsetDateTime::now_utc()),
+            _ => false,
+        }
+    }
+
+    /// Records an exclusion or its end, also for a restart without a node.
+    pub(crate) fn set_excluded(&mut self, is_excluded: bool) {
+        if std::mem::replace(&mut self.stored.is_excluded, is_excluded) != is_excluded
+            && let Err(error) = self.store.write(&self.stored)
+        {
+            let error = &error as &dyn std::error::Error;
+            tracing::error!(error, "cannot store the membership");
+        }
+    }
+
     /// Switches to new credentials and persists them.
     pub(crate) fn install(&mut self, credentials: &Credentials) -> Result<(), super::StoreError> {
         self.secrets = Some(Secrets {
@@ -100,6 +128,7 @@ impl Membership {
             let _ = write!(chain, "{}", pem(der));
         }
         self.stored.chain = chain;
+        self.stored.is_excluded = false;
         let learnt = credentials.control.iter();
         let learnt = learnt.filter(|url| is_control_url(url)).take(CONTROL_MAX);
         self.stored.learnt = learnt.cloned().collect();

@@ -59,6 +59,9 @@ pub(crate) struct StoredMembership {
     pub(crate) authorities: String,
     /// The certificate and its chain to older CAs, as PEM; empty until the edge has joined.
     pub(crate) chain: String,
+    /// Whether a node has said that this edge is revoked or past renewal.
+    #[serde(default, rename = "excluded")]
+    pub(crate) is_excluded: bool,
 }
 
 impl StoredMembership {
@@ -73,6 +76,7 @@ impl StoredMembership {
             trust: trust.map_err(|_malformed| StoreError::Trust)?,
             authorities: bundle.authorities.clone(),
             chain: String::new(),
+            is_excluded: false,
         })
     }
 

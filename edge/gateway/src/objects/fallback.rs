@@ -35,13 +35,15 @@ impl Fallbacks {
 
 impl Objects {
     /// Returns the fallbacks of `view` for the `rejected` objects of these kinds, unless this edge runs
-    /// them or something newer. `is_served` returns whether an API is served without its fallback.
+    /// them or something newer. `is_served` returns whether an API is served without its fallback, and
+    /// `is_too_open` whether a version admits clients that the newest one does not.
     pub(crate) fn fallbacks(
         &self,
         view: &VerifiedView,
         kinds: &[ObjectKind],
         rejected: &[ObjectRejection],
         is_served: impl Fn(&str) -> bool,
+        is_too_open: impl Fn(&Arc<ApiObject>) -> bool,
     ) -> Fallbacks {
         let pending = rejected.iter().filter(|one| one.code == SECRET_PENDING);
         let pending: BTreeSet<Key> = pending.filter_map(key_of).collect();
@@ -57,14 +59,26 @@ impl Objects {
                 return None;
             }
             let good_version = good_version.as_ref();
-            // A compiler keeps a version as it was compiled, but its secrets must stay current.
-            let with_secrets = || good_version.filter(|good| self.uses_secrets(good)).cloned();
+            // A compiler keeps a version as it was compiled, but its secrets and plans must stay current.
+            let is_outdated = |good: &&Decoded| {
+                self.uses_secrets(good)
+                    || matches!(&good.object, Object::Api(api) if is_too_open(&api.object))
+            };
             let fallback = self
                 .fallback_in(view, key, good_version)
-                .or_else(with_secrets);
+                .or_else(|| good_version.filter(is_outdated).cloned());
             Some((key.clone(), fallback?))
         });
         Fallbacks(fallbacks.collect())
+    }
+
+    /// Whether `api` is the version in `view`, which the objects were last updated to.
+    pub(crate) fn is_newest(&self, api: &ApiObject, view: &VerifiedView) -> bool {
+        let key = (ObjectKind::Api, api.id.as_str().into());
+        self.decoded.get(&key).is_some_and(|decoded| {
+            decoded.api().is_some_and(|it| std::ptr::eq(it, api))
+                && (self.tree.is_some() || is_live(view, &key, decoded))
+        })
     }
 
     fn uses_secrets(&self, decoded: &Decoded) -> bool {

@@ -5,7 +5,12 @@
 
 mod decoded;
 mod fallback;
+mod scope;
 mod store;
 mod users;
 
-pub(crate) use self::{fallback::Fallbacks, store::Objects};
+pub(crate) use self::{
+    fallback::Fallbacks,
+    scope::Scope,
+    store::{CONFLICT, Objects},
+};

@@ -10,8 +10,9 @@ use tidegate_sync::edge::{AlarmCode, ObjectRejection};
 use tidegate_view::{Hash, Leaf, TreeChange, VerifiedView, ViewTree, diff, object_hash};
 
 use super::{
-    decoded::{Api, Decoded, Object},
+    decoded::{Decoded, Object},
     fallback::Fallbacks,
+    scope::{Scope, SubscriptionIndex},
 };
 use crate::{
     cache::{Quarantine, Quarantined},
@@ -20,7 +21,7 @@ use crate::{
 
 /// Rejection code of an API that is still served, except for the paths or names that other APIs
 /// have taken.
-pub(super) const CONFLICT: &str = "path-conflict";
+pub(crate) const CONFLICT: &str = "path-conflict";
 
 pub(super) type Key = (ObjectKind, Box<str>);
 
@@ -29,7 +30,10 @@ pub(super) type Key = (ObjectKind, Box<str>);
 pub(crate) struct Objects {
     pub(super) decoded: BTreeMap<Key, Decoded>,
     /// The tree of the view, if all of its objects are in use.
-    tree: Option<ViewTree>,
+    pub(super) tree: Option<ViewTree>,
+    subscriptions: SubscriptionIndex,
+    /// What the next compilation covers. Updates extend it until a configuration is activated.
+    pub(crate) scope: Scope,
     /// The objects that changed in the last update, with their previous versions, if any.
     replaced: BTreeMap<Key, Option<Decoded>>,
     /// Whether the last update was to the cached view, which the previous process ran.
@@ -57,7 +61,7 @@ impl Objects {
         quarantine: &Quarantine,
     ) -> Vec<ObjectRejection> {
         self.replaced.clear();
-        let is_complete = quarantine.whole_view.is_none() && quarantine.objects.is_empty();
+        let is_complete = quarantine.is_empty();
         let rejections = match self.tree.take().filter(|_| is_complete) {
             Some(before) => self.apply_changes(diff(&before, view.tree()), view),
             None => self.rebuild(view, quarantine),
@@ -127,15 +131,27 @@ impl Objects {
         last_known_good.collect()
     }
 
-    /// Iterates over the objects, substituting `fallbacks` for those they replace.
+    /// Iterates over the shared objects and the APIs of the scope, substituting `fallbacks` for those they replace.
     fn with_fallbacks<'a>(&'a self, fallbacks: &'a Fallbacks) -> impl Iterator<Item = &'a Decoded> {
-        let own = self.decoded.iter();
+        let own: Box<dyn Iterator<Item = _>> = match &self.scope {
+            Scope::All => Box::new(self.decoded.iter()),
+            Scope::Apis(ids) => {
+                let keys = ids.iter().map(|id| (ObjectKind::Api, id.as_str().into()));
+                let apis = keys.filter_map(|key: Key| self.decoded.get_key_value(&key));
+                let first_shared: Key = (ObjectKind::SharedPolicyGroup, Box::default());
+                Box::new(apis.chain(self.decoded.range(first_shared..)))
+            }
+        };
         let own = own.filter(|(key, _)| !fallbacks.0.contains_key(*key));
         own.chain(&fallbacks.0).map(|(_, decoded)| decoded)
     }
 
-    /// Adds the objects to a configuration.
+    /// Adds the objects of the scope to a configuration.
     pub(crate) fn add_to(&self, snapshot: &mut ConfigSnapshot, fallbacks: &Fallbacks) {
+        if let Scope::Apis(ids) = &self.scope {
+            let subscriptions = ids.iter().flat_map(|id| self.subscriptions.of(id));
+            snapshot.subscriptions.extend(subscriptions.cloned());
+        }
         let shared = &mut snapshot.shared;
         for decoded in self.with_fallbacks(fallbacks) {
             match &decoded.object {
@@ -161,28 +177,36 @@ impl Objects {
         })
     }
 
-    /// Returns the display information of the APIs.
+    /// Returns the display information of the APIs of the scope.
     pub(crate) fn api_infos(&self) -> Vec<Arc<ApiInfo>> {
-        self.apis().map(|api| Arc::clone(&api.info)).collect()
+        let none = Fallbacks::default();
+        let infos = self.with_fallbacks(&none).map_while(|it| match &it.object {
+            Object::Api(api) => Some(Arc::clone(&api.info)),
+            _ => None,
+        });
+        infos.collect()
     }
 
     /// The subscriptions to an API.
     pub(crate) fn subscriptions_of(&self, api: &ApiId) -> Vec<Arc<SubscriptionObject>> {
-        let objects = self.decoded.values().map(|decoded| &decoded.object);
-        let subscriptions = objects.filter_map(|object| match object {
-            Object::Subscription(object) if object.api == *api => Some(Arc::clone(object)),
-            _ => None,
-        });
-        subscriptions.collect()
+        self.subscriptions.of(api.as_str()).to_vec()
     }
 
-    fn apis(&self) -> impl Iterator<Item = &Api> {
-        let first: Key = (ObjectKind::Api, Box::default());
-        let from_first = self.decoded.range(first..);
-        from_first.map_while(|(_, decoded)| match &decoded.object {
-            Object::Api(api) => Some(api),
-            _ => None,
-        })
+    pub(crate) fn subscription_count(&self) -> usize {
+        self.subscriptions.count
+    }
+
+    fn insert(&mut self, key: Key, decoded: Decoded) {
+        self.scope.add_users_of(&decoded.object);
+        self.subscriptions.insert(&decoded.object);
+        self.decoded.insert(key, decoded);
+    }
+
+    fn remove(&mut self, key: &Key) -> Option<Decoded> {
+        let removed = self.decoded.remove(key)?;
+        self.scope.add_users_of(&removed.object);
+        self.subscriptions.remove(&removed.object);
+        Some(removed)
     }
 
     /// Decodes the changed objects.
@@ -197,13 +221,13 @@ impl Objects {
                 TreeChange::Put(leaf) => {
                     if let Ok(kind) = leaf.kind.parse::<ObjectKind>() {
                         let key = (kind, leaf.id.clone());
-                        let previous = self.decoded.remove(&key);
+                        let previous = self.remove(&key);
                         rejections.extend(self.put(key, previous, &leaf, view));
                     }
                 }
                 TreeChange::Remove { kind, id } => {
                     if let Ok(kind) = kind.parse::<ObjectKind>() {
-                        self.decoded.remove(&(kind, id));
+                        self.remove(&(kind, id));
                     }
                 }
             }
@@ -214,6 +238,7 @@ impl Objects {
     /// Rebuilds from all objects of a view.
     fn rebuild(&mut self, view: &VerifiedView, quarantine: &Quarantine) -> Vec<ObjectRejection> {
         let mut before = mem::take(&mut self.decoded);
+        (self.scope, self.subscriptions) = Default::default();
         let mut rejections = Vec::new();
         let is_view_quarantined = quarantine.whole_view == Some(view.root());
         for leaf in view.tree().leaves() {
@@ -254,7 +279,7 @@ impl Objects {
         if let Some(previous) = &previous
             && previous.object_hash == leaf.object_hash
         {
-            self.decoded.insert(key, previous.clone());
+            self.insert(key, previous.clone());
             return None;
         }
         let bytes = view.get(&leaf.kind, &leaf.id);
@@ -266,7 +291,7 @@ impl Objects {
             Ok(object) => {
                 let object_hash = leaf.object_hash;
                 self.replaced.insert(key.clone(), previous);
-                self.decoded.insert(
+                self.insert(
                     key,
                     Decoded {
                         object_hash,
@@ -277,6 +302,9 @@ impl Objects {
             }
             Err(error) => {
                 self.replaced.insert(key.clone(), previous.clone());
+                self.scope = Scope::All;
+                // The new version of a subscription may lack a revoked key.
+                let previous = previous.filter(|_| key.0 != ObjectKind::Subscription);
                 // Kept under its old hash, so that the rejection is reported again next time.
                 self.decoded
                     .extend(previous.map(|previous| (key, previous)));
@@ -301,8 +329,8 @@ fn crash_loop_rejection(leaf: &Leaf) -> ObjectRejection {
         code: AlarmCode::CrashLoop.as_str().to_owned(),
         path: String::new(),
         message:
-            "the edge crashed repeatedly soon after receiving this version; it runs the previous \
-         one until this is deployed again"
+            "the edge crashed repeatedly soon after receiving this version; it tries it again later, and \
+         meanwhile runs the previous one unless that would widen access"
                 .to_owned(),
         kept_deployment: None,
     }
@@ -380,7 +408,11 @@ mod tests {
     }
 
     fn apis(objects: &Objects) -> Vec<Arc<ApiObject>> {
-        objects.apis().map(|api| Arc::clone(&api.object)).collect()
+        let apis = objects.decoded.values().filter_map(|it| match &it.object {
+            Object::Api(api) => Some(Arc::clone(&api.object)),
+            _ => None,
+        });
+        apis.collect()
     }
 
     fn ids(apis: &[Arc<ApiObject>]) -> Vec<&str> {
@@ -399,6 +431,21 @@ mod tests {
         assert_eq!(ids(&after), ["a", "b", "d"]);
         assert!(Arc::ptr_eq(&before[0], &after[0]));
         assert_ne!(before[1], after[1]);
+    }
+
+    #[test]
+    fn scope_has_the_apis_that_changed_since_the_activation() {
+        let (mut objects, all) = (Objects::default(), Quarantine::default());
+        objects.update(&view(&[api("a", "http"), api("b", "http")]), &all);
+        assert_eq!(objects.scope, Scope::All);
+        objects.scope = Scope::Apis([].into());
+        objects.update(&view(&[api("a", "http")]), &all);
+        objects.update(&view(&[api("a", "http"), api("c", "http")]), &all);
+        assert_eq!(
+            objects.scope,
+            Scope::Apis(["b", "c"].map(String::from).into())
+        );
+        assert_eq!(objects.api_infos().len(), 1);
     }
 
     #[test]

@@ -14,7 +14,7 @@ impl Objects {
     /// Returns the IDs of the APIs that run an object. For a dictionary those are all that read any dictionary, because a
     /// definition can compute the key.
     pub(crate) fn users(&self, (kind, id): &Subject) -> BTreeSet<String> {
-        if *kind == ObjectKind::Api {
+        if matches!(kind, ObjectKind::Api | ObjectKind::Properties) {
             return [id.clone()].into();
         }
         let objects = || self.decoded.values().map(|decoded| &decoded.object);

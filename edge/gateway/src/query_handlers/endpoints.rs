@@ -1,7 +1,5 @@
 //! Health and discovery report of the watched endpoints, truncated to fit one message.
 
-use std::collections::HashMap;
-
 use tidegate_edge_core::{
     discovery::{DiscoveryReport, DiscoveryStatus},
     health::HealthStatus,
@@ -32,12 +30,8 @@ pub(super) fn report(data_plane: &DataPlanes, state: &NodeState) -> EndpointRepo
     let mut groups: Vec<DiscoveryReport> = groups.collect();
     groups.sort_by_key(|group| group.status == DiscoveryStatus::Current);
     let omitted = [endpoints.len(), groups.len()].map(|count| count.saturating_sub(ENTRIES_MAX));
-    let active = state.active();
-    let apis = active.iter().flat_map(|active| &active.apis);
-    let names: HashMap<&str, &str> = apis
-        .map(|api| (api.id.as_str(), api.name.as_str()))
-        .collect();
-    let name = |api: &str| shorten(names.get(api).copied().unwrap_or_default());
+    let apis = state.apis();
+    let name = |api: &str| shorten(apis.get(api).map_or("", |api| &api.name));
     let endpoints = endpoints.into_iter().take(ENTRIES_MAX);
     let groups = groups.into_iter().take(ENTRIES_MAX);
     EndpointReport {

@@ -7,6 +7,7 @@ use tidegate_sync::edge::{Alarm, AlarmCode};
 use time::OffsetDateTime;
 use tokio::{sync::watch, time::sleep};
 
+use super::exclusion;
 use crate::{
     membership::{AuthMethod, CallError, Credentials, Membership, Secrets},
     node_state::NodeState,
@@ -33,10 +34,12 @@ pub(crate) async fn run(
         publish(&mut member, &credentials, &local).await;
     }
     loop {
-        if !lacks_secrets {
+        if !lacks_secrets && !member.stored.is_excluded {
             await_renewal(&member, &local.state).await;
         }
-        if obtain_certificate(&mut member, &local.state).await {
+        let is_obtained = obtain_certificate(&mut member, &local.state).await;
+        exclusion::apply(&member, &local).await;
+        if is_obtained {
             lacks_secrets = false;
             publish(&mut member, &credentials, &local).await;
             // With a wrong clock every new certificate is immediately due, so keep backing off.
@@ -109,7 +112,13 @@ async fn obtain_certificate(member: &mut Membership, state: &NodeState) -> bool 
     methods.extend(member.token.is_some().then_some(AuthMethod::Token));
     let mut reason = String::new();
     for auth in methods {
-        match request_from_any_node(member, auth).await {
+        let result = request_from_any_node(member, auth).await;
+        if auth == AuthMethod::Certificate
+            && result.as_ref().is_err_and(|it| member.is_excluded_by(it))
+        {
+            member.set_excluded(true);
+        }
+        match result {
             Ok(()) => return true,
             // No node rejected the certificate, so do not spend the token.
             Err(

@@ -30,6 +30,7 @@ use crate::{
     cache::Part,
     certificate_expiry::Expiry,
     membership::Credentials,
+    node_state::NodeState,
     relay::{Relay, Reports},
 };
 
@@ -183,7 +184,7 @@ impl SyncClient {
                         }
                         continue;
                     }
-                    Ok(Some(message)) => Input::Node(message),
+                    Ok(Some(message)) => Input::Node(record_admission(message, &state)),
                     Ok(None) => break,
                     Err(status) => {
                         tracing::info!(url, %status, "stream to the control plane closed");
@@ -362,6 +363,7 @@ impl SyncClient {
                 &self.local.state.certificate_expiries(),
                 clock::now_ms(),
             ),
+            shedding: self.local.state.shedding.load().to_vec(),
             requests_total: self.local.activation.requests_total(),
             alarms: alarms
                 .into_iter()
@@ -376,6 +378,18 @@ impl SyncClient {
     fn now_ms(&self) -> u64 {
         u64::try_from(self.origin.elapsed().as_millis()).unwrap_or(u64::MAX)
     }
+}
+
+/// Records whether a message accepts this edge or, as a relay does, rejects its identity.
+fn record_admission(message: NodeMessage, state: &NodeState) -> NodeMessage {
+    match &message.kind {
+        Some(node_message::Kind::Accept(_)) => state.mark_accepted(),
+        Some(node_message::Kind::Reject(it)) if it.code == "IDENTITY" => {
+            state.mark_identity_rejected()
+        }
+        _ => {}
+    }
+    message
 }
 
 /// Waits for the next compilation.

@@ -68,6 +68,12 @@ impl Local {
         cache.cache().has_secrets()
     }
 
+    /// Returns how often earlier processes have lifted the current quarantine.
+    pub(crate) fn quarantine_retries(&self) -> u32 {
+        let cache = self.cache.lock().unwrap_or_else(PoisonError::into_inner);
+        cache.cache().retries()
+    }
+
     /// Stores the versions that run in place of rejected objects.
     pub(crate) fn store_last_known_good(&self) {
         // Read under the cache's lock, so that the later of two compilations is the one stored.
@@ -158,6 +164,7 @@ pub(super) async fn activate(
     min_revisions: MinRevisions,
 ) -> Input {
     blocking(move || {
+        local.write_cache(CacheWriter::before_activation);
         local.activation.activate(&view, &local.state);
         local.store(Part::Floor, move |cache| {
             cache.store_min_revisions(&min_revisions)
@@ -167,7 +174,7 @@ pub(super) async fn activate(
     Input::Activated
 }
 
-/// Runs `work` on a thread of lower priority, if one can be started. A compilation passes over all APIs, and requests must not
+/// Runs `work` on a thread of lower priority, if one can be started. A compilation may pass over all APIs, and requests must not
 /// wait for it.
 fn behind_workers<T: Send>(work: impl Fn() -> T + Sync) -> T {
     thread::scope(|scope| {

@@ -6,11 +6,14 @@
 mod certificate_renewal;
 mod client;
 mod connect;
+mod exclusion;
 mod local;
+mod quarantine_retry;
 mod secret_rotation;
 mod sources;
 
 pub(crate) use self::{
-    certificate_renewal::run as renew_certificate, client::SyncClient, local::Local,
-    secret_rotation::recompile_on_change, sources::Sources,
+    certificate_renewal::run as renew_certificate, client::SyncClient, exclusion::check_membership,
+    local::Local, quarantine_retry::retry_quarantined, secret_rotation::recompile_on_change,
+    sources::Sources,
 };

@@ -49,11 +49,7 @@ fn respond(context: &TechnicalContext, method: &Method, path: &str) -> Response<
         "/metrics" => metrics::respond(&context.registry),
         "/_node" => json_response(StatusCode::OK, &node(context)),
         "/_node/apis" => {
-            let apis = context
-                .state
-                .active()
-                .map(|active| active.apis.clone())
-                .unwrap_or_default();
+            let apis = Vec::from_iter(context.state.apis().values().cloned());
             json_response(StatusCode::OK, &json!(apis))
         }
         "/_node/endpoints" => json_response(StatusCode::OK, &endpoints(context)),
@@ -84,7 +80,7 @@ fn node(context: &TechnicalContext) -> serde_json::Value {
             "epoch": active.position.epoch,
             "revision": active.position.revision,
             "root": blake3::Hash::from(active.position.root).to_string(),
-            "apis": active.apis.len(),
+            "apis": state.apis().len(),
             "subscriptions": active.subscriptions,
             "refused": active.rejected,
             "rejected": active.rejected,
@@ -212,14 +208,13 @@ mod tests {
     fn activate(context: &TechnicalContext) {
         context.state.set_active(ActiveViewInfo {
             has_pending_secrets: false,
-            is_quarantined: false,
+            is_withheld: false,
             view_id: "DEFAULT/a".to_owned(),
             position: Position {
                 epoch: 1,
                 revision: 7,
                 root: [1; 32],
             },
-            apis: Vec::new(),
             subscriptions: 0,
             rejected: 0,
         });

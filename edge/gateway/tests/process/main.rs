@@ -11,6 +11,7 @@ mod scripts;
 mod settings;
 mod soak;
 mod support;
+mod withdrawal;
 
 use support::{Outcome, edge::Edge, eventually, node::Node, upstream, view_signer::ViewSigner};
 use tempfile::TempDir;

@@ -71,35 +71,11 @@ pub fn compile(
         node,
         &mut rejected,
     );
-    let mut subscriptions = by_api(&snapshot.subscriptions);
-    let mut apis = Vec::with_capacity(snapshot.apis.len());
-    let mut cursor = ApiCursor {
-        apis: previous.map(CompiledSnapshot::apis).unwrap_or_default(),
-        next: 0,
-    };
-    for object in snapshot.apis.iter().filter(|object| object.started) {
-        let existing = cursor
-            .find(object)
-            .filter(|existing| !existing.is_unavailable);
-        let sources = subscriptions.remove(object.id.as_str()).unwrap_or_default();
-        if let Some(existing) = existing.filter(|it| it.is_current(object, &sources, &shared)) {
-            apis.push(Arc::clone(existing));
-            continue;
-        }
-        let existing = existing.map(Arc::as_ref);
-        let Some(compiled) = compile_object(object, existing, node, &shared, &mut rejected) else {
-            // Its secret may have an invalid value, which the next rotation corrects.
-            if snapshot.shared.secrets.contains_key(object.id.as_str()) {
-                apis.extend(unavailable_api(object, previous, node, &shared));
-            }
-            continue;
-        };
-        let subscriptions = index_subscriptions(sources, existing, &mut rejected);
-        apis.push(ServedApi::new(compiled, subscriptions, existing, &shared));
-    }
-    let unavailable = snapshot.shared.unavailable_apis.iter();
-    apis.extend(unavailable.filter_map(|object| unavailable_api(object, previous, node, &shared)));
-    if !have_same_ids(&apis, cursor.apis) {
+    let mut apis = compile_apis(snapshot, previous, node, &shared, &mut rejected);
+    if !have_same_ids(
+        &apis,
+        previous.map(CompiledSnapshot::apis).unwrap_or_default(),
+    ) {
         apis.sort_by(|left, right| left.api.id.cmp(&right.api.id));
     }
     let routes = Routes::reuse_or_build(&apis, previous);
@@ -121,6 +97,45 @@ pub fn compile(
         shared,
     };
     Compilation { snapshot, rejected }
+}
+
+/// Returns the entries of the APIs in `snapshot` that this edge serves.
+pub(super) fn compile_apis(
+    snapshot: &ConfigSnapshot,
+    previous: Option<&CompiledSnapshot>,
+    node: &NodeInfo,
+    shared: &SharedResources,
+    rejected: &mut Vec<ObjectRejection>,
+) -> Vec<Arc<ServedApi>> {
+    let mut subscriptions = by_api(&snapshot.subscriptions);
+    let mut apis = Vec::with_capacity(snapshot.apis.len());
+    let mut cursor = ApiCursor {
+        apis: previous.map(CompiledSnapshot::apis).unwrap_or_default(),
+        next: 0,
+    };
+    for object in snapshot.apis.iter().filter(|object| object.started) {
+        let existing = cursor
+            .find(object)
+            .filter(|existing| !existing.is_unavailable);
+        let sources = subscriptions.remove(object.id.as_str()).unwrap_or_default();
+        if let Some(existing) = existing.filter(|it| it.is_current(object, &sources, shared)) {
+            apis.push(Arc::clone(existing));
+            continue;
+        }
+        let existing = existing.map(Arc::as_ref);
+        let Some(compiled) = compile_object(object, existing, node, shared, rejected) else {
+            // Its secret may have an invalid value, which the next rotation corrects.
+            if snapshot.shared.secrets.contains_key(object.id.as_str()) {
+                apis.extend(unavailable_api(object, previous, node, shared));
+            }
+            continue;
+        };
+        let subscriptions = index_subscriptions(sources, existing, rejected);
+        apis.push(ServedApi::new(compiled, subscriptions, existing, shared));
+    }
+    let unavailable = snapshot.shared.unavailable_apis.iter();
+    apis.extend(unavailable.filter_map(|object| unavailable_api(object, previous, node, shared)));
+    apis
 }
 
 /// Whether both lists have the same APIs in the same order. It reads only the entries that differ.

@@ -5,6 +5,7 @@
 //! its own, and its last good version keeps serving.
 
 mod api;
+mod changes;
 mod draft;
 mod incremental;
 mod routes;
@@ -14,9 +15,9 @@ mod snapshot;
 #[cfg(test)]
 mod tests;
 
-pub(crate) use self::draft::compile_draft;
 pub use self::{
     api::CompiledApi,
     incremental::{Compilation, compile},
     snapshot::{CompiledSnapshot, ServedApi},
 };
+pub(crate) use self::{changes::compile_changes, draft::compile_draft};

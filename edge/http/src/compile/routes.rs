@@ -1,4 +1,4 @@
-//! Routing tables, rebuilt only when an API's hosts, paths or servers change.
+//! Routing tables, which change only when an API's hosts, paths or servers do.
 
 use std::sync::Arc;
 
@@ -7,6 +7,9 @@ use tidegate_model::ObjectKind;
 
 use super::{CompiledSnapshot, ServedApi};
 use crate::routing::{self, BoundAcceptor, Duplicate, Routers};
+
+/// With more changed APIs, building the routers costs less than editing them.
+const EDITS_MAX: usize = 16;
 
 /// The routers of a configuration; their targets are positions of APIs.
 #[derive(Debug)]
@@ -29,15 +32,9 @@ impl Routes {
     }
 
     fn build(apis: &[Arc<ServedApi>]) -> Self {
-        let acceptors = (0_u32..).zip(apis).flat_map(|(number, served)| {
-            let acceptors = served.api.acceptors.iter();
-            acceptors.map(move |acceptor| BoundAcceptor {
-                host: acceptor.host.as_deref(),
-                path: &acceptor.path,
-                servers: &acceptor.servers,
-                target: number,
-            })
-        });
+        let acceptors = (0_u32..)
+            .zip(apis)
+            .flat_map(|(number, served)| bound(served, number));
         let (routers, duplicates) = routing::build(&acceptors.collect::<Vec<_>>());
         let conflicts = duplicates.iter().filter_map(|lost| conflict(apis, lost));
         Self {
@@ -45,6 +42,67 @@ impl Routes {
             conflicts: conflicts.collect(),
         }
     }
+}
+
+/// The APIs whose acceptors have changed, in the order in which the list of APIs was edited.
+#[derive(Default)]
+pub(super) struct RouteChanges(Vec<RouteChange>);
+
+struct RouteChange {
+    position: usize,
+    old: Option<Arc<ServedApi>>,
+    new: Option<Arc<ServedApi>>,
+}
+
+impl RouteChanges {
+    pub(super) fn record(
+        &mut self,
+        position: usize,
+        old: Option<Arc<ServedApi>>,
+        new: Option<Arc<ServedApi>>,
+    ) {
+        if old.as_ref().map(|it| &it.api.acceptors) != new.as_ref().map(|it| &it.api.acceptors) {
+            self.0.push(RouteChange { position, old, new });
+        }
+    }
+
+    /// Returns the routes of `apis`, which these changes have led to.
+    pub(super) fn apply(&self, previous: &Arc<Routes>, apis: &[Arc<ServedApi>]) -> Arc<Routes> {
+        if self.0.is_empty() {
+            return Arc::clone(previous);
+        }
+        Arc::new(self.edit(previous).unwrap_or_else(|| Routes::build(apis)))
+    }
+
+    /// Returns `None` if the routers must be built, which also decides conflicts.
+    fn edit(&self, previous: &Routes) -> Option<Routes> {
+        let is_simple = self.0.len() <= EDITS_MAX && previous.conflicts.is_empty();
+        let mut routers = is_simple.then(|| previous.routers.clone())?;
+        for RouteChange { position, old, new } in &self.0 {
+            let target = u32::try_from(*position).ok()?;
+            for acceptor in old.iter().flat_map(|old| bound(old, target)) {
+                routers.remove(&acceptor)?;
+            }
+            routers.shift_targets(target, i32::from(new.is_some()) - i32::from(old.is_some()));
+            for acceptor in new.iter().flat_map(|new| bound(new, target)) {
+                routers.insert(&acceptor)?;
+            }
+        }
+        Some(Routes {
+            routers,
+            conflicts: Vec::new(),
+        })
+    }
+}
+
+fn bound(served: &ServedApi, target: u32) -> impl Iterator<Item = BoundAcceptor<'_>> {
+    let acceptors = served.api.acceptors.iter();
+    acceptors.map(move |acceptor| BoundAcceptor {
+        host: acceptor.host.as_deref(),
+        path: &acceptor.path,
+        servers: &acceptor.servers,
+        target,
+    })
 }
 
 /// Returns the rejection for the API that lost a path conflict.

@@ -35,7 +35,7 @@ pub struct CompiledSnapshot {
 }
 
 /// The APIs that have work apart from requests, so that its tasks need not pass over all APIs.
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 pub(super) struct BackgroundApis {
     /// Those whose webhooks this edge can deliver.
     push: Vec<Arc<ServedApi>>,
@@ -44,6 +44,11 @@ pub(super) struct BackgroundApis {
 }
 
 impl BackgroundApis {
+    pub(super) fn replace(&mut self, id: &str, new: Option<&Arc<ServedApi>>) {
+        replace(&mut self.push, id, new.filter(|it| it.can_push));
+        replace(&mut self.watched, id, new.filter(|it| it.is_watched));
+    }
+
     pub(super) fn of(apis: &[Arc<ServedApi>]) -> Self {
         let those =
             |has: fn(&ServedApi) -> bool| apis.iter().filter(|it| has(it)).cloned().collect();
@@ -179,6 +184,26 @@ impl CompiledSnapshot {
         &self.background.watched
     }
 
+    /// Returns the watched entries that only `before` has, and those that only this configuration has.
+    pub(crate) fn watched_changes<'s>(&'s self, before: &'s Self) -> [Vec<&'s ServedApi>; 2] {
+        let (mut old, mut new) = (before.watched_apis(), self.watched_apis());
+        let (mut removed, mut added) = (Vec::new(), Vec::new());
+        while let ([one, old_rest @ ..], [other, new_rest @ ..]) = (old, new) {
+            if Arc::ptr_eq(one, other) {
+                (old, new) = (old_rest, new_rest);
+            } else if one.api.id <= other.api.id {
+                removed.push(&**one);
+                old = old_rest;
+            } else {
+                added.push(&**other);
+                new = new_rest;
+            }
+        }
+        removed.extend(old.iter().map(Arc::as_ref));
+        added.extend(new.iter().map(Arc::as_ref));
+        [removed, added]
+    }
+
     pub(crate) fn position(&self, id: &str) -> Option<usize> {
         position_of(&self.apis, id)
     }
@@ -192,4 +217,17 @@ impl CompiledSnapshot {
 pub(super) fn position_of(apis: &[Arc<ServedApi>], id: &str) -> Option<usize> {
     apis.binary_search_by(|served| served.api.id.as_str().cmp(id))
         .ok()
+}
+
+/// Sets or removes an API in a list sorted by ID, and returns its index and its old entry.
+pub(super) fn replace(
+    apis: &mut Vec<Arc<ServedApi>>,
+    id: &str,
+    new: Option<&Arc<ServedApi>>,
+) -> (usize, Option<Arc<ServedApi>>) {
+    let range = match apis.binary_search_by(|served| served.api.id.as_str().cmp(id)) {
+        Ok(index) => index..index + 1,
+        Err(index) => index..index,
+    };
+    (range.start, apis.splice(range, new.cloned()).next())
 }

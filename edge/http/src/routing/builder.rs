@@ -1,7 +1,6 @@
 //! Builds a [`Router`] from acceptors in any order.
 //!
-//! One changed path rebuilds the whole router, so every such deployment waits for this: the
-//! acceptors are copied into one string and sorted there, without an allocation for each.
+//! The acceptors are copied into one string and sorted there, without an allocation for each.
 
 use std::ops::Range;
 

@@ -11,10 +11,10 @@ const NO_PARENT: u32 = u32::MAX;
 ///
 /// A lookup is one binary search plus a walk up the links: O(log n) string comparisons and at most
 /// as many links as acceptors are nested, whatever slashes the request contains.
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 pub(super) struct PathTable {
-    text: Box<str>,
-    entries: Box<[RouteEntry]>,
+    text: String,
+    entries: Vec<RouteEntry>,
 }
 
 #[derive(Debug, Clone, Copy)]
@@ -48,10 +48,7 @@ impl PathTable {
                 target,
             });
         }
-        Self {
-            text: text.into(),
-            entries: entries.into(),
-        }
+        Self { text, entries }
     }
 
     /// Finds the longest acceptor that `path` starts with; `/a` also matches the acceptor `/a/`.
@@ -72,6 +69,62 @@ impl PathTable {
             context_path: self.text.get(entry.start as usize..entry.end as usize)?,
             target: entry.target,
         })
+    }
+
+    /// Adds a normalised path; `None` if the table has it.
+    pub(super) fn insert(&mut self, path: &str, target: u32) -> Option<()> {
+        let index = self.search(path).err()?;
+        let link = u32::try_from(index).ok()?;
+        let new = RouteEntry {
+            start: u32::try_from(self.text.len()).ok()?,
+            end: u32::try_from(self.text.len() + path.len()).ok()?,
+            parent: nearest_prefix(&self.entries[..index], &self.text, path),
+            target,
+        };
+        let nested =
+            self.entries[index..].partition_point(|it| self.path(*it).starts_with(path.as_bytes()));
+        for (offset, entry) in self.entries[index..].iter_mut().enumerate() {
+            if offset < nested && entry.parent == new.parent {
+                entry.parent = link;
+            } else if entry.parent != NO_PARENT && entry.parent >= link {
+                entry.parent += 1;
+            }
+        }
+        self.text.push_str(path);
+        self.entries.insert(index, new);
+        Some(())
+    }
+
+    /// Removes a normalised path; `None` if the table lacks it.
+    pub(super) fn remove(&mut self, path: &str) -> Option<()> {
+        let index = self.search(path).ok()?;
+        let (link, old) = (u32::try_from(index).ok()?, self.entries.remove(index));
+        self.text.drain(old.start as usize..old.end as usize);
+        for entry in &mut self.entries {
+            if entry.start > old.start {
+                entry.start -= old.end - old.start;
+                entry.end -= old.end - old.start;
+            }
+            if entry.parent == link {
+                entry.parent = old.parent;
+            } else if entry.parent != NO_PARENT && entry.parent > link {
+                entry.parent -= 1;
+            }
+        }
+        Some(())
+    }
+
+    pub(super) fn shift_targets(&mut self, first: u32, offset: i32) {
+        for entry in &mut self.entries {
+            if entry.target >= first {
+                entry.target = entry.target.wrapping_add_signed(offset);
+            }
+        }
+    }
+
+    fn search(&self, path: &str) -> Result<usize, usize> {
+        self.entries
+            .binary_search_by(|entry| self.path(*entry).cmp(path.as_bytes()))
     }
 
     /// Number of acceptors.

@@ -20,7 +20,7 @@ pub struct Match<'r> {
 }
 
 /// All acceptors of one configuration.
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 pub struct Router {
     pub(super) hosts: HashMap<Box<str>, PathTable, RandomState>,
     /// By the rest of a host that starts with `*`.
@@ -61,6 +61,26 @@ impl Router {
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.len() == 0
+    }
+
+    /// Calls `edit` with the table of a configured host.
+    pub(super) fn edit<T>(
+        &mut self,
+        host: Option<&str>,
+        edit: impl FnOnce(&mut PathTable) -> T,
+    ) -> T {
+        let host = host.unwrap_or_default().to_ascii_lowercase();
+        let (tables, key) = match host.strip_prefix('*') {
+            Some(suffix) => (&mut self.wildcards, suffix),
+            None if host.is_empty() => return edit(&mut self.hostless),
+            None => (&mut self.hosts, &*host),
+        };
+        let table = tables.entry(key.into()).or_default();
+        let result = edit(table);
+        if table.len() == 0 {
+            tables.remove(key);
+        }
+        result
     }
 
     fn find_on_host(&self, host: &str, path: &str) -> Option<Match<'_>> {

@@ -2,12 +2,12 @@
 
 use tidegate_edge_core::node::SERVER_IDS;
 
-use super::{Duplicate, Router, RouterBuilder};
+use super::{Duplicate, Router, RouterBuilder, path_table::PathTable};
 
 /// The acceptors of one configuration, by the server that accepted the connection.
 ///
 /// If no listener names a server, which is usual, all share one router.
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 pub struct Routers {
     all: Router,
     per_server: Box<[(&'static str, Router)]>,
@@ -21,6 +21,50 @@ impl Routers {
         per_server
             .find(|(id, _)| *id == server_id)
             .map_or(&self.all, |(_, router)| router)
+    }
+
+    /// Adds an acceptor with a normalised path. After `None`, as for a conflict, the routers must be built again.
+    pub(crate) fn insert(&mut self, acceptor: &BoundAcceptor<'_>) -> Option<()> {
+        self.edit(acceptor, |table| {
+            table.insert(acceptor.path, acceptor.target)
+        })
+    }
+
+    /// Removes an acceptor, with the same contract as [`Routers::insert`].
+    pub(crate) fn remove(&mut self, acceptor: &BoundAcceptor<'_>) -> Option<()> {
+        self.edit(acceptor, |table| table.remove(acceptor.path))
+    }
+
+    /// Adds `offset` to the targets from `first` on.
+    pub(crate) fn shift_targets(&mut self, first: u32, offset: i32) {
+        let per_server = self.per_server.iter_mut().map(|(_, router)| router);
+        for router in per_server.chain([&mut self.all]) {
+            let tables = router
+                .hosts
+                .values_mut()
+                .chain(router.wildcards.values_mut());
+            for table in tables.chain([&mut router.hostless]) {
+                table.shift_targets(first, offset);
+            }
+        }
+    }
+
+    fn edit(
+        &mut self,
+        acceptor: &BoundAcceptor<'_>,
+        edit: impl Fn(&mut PathTable) -> Option<()>,
+    ) -> Option<()> {
+        if self.per_server.is_empty() {
+            return acceptor
+                .servers
+                .is_empty()
+                .then(|| self.all.edit(acceptor.host, edit))?;
+        }
+        let mut routers = self
+            .per_server
+            .iter_mut()
+            .filter(|(id, _)| acceptor.is_on(id));
+        routers.try_for_each(|(_, router)| router.edit(acceptor.host, &edit))
     }
 }
 

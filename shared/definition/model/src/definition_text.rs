@@ -42,6 +42,13 @@ impl DefinitionText {
         self.json.contains(word)
     }
 
+    /// Returns `true` if all listeners of the API have one of these types, ignoring case.
+    #[must_use]
+    pub fn has_only_listeners(&self, kinds: &[&str]) -> bool {
+        let mut found = self.listeners.iter();
+        found.all(|found| kinds.iter().any(|kind| found.eq_ignore_ascii_case(kind)))
+    }
+
     /// Returns `true` if the API has a listener of a type such as `kafka`, ignoring case.
     #[must_use]
     pub fn has_listener(&self, kind: &str) -> bool {

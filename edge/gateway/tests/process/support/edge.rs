@@ -50,7 +50,7 @@ impl Edge {
         Self::run(edge, directory, control, &[]).await
     }
 
-    async fn run(
+    pub(crate) async fn run(
         mut edge: Command,
         directory: &Path,
         control: SocketAddr,

@@ -66,6 +66,8 @@ pub(crate) struct Shared {
     view_signer: Arc<Mutex<ViewSigner>>,
     reports: Arc<Mutex<Vec<Report>>>,
     query: Arc<Mutex<Query>>,
+    /// The error key with which every call is rejected.
+    rejection: Arc<Mutex<Option<&'static str>>>,
 }
 
 /// The one query in progress.
@@ -109,12 +111,14 @@ impl Node {
             view_signer: Arc::new(Mutex::new(view_signer)),
             reports: Arc::default(),
             query: Arc::default(),
+            rejection: Arc::default(),
         };
         let issued = Arc::<AtomicUsize>::default();
         let joining = TestJoinService {
             authority: Arc::new(authority),
             ca_pem: ca_pem.clone(),
             ahead,
+            shared: shared.clone(),
             issued: Arc::clone(&issued),
         };
         let tls = ServerTlsConfig::new()
@@ -183,6 +187,7 @@ impl SyncService for Shared {
         if request.peer_certs().is_none_or(|chain| chain.is_empty()) {
             return Err(Status::unauthenticated("certificate"));
         }
+        self.admit()?;
         let (outbox, messages) = mpsc::channel(64);
         let shared = self.clone();
         tokio::spawn(async move {
@@ -196,12 +201,14 @@ impl SyncService for Shared {
 struct TestJoinService {
     authority: Arc<Authority<KeyPair>>,
     ca_pem: String,
+    shared: Shared,
     ahead: time::Duration,
     issued: Arc<AtomicUsize>,
 }
 
 impl TestJoinService {
     fn certify(&self, request: &[u8]) -> Result<Response<Credentials>, Status> {
+        self.shared.admit()?;
         let invalid = |error: &dyn std::fmt::Display| Status::invalid_argument(error.to_string());
         let request = CertificateRequest::read(request).map_err(|error| invalid(&error))?;
         let edge = peer(PeerKind::Edge, request.name());
@@ -252,6 +259,24 @@ fn peer(kind: PeerKind, name: &str) -> Peer {
 }
 
 impl Shared {
+    pub(crate) fn reject_with(&self, key: Option<&'static str>) {
+        *self
+            .rejection
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner) = key;
+    }
+
+    fn admit(&self) -> Result<(), Status> {
+        let key = *self
+            .rejection
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner);
+        let kind = tidegate_model::ErrorKind::Unauthenticated;
+        key.map_or(Ok(()), |key| {
+            Err(tidegate_wire::status::error(kind, key, key))
+        })
+    }
+
     fn lock_author(&self) -> MutexGuard<'_, ViewSigner> {
         self.view_signer
             .lock()
