@@ -207,22 +207,24 @@ fn before_and_after_withdrawal(mut api: Value) -> [ConfigSnapshot; 2] {
 
 #[test]
 fn clients_that_read_nothing_lose_their_subscriptions_with_their_access() {
-    // One message is more than the sockets hold.
-    let [before, after] = before_and_after_withdrawal(mock_api("api", 9_000_000, 0));
+    let [before, after] = before_and_after_withdrawal(mock_api("api", 250_000, 0));
     let limits = Limits {
         write_timeout: 2 * HANG_TIMEOUT,
         ..Limits::default()
     };
     let budgets = Budgets::default();
-    let edge = Edge::bound(
-        ListenAddresses::default(),
-        &limits,
-        &before,
-        settings(&budgets),
-        None,
-    );
+    let (mut received, mut settings) = (Received::default(), settings(&budgets));
+    settings.services.analytics = Some(received.collector());
+    let edge = Edge::bound(ListenAddresses::default(), &limits, &before, settings, None);
     let _clients = [SSE, WEBSOCKET].map(|headers| open(&edge, "/api?api-key=secret", headers));
-    until("two unread messages", || budgets.used(Memory) > 17_000_000);
+    // Nothing is delivered once the sockets are full.
+    let (mut last, mut unchanged) = (0, 0);
+    until("full sockets", || {
+        let now = received.flush().total().messages_delivered;
+        unchanged = if now == last { unchanged + 1 } else { 0 };
+        last = now;
+        unchanged >= 5 && now > 0
+    });
     edge.swap(&after);
     until("no subscriber", || budgets.used(Subscribers) == 0);
 }
