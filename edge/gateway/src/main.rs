@@ -3,6 +3,7 @@
 mod activation;
 mod addresses;
 mod analytics;
+mod budget_totals;
 mod cache;
 mod cache_retry;
 mod certificate_expiry;
@@ -21,6 +22,7 @@ mod quota;
 mod relay;
 mod script_process;
 mod secrets;
+mod shedding;
 mod startup;
 mod sync_client;
 mod technical;
@@ -131,7 +133,7 @@ mod tests {
         let introduction = "# Settings of edges\n\nThis page lists every setting of [an edge](../edges.md). A setting can be a flag, a variable, or a key of the TOML file\n\
         of `--config`, in that order of precedence. The key is the name of the flag.";
         let mut defaults = serde_json::to_value(super::RawConfig::default().with_defaults())?;
-        for name in ["workers", "connections-max"] {
+        for name in ["workers", "connections-max", "memory-budget-mib"] {
             // It depends on the number of cores.
             defaults[name].take();
         }
