@@ -65,10 +65,8 @@ fn a_default_strategy_applies_and_users_can_end_a_rollout_at_once() -> anyhow::R
         .replace("/shop", "/other");
     fleet.system.deploy("other.yaml", &other)?;
 
-    // No wave or rollback keeps a keyless plan open.
+    // The default waves do not keep a keyless plan open.
     let closed = |version| tagged(version).replacen("status: published", "status: closed", 1);
-    let error = fleet.deploy(&closed("new"), "--soak 1h").unwrap_err();
-    assert!(error.to_string().contains("keyless plan"), "{error}");
     fleet.deploy(&closed("new"), "--wait")?;
     for edge in fleet.addresses()? {
         assert_eq!(tidegate_testkit::http::get(edge, "/shop")?.status, 401);

@@ -59,15 +59,11 @@ pub fn stage(
         return Ok(vec![deploy.into()]);
     };
     // Later waves would keep the plan open, and a failed gate would reopen it. Other plans close with their subscriptions.
-    if !keyless_plans(&old).is_subset(&keyless_plans(&new)) {
-        let message = "a keyless plan is withdrawn, which must reach all edges at once: deploy this change with \
-                       `tidegate deploy --no-waves`";
-        return match choice {
-            StrategyChoice::Requested(_) => {
-                Err(AdminError::precondition("ROLLOUT_NOT_POSSIBLE", message))
-            }
-            StrategyChoice::Default | StrategyChoice::AllAtOnce => Ok(vec![deploy.into()]),
-        };
+    // A caller who asks for waves chooses to withdraw it gradually.
+    if matches!(choice, StrategyChoice::Default)
+        && !keyless_plans(&old).is_subset(&keyless_plans(&new))
+    {
+        return Ok(vec![deploy.into()]);
     }
     // An older node would ignore `is_candidate`, and stop at the document.
     let (needed, level) = (level::ROLLOUTS, query::feature_level(state)?);
