@@ -1,6 +1,7 @@
 //! `plan list|publish|deprecate|close`.
 
 use serde_json::{Value, json};
+use tidegate_model::api::{PlanStatus, SecurityKind};
 use tidegate_proto::admin::v1::{Api, PlanRequest};
 
 use super::{
@@ -82,8 +83,15 @@ pub(super) async fn run(global: &Global, command: PlanCommand) -> Result<(), Fai
             (args.api, plan)
         }
     };
-    output::one(global.output, &render::plan(&plan.into_inner()))?;
-    if output::is_stderr_terminal() {
+    let plan = plan.into_inner();
+    output::one(global.output, &render::plan(&plan))?;
+    if plan.security == SecurityKind::KeyLess.as_str() && plan.status == PlanStatus::Closed.as_str()
+    {
+        output::note(&format!(
+            "warning: edges serve a closed keyless plan until: tidegate deploy {api:?}{}",
+            global.environment_flag()
+        ));
+    } else if output::is_stderr_terminal() {
         output::note(&format!(
             "to publish it: tidegate deploy {api:?}{}",
             global.environment_flag()
