@@ -139,8 +139,12 @@ impl DataPlanes {
             listeners,
             certificates,
             access_log: writer,
-            watch: EndpointWatcher::start_with(self.watched(), services.analytics.as_ref())
-                .map_err(DataPlaneError::Watch)?,
+            watch: EndpointWatcher::start_with(
+                self.watched(),
+                services.analytics.as_ref(),
+                self.budgets.clone(),
+            )
+            .map_err(DataPlaneError::Watch)?,
         })
     }
 }

@@ -112,8 +112,18 @@ impl DataPlane for HttpDataPlane {
                 workers,
             })
         };
-        let (limits, drain) = (&self.settings.limits, CancellationToken::new());
-        let workers = start_workers(workers, &binds, make_handler, limits, drain);
+        // The budget limits the sum. A worker that has more than its part would close the connections of all APIs alike.
+        let limits = Limits {
+            connections_max: self.connections_max(),
+            ..self.settings.limits.clone()
+        };
+        let workers = start_workers(
+            workers,
+            &binds,
+            make_handler,
+            &limits,
+            CancellationToken::new(),
+        );
         Ok(Some(Box::new(HttpListeners(
             workers.map_err(StartError::new)?,
         ))))

@@ -28,7 +28,10 @@ impl DiscoveredGroup {
 
     /// Polls the source of the group on the current local runtime until that shuts down, over connections of its own.
     pub fn spawn_discovery(&self) {
-        let (pools, changed) = (UpstreamPools::isolated(), Rc::new(Cell::new(false)));
+        let (pools, changed) = (
+            UpstreamPools::isolated(Default::default()),
+            Rc::new(Cell::new(false)),
+        );
         let (api, name) = (self.api.clone(), self.group.clone());
         let found = Arc::clone(&self.discovery);
         tokio::task::spawn_local(run(found, api, name, pools, changed));

@@ -13,6 +13,7 @@ use std::{
 
 use ahash::RandomState;
 use tidegate_edge_transport::{runtime::BLOCKING_THREADS_MAX, upstream::UpstreamPools};
+use tidegate_policy::budget::Budgets;
 use tokio::task::AbortHandle;
 use tokio_util::sync::CancellationToken;
 
@@ -52,16 +53,17 @@ impl EndpointWatcher {
     /// # Errors
     /// Fails if the thread or its runtime cannot be created.
     pub fn start(watched: Vec<Arc<dyn WatchSource>>) -> io::Result<Self> {
-        Self::start_with(watched, None)
+        Self::start_with(watched, None, Budgets::default())
     }
 
-    /// Like [`EndpointWatcher::start`], and counts the health checks in `analytics`.
+    /// Like [`EndpointWatcher::start`], and counts the health checks in `analytics` and their sockets in `budgets`.
     ///
     /// # Errors
     /// Fails if the thread or its runtime cannot be created.
     pub fn start_with(
         watched: Vec<Arc<dyn WatchSource>>,
         analytics: Option<&Collector>,
+        budgets: Budgets,
     ) -> io::Result<Self> {
         let recorder = analytics.map(Collector::recorder);
         let stop = CancellationToken::new();
@@ -75,7 +77,7 @@ impl EndpointWatcher {
                     .build_local(tokio::runtime::LocalOptions::default());
                 match runtime {
                     Ok(runtime) => {
-                        let watching = reconcile_loop(&watched, recorder);
+                        let watching = reconcile_loop(&watched, recorder, budgets);
                         runtime.block_on(stopped.run_until_cancelled(watching));
                     }
                     Err(error) => tracing::error!(%error, "cannot start the endpoint watcher"),
@@ -165,9 +167,13 @@ struct Shared {
     recorder: Option<Recorder>,
 }
 
-async fn reconcile_loop(watched: &[Arc<dyn WatchSource>], recorder: Option<Recorder>) {
+async fn reconcile_loop(
+    watched: &[Arc<dyn WatchSource>],
+    recorder: Option<Recorder>,
+    budgets: Budgets,
+) {
     let shared = Shared {
-        pools: UpstreamPools::isolated(),
+        pools: UpstreamPools::isolated(budgets),
         changed: Rc::default(),
         recorder,
     };

@@ -9,36 +9,43 @@ use tidegate_edge_transport::{
 };
 use tidegate_policy::budget::{ApiShares, Permit, Resource, Shed};
 
-/// What an admitted request holds. An ordinary request over HTTP/1 holds nothing, because its connection is counted.
+/// What an HTTP/2 upload of unknown length counts before it is read. Most are gRPC calls with one small message.
+const UNSIZED_UPLOAD_BYTES: usize = 16 * 1024;
+
+/// What an admitted request holds. A request over HTTP/1 holds nothing, because its connection is counted.
 pub(super) struct Permits(Option<Box<Held>>);
 
 struct Held {
-    stream: Option<Permit>,
-    /// The buffers of a long upload, until the response head.
+    stream: Permit,
+    /// The flow-control window of a long upload, which fills while the upload is not read. It counts until the response head.
     _upload: Option<Permit>,
 }
 
 #[inline]
 pub(super) fn admit(
     shares: &ApiShares,
-    request: &Request,
+    request: &mut Request,
     connection: &ConnectionInfo,
 ) -> Result<Permits, Shed> {
     connection.slot.assign(shares)?;
     shares.check_excess(Resource::Memory)?;
-    let (is_stream, is_upload) = (
-        request.parts.version == Version::HTTP_2,
-        request.body.is_long_stream(),
-    );
-    if !is_stream && !is_upload {
+    let is_upload = request.body.is_long_stream();
+    if is_upload {
+        request.body =
+            std::mem::take(&mut request.body).charged_when_bulk(shares, STREAM_BUFFER_BYTES);
+    }
+    if request.parts.version != Version::HTTP_2 {
         return Ok(Permits(None));
     }
+    let window = request
+        .body
+        .size_hint()
+        .upper()
+        .map_or(UNSIZED_UPLOAD_BYTES, |_| STREAM_BUFFER_BYTES);
     Ok(Permits(Some(Box::new(Held {
-        stream: is_stream
-            .then(|| shares.acquire(Resource::Http2Streams, 1))
-            .transpose()?,
+        stream: shares.acquire(Resource::Http2Streams, 1)?,
         _upload: is_upload
-            .then(|| shares.acquire(Resource::Memory, STREAM_BUFFER_BYTES))
+            .then(|| shares.acquire(Resource::Memory, window))
             .transpose()?,
     }))))
 }
@@ -47,7 +54,7 @@ impl Permits {
     /// Keeps an HTTP/2 stream counted until `reply` is sent.
     #[inline]
     pub(super) fn hold_for(self, mut reply: Reply) -> Reply {
-        if let Some(stream) = self.0.and_then(|held| held.stream) {
+        if let Some(stream) = self.0.map(|held| held.stream) {
             match &mut reply {
                 Reply::Response(response)
                     if response.body.is_replayable() || response.body.is_end_stream() => {}

@@ -29,6 +29,11 @@ pub(super) fn connection_error() -> Failure {
     Failure::new(StatusCode::BAD_GATEWAY).with_key(error_keys::ENDPOINT_CONNECTION_ERROR)
 }
 
+/// The failure of a request whose access was withdrawn while it ran.
+pub(super) fn withdrawn() -> Failure {
+    Failure::new(StatusCode::UNAUTHORIZED).with_key(error_keys::NO_LONGER_AUTHORIZED)
+}
+
 /// The failure of an oversized request body, as defined by the policy that set the limit.
 fn too_large(limit: Option<&BodyLimit>) -> Failure {
     limit.map_or_else(
@@ -44,9 +49,7 @@ pub(super) fn body_failure(error: &BodyError, limit: Option<&BodyLimit>) -> Fail
     match error {
         BodyError::TooLarge { .. } => too_large(limit),
         BodyError::Shed(shed) => (*shed).into(),
-        BodyError::Withdrawn => {
-            Failure::new(StatusCode::UNAUTHORIZED).with_key(error_keys::NO_LONGER_AUTHORIZED)
-        }
+        BodyError::Withdrawn => withdrawn(),
         BodyError::Timeout => Failure::new(StatusCode::REQUEST_TIMEOUT),
         BodyError::Malformed(_) => Failure::new(StatusCode::BAD_REQUEST),
         BodyError::ClientAborted

@@ -258,6 +258,9 @@ impl<'a> FastPath<'a> {
             *parts = saved;
         }
         let mut response = reply?.response;
+        gateway.streams.check_after(elapsed, || {
+            Some(Access::anonymous(self.route.info, self.plan))
+        })?;
         let headers = &mut response.headers;
         let forwarding = &gateway.context.settings.forwarding;
         correlation

@@ -280,7 +280,7 @@ impl Handler for Gateway {
             return self.not_found(&request.parts, connection);
         };
         let shares = &route.services(&self.services).shares;
-        let permits = match admission::admit(shares, &request, connection) {
+        let permits = match admission::admit(shares, &mut request, connection) {
             Ok(permits) => permits,
             // Boxed to keep every exchange's future small.
             Err(shed) => {

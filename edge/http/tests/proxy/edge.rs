@@ -115,6 +115,7 @@ impl Edge {
             _watch: EndpointWatcher::start_with(
                 vec![Arc::clone(&live) as Arc<_>],
                 analytics.as_ref(),
+                Default::default(),
             )
             .unwrap(),
             live,

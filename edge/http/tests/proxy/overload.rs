@@ -155,15 +155,22 @@ fn unfinished_uploads_stay_within_the_share_and_the_record_names_the_resource() 
         },
     );
     let length = format!("Content-Length: {}\r\n", 4 * MIB - MIB / 4);
-    let uploads = apis.open(3, "POST /noisy", &length);
-    apis.wait_until_noisy_holds(Resource::Memory, 12 * MIB);
+    let only_announced = apis.open(5, "POST /noisy", &length);
+    let mut uploads = Vec::new();
+    for count in 1..=3 {
+        uploads.extend(apis.open(1, "POST /noisy", &length));
+        uploads[count - 1]
+            .write_all(&vec![b' '; 4 * MIB - MIB / 4 - 1])
+            .unwrap();
+        apis.wait_until_noisy_holds(Resource::Memory, count * 4 * MIB);
+    }
     assert!(read_head(&mut apis.open(1, "POST /noisy", &length)[0]).starts_with("HTTP/1.1 503"));
     let body = json!("x".repeat(MIB)).to_string();
     assert_eq!(
         send(apis.edge.address, "POST", "/healthy", &[], &body).status,
         200
     );
-    drop(uploads);
+    drop((uploads, only_announced));
     apis.wait_until_noisy_holds(Resource::Memory, 0);
 
     let records = file.records(apis.edge);
@@ -189,10 +196,31 @@ fn the_buffers_of_downloads_stay_within_the_share() {
 fn the_connections_of_one_api_leave_room_for_another() {
     for resource in [Resource::HttpConnections, Resource::UpstreamConnections] {
         let apis = Neighbours::start(Budgets::with_total(resource, 40), None, |_| ());
-        let _hanging = apis.open(30, "GET /noisy/hang", "");
-        apis.wait_until_noisy_holds(resource, 30);
+        let mut hanging = Vec::new();
+        for count in 1..=30 {
+            hanging.extend(apis.open(1, "GET /noisy/hang", ""));
+            apis.wait_until_noisy_holds(Resource::UpstreamConnections, count);
+        }
         apis.assert_only_noisy_is_shed("/noisy", resource);
     }
+}
+
+#[test]
+fn idle_connections_do_not_fill_a_share() {
+    let apis = Neighbours::start(
+        Budgets::with_total(Resource::HttpConnections, 40),
+        None,
+        |_| (),
+    );
+    let mut kept = Vec::new();
+    for _ in 0..50 {
+        let mut client = apis.open(1, "GET /noisy", "").remove(0);
+        let head = read_head(&mut client).to_lowercase();
+        assert!(head.starts_with("http/1.1 200"), "{head}");
+        kept.extend((!head.contains("connection: close")).then_some(client));
+        apis.wait_until_noisy_holds(Resource::HttpConnections, kept.len());
+    }
+    assert_eq!(kept.len(), 24);
 }
 
 #[test]

@@ -145,3 +145,23 @@ fn an_upload_of_a_subscription_that_ends_is_rejected() {
     edge.swap(&configuration(&upstream, |it| it.ending_ms = Some(1)));
     assert!(read_head(&mut client).starts_with("HTTP/1.1 401"));
 }
+
+#[test]
+fn a_long_poll_gets_no_response_after_its_key_has_expired() {
+    let upstream = ManualUpstream::bind();
+    let edge = Edge::start(&configuration(&upstream, |_| ()));
+    let stream = Stream::open(&edge, &upstream, "old", STREAMS[0]);
+    let mut client = connect(edge.address);
+    client
+        .write_all(b"GET /?api-key=old HTTP/1.1\r\nHost: a\r\n\r\n")
+        .unwrap();
+    let (mut backend, _) = upstream.accept();
+    edge.swap(&configuration(&upstream, |it| {
+        it.keys[0].expires_ms = Some(tidegate_edge_core::clock::now_ms() + 1100)
+    }));
+    stream.assert_ends();
+    backend
+        .write_all(b"HTTP/1.1 200 OK\r\nContent-Length: 4\r\n\r\nnews")
+        .unwrap();
+    assert!(read_head(&mut client).starts_with("HTTP/1.1 401"));
+}

@@ -5,9 +5,9 @@ use std::{future::poll_fn, pin::Pin};
 use bytes::Bytes;
 use http::HeaderMap;
 use http_body::Body as _;
-use tidegate_policy::budget::{ApiShares, Permit, Resource, Shed, UNCOUNTED_BYTES_MAX};
+use tidegate_policy::budget::{ApiShares, Resource, UNCOUNTED_BYTES_MAX};
 
-use super::{Body, BodyError};
+use super::{Body, BodyError, buffer::Buffer};
 
 /// What a long body can hold in buffers and flow-control windows while its receiver does not read.
 pub const STREAM_BUFFER_BYTES: usize = 256 * 1024;
@@ -15,7 +15,7 @@ pub const STREAM_BUFFER_BYTES: usize = 256 * 1024;
 /// The buffers of a body up to this size are not counted.
 pub(crate) const SHORT_BYTES_MAX: u64 = 64 * 1024;
 
-/// A body of unknown length counts from its first frame of this size, so that streams of small events cost no budget.
+/// A streaming body counts from its first frame of this size, so that streams of small events cost no budget.
 pub(crate) const BULK_FRAME_BYTES_MIN: usize = 8 * 1024;
 
 impl Body {
@@ -27,6 +27,17 @@ impl Body {
                 .size_hint()
                 .upper()
                 .is_none_or(|bytes| bytes > SHORT_BYTES_MAX)
+    }
+
+    /// Makes a streaming body charge `bytes` for its buffers, from its first large frame until it is dropped.
+    #[must_use]
+    pub fn charged_when_bulk(self, shares: &ApiShares, bytes: usize) -> Body {
+        let (shares, mut permit) = (shares.clone(), None);
+        self.tapped(move |data| {
+            if data.len() >= BULK_FRAME_BYTES_MIN {
+                let _ = permit.get_or_insert_with(|| shares.charge(Resource::Memory, bytes));
+            }
+        })
     }
 
     /// Reads the whole body into memory that no API's share counts. Trailers are dropped.
@@ -42,7 +53,7 @@ impl Body {
     /// As [`Body::collect`], with the trailers. The bytes count against `shares` until their last clone is dropped.
     ///
     /// # Errors
-    /// As [`Body::collect`], and [`BodyError::Shed`]. A body that announces its length is shed before any of it is read.
+    /// As [`Body::collect`], and [`BodyError::Shed`]. A body whose announced length does not fit now is shed unread.
     pub async fn collect_with_trailers(
         mut self,
         bytes_max: u64,
@@ -53,16 +64,18 @@ impl Body {
         {
             return Ok((bytes.clone(), None));
         }
-        let length_max = usize::try_from(bytes_max).unwrap_or(usize::MAX);
-        let announced = usize::try_from(self.size_hint().lower())
-            .ok()
-            .filter(|length| *length <= length_max);
-        let mut buffer = Buffer {
-            content: Vec::new(),
-            shares,
-            permit: None,
-        };
-        buffer.grow_to(announced.ok_or(BodyError::TooLarge { bytes_max })?)?;
+        let (announced, size) = (self.size_hint(), |bytes| {
+            usize::try_from(bytes).unwrap_or(usize::MAX)
+        });
+        if announced.lower() > bytes_max {
+            return Err(BodyError::TooLarge { bytes_max });
+        }
+        if let Some(shares) = shares
+            && size(announced.lower()) > UNCOUNTED_BYTES_MAX
+        {
+            drop(shares.acquire(Resource::Memory, size(announced.lower()))?);
+        }
+        let mut buffer = Buffer::new(size(announced.exact().unwrap_or(bytes_max)), shares);
         let mut trailers = None;
         while let Some(frame) = poll_fn(|cx| Pin::new(&mut self).poll_frame(cx)).await {
             let data = match frame?.into_data() {
@@ -72,40 +85,11 @@ impl Body {
                     continue;
                 }
             };
-            let (length, capacity) = (buffer.content.len() + data.len(), buffer.content.capacity());
-            if length > length_max {
+            if data.len() > buffer.remaining() {
                 return Err(BodyError::TooLarge { bytes_max });
             }
-            if length > capacity {
-                buffer.grow_to((2 * capacity).clamp(length, length_max))?;
-            }
-            buffer.content.extend_from_slice(&data);
+            buffer.append(&data)?;
         }
-        let content = match buffer.permit {
-            Some(permit) => permit.attach(buffer.content),
-            None => buffer.content.into(),
-        };
-        Ok((content, trailers))
-    }
-}
-
-/// A buffer whose capacity is counted before it is allocated.
-struct Buffer<'a> {
-    content: Vec<u8>,
-    shares: Option<&'a ApiShares>,
-    permit: Option<Permit>,
-}
-
-impl Buffer<'_> {
-    fn grow_to(&mut self, capacity: usize) -> Result<(), Shed> {
-        match (&mut self.permit, self.shares) {
-            (Some(permit), _) => permit.grow_to(capacity)?,
-            (None, Some(shares)) if capacity > UNCOUNTED_BYTES_MAX => {
-                self.permit = Some(shares.acquire(Resource::Memory, capacity)?);
-            }
-            (None, _) => {}
-        }
-        self.content.reserve_exact(capacity - self.content.len());
-        Ok(())
+        Ok((buffer.into_bytes(), trailers))
     }
 }

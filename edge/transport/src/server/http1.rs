@@ -255,7 +255,7 @@ impl Session {
             .connection
             .begin_body(&head, bytes_max)
             .map_or(Body::Empty, Body::Client);
-        let meta = RequestMeta {
+        let mut meta = RequestMeta {
             method: head.parts.method.clone(),
             version: head.parts.version,
             keep_alive: head.keep_alive,
@@ -284,6 +284,7 @@ impl Session {
         let Some(reply) = reply else {
             return Next::Abort;
         };
+        meta.keep_alive &= !info.slot.is_closing();
         let with_body = meta.method != Method::HEAD;
         if let Some(rejection) = self.connection.rejection() {
             self.reject(worker, rejection, with_body).await;

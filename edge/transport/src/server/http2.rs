@@ -45,6 +45,7 @@ pub(super) async fn serve<H: Handler>(
 ) {
     let streams = Rc::new(Streams::default());
     let service = {
+        let info = Rc::clone(&info);
         let worker = Rc::clone(&worker);
         let streams = Rc::clone(&streams);
         hyper::service::service_fn(move |request: Request<Incoming>| {
@@ -81,7 +82,9 @@ pub(super) async fn serve<H: Handler>(
             deadline.disarm();
         }
         let is_idle = deadline.poll_expired(cx).is_ready();
-        if (is_idle || worker.draining.get()) && !std::mem::replace(&mut closing, true) {
+        if (is_idle || worker.draining.get() || info.slot.is_closing())
+            && !std::mem::replace(&mut closing, true)
+        {
             connection.as_mut().graceful_shutdown();
             if connection.as_mut().poll(cx).is_ready() {
                 return Poll::Ready(());

@@ -18,6 +18,9 @@ const UNASSIGNED_TIMEOUT: Duration = Duration::from_secs(1);
 /// How long new connections wait in the listener's backlog before they are closed instead.
 const WAIT_MAX: Duration = Duration::from_secs(2);
 
+/// A new connection is kept alive only if its API has room for this part of its connections again.
+const NOT_KEPT_DIVISOR: usize = 4;
+
 const RETRY_INTERVAL: Duration = Duration::from_millis(10);
 
 /// The slots of one worker.
@@ -53,6 +56,7 @@ impl Slots {
         let id = self.next_id.replace(self.next_id.get() + 1);
         let task = tokio::task::spawn_local(serve(ConnectionSlot {
             permit: RefCell::new(Some(permit)),
+            is_closing: Cell::new(false),
             unassigned: RefCell::new(Some(Unassigned {
                 slots: Rc::clone(self),
                 id,
@@ -99,22 +103,39 @@ impl Slots {
 pub struct ConnectionSlot {
     permit: RefCell<Option<Permit>>,
     unassigned: RefCell<Option<Unassigned>>,
+    is_closing: Cell<bool>,
 }
 
 impl ConnectionSlot {
     /// Makes the connection count for the API of its current request.
     ///
     /// # Errors
-    /// The API has its share of connections. The response should close this one.
+    /// The API has its share of connections.
     #[inline]
     pub fn assign(&self, api: &ApiShares) -> Result<(), Shed> {
         if let Some(permit) = &mut *self.permit.borrow_mut()
             && permit.shares() != api
         {
+            self.is_closing.set(true);
             permit.transfer(api)?;
             self.unassigned.take();
+            let has_room = || {
+                api.try_acquire(
+                    HttpConnections,
+                    api.held(HttpConnections) / NOT_KEPT_DIVISOR,
+                )
+                .is_some()
+            };
+            self.is_closing
+                .set(api.is_scarce(HttpConnections) && !has_room());
         }
         Ok(())
+    }
+
+    /// Whether the connection must close after its current requests, so that idle connections never fill a share.
+    #[inline]
+    pub(super) fn is_closing(&self) -> bool {
+        self.is_closing.get()
     }
 }
 

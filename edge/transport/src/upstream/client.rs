@@ -79,9 +79,9 @@ impl UpstreamPools {
     }
 
     /// Creates pools whose connections are limited separately from the workers': a health check
-    /// must reach a busy endpoint.
-    pub fn isolated() -> UpstreamPools {
-        Self::make(1, 0, true, Arc::default(), Budgets::default())
+    /// must reach a busy endpoint. They count in `budgets`, but are never shed.
+    pub fn isolated(budgets: Budgets) -> UpstreamPools {
+        Self::make(1, 0, true, Arc::default(), budgets)
     }
 
     fn make(
@@ -188,6 +188,7 @@ impl UpstreamPools {
         let pool = Rc::new(Pool::new(
             Arc::clone(target),
             PoolLimits {
+                is_exempt: *is_isolated,
                 limit,
                 share: limit::fair_share(connections_max, *workers, *worker),
                 shares: budgets.of(&target.options().owner.api),

@@ -10,7 +10,7 @@ use http::StatusCode;
 use http::header;
 use http_body::{Body as _, Frame, SizeHint};
 use tidegate_policy::Headers;
-use tidegate_policy::budget::{Permit, Resource, Shed};
+use tidegate_policy::budget::{Permit, Resource};
 
 use super::pool::{LeasedConnection, Pool};
 use super::{TimeoutPhase, UpstreamError, UpstreamReply};
@@ -238,11 +238,11 @@ impl Exchange {
                     .into_head(text, &waiting.request.method)
                     .map_err(UpstreamError::Protocol)?;
                 if !is_interim(head.status) {
-                    // Another request has had its effect, and must not be repeated.
+                    // A request with an unsafe method has had its effect, and must not be repeated.
                     if matches!(head.framing, Framing::Length(length) if length > SHORT_BYTES_MAX)
                         && waiting.request.method.is_safe()
                     {
-                        self.reserve_buffers()?;
+                        self.buffers = Some(Box::new(self.leased.reserve_buffers()?));
                     }
                     return Poll::Ready(Ok(head));
                 }
@@ -274,15 +274,6 @@ impl Exchange {
                 }
             }
         }
-    }
-
-    fn reserve_buffers(&mut self) -> Result<(), Shed> {
-        self.buffers = Some(Box::new(
-            self.leased
-                .shares()
-                .acquire(Resource::Memory, STREAM_BUFFER_BYTES)?,
-        ));
-        Ok(())
     }
 
     /// Becomes ready when the upstream has been idle for `timeout`. It is not idle while it waits

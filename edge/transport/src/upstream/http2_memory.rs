@@ -1,9 +1,7 @@
 //! The memory that an HTTP/2 upstream can fill while clients do not read.
 
-use tidegate_policy::budget::Resource;
-
 use super::pool::Pool;
-use crate::body::{BULK_FRAME_BYTES_MIN, Body, STREAM_BUFFER_BYTES};
+use crate::body::{Body, STREAM_BUFFER_BYTES};
 
 /// The flow-control window of a connection where the configuration sets none.
 const CONNECTION_WINDOW_BYTES: u32 = 5 * 1024 * 1024;
@@ -22,10 +20,5 @@ pub(super) fn counted(body: Body, pool: &Pool, streams_max: usize) -> Body {
         return body;
     }
     let bytes = STREAM_BUFFER_BYTES + connection_window(pool) as usize / streams_max;
-    let (shares, mut permit) = (pool.shares.clone(), None);
-    body.tapped(move |data| {
-        if data.len() >= BULK_FRAME_BYTES_MIN {
-            let _ = permit.get_or_insert_with(|| shares.charge(Resource::Memory, bytes));
-        }
-    })
+    body.charged_when_bulk(&pool.shares, bytes)
 }

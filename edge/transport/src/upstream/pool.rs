@@ -14,7 +14,7 @@ use std::{
     time::Duration,
 };
 
-use tidegate_policy::budget::{ApiShares, Permit, Resource};
+use tidegate_policy::budget::{ApiShares, Permit, Resource, Shed};
 use tokio::sync::oneshot;
 
 use super::{
@@ -26,6 +26,7 @@ use super::{
     resolve::Resolver,
 };
 use crate::{
+    body::STREAM_BUFFER_BYTES,
     h1::{Http1Stream, MessageKind, ReadBuffer},
     io::Io,
     timers::{Deadline, ticks, to_ticks},
@@ -93,6 +94,7 @@ impl Connection {
 
 /// The limits of a pool, as the fields of [`Pool`] describe them.
 pub(super) struct PoolLimits {
+    pub(super) is_exempt: bool,
     pub(super) limit: Arc<ConnectionLimit>,
     pub(super) share: usize,
     pub(super) shares: ApiShares,
@@ -106,6 +108,8 @@ pub(super) struct Pool {
     pub(super) metrics: Arc<PoolMetrics>,
     /// The shares of the target's API.
     pub(super) shares: ApiShares,
+    /// Whether it may exceed those shares.
+    is_exempt: bool,
     /// The largest HTTP/2 window that the memory budget allows.
     pub(super) window_bytes_max: u32,
     limit: Arc<ConnectionLimit>,
@@ -145,6 +149,7 @@ impl Pool {
             limit: limits.limit,
             share: limits.share,
             shares: limits.shares,
+            is_exempt: limits.is_exempt,
             window_bytes_max: limits.window_bytes_max,
             idle: RefCell::new(Vec::new()),
             held: Rc::default(),
@@ -200,7 +205,10 @@ impl Pool {
 
     /// Opens a connection within the API's share.
     pub(super) async fn connect(&self) -> Result<(Connected, Permit), UpstreamError> {
-        let permit = self.shares.acquire(Resource::UpstreamConnections, 1)?;
+        let permit = match self.is_exempt {
+            true => self.shares.charge(Resource::OpenFiles, 1),
+            false => self.shares.acquire(Resource::UpstreamConnections, 1)?,
+        };
         Ok((connect(&self.target, &self.resolver).await?, permit))
     }
 
@@ -347,6 +355,14 @@ impl LeasedConnection {
 
     pub(super) fn target(&self) -> &Arc<UpstreamTarget> {
         &self.pool.target
+    }
+
+    /// Counts the buffers of a long response.
+    pub(super) fn reserve_buffers(&self) -> Result<Permit, Shed> {
+        match self.pool.is_exempt {
+            true => Ok(self.shares().charge(Resource::Memory, STREAM_BUFFER_BYTES)),
+            false => self.shares().acquire(Resource::Memory, STREAM_BUFFER_BYTES),
+        }
     }
 
     pub(super) fn shares(&self) -> &ApiShares {

@@ -15,7 +15,7 @@ use crate::compile::{CompiledSnapshot, ServedApi};
 /// The plan and the credential of an open stream. It keeps no configuration alive.
 #[derive(Debug)]
 pub(in crate::exchange) struct Access {
-    api: Text,
+    pub(super) api: Text,
     plan: Text,
     security: Discriminant<Security>,
     credential: Credential,

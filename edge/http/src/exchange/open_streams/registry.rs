@@ -4,9 +4,10 @@ use std::{cell::RefCell, sync::Arc, time::Duration};
 
 use tidegate_edge_core::clock::now_ms;
 use tidegate_edge_transport::{body::Body, server::Reply, withdrawal::Withdrawal};
+use tidegate_policy::Failure;
 
 use super::access::Access;
-use crate::LiveConfig;
+use crate::{LiveConfig, exchange::failures::withdrawn};
 
 /// The time between checks without a new configuration. They find expired keys, and streams that began after a withdrawal.
 const CHECK_INTERVAL: Duration = Duration::from_secs(1);
@@ -49,6 +50,24 @@ impl OpenStreams {
                 upstream.withdrawal = access().map(|access| self.register(access))
             }
         }
+    }
+
+    /// Withholds a response for which a request has `waited` long, as a long poll does, if its access was withdrawn meanwhile.
+    /// The requests of an API that has left this edge finish.
+    #[inline]
+    pub(in crate::exchange) fn check_after(
+        &self,
+        waited: Duration,
+        access: impl FnOnce() -> Option<Access>,
+    ) -> Result<(), Box<Failure>> {
+        if waited >= CHECK_INTERVAL
+            && let (Some(access), Some(snapshot)) = (access(), self.live.load())
+            && snapshot.serves(&access.api)
+            && !access.is_granted(&snapshot, now_ms())
+        {
+            return Err(Box::new(withdrawn()));
+        }
+        Ok(())
     }
 
     /// Checks the streams for as long as the worker runs.

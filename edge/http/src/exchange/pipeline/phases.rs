@@ -324,7 +324,15 @@ impl<'s> RequestPipeline<'s> {
         // The same flows, in the same order.
         self.leave_flows(context, plan_flow_set, &plan_flows)
             .await?;
-        self.leave_flows(context, &api.flows, &api_flows).await
+        self.leave_flows(context, &api.flows, &api_flows).await?;
+        let waited = match &self.transfer.called {
+            // The time that a buffered body took is not known.
+            Some(_) if self.exchange.response.content.bytes().is_some() => Duration::MAX,
+            called => called
+                .as_ref()
+                .map_or(Duration::ZERO, |called| called.duration),
+        };
+        Ok(gateway.streams.check_after(waited, || self.access())?)
     }
 
     /// Selects the entrypoint of a message API, which the channel selectors of all flows depend on.
