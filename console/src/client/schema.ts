@@ -200,7 +200,7 @@ export const OBJECTS = {
     idleTimeout: {"kind":"number","default":60000,"description":"Milliseconds without a byte of the response's body."},
     keepAlive: {"kind":"flag","default":true,"description":"Whether connections are reused."},
     keepAliveTimeout: {"kind":"number","default":30000,"description":"Milliseconds for which an idle connection stays open. An endpoint's `Keep-Alive: timeout=N` shortens that to N − 1 s (0.5 s for 1)."},
-    maxConcurrentConnections: {"kind":"number","default":20,"description":"The connections of the whole edge, with at least one for each worker. Health checks have their own."},
+    maxConcurrentConnections: {"kind":"number","default":100,"description":"The connections of one edge to this endpoint, with at least one for each worker. WebSockets and health checks do not count."},
     useCompression: {"kind":"flag","default":true,"description":"While this is true, the edge requests uncompressed content and ignores `propagateClientAcceptEncoding`."},
     propagateClientAcceptEncoding: {"kind":"flag","default":false,"description":"Whether the client's `Accept-Encoding` is forwarded."},
     propagateClientHost: {"kind":"flag","default":false,"description":"Whether the endpoint gets the client's `Host`, instead of that of `target`. A `Host` set by a policy is always sent."},
