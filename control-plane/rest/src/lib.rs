@@ -20,6 +20,7 @@ mod console;
 mod cookies;
 mod definition;
 mod input;
+mod keep_alive;
 mod media_files;
 mod openapi;
 mod operation;

@@ -20,6 +20,8 @@ use tokio_rustls::TlsAcceptor;
 use tokio_util::{either::Either, sync::CancellationToken};
 use tower::ServiceExt as _;
 
+use crate::keep_alive::{KeepAlive, KeptConnections};
+
 /// Maximum concurrent connections; further ones wait in the backlog. Those beyond the share of an address are closed.
 const CONNECTIONS_MAX: u32 = 1280;
 /// TLS handshake timeout.
@@ -59,6 +61,7 @@ pub async fn serve(
     let shares = FairLimit::new(SharedResource::Connections, slots);
     let slots = Arc::new(Semaphore::new(slots));
     let accept = async {
+        let mut kept = KeptConnections::default();
         loop {
             // The semaphore is never closed.
             let Ok(slot) = Arc::clone(&slots).acquire_owned().await else {
@@ -71,6 +74,7 @@ pub async fn serve(
                         continue;
                     };
                     let slot = Slot {
+                        keep_alive: kept.add(address.ip()),
                         _share: share,
                         _permit: slot,
                     };
@@ -97,6 +101,7 @@ pub async fn serve(
 
 /// What an open connection holds.
 struct Slot {
+    keep_alive: KeepAlive,
     /// Dropped before the permit, so that the connection which gets the permit finds a share.
     _share: LimitPermit,
     _permit: OwnedSemaphorePermit,
@@ -108,7 +113,7 @@ async fn connection(
     acceptor: Option<TlsAcceptor>,
     router: Router,
     drain: CancellationToken,
-    _slot: Slot,
+    slot: Slot,
 ) {
     // A failure only adds latency.
     let _ = stream.set_nodelay(true);
@@ -141,7 +146,7 @@ async fn connection(
     tokio::pin!(serving);
     let result = tokio::select! {
         result = serving.as_mut() => result,
-        () = drain.cancelled() => {
+        _ = drain.run_until_cancelled(slot.keep_alive.ended()) => {
             serving.as_mut().graceful_shutdown();
             serving.await
         }
