@@ -6,19 +6,21 @@ use tokio::time::sleep;
 
 use crate::{cache::Part, sync_client::Local};
 
-/// After each `period`, marks as stable the version that was active at its start, even if it has
-/// since been replaced. Runs until dropped.
+/// How often in a period the edge looks for a version that is not stable yet.
+const POLLS_PER_PERIOD: u32 = 60;
+
+/// Marks a new active version as stable after `period`, even if it has since been replaced. Runs until dropped.
 pub(crate) async fn run(local: Arc<Local>, period: Duration) {
     loop {
-        let active = local.state.active();
-        sleep(period).await;
-        let Some(active) = active.filter(|active| !active.is_withheld) else {
+        let active = local.state.active().filter(|active| !active.is_withheld);
+        let Some(active) =
+            active.filter(|it| it.position.revision != local.state.stable_revision())
+        else {
+            sleep(period / POLLS_PER_PERIOD).await;
             continue;
         };
+        sleep(period).await;
         let revision = active.position.revision;
-        if revision == local.state.stable_revision() {
-            continue;
-        }
         let writer = Arc::clone(&local);
         let written = tokio::task::spawn_blocking(move || {
             writer.store(Part::Probation, move |cache| {
