@@ -32,7 +32,7 @@ impl Withdrawal {
     }
 
     /// Whether the stream must end. If not, its task is woken when it must.
-    pub(crate) fn is_signalled(&self, cx: &Context<'_>) -> bool {
+    pub fn is_signalled(&self, cx: &Context<'_>) -> bool {
         match &mut *self.0.waker.borrow_mut() {
             Some(waker) => waker.clone_from(cx.waker()),
             none => *none = Some(cx.waker().clone()),

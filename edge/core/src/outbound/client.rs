@@ -154,6 +154,7 @@ impl PooledClient {
         let mut options = TargetOptions::new(&*key.host, key.port);
         options.owner.api = Arc::clone(self.shares.api());
         options.connect_timeout = call.connect_timeout;
+        options.wait_max = call.timeout - call.timeout / 4;
         options.read_timeout = call.timeout;
         options.idle_timeout = call.timeout;
         if call.is_http2 {

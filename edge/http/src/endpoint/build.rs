@@ -26,7 +26,7 @@ use tidegate_model::api::{
 };
 
 use super::{
-    CompiledEndpoint, Endpoints, PropagatedHeaders, blueprint::HttpEndpointFactory,
+    CompiledEndpoint, Endpoints, Failover, PropagatedHeaders, blueprint::HttpEndpointFactory,
     endpoints::Named, provider::Provider, rules::GroupRules, split::Split,
 };
 
@@ -47,6 +47,7 @@ pub fn build(
     previous: Option<&Endpoints>,
 ) -> Result<Endpoints, BuildError> {
     let (groups, mut endpoints) = (&api.endpoint_groups, Endpoints::default());
+    let owner = Owner { id, api };
     let mut compiled = Vec::with_capacity(groups.len());
     for (group_index, group) in groups.iter().enumerate() {
         let named = endpoints.names.entry(group.name.as_str().into());
@@ -58,7 +59,7 @@ pub fn build(
                 continue;
             }
             let path = format!("{path}.endpoints[{index}]");
-            let built = Arc::new(build_endpoint(id, group, endpoint, &path, node, scope)?);
+            let built = Arc::new(build_endpoint(owner, group, endpoint, &path, node, scope)?);
             if let Some(before) =
                 previous.and_then(|previous| previous.static_endpoint(&endpoint.name))
             {
@@ -94,7 +95,7 @@ pub fn build(
                 let existing = previous.and_then(|previous| previous.group(&group.name));
                 let existing = existing.and_then(CompiledGroup::discovery);
                 let discovered = Discovered {
-                    api: id,
+                    owner,
                     group,
                     service,
                     path: &path,
@@ -137,10 +138,30 @@ fn propagated_headers(http: &HttpOptions) -> PropagatedHeaders {
     }
 }
 
+/// The API that endpoints belong to.
+#[derive(Clone, Copy)]
+struct Owner<'a> {
+    id: &'a ApiId,
+    api: &'a Api,
+}
+
+impl Owner<'_> {
+    /// Gives the target of an endpoint its own connections, and a wait for them that ends before failover gives up the attempt.
+    fn apply(self, endpoint: &str, options: &mut TargetOptions) {
+        options.owner = TargetOwner {
+            api: self.id.to_shared(),
+            endpoint: endpoint.into(),
+        };
+        if let Some(failover) = Failover::compile(self.api.failover.as_ref()) {
+            options.wait_max = options.wait_max.min(failover.slow_call / 2);
+        }
+    }
+}
+
 /// A group with its discovery service and its path in the definition.
 #[derive(Clone, Copy)]
 struct Discovered<'d> {
-    api: &'d ApiId,
+    owner: Owner<'d>,
     group: &'d EndpointGroup,
     service: &'d Service,
     path: &'d str,
@@ -155,7 +176,7 @@ fn discovery(
     previous: Option<&Arc<Discovery<HttpEndpointFactory>>>,
 ) -> Result<Discovery<HttpEndpointFactory>, BuildError> {
     let Discovered {
-        api,
+        owner,
         group,
         service,
         path,
@@ -168,10 +189,7 @@ fn discovery(
     let factory = |discovery: &DiscoveryConfiguration| {
         let any = Uri::from_static("http://discovered");
         let mut options = target_options(&configuration, &any, path)?;
-        options.owner = TargetOwner {
-            api: api.to_shared(),
-            endpoint: group.name.as_str().into(),
-        };
+        owner.apply(&group.name, &mut options);
         options.proxy = proxy_options(&configuration.proxy, node, path)?;
         let headers = headers(&configuration, path, scope)?;
         let check = group.health_check().map(|check| {
@@ -217,7 +235,7 @@ fn headers(
 }
 
 fn build_endpoint(
-    api: &ApiId,
+    owner: Owner<'_>,
     group: &EndpointGroup,
     endpoint: &Endpoint,
     path: &str,
@@ -238,10 +256,7 @@ fn build_endpoint(
         .parse()
         .map_err(|_invalid| invalid(location.clone(), &url, "an absolute URL"))?;
     let mut target = target_options(&configuration, &uri, path)?;
-    target.owner = TargetOwner {
-        api: api.to_shared(),
-        endpoint: endpoint.name.as_str().into(),
-    };
+    owner.apply(&endpoint.name, &mut target);
     target.proxy = proxy_options(&configuration.proxy, node, path)?;
     let target = UpstreamTarget::intern(target).map_err(|source| BuildError::Target {
         path: location,

@@ -144,6 +144,23 @@ fn a_request_waits_beyond_the_connect_timeout_for_a_connection_before_it_is_shed
 }
 
 #[test]
+fn a_full_endpoint_is_shed_with_failover_too_and_opens_no_circuit() {
+    let apis = Neighbours::start(Budgets::default(), None, |api| {
+        http_settings(api)["maxConcurrentConnections"] = json!(2);
+        api["failover"] =
+            json!({"enabled": true, "maxRetries": 0, "maxFailures": 1, "slowCallDuration": 6000});
+    });
+    let mut downloads = apis.open(2, "GET /noisy/large", "");
+    downloads
+        .iter_mut()
+        .for_each(|download| drop(read_head(download)));
+    apis.assert_only_noisy_is_shed("/noisy", Resource::EndpointConnections);
+    drop(downloads);
+    apis.wait_until_noisy_holds(Resource::UpstreamConnections, 0);
+    assert_eq!(apis.get("/noisy").status, 200);
+}
+
+#[test]
 fn unfinished_uploads_stay_within_the_share_and_the_record_names_the_resource() {
     let (log, file) = LogFile::start();
     let apis = Neighbours::start(

@@ -165,3 +165,23 @@ fn a_long_poll_gets_no_response_after_its_key_has_expired() {
         .unwrap();
     assert!(read_head(&mut client).starts_with("HTTP/1.1 401"));
 }
+
+#[test]
+fn a_call_with_a_long_timeout_is_cancelled_when_its_key_is_revoked() {
+    let (upstream, settings) = (
+        ManualUpstream::bind(),
+        GatewaySettings {
+            request_timeout: None,
+            ..GatewaySettings::default()
+        },
+    );
+    let edge = Edge::with(&configuration(&upstream, |_| ()), settings, None);
+    let mut client = connect(edge.address);
+    client
+        .write_all(b"GET /?api-key=old HTTP/1.1\r\nHost: a\r\n\r\n")
+        .unwrap();
+    let (mut backend, _) = upstream.accept();
+    edge.swap(&configuration(&upstream, |it| it.keys = [].into()));
+    assert!(read_head(&mut client).starts_with("HTTP/1.1 401"));
+    assert_eq!(backend.read(&mut [0]).unwrap(), 0);
+}

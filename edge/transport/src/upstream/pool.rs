@@ -252,7 +252,7 @@ impl Pool {
         };
         let options = self.target.options();
         let wait = options.connect_timeout.saturating_add(options.read_timeout);
-        let freed = tokio::time::timeout(wait, freed).await;
+        let freed = tokio::time::timeout(wait.min(options.wait_max), freed).await;
         drop(waiting);
         let slot = match freed.ok().flatten().ok_or_else(|| self.exhausted())? {
             ReleasedSlot::Connection(leased) if may_reuse => return Ok(leased),

@@ -48,8 +48,7 @@ pub struct TargetOptions {
     pub tls: Option<TlsOptions>,
     /// Protocol to use.
     pub version: UpstreamVersion,
-    /// Time for name lookup, connection and handshake. When all connections are busy, a request waits for this
-    /// time and `read_timeout`, within which a request that hangs has given up its connection.
+    /// Time for name lookup, connection and handshake.
     pub connect_timeout: Duration,
     /// Time from sending the request to the response head.
     pub read_timeout: Duration,
@@ -64,6 +63,9 @@ pub struct TargetOptions {
     /// Maximum connections to this target across all workers. With HTTP/2, each worker may have one
     /// regardless.
     pub connections_max: usize,
+    /// When all connections are busy, a request waits for `connect_timeout` and `read_timeout`, within which one that hangs has
+    /// given up its connection, but at most for this time. The caller's own timeout must be longer, or it hides the cause.
+    pub wait_max: Duration,
     /// Outbound proxy, which then resolves the name.
     pub proxy: Option<ProxyOptions>,
     /// Which addresses may be connected to.
@@ -120,6 +122,7 @@ impl TargetOptions {
             tolerates_duplicates: false,
             keep_alive_timeout: Duration::from_millis(30_000),
             connections_max: 100,
+            wait_max: Duration::from_secs(20),
             proxy: None,
             addresses: AddressRule::Any,
             http2: Http2Options::default(),

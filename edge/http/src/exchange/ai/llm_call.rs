@@ -4,6 +4,7 @@ use std::{rc::Rc, sync::Arc};
 
 use http::{StatusCode, header::CONTENT_LENGTH};
 use tidegate_edge_core::error_keys::LLM_PROVIDER_KEY_REJECTED;
+use tidegate_edge_transport::upstream::UpstreamError;
 use tidegate_llm::{Assumptions, Request};
 use tidegate_policy::{AiCall, Exchange, Failure, Reservation, budget::Resource};
 
@@ -125,7 +126,10 @@ impl<'s> ModelCall<'_, 's> {
                     .is_ok_and(|status| !status.is_server_error())
                 {
                     permit.succeeded();
-                } else {
+                } else if !matches!(
+                    attempted,
+                    Err(AttemptError::Upstream(UpstreamError::Shed(_)))
+                ) {
                     permit.failed();
                 }
                 return Ok(attempted);

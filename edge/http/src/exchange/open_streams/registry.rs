@@ -1,6 +1,6 @@
 //! The open streams of one worker, which one task checks.
 
-use std::{cell::RefCell, sync::Arc, time::Duration};
+use std::{cell::RefCell, future::poll_fn, pin::pin, sync::Arc, task::Poll, time::Duration};
 
 use tidegate_edge_core::clock::now_ms;
 use tidegate_edge_transport::{body::Body, server::Reply, withdrawal::Withdrawal};
@@ -50,6 +50,20 @@ impl OpenStreams {
                 upstream.withdrawal = access().map(|access| self.register(access))
             }
         }
+    }
+
+    /// Runs `call`, and cancels it when `access` is withdrawn.
+    pub(in crate::exchange) async fn run<T>(
+        &self,
+        access: Access,
+        call: impl Future<Output = T>,
+    ) -> Result<T, Box<Failure>> {
+        let (withdrawal, mut call) = (self.register(access), pin!(call));
+        poll_fn(|cx| match withdrawal.is_signalled(cx) {
+            true => Poll::Ready(Err(Box::new(withdrawn()))),
+            false => call.as_mut().poll(cx).map(Ok),
+        })
+        .await
     }
 
     /// Withholds a response for which a request has `waited` long, as a long poll does, if its access was withdrawn meanwhile.

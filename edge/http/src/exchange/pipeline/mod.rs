@@ -1,5 +1,6 @@
 //! The phases of one request, in the order of Gravitee APIM 4.6.
 
+mod access;
 mod flows;
 mod phases;
 mod push;

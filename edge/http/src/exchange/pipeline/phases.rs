@@ -30,7 +30,6 @@ use crate::{
         call::{self, Transfer},
         failures::request_timeout,
         gateway::{Arrival, Context},
-        open_streams::Access,
         timeout::{Elapsed, with_timeout},
         transaction_ids::TransactionIds,
         worker_snapshot::Route,
@@ -213,12 +212,6 @@ impl<'s> RequestPipeline<'s> {
         self.fail(shed.into()).await;
     }
 
-    /// Returns what has admitted the request; `None` without a plan, and for a message API, which ends its streams itself.
-    pub(in crate::exchange) fn access(&self) -> Option<Access> {
-        let plan = self.plan.filter(|_| !self.is_message_api())?;
-        Some(Access::of(self.served, plan, &self.exchange))
-    }
-
     /// Returns the request timeout.
     pub(in crate::exchange) fn timeout(&self, context: &Context) -> Option<Duration> {
         let limit = context.settings.request_timeout?;
@@ -318,21 +311,26 @@ impl<'s> RequestPipeline<'s> {
             Box::pin(self.enter_entrypoint(context, flows)).await?;
         }
         if !is_preflight {
-            call::invoke(self, gateway, api).await?;
+            match self.access_of_long_call(context) {
+                None => call::invoke(self, gateway, api).await?,
+                Some(access) => {
+                    Box::pin(
+                        gateway
+                            .streams
+                            .run(access, call::invoke(self, gateway, api)),
+                    )
+                    .await??
+                }
+            }
         }
 
         // The same flows, in the same order.
         self.leave_flows(context, plan_flow_set, &plan_flows)
             .await?;
         self.leave_flows(context, &api.flows, &api_flows).await?;
-        let waited = match &self.transfer.called {
-            // The time that a buffered body took is not known.
-            Some(_) if self.exchange.response.content.bytes().is_some() => Duration::MAX,
-            called => called
-                .as_ref()
-                .map_or(Duration::ZERO, |called| called.duration),
-        };
-        Ok(gateway.streams.check_after(waited, || self.access())?)
+        Ok(gateway
+            .streams
+            .check_after(self.waited(), || self.access())?)
     }
 
     /// Selects the entrypoint of a message API, which the channel selectors of all flows depend on.
