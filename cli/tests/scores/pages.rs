@@ -9,6 +9,8 @@ const PAGE_BYTES_MAX: usize = 4 << 20;
 
 #[test]
 fn an_import_keeps_a_source_up_to_the_limit() -> anyhow::Result<()> {
+    // An unoptimised node on a busy machine parses such a page for longer than the default.
+    const TIMEOUT: &str = "--timeout 5m";
     let system = start()?;
     let admin = Caller::admin(&system)?;
     let author = admin.publisher("author")?;
@@ -20,7 +22,7 @@ fn an_import_keeps_a_source_up_to_the_limit() -> anyhow::Result<()> {
     };
     let import = |text: &str| {
         author.json(&format!(
-            "import {} --with-documentation",
+            "import {} --with-documentation {TIMEOUT}",
             system.write("api.yaml", text)?
         ))
     };
@@ -41,7 +43,7 @@ fn an_import_keeps_a_source_up_to_the_limit() -> anyhow::Result<()> {
     assert!(author.json(&format!("get page {id}"))?["document"]["content"] == source);
     assert!(
         author
-            .apply(&author.ok(&format!("export page {id}"))?, "")?
+            .apply(&author.ok(&format!("export page {id}"))?, TIMEOUT)?
             .contains("unchanged")
     );
     author.ok("delete api Largest")?;

@@ -34,6 +34,7 @@ mod header_spoofing;
 mod health;
 mod http2;
 mod keep_alive;
+mod message_shares;
 mod observability;
 mod outbound_proxy;
 mod overload;

@@ -1,7 +1,5 @@
 //! Streaming bodies and protocol upgrades.
 
-mod message_shares;
-
 use std::{
     io::{BufReader, Read as _, Write as _},
     net::{Ipv4Addr, TcpListener},

@@ -90,15 +90,11 @@ impl Deliverer<'_> {
         let (subscription, stop) = (&self.task.subscription, &self.task.stop);
         let id = headers::webhook_id(subscription.id.as_str(), &message, position);
         let tracing = self.tracing.as_ref();
-        let mut spans = tracing.map(|(tracer, redactor)| {
-            Box::new(DeliverySpans::start(
-                tracer,
-                redactor,
-                subscription,
-                &id,
-                &message,
-            ))
-        });
+        let mut spans = tracing
+            .map(|(tracer, redactor)| {
+                DeliverySpans::start(tracer, redactor, subscription, &id, &message)
+            })
+            .map(Box::new);
         let (first_ms, mut number, mut token_renewals) = (now_ms(), 0, 0);
         loop {
             if number > 0 {
