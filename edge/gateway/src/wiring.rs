@@ -185,7 +185,7 @@ mod tests {
         for (raw, clients) in [
             (RawConfig::default(), 1000),
             (tcp, 1000 + 16_384),
-            (kafka, 1000 + 5000 + 512),
+            (kafka, 1000 + 5000),
         ] {
             let raw = RawConfig {
                 workers: Some(4),

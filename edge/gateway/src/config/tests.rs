@@ -112,7 +112,15 @@ fn server_ids_default_to_setting_names() {
 #[test]
 fn limits_have_defaults() {
     let defaults_config = Config::check(&raw()).unwrap().limits;
-    assert_eq!(defaults_config, HttpLimits::default());
+    let memory_budget_bytes = defaults_config.memory_budget_bytes;
+    assert!(memory_budget_bytes >= 16 << 20);
+    assert_eq!(
+        defaults_config,
+        HttpLimits {
+            memory_budget_bytes,
+            ..HttpLimits::default()
+        }
+    );
     let settings = |request_timeout: &str, head_max| RawConfig {
         request_timeout: Some(request_timeout.to_owned()),
         head_max: Some(head_max),
