@@ -27,6 +27,6 @@ pub(crate) async fn retry_quarantined(local: Arc<Local>, stable_after: Duration)
     if lifted.await.is_some() {
         sleep(stable_after).await;
         blocking(move || local.store(Part::Probation, Cache::end_quarantine)).await;
-        tracing::info!("the quarantine has ended");
+        tracing::info!("quarantine lifted");
     }
 }
