@@ -19,7 +19,7 @@ use tidegate_state::{Op, Txn};
 use tidegate_storage::FreeBytes;
 use tokio::time::{MissedTickBehavior, interval};
 
-use crate::{options::Options, types::Entry};
+use crate::{full_followers::FullFollowers, options::Options, types::Entry};
 
 /// Interval between polls of free space.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
@@ -36,6 +36,7 @@ pub(crate) struct DiskReserve {
     probe: FreeBytes,
     reserve_bytes: u64,
     free_bytes: AtomicU64,
+    pub(crate) followers: FullFollowers,
 }
 
 impl fmt::Debug for DiskReserve {
@@ -47,18 +48,24 @@ impl fmt::Debug for DiskReserve {
     }
 }
 
-/// The disk is nearly full.
+/// A disk is nearly full.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error(
-    "the disk of node {node_id} is nearly full: {free_mib} MiB are free in {}, writes need {needed_mib} MiB; free some \
-     space, or move leadership with `tidegate cluster transfer-leader`",
-    data_dir.display()
-)]
-pub(crate) struct NearlyFull {
-    node_id: u64,
-    data_dir: PathBuf,
-    free_mib: u64,
-    needed_mib: u64,
+pub(crate) enum NearlyFull {
+    #[error(
+        "the disk of node {node_id} is nearly full: {free_mib} MiB are free in {}, writes need {needed_mib} MiB; free some \
+         space, or move leadership with `tidegate cluster transfer-leader`",
+        data_dir.display()
+    )]
+    Local {
+        node_id: u64,
+        data_dir: PathBuf,
+        free_mib: u64,
+        needed_mib: u64,
+    },
+    #[error(
+        "the disk of node {0} is nearly full, and the nodes with space are no majority; free some space"
+    )]
+    Follower(u64),
 }
 
 impl DiskReserve {
@@ -74,6 +81,7 @@ impl DiskReserve {
             probe,
             reserve_bytes,
             free_bytes: AtomicU64::new(u64::MAX),
+            followers: FullFollowers::default(),
         };
         space.refresh();
         space
@@ -86,9 +94,11 @@ impl DiskReserve {
         Arc::new(Self::new(options.node_id, data_dir, reserve_bytes, probe))
     }
 
-    /// Fails if free space is below the leader's reserve.
+    /// Fails if this node, or a majority, has no room for an ordinary write.
     fn check(&self) -> Result<(), NearlyFull> {
-        self.check_for(self.reserve_bytes)
+        self.check_for(self.reserve_bytes)?;
+        let needed = self.followers.needed();
+        needed.map_or(Ok(()), |node| Err(NearlyFull::Follower(node)))
     }
 
     /// Fails if writing `bytes` would cut into the follower's reserve.
@@ -103,11 +113,14 @@ impl DiskReserve {
             .or_else(|full| self.check_for(self.floor(txn).ok_or(full)?))
     }
 
-    /// Fails if a follower has no room for `entry`.
-    pub(crate) fn check_entry(&self, entry: &Entry) -> Result<(), NearlyFull> {
+    /// Fails if a follower has no room for `entry`. `is_needed` says that the leader has no majority without full followers.
+    pub(crate) fn check_entry(&self, entry: &Entry, is_needed: bool) -> Result<(), NearlyFull> {
         self.check_follower(0).or_else(|full| {
             let floor = match &entry.payload {
-                EntryPayload::Normal(command) => self.floor(&command.0).ok_or(full)?,
+                EntryPayload::Normal(command) => self
+                    .floor(&command.0)
+                    .or(is_needed.then(|| self.withdrawal_floor()))
+                    .ok_or(full)?,
                 // No withdrawal commits without a leader and its first entry.
                 EntryPayload::Blank | EntryPayload::Membership(_) => self.withdrawal_floor(),
             };
@@ -134,7 +147,7 @@ impl DiskReserve {
         if free_bytes >= needed_bytes {
             return Ok(());
         }
-        Err(NearlyFull {
+        Err(NearlyFull::Local {
             node_id: self.node_id,
             data_dir: self.data_dir.clone(),
             free_mib: free_bytes >> 20,

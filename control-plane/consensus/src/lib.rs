@@ -40,6 +40,7 @@ mod disk_reserve;
 mod disk_watchdog;
 mod error;
 mod forward;
+mod full_followers;
 mod handle;
 mod leadership;
 mod log;

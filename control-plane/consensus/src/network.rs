@@ -1,6 +1,6 @@
 //! openraft's network layer: RPCs to other nodes.
 
-use std::{future::Future, time::Duration};
+use std::{future::Future, sync::Arc, time::Duration};
 
 use futures::{
     FutureExt as _, Stream, StreamExt as _, TryFutureExt as _,
@@ -30,6 +30,7 @@ use tonic::{Code, Request, Response, Status};
 
 use crate::{
     check_quorum::QuorumTracker,
+    disk_reserve::DiskReserve,
     peers::{Peers, TrafficClass, Transport},
     pipeline::{AppendResult, InFlight, Pipeline, WINDOW},
     state_machine::StateMachine,
@@ -55,15 +56,22 @@ pub(crate) struct Network {
     peers: Peers,
     quorum: QuorumTracker,
     machine: StateMachine,
+    reserve: Arc<DiskReserve>,
 }
 
 impl Network {
     /// `machine` is the source of the Raft snapshots that are sent.
-    pub(crate) fn new(peers: Peers, quorum: QuorumTracker, machine: StateMachine) -> Self {
+    pub(crate) fn new(
+        peers: Peers,
+        quorum: QuorumTracker,
+        machine: StateMachine,
+        reserve: Arc<DiskReserve>,
+    ) -> Self {
         Self {
             peers,
             quorum,
             machine,
+            reserve,
         }
     }
 
@@ -72,6 +80,7 @@ impl Network {
             peers: self.peers.clone(),
             quorum: self.quorum.clone(),
             machine: self.machine.clone(),
+            reserve: Arc::clone(&self.reserve),
             opened: Instant::now(),
             lane,
             target,
@@ -102,6 +111,7 @@ pub(crate) struct Connection {
     peers: Peers,
     quorum: QuorumTracker,
     machine: StateMachine,
+    reserve: Arc<DiskReserve>,
     /// When openraft created it. Each leadership has its own connections.
     opened: Instant,
     lane: TrafficClass,
@@ -172,6 +182,7 @@ impl Connection {
         Ok(pb::Envelope {
             stamp: self.peers.stamp_for(self.target),
             payload: payload.into(),
+            is_disk_full: self.reserve.followers.needed().is_some(),
         })
     }
 
@@ -180,6 +191,9 @@ impl Connection {
         response: Result<pb::Envelope, Status>,
     ) -> Result<A, RPCError<TypeConfig>> {
         let response = response.map_err(|status| self.to_rpc_error(&status))?;
+        self.reserve
+            .followers
+            .report(self.target, response.is_disk_full);
         decode(&response.payload).map_err(|error| {
             NetworkError::from_string(format!("cannot decode response: {error}")).into()
         })

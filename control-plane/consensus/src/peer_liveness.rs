@@ -1,12 +1,13 @@
 //! Logs when members become unreachable or recover while this node leads. openraft would log this
 //! on every message, ten times a second.
 
-use std::{collections::BTreeSet, time::Duration};
+use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
 use openraft::{Raft, RaftMetrics, async_runtime::WatchReceiver as _};
 use tokio::time::{Instant, sleep};
 
 use crate::{
+    disk_reserve::DiskReserve,
     members::{LIVENESS_TIMEOUT, alive},
     state_machine::StateMachine,
     status::Status,
@@ -25,13 +26,18 @@ struct Liveness {
     suspects: BTreeSet<u64>,
 }
 
-/// Logs liveness changes until dropped.
-pub(crate) async fn watch(raft: Raft<TypeConfig, StateMachine>) {
+/// Logs liveness changes, and tells `reserve` of them, until dropped.
+pub(crate) async fn watch(raft: Raft<TypeConfig, StateMachine>, reserve: Arc<DiskReserve>) {
     let mut liveness = None;
     loop {
         sleep(POLL_INTERVAL).await;
         let unresponsive = unresponsive(&raft.metrics().borrow_watched());
         log_changes(&mut liveness, unresponsive);
+        let voters = Status::from_metrics(&raft.metrics().borrow_watched(), 0).voters;
+        match &liveness {
+            Some(liveness) => reserve.followers.update(&voters, &liveness.unresponsive),
+            None => reserve.followers.clear(),
+        }
     }
 }
 

@@ -111,7 +111,7 @@ impl RaftEndpoint {
         // Heartbeats still pass, so this node keeps serving reads while the leader retries.
         for entry in &message.entries {
             // A new leader resends stored entries to find where the logs match.
-            if let Err(full) = self.reserve.check_entry(entry)
+            if let Err(full) = self.reserve.check_entry(entry, envelope.is_disk_full)
                 && Some(entry.log_id.index) > self.raft.metrics().borrow_watched().last_log_index
             {
                 return Err(no_space(full));
@@ -129,6 +129,7 @@ impl RaftEndpoint {
         Ok(Response::new(pb::Envelope {
             stamp: self.peers.stamp(),
             payload: payload.into(),
+            is_disk_full: self.reserve.check_follower(0).is_err(),
         }))
     }
 }

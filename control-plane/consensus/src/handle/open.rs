@@ -103,11 +103,16 @@ impl Consensus {
         peers.reverted_logs().open(log_end.max(index));
         peers.set_registry(NodeRegistry::read(&state).map_err(Error::State)?);
         let quorum = QuorumTracker::new(options.timing.election_max);
-        let network = Network::new(peers.clone(), quorum.clone(), machine.clone());
+
         let raft = Raft::new(
             options.node_id,
             config,
-            network,
+            Network::new(
+                peers.clone(),
+                quorum.clone(),
+                machine.clone(),
+                Arc::clone(&reserve),
+            ),
             Log::new(io.storage.log, io.storage.limits),
             machine,
         )
@@ -159,7 +164,10 @@ impl NodeState {
         let Self {
             raft, state, tasks, ..
         } = self;
-        tasks.spawn("members", peer_liveness::watch(raft.clone()));
+        tasks.spawn(
+            "members",
+            peer_liveness::watch(raft.clone(), Arc::clone(&self.reserve)),
+        );
         tasks.spawn("disk", disk_watchdog::watch(raft.clone(), log.clone()));
         let maintaining = supervise::maintain(
             raft.clone(),

@@ -25,6 +25,7 @@ async fn rejects_message_from_other_cluster() {
     let foreign = Envelope {
         stamp: Some(stamp),
         payload: Bytes::from_static(b"anything"),
+        ..Envelope::default()
     };
     for rejected in [
         client.vote(foreign.clone()).await,

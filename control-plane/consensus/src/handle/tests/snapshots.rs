@@ -12,8 +12,8 @@ use super::{
     requests::{TIMEOUT, put, write},
 };
 use crate::{
-    Compaction, Consensus, Member, NodeIo, Options, ReadError, Timing, peers::TlsConnect,
-    types::PeerNode,
+    Compaction, Consensus, Member, NodeIo, Options, ProposeError, ReadError, Timing,
+    peers::TlsConnect, types::PeerNode,
 };
 
 #[tokio::test(flavor = "multi_thread")]
@@ -226,6 +226,31 @@ async fn a_cluster_of_full_disks_elects_a_leader_and_commits_only_withdrawals() 
     node.consensus.propose(txn, TIMEOUT).await.unwrap();
     node.consensus.read_index(TIMEOUT).await.unwrap();
     assert!(node.has("after"));
+    cluster.finish().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_entry_that_a_full_follower_has_rejected_blocks_no_withdrawal() {
+    let mut cluster = Cluster::start(3).await;
+    let full = cluster.follower().await;
+    cluster.stop(full).await;
+    let leader = cluster.member_leader().await;
+    write(cluster.node(leader), "ordinary").await;
+    // Without that entry, the full node cannot be elected.
+    cluster.restart_full(full).await;
+    let other = (1..=3).find(|id| ![full, leader].contains(id)).unwrap();
+    cluster.stop(other).await;
+
+    let consensus = &cluster.node(leader).consensus;
+    let mut withdrawal = put("withdrawal");
+    withdrawal.uses_reserve = true;
+    consensus.propose(withdrawal, TIMEOUT).await.unwrap();
+    let rejected = consensus.propose(put("later"), TIMEOUT).await;
+    let names_node = |reason: &str| reason.contains(&format!("node {full}"));
+    assert!(
+        matches!(&rejected, Err(ProposeError::DiskFull(reason)) if names_node(reason)),
+        "{rejected:?}"
+    );
     cluster.finish().await;
 }
 
