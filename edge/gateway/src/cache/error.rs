@@ -33,6 +33,9 @@ pub(crate) enum StoreError {
     /// A file was not opened or renamed.
     #[error("the cache cannot be written")]
     Io(#[from] io::Error),
+    /// The disk has not completed this write, or an earlier one, in time.
+    #[error("the disk of the cache does not respond")]
+    Timeout,
     /// The system random number generator failed.
     #[error(transparent)]
     Seal(#[from] SealError),

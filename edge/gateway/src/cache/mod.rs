@@ -21,6 +21,7 @@ mod slot;
 mod store;
 #[cfg(test)]
 mod tests;
+mod timeout;
 mod writer;
 
 pub(crate) use self::{

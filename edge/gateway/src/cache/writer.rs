@@ -1,11 +1,15 @@
 //! Writes to the cache, and keeps the writes that failed so that they can be retried.
 
-use std::{collections::BTreeMap, fmt};
+use std::{collections::BTreeMap, fmt, sync::Arc};
 
 use tidegate_sync::edge::Preparation;
 use tidegate_view::Hash;
 
-use super::{error::StoreError, store::Cache};
+use super::{
+    error::StoreError,
+    store::Cache,
+    timeout::{TimeoutCache, Write},
+};
 
 /// The part of the cache that a write changes. A write supersedes a pending one of the same part,
 /// so at most one per part is kept.
@@ -23,11 +27,9 @@ pub(crate) enum Part {
     Probation,
 }
 
-type Write = Box<dyn Fn(&mut Cache) -> Result<(), StoreError> + Send>;
-
 /// A cache with its pending writes.
 pub(crate) struct CacheWriter {
-    cache: Cache,
+    cache: TimeoutCache,
     pending: BTreeMap<Part, Write>,
     /// The pending view that the newest one superseded; it becomes pending again if the newest is
     /// rolled back.
@@ -37,14 +39,15 @@ pub(crate) struct CacheWriter {
 impl CacheWriter {
     pub(crate) fn new(cache: Cache) -> Self {
         Self {
-            cache,
+            cache: TimeoutCache::new(cache),
             pending: BTreeMap::new(),
             superseded_view: None,
         }
     }
 
-    pub(crate) fn cache(&self) -> &Cache {
-        &self.cache
+    /// Reads what the cache has in memory; `None` while its disk hangs.
+    pub(crate) fn read<T>(&self, read: impl FnOnce(&Cache) -> T) -> Option<T> {
+        self.cache.read(read)
     }
 
     /// True while the disk lacks something that a restart needs.
@@ -56,12 +59,13 @@ impl CacheWriter {
     pub(crate) fn write(
         &mut self,
         part: Part,
-        write: impl Fn(&mut Cache) -> Result<(), StoreError> + Send + 'static,
+        write: impl Fn(&mut Cache) -> Result<(), StoreError> + Send + Sync + 'static,
     ) -> Result<(), StoreError> {
-        let written = write(&mut self.cache);
+        let write: Write = Arc::new(write);
+        let written = self.cache.write(&write);
         match written {
             Ok(()) => self.pending.remove(&part),
-            Err(_) => self.pending.insert(part, Box::new(write)),
+            Err(_) => self.pending.insert(part, write),
         };
         written
     }
@@ -76,14 +80,14 @@ impl CacheWriter {
     /// cannot be raised either, and a restart would undo the withdrawals of that view.
     pub(crate) fn before_activation(&mut self) -> Result<(), StoreError> {
         match self.pending.contains_key(&Part::View) {
-            true => self.cache.mark_outdated(),
+            true => self.cache.write(&(Arc::new(Cache::mark_outdated) as Write)),
             false => Ok(()),
         }
     }
 
     /// Stores the hashes of the candidates that a crash would be blamed on, if they have changed.
     pub(crate) fn store_candidates(&mut self, candidates: Vec<Hash>) -> Result<(), StoreError> {
-        if self.cache.probation.candidates() == candidates {
+        if self.read(|cache| cache.probation.candidates() == candidates) == Some(true) {
             return Ok(());
         }
         self.write(Part::Probation, move |cache| {
@@ -104,7 +108,7 @@ impl CacheWriter {
     pub(crate) fn retry(&mut self) -> Result<(), StoreError> {
         let mut first_error = None;
         self.pending.retain(|_, write| {
-            let failed = write(&mut self.cache).err();
+            let failed = self.cache.write(write).err();
             failed
                 .map(|error| first_error.get_or_insert(error))
                 .is_some()
@@ -116,7 +120,6 @@ impl CacheWriter {
 impl fmt::Debug for CacheWriter {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("CacheWriter")
-            .field("cache", &self.cache)
             .field("pending", &self.pending.keys())
             .finish_non_exhaustive()
     }

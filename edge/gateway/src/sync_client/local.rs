@@ -65,13 +65,13 @@ impl Local {
     /// True if the secrets of the environment are known.
     pub(crate) fn has_secrets(&self) -> bool {
         let cache = self.cache.lock().unwrap_or_else(PoisonError::into_inner);
-        cache.cache().has_secrets()
+        cache.read(Cache::has_secrets).unwrap_or_default()
     }
 
     /// Returns how often earlier processes have lifted the current quarantine.
     pub(crate) fn quarantine_retries(&self) -> u32 {
         let cache = self.cache.lock().unwrap_or_else(PoisonError::into_inner);
-        cache.cache().retries()
+        cache.read(Cache::retries).unwrap_or_default()
     }
 
     /// Stores the versions that run in place of rejected objects.
@@ -100,7 +100,7 @@ impl Local {
     pub(crate) fn store(
         &self,
         part: Part,
-        write: impl Fn(&mut Cache) -> Result<(), StoreError> + Send + 'static,
+        write: impl Fn(&mut Cache) -> Result<(), StoreError> + Send + Sync + 'static,
     ) {
         self.write_cache(|writer| writer.write(part, write));
     }
