@@ -9,6 +9,7 @@ use tidegate_view::VerifiedView;
 
 use super::{
     compiled::Compiled,
+    organization::OrganizationFlows,
     steps::{Activation, CompileState, Prepared, Trigger},
     withdrawals::Newest,
 };
@@ -75,7 +76,9 @@ impl Activation {
             subscriptions: work.objects.subscription_count(),
             rejected: rejections.len(),
             has_pending_secrets: rejections.iter().any(|one| one.code == SECRET_PENDING),
-            is_withheld: work.is_excluded || work.quarantine.affects_all(view),
+            is_withheld: work.is_excluded
+                || work.organization == OrganizationFlows::Missing
+                || work.quarantine.affects_all(view),
         };
         work.prepared = Some(Prepared {
             position,
@@ -144,6 +147,12 @@ impl Activation {
                 .record_rejections(&[&*decode_errors, &*rejected].concat());
         }
         work.binder.end();
+        work.organization = work.organization.after(&work.objects);
+        if work.organization == OrganizationFlows::Missing {
+            let mut snapshot = self.snapshot(view, work, &fallbacks);
+            snapshot.apis.clear();
+            compiled.compile(&snapshot, &node);
+        }
         let mut rejections = [decode_errors, rejected].concat();
         for rejection in &mut rejections {
             compiled.retry(rejection);

@@ -5,6 +5,7 @@ mod compile;
 mod compiled;
 mod deployment_spans;
 mod older_version;
+mod organization;
 mod steps;
 mod withdrawals;
 

@@ -16,7 +16,8 @@ use tidegate_view::{Hash, VerifiedView};
 use tokio::sync::watch;
 
 use super::{
-    candidates::Candidates, compiled::Compiled, deployment_spans, withdrawals::Withdrawals,
+    candidates::Candidates, compiled::Compiled, deployment_spans, organization::OrganizationFlows,
+    withdrawals::Withdrawals,
 };
 use crate::{
     analytics::CountedRollout,
@@ -62,6 +63,7 @@ pub(super) struct CompileState {
     pub(super) quarantine: Quarantine,
     /// Whether the cluster has excluded this edge, which then serves no API.
     pub(super) is_excluded: bool,
+    pub(super) organization: OrganizationFlows,
     pub(super) withdrawals: Withdrawals,
     /// Tags of the newest view: the configured tags, restricted by this edge's token.
     pub(super) tags: TagSelector,
@@ -114,6 +116,7 @@ impl Activation {
             has_new_keys: false,
             quarantine,
             is_excluded: false,
+            organization: OrganizationFlows::default(),
             withdrawals: Withdrawals::default(),
             tags: TagSelector::default(),
             active_tags: TagSelector::default(),

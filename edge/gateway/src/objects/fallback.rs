@@ -81,6 +81,18 @@ impl Objects {
         })
     }
 
+    /// Whether some version of the organisation's flows runs; `None` if none is deployed.
+    pub(crate) fn is_organization_usable(&self) -> Option<bool> {
+        let first: Key = (ObjectKind::Organization, Box::default());
+        let rejected = self
+            .last_known_good
+            .range(&first..)
+            .map(|(key, good_version)| (key, good_version.is_some()));
+        let decoded = self.decoded.range(&first..).map(|(key, _)| (key, true));
+        let mut versions = rejected.take(1).chain(decoded.take(1));
+        versions.find_map(|(key, is_usable)| (key.0 == first.0).then_some(is_usable))
+    }
+
     fn uses_secrets(&self, decoded: &Decoded) -> bool {
         match &decoded.object {
             Object::Api(Api { object, .. }) => {

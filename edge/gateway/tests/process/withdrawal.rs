@@ -9,6 +9,7 @@ use std::{
     },
 };
 
+use nix::{sys::stat::Mode, unistd::mkfifo};
 use serde_json::{Value, json};
 use tempfile::TempDir;
 use tokio::process::Command;
@@ -202,6 +203,53 @@ async fn a_full_disk_neither_stops_an_edge_nor_undoes_a_withdrawal() -> Outcome 
     cluster.node.shared.reject_with(None);
     edge.until_ready().await?;
     assert_eq!(statuses(&edge).await?, [200, 401]);
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_hanging_disk_stops_neither_a_withdrawal_nor_the_exit() -> Outcome {
+    let cluster = Cluster::new().await?;
+    let edge = cluster.ready().await?;
+    // Opening a pipe blocks until it has a reader.
+    let slot = cluster.directory.path().join("edge/cache/slot-a");
+    fs::remove_file(&slot)?;
+    mkfifo(&slot, Mode::S_IRWXU)?;
+    edge.until_revision(cluster.change(close_keyless)?).await?;
+    assert_eq!(statuses(&edge).await?, [200, 401]);
+    assert!(edge.node().await?["alarms"]["CACHE"].is_u64());
+    assert!(edge.terminate().await?);
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn no_edge_starts_serving_without_the_flows_of_the_organization() -> Outcome {
+    let cluster = Cluster::new().await?;
+    let deploy = |number: u64, policy: &str| {
+        let flow = json!({"enabled": true, "request": [{"policy": policy, "configuration": {}}]});
+        let definition = json!({"id": "DEFAULT", "name": "DEFAULT", "flows": [flow]});
+        let object =
+            json!({"id": "DEFAULT", "deployment_number": number, "definition": definition});
+        cluster
+            .node
+            .view_signer(|signer| signer.put_object("organization", "DEFAULT", &object))?;
+        cluster.change(|_| ())
+    };
+    let edge = cluster.ready().await?;
+    let rejected = deploy(1, "unknown")?;
+    edge.until_revision(rejected).await?;
+    assert_eq!(statuses(&edge).await?, [200, 200]);
+    assert!(edge.terminate().await?);
+
+    let edge = cluster.start("1h").await?;
+    edge.until_revision(rejected).await?;
+    assert_eq!(statuses(&edge).await?, [503, 404]);
+    for (number, policy) in [(2, "policy-interrupt"), (3, "unknown")] {
+        edge.until_revision(deploy(number, policy)?).await?;
+        edge.until_ready().await?;
+        assert_eq!(statuses(&edge).await?, [200, 500]);
+    }
+    assert!(edge.terminate().await?);
+    assert_eq!(statuses(&cluster.ready().await?).await?, [200, 500]);
     Ok(())
 }
 
