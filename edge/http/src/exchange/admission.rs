@@ -3,13 +3,13 @@
 use http::Version;
 use http_body::Body as _;
 use tidegate_edge_transport::{
-    body::STREAM_BUFFER_BYTES,
+    body::{Body, STREAM_BUFFER_BYTES},
     message::Request,
     server::{ConnectionInfo, Reply},
 };
 use tidegate_policy::budget::{ApiShares, Permit, Resource, Shed};
 
-/// What an HTTP/2 upload of unknown length counts before it is read. Most are gRPC calls with one small message.
+/// What an HTTP/2 upload of unknown length reserves beside its unread window. Most are gRPC calls with one small message.
 const UNSIZED_UPLOAD_BYTES: usize = 16 * 1024;
 
 /// What an admitted request holds. A request over HTTP/1 holds nothing, because its connection is counted.
@@ -31,6 +31,11 @@ pub(super) fn admit(
     shares.check_excess(Resource::Memory)?;
     let is_upload = request.body.is_long_stream();
     if is_upload {
+        if request.body.size_hint().upper().is_none()
+            && let Body::Http2(body) = &mut request.body
+        {
+            body.count_unread_window(shares)?;
+        }
         request.body =
             std::mem::take(&mut request.body).charged_when_bulk(shares, STREAM_BUFFER_BYTES);
     }

@@ -1,6 +1,6 @@
 //! Clients that speak HTTP/2.
 
-use std::{future::Future, net::SocketAddr};
+use std::{convert::Infallible, future::Future, net::SocketAddr};
 
 use bytes::Bytes;
 use http::Request;
@@ -26,7 +26,10 @@ pub fn run<T>(test: impl Future<Output = T>) -> T {
 }
 
 /// Connects with prior knowledge.
-pub async fn connect(edge: SocketAddr) -> (SendRequest<Full<Bytes>>, JoinHandle<()>) {
+pub async fn connect<B>(edge: SocketAddr) -> (SendRequest<B>, JoinHandle<()>)
+where
+    B: http_body::Body<Data = Bytes, Error = Infallible> + Send + Unpin + 'static,
+{
     let stream = TcpStream::connect(edge).await.unwrap();
     let (sender, connection) = handshake(TokioExecutor::new(), TokioIo::new(stream))
         .await

@@ -1,12 +1,16 @@
 //! An API that uses up its share is shed, and its neighbour is served.
 
 use std::{
+    convert::Infallible,
     io::{Read as _, Write as _},
     net::TcpStream,
     thread,
     time::{Duration, Instant},
 };
 
+use bytes::Bytes;
+use http_body::Frame;
+use http_body_util::StreamBody;
 use serde_json::{Value, json};
 use tidegate_edge_core::{access_log::AccessLog, error_keys};
 use tidegate_edge_http::GatewaySettings;
@@ -300,5 +304,29 @@ fn stalled_uploads_do_not_block_another_api_on_the_same_http2_connection() {
             _ = uploads => panic!("a stalled upload has timed out first"),
             response = client.send_request(http2::request("/healthy", &BODY)) => assert_eq!(response.unwrap().status(), 200),
         }
+    });
+}
+
+#[test]
+fn an_http2_upload_without_a_length_counts_its_window_only_while_it_is_not_read() {
+    let apis = Neighbours::start(Budgets::default(), None, |api| {
+        *http_settings(api) = json!({"maxConcurrentConnections": 2, "readTimeout": 600_000});
+    });
+    http2::run(async {
+        let (mut client, _driver) = http2::connect(apis.edge.address).await;
+        let _uploads = [(); 5].map(|()| {
+            let idle = futures::stream::pending::<Result<Frame<Bytes>, Infallible>>();
+            client.send_request(http2::request("/noisy/hang", b"").map(|_| StreamBody::new(idle)))
+        });
+        let noisy = apis.budgets.of("noisy");
+        let counted = async {
+            let connected = || noisy.held(Resource::UpstreamConnections);
+            while connected() == 0
+                || noisy.held(Resource::Memory) != (5 * 16 + (5 - connected()) * 256) * 1024
+            {
+                tokio::time::sleep(Duration::from_millis(5)).await;
+            }
+        };
+        tokio::time::timeout(HANG_TIMEOUT, counted).await.unwrap();
     });
 }

@@ -6,8 +6,9 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use http_body::{Body as _, Frame, SizeHint};
+use tidegate_policy::budget::{ApiShares, Permit, Resource, Shed};
 
-use super::BodyError;
+use super::{BodyError, memory::STREAM_BUFFER_BYTES};
 use crate::timers::Deadline;
 use crate::upstream::ActiveStream;
 
@@ -27,6 +28,8 @@ pub struct Http2Body {
     idle_timeout: Duration,
     deadline: Deadline,
     stream: Option<ActiveStream>,
+    /// The API that the flow-control window counts for, and its memory while the window can fill.
+    window: Option<(ApiShares, Option<Permit>)>,
 }
 
 impl std::fmt::Debug for Http2Body {
@@ -50,6 +53,7 @@ impl Http2Body {
             idle_timeout,
             deadline: Deadline::new(),
             stream: None,
+            window: None,
         }
     }
 
@@ -59,11 +63,29 @@ impl Http2Body {
         self
     }
 
+    /// Counts the flow-control window against `shares` whenever no reader waits for data, because only then can it fill.
+    ///
+    /// # Errors
+    /// The API has its share of memory.
+    pub fn count_unread_window(&mut self, shares: &ApiShares) -> Result<(), Shed> {
+        let memory = shares.acquire(Resource::Memory, STREAM_BUFFER_BYTES)?;
+        self.window = Some((shares.clone(), Some(memory)));
+        Ok(())
+    }
+
     pub(super) fn poll_frame(
         &mut self,
         cx: &mut Context<'_>,
     ) -> Poll<Option<Result<Frame<Bytes>, BodyError>>> {
-        match Pin::new(&mut self.incoming).poll_frame(cx) {
+        let frame = Pin::new(&mut self.incoming).poll_frame(cx);
+        if let Some((shares, memory)) = &mut self.window {
+            if !matches!(frame, Poll::Ready(Some(Ok(_)))) || self.incoming.is_end_stream() {
+                *memory = None;
+            } else if memory.is_none() {
+                *memory = Some(shares.charge(Resource::Memory, STREAM_BUFFER_BYTES));
+            }
+        }
+        match frame {
             Poll::Ready(Some(Ok(frame))) => {
                 self.deadline.disarm();
                 Poll::Ready(Some(self.count(frame)))
