@@ -11,7 +11,7 @@ use parking_lot::Mutex;
 use serde::Deserialize;
 use tidegate_policy::{
     ContentProvider, Exchange, ResourceError, Resources, Services,
-    budget::{Permit, Resource},
+    budget::{Permit, Resource, Shed},
 };
 
 /// Bytes of the header.
@@ -144,6 +144,7 @@ impl<S: RegisteredSchema> SchemaRegistry<S> {
             (Err(ResourceError::Unavailable(_) | ResourceError::Overloaded(_)), Some((id, _))) => {
                 Ok(id)
             }
+            (Err(ResourceError::Overloaded(shed)), None) => return Err(SchemaError::Shed(shed)),
             (Err(error), _) => Err(error.to_string()),
             (Ok(response), _) => serde_json::from_slice(&response)
                 .map(|Version { id }| id)
@@ -151,10 +152,7 @@ impl<S: RegisteredSchema> SchemaRegistry<S> {
         };
         *self.latest.lock() = id.as_ref().ok().map(|id| (*id, now_ms + LATEST_TTL_MS));
         // It would fail for every message.
-        id.map_err(|error| SchemaError {
-            cause: format!("subject {subject}: {error}"),
-            is_temporary: true,
-        })
+        id.map_err(|error| SchemaError::Temporary(format!("subject {subject}: {error}")))
     }
 
     /// Returns the schema with an ID, fetching it on first use.
@@ -172,10 +170,7 @@ impl<S: RegisteredSchema> SchemaRegistry<S> {
         }
         let resources = &exchange.api.resources;
         let fetched = fetch(&self.resource, id, resources, services).await;
-        let (schema, bytes) = fetched.map_err(|error| SchemaError {
-            cause: format!("schema {id}: {error}"),
-            is_temporary: error.is_temporary(),
-        })?;
+        let (schema, bytes) = fetched.map_err(|error| error.of_schema(id))?;
         let schema = Arc::new(schema);
         let memory = cache_memory(bytes, services, || self.cache.lock().clear());
         let mut cache = self.cache.lock();
@@ -214,29 +209,31 @@ pub(crate) enum SchemaFetchError {
 }
 
 impl SchemaFetchError {
-    /// Whether it says nothing about the schema.
-    fn is_temporary(&self) -> bool {
-        !matches!(
-            self,
-            Self::Unusable(_) | Self::Resource(ResourceError::Unexpected(_))
-        )
+    fn of_schema(self, id: u32) -> SchemaError {
+        let cause = format!("schema {id}: {self}");
+        match self {
+            Self::Resource(ResourceError::Overloaded(shed)) => SchemaError::Shed(shed),
+            Self::Unusable(_) | Self::Resource(ResourceError::Unexpected(_)) => {
+                SchemaError::Permanent(cause)
+            }
+            Self::Resource(_) | Self::NotASchema => SchemaError::Temporary(cause),
+        }
     }
 }
 
 /// Why data cannot be read or written with its schema.
 #[derive(Debug)]
-pub(crate) struct SchemaError {
-    pub(crate) cause: String,
-    /// Whether the same data may pass later.
-    pub(crate) is_temporary: bool,
+pub(crate) enum SchemaError {
+    Permanent(String),
+    /// The same data may pass later.
+    Temporary(String),
+    /// The call to the registry was shed.
+    Shed(Shed),
 }
 
 impl From<String> for SchemaError {
     fn from(cause: String) -> Self {
-        Self {
-            cause,
-            is_temporary: false,
-        }
+        Self::Permanent(cause)
     }
 }
 

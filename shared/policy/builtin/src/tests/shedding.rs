@@ -15,6 +15,10 @@ fn a_call_that_is_shed_fails_with_503() {
     for (policy, configuration) in [
         ("policy-http-callout", json!({"url": "http://a"})),
         ("external-auth", json!({"target": "http://a"})),
+        (
+            "javascript",
+            json!({"onRequestScript": "httpClient.get('http://a').waitForComplete()"}),
+        ),
         ("oas-validation", json!({"sourceUrl": "http://a"})),
         (
             "aws-lambda",

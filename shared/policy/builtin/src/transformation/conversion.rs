@@ -81,12 +81,13 @@ impl<C: Conversion> ConversionStep<C> {
     }
 
     fn failure(error: SchemaError) -> Failure {
-        let failure = Failure::new(StatusCode::INTERNAL_SERVER_ERROR).with_key(C::FAILURE_KEY);
-        Failure {
-            is_temporary: error.is_temporary,
-            ..failure
-                .with_message(C::FAILURE_MESSAGE)
-                .with_cause(error.cause)
+        let failure = Failure::new(StatusCode::INTERNAL_SERVER_ERROR)
+            .with_key(C::FAILURE_KEY)
+            .with_message(C::FAILURE_MESSAGE);
+        match error {
+            SchemaError::Permanent(cause) => failure.with_cause(cause),
+            SchemaError::Temporary(cause) => failure.with_cause(cause).temporary(),
+            SchemaError::Shed(shed) => shed.into(),
         }
     }
 }

@@ -146,6 +146,7 @@ pub(super) async fn finish(visit: &Visit<'_>) -> Handled {
     let tokens = visit.tokens(&grant).await.map_err(|error| match error {
         TokenError::InvalidGrant => login_failed("the provider does not accept the code"),
         TokenError::Failed(cause) => unavailable(cause),
+        TokenError::Shed(shed) => shed.into(),
     })?;
     let token = tokens.id_token.as_deref().unwrap_or_default();
     let claims = id_token::claims(token, &step.provider.issuer, &step.client_id, visit.now_ms)

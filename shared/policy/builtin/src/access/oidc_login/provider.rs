@@ -11,7 +11,7 @@ use http::{
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde::Deserialize;
 use serde_json::Value;
-use tidegate_policy::{CallOptions, OutboundCall, Services};
+use tidegate_policy::{CallError, CallOptions, OutboundCall, Services, budget::Shed};
 
 use crate::access::remote_cache::{FetchSpec, Fetched, Source, parse_http_url};
 
@@ -52,6 +52,18 @@ pub(super) enum TokenError {
     InvalidGrant,
     /// The provider is down, or does not accept the client.
     Failed(String),
+    Shed(Shed),
+}
+
+/// Why an endpoint of the provider has not responded.
+#[derive(Debug, thiserror::Error)]
+pub(super) enum PostError {
+    #[error("the provider names a URL without https")]
+    Insecure,
+    #[error(transparent)]
+    Request(#[from] http::Error),
+    #[error(transparent)]
+    Call(#[from] CallError),
 }
 
 /// The credentials of the client.
@@ -166,7 +178,10 @@ impl Provider {
         let response = self
             .post(&metadata.token_endpoint, metadata, client, grant, services)
             .await;
-        let response = response.map_err(|cause| failed(&cause))?;
+        let response = response.map_err(|error| match error {
+            PostError::Call(CallError::Overloaded(shed)) => TokenError::Shed(shed),
+            other => failed(&other),
+        })?;
         if response.status().is_success() {
             // The parser's message could quote a token.
             return serde_json::from_slice(response.body())
@@ -191,8 +206,8 @@ impl Provider {
         client: Client<'_>,
         pairs: &[(&str, &str)],
         services: &Services,
-    ) -> Result<http::Response<Bytes>, String> {
-        let url = secure_url(endpoint).ok_or("the provider names a URL without https")?;
+    ) -> Result<http::Response<Bytes>, PostError> {
+        let url = secure_url(endpoint).ok_or(PostError::Insecure)?;
         let mut request = http::Request::builder().method(Method::POST).uri(url);
         request = request
             .header(CONTENT_TYPE, "application/x-www-form-urlencoded")
@@ -213,14 +228,11 @@ impl Provider {
             Some(secret) => pairs.extend([("client_id", client.id), ("client_secret", secret)]),
             None => pairs.push(("client_id", client.id)),
         }
-        let request = request
-            .body(form(&pairs).into())
-            .map_err(|error| error.to_string())?;
+        let request = request.body(form(&pairs).into())?;
         let options = Arc::clone(&self.options);
-        services
+        Ok(services
             .http
             .send(OutboundCall { request, options })
-            .await
-            .map_err(|error| error.to_string())
+            .await?)
     }
 }

@@ -127,6 +127,7 @@ impl Session {
             Ok(tokens) => tokens,
             Err(TokenError::InvalidGrant) => return Ok(Refresh::Rejected),
             Err(TokenError::Failed(cause)) => return Err(unavailable(cause)),
+            Err(TokenError::Shed(shed)) => return Err(shed.into()),
         };
         if let Some(token) = &tokens.id_token {
             // OpenID Connect Core §12.2.
@@ -212,7 +213,8 @@ async fn revoke(session: &Session, metadata: &Metadata, visit: &Visit<'_>) -> Re
     match step
         .provider
         .post(endpoint, metadata, client, &form, visit.services)
-        .await?
+        .await
+        .map_err(|error| error.to_string())?
         .status()
     {
         status if status.is_success() => Ok(()),

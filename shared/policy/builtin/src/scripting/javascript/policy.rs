@@ -6,8 +6,8 @@ use bytes::Bytes;
 use http::StatusCode;
 use tidegate_expression::{Requirements, Text};
 use tidegate_policy::{
-    CompileContext, Compiled, ConfigError, Exchange, Failure, OffloadError, Outcome, Phase,
-    PolicyKind, Progress, ScriptProcessError, Services,
+    CallError, CompileContext, Compiled, ConfigError, Exchange, Failure, OffloadError, Outcome,
+    Phase, PolicyKind, Progress, ScriptProcessError, Services,
 };
 
 use super::{
@@ -161,6 +161,7 @@ async fn run(
     changes.apply(exchange).map_err(script_failure)?;
     match (changes.failure(), replay.first_error()) {
         (Some(failure), _) => Err(Outcome::fail(failure)),
+        (None, Some(CallError::Overloaded(shed))) => Err(Outcome::Fail((*shed).into())),
         // As in Gravitee: a check that only looks at responses must not pass when its server is down.
         (None, Some(error)) => Err(script_failure(format!("httpClient: {error}"))),
         (None, None) => Ok(value),

@@ -7,6 +7,7 @@ use http::header::{CONTENT_LENGTH, CONTENT_TYPE};
 use serde_json::{Value, json};
 use tidegate_policy::{
     BoxFuture, ContentProvider, Exchange, Phase, Resource, ResourceError, Resources, Services,
+    budget,
 };
 
 use crate::{
@@ -104,6 +105,7 @@ impl ContentProvider for Registry {
                 )
             }
             "subjects/payment/versions/1" => Ok(json!({"schema": schema()}).to_string().into()),
+            "schemas/ids/5" => Err(budget::Shed(budget::Resource::Memory).into()),
             "schemas/ids/8" => Ok(Bytes::from_static(b"{}")),
             _ => Err(ResourceError::Unexpected("status 404".to_owned())),
         };
@@ -132,6 +134,10 @@ fn fetches_each_schema_id_once() {
         assert!(convert(id).is_continue());
     }
     assert_eq!(registry.0.load(std::sync::atomic::Ordering::Relaxed), 1);
+    assert_eq!(
+        failure(convert(5)).key.as_deref(),
+        Some(budget::OVERLOADED_KEY)
+    );
     for (id, is_temporary) in [(8, true), (9, false)] {
         let failure = failure(convert(id));
         assert_eq!(
