@@ -3,12 +3,12 @@
 use anyhow::ensure;
 use base64::{Engine as _, engine::general_purpose::STANDARD};
 use serde_json::{Value, json};
-use tidegate_testkit::{Broker, TEST_TIMEOUT, eventually, http};
+use tidegate_testkit::{Broker, System, TEST_TIMEOUT, eventually, http};
 
 use super::fixture::{
     Api, Edge, assert_keeps_messages, assert_round_trip, contents, numbers, security,
 };
-use crate::secrets::fixture::step;
+use crate::{definitions::TIDEGATE, secrets::fixture::step};
 
 pub(super) fn rabbitmq_api(name: &str, broker: &Broker, tls: bool) -> Api {
     let own = json!({"serverHost": broker.host(), "serverPort": if tls { Broker::TLS_PORT } else { Broker::PORT }});
@@ -101,6 +101,7 @@ fn rabbitmq_serves_both_protocols_and_keeps_messages_over_a_restart() -> anyhow:
     assert_eq!(edge.post("/chosen?to=amq.topic", &[], "a")?.status, 500);
 
     exchanges_over_amqp_1(&edge, &broker)?;
+    stops_reading_beyond_the_share_of_memory(&broker)?;
 
     edge.subscribe_and_leave("/plain", "durable")?;
     edge.publish("/plain", "before")?;
@@ -113,6 +114,36 @@ fn rabbitmq_serves_both_protocols_and_keeps_messages_over_a_restart() -> anyhow:
         contents(&edge.page("/plain?limit=2", "durable")?),
         ["before", "after"]
     );
+    Ok(())
+}
+
+fn stops_reading_beyond_the_share_of_memory(broker: &Broker) -> anyhow::Result<()> {
+    let budget = [("TIDEGATE_MEMORY_BUDGET_MIB", "16")];
+    let edge = Edge::of(
+        System::start_with(TIDEGATE, &["--no-sample"], &budget)?,
+        &[
+            rabbitmq_api("old", broker, false).shared("/consumer/queue", "old"),
+            solace_api("into-old", broker, false, "/queues/old"),
+            solace_api("new", broker, false, "/queues/new"),
+        ],
+    )?;
+    let large = Vec::from_iter((0..32).map(|number| format!("{number:02}").repeat(450_000)));
+    for (api, publisher) in [("old", "/into-old"), ("new", "/new")] {
+        manage(
+            broker,
+            "PUT",
+            &format!("queues/%2F/{api}"),
+            &json!({"durable": true}),
+        )?;
+        large
+            .iter()
+            .try_for_each(|content| edge.publish(publisher, content))?;
+        let mut unread = edge.subscribe(&format!("/{api}"), "me")?;
+        eventually("the edge to stop reading", TEST_TIMEOUT, || {
+            Ok(edge.metric("tidegate_edge_shed_total", &[api, "memory"])? > 0)
+        })?;
+        assert!(unread.messages(large.len())? == large, "{api}");
+    }
     Ok(())
 }
 

@@ -1,5 +1,6 @@
 //! The brokers behind message APIs.
 
+mod backpressure;
 mod compiled;
 mod connector;
 mod delivery_channel;

@@ -116,6 +116,7 @@ pub(super) const RULES: &[Rule] = &[
             "tidegate-pages",
             "tidegate-policies",
             "tidegate-proto",
+            "tidegate-shares",
             "tidegate-state",
             "tidegate-telemetry",
         ],

@@ -9,6 +9,7 @@ use tidegate_model::{
     access::media_bytes_max,
     media::{MEDIA_BYTES_MAX, content_type, file_name},
 };
+use tidegate_shares::may_add;
 use tidegate_state::{Collection as _, DocumentRecord, EnvironmentId, Op, StateReader};
 
 use super::stored::{self, CONTENTS, MEDIA, Media, UPLOAD_LOCK, hash_of};
@@ -47,7 +48,7 @@ pub fn put(
     if let Some(pending) = others.iter().find(is_same) {
         return Ok(pending.clone());
     }
-    check_room(state, environment, &others, media.size)?;
+    check_room(state, environment, &others, &media)?;
 
     let lock = UPLOAD_LOCK.get(state, environment, LOCK_ID)?;
     let revision = lock.map_or(0, |lock| lock.revision);
@@ -104,8 +105,9 @@ fn check_room(
     state: &dyn StateReader,
     environment: &EnvironmentId,
     others: &[Media],
-    size: u64,
+    new: &Media,
 ) -> Result<(), AdminError> {
+    let size = new.size;
     let used: u64 = others.iter().map(|other| other.size).sum();
     let message = match bytes_max(state, environment)? {
         0 => format!("uploads are turned off: the mediaLimit of environment {environment:?} is 0"),
@@ -113,7 +115,44 @@ fn check_room(
             "no room for {size} bytes: the files of environment {environment:?} take {used} of its mediaLimit of {limit} bytes"
         ),
         _ if others.len() >= FILES_MAX => format!("an environment has at most {FILES_MAX} files"),
+        limit if !is_within_share(others, new, limit) => format!(
+            "no room for {size} bytes: the API has its share of the files of environment {environment:?}; delete some, or raise the mediaLimit"
+        ),
         _ => return Ok(()),
     };
     Err(AdminError::precondition("LIMIT", message))
+}
+
+/// Whether the API of `new` leaves room for other APIs, in bytes and in files. The environment's own files may fill its limits.
+fn is_within_share(others: &[Media], new: &Media, bytes_max: u64) -> bool {
+    let own = || others.iter().filter(|other| other.api == new.api);
+    let bytes = |size: u64| usize::try_from(size).unwrap_or(usize::MAX);
+    let held = own().map(|file| bytes(file.size)).sum();
+    let used = others.iter().map(|file| bytes(file.size)).sum();
+    new.api.is_none()
+        || (may_add(bytes(new.size), held, used, bytes(bytes_max))
+            && may_add(1, own().count(), others.len(), FILES_MAX))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn one_api_gets_three_quarters_of_the_bytes_and_of_the_files() {
+        let file = |api: Option<&str>| Media {
+            hash: String::new(),
+            name: String::new(),
+            content_type: String::new(),
+            size: 10,
+            api: api.map(str::to_owned),
+        };
+        for (share, bytes_max) in [(75, 1_000), (FILES_MAX / 4 * 3, 1 << 30)] {
+            let stored = vec![file(Some("large")); share];
+            assert!(is_within_share(&stored[1..], &stored[0], bytes_max));
+            let fits = [Some("large"), Some("other"), None]
+                .map(|api| is_within_share(&stored, &file(api), bytes_max));
+            assert_eq!(fits, [false, true, true]);
+        }
+    }
 }

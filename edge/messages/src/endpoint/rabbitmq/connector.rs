@@ -23,10 +23,11 @@ use super::{
     convert::{self, short},
     exchange::Exchange,
     publisher::Publishers,
-    queue,
+    queue, runtime,
 };
 use crate::endpoint::{
     Connector, EndpointError, Published, SubscribeRequest, Subscription,
+    backpressure::Purpose,
     connector::Broker,
     server::{DeployScope, Server, SharedConnection},
     topics::{TopicRules, attribute_names},
@@ -86,7 +87,11 @@ impl RabbitMq {
         })
     }
 
-    async fn connect(&self, shares: &ApiShares) -> Result<Connection, EndpointError> {
+    async fn connect(
+        &self,
+        shares: &ApiShares,
+        purpose: Purpose,
+    ) -> Result<Connection, EndpointError> {
         let permit = shares.acquire(Resource::UpstreamConnections, 1)?;
         let server = &self.server;
         let mut uri = AMQPUri::default();
@@ -99,7 +104,7 @@ impl RabbitMq {
         if let Some(virtual_host) = &server.virtual_host {
             uri.vhost.clone_from(virtual_host);
         }
-        let runtime = lapin::runtime::default_runtime()?;
+        let runtime = runtime::current(shares, purpose);
         // Opened here, because the library would do it on its own thread, where nothing cancels it.
         let opening = async {
             let addresses: Vec<_> = tokio::net::lookup_host((server.host.as_str(), server.port))
@@ -133,28 +138,25 @@ impl RabbitMq {
             .await
             .map_err(|error| server.unreachable(error))
     }
+}
 
+impl RabbitConnector {
     /// Opens a channel on a shared connection. A connection that has no channel left is replaced, and stays open for
     /// those that it has.
-    async fn channel(
-        &self,
-        shared: &SharedConnection<Connection>,
-        shares: &ApiShares,
-    ) -> Result<Channel, EndpointError> {
+    async fn channel(&self, purpose: Purpose) -> Result<Channel, EndpointError> {
+        let shared = match purpose {
+            Purpose::Subscribe => &self.subscribers,
+            Purpose::Publish => &self.publishers,
+        };
+        let connect = async || self.rabbit.connect(&self.shares, purpose).await;
         let connection = shared
-            .get(
-                |connection| connection.status().connected(),
-                async || self.connect(shares).await,
-            )
+            .get(|connection| connection.status().connected(), connect)
             .await?;
         if let Ok(channel) = connection.create_channel().await {
             return Ok(channel);
         }
         let other = shared
-            .get(
-                |current| !std::ptr::eq(current, &*connection),
-                async || self.connect(shares).await,
-            )
+            .get(|current| !std::ptr::eq(current, &*connection), connect)
             .await?;
         other
             .create_channel()
@@ -182,7 +184,7 @@ impl Connector for RabbitConnector {
         request: SubscribeRequest<'a>,
     ) -> LocalBoxFuture<'a, Result<Subscription, EndpointError>> {
         async move {
-            let open = async || self.rabbit.channel(&self.subscribers, &self.shares).await;
+            let open = async || self.channel(Purpose::Subscribe).await;
             let (channel, name) = match &self.rabbit.queue {
                 Some(existing) => (open().await?, short(existing)?),
                 None => {
@@ -234,7 +236,7 @@ impl Connector for RabbitConnector {
             );
             let mut publisher = self
                 .channels
-                .take(async || self.rabbit.channel(&self.publishers, &self.shares).await)
+                .take(async || self.channel(Purpose::Publish).await)
                 .await?;
             publisher.declare(exchange, &name).await?;
             match publisher
@@ -258,7 +260,7 @@ impl Connector for RabbitConnector {
                 &self.rabbit.queue,
                 self.rabbit.consumer.name(request.attributes),
             ) {
-                let channel = self.rabbit.channel(&self.subscribers, &self.shares).await?;
+                let channel = self.channel(Purpose::Subscribe).await?;
                 channel
                     .queue_delete(queue::name(&request, &exchange)?, Default::default())
                     .await?;

@@ -7,5 +7,6 @@ mod convert;
 mod exchange;
 mod publisher;
 mod queue;
+mod runtime;
 
 pub(super) use connector::{RabbitMq, TOPICS};

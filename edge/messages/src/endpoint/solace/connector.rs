@@ -20,6 +20,7 @@ use super::{
 };
 use crate::endpoint::{
     Connector, EndpointError, Published, SubscribeRequest, Subscription,
+    backpressure::{Backpressure, Purpose},
     connector::Broker,
     delivery_channel::delivery_channel,
     server::{DeployScope, Server, SharedConnection},
@@ -100,7 +101,11 @@ impl Solace {
         })
     }
 
-    async fn connect(&self, shares: &ApiShares) -> Result<OpenSession, EndpointError> {
+    async fn connect(
+        &self,
+        shares: &ApiShares,
+        purpose: Purpose,
+    ) -> Result<OpenSession, EndpointError> {
         let permit = shares.acquire(Resource::UpstreamConnections, 1)?;
         let server = &self.server;
         let profile = server
@@ -116,6 +121,7 @@ impl Solace {
             .connect()
             .await
             .map_err(|error| server.unreachable(error))?;
+        let stream = Backpressure::new(stream, shares.clone(), purpose);
         let builder = Connection::builder()
             .container_id(format!("tidegate-{:016x}", rand::random::<u64>()))
             .hostname(server.virtual_host.as_deref().unwrap_or(&server.host))
@@ -162,7 +168,12 @@ impl Connector for SolaceConnector {
     ) -> LocalBoxFuture<'a, Result<Subscription, EndpointError>> {
         async move {
             address(request.topics.first().map_or("", Text::as_str))?;
-            let (mut open, mut links) = (self.solace.connect(&self.shares).await?, Vec::new());
+            let (mut open, mut links) = (
+                self.solace
+                    .connect(&self.shares, Purpose::Subscribe)
+                    .await?,
+                Vec::new(),
+            );
             for topic in request.topics {
                 links.push(Link::attach(&mut open, topic, address(topic)?, &request).await?);
             }
@@ -185,7 +196,10 @@ impl Connector for SolaceConnector {
         request: SubscribeRequest<'a>,
     ) -> LocalBoxFuture<'a, Result<(), EndpointError>> {
         async move {
-            let mut open = self.solace.connect(&self.shares).await?;
+            let mut open = self
+                .solace
+                .connect(&self.shares, Purpose::Subscribe)
+                .await?;
             for topic in request.topics {
                 let address = address(topic)?;
                 if is_topic(&address) {
@@ -217,7 +231,7 @@ impl Connector for SolaceConnector {
             let open = async || {
                 Ok(Mutex::new(Publisher {
                     senders: HashMap::new(),
-                    open: self.solace.connect(&self.shares).await?,
+                    open: self.solace.connect(&self.shares, Purpose::Publish).await?,
                 }))
             };
             let shared = self.publisher.get(is_usable, open).await?;
