@@ -96,7 +96,13 @@ fn a_fallback_does_not_serve_a_closed_plan() -> anyhow::Result<()> {
     };
     let system = System::start(TIDEGATE, &["--no-sample"])?;
     system.deploy("shop.yaml", &with_keys(&mock("open")))?;
-    system.ok(&["plan", "close", "Free", "--api", "Shop"])?;
+    let warning = system
+        .run(&["plan", "close", "Free", "--api", "Shop"])?
+        .stderr;
+    assert!(
+        warning.contains("serve a closed keyless plan until"),
+        "{warning}"
+    );
     deploy_rejected(&system, &with_keys(REJECTED_STEP))?;
     responds(join(&system, "late", &[])?, 401)?;
     responds(system.edge(0)?, 401)

@@ -128,8 +128,11 @@ fn released_settings_keep_their_names_and_defaults() -> anyhow::Result<()> {
         let check = |settings: &str| {
             fs::write(&file, settings)?;
             let mut command = Command::new(Path::new(TIDEGATE).with_file_name(program));
-            // The default of `workers` depends on the machine.
-            command.env_clear().env("TIDEGATE_WORKERS", "2");
+            // These defaults depend on the machine.
+            command
+                .env_clear()
+                .env("TIDEGATE_WORKERS", "2")
+                .env("TIDEGATE_MEMORY_BUDGET_MIB", "1024");
             stdout(
                 command
                     .args(["--check-config", "--config"])
