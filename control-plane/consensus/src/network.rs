@@ -65,13 +65,13 @@ impl Network {
         peers: Peers,
         quorum: QuorumTracker,
         machine: StateMachine,
-        reserve: Arc<DiskReserve>,
+        reserve: &Arc<DiskReserve>,
     ) -> Self {
         Self {
             peers,
             quorum,
             machine,
-            reserve,
+            reserve: Arc::clone(reserve),
         }
     }
 

@@ -104,20 +104,11 @@ impl Consensus {
         peers.set_registry(NodeRegistry::read(&state).map_err(Error::State)?);
         let quorum = QuorumTracker::new(options.timing.election_max);
 
-        let raft = Raft::new(
-            options.node_id,
-            config,
-            Network::new(
-                peers.clone(),
-                quorum.clone(),
-                machine.clone(),
-                Arc::clone(&reserve),
-            ),
-            Log::new(io.storage.log, io.storage.limits),
-            machine,
-        )
-        .await
-        .map_err(|fatal| Error::Stopped(fatal.to_string()))?;
+        let network = Network::new(peers.clone(), quorum.clone(), machine.clone(), &reserve);
+        let raft_log = Log::new(io.storage.log, io.storage.limits);
+        let raft = Raft::new(options.node_id, config, network, raft_log, machine)
+            .await
+            .map_err(|fatal| Error::Stopped(fatal.to_string()))?;
         quorum.attach(raft.metrics());
 
         let tasks = Tasks::new();
