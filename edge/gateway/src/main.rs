@@ -73,6 +73,9 @@ struct Arguments {
 }
 
 fn main() -> ExitCode {
+    // Huge pages double the memory of an idle edge, and keep freed memory resident after an overload. If a sandbox forbids the
+    // call, that memory is the only cost.
+    let _ = nix::sys::prctl::set_thp_disable(true);
     let code = match start(Arguments::parse()) {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
