@@ -16,7 +16,7 @@ const WRITE_TIMEOUT: Duration = Duration::from_secs(5);
 
 pub(super) type Write = Arc<dyn Fn(&mut Cache) -> Result<(), StoreError> + Send + Sync>;
 
-/// A cache whose writes time out. A write that has timed out keeps running, and all others fail until it has ended.
+/// A cache whose writes time out. A write that has timed out keeps running, and other writes fail until it completes.
 pub(super) struct TimeoutCache {
     cache: Arc<Mutex<Cache>>,
     overdue: Option<(Write, Receiver<Result<(), StoreError>>)>,
@@ -36,7 +36,7 @@ impl TimeoutCache {
         self.overdue.is_none().then(|| read(&lock()))
     }
 
-    /// Runs `write`. If it has timed out before and has ended since, this returns that result instead, so that retries
+    /// Runs `write`. If an earlier attempt of it timed out and then completed, returns that result instead, so that retries
     /// make progress on a disk that is merely slow.
     pub(super) fn write(&mut self, write: &Write) -> Result<(), StoreError> {
         if let Some((overdue, result)) = &self.overdue {
