@@ -18,6 +18,7 @@ pub struct Document {
     /// For each large object, the positions of its members in the order of [`compare_names`].
     pub(crate) indexes: Vec<u32>,
     pub(crate) root: Item,
+    pub(crate) is_repaired: bool,
 }
 
 /// A value, with its name if it is a member of an object.
@@ -65,6 +66,12 @@ pub(crate) fn compare_names(left: &[u8], right: &[u8]) -> Ordering {
 }
 
 impl Document {
+    /// Returns whether its text has other faults than a byte order mark or invalid UTF-8.
+    #[must_use]
+    pub fn is_repaired(&self) -> bool {
+        self.is_repaired
+    }
+
     /// Returns the outermost value.
     #[must_use]
     #[inline]

@@ -14,6 +14,7 @@ pub struct LazyDocument(Arc<Shared>);
 struct Shared {
     text: Bytes,
     parsed: OnceLock<serde_json::Result<Document>>,
+    tolerant: OnceLock<Option<Box<Document>>>,
 }
 
 impl LazyDocument {
@@ -23,6 +24,7 @@ impl LazyDocument {
         Self(Arc::new(Shared {
             text,
             parsed: OnceLock::new(),
+            tolerant: OnceLock::new(),
         }))
     }
 
@@ -30,6 +32,16 @@ impl LazyDocument {
     #[must_use]
     pub fn text(&self) -> &Bytes {
         &self.0.text
+    }
+
+    /// Returns the document, also if only a more tolerant parser accepts the text: for its encoding, lone surrogates,
+    /// numbers that are not finite, deep nesting, or data after its end.
+    #[must_use]
+    pub fn tolerant(&self) -> Option<&Document> {
+        let parse = || Document::parse_tolerantly(&self.0.text).map(Box::new);
+        self.parsed()
+            .ok()
+            .or_else(|| self.0.tolerant.get_or_init(parse).as_deref())
     }
 
     /// Returns the document.

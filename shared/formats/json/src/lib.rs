@@ -3,6 +3,10 @@
 //! A [`serde_json::Value`] allocates for every name, string and container, which costs several times as much as reading the
 //! text. A [`Document`] keeps all values in a few buffers instead. `serde_json` still reads the text, so both accept the same
 //! input, with the same errors and the same limit of 128 levels.
+//!
+//! Every reader of a body finds the same values, or rejects the body. Validation and conversion use
+//! [`LazyDocument::parsed`]. Expressions cannot reject, and so use [`LazyDocument::tolerant`]. Protocols forward only what
+//! [`RawObject::parse_body`] accepts, all of which expressions can read.
 
 #![warn(missing_docs)]
 
@@ -12,7 +16,10 @@ mod parse;
 mod raw_object;
 #[cfg(test)]
 mod tests;
+mod tolerant;
+mod unambiguous;
 
 pub use document::{Document, Node, View};
 pub use lazy::LazyDocument;
 pub use raw_object::{AmbiguousName, RawObject};
+pub use unambiguous::BodyError;

@@ -5,6 +5,8 @@ use std::fmt;
 use serde::de::{DeserializeOwned, Error as _, IgnoredAny};
 use serde_json::{Deserializer, Error, Value};
 
+use crate::{BodyError, tolerant::repaired, unambiguous};
+
 /// The members of a JSON object, in their order and with any duplicates.
 #[derive(Debug, Default)]
 pub struct RawObject<'a>(Vec<(String, &'a str)>);
@@ -27,10 +29,24 @@ impl<'a> RawObject<'a> {
     /// # Errors
     /// The text is not one JSON object.
     pub fn parse(text: &'a [u8]) -> serde_json::Result<Self> {
-        let text = std::str::from_utf8(text).map_err(Error::custom)?;
-        let mut rest = text.strip_prefix('\u{feff}').unwrap_or(text).trim_ascii();
+        let text = trimmed(text).map_err(Error::custom)?;
         // `RawValue` would save this pass, but its feature reserves a name in every JSON text of the workspace.
-        serde_json::from_str::<IgnoredAny>(rest)?;
+        serde_json::from_str::<IgnoredAny>(text)?;
+        Self::split(text)
+    }
+
+    /// Parses the body of a request, which steps may have decided on.
+    ///
+    /// # Errors
+    /// The body is not one JSON object, or its recipient could find other values in it than expressions do.
+    pub fn parse_body(body: &'a [u8]) -> Result<Self, BodyError> {
+        let text = trimmed(body).map_err(|_encoding| BodyError::Syntax)?;
+        unambiguous::check(text)?;
+        Self::split(text).map_err(|_other| BodyError::NoObject)
+    }
+
+    /// Finds the members in valid JSON.
+    fn split(mut rest: &'a str) -> serde_json::Result<Self> {
         if !rest.starts_with('{') {
             return Err(Error::custom("expected an object"));
         }
@@ -66,14 +82,16 @@ impl<'a> RawObject<'a> {
         }
     }
 
-    /// Returns a member that is a string.
+    /// Returns a member that is a string, with U+FFFD for a lone surrogate.
     ///
     /// # Errors
     /// As [`Self::raw`].
     pub fn text(&self, name: &'static str) -> Result<Option<String>, AmbiguousName> {
-        Ok(self
-            .raw(name)?
-            .and_then(|raw| serde_json::from_str(raw).ok()))
+        Ok(self.raw(name)?.and_then(|raw| {
+            serde_json::from_str(raw)
+                .or_else(|_surrogate| serde_json::from_slice(&repaired(raw, usize::MAX)))
+                .ok()
+        }))
     }
 
     /// Writes the object without the members for which `is_dropped` holds, given their name and the text of their value.
@@ -94,6 +112,11 @@ impl<'a> RawObject<'a> {
         }
         text + "}"
     }
+}
+
+fn trimmed(text: &[u8]) -> Result<&str, std::str::Utf8Error> {
+    let text = std::str::from_utf8(text)?;
+    Ok(text.strip_prefix('\u{feff}').unwrap_or(text).trim_ascii())
 }
 
 /// Reads the value after the punctuation that `rest` starts with, and returns it with its text.

@@ -1,9 +1,9 @@
 //! A document has what `serde_json` reads from the same text.
 
 use proptest::prelude::*;
-use serde_json::Value;
+use serde_json::{Value, json};
 
-use crate::{Document, LazyDocument, Node};
+use crate::{BodyError, Document, LazyDocument, Node, RawObject};
 
 fn assert_members_are_found(node: Node<'_>, expected: &Value) {
     for name in ["", "a", "b", "aa", "ab", "é", "none"] {
@@ -105,7 +105,7 @@ fn clones_share_one_document() {
 #[test]
 fn a_raw_object_keeps_the_text_of_its_values() {
     let rewritten = |text: &str| {
-        crate::RawObject::parse(text.as_bytes())
+        RawObject::parse(text.as_bytes())
             .ok()
             .map(|object| object.to_text(|_, _| false))
     };
@@ -116,5 +116,83 @@ fn a_raw_object_keeps_the_text_of_its_values() {
     );
     for invalid in ["", "[]", "{", r#"{"a":1,}"#, "{}{}", r#"{"\ud800":1}"#] {
         assert_eq!(rewritten(invalid), None, "{invalid}");
+    }
+}
+
+fn tolerant(text: &[u8]) -> Option<Value> {
+    let lazy = LazyDocument::new(text.to_vec().into());
+    lazy.tolerant().map(|document| document.root().to_value())
+}
+
+#[test]
+fn unusual_values_are_read_as_the_nearest_value() {
+    for (text, expected) in [
+        (
+            r#"["\ud83d", "\udc00\ud83d\ud83d\ude00", "\\ud83d\"]NaN"]"#,
+            json!(["\u{fffd}", "\u{fffd}\u{fffd}😀", "\\ud83d\"]NaN"]),
+        ),
+        (
+            "[1e999, -Infinity, NaN, -1.5e-3, true]",
+            json!([1e308, -1e308, null, -1.5e-3, true]),
+        ),
+        ("\u{feff}\u{c}[1] [2]", json!([1])),
+    ] {
+        assert_eq!(tolerant(text.as_bytes()), Some(expected), "{text}");
+    }
+    for invalid in ["", "1 apple", "[INFO] up", "{", "[\"\\", "<a/>"] {
+        assert_eq!(tolerant(invalid.as_bytes()), None, "{invalid}");
+    }
+}
+
+#[test]
+fn utf16_and_utf32_are_read() {
+    for text in ["[\"é\"]", "\u{feff}[\"é\"]"] {
+        for bytes in [
+            Vec::from_iter(text.encode_utf16().flat_map(u16::to_le_bytes)),
+            Vec::from_iter(text.encode_utf16().flat_map(u16::to_be_bytes)),
+            Vec::from_iter(text.chars().map(u32::from).flat_map(u32::to_le_bytes)),
+            Vec::from_iter(text.chars().map(u32::from).flat_map(u32::to_be_bytes)),
+        ] {
+            assert_eq!(tolerant(&bytes), Some(json!(["é"])), "{bytes:?}");
+        }
+    }
+}
+
+#[test]
+fn protocols_reject_what_expressions_see_only_in_part() {
+    let nested = |depth| "[".repeat(depth) + &"]".repeat(depth);
+    for (value, expected) in [
+        (nested(126).as_str(), None),
+        (nested(127).as_str(), Some(BodyError::TooDeep)),
+        (nested(100_000).as_str(), Some(BodyError::TooDeep)),
+        (r#"[{"a":"\ud83d"},{"a":1e999}]"#, None),
+        (
+            r#"["\ud83d",{"a":1,"\u0061":2}]"#,
+            Some(BodyError::DuplicateName),
+        ),
+        ("NaN", Some(BodyError::Syntax)),
+    ] {
+        let text = format!(r#"{{"a":{value},"model":"m"}}"#);
+        assert_eq!(RawObject::parse_body(text.as_bytes()).err(), expected);
+        assert_eq!(tolerant(text.as_bytes()).unwrap()["model"], "m");
+    }
+}
+
+proptest! {
+    #[test]
+    fn expressions_read_every_body_that_a_protocol_accepts(
+        text in r#"\x{feff}?[ \x0c]?\{"a":(-?1e[0-9]{1,4}|9{400}),"model":"(a|é|\\\\|\\"|\\ud83d|\\ude00){0,5}"\}\x0c?"#,
+        at: prop::sample::Index,
+        byte: u8,
+    ) {
+        assert!(RawObject::parse_body(text.as_bytes()).is_ok());
+        let mut damaged = text.clone().into_bytes();
+        *at.get_mut(&mut damaged) = byte;
+        for body in [text.into_bytes(), damaged] {
+            let read = tolerant(&body);
+            if let Ok(Ok(model)) = RawObject::parse_body(&body).map(|object| object.text("model")) {
+                assert_eq!(read.unwrap()["model"].as_str(), model.as_deref());
+            }
+        }
     }
 }

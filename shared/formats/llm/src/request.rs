@@ -1,7 +1,7 @@
 //! A call of a model, and the most tokens that it can use.
 
 use serde_json::{Value, json};
-use tidegate_json::{AmbiguousName, RawObject};
+use tidegate_json::{AmbiguousName, BodyError, RawObject};
 
 use crate::{Operation, input::Unbounded};
 
@@ -29,9 +29,9 @@ const TOOL_PROMPT_TOKENS: u64 = 1024;
 /// Why a request cannot be forwarded. The text quotes nothing of the request.
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
 pub enum RequestError {
-    /// The body is not a JSON object.
-    #[error("The body is not a JSON object")]
-    Syntax,
+    /// The body is not an unambiguous JSON object.
+    #[error(transparent)]
+    Body(#[from] BodyError),
     /// A field is ambiguous.
     #[error("The field {0}")]
     Ambiguous(#[from] AmbiguousName),
@@ -96,7 +96,7 @@ impl Request {
     /// # Errors
     /// The body lacks a model, or a field that decides its cost is invalid.
     pub fn parse(operation: Operation, body: &[u8]) -> Result<Self, RequestError> {
-        let object = RawObject::parse(body).map_err(|_syntax| RequestError::Syntax)?;
+        let object = RawObject::parse_body(body)?;
         let model = object
             .text("model")?
             .ok_or(RequestError::Field("model", "a string"))?;
@@ -201,9 +201,7 @@ fn append(object: &mut String, name: &str, value: &Value) {
 
 fn value(object: &RawObject<'_>, field: &'static str) -> Result<Value, RequestError> {
     let parsed = serde_json::from_str(object.raw(field)?.unwrap_or("null"));
-    parsed.map_err(|_invalid| {
-        RequestError::Field(field, "valid Unicode, nested at most 128 levels deep")
-    })
+    parsed.map_err(|_invalid| RequestError::Field(field, "valid Unicode, with finite numbers"))
 }
 
 fn count_present(object: &RawObject<'_>, fields: &[&'static str]) -> Result<u64, AmbiguousName> {

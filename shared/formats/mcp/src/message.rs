@@ -2,7 +2,7 @@
 
 use base64::{Engine as _, engine::general_purpose::STANDARD};
 use serde_json::Value;
-use tidegate_json::RawObject;
+use tidegate_json::{BodyError, RawObject};
 
 use crate::{AccessList, Action, RpcError};
 
@@ -44,13 +44,13 @@ impl Message {
     /// # Errors
     /// The body is not one unambiguous message. Batches have left the protocol.
     pub fn parse(body: &[u8]) -> Result<Self, RpcError> {
-        let object = RawObject::parse(body).map_err(|error| {
-            let code = if error.is_data() {
-                RpcError::INVALID_REQUEST
-            } else {
-                RpcError::PARSE
-            };
-            RpcError::new(400, code, "The body is not one JSON-RPC message")
+        const NO_MESSAGE: &str = "The body is not one JSON-RPC message";
+        let object = RawObject::parse_body(body).map_err(|error| match error {
+            BodyError::Syntax => RpcError::new(400, RpcError::PARSE, NO_MESSAGE),
+            BodyError::NoObject => RpcError::new(400, RpcError::INVALID_REQUEST, NO_MESSAGE),
+            BodyError::DuplicateName | BodyError::TooDeep => {
+                RpcError::new(400, RpcError::INVALID_REQUEST, error.to_string())
+            }
         })?;
         let method = match object.raw("method")? {
             None if object.raw("result")?.or(object.raw("error")?).is_some() => String::new(),

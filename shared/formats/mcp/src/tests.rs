@@ -133,3 +133,15 @@ fn arguments_cannot_change_the_route() {
         assert!(call(arguments).is_err());
     }
 }
+
+#[test]
+fn a_message_has_the_values_that_steps_see() {
+    let parse = |params: &str| {
+        Message::parse(format!(r#"{{"id":1,"method":"tools/call","params":{params}}}"#).as_bytes())
+    };
+    assert_eq!(
+        parse(r#"{"name":"a\ud83d"}"#).unwrap().tool(),
+        Some("a\u{fffd}")
+    );
+    assert!(parse(r#"{"name":"a","arguments":{"path":"/a","path":"/b"}}"#).is_err());
+}

@@ -4,7 +4,7 @@ use std::{cell::OnceCell, sync::Arc};
 
 use bytes::Bytes;
 use tidegate_expression::{
-    Lookup, ParsedBody, Segment, Text, TreeCache, Value, ValueMap, parse_json, parse_xml,
+    Lookup, ParsedBody, Segment, Text, TreeCache, Value, ValueMap, parse_xml,
 };
 use tidegate_json::{Document, LazyDocument};
 
@@ -136,10 +136,10 @@ impl Content {
         or_empty(self.parsed_xml())
     }
 
-    /// Returns whether there is a body that is not JSON.
+    /// Returns whether there is a body that is not JSON, or that expressions can read only after a repair.
     #[must_use]
     pub fn is_invalid_json(&self) -> bool {
-        self.document().parsed().is_err() && self.parsed_json().is_none() && !self.is_blank()
+        self.json_document().is_none_or(Document::is_repaired) && !self.is_blank()
     }
 
     /// Returns whether there is a body that is not XML.
@@ -156,11 +156,7 @@ impl Content {
     }
 
     fn parsed_json(&self) -> Option<&Value> {
-        let parse = || match self.document().parsed() {
-            Ok(document) => Some(document.root().into()),
-            // A byte order mark or invalid UTF-8 must not hide a body from conditions.
-            Err(_) => parse_json(self.text().as_bytes()).ok(),
-        };
+        let parse = || self.json_document().map(|document| document.root().into());
         self.json.get_or_init(parse).as_ref()
     }
 
@@ -172,7 +168,7 @@ impl Content {
 
 impl ParsedBody for Content {
     fn json_document(&self) -> Option<&Document> {
-        self.document().parsed().ok()
+        self.document().tolerant()
     }
 
     fn xml_tree(&self) -> &TreeCache {

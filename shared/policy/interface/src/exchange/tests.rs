@@ -181,11 +181,13 @@ fn expressions_and_steps_share_one_parsed_body_until_it_changes() {
 }
 
 #[test]
-fn invalid_utf8_does_not_hide_body() {
+fn an_unusual_value_or_encoding_does_not_hide_a_body() {
     let mut exchange = full();
     for body in [
         &b"{\"role\": \"admin\", \"name\": \"\xff\"}"[..],
         b"\xef\xbb\xbf{\"role\": \"admin\"}",
+        br#"{"role": "admin", "user": "cut \ud83d"}"#,
+        br#"{"role": "admin", "seed": 1e999} more"#,
     ] {
         exchange.request.content.set(Bytes::from_static(body));
         for source in [

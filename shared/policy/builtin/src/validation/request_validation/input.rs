@@ -60,6 +60,12 @@ impl Scope for StrictBody<'_> {
     }
 
     fn parsed_body(&self, text: &Text) -> Option<&dyn ParsedBody> {
-        self.exchange.parsed_body(text)
+        // Without the shared document, `#jsonPath` parses strictly and fails.
+        let content = &self.exchange.request.content;
+        let is_repaired = content.is_source_of(text)
+            && content
+                .json_document()
+                .is_some_and(tidegate_json::Document::is_repaired);
+        self.exchange.parsed_body(text).filter(|_| !is_repaired)
     }
 }
