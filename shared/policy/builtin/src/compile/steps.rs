@@ -12,6 +12,7 @@ use tidegate_policy::{
 use super::config_errors::collect_errors;
 use crate::{
     configuration::normalized,
+    kafka::support::Conditional,
     registry::{find, find_security, nearest},
     routing::shared_policy_group::{Group, NoGroups, PolicyGroups, phase_of},
 };
@@ -133,7 +134,7 @@ fn compile_step(
     let compiled = policy
         .compile(&configuration, ctx)
         .map_err(|error| configuration_violation(error, &location))?;
-    if !policy.phases().contains(&ctx.phase) {
+    if !policy.declaration().phases.contains(&ctx.phase) {
         return Ok(None);
     }
     let needs = condition
@@ -230,12 +231,18 @@ fn with_message_condition(
     path: &str,
     phase: Phase,
 ) -> Result<CompiledStep, Violation> {
-    // Kafka policies are bound once per connection, and have no message to evaluate it on.
-    let applies = phase.is_per_message() && !matches!(compiled.policy, CompiledPolicy::Kafka(_));
-    let Some(source) = step.message_condition.as_ref().filter(|_| applies) else {
+    let Some(source) = step
+        .message_condition
+        .as_ref()
+        .filter(|_| phase.is_per_message())
+    else {
         return Ok(compiled);
     };
     let condition = compile_condition(source, &format!("{path}.messageCondition"))?;
+    if let CompiledPolicy::Kafka(policy) = compiled.policy {
+        compiled.policy = CompiledPolicy::Kafka(Arc::new(Conditional { policy, condition }));
+        return Ok(compiled);
+    }
     compiled.needs |= condition.needs();
     // A step has one condition, so the other goes to a group around it.
     Ok(match compiled.condition.replace(condition) {

@@ -10,4 +10,4 @@ pub mod kafka_tenancy;
 pub mod kafka_topic_mapping;
 pub mod kafka_transform_headers;
 pub mod kafka_transform_key;
-mod support;
+pub(crate) mod support;

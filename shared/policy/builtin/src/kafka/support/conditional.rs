@@ -1,0 +1,130 @@
+//! The `messageCondition` of a Kafka step.
+
+use std::sync::Arc;
+
+use tidegate_expression::{Condition, Lookup, Scope, Segment, TimeAndRandom};
+use tidegate_policy::{
+    BindError, BoxFuture, KafkaBatch, KafkaConnection, KafkaPolicy, KafkaProducing, KafkaRecord,
+    KafkaRecords, KafkaStep, KafkaVerdict, Services,
+};
+
+use super::Message;
+
+/// A policy that is skipped where a condition is false.
+#[derive(Debug)]
+pub(crate) struct Conditional {
+    pub(crate) policy: Arc<dyn KafkaPolicy>,
+    pub(crate) condition: Condition,
+}
+
+/// A condition that fails applies its step, so that a malformed record cannot avoid a validation or a filter.
+fn applies(condition: &Condition, scope: &impl Scope) -> bool {
+    condition.evaluate(scope).unwrap_or(true)
+}
+
+impl Conditional {
+    fn bound<S>(&self, step: S, connection: &Arc<KafkaConnection>) -> Bound<S> {
+        Bound {
+            step,
+            condition: self.condition.clone(),
+            connection: Arc::clone(connection),
+        }
+    }
+}
+
+impl KafkaPolicy for Conditional {
+    fn bind(&self, connection: &Arc<KafkaConnection>) -> Result<Vec<KafkaStep>, BindError> {
+        let (mut bound, mut records) = (Vec::new(), Vec::new());
+        for step in self.policy.bind(connection)? {
+            match step {
+                KafkaStep::Records(step) => records.push(step),
+                KafkaStep::Producing(step) => {
+                    bound.push(KafkaStep::Producing(Arc::new(self.bound(step, connection))))
+                }
+                KafkaStep::Rate(_) | KafkaStep::Names(_) | KafkaStep::Reject(_) => {
+                    let scope = WithoutRecord {
+                        topic: None,
+                        connection,
+                    };
+                    bound.extend(applies(&self.condition, &scope).then_some(step));
+                }
+            }
+        }
+        // The steps of a group share one evaluation, because the first may change what the condition reads.
+        if !records.is_empty() {
+            bound.push(KafkaStep::Records(Arc::new(
+                self.bound(records, connection),
+            )));
+        }
+        Ok(bound)
+    }
+}
+
+#[derive(Debug)]
+struct Bound<S> {
+    step: S,
+    condition: Condition,
+    connection: Arc<KafkaConnection>,
+}
+
+impl KafkaRecords for Bound<Vec<Arc<dyn KafkaRecords>>> {
+    fn apply(&self, record: &mut KafkaRecord) -> KafkaVerdict {
+        let (connection, mut verdict) = (&*self.connection, KafkaVerdict::Keep);
+        if applies(&self.condition, &Message { record, connection }) {
+            for step in &self.step {
+                match step.apply(record) {
+                    KafkaVerdict::Keep => {}
+                    KafkaVerdict::Change => verdict = KafkaVerdict::Change,
+                    last => return last,
+                }
+            }
+        }
+        verdict
+    }
+
+    fn prepare<'a>(&'a self, services: &'a Services) -> BoxFuture<'a, ()> {
+        Box::pin(async move {
+            for step in &self.step {
+                step.prepare(services).await;
+            }
+        })
+    }
+}
+
+impl KafkaProducing for Bound<Arc<dyn KafkaProducing>> {
+    fn check(&self, batch: &KafkaBatch<'_>) -> Result<(), String> {
+        let scope = WithoutRecord {
+            topic: Some(batch.topic),
+            connection: &self.connection,
+        };
+        if applies(&self.condition, &scope) {
+            self.step.check(batch)
+        } else {
+            Ok(())
+        }
+    }
+}
+
+/// The scope of a step that decompresses no records. Reading anything of `#message` but a known topic fails.
+struct WithoutRecord<'a> {
+    topic: Option<&'a str>,
+    connection: &'a KafkaConnection,
+}
+
+impl Scope for WithoutRecord<'_> {
+    fn lookup(&self, variable: &str, path: &[Segment]) -> Lookup {
+        if variable != "message" {
+            return self.connection.lookup(variable, path);
+        }
+        let key = |at: usize| path.get(at).and_then(Segment::as_key);
+        match (self.topic, key(0), key(1)) {
+            (Some(topic), Some("topic"), _) => Lookup::found(topic, 1),
+            (Some(topic), Some("metadata"), Some("topic")) => Lookup::found(topic, 2),
+            _ => Lookup::NoProperty(0),
+        }
+    }
+
+    fn time_and_random(&self) -> &dyn TimeAndRandom {
+        self.connection.time_and_random()
+    }
+}

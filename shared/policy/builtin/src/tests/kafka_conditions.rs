@@ -1,0 +1,126 @@
+//! `messageCondition` on the steps of Kafka APIs.
+
+use std::sync::Arc;
+
+use serde_json::{Value, json};
+use tidegate_expression::Condition;
+use tidegate_model::api::Step;
+use tidegate_policy::{
+    Chain, CompileContext, CompiledPolicy, KafkaBatch, KafkaPolicy as _, KafkaStep, KafkaVerdict,
+    Phase,
+};
+
+use crate::{
+    compile_steps,
+    kafka::support::Conditional,
+    routing::shared_policy_group::{Group, NoGroups},
+    testing::{connection, record},
+};
+
+fn step(policy: &str, configuration: Value, condition: Option<&str>) -> Step {
+    Step {
+        policy: policy.to_owned(),
+        name: String::new(),
+        description: String::new(),
+        enabled: true,
+        configuration,
+        condition: None,
+        message_condition: condition.map(str::to_owned),
+    }
+}
+
+fn chain(steps: &[Step]) -> Chain {
+    let ctx = CompileContext {
+        phase: Phase::MessageRequest,
+        environment: "DEFAULT",
+        api: "shop",
+        files: None,
+    };
+    compile_steps(steps, "publish", &ctx, &NoGroups).unwrap()
+}
+
+fn bound(policy: &str, configuration: Value, condition: &str) -> Vec<KafkaStep> {
+    chain(&[step(policy, configuration, Some(condition))])
+        .bind(&Arc::new(connection()))
+        .unwrap()
+}
+
+#[test]
+fn a_step_skips_only_the_records_for_which_its_condition_is_false() {
+    let steps = bound(
+        "kafka-transform-key",
+        json!({"key": "new"}),
+        "{#jsonPath(#message.content, '$.a') == 1}",
+    );
+    let [KafkaStep::Records(step)] = steps.as_slice() else {
+        panic!("{steps:?}")
+    };
+    let verdicts =
+        [r#"{"a":1}"#, r#"{"a":2}"#, "{"].map(|value| step.apply(&mut record("k", value, &[])));
+    assert_eq!(
+        verdicts,
+        [
+            KafkaVerdict::Change,
+            KafkaVerdict::Keep,
+            KafkaVerdict::Change
+        ]
+    );
+}
+
+#[test]
+fn the_condition_of_a_group_is_evaluated_once_for_a_record() {
+    let append = || {
+        step(
+            "kafka-transform-key",
+            json!({"key": "{#message.key}x"}),
+            None,
+        )
+    };
+    let CompiledPolicy::Kafka(policy) = Group::compiled(chain(&[append(), append()])) else {
+        panic!("not for Kafka")
+    };
+    let condition = Condition::compile("{#message.key == 'k'}").unwrap();
+    let steps = Conditional { policy, condition }
+        .bind(&Arc::new(connection()))
+        .unwrap();
+    let [KafkaStep::Records(step)] = steps.as_slice() else {
+        panic!("{steps:?}")
+    };
+    let mut record = record("k", "", &[]);
+    assert_eq!(step.apply(&mut record), KafkaVerdict::Change);
+    assert_eq!(record.key.unwrap(), "kxx");
+}
+
+#[test]
+fn a_step_without_records_applies_if_its_condition_needs_one() {
+    let batch = KafkaBatch {
+        topic: "orders",
+        acks: 1,
+        compression: "none",
+        bytes: 1,
+        records: 1,
+        is_idempotent: false,
+        is_transactional: false,
+    };
+    for (condition, has_rules, has_quota) in [
+        ("{#message.topic == 'orders'}", true, true),
+        ("{#message.topic == 'other'}", false, true),
+        ("{#message?.key == 'k'}", true, true),
+        ("{#subscription.metadata['team'] == 'red'}", false, false),
+    ] {
+        let steps = bound("kafka-produce-rules", json!({"acks": [-1]}), condition);
+        let [KafkaStep::Producing(rules)] = steps.as_slice() else {
+            panic!("{steps:?}")
+        };
+        let quota = bound(
+            "kafka-quota",
+            json!({"limit": {"value": 1, "unit": "MEGABYTES"}}),
+            condition,
+        );
+        assert_eq!(
+            (rules.check(&batch).is_err(), !quota.is_empty()),
+            (has_rules, has_quota),
+            "{condition}"
+        );
+    }
+}
