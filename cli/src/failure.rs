@@ -2,7 +2,8 @@
 
 use std::{fmt, process::ExitCode};
 
-use tidegate_wire::status::{conflict_of, field_violations, key_of};
+use tidegate_model::ErrorCode;
+use tidegate_wire::status::{code_of, conflict_of, field_violations};
 use tonic::{Code, Status};
 
 /// Error of a command.
@@ -172,7 +173,7 @@ impl From<Status> for Failure {
                 message.push_str(&format!("\n  {line}"));
             }
         }
-        if let Some(hint) = key_of(&status).as_deref().and_then(hint_for) {
+        if let Some(hint) = code_of(&status).and_then(hint_for) {
             message.push_str(&format!("\n{hint}"));
         }
         Self { kind, message }
@@ -209,19 +210,21 @@ fn flag_of(field: &str) -> Option<&'static str> {
     })
 }
 
-/// Returns a hint for an error key, where the server's message cannot name a CLI command.
-fn hint_for(key: &str) -> Option<&'static str> {
-    Some(match key {
-        "API_STARTED" | "PLAN_OPEN" => "`tidegate delete --close-plans` does both at once",
-        "API_SUBSCRIBED" => {
+/// Returns a hint for an error code, where the server's message cannot name a CLI command.
+fn hint_for(code: ErrorCode) -> Option<&'static str> {
+    Some(match code {
+        ErrorCode::ApiStarted | ErrorCode::PlanOpen => {
+            "`tidegate delete --close-plans` does both at once"
+        }
+        ErrorCode::ApiSubscribed => {
             "close the subscriptions, or delete such an API by its name: tidegate delete api NAME --close-plans"
         }
-        "PRUNE_CHANGED" => {
+        ErrorCode::PruneChanged => {
             "resources changed concurrently; run the command again to see what would be deleted"
         }
-        "NO_LEADER" => "`tidegate cluster doctor` shows which nodes are missing",
-        "ETAG_CONFLICT" => "export it again, repeat your change on that, and apply it",
-        "TOKEN_MISSING" | "TOKEN_INVALID" | "TOKEN_EXPIRED" => {
+        ErrorCode::NoLeader => "`tidegate cluster doctor` shows which nodes are missing",
+        ErrorCode::EtagConflict => "export it again, repeat your change on that, and apply it",
+        ErrorCode::TokenMissing | ErrorCode::TokenInvalid | ErrorCode::TokenExpired => {
             "log in again: tidegate login --token-file FILE, --user NAME or --oidc"
         }
         _ => return None,

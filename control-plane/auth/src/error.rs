@@ -1,7 +1,7 @@
 //! Authentication and authorisation errors, and their gRPC statuses.
 
 use tidegate_control_access::AccessError;
-use tidegate_model::ErrorKind;
+use tidegate_model::{ErrorCode, ErrorKind};
 use tonic::Status;
 
 use crate::Role;
@@ -77,24 +77,24 @@ impl AuthError {
         }
     }
 
-    /// Returns the stable, machine-readable error key.
-    pub fn key(&self) -> &'static str {
+    /// Returns the stable, machine-readable error code.
+    pub fn code(&self) -> ErrorCode {
         match self {
-            Self::Missing => "TOKEN_MISSING",
-            Self::Invalid => "TOKEN_INVALID",
-            Self::Expired => "TOKEN_EXPIRED",
-            Self::UserDisabled => "USER_DISABLED",
-            Self::LoginFailed | Self::LoginRejected(_) => "LOGIN_FAILED",
-            Self::Denied(_) => "PERMISSION_DENIED",
-            Self::RateLimited(_) => "RATE_LIMITED",
-            Self::Role(_) => "ROLE_INSUFFICIENT",
-            Self::CertificateMissing => "CERTIFICATE_MISSING",
-            Self::CertificateInvalid => "CERTIFICATE_INVALID",
-            Self::IdentityUnknown => "IDENTITY_UNKNOWN",
-            Self::Revoked => "REVOKED",
-            Self::UnknownMethod => "METHOD_UNKNOWN",
-            Self::Overloaded => "OVERLOADED",
-            Self::Unreadable(_) => "TOKEN_UNREADABLE",
+            Self::Missing => ErrorCode::TokenMissing,
+            Self::Invalid => ErrorCode::TokenInvalid,
+            Self::Expired => ErrorCode::TokenExpired,
+            Self::UserDisabled => ErrorCode::UserDisabled,
+            Self::LoginFailed | Self::LoginRejected(_) => ErrorCode::LoginFailed,
+            Self::Denied(_) => ErrorCode::PermissionDenied,
+            Self::RateLimited(_) => ErrorCode::RateLimited,
+            Self::Role(_) => ErrorCode::RoleInsufficient,
+            Self::CertificateMissing => ErrorCode::CertificateMissing,
+            Self::CertificateInvalid => ErrorCode::CertificateInvalid,
+            Self::IdentityUnknown => ErrorCode::IdentityUnknown,
+            Self::Revoked => ErrorCode::Revoked,
+            Self::UnknownMethod => ErrorCode::MethodUnknown,
+            Self::Overloaded => ErrorCode::Overloaded,
+            Self::Unreadable(_) => ErrorCode::TokenUnreadable,
         }
     }
 
@@ -102,6 +102,6 @@ impl AuthError {
         if let Self::Unreadable(error) = self {
             tracing::error!(%error, "cannot read token");
         }
-        tidegate_wire::status::error(self.kind(), self.key(), &self.to_string())
+        tidegate_wire::status::error(self.kind(), self.code(), &self.to_string())
     }
 }

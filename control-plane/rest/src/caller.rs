@@ -5,7 +5,7 @@ use std::{convert::Infallible, net::SocketAddr, time::Duration};
 use base64::{Engine as _, engine::general_purpose::STANDARD};
 use http::{HeaderMap, HeaderName, HeaderValue, Request, Response, header, request::Parts};
 use tidegate_control_fairness::{self as fairness, ActionLookup};
-use tidegate_model::ErrorKind;
+use tidegate_model::{ErrorCode, ErrorKind};
 use tidegate_proto::{
     admin::v1::{
         WhoAmIRequest, analytics_service_client::AnalyticsServiceClient,
@@ -285,7 +285,7 @@ fn password(encoded: &str) -> Option<String> {
 
 fn malformed_credentials() -> Problem {
     let message = "expected a bearer token, or basic authentication with a token as password";
-    Problem::new(ErrorKind::Unauthenticated, "TOKEN_INVALID", message)
+    Problem::new(ErrorKind::Unauthenticated, ErrorCode::TokenInvalid, message)
 }
 
 /// Returns the single value of a header as text.

@@ -3,7 +3,7 @@
 use axum::{extract::Request, middleware::Next, response::Response};
 use cookie::{Cookie, SameSite, time::Duration};
 use http::{HeaderMap, HeaderName, HeaderValue, StatusCode, header, request::Parts};
-use tidegate_model::ErrorKind;
+use tidegate_model::{ErrorCode, ErrorKind};
 use tidegate_wire::problem::Problem;
 
 use crate::response::internal;
@@ -67,7 +67,7 @@ pub(crate) fn session_token(request: &Parts) -> Result<Option<String>, Problem> 
     let message = "a write with a session cookie needs the session's csrfToken in X-Xsrf-Token";
     Err(Problem::new(
         ErrorKind::PermissionDenied,
-        "CSRF_TOKEN_INVALID",
+        ErrorCode::CsrfTokenInvalid,
         message,
     ))
 }

@@ -9,7 +9,7 @@ use jsonschema::Validator;
 use schemars::{JsonSchema, SchemaGenerator};
 use serde::{Deserialize, de::DeserializeOwned};
 use serde_json::{Map, Value};
-use tidegate_model::{ErrorKind, document::SOURCE_BYTES_MAX, text};
+use tidegate_model::{ErrorCode, ErrorKind, document::SOURCE_BYTES_MAX, text};
 use tidegate_schema_errors::explain;
 use tidegate_wire::problem::{Problem, ProblemDetail};
 use tokio::time::timeout;
@@ -141,7 +141,7 @@ pub(crate) async fn body<B: RequestPart>(
     if !is_json(headers) {
         let message = "content type must be application/json";
         let status = StatusCode::UNSUPPORTED_MEDIA_TYPE;
-        return Err(Problem::of_http(status, "MEDIA_TYPE", message));
+        return Err(Problem::of_http(status, ErrorCode::MediaType, message));
     }
     // Scripts upload files in their original encoding.
     let text = text::decode(&bytes).map_err(|error| invalid_field("", &error.to_string()))?;
@@ -156,13 +156,13 @@ pub(crate) async fn bytes(mut body: Body, bytes_max: usize) -> Result<Vec<u8>, P
             discard(body).await;
             let message = format!("request body exceeds {bytes_max} bytes");
             let status = StatusCode::PAYLOAD_TOO_LARGE;
-            Err(Problem::of_http(status, "TOO_LARGE", message))
+            Err(Problem::of_http(status, ErrorCode::TooLarge, message))
         }
         Ok(Err(error)) => Err(invalid_field("", &error.to_string())),
         Err(_elapsed) => {
             let message = "timed out reading the request body";
             let status = StatusCode::REQUEST_TIMEOUT;
-            Err(Problem::of_http(status, "TIMEOUT", message))
+            Err(Problem::of_http(status, ErrorCode::Timeout, message))
         }
     }
 }
@@ -253,7 +253,7 @@ pub(crate) fn invalid(details: Vec<ProblemDetail>) -> Problem {
     };
     Problem {
         details,
-        ..Problem::new(ErrorKind::InvalidArgument, "INVALID", message)
+        ..Problem::new(ErrorKind::InvalidArgument, ErrorCode::Invalid, message)
     }
 }
 

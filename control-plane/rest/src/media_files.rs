@@ -11,7 +11,7 @@ use axum::{
 use http::{StatusCode, header, request::Parts};
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use serde::Deserialize;
-use tidegate_model::{ErrorKind, media::is_raster_image};
+use tidegate_model::{ErrorCode, ErrorKind, media::is_raster_image};
 use tidegate_proto::admin::v1::{DownloadMediaRequest, media_service_client::MediaServiceClient};
 use tidegate_wire::problem::Problem;
 use tonic::Code;
@@ -63,7 +63,11 @@ async fn serve(
 async fn download(admin: AdminApi, path: OfFile, request: &Parts) -> Result<Response, Problem> {
     if path.org_id != ORGANIZATION {
         let message = format!("organisation {:?} does not exist", path.org_id);
-        return Err(Problem::new(ErrorKind::NotFound, "NOT_FOUND", message));
+        return Err(Problem::new(
+            ErrorKind::NotFound,
+            ErrorCode::NotFound,
+            message,
+        ));
     }
     let etag = format!("\"{}\"", path.hash.to_ascii_lowercase());
     let known = request.headers.get_all(header::IF_NONE_MATCH).iter();

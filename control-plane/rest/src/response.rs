@@ -10,7 +10,7 @@ use http::{HeaderName, HeaderValue, StatusCode, header};
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::Serialize;
 use serde_json::Value;
-use tidegate_model::ErrorKind;
+use tidegate_model::{ErrorCode, ErrorKind};
 use tidegate_wire::problem::Problem;
 
 const JSON: &str = "application/json";
@@ -217,7 +217,7 @@ pub(crate) fn problem(problem: &Problem) -> Response {
         Ok(bytes) => with_body(status, JSON, bytes),
         Err(_unwritable) => status.into_response(),
     };
-    if status == StatusCode::SERVICE_UNAVAILABLE || problem.technical_code == "OVERLOADED" {
+    if status == StatusCode::SERVICE_UNAVAILABLE || problem.code() == Some(ErrorCode::Overloaded) {
         response
             .headers_mut()
             .insert(header::RETRY_AFTER, HeaderValue::from_static("1"));
@@ -273,5 +273,5 @@ fn json<T: Serialize>(value: &T) -> Result<Vec<u8>, Problem> {
 /// Logs `cause` and returns an internal error that does not reveal it.
 pub(crate) fn internal(cause: &dyn std::fmt::Display) -> Problem {
     tracing::error!(%cause, "rest call failed");
-    Problem::new(ErrorKind::Internal, "INTERNAL", "internal error")
+    Problem::new(ErrorKind::Internal, ErrorCode::Internal, "internal error")
 }

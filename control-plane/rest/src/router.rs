@@ -11,7 +11,7 @@ use axum::{
     routing::{MethodFilter, MethodRouter, get},
 };
 use http::{HeaderName, HeaderValue, Method, StatusCode, header, request::Parts};
-use tidegate_model::ErrorKind;
+use tidegate_model::{ErrorCode, ErrorKind};
 use tidegate_wire::problem::Problem;
 use tower_http::cors::{AllowOrigin, CorsLayer};
 
@@ -228,7 +228,11 @@ async fn admit(
             "orgId" if value == ORGANIZATION => {}
             "orgId" => {
                 let message = format!("organisation {value:?} does not exist");
-                return Err(Problem::new(ErrorKind::NotFound, "NOT_FOUND", message));
+                return Err(Problem::new(
+                    ErrorKind::NotFound,
+                    ErrorCode::NotFound,
+                    message,
+                ));
             }
             name => values.push((name.to_owned(), value.to_owned())),
         }
@@ -254,13 +258,17 @@ async fn reject_origin(request: Request) -> Response {
     discard(request.into_body()).await;
     let message = "this origin is not allowed to call the API: see --rest-origins";
     let kind = ErrorKind::PermissionDenied;
-    response::problem(&Problem::new(kind, "ORIGIN_NOT_ALLOWED", message))
+    response::problem(&Problem::new(kind, ErrorCode::OriginNotAllowed, message))
 }
 
 pub(crate) async fn unknown_path(request: Request) -> Response {
     let message = format!("unknown path {}", request.uri().path());
     discard(request.into_body()).await;
-    response::problem(&Problem::new(ErrorKind::NotFound, "PATH_UNKNOWN", message))
+    response::problem(&Problem::new(
+        ErrorKind::NotFound,
+        ErrorCode::PathUnknown,
+        message,
+    ))
 }
 
 pub(crate) async fn not_allowed(request: Request) -> Response {
@@ -269,7 +277,11 @@ pub(crate) async fn not_allowed(request: Request) -> Response {
         StatusCode::METHOD_NOT_ALLOWED,
         "method not allowed for this path: see the Allow header",
     );
-    response::problem(&Problem::of_http(status, "METHOD_NOT_ALLOWED", message))
+    response::problem(&Problem::of_http(
+        status,
+        ErrorCode::MethodNotAllowed,
+        message,
+    ))
 }
 
 fn cors(origins: &Origins) -> CorsLayer {
@@ -463,7 +475,7 @@ mod tests {
                     assert_eq!(lookup.is_some(), method == "POST");
                     Ok(tidegate_wire::status::error(
                         ErrorKind::ResourceExhausted,
-                        "OVERLOADED",
+                        ErrorCode::Overloaded,
                         "busy",
                     )
                     .into_http())

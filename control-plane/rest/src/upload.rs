@@ -5,7 +5,7 @@ use std::convert::Infallible;
 use axum::body::{Body, Bytes};
 use http::{HeaderMap, StatusCode, header};
 use schemars::{Schema, json_schema};
-use tidegate_model::media::MEDIA_BYTES_MAX;
+use tidegate_model::{ErrorCode, media::MEDIA_BYTES_MAX};
 use tidegate_wire::problem::Problem;
 
 use crate::input::{self, invalid_field};
@@ -38,7 +38,7 @@ impl Upload {
     pub(crate) async fn read(headers: &HeaderMap, body: Body) -> Result<Self, Problem> {
         let too_large = || {
             let message = format!("a file has at most {MEDIA_BYTES_MAX} bytes");
-            Problem::of_http(StatusCode::PAYLOAD_TOO_LARGE, "TOO_LARGE", message)
+            Problem::of_http(StatusCode::PAYLOAD_TOO_LARGE, ErrorCode::TooLarge, message)
         };
         let bytes = input::bytes(body, MEDIA_BYTES_MAX + FRAMING_BYTES_MAX).await;
         let bytes = bytes.map_err(|problem| match problem.status() {
@@ -50,7 +50,11 @@ impl Upload {
         let boundary = multer::parse_boundary(content_type.unwrap_or_default());
         let boundary = boundary.map_err(|_another_type| {
             let message = format!("content type must be {MULTIPART} with a boundary");
-            Problem::of_http(StatusCode::UNSUPPORTED_MEDIA_TYPE, "MEDIA_TYPE", message)
+            Problem::of_http(
+                StatusCode::UNSUPPORTED_MEDIA_TYPE,
+                ErrorCode::MediaType,
+                message,
+            )
         })?;
         let malformed =
             |error: multer::Error| invalid_field("", &format!("no {MULTIPART}: {error}"));

@@ -6,8 +6,9 @@ use std::{
 };
 
 use serde_json::Value;
+use tidegate_model::ErrorCode;
 use tidegate_proto::{admin::v1::SearchLogsRequest, analytics::v1::LogRecord};
-use tidegate_wire::status::key_of;
+use tidegate_wire::status::code_of;
 use tonic::Status;
 
 use super::{
@@ -97,7 +98,7 @@ async fn connect(global: &Global, login: &Login) -> Result<Client, Failure> {
 }
 
 fn is_too_expensive(status: &Status) -> bool {
-    key_of(status).is_some_and(|key| key == "QUERY_TOO_EXPENSIVE")
+    code_of(status) == Some(ErrorCode::QueryTooExpensive)
 }
 
 /// Which records were printed, and what the next poll must read. All times are the nodes'.

@@ -10,7 +10,7 @@ use tidegate_control_admin_core::{
 };
 use tidegate_control_admin_portal::pages;
 use tidegate_model::{
-    ApiId,
+    ApiId, ErrorCode,
     access::{Action, Permission},
     document::{self, DocumentFormat, ExportInfo, clear_manager},
 };
@@ -58,7 +58,10 @@ impl Promotion {
         let api = lookup::api(state, &self.source, &self.api)?.value;
         if api.deployed_number == 0 {
             let message = format!("API {:?} has no deployment to promote", api.name);
-            return Err(AdminError::precondition("NOTHING_TO_PROMOTE", message));
+            return Err(AdminError::precondition(
+                ErrorCode::NothingToPromote,
+                message,
+            ));
         }
         let deployment = lookup::deployment(state, &self.source, &api, api.deployed_number)?;
         if deployment.is_candidate {
@@ -66,7 +69,10 @@ impl Promotion {
                 "API {:?} is being rolled out in {}: promote it after the rollout completes",
                 api.name, self.source
             );
-            return Err(AdminError::precondition("ROLLOUT_IN_PROGRESS", message));
+            return Err(AdminError::precondition(
+                ErrorCode::RolloutInProgress,
+                message,
+            ));
         }
         let mut document = historic_document(state, &deployment.document_hash)?;
         open_properties(&mut document, &api.id, &self.key)?;

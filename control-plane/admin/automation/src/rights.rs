@@ -9,7 +9,7 @@ use tidegate_control_admin_core::{
     registry::Registry,
 };
 use tidegate_model::{
-    Kind,
+    ErrorCode, Kind,
     access::{Action, Permission},
 };
 use tidegate_state::{Collection as _, EnvironmentId, StateReader};
@@ -118,5 +118,8 @@ pub(crate) fn require_manager(
         "{kind} {:?} is managed by {name}; to take it over, {remedy}",
         named.hrid
     );
-    Err(AdminError::precondition("MANAGED_ELSEWHERE", message))
+    Err(AdminError::precondition(
+        ErrorCode::ManagedElsewhere,
+        message,
+    ))
 }

@@ -11,7 +11,7 @@ use tidegate_control_admin_core::{
     managers::Manager,
 };
 use tidegate_control_admin_subscriptions::subscriptions::{Desired, SubscriptionService};
-use tidegate_model::document::SOURCE_BYTES_MAX;
+use tidegate_model::{ErrorCode, document::SOURCE_BYTES_MAX};
 use tidegate_proto::admin::v1::{
     DeleteSpecificationResponse, GetManagerRequest, GetManagerResponse, Notice,
     PutSpecificationRequest, Specification, SpecificationRequest, automation_service_server,
@@ -174,7 +174,7 @@ impl automation_service_server::AutomationService for AutomationService {
         };
         let committed = match attempt(Deployment::AsSpecified).await {
             Err(AdminError::FailedPrecondition {
-                key: "REVIEW_REQUIRED",
+                code: ErrorCode::ReviewRequired,
                 ..
             }) => attempt(Deployment::AwaitsReview).await?,
             result => result?,

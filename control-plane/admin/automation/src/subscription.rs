@@ -16,7 +16,7 @@ use tidegate_control_admin_subscriptions::subscriptions::{
     self, DeclaredKey, Desired, KeyExpiries,
 };
 use tidegate_model::{
-    Kind, Notice, Violation,
+    ErrorCode, Kind, Notice, Violation,
     access::{Action, Permission},
 };
 use tidegate_proto::admin::v1::CreateSubscriptionRequest;
@@ -158,7 +158,10 @@ pub(crate) fn prepare(
         Some(Object::Subscription(open)) if open.value.status().is_open() => {
             if (&open.value.application_id, &open.value.plan_id) != (&application, &plan.id) {
                 let message = "a subscription keeps its applicationHrid and planHrid: delete it, and create another";
-                return Err(AdminError::precondition("SUBSCRIPTION_STATE", message));
+                return Err(AdminError::precondition(
+                    ErrorCode::SubscriptionState,
+                    message,
+                ));
             }
             open.value.id.clone()
         }

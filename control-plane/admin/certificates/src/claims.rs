@@ -11,7 +11,7 @@ use tidegate_control_admin_core::{
     AdminError, PendingWrite, WriteRule, lookup, paging, write::Notices,
 };
 use tidegate_model::{
-    ApiObject, Kind, ListenerClaim, Notice, Violation,
+    ApiObject, ErrorCode, Kind, ListenerClaim, Notice, NoticeCode, Violation,
     access::{Action, Permission},
     certificate::covers,
     validate::{is_preferred_host, without_port},
@@ -87,7 +87,7 @@ fn taken(conflict: &str) -> AdminError {
     let message =
         format!("{conflict}, which you may not edit: choose another host, or ask an administrator");
     AdminError::Exists {
-        key: "CLAIM_TAKEN",
+        code: ErrorCode::ClaimTaken,
         message,
     }
 }
@@ -124,7 +124,7 @@ impl Check<'_> {
             notices.add(
                 Kind::Certificate,
                 &record.id,
-                Notice::new("host-shared", "hosts", message),
+                Notice::new(NoticeCode::HostShared, "hosts", message),
             )
         };
         for host in &added {
@@ -249,7 +249,7 @@ impl Check<'_> {
                 notices.add(
                     Kind::Api,
                     &op.api_id,
-                    Notice::new("host-shared", "listeners", conflict),
+                    Notice::new(NoticeCode::HostShared, "listeners", conflict),
                 );
             }
         }
@@ -287,7 +287,7 @@ impl Check<'_> {
                     "another API uses a host of the certificate {:?}: first change its field api in a write of its own, or delete it",
                     record.name
                 );
-                return Err(AdminError::precondition("ASSET_IN_USE", message));
+                return Err(AdminError::precondition(ErrorCode::AssetInUse, message));
             }
         }
         Ok(())

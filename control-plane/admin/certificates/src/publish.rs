@@ -3,7 +3,10 @@
 use std::collections::BTreeMap;
 
 use tidegate_control_admin_core::{AdminError, PendingWrite, PreparedWrite, WriteRule, paging};
-use tidegate_model::certificate::{Material, Source};
+use tidegate_model::{
+    ErrorCode,
+    certificate::{Material, Source},
+};
 use tidegate_state::{
     Collection as _, Op, ResourceKind, StateReader, key,
     op::{Deploy, PutDocument},
@@ -140,7 +143,7 @@ fn check_counts(state: &dyn StateReader, puts: &[&PutDocument]) -> Result<(), Ad
     }
     let exceeded = |owner, limit| {
         Err(AdminError::precondition(
-            "LIMIT",
+            ErrorCode::Limit,
             format!("an {owner} has at most {limit} certificates"),
         ))
     };

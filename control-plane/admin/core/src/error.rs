@@ -4,7 +4,7 @@ use futures::future::BoxFuture;
 use tidegate_consensus::{MembershipChangeError, ProposeError, ReadError as ReadIndexError};
 use tidegate_control_access::AccessError;
 use tidegate_control_auth::{AuthError, Deadline, PasswordError, RandomError, keys::KeyError};
-use tidegate_model::{ErrorKind, Violation};
+use tidegate_model::{ErrorCode, ErrorKind, Violation};
 use tidegate_sealing::SealError;
 use tidegate_state::{ReadError, code};
 use tidegate_wire::status;
@@ -49,15 +49,15 @@ pub enum AdminError {
     /// The request is valid, but the current state does not allow it.
     #[error("{message}")]
     FailedPrecondition {
-        key: &'static str,
+        code: ErrorCode,
         message: String,
         violations: Vec<Violation>,
     },
     /// A node or edge needed for the call is unreachable.
     #[error("{message}")]
-    Unreachable { key: &'static str, message: String },
+    Unreachable { code: ErrorCode, message: String },
     #[error("{message}")]
-    Exists { key: &'static str, message: String },
+    Exists { code: ErrorCode, message: String },
     #[error("{} was modified concurrently", .0.resource)]
     Conflict(Box<EditConflict>),
     /// A write cannot be prepared yet. The store completes the work and prepares it again, so no client sees this.
@@ -99,9 +99,9 @@ impl AdminError {
     }
 
     /// Returns a failed-precondition error.
-    pub fn precondition(key: &'static str, message: impl Into<String>) -> Self {
+    pub fn precondition(code: ErrorCode, message: impl Into<String>) -> Self {
         Self::FailedPrecondition {
-            key,
+            code,
             message: message.into(),
             violations: Vec::new(),
         }
@@ -109,7 +109,7 @@ impl AdminError {
 
     /// Returns a failed-precondition error with violations.
     pub fn precondition_with(
-        key: &'static str,
+        code: ErrorCode,
         what: impl std::fmt::Display,
         violations: Vec<Violation>,
     ) -> Self {
@@ -118,7 +118,7 @@ impl AdminError {
             many => format!("{what} for {} reasons", many.len()),
         };
         Self::FailedPrecondition {
-            key,
+            code,
             message,
             violations,
         }
@@ -146,16 +146,16 @@ impl AdminError {
                 Self::Invalid(violations.map(|one| one.under(location)).collect())
             }
             Self::FailedPrecondition {
-                key,
+                code,
                 message,
                 violations,
             } => Self::FailedPrecondition {
-                key,
+                code,
                 message: with_location(location, message),
                 violations,
             },
-            Self::Exists { key, message } => Self::Exists {
-                key,
+            Self::Exists { code, message } => Self::Exists {
+                code,
                 message: with_location(location, message),
             },
             // The other variants have no location.
@@ -174,25 +174,27 @@ impl AdminError {
     /// Converts a rejection by the state machine.
     pub fn from_rejection(code: &str, message: &str, path: &str) -> Self {
         let message = tidegate_state::display_message(message);
-        let exists = |key| Self::Exists {
-            key,
+        let exists = |code| Self::Exists {
+            code,
             message: message.to_owned(),
         };
         match code {
-            code::NAME_TAKEN => exists("NAME_TAKEN"),
-            code::PLAN_ID_TAKEN => exists("PLAN_ID_TAKEN"),
-            code::CLAIM_TAKEN => exists("CLAIM_TAKEN"),
-            code::CLIENT_ID_TAKEN => exists("CLIENT_ID_TAKEN"),
-            code::KEY_TAKEN => exists("KEY_TAKEN"),
-            code::IDEMPOTENCY_KEY_REUSED => Self::precondition("IDEMPOTENCY_KEY_REUSED", message),
-            code::NOT_FOUND => Self::precondition("NOT_FOUND", message),
-            code::PLAN_IN_USE => Self::precondition("PLAN_IN_USE", message),
-            code::ASSET_IN_USE => Self::precondition("ASSET_IN_USE", message),
-            code::LIMIT => Self::precondition("LIMIT", message),
-            code::TOKEN_UNFIT => Self::precondition("TOKEN_UNFIT", message),
-            code::TOKEN_USED_UP => Self::precondition("TOKEN_USED_UP", message),
-            code::REVOKED => Self::precondition("REVOKED", message),
-            code::FEATURE_LEVEL => Self::precondition("FEATURE_LEVEL", message),
+            code::NAME_TAKEN => exists(ErrorCode::NameTaken),
+            code::PLAN_ID_TAKEN => exists(ErrorCode::PlanIdTaken),
+            code::CLAIM_TAKEN => exists(ErrorCode::ClaimTaken),
+            code::CLIENT_ID_TAKEN => exists(ErrorCode::ClientIdTaken),
+            code::KEY_TAKEN => exists(ErrorCode::KeyTaken),
+            code::IDEMPOTENCY_KEY_REUSED => {
+                Self::precondition(ErrorCode::IdempotencyKeyReused, message)
+            }
+            code::NOT_FOUND => Self::precondition(ErrorCode::NotFound, message),
+            code::PLAN_IN_USE => Self::precondition(ErrorCode::PlanInUse, message),
+            code::ASSET_IN_USE => Self::precondition(ErrorCode::AssetInUse, message),
+            code::LIMIT => Self::precondition(ErrorCode::Limit, message),
+            code::TOKEN_UNFIT => Self::precondition(ErrorCode::TokenUnfit, message),
+            code::TOKEN_USED_UP => Self::precondition(ErrorCode::TokenUsedUp, message),
+            code::REVOKED => Self::precondition(ErrorCode::Revoked, message),
+            code::FEATURE_LEVEL => Self::precondition(ErrorCode::FeatureLevel, message),
             // Any other rejection should have been caught before proposing.
             _ => Self::Internal(format!("rejected with {code} at {path}: {message}")),
         }
@@ -219,41 +221,41 @@ impl AdminError {
         }
     }
 
-    /// Returns the stable, machine-readable error key.
-    fn key(&self) -> &'static str {
+    /// Returns the stable, machine-readable error code.
+    fn code(&self) -> ErrorCode {
         match self {
-            Self::NotFound { .. } => "NOT_FOUND",
-            Self::Auth(error) => error.key(),
-            Self::Invalid(_) => "INVALID",
-            Self::FailedPrecondition { key, .. }
-            | Self::Exists { key, .. }
-            | Self::Unreachable { key, .. } => key,
-            Self::Conflict(_) => "ETAG_CONFLICT",
+            Self::NotFound { .. } => ErrorCode::NotFound,
+            Self::Auth(error) => error.code(),
+            Self::Invalid(_) => ErrorCode::Invalid,
+            Self::FailedPrecondition { code, .. }
+            | Self::Exists { code, .. }
+            | Self::Unreachable { code, .. } => *code,
+            Self::Conflict(_) => ErrorCode::EtagConflict,
 
-            Self::Contention => "CONTENTION",
-            Self::RevisionGone(_) => "REVISION_GONE",
-            Self::Exhausted(_) => "EXHAUSTED",
-            Self::DiskFull(_) => "DISK_FULL",
-            Self::NoLeader => "NO_LEADER",
-            Self::Deadline => "DEADLINE",
-            Self::Shutdown => "SHUTDOWN",
+            Self::Contention => ErrorCode::Contention,
+            Self::RevisionGone(_) => ErrorCode::RevisionGone,
+            Self::Exhausted(_) => ErrorCode::Exhausted,
+            Self::DiskFull(_) => ErrorCode::DiskFull,
+            Self::NoLeader => ErrorCode::NoLeader,
+            Self::Deadline => ErrorCode::Deadline,
+            Self::Shutdown => ErrorCode::Shutdown,
             Self::Read(_)
             | Self::Random(_)
             | Self::Sign(_)
             | Self::Key(_)
             | Self::Deferred(_)
-            | Self::Internal(_) => "INTERNAL",
+            | Self::Internal(_) => ErrorCode::Internal,
         }
     }
 }
 
 impl From<AdminError> for Status {
     fn from(error: AdminError) -> Self {
-        let (kind, key, message) = (error.kind(), error.key(), error.to_string());
+        let (kind, code, message) = (error.kind(), error.code(), error.to_string());
         match error {
-            AdminError::Invalid(violations) => status::invalid(key, &message, &violations),
+            AdminError::Invalid(violations) => status::invalid(code, &message, &violations),
             AdminError::FailedPrecondition { violations, .. } if !violations.is_empty() => {
-                status::failed_precondition(key, &message, &violations)
+                status::failed_precondition(code, &message, &violations)
             }
             AdminError::Conflict(conflict) => status::conflict(
                 &message,
@@ -265,14 +267,14 @@ impl From<AdminError> for Status {
             ),
             AdminError::Internal(detail) => {
                 tracing::error!(detail, "admin call failed");
-                status::error(kind, key, &message)
+                status::error(kind, code, &message)
             }
             other => {
                 if kind == ErrorKind::Internal {
                     let cause = std::error::Error::source(&other).map(ToString::to_string);
                     tracing::error!(cause, "admin call failed");
                 }
-                status::error(kind, key, &message)
+                status::error(kind, code, &message)
             }
         }
     }
@@ -312,10 +314,12 @@ impl From<ProposeError> for AdminError {
             ProposeError::Timeout => Self::Deadline,
             ProposeError::Shutdown => Self::Shutdown,
             ProposeError::DiskFull(reason) => Self::DiskFull(reason),
-            ProposeError::TooLarge { .. } => Self::precondition("TOO_LARGE", error.to_string()),
+            ProposeError::TooLarge { .. } => {
+                Self::precondition(ErrorCode::TooLarge, error.to_string())
+            }
             // Only during a rolling upgrade, when this node is newer than the leader.
             ProposeError::LevelTooNew { .. } | ProposeError::Rejected(_) => {
-                Self::precondition("FEATURE_LEVEL", error.to_string())
+                Self::precondition(ErrorCode::FeatureLevel, error.to_string())
             }
             ProposeError::Reply(_) => Self::Internal(format!("proposal failed: {error}")),
         }
@@ -358,12 +362,12 @@ impl From<MembershipChangeError> for AdminError {
     fn from(error: MembershipChangeError) -> Self {
         match error {
             MembershipChangeError::Rejected(message) => {
-                Self::precondition("MEMBERS_UNCHANGED", message)
+                Self::precondition(ErrorCode::MembersUnchanged, message)
             }
             MembershipChangeError::NoLeader => Self::NoLeader,
             MembershipChangeError::Shutdown => Self::Shutdown,
             MembershipChangeError::Unknown(_) => {
-                Self::precondition("MEMBERS_UNKNOWN", error.to_string())
+                Self::precondition(ErrorCode::MembersUnknown, error.to_string())
             }
         }
     }

@@ -5,7 +5,7 @@ use tidegate_control_admin_core::{
     AdminError, PreparedWrite, bounded_name, lookup, resource::check_level,
 };
 use tidegate_model::{
-    Violation,
+    ErrorCode, Violation,
     access::{AccountLink, MEMBER_NAME_BYTES_MAX, check_access_name},
 };
 use tidegate_proto::admin::{v1 as proto, v1::UpdateUserRequest};
@@ -79,7 +79,7 @@ pub(super) fn create(
 ) -> Result<PreparedWrite, AdminError> {
     if User::get(state, &user.name)?.is_some() {
         return Err(AdminError::Exists {
-            key: "USER_EXISTS",
+            code: ErrorCode::UserExists,
             message: format!("user {:?} already exists", user.name),
         });
     }
@@ -160,7 +160,7 @@ fn check_link(state: &dyn StateReader, user: &User) -> Result<(), AdminError> {
     match User::linked_to(state, link)?.filter(|other| other.value.name != user.name) {
         None => Ok(()),
         Some(other) => Err(AdminError::Exists {
-            key: "LINK_TAKEN",
+            code: ErrorCode::LinkTaken,
             message: format!(
                 "user {:?} has this link; unlink or delete that account first",
                 other.value.name

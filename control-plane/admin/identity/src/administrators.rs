@@ -6,7 +6,7 @@ use tidegate_control_access::{
 };
 use tidegate_control_admin_core::{AdminError, PendingWrite, PreparedWrite, WriteRule, paging};
 use tidegate_control_auth::Role;
-use tidegate_model::access::ADMIN;
+use tidegate_model::{ErrorCode, access::ADMIN};
 use tidegate_state::{
     Collection as _, EnvironmentId, Op, Precondition, ResourceKind, StateReader, UserId, query,
 };
@@ -48,7 +48,7 @@ fn keep_administrator(
     )?;
     let message =
         "this is the last administrator; give the role ADMIN to another user with a password first";
-    let token = token.ok_or_else(|| AdminError::precondition("LAST_ADMIN", message))?;
+    let token = token.ok_or_else(|| AdminError::precondition(ErrorCode::LastAdmin, message))?;
     write.require_revision(
         ResourceKind::Token,
         EnvironmentId::NONE,

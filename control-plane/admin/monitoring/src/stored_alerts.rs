@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 use tidegate_control_access::{decode, encode};
 use tidegate_control_admin_core::{AdminError, paging};
 use tidegate_model::{
-    Kind,
+    ErrorCode, Kind,
     alert::{ALERT, Alert},
 };
 use tidegate_state::{
@@ -200,6 +200,6 @@ pub(crate) fn reject_named_notifier(
             "the alert {:?} names the notifier {:?}; change the alert first",
             stored.name, notifier.name
         );
-        Err(AdminError::precondition("NOTIFIER_IN_USE", message))
+        Err(AdminError::precondition(ErrorCode::NotifierInUse, message))
     })
 }

@@ -7,6 +7,7 @@
 use bytes::Bytes;
 use rustls::pki_types::CertificateDer;
 use tidegate_identity::{Certificate, Request};
+use tidegate_model::ErrorCode;
 use tidegate_state::IdentityRecord;
 use time::OffsetDateTime;
 use tonic::Status;
@@ -42,14 +43,14 @@ impl RenewalError {
     }
 
     pub fn status(&self) -> Status {
-        let key = match self {
+        let code = match self {
             Self::Auth(error) => return error.status(),
-            Self::Untrusted(_) => "CERTIFICATE_INVALID",
-            Self::Mismatch => "REQUEST_OF_ANOTHER",
-            Self::GraceExpired => "CERTIFICATE_TOO_OLD",
+            Self::Untrusted(_) => ErrorCode::CertificateInvalid,
+            Self::Mismatch => ErrorCode::CertificateMismatch,
+            Self::GraceExpired => ErrorCode::CertificateTooOld,
         };
         let kind = tidegate_model::ErrorKind::Unauthenticated;
-        tidegate_wire::status::error(kind, key, &self.to_string())
+        tidegate_wire::status::error(kind, code, &self.to_string())
     }
 }
 

@@ -1,6 +1,6 @@
 //! Tells the clients apart, by their names in `managedBy`.
 
-use tidegate_model::{ErrorKind, Kind};
+use tidegate_model::{ErrorCode, ErrorKind, Kind};
 use tidegate_proto::admin::v1::GetManagerRequest;
 use tidegate_wire::problem::Problem;
 
@@ -53,7 +53,7 @@ pub(crate) async fn check_deletion(caller: &Caller, kind: Kind, id: &str) -> Res
     );
     Err(Problem::new(
         ErrorKind::FailedPrecondition,
-        "MANAGED_ELSEWHERE",
+        ErrorCode::ManagedElsewhere,
         message,
     ))
 }

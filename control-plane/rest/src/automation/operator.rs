@@ -7,7 +7,7 @@ use http::Method;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
-use tidegate_model::{ErrorKind, slug};
+use tidegate_model::{ErrorCode, ErrorKind, slug};
 use tidegate_proto::admin::v1::ListEnvironmentsRequest;
 use tidegate_wire::problem::Problem;
 
@@ -257,7 +257,7 @@ async fn environment(caller: Caller, _: Input<Nothing>) -> Result<Found<Environm
         })),
         false => Err(Problem::new(
             ErrorKind::NotFound,
-            "NOT_FOUND",
+            ErrorCode::NotFound,
             format!("environment {id:?} does not exist"),
         )),
     }

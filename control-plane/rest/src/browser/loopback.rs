@@ -11,7 +11,7 @@ use axum::{
     routing::get,
 };
 use http::{Uri, header, uri::Authority};
-use tidegate_model::ErrorKind;
+use tidegate_model::{ErrorCode, ErrorKind};
 use tidegate_proto::admin::v1::Session;
 use tidegate_wire::{
     console::{LOGIN_PATH, login_ticket},
@@ -45,7 +45,12 @@ async fn log_in(State(admin_token): State<PathBuf>, uri: Uri) -> Result<Response
     // Hashes are compared in constant time.
     let Some(token) = token.filter(|token| ticket == Some(login_ticket(token))) else {
         let message = "this link is not that of the running system: open the one that `tidegate dev` has printed";
-        return Err(Problem::new(ErrorKind::Unauthenticated, "TICKET_INVALID", message).into());
+        return Err(Problem::new(
+            ErrorKind::Unauthenticated,
+            ErrorCode::TicketInvalid,
+            message,
+        )
+        .into());
     };
     let mut response = Redirect::to("/console/").into_response();
     set_session(
@@ -68,7 +73,7 @@ async fn adapt(State(prefix): State<String>, mut request: Request, next: Next) -
         let message = "this listener serves only localhost, 127.0.0.1 and [::1]";
         return response::problem(&Problem::new(
             ErrorKind::PermissionDenied,
-            "HOST_NOT_ALLOWED",
+            ErrorCode::HostNotAllowed,
             message,
         ));
     }

@@ -6,7 +6,7 @@ use axum::{
 };
 use cookie::time::Duration;
 use http::{HeaderValue, StatusCode, header, request::Parts, uri::Authority};
-use tidegate_model::ErrorKind;
+use tidegate_model::{ErrorCode, ErrorKind};
 use tidegate_proto::admin::v1::{
     BeginOidcLoginRequest, CompleteOidcLoginRequest, login_service_client::LoginServiceClient,
 };
@@ -53,19 +53,19 @@ pub(super) async fn complete(
     State(admin): State<AdminApi>,
     request: Parts,
 ) -> Result<Response, Rejection> {
-    let rejected = |key, message: &str| Problem::new(ErrorKind::Unauthenticated, key, message);
+    let rejected = |code, message: &str| Problem::new(ErrorKind::Unauthenticated, code, message);
     let query = request.uri.query().unwrap_or_default();
     let pending = cookies::read(&request.headers, PENDING).unwrap_or_default();
     // Hashes are compared in constant time.
     let state = |of| parameter(of, "state").map(|state| blake3::hash(state.as_bytes()));
     if state(&pending).is_none_or(|expected| state(query) != Some(expected)) {
         let message = "the login has expired or was not started in this browser: log in again";
-        return Err(rejected("OIDC_STATE_INVALID", message).into());
+        return Err(rejected(ErrorCode::OidcStateInvalid, message).into());
     }
     let Some(code) = parameter(query, "code") else {
         let error = parameter(query, "error").unwrap_or_default();
         let message = format!("the OpenID provider rejected the login: {error:.100}");
-        return Err(rejected("OIDC_LOGIN_REJECTED", &message).into());
+        return Err(rejected(ErrorCode::OidcLoginRejected, &message).into());
     };
     let mut response = redirect(&next_path(&pending)?)?;
     let completion = CompleteOidcLoginRequest {

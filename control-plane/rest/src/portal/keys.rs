@@ -3,7 +3,7 @@
 use http::Method;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use tidegate_model::ErrorKind;
+use tidegate_model::{ErrorCode, ErrorKind};
 use tidegate_proto::admin::v1::{ApiKey, KeyActionRequest, ListKeysRequest, RenewKeyRequest};
 use tidegate_wire::problem::Problem;
 
@@ -85,7 +85,11 @@ async fn revoke(caller: Caller, input: Input<OfKey>) -> Result<NoContent, Proble
     let OfKey { id, key } = input.path;
     if !all(&caller, id).await?.iter().any(|one| one.id == key) {
         let message = "the subscription has no API key with this ID";
-        return Err(Problem::new(ErrorKind::NotFound, "NOT_FOUND", message));
+        return Err(Problem::new(
+            ErrorKind::NotFound,
+            ErrorCode::NotFound,
+            message,
+        ));
     }
     let request = KeyActionRequest {
         environment: caller.environment.clone(),

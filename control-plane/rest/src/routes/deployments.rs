@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use http::Method;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use tidegate_model::ErrorKind;
+use tidegate_model::{ErrorCode, ErrorKind};
 use tidegate_proto::admin::v1::{
     self as proto, DeployApiRequest, ListDeploymentsRequest, RestoreApiRequest, Spelling,
 };
@@ -148,7 +148,7 @@ fn deployment_number(api_id: &str, event: &str) -> Option<u64> {
 
 fn event_not_found(event: &str) -> Problem {
     let message = format!("event {event:?} does not exist");
-    Problem::new(ErrorKind::NotFound, "NOT_FOUND", message)
+    Problem::new(ErrorKind::NotFound, ErrorCode::NotFound, message)
 }
 
 async fn deploy(
@@ -173,7 +173,11 @@ async fn current(caller: Caller, input: Input<OfApi>) -> Result<Export, Problem>
     let api = apis::find(&caller, &input.path.api_id).await?;
     if api.deployment_number == 0 {
         let message = format!("API {:?} was never deployed", api.name);
-        return Err(Problem::new(ErrorKind::NotFound, "NOT_FOUND", message));
+        return Err(Problem::new(
+            ErrorKind::NotFound,
+            ErrorCode::NotFound,
+            message,
+        ));
     }
     let exported = apis::exported(
         &caller,

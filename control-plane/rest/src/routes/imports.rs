@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use tidegate_control_fairness::{Concurrency, FairQueue, SharedResource};
 use tidegate_import::{Imported, Options};
-use tidegate_model::{ErrorKind, OPENAPI_BYTES_MAX, OpenapiImport, limits, page};
+use tidegate_model::{ErrorCode, ErrorKind, OPENAPI_BYTES_MAX, OpenapiImport, limits, page};
 use tidegate_proto::admin::v1::{ApplyRequest, Spelling};
 use tidegate_wire::{problem::Problem, status::violations_status};
 use tokio::time::timeout;
@@ -174,7 +174,7 @@ async fn import_from_openapi(
     let permit = timeout(TURN_TIMEOUT, turn).await.map_err(|_elapsed| {
         Problem::new(
             ErrorKind::Unavailable,
-            "OVERLOADED",
+            ErrorCode::Overloaded,
             "the node is busy with imports; try again",
         )
     })?;
@@ -196,7 +196,10 @@ async fn import_from_openapi(
         // progress must not fail the import. An invalid API fails again.
         Err(problem)
             if page.is_some()
-                && matches!(&*problem.technical_code, "FEATURE_LEVEL" | "INVALID") =>
+                && matches!(
+                    problem.code(),
+                    Some(ErrorCode::FeatureLevel | ErrorCode::Invalid)
+                ) =>
         {
             notices.push(page::not_kept(&problem.message));
             apply(&caller, &definition, create_request()).await?

@@ -3,7 +3,7 @@
 use http::Method;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use tidegate_model::ErrorKind;
+use tidegate_model::{ErrorCode, ErrorKind};
 use tidegate_proto::admin::v1::{
     self as proto, ExpireKeyRequest, KeyActionRequest, ListKeysRequest, RenewKeyRequest,
 };
@@ -196,7 +196,11 @@ async fn owner(caller: &Caller, path: &OfKey) -> Result<proto::Subscription, Pro
     }
     // Never echo the ID: the client may have sent the key itself by mistake.
     let message = "the subscription has no such API key";
-    Err(Problem::new(ErrorKind::NotFound, "NOT_FOUND", message))
+    Err(Problem::new(
+        ErrorKind::NotFound,
+        ErrorCode::NotFound,
+        message,
+    ))
 }
 
 #[derive(Debug, Deserialize, JsonSchema)]

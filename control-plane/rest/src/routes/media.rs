@@ -4,7 +4,7 @@ use http::{Method, StatusCode};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
-use tidegate_model::{ErrorKind, media, page::PAGE};
+use tidegate_model::{ErrorCode, ErrorKind, media, page::PAGE};
 use tidegate_proto::admin::v1::{
     self as proto, ApplyMode, DeleteMediaRequest, ListMediaRequest, ListMediaResponse,
     UploadMediaRequest,
@@ -235,7 +235,7 @@ async fn delete(caller: Caller, api: String, hash: String) -> Result<NoContent, 
     {
         Ok(_) => Ok(NoContent),
         // Gravitee's clients expect this status instead of 409.
-        Err(problem) if problem.technical_code == "MEDIA_IN_USE" => Err(Problem {
+        Err(problem) if problem.code() == Some(ErrorCode::MediaInUse) => Err(Problem {
             http_status: StatusCode::BAD_REQUEST.as_u16(),
             ..problem
         }),
@@ -253,7 +253,11 @@ async fn find_page(caller: &Caller, api: &str, page: String) -> Result<(Value, S
     let document = parse_document(stored.document.as_bytes())?;
     if document["api"].as_str().unwrap_or_default() != api.name {
         let message = format!("page {page:?} does not exist");
-        return Err(Problem::new(ErrorKind::NotFound, "NOT_FOUND", message));
+        return Err(Problem::new(
+            ErrorKind::NotFound,
+            ErrorCode::NotFound,
+            message,
+        ));
     }
     Ok((document, stored.etag))
 }

@@ -5,7 +5,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use tidegate_model::{
-    ErrorKind,
+    ErrorCode, ErrorKind,
     page::{Metadata, metadata},
     parse_value, slug,
 };
@@ -171,7 +171,7 @@ async fn create(
             let message = format!("the API already has metadata with the key {:?}", new.key);
             return Err(Problem::new(
                 ErrorKind::AlreadyExists,
-                "NAME_TAKEN",
+                ErrorCode::NameTaken,
                 message,
             ));
         }
@@ -201,7 +201,7 @@ async fn delete(caller: Caller, input: Input<OfMetadata>) -> Result<NoContent, P
         let missing = || {
             Problem::new(
                 ErrorKind::NotFound,
-                "NOT_FOUND",
+                ErrorCode::NotFound,
                 format!("metadata {key:?} does not exist"),
             )
         };

@@ -6,7 +6,7 @@ use http::Method;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
-use tidegate_model::{ErrorKind, page::PAGE};
+use tidegate_model::{ErrorCode, ErrorKind, page::PAGE};
 use tidegate_proto::admin::v1::{
     CreatePageRequest, DeleteResourceRequest, GetPageDocumentRequest, ListPageTreeRequest,
     UpdatePageRequest,
@@ -257,7 +257,7 @@ pub(super) fn parent(id: &str) -> &str {
 fn not_found(page: &str) -> Problem {
     Problem::new(
         ErrorKind::NotFound,
-        "NOT_FOUND",
+        ErrorCode::NotFound,
         format!("page {page:?} does not exist"),
     )
 }

@@ -4,7 +4,7 @@ use http::Method;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
-use tidegate_model::ErrorKind;
+use tidegate_model::{ErrorCode, ErrorKind};
 use tidegate_proto::admin::v1::{self as proto, PlanRequest, PutPlanRequest};
 use tidegate_wire::problem::Problem;
 
@@ -236,7 +236,11 @@ async fn find(caller: &Caller, path: OfPlan) -> Result<Plan, Problem> {
     let at = |field: &str| plans.iter().position(|plan| text(plan, field) == plan_id);
     let Some(at) = at("id").or_else(|| at("name")) else {
         let message = format!("plan {plan_id:?} does not exist");
-        return Err(Problem::new(ErrorKind::NotFound, "NOT_FOUND", message));
+        return Err(Problem::new(
+            ErrorKind::NotFound,
+            ErrorCode::NotFound,
+            message,
+        ));
     };
     Ok(Plan::of(&api.id, plans.swap_remove(at)))
 }

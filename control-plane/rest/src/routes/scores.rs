@@ -3,6 +3,7 @@
 use http::Method;
 use schemars::JsonSchema;
 use serde::Serialize;
+use tidegate_model::ErrorCode;
 use tidegate_proto::admin::v1::{
     self as proto, GetScoreRequest, ListScoresRequest, score_finding, scored_document::Type,
 };
@@ -206,7 +207,7 @@ async fn evaluate(
 ) -> Result<Accepted<ScoringTrigger>, Problem> {
     let status = match report(caller, input).await {
         Ok(_) => "SUCCESS",
-        Err(problem) if problem.technical_code == "SCORE_PENDING" => "PENDING",
+        Err(problem) if problem.code() == Some(ErrorCode::ScorePending) => "PENDING",
         Err(problem) => return Err(problem),
     };
     Ok(Accepted(ScoringTrigger { status }))

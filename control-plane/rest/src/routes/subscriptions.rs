@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, HashMap};
 use http::Method;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use tidegate_model::ErrorKind;
+use tidegate_model::{ErrorCode, ErrorKind};
 use tidegate_proto::admin::v1::{
     self as proto, AcceptSubscriptionRequest, CreateSubscriptionRequest, GetSubscriptionRequest,
     SearchSubscriptionsRequest, SubscriptionActionRequest, SubscriptionMetadata,
@@ -317,7 +317,11 @@ pub(super) async fn find(
         return Ok(found);
     }
     let message = format!("API {:?} has no such subscription", path.api_id);
-    Err(Problem::new(ErrorKind::NotFound, "NOT_FOUND", message))
+    Err(Problem::new(
+        ErrorKind::NotFound,
+        ErrorCode::NotFound,
+        message,
+    ))
 }
 
 async fn get(caller: Caller, input: Input<OfSubscription>) -> Result<Found<Subscription>, Problem> {

@@ -2,11 +2,12 @@
 
 use serde_json::{Value, json};
 use tempfile::TempDir;
+use tidegate_model::ErrorCode;
 use tidegate_proto::admin::v1::{
     CreateApplicationRequest, CreateSubscriptionRequest, Notice, PlanRequest,
     PreviewDeploymentRequest, PutPlanRequest, RestoreApiRequest, RollbackApiRequest,
 };
-use tidegate_wire::status::{field_violations, key_of};
+use tidegate_wire::status::{code_of, field_violations};
 use tonic::Status;
 
 use crate::{
@@ -104,7 +105,7 @@ impl Shop {
                 .publish_plan(plan("Free"))
                 .await
                 .unwrap_err();
-            assert_eq!(key_of(&rejection).as_deref(), Some("PLAN_STATE"), "{route}");
+            assert_eq!(code_of(&rejection), Some(ErrorCode::PlanState), "{route}");
         }
     }
 }
@@ -148,7 +149,7 @@ async fn deleted_closed_plan_stays_closed() {
         ..PutPlanRequest::default()
     };
     let rejection = shop.admin.apis.put_plan(again).await.unwrap_err();
-    assert_eq!(key_of(&rejection).as_deref(), Some("PLAN_STATE"));
+    assert_eq!(code_of(&rejection), Some(ErrorCode::PlanState));
     shop.assert_free_stays_closed(false).await;
 }
 

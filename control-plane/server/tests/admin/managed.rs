@@ -1,11 +1,12 @@
 //! Pruning: only a manager's resources that no document describes are deleted.
 
 use serde_json::{Value, json};
+use tidegate_model::ErrorCode;
 use tidegate_proto::admin::v1::{
     ApplyRequest, ApplyResponse, ApplyResult, CreateApplicationRequest, CreateSubscriptionRequest,
     ListApisRequest, SubscriptionActionRequest, apply_result::Outcome,
 };
-use tidegate_wire::status::{field_violations, key_of};
+use tidegate_wire::status::{code_of, field_violations};
 use tonic::{Code, Response};
 
 use crate::{
@@ -72,7 +73,7 @@ async fn prunes_only_omitted_resources_of_manager() {
         ..request.clone()
     };
     let rejection = admin.apis.apply(unseen).await.unwrap_err();
-    assert_eq!(key_of(&rejection).as_deref(), Some("PRUNE_CHANGED"));
+    assert_eq!(code_of(&rejection), Some(ErrorCode::PruneChanged));
     let seen = ApplyRequest {
         prunable: vec!["Api/stock".to_owned(), "Dictionary/codes".to_owned()],
         ..request
@@ -117,7 +118,7 @@ async fn does_not_prune_subscribed_api() {
             ..request.clone()
         };
         let rejection = admin.apis.apply(request).await.unwrap_err();
-        assert_eq!(key_of(&rejection).as_deref(), Some("API_SUBSCRIBED"));
+        assert_eq!(code_of(&rejection), Some(ErrorCode::ApiSubscribed));
         assert!(rejection.message().contains("\"Stock\" (1)"), "{rejection}");
     }
     // A plan omitted from its API is protected too, also in a dry run.
@@ -128,7 +129,7 @@ async fn does_not_prune_subscribed_api() {
         ..apply(&[&smaller], false)
     };
     let rejection = admin.apis.apply(dry).await.unwrap_err();
-    assert_eq!(key_of(&rejection).as_deref(), Some("PLAN_IN_USE"));
+    assert_eq!(code_of(&rejection), Some(ErrorCode::PlanInUse));
 
     let close = SubscriptionActionRequest {
         id: subscription.id,
@@ -163,7 +164,7 @@ async fn does_not_prune_group_in_use() {
         ..managed(&[&orders], "shop")
     };
     let rejection = admin.apis.apply(request).await.unwrap_err();
-    assert_eq!(key_of(&rejection).as_deref(), Some("ASSET_IN_USE"));
+    assert_eq!(code_of(&rejection), Some(ErrorCode::AssetInUse));
     assert!(
         rejection.message().contains("\"stamp\" cannot"),
         "{rejection}"

@@ -2,6 +2,7 @@
 
 use std::{fmt::Write as _, time::Duration};
 
+use tidegate_model::ErrorCode;
 use tidegate_proto::join::v1::{
     Credentials, JoinRequest, RenewRequest, join_service_client::JoinServiceClient,
 };
@@ -95,10 +96,10 @@ impl Membership {
         let CallError::Rejected(status) = error else {
             return false;
         };
-        match tidegate_wire::status::key_of(status).as_deref() {
-            Some("REVOKED") => true,
+        match tidegate_wire::status::code_of(status) {
+            Some(ErrorCode::Revoked) => true,
             // Both clocks must agree, since either may be wrong.
-            Some("CERTIFICATE_TOO_OLD") => self
+            Some(ErrorCode::CertificateTooOld) => self
                 .stored
                 .certificate()
                 .is_some_and(|it| it.not_after < OffsetDateTime::now_utc()),

@@ -12,6 +12,7 @@ use std::{
 use nix::{sys::stat::Mode, unistd::mkfifo};
 use serde_json::{Value, json};
 use tempfile::TempDir;
+use tidegate_model::ErrorCode;
 use tokio::process::Command;
 
 use crate::{
@@ -197,7 +198,7 @@ async fn a_full_disk_neither_stops_an_edge_nor_undoes_a_withdrawal() -> Outcome 
     edge.until_revision(cluster.change(close_keyless)?).await?;
     edge.kill().await?;
     fs::rename(path("saved"), path("cache/slot-a"))?;
-    cluster.node.shared.reject_with(Some("OTHER"));
+    cluster.node.shared.reject_with(Some(ErrorCode::Internal));
     let edge = cluster.start("1h").await?;
     assert_eq!(edge.technical("/health/ready").await?.0, 503);
     cluster.node.shared.reject_with(None);
@@ -259,14 +260,14 @@ async fn a_revoked_edge_does_not_start_serving() -> Outcome {
     assert!(cluster.ready().await?.terminate().await?);
     // After a restore; with a wrong clock on the node; revoked; and without a definite response after that.
     for (key, expected) in [
-        ("IDENTITY_UNKNOWN", [200, 200]),
-        ("CERTIFICATE_TOO_OLD", [200, 200]),
-        ("REVOKED", [503, 404]),
-        ("OTHER", [503, 404]),
+        (ErrorCode::IdentityUnknown, [200, 200]),
+        (ErrorCode::CertificateTooOld, [200, 200]),
+        (ErrorCode::Revoked, [503, 404]),
+        (ErrorCode::Internal, [503, 404]),
     ] {
         cluster.node.shared.reject_with(Some(key));
         let edge = cluster.start("0s").await?;
-        eventually(key, || async {
+        eventually(key.as_str(), || async {
             (statuses(&edge).await.ok()? == expected).then_some(())
         })
         .await?;

@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use http::StatusCode;
 use schemars::JsonSchema;
 use serde::Serialize;
-use tidegate_model::ErrorKind;
+use tidegate_model::{ErrorCode, ErrorKind};
 use tonic::Status;
 
 use crate::status::{self, FieldViolation};
@@ -40,28 +40,28 @@ pub struct ProblemDetail {
 
 impl Problem {
     /// A problem without details.
-    pub fn new(kind: ErrorKind, key: &str, message: impl Into<String>) -> Self {
+    pub fn new(kind: ErrorKind, code: ErrorCode, message: impl Into<String>) -> Self {
         Self {
             http_status: status::http_status(kind).as_u16(),
             message: message.into(),
-            technical_code: key.to_owned(),
+            technical_code: code.to_string(),
             parameters: BTreeMap::new(),
             details: Vec::new(),
         }
     }
 
     /// Creates a problem with an HTTP-specific status that has no gRPC equivalent.
-    pub fn of_http(status: StatusCode, key: &str, message: impl Into<String>) -> Self {
+    pub fn of_http(status: StatusCode, code: ErrorCode, message: impl Into<String>) -> Self {
         Self {
             http_status: status.as_u16(),
-            ..Self::new(ErrorKind::InvalidArgument, key, message)
+            ..Self::new(ErrorKind::InvalidArgument, code, message)
         }
     }
 
     /// Converts a gRPC status. An OK status becomes an internal error.
     pub fn of(found: &Status) -> Self {
         let kind = status::kind_of(found.code()).unwrap_or(ErrorKind::Internal);
-        let key = status::key_of(found).unwrap_or_else(|| "INTERNAL".to_owned());
+        let fallback = Self::new(kind, ErrorCode::Internal, found.message());
         let parameters = match status::conflict_of(found) {
             None => BTreeMap::new(),
             Some(conflict) => BTreeMap::from([
@@ -71,13 +71,19 @@ impl Problem {
             ]),
         };
         Self {
+            technical_code: status::reason_of(found).unwrap_or(fallback.technical_code),
             parameters,
             details: status::field_violations(found)
                 .into_iter()
                 .map(ProblemDetail::from)
                 .collect(),
-            ..Self::new(kind, &key, found.message())
+            ..fallback
         }
+    }
+
+    /// Returns the error code, unless it is that of a newer release.
+    pub fn code(&self) -> Option<ErrorCode> {
+        ErrorCode::parse(&self.technical_code)
     }
 
     /// The status of the response.

@@ -3,7 +3,7 @@
 use std::collections::HashMap;
 
 use http::StatusCode;
-use tidegate_model::{ErrorKind, Violation};
+use tidegate_model::{ErrorCode, ErrorKind, Violation};
 use tonic::{Code, Status};
 use tonic_types::{ErrorDetails, StatusExt as _};
 
@@ -125,21 +125,20 @@ pub struct Conflict {
     pub changes: Vec<String>,
 }
 
-/// Creates a status with `google.rpc.ErrorInfo`: `key` is its reason, stable and in upper snake
-/// case.
-pub fn error(kind: ErrorKind, key: &str, message: &str) -> Status {
-    let details = ErrorDetails::with_error_info(key, DOMAIN, HashMap::new());
+/// Creates a status with `google.rpc.ErrorInfo`, whose reason is `code`.
+pub fn error(kind: ErrorKind, code: ErrorCode, message: &str) -> Status {
+    let details = ErrorDetails::with_error_info(code.as_str(), DOMAIN, HashMap::new());
     Status::with_error_details(grpc_code(kind), message, details)
 }
 
 /// Creates INVALID_ARGUMENT with one `google.rpc.BadRequest` field violation per violation.
-pub fn invalid(key: &str, message: &str, violations: &[Violation]) -> Status {
-    with_violations(ErrorKind::InvalidArgument, key, message, violations)
+pub fn invalid(code: ErrorCode, message: &str, violations: &[Violation]) -> Status {
+    with_violations(ErrorKind::InvalidArgument, code, message, violations)
 }
 
 /// Creates FAILED_PRECONDITION with one `google.rpc.BadRequest` field violation per violation.
-pub fn failed_precondition(key: &str, message: &str, violations: &[Violation]) -> Status {
-    with_violations(ErrorKind::FailedPrecondition, key, message, violations)
+pub fn failed_precondition(code: ErrorCode, message: &str, violations: &[Violation]) -> Status {
+    with_violations(ErrorKind::FailedPrecondition, code, message, violations)
 }
 
 /// Creates INVALID_ARGUMENT for a document that broke rules.
@@ -148,7 +147,7 @@ pub fn violations_status(violations: &[Violation]) -> Status {
         [only] => only.to_string(),
         many => format!("{} violations", many.len()),
     };
-    invalid("INVALID", &message, violations)
+    invalid(ErrorCode::Invalid, &message, violations)
 }
 
 /// Builds an ABORTED status with both etags and the changes in the metadata of
@@ -175,7 +174,7 @@ pub fn conflict(message: &str, conflict: &Conflict) -> Status {
         (YOURS.to_owned(), shortened(&conflict.yours)),
         (CHANGES.to_owned(), lines.join("\n")),
     ]);
-    let details = ErrorDetails::with_error_info("ETAG_CONFLICT", DOMAIN, metadata);
+    let details = ErrorDetails::with_error_info(ErrorCode::EtagConflict.as_str(), DOMAIN, metadata);
     Status::with_error_details(grpc_code(ErrorKind::Conflict), message, details)
 }
 
@@ -208,13 +207,23 @@ pub fn conflict_of(status: &Status) -> Option<Conflict> {
     })
 }
 
-/// Reads the stable key out of a status.
-pub fn key_of(status: &Status) -> Option<String> {
+/// Reads the error code out of a status; `None` if it has none that this release knows.
+pub fn code_of(status: &Status) -> Option<ErrorCode> {
+    ErrorCode::parse(&reason_of(status)?)
+}
+
+/// Reads the text of the error code, which may be that of a newer release.
+pub(crate) fn reason_of(status: &Status) -> Option<String> {
     status.get_details_error_info().map(|info| info.reason)
 }
 
-fn with_violations(kind: ErrorKind, key: &str, message: &str, violations: &[Violation]) -> Status {
-    let mut details = ErrorDetails::with_error_info(key, DOMAIN, HashMap::new());
+fn with_violations(
+    kind: ErrorKind,
+    code: ErrorCode,
+    message: &str,
+    violations: &[Violation],
+) -> Status {
+    let mut details = ErrorDetails::with_error_info(code.as_str(), DOMAIN, HashMap::new());
     let mut space = DETAILS_BYTES_MAX;
     for (position, violation) in violations.iter().enumerate() {
         let (field, description) = (shortened(&violation.path), describe(violation));
@@ -286,9 +295,9 @@ mod tests {
     #[test]
     fn every_kind_survives_grpc_and_is_an_error_everywhere() {
         for kind in KINDS {
-            let status = error(kind, "SOME_KEY", "message");
+            let status = error(kind, ErrorCode::Limit, "message");
             assert_eq!(kind_of(status.code()), Some(kind));
-            assert_eq!(key_of(&status).as_deref(), Some("SOME_KEY"));
+            assert_eq!(code_of(&status), Some(ErrorCode::Limit));
             assert!(http_status(kind).is_client_error() || http_status(kind).is_server_error());
             assert!(matches!(exit_code(kind), 1 | 3));
         }
@@ -313,7 +322,7 @@ mod tests {
         let many: Vec<_> = (0..1000)
             .map(|n| Violation::new(format!("flows[{n}]"), "x", "y".repeat(200)))
             .collect();
-        let status = failed_precondition("UNDEPLOYABLE", "1000 violations", &many);
+        let status = failed_precondition(ErrorCode::ApiNotDeployable, "1000 violations", &many);
         assert_eq!(status.code(), Code::FailedPrecondition);
         assert!(
             status.details().len() < 11 * 1024,
@@ -364,7 +373,7 @@ mod tests {
         assert_eq!(status.code(), Code::Aborted);
         assert_eq!(conflict_of(&status), Some(both));
         assert_eq!(
-            conflict_of(&error(ErrorKind::Conflict, "CONTENTION", "again")),
+            conflict_of(&error(ErrorKind::Conflict, ErrorCode::Contention, "again")),
             None
         );
         assert_eq!(conflict_of(&Status::aborted("foreign")), None);

@@ -12,6 +12,7 @@ pub mod asset;
 pub mod audit_event;
 pub mod category;
 pub mod certificate;
+mod codes;
 pub mod config_snapshot;
 pub mod dashboard;
 pub mod declared_kinds;
@@ -38,6 +39,7 @@ pub mod ruleset;
 mod schedule;
 pub mod schema;
 mod secret;
+mod secret_name;
 mod slug;
 mod status_range;
 pub mod tags;
@@ -48,6 +50,7 @@ pub mod webhook;
 
 pub use api::Api;
 pub use asset::{Asset, AssetKind};
+pub use codes::{ErrorCode, FindingCode, NoticeCode};
 pub use config_snapshot::{
     ApiObject, ConfigSnapshot, DictionaryObject, KeyObject, Messaging, ObjectKind,
     OrganizationObject, PropertiesObject, SECRET_PENDING, SECRET_UNAVAILABLE, SharedObjects,
@@ -65,6 +68,7 @@ pub use kind::Kind;
 pub use openapi::{OPENAPI_BYTES_MAX, OpenapiImport, import_openapi, openapi, parse_openapi};
 pub use schedule::{Schedule, ScheduleError};
 pub use secret::Secret;
+pub use secret_name::SecretName;
 pub use slug::{path_slug, slug};
 pub use status_range::StatusRange;
 pub use tags::{TagError, TagSelector};

@@ -3,6 +3,7 @@
 use std::{collections::HashMap, env, fmt::Write as _, fs, path::Path};
 
 use tidegate_model::{
+    ErrorCode, FindingCode, NoticeCode,
     access::Scope,
     manifests::{METADATA, SPECS},
     schema::{Registry, Shape},
@@ -81,7 +82,8 @@ impl Sections {
             writeln!(
                 table,
                 "| `{}` | {kind} | {default} | {} |",
-                field.name, field.description
+                field.name,
+                field.documentation()
             )?;
         }
         Ok(table)
@@ -139,4 +141,38 @@ fn the_reference_of_permissions_is_current() {
         writeln!(page, "| `{}` | {} |", scope.name(), names.join(", ")).unwrap();
     }
     check("permissions", &page).unwrap();
+}
+
+#[test]
+fn the_page_of_error_codes_is_current() -> std::io::Result<()> {
+    let introduction = "# Error codes
+
+An error of the control plane has a [stable](../stability.md) code, so scripts should match the code and not the message.
+The code is `technicalCode` in [REST](../rest.md#errors), and the `reason` of `google.rpc.ErrorInfo` in gRPC. A later
+release may add codes. Requests that fail on an edge have [error keys](errors.md) instead.
+";
+    check(
+        "error-codes",
+        &[introduction, ErrorCode::REFERENCE].concat(),
+    )
+}
+
+#[test]
+fn the_page_of_findings_is_current() -> std::io::Result<()> {
+    let introduction = "# Findings
+
+Each finding of [`tidegate cluster doctor`](../operations.md) has a [stable](../stability.md) `code`. The finding itself
+names what is affected, and has a more specific remedy. A later release may add codes.
+";
+    check("findings", &[introduction, FindingCode::REFERENCE].concat())
+}
+
+#[test]
+fn the_page_of_warnings_is_current() -> std::io::Result<()> {
+    let introduction = "# Warnings
+
+Each [warning](../apis.md#warnings) has a [stable](../stability.md) `code`, and can have a more specific remedy than the one
+below. A later release may add codes and warnings.
+";
+    check("warnings", &[introduction, NoticeCode::REFERENCE].concat())
 }

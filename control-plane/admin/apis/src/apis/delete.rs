@@ -1,6 +1,7 @@
 //! Prepares the deletion of an API.
 
 use tidegate_control_admin_core::{AdminError, DraftSummary, PreparedWrite, etag, lookup};
+use tidegate_model::ErrorCode;
 use tidegate_proto::admin::v1::DeleteApiRequest;
 use tidegate_state::{EnvironmentId, ResourceKind, StateReader, op::DeleteApi};
 
@@ -17,7 +18,7 @@ pub(super) fn delete(
     if !request.close_plans {
         if record.started && record.deployed_number > 0 {
             return Err(AdminError::precondition(
-                "API_STARTED",
+                ErrorCode::ApiStarted,
                 "stop the API first, or close its plans",
             ));
         }
@@ -26,7 +27,7 @@ pub(super) fn delete(
         let names: Vec<_> = live.map(|plan| plan.name).collect();
         if !names.is_empty() {
             return Err(AdminError::precondition(
-                "PLAN_OPEN",
+                ErrorCode::PlanOpen,
                 format!("close these plans first: {}", names.join(", ")),
             ));
         }

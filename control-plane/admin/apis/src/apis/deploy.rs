@@ -8,8 +8,8 @@ use tidegate_control_admin_core::{
     AdminError, PreparedWrite, definition::plans_of, etag, lookup, resource::DeploymentAnnotation,
 };
 use tidegate_model::{
-    ApiId, ApiObject, Violation, api::Api, asset::DynamicValueSource, deployed_part::map_to_draft,
-    validate::operator_templates,
+    ApiId, ApiObject, ErrorCode, Violation, api::Api, asset::DynamicValueSource,
+    deployed_part::map_to_draft, validate::operator_templates,
 };
 use tidegate_proto::admin::v1::DeployApiRequest;
 use tidegate_state::{
@@ -20,7 +20,7 @@ use tidegate_telemetry::clock::now_ms;
 
 use super::definition::deployed_part;
 use crate::{
-    assets::{Groups, References, check_transformation},
+    assets::{Groups, References},
     deployments,
     deployments::{StrategyChoice, object_bytes},
 };
@@ -181,7 +181,7 @@ pub fn deployment(
         Ok(api) => api,
         Err(violations) => return reject(violations),
     };
-    let mut reasons = deployment_violations(&definition, &api);
+    let mut reasons = tidegate_check::undeployable(&definition, &api);
     let references = match groups.of_deployment(&api)? {
         Ok(references) => references,
         Err(missing) => {
@@ -228,22 +228,6 @@ pub fn deployment(
     }))
 }
 
-fn deployment_violations(definition: &Value, api: &Api) -> Vec<Violation> {
-    let mut reasons = tidegate_check::undeployable(definition, api);
-    match dynamic_source_of(api) {
-        Ok(None) => {}
-        Ok(Some(feed)) => {
-            let path = "services.dynamicProperty.configuration";
-            reasons.extend(check_transformation(
-                &feed,
-                &format!("{path}.transformation"),
-            ));
-        }
-        Err(violations) => reasons.extend(violations),
-    }
-    reasons
-}
-
 /// Returns the dynamic property source of an API, or the violations in its configuration.
 pub(crate) fn dynamic_source_of(api: &Api) -> Result<Option<DynamicValueSource>, Vec<Violation>> {
     let Some(service) = &api.services.dynamic_property else {
@@ -260,5 +244,5 @@ pub(crate) fn dynamic_source_of(api: &Api) -> Result<Option<DynamicValueSource>,
 
 pub fn undeployable(violations: Vec<Violation>) -> AdminError {
     let subject = "the API cannot be deployed";
-    AdminError::precondition_with("API_NOT_DEPLOYABLE", subject, violations)
+    AdminError::precondition_with(ErrorCode::ApiNotDeployable, subject, violations)
 }

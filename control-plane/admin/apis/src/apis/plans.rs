@@ -7,7 +7,10 @@ use tidegate_control_admin_core::{
     definition::{PlanStage, find_plan, plan_id, text},
     lookup,
 };
-use tidegate_model::document::{SourceDocument, parse_source};
+use tidegate_model::{
+    ErrorCode,
+    document::{SourceDocument, parse_source},
+};
 use tidegate_state::{ApiRecord, EnvironmentId, PlanId, Resource, StateReader};
 
 use super::{closed_plans::ClosedPlans, deploy::groups, draft, plan_closure::PlanClosure};
@@ -41,7 +44,7 @@ pub(super) fn advance(
     }
     if stage != next && !stage.can_transition_to(next) {
         return Err(AdminError::precondition(
-            "PLAN_STATE",
+            ErrorCode::PlanState,
             format!("a {} plan cannot become {}", stage.as_str(), next.as_str()),
         ));
     }
@@ -56,7 +59,7 @@ pub(super) fn advance(
     )?
     .map_err(|found| {
         let summary = format!("the API is not valid with plan {plan:?} {}", next.as_str());
-        AdminError::precondition_with("PLAN_REFUSED", summary, found)
+        AdminError::precondition_with(ErrorCode::PlanRejected, summary, found)
     })?;
     draft::put(&mut write, environment, &checked, stored.revision);
     if next == PlanStage::Closed {
@@ -94,7 +97,7 @@ pub(super) fn put(
         fields.entry("status").or_insert_with(|| json!("staging"));
         if ClosedPlans::of(&stored.value)?.contains(&definition) {
             let message = "this id belongs to a closed plan; a new plan needs a new id";
-            return Err(AdminError::precondition("PLAN_STATE", message));
+            return Err(AdminError::precondition(ErrorCode::PlanState, message));
         }
         let plans = document.get_mut("plans").and_then(Value::as_array_mut);
         let plans =
@@ -150,7 +153,7 @@ pub(super) fn delete(
     );
     if stage.is_live() {
         let message = format!("a {} plan must be closed first", stage.as_str());
-        return Err(AdminError::precondition("PLAN_STATE", message));
+        return Err(AdminError::precondition(ErrorCode::PlanState, message));
     }
     if let Some(plans) = document.get_mut("plans").and_then(Value::as_array_mut) {
         plans.retain(|plan| plan_id(plan) != Some(&id));

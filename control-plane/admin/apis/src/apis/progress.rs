@@ -12,7 +12,7 @@ use tidegate_control_distribution::{
     edges::{EdgeDirectory, ObjectStatus, object_status},
     rollouts::Rollout,
 };
-use tidegate_model::{AssetKind, SECRET_UNAVAILABLE};
+use tidegate_model::{AssetKind, ErrorCode, SECRET_UNAVAILABLE};
 use tidegate_proto::{
     admin::v1::{
         DeploymentProgress, EdgeProgress, EdgeRefusal, WatchDeploymentRequest, edge_progress::Phase,
@@ -303,7 +303,7 @@ fn edge_progress(target: &Target, edge: &PeerEdge, rejections: &[EdgeRefusal]) -
         ObjectStatus::Rejected(None) => {
             let unlisted = || EdgeRefusal {
                 edge_id: edge.edge_id.clone(),
-                code: "OBJECT_REFUSED".to_owned(),
+                code: ErrorCode::ObjectRejected.to_string(),
                 message: UNKNOWN_REASON.to_owned(),
                 time_ms: edge.last_seen_ms,
                 ..EdgeRefusal::default()
@@ -340,7 +340,7 @@ fn edge_progress(target: &Target, edge: &PeerEdge, rejections: &[EdgeRefusal]) -
 fn withdrawal(record: &DeploymentRecord, edge: &PeerEdge) -> Option<EdgeRefusal> {
     (!record.withdrawn_reason.is_empty()).then(|| EdgeRefusal {
         edge_id: edge.edge_id.clone(),
-        code: "ROLLED_BACK".to_owned(),
+        code: ErrorCode::RolledBack.to_string(),
         message: record.withdrawn_reason.clone(),
         time_ms: edge.last_seen_ms,
         ..EdgeRefusal::default()
@@ -351,7 +351,7 @@ fn withdrawal(record: &DeploymentRecord, edge: &PeerEdge) -> Option<EdgeRefusal>
 fn version_rejection(edge: &PeerEdge) -> EdgeRefusal {
     EdgeRefusal {
         edge_id: edge.edge_id.clone(),
-        code: "VERSION_REFUSED".to_owned(),
+        code: ErrorCode::VersionRejected.to_string(),
         message: edge.last_refusal.clone(),
         time_ms: edge.last_seen_ms,
         ..EdgeRefusal::default()

@@ -9,7 +9,7 @@ use tidegate_control_admin_core::{
     resource::DeploymentAnnotation,
 };
 use tidegate_control_distribution::rollouts::{Change, Rollout, Status};
-use tidegate_model::Notice;
+use tidegate_model::{ErrorCode, Notice, NoticeCode};
 use tidegate_state::{
     ApiRecord, DeploymentRecord, EnvironmentId, PlanId, RolloutSubject, StateReader,
     SubscriptionRecord, level, op::Deploy, query,
@@ -17,7 +17,6 @@ use tidegate_state::{
 
 use super::{
     closed_plans,
-    closed_plans::STAYS_CLOSED,
     definition::restored,
     deploy::{deployment, groups, undeployable},
     draft,
@@ -64,7 +63,10 @@ pub(super) fn roll_back(
             let message = format!(
                 "deployment {number} is being rolled out: a rollback to it would bypass its gates"
             );
-            Err(AdminError::precondition("ROLLOUT_IN_PROGRESS", message))
+            Err(AdminError::precondition(
+                ErrorCode::RolloutInProgress,
+                message,
+            ))
         }
         Err(AdminError::FailedPrecondition { message, .. }) if number == candidate - 1 => {
             let reason = format!("rolled back without restoring the draft, because {message}");
@@ -98,7 +100,10 @@ fn redeploy(
     let deploy =
         deployment(groups, record, document, next_number, annotation)?.map_err(|found| {
             // The old deployment was valid: a plan that stays closed may be why it no longer is.
-            let closed = checked.notices.iter().find(|one| one.code == STAYS_CLOSED);
+            let closed = checked
+                .notices
+                .iter()
+                .find(|one| one.code == NoticeCode::PlanStaysClosed);
             undeployable(found).at(closed.map_or("", |notice| &notice.message))
         })?;
     write.ops.push(
@@ -172,13 +177,13 @@ fn restored_draft(
         started,
         &[],
     )?
-    .map_err(|found| AdminError::precondition_with("ROLLBACK_REFUSED", &summary, found))?;
+    .map_err(|found| AdminError::precondition_with(ErrorCode::RollbackRejected, &summary, found))?;
     let name = &checked.record.name;
     let holder = query::api_by_name(state, environment, name)?;
     if holder.is_some_and(|holder| holder.value.id != stored.value.id) {
         let message = format!("{summary}: another API has the name {name:?}");
-        let key = "NAME_TAKEN";
-        return Err(AdminError::Exists { key, message });
+        let code = ErrorCode::NameTaken;
+        return Err(AdminError::Exists { code, message });
     }
     if query::feature_level(state)? >= level::CLOSED_PLANS {
         let mut closed: Vec<_> = withdrawn.into_iter().map(PlanId::from).collect();
@@ -246,5 +251,5 @@ fn plan_in_use(
         plan.map_or(open.plan_id.as_str(), plan_name),
         application.value.name,
     );
-    Ok(AdminError::precondition("PLAN_IN_USE", message))
+    Ok(AdminError::precondition(ErrorCode::PlanInUse, message))
 }

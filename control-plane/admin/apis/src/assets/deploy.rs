@@ -10,9 +10,9 @@ use tidegate_control_admin_core::{
     document_text::to_bytes,
     resource::{DeploymentAnnotation, ResourceType as _, require_revision},
 };
-use tidegate_jolt::Transformation;
 use tidegate_model::{
-    Asset, AssetKind, DictionaryObject, OrganizationObject, SharedPolicyGroupObject, Violation,
+    Asset, AssetKind, DictionaryObject, ErrorCode, OrganizationObject, SharedPolicyGroupObject,
+    Violation,
     asset::{Dictionary, DictionarySource, DynamicValueSource},
 };
 use tidegate_proto::admin::v1::{DeployAssetRequest, RolloutStrategy};
@@ -73,9 +73,9 @@ pub(super) fn stage(
     deployments::stage_asset(state, op, strategy)
 }
 
-fn undeployable(kind: AssetKind, violations: Vec<Violation>) -> AdminError {
+pub(super) fn undeployable(kind: AssetKind, violations: Vec<Violation>) -> AdminError {
     let subject = format!("the {kind} cannot be deployed");
-    AdminError::precondition_with("ASSET_NOT_DEPLOYABLE", subject, violations)
+    AdminError::precondition_with(ErrorCode::AssetNotDeployable, subject, violations)
 }
 
 /// Returns the operation that deploys an asset under its next number.
@@ -222,17 +222,6 @@ pub(super) fn dynamic_source_of(asset: &Asset) -> Option<&DynamicValueSource> {
         }) => Some(feed),
         Asset::Dictionary(_) | Asset::SharedPolicyGroup(_) | Asset::Organization(_) => None,
     }
-}
-
-/// Compiles the transformation of a feed and returns any violation.
-pub(crate) fn check_transformation(feed: &DynamicValueSource, path: &str) -> Option<Violation> {
-    let specification = feed.transformation.as_ref()?;
-    let error = Transformation::compile(specification).err()?;
-    Some(Violation::new(
-        path,
-        "",
-        format!("a JOLT specification: {error}"),
-    ))
 }
 
 fn serialised<T: serde::Serialize>(object: &T) -> Result<Bytes, AdminError> {

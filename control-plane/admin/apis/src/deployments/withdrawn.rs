@@ -3,6 +3,7 @@
 
 use serde_json::Value;
 use tidegate_control_admin_core::AdminError;
+use tidegate_model::ErrorCode;
 use tidegate_state::{EnvironmentId, RolloutSubject, StateReader, query};
 
 use super::subject::Named;
@@ -45,7 +46,10 @@ pub fn require_not_withdrawn(
                 record.number,
                 record.withdrawn_reason
             );
-            return Err(AdminError::precondition("CONTENT_WITHDRAWN", message));
+            return Err(AdminError::precondition(
+                ErrorCode::ContentWithdrawn,
+                message,
+            ));
         } else {
             break;
         }

@@ -2,7 +2,7 @@
 
 use bytes::Bytes;
 use tidegate_control_admin_core::{AdminError, PreparedWrite, environment};
-use tidegate_model::Violation;
+use tidegate_model::{ErrorCode, Violation};
 use tidegate_state::{EnvironmentId, ResourceKind, StateReader, op::PutEnvironment, query};
 
 /// Maximum number of environments in a cluster.
@@ -44,13 +44,16 @@ fn check(id: &str, existing: &[EnvironmentId]) -> Result<(), AdminError> {
     check_id("id", id)?;
     if let Some(other) = existing.iter().find(|other| other.eq_ignore_ascii_case(id)) {
         return Err(AdminError::Exists {
-            key: "ENVIRONMENT_EXISTS",
+            code: ErrorCode::EnvironmentExists,
             message: format!("environment {other:?} already exists"),
         });
     }
     if existing.len() >= ENVIRONMENTS_MAX {
         let message = format!("a cluster has at most {ENVIRONMENTS_MAX} environments");
-        return Err(AdminError::precondition("TOO_MANY_ENVIRONMENTS", message));
+        return Err(AdminError::precondition(
+            ErrorCode::TooManyEnvironments,
+            message,
+        ));
     }
     Ok(())
 }

@@ -4,7 +4,7 @@ use tidegate_control_admin_core::{
     AdminError, ENVIRONMENT_DEFAULT, PreparedWrite, asset_kinds::stored_kind, lookup, paging,
     resource::check_level,
 };
-use tidegate_model::{Kind, asset::AssetKind};
+use tidegate_model::{ErrorCode, Kind, asset::AssetKind};
 use tidegate_state::{
     Applications, Collection, EnvironmentId, ResourceKind, StateReader, level,
     op::DeleteEnvironment, query,
@@ -19,7 +19,7 @@ pub(super) fn prepare(
 ) -> Result<(), AdminError> {
     if id == ENVIRONMENT_DEFAULT {
         return Err(AdminError::precondition(
-            "NOT_DELETABLE",
+            ErrorCode::NotDeletable,
             format!("the environment {id} cannot be deleted"),
         ));
     }
@@ -34,7 +34,10 @@ pub(super) fn prepare(
             "environment {id:?} is not empty; delete or revoke first: {}",
             left.join(", ")
         );
-        return Err(AdminError::precondition("ENVIRONMENT_IN_USE", message));
+        return Err(AdminError::precondition(
+            ErrorCode::EnvironmentInUse,
+            message,
+        ));
     }
     write.require_revision(
         ResourceKind::Environment,

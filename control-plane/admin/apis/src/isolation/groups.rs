@@ -6,7 +6,7 @@ use memchr::memmem;
 use serde_json::Value;
 use tidegate_control_access::{AccessError, Membership, Principal, Target};
 use tidegate_control_admin_core::{AdminError, authorization, paging, write::Notices};
-use tidegate_model::{Kind, Notice};
+use tidegate_model::{ErrorCode, Kind, Notice, NoticeCode};
 use tidegate_state::{AssetKind, AssetRecord, Collection as _, EnvironmentId, Op, query};
 
 use super::write::Write;
@@ -89,7 +89,7 @@ fn check_use(
         notices.add(
             Kind::Api,
             api,
-            Notice::new("foreign-group", "flows", message),
+            Notice::new(NoticeCode::ForeignGroup, "flows", message),
         );
     }
     Ok(())
@@ -134,7 +134,7 @@ fn keep_references(
             "another team's {referrer} refers to {text:?}, so only an administrator may change which {} that is",
             kind.name()
         );
-        Err(AdminError::precondition("ASSET_IN_USE", message))
+        Err(AdminError::precondition(ErrorCode::AssetInUse, message))
     };
     let (mut apis, mut groups) = (Vec::new(), Vec::new());
     paging::for_each(

@@ -7,7 +7,7 @@ use tidegate_control_access::Target;
 use tidegate_control_admin_core::{
     AdminError, asset_kinds, lookup, resource::ResourceType, write::Notices,
 };
-use tidegate_model::{Kind, Notice, Violation, check_name};
+use tidegate_model::{ErrorCode, Kind, Notice, NoticeCode, Violation, check_name};
 use tidegate_state::{
     ApiId, ApiRecord, Applications, Collection, EnvironmentId, NamedRecord, Op, PlanId,
     StateReader, query,
@@ -238,10 +238,10 @@ fn collision(
         let message = format!(
             "{text:?} also identifies the {kind} {holder:?}: a lookup finds only one of them"
         );
-        return Ok(Notice::new("shadowed-name", field, message));
+        return Ok(Notice::new(NoticeCode::ShadowedName, field, message));
     }
     Err(AdminError::Exists {
-        key: "NAME_TAKEN",
+        code: ErrorCode::NameTaken,
         message: format!(
             "{field}: {text:?} is an ID or the name of another team's {kind}; choose another"
         ),

@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use tidegate_control_access::Target;
 use tidegate_control_admin_core::{AdminError, lookup, write::Notices};
 use tidegate_model::{
-    Kind, Notice,
+    ErrorCode, Kind, Notice, NoticeCode,
     access::{Action, Permission},
     validate::ListenerClaim,
 };
@@ -178,13 +178,16 @@ fn compare(
     // A wildcard would get the requests of the other API while that is stopped, and keep its team from adding paths.
     let is_wildcard = own.host.as_ref().is_some_and(|host| host.starts_with('*'));
     let (code, message) = match (takes, &other.host) {
-        (true, _) => ("route-taken", format!("{own} takes requests from {holder}")),
+        (true, _) => (
+            NoticeCode::RouteTaken,
+            format!("{own} takes requests from {holder}"),
+        ),
         (false, _) if is_wildcard => (
-            "route-shadowed",
+            NoticeCode::RouteShadowed,
             format!("{own} covers the host of {holder}"),
         ),
         (false, host) => (
-            "route-shadowed",
+            NoticeCode::RouteShadowed,
             format!(
                 "requests to {own} on the host {} can reach {holder} instead",
                 host.as_deref().unwrap_or_default()
@@ -196,7 +199,7 @@ fn compare(
             "{message}, which you may not edit: choose another path, or ask an administrator to deploy it"
         );
         return Err(AdminError::Exists {
-            key: "CLAIM_TAKEN",
+            code: ErrorCode::ClaimTaken,
             message,
         });
     }

@@ -12,7 +12,7 @@ use tidegate_control_distribution::{
     edges::EdgeDirectory,
     rollouts::{Change, Figures, Rollout, Status as RolloutStatus},
 };
-use tidegate_model::{Notice, access::Permission};
+use tidegate_model::{ErrorCode, Notice, NoticeCode, access::Permission};
 use tidegate_proto::admin::v1::{
     self as proto, DeployApiRequest, DeployAssetRequest, Deployment, ListRolloutsRequest,
     ListRolloutsResponse, RolloutRequest, StartRolloutRequest, rollout_service_server,
@@ -58,7 +58,10 @@ impl RolloutService {
                 let number = stored.value.deployment;
                 let message =
                     format!("the rollout of deployment {number} of {named} is not in progress");
-                return Err(AdminError::precondition("ROLLOUT_FINISHED", message));
+                return Err(AdminError::precondition(
+                    ErrorCode::RolloutFinished,
+                    message,
+                ));
             }
             if let Some(wave) = body
                 .wave
@@ -68,7 +71,10 @@ impl RolloutService {
                     "the rollout of {named} is in {}, not in wave {wave}",
                     stored.value.describe_wave()
                 );
-                return Err(AdminError::precondition("ROLLOUT_IN_OTHER_WAVE", message));
+                return Err(AdminError::precondition(
+                    ErrorCode::RolloutInOtherWave,
+                    message,
+                ));
             }
             let next = next(&stored.value, &actor);
             if next == stored.value {
@@ -183,7 +189,7 @@ impl rollout_service_server::RolloutService for RolloutService {
                 None => "the API was not being served, so it was deployed to all edges at once",
                 Some(_) => "it had no deployed version, so it was deployed to all edges at once",
             };
-            let notice = Notice::new("rollout-skipped", "", message);
+            let notice = Notice::new(NoticeCode::RolloutSkipped, "", message);
             deployment.notices.push(render_notice(&notice));
         }
         Ok(Response::new(deployment))

@@ -17,7 +17,7 @@ use tidegate_control_admin_core::{
     etag, lookup, mint,
 };
 use tidegate_model::{
-    ApiId, Notice, Violation,
+    ApiId, ErrorCode, Notice, NoticeCode, Violation,
     access::{Action, Permission},
     deployment::{Difference, differences},
     document::{ApiDocument, set_manager},
@@ -283,7 +283,7 @@ impl Batch<'_> {
                 }
                 let ApiRecord { id, name, .. } = &stored.value;
                 Err(AdminError::Exists {
-                    key: "API_EXISTS",
+                    code: ErrorCode::ApiExists,
                     message: format!("API {name:?} already exists, with the id {id:?}"),
                 })
             }
@@ -327,7 +327,7 @@ impl Batch<'_> {
         }
         if stored.is_none() && if_match.is_empty() {
             let message = "the document carries an etag, but the API does not exist here";
-            notices.push(Notice::new("stale-etag", "metadata.etag", message));
+            notices.push(Notice::new(NoticeCode::StaleEtag, "metadata.etag", message));
             return Ok(());
         }
         let changes = differences(before.unwrap_or(&Value::Null), after);

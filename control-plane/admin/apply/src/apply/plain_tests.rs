@@ -148,9 +148,9 @@ fn files<const N: usize>(texts: [String; N]) -> ApplyRequest {
     }
 }
 
-fn error_key<T: std::fmt::Debug>(result: Result<T, AdminError>) -> &'static str {
+fn error_code<T: std::fmt::Debug>(result: Result<T, AdminError>) -> &'static str {
     match result {
-        Err(AdminError::FailedPrecondition { key, .. }) => key,
+        Err(AdminError::FailedPrecondition { code, .. }) => code.as_str(),
         other => panic!("{other:?}"),
     }
 }
@@ -169,7 +169,10 @@ fn a_kind_is_created_updated_listed_and_deleted() {
     );
     assert_eq!(cluster.names(DASHBOARDS), ["a", "b"]);
 
-    assert_eq!(error_key(cluster.deletion(CATEGORIES, "work")), "IN_USE");
+    assert_eq!(
+        error_code(cluster.deletion(CATEGORIES, "work")),
+        "ASSET_IN_USE"
+    );
     for (kind, name) in [(DASHBOARDS, "a"), (DASHBOARDS, "b"), (CATEGORIES, "work")] {
         cluster.commit(cluster.deletion(kind, name).unwrap());
     }
@@ -192,7 +195,7 @@ fn an_export_applies_until_its_etag_is_stale() {
         .unwrap()
         .value;
     let export = |spelling| resource::export(DASHBOARDS, &stored, None, spelling);
-    assert_eq!(error_key(export(Spelling::Gko)), "NO_SUCH_SPELLING");
+    assert_eq!(error_code(export(Spelling::Gko)), "NO_SUCH_SPELLING");
     let exported = export(Spelling::Tidegate).unwrap();
     assert_eq!(exported.file_name, "dashboard-a.yaml");
     let edit = |text| files([exported.text.replace("first", text)]);
@@ -248,7 +251,7 @@ fn pruning_deletes_what_the_same_manager_no_longer_describes() {
     cluster.outcomes(&files([category("unmanaged")]));
     cluster.outcomes(&managed(files([category("work"), dashboard("a", "1")])));
     let in_use = cluster.apply(&managed(files([dashboard("a", "1")])));
-    assert_eq!(error_key(in_use), "IN_USE");
+    assert_eq!(error_code(in_use), "ASSET_IN_USE");
     assert_eq!(
         cluster.outcomes(&managed(files([category("home")]))),
         [Outcome::Created, Outcome::Deleted, Outcome::Deleted]
@@ -301,5 +304,5 @@ fn nothing_is_proposed_below_the_feature_level_of_the_kind() {
     let cluster = Cluster::at_level(level::DOCUMENTS - 1);
     let record = CATEGORIES.record("id", "name", &mut json!({})).unwrap();
     let created = resource::create(&cluster.state, ENV, CATEGORIES, &record);
-    assert_eq!(error_key(created), "FEATURE_LEVEL");
+    assert_eq!(error_code(created), "FEATURE_LEVEL");
 }

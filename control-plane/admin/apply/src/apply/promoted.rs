@@ -3,7 +3,10 @@
 use serde_json::Value;
 use tidegate_control_access::{Membership, Principal, Target, role};
 use tidegate_control_admin_core::{AdminError, lookup};
-use tidegate_model::access::{Action, Permission, Scope};
+use tidegate_model::{
+    ErrorCode,
+    access::{Action, Permission, Scope},
+};
 use tidegate_state::{AssetKind, AssetSharing, Collection as _, EnvironmentId, StateReader};
 
 /// Gives the document of a promotion the visibility and the lifecycle state of the draft that it replaces.
@@ -55,7 +58,7 @@ pub(crate) fn require_trusted_members(
                         "the API that this would replace in {environment} has the member {member}, who cannot {verb} the original; remove them there, or add them here"
                     ),
                 };
-                return Err(AdminError::precondition("FOREIGN_OWNER", message));
+                return Err(AdminError::precondition(ErrorCode::ForeignOwner, message));
             }
         }
     }
@@ -107,7 +110,7 @@ pub(crate) fn require_trusted_groups<'a>(
                     group.value.name,
                     member.name()
                 );
-                return Err(AdminError::precondition("FOREIGN_OWNER", message));
+                return Err(AdminError::precondition(ErrorCode::ForeignOwner, message));
             }
         }
     }

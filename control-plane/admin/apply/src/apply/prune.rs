@@ -16,7 +16,7 @@ use tidegate_control_admin_core::{
     resource::{Record, ResourceType},
 };
 use tidegate_model::{
-    AssetKind, Notice,
+    AssetKind, ErrorCode, Notice, NoticeCode,
     access::{Action, Permission},
     document::{SourceDocument, managed_by},
 };
@@ -210,7 +210,7 @@ impl Batch<'_> {
                 continue;
             }
             let notice = Notice::new(
-                "not-pruned",
+                NoticeCode::NotPruned,
                 "",
                 "no document describes it, but you may not delete it",
             );
@@ -250,7 +250,7 @@ impl Batch<'_> {
         }
         let names = subscribed.join(", ");
         let message = format!("cannot prune APIs that have open subscriptions: {names}{more}");
-        Err(AdminError::precondition("API_SUBSCRIBED", message))
+        Err(AdminError::precondition(ErrorCode::ApiSubscribed, message))
     }
 
     /// Records a deletion in the results. Fails if the client has not confirmed it.
@@ -265,7 +265,7 @@ impl Batch<'_> {
         if !allowed.is_empty() && !allowed.contains(&format!("{kind}/{id}")) {
             let message =
                 format!("{kind} {name:?} would be deleted as well, which was not asked for");
-            return Err(AdminError::precondition("PRUNE_CHANGED", message));
+            return Err(AdminError::precondition(ErrorCode::PruneChanged, message));
         }
         let diff = if self.parsed.dry_run {
             let document: Value = serde_json::from_slice(document)

@@ -9,7 +9,7 @@ use tidegate_control_admin_core::{
     },
 };
 use tidegate_model::{
-    Violation,
+    ErrorCode, Violation,
     declared_kinds::DECLARED_KINDS,
     document::{Manifest, PlainDocument, PlainKind, SourceDocument},
     page::PAGE,
@@ -233,7 +233,7 @@ impl Batch<'_> {
                     && result.outcome() != Outcome::Created
                 {
                     return Err(AdminError::Exists {
-                        key: "NAME_TAKEN",
+                        code: ErrorCode::NameTaken,
                         message: format!("{} {:?} already exists", kind.name(), result.name),
                     });
                 }

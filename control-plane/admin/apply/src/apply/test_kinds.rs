@@ -10,7 +10,7 @@ use tidegate_control_admin_core::{
         put,
     },
 };
-use tidegate_model::{Kind, Violation, document::PlainKind};
+use tidegate_model::{ErrorCode, Kind, Violation, document::PlainKind};
 use tidegate_state::{Collection as _, DocumentRecord, EnvironmentId, StateReader, level};
 
 pub(crate) const CATEGORIES: Plain = Plain(&TestCategories);
@@ -46,7 +46,7 @@ impl PlainHooks for TestCategories {
             .pop()
         {
             Some((_, id)) => Err(AdminError::precondition(
-                "IN_USE",
+                ErrorCode::AssetInUse,
                 format!("dashboard {id} is in it"),
             )),
             None => Ok(()),

@@ -6,7 +6,7 @@ use tidegate_control_admin_apis::{apis, deployments::historic_document};
 use tidegate_control_admin_core::{AdminError, definition::text, document_text, etag, lookup};
 use tidegate_control_admin_portal::pages;
 use tidegate_model::{
-    Api, document,
+    Api, ErrorCode, document,
     document::{DocumentFormat, ExportInfo},
     openapi,
     page::STORED_MARK,
@@ -87,7 +87,7 @@ fn openapi_export(canonical: &Value) -> Result<ExportApiResponse, AdminError> {
     let api = Api::from_canonical(canonical).map_err(AdminError::Invalid)?;
     let openapi_export = openapi(&api, canonical).ok_or_else(|| {
         let message = "cannot export as OpenAPI: the API has no HTTP listener";
-        AdminError::precondition("NOT_HTTP", message)
+        AdminError::precondition(ErrorCode::NotHttp, message)
     })?;
     Ok(document_text::exported(
         document::to_yaml(&openapi_export),

@@ -8,6 +8,7 @@ use tidegate_control_access::Principal;
 use tidegate_control_admin_core::{AdminError, definition::text};
 use tidegate_control_admin_portal::{media, media::Media, pages};
 use tidegate_model::{
+    ErrorCode,
     document::{DocumentFormat, SOURCE_BYTES_MAX},
     limits::PAGE_SOURCE_BYTES_MAX,
     media::linked_hashes,
@@ -152,7 +153,7 @@ impl ApiContents {
             let message = format!(
                 "the pages and media of the API exceed {CONTENTS_BYTES_MAX} bytes: exclude one of them"
             );
-            return Err(AdminError::precondition("LIMIT", message));
+            return Err(AdminError::precondition(ErrorCode::Limit, message));
         }
         let kept = document["pages"].as_array();
         if !self.pages.is_empty() || kept.is_some_and(|kept| kept.iter().any(is_reference)) {

@@ -7,7 +7,7 @@ use bytes::Bytes;
 use tidegate_backup::{Chunker, Index, SignedIndex, chunk_id};
 use tidegate_control_admin_core::{AdminError, Call, audit_actions};
 use tidegate_control_auth::keys::keysets;
-use tidegate_model::audit_event::AuditEvent;
+use tidegate_model::{ErrorCode, audit_event::AuditEvent};
 use tidegate_proto::admin::v1::{BackupIndex, BackupPart, backup_part::Kind};
 use tidegate_state::{EnvironmentId, ReadError, query};
 use tidegate_storage::StateView;
@@ -55,7 +55,7 @@ impl ClusterService {
         let permit = Arc::clone(&self.backup_lock).try_lock_owned();
         let permit = permit.map_err(|_taken| {
             let message = "a backup is already running on this node; wait, or use another node";
-            AdminError::precondition("BACKUP_RUNNING", message)
+            AdminError::precondition(ErrorCode::BackupRunning, message)
         })?;
         let consensus = self.store.consensus();
         consensus.read_index(call.deadline.remaining()).await?;

@@ -5,6 +5,7 @@ use std::time::Duration;
 use tidegate_control_admin_core::{AdminError, Call};
 use tidegate_control_admin_identity::tokens::{has_joined_with, long_lived_join_tokens};
 use tidegate_control_distribution::edges::listed_rejections;
+use tidegate_model::FindingCode;
 use tidegate_proto::{
     admin::v1::{ClusterStatus, Diagnosis, Finding, Member, finding::Severity},
     raft::v1::PeerEdge,
@@ -75,6 +76,8 @@ impl ClusterService {
                 .read_local(call, move |state| doctor_certificates::check(state, &edges))
                 .await?,
         );
+        let check = super::doctor_steps::check;
+        doctor_edges::add(&mut diagnosis, self.store.read_local(call, check).await?);
         let check = super::doctor_isolation::findings;
         doctor_edges::add(&mut diagnosis, self.store.read_local(call, check).await?);
         Ok(diagnosis)
@@ -129,13 +132,13 @@ fn diagnose(context: &CheckContext<'_>) -> Diagnosis {
 
 pub(crate) fn finding(
     severity: Severity,
-    code: &str,
+    code: FindingCode,
     message: impl Into<String>,
     remedy: impl Into<String>,
 ) -> Finding {
     Finding {
         severity: severity.into(),
-        code: code.to_owned(),
+        code: code.to_string(),
         message: message.into(),
         remedy: remedy.into(),
     }
@@ -163,7 +166,7 @@ fn leader(context: &CheckContext<'_>, found: &mut Vec<Finding>) {
     }
     found.push(finding(
         Severity::Error,
-        "NO_LEADER",
+        FindingCode::NoLeader,
         "no leader: writes are unavailable, and edges keep serving their current configuration",
         RECOVER,
     ));
@@ -184,17 +187,27 @@ fn quorum(context: &CheckContext<'_>, found: &mut Vec<Finding>) {
         "{alive} of {voters} voters are reachable, {needed} are needed; {dead} is unreachable"
     );
     if alive < needed {
-        found.push(finding(Severity::Error, "NO_QUORUM", message, RECOVER));
+        found.push(finding(
+            Severity::Error,
+            FindingCode::NoQuorum,
+            message,
+            RECOVER,
+        ));
     } else if alive == needed {
         let message = format!("{message}; one more failure stops all writes");
         found.push(finding(
             Severity::Warning,
-            "QUORUM_AT_RISK",
+            FindingCode::QuorumAtRisk,
             message,
             remedy,
         ));
     } else {
-        found.push(finding(Severity::Warning, "VOTER_SILENT", message, remedy));
+        found.push(finding(
+            Severity::Warning,
+            FindingCode::VoterUnreachable,
+            message,
+            remedy,
+        ));
     }
 }
 
@@ -203,7 +216,7 @@ fn voters(context: &CheckContext<'_>, found: &mut Vec<Finding>) {
     if count == 1 {
         found.push(finding(
             Severity::Notice,
-            "ONE_VOTER",
+            FindingCode::OneVoter,
             "there is only one voter: if it fails, writes stop, and its disk has the only copy of the data",
             "add two nodes and promote them: tidegate cluster add HOST:PORT, tidegate cluster promote NODE",
         ));
@@ -213,7 +226,12 @@ fn voters(context: &CheckContext<'_>, found: &mut Vec<Finding>) {
             count - 1
         );
         let remedy = "promote one more, or demote one: tidegate cluster promote|demote NODE";
-        found.push(finding(Severity::Notice, "EVEN_VOTERS", message, remedy));
+        found.push(finding(
+            Severity::Notice,
+            FindingCode::EvenVoters,
+            message,
+            remedy,
+        ));
     }
 }
 
@@ -221,7 +239,7 @@ fn membership_change(context: &CheckContext<'_>, found: &mut Vec<Finding>) {
     if context.status.changing {
         found.push(finding(
             Severity::Warning,
-            "CHANGE_UNFINISHED",
+            FindingCode::ChangeUnfinished,
             "a membership change is in progress or was interrupted; until it finishes, writes need both majorities",
             "if this persists: tidegate cluster repair",
         ));
@@ -236,7 +254,7 @@ fn members(context: &CheckContext<'_>, found: &mut Vec<Finding>) {
         let remedy = "start it, or remove it: tidegate cluster remove NODE";
         found.push(finding(
             Severity::Warning,
-            "LEARNER_SILENT",
+            FindingCode::LearnerUnreachable,
             message,
             remedy,
         ));
@@ -249,7 +267,12 @@ fn members(context: &CheckContext<'_>, found: &mut Vec<Finding>) {
     {
         let message = format!("node {} is {} entries behind", member.id, member.lag);
         let remedy = "it catches up by itself unless its disk or network is too slow; see its log";
-        found.push(finding(Severity::Warning, "MEMBER_BEHIND", message, remedy));
+        found.push(finding(
+            Severity::Warning,
+            FindingCode::MemberBehind,
+            message,
+            remedy,
+        ));
     }
 }
 
@@ -272,7 +295,12 @@ fn disks(context: &CheckContext<'_>, found: &mut Vec<Finding>) {
             } else {
                 "free some space"
             };
-            found.push(finding(Severity::Error, "DISK_FULL", message, remedy));
+            found.push(finding(
+                Severity::Error,
+                FindingCode::DiskFull,
+                message,
+                remedy,
+            ));
         } else if free < reserve.saturating_add(member.snapshot_bytes) {
             let message = format!(
                 "the disk of node {} has {free_mib} MiB left, not enough for the next Raft \
@@ -283,14 +311,19 @@ fn disks(context: &CheckContext<'_>, found: &mut Vec<Finding>) {
             let remedy = format!("free some space, until {needed_mib} MiB are available");
             found.push(finding(
                 Severity::Warning,
-                "SNAPSHOT_NO_ROOM",
+                FindingCode::SnapshotNoRoom,
                 message,
                 remedy,
             ));
         } else if free < reserve.saturating_mul(4) {
             let message = format!("the disk of node {} has {free_mib} MiB left", member.id);
             let remedy = format!("free some space; writes stop at {} MiB", reserve >> 20);
-            found.push(finding(Severity::Warning, "DISK_LOW", message, remedy));
+            found.push(finding(
+                Severity::Warning,
+                FindingCode::DiskLow,
+                message,
+                remedy,
+            ));
         }
     }
 }
@@ -311,7 +344,12 @@ fn clocks(context: &CheckContext<'_>, found: &mut Vec<Finding>) {
                 context.status.node_id
             );
             let remedy = "synchronise the clocks (NTP): the validity of tokens, keys and certificates depends on them";
-            found.push(finding(Severity::Warning, "CLOCKS_APART", message, remedy));
+            found.push(finding(
+                Severity::Warning,
+                FindingCode::ClockSkew,
+                message,
+                remedy,
+            ));
         }
     }
 }
@@ -329,7 +367,12 @@ fn certificates(context: &CheckContext<'_>, found: &mut Vec<Finding>) {
         };
         let message = format!("the certificate of node {} {what}", member.id);
         let remedy = "nodes renew their certificates automatically: see the CERTIFICATE alarm in its log for the cause";
-        found.push(finding(severity, "CERTIFICATE_ENDS", message, remedy));
+        found.push(finding(
+            severity,
+            FindingCode::NodeCertificateExpiry,
+            message,
+            remedy,
+        ));
     }
 }
 
@@ -355,7 +398,7 @@ fn join_tokens(context: &CheckContext<'_>, found: &mut Vec<Finding>) {
         );
         found.push(finding(
             Severity::Warning,
-            "JOIN_TOKEN_ENDS",
+            FindingCode::JoinTokenExpiry,
             message,
             remedy,
         ));
@@ -375,14 +418,24 @@ fn edges_behind(context: &CheckContext<'_>, found: &mut Vec<Finding>) {
     if !behind.is_empty() {
         let message = format!("edges have not activated the latest configuration: {behind}");
         let remedy = "normal just after a deployment; otherwise: tidegate edges describe EDGE";
-        found.push(finding(Severity::Notice, "EDGES_BEHIND", message, remedy));
+        found.push(finding(
+            Severity::Notice,
+            FindingCode::EdgesBehind,
+            message,
+            remedy,
+        ));
     }
     let disconnected = context.edges.iter().filter(|edge| !edge.connected);
     let disconnected = names(disconnected.map(|edge| edge.edge_id.as_str()));
     if !disconnected.is_empty() {
         let message = format!("edges seen in the last day are disconnected: {disconnected}");
         let remedy = "if they are still running, they serve their last configuration: check their logs and their connectivity to the nodes";
-        found.push(finding(Severity::Warning, "EDGES_GONE", message, remedy));
+        found.push(finding(
+            Severity::Warning,
+            FindingCode::EdgesGone,
+            message,
+            remedy,
+        ));
     }
 }
 
@@ -397,7 +450,7 @@ fn edge_rejections(context: &CheckContext<'_>, found: &mut Vec<Finding>) {
         let remedy = "see which and why: tidegate edges describe EDGE";
         found.push(finding(
             Severity::Warning,
-            "OBJECTS_REFUSED",
+            FindingCode::ObjectsRejected,
             message,
             remedy,
         ));
@@ -413,7 +466,7 @@ fn edge_caches(context: &CheckContext<'_>, found: &mut Vec<Finding>) {
         let remedy = "free space in their data directory, or fix the cause in their CACHE alarm; they retry automatically";
         found.push(finding(
             Severity::Warning,
-            "EDGE_CACHE_STALE",
+            FindingCode::EdgeCacheStale,
             message,
             remedy,
         ));

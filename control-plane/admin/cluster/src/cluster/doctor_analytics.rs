@@ -2,6 +2,7 @@
 
 use std::time::{Duration, UNIX_EPOCH};
 
+use tidegate_model::FindingCode;
 use tidegate_proto::{
     admin::v1::{Finding, finding::Severity},
     analytics::v1::StoreStatus,
@@ -22,7 +23,7 @@ pub(super) fn check(statuses: &[(u64, StoreStatus)]) -> Vec<Finding> {
                 "free space on the disk of its data directory, or correct the cause that is named";
             found.push(finding(
                 Severity::Error,
-                "ANALYTICS_NOT_STORED",
+                FindingCode::AnalyticsNotStored,
                 message,
                 remedy,
             ));
@@ -36,7 +37,7 @@ pub(super) fn check(statuses: &[(u64, StoreStatus)]) -> Vec<Finding> {
                 "check the search engine, and that its user may monitor and delete the indices";
             found.push(finding(
                 Severity::Warning,
-                "ANALYTICS_RETENTION_FAILED",
+                FindingCode::AnalyticsRetentionFailed,
                 message,
                 remedy,
             ));
@@ -54,7 +55,7 @@ pub(super) fn check(statuses: &[(u64, StoreStatus)]) -> Vec<Finding> {
                 let remedy = "free space on the disk of its data directory, raise analytics-max-mib, or log fewer payloads";
                 found.push(finding(
                     Severity::Notice,
-                    "ANALYTICS_EVICTED",
+                    FindingCode::AnalyticsEvicted,
                     message,
                     remedy,
                 ));

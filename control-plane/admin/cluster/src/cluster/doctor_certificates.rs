@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use tidegate_control_admin_certificates::{State, Status, statuses};
 use tidegate_control_admin_core::AdminError;
-use tidegate_model::TagSelector;
+use tidegate_model::{FindingCode, TagSelector};
 use tidegate_proto::{
     admin::v1::{Finding, finding::Severity},
     raft::v1::PeerEdge,
@@ -46,28 +46,28 @@ pub(super) fn check(
         found(
             &|it| !is_served(it),
             Severity::Warning,
-            "CERTIFICATE_WITHOUT_EDGE",
+            FindingCode::CertificateWithoutEdge,
             "reach no edge",
             "give them the sharding tags of their edges: an edge with tags gets only what has one of those",
         ),
         found(
             &|it| it.state == State::Expired,
             Severity::Error,
-            "CERTIFICATE_EXPIRED",
+            FindingCode::CertificateExpired,
             "have expired",
             REPLACE,
         ),
         found(
             &|it| it.is_expiring && it.state != State::Expired,
             Severity::Warning,
-            "CERTIFICATE_CLOSE_TO_EXPIRY",
+            FindingCode::CertificateCloseToExpiry,
             "expire soon",
             REPLACE,
         ),
         found(
             &|it| it.failures > 0,
             Severity::Warning,
-            "CERTIFICATE_ORDER_FAILED",
+            FindingCode::CertificateOrderFailed,
             "cannot be ordered",
             "the leader tries again; see the cause: tidegate certificate list",
         ),

@@ -7,7 +7,7 @@ use std::{
 
 use tidegate_control_admin_apis::{client_address, client_address::ClientAddressUse};
 use tidegate_control_admin_core::{AdminError, asset_kinds::stored_kind, paging};
-use tidegate_model::AssetKind;
+use tidegate_model::{AssetKind, FindingCode};
 use tidegate_proto::{
     admin::v1::{Diagnosis, EdgeState, Finding, finding::Severity},
     raft::v1::PeerEdge,
@@ -55,25 +55,25 @@ pub(super) fn check(
     }
     let checked = [
         warning(
-            "EDGES_REJECTED",
+            FindingCode::EdgesRejected,
             "the control plane rejects the settings or the identity of edges",
             &rejected,
             "see the reason, then correct the edge or rejoin it with another token: tidegate edges describe EDGE",
         ),
         warning(
-            "EDGES_REVOKED_RUNNING",
+            FindingCode::EdgesRevokedRunning,
             "revoked edges still run, and get no updates",
             &revoked,
             "stop them, or restart them with a new bundle: tidegate token create --kind edge",
         ),
         warning(
-            "EDGES_DUPLICATE",
+            FindingCode::EdgesDuplicate,
             "several processes use the identity of one edge",
             &duplicates,
             "stop the copies; every edge needs its own data directory and name, and joins by itself",
         ),
         warning(
-            "CLIENT_ADDRESS_UNTRUSTED",
+            FindingCode::ClientAddressUntrusted,
             "edges accept X-Forwarded-For from any client, and these rely on the client address",
             &exposed(state, &edges)?,
             client_address::REMEDY,
@@ -118,7 +118,7 @@ pub(super) fn listener_certificates(context: &CheckContext<'_>, found: &mut Vec<
             );
             found.push(finding(
                 severity,
-                "LISTENER_CERTIFICATE_ENDS",
+                FindingCode::ListenerCertificateExpiry,
                 message,
                 "replace the files; edges read them again within a second",
             ));
@@ -126,7 +126,7 @@ pub(super) fn listener_certificates(context: &CheckContext<'_>, found: &mut Vec<
     }
 }
 
-fn warning(code: &str, summary: &str, found: &[String], remedy: &str) -> Option<Finding> {
+fn warning(code: FindingCode, summary: &str, found: &[String], remedy: &str) -> Option<Finding> {
     let message = format!("{summary}: {}", names(found.iter().map(String::as_str)));
     (!found.is_empty()).then(|| finding(Severity::Warning, code, message, remedy))
 }

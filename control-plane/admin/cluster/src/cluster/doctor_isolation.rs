@@ -9,6 +9,7 @@ use tidegate_control_access::{Membership, Target, USERS};
 use tidegate_control_admin_core::{AdminError, asset_kinds::stored_kind, paging};
 use tidegate_control_admin_monitoring::notifiers;
 use tidegate_model::{
+    FindingCode,
     asset::AssetKind,
     validate::{ListenerClaim, is_preferred_host, without_port},
 };
@@ -67,7 +68,7 @@ fn check(state: &dyn StateReader) -> Result<[Vec<Finding>; 4], AdminError> {
         found[2].extend(unowned_assets(state, environment)?);
         found[3].extend(notifiers::orphaned(state, environment)?.into_iter().map(|(name, author)| {
             let message = format!("in {environment}, the notifier {name:?} was stored by {author}, who is gone or may not read what it sends");
-            finding(Severity::Warning, "NOTIFIER_ORPHANED", message, "check its destination, then delete it, or change it to become its author")
+            finding(Severity::Warning, FindingCode::NotifierOrphaned, message, "check its destination, then delete it, or change it to become its author")
         }));
     }
     for findings in &mut found {
@@ -142,7 +143,7 @@ fn overlaps(
         );
         Ok(finding(
             severity(state, &targets)?,
-            "ROUTES_OVERLAP",
+            FindingCode::RoutesOverlap,
             message,
             "unless that is intended, give one of them another host or path, and deploy it",
         ))
@@ -164,7 +165,7 @@ fn collisions(
             "change the name or the cross ID of one, or delete it: a lookup finds the ID first";
         Ok(finding(
             severity(state, &targets)?,
-            "NAMES_COLLIDE",
+            FindingCode::NamesCollide,
             message,
             remedy,
         ))
@@ -203,7 +204,12 @@ fn unowned_assets(
                 "in {environment}, {target} has no owner: the roles of the environment decide who changes it"
             );
             let remedy = "tidegate member transfer NAME --policy-group ID, or --dictionary ID";
-            findings.push(finding(Severity::Notice, "ASSET_UNOWNED", message, remedy));
+            findings.push(finding(
+                Severity::Notice,
+                FindingCode::AssetUnowned,
+                message,
+                remedy,
+            ));
         }
     }
     Ok(findings)

@@ -4,8 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use tidegate_control_admin_apis::apis::messaging::{group_scope, is_message_api};
 use tidegate_control_admin_core::{AdminError, lookup};
-use tidegate_model::api::{
-    Api, GroupScope, HTTP_POST, Listener, MessageConnector, Qos, SecurityKind,
+use tidegate_model::{
+    FindingCode,
+    api::{Api, GroupScope, HTTP_POST, Listener, MessageConnector, Qos, SecurityKind},
 };
 use tidegate_proto::admin::v1::{Finding, finding::Severity};
 use tidegate_state::{
@@ -95,13 +96,13 @@ pub(super) fn check(state: &dyn StateReader) -> Result<[Vec<Finding>; 2], AdminE
     Ok([
         found(
             sharing,
-            "CONSUMER_GROUP_SHARED",
+            FindingCode::ConsumerGroupShared,
             "these APIs read a topic in the same consumer groups, so a keyless client gets each message from only one of them",
             "set consumer.groupScope to api, which starts new groups at autoOffsetReset, or to client if this is intended",
         ),
         found(
             deployed.without_vpn_port,
-            "SOLACE_VPN_PORT",
+            FindingCode::SolaceVpnPort,
             "these APIs name a Solace VPN, but may connect to the port of the VPN default",
             "set their url to amqp://HOST:PORT or amqps://HOST:PORT, with the AMQP port of the VPN",
         ),

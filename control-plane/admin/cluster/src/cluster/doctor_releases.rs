@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use tidegate_model::release::numbers;
+use tidegate_model::{FindingCode, release::numbers};
 use tidegate_proto::admin::v1::{Finding, Member, finding::Severity};
 
 use super::doctor::{CheckContext, finding, ids, names};
@@ -29,7 +29,12 @@ pub(super) fn nodes(context: &CheckContext<'_>, found: &mut Vec<Finding>) {
             Vec::from_iter(each).join("; ")
         );
         let remedy = "finish the upgrade, one node at a time";
-        found.push(finding(Severity::Notice, "MIXED_RELEASES", message, remedy));
+        found.push(finding(
+            Severity::Notice,
+            FindingCode::MixedReleases,
+            message,
+            remedy,
+        ));
     } else if status.feature_level_available > status.feature_level {
         let message = format!(
             "all nodes have feature level {}, the cluster uses {}",
@@ -38,7 +43,7 @@ pub(super) fn nodes(context: &CheckContext<'_>, found: &mut Vec<Finding>) {
         let remedy = "once you no longer need to downgrade: tidegate cluster raise-level";
         found.push(finding(
             Severity::Notice,
-            "LEVEL_AVAILABLE",
+            FindingCode::LevelAvailable,
             message,
             remedy,
         ));
@@ -64,6 +69,11 @@ pub(super) fn edges(context: &CheckContext<'_>, found: &mut Vec<Finding>) {
             names(older.iter().map(String::as_str))
         );
         let remedy = "upgrade them, relays first; to list all versions: tidegate edges";
-        found.push(finding(Severity::Notice, "EDGES_OUTDATED", message, remedy));
+        found.push(finding(
+            Severity::Notice,
+            FindingCode::EdgesOutdated,
+            message,
+            remedy,
+        ));
     }
 }

@@ -9,6 +9,7 @@ use std::{
 use futures::{StreamExt as _, stream};
 use tidegate_control_admin_core::Call;
 use tidegate_control_distribution::edges::{EdgeDirectory, QueryError};
+use tidegate_model::FindingCode;
 use tidegate_proto::{
     admin::v1::{Finding, finding::Severity},
     raft::v1::PeerEdge,
@@ -105,14 +106,14 @@ impl<'a> Reports<'a> {
         [
             of_secrets(
                 &self.failed,
-                "SECRET_FAILED",
+                FindingCode::SecretFailed,
                 "no value",
                 "correct the secret, its provider or the reference; edges retry automatically, and until then an API \
                  that needs it keeps its previous version or responds with 503",
             ),
             of_secrets(
                 &self.stale,
-                "SECRET_STALE",
+                FindingCode::SecretStale,
                 "a stale value",
                 "restore access to the provider; edges retry automatically, and use the last value until its lease \
                  expires or they restart",
@@ -120,14 +121,14 @@ impl<'a> Reports<'a> {
             of_edges(
                 &self.unlocked,
                 Severity::Warning,
-                "SECRETS_UNLOCKED",
+                FindingCode::SecretsUnlocked,
                 "edges cannot lock the memory of some secrets, which may be swapped to disk",
                 "raise their RLIMIT_MEMLOCK (LimitMEMLOCK in systemd, --ulimit memlock in Docker) and restart them",
             ),
             of_edges(
                 &self.missing,
                 Severity::Notice,
-                "SECRETS_UNCHECKED",
+                FindingCode::SecretsUnchecked,
                 "edges did not respond in time, so their secrets were not checked",
                 "if this persists: tidegate edges describe EDGE",
             ),
@@ -137,7 +138,7 @@ impl<'a> Reports<'a> {
 
 fn of_secrets(
     problems: &BTreeMap<String, Problem<'_>>,
-    code: &str,
+    code: FindingCode,
     state: &str,
     remedy: &str,
 ) -> Vec<Finding> {

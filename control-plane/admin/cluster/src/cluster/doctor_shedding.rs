@@ -3,6 +3,7 @@
 use std::{cmp::Reverse, collections::BTreeMap};
 
 use tidegate_control_admin_core::AdminError;
+use tidegate_model::FindingCode;
 use tidegate_proto::{
     admin::v1::{Finding, finding::Severity},
     raft::v1::PeerEdge,
@@ -13,7 +14,7 @@ use super::doctor::{finding, names};
 
 /// Maximum number of findings that name an API.
 const FINDINGS_MAX: usize = 20;
-const CODE: &str = "API_OVERLOADED";
+const CODE: FindingCode = FindingCode::ApiOverloaded;
 
 /// Returns one finding for each API and resource, largest count first.
 pub(super) fn check(

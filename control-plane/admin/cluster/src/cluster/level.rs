@@ -1,6 +1,7 @@
 //! Raises the feature level once every member is upgraded.
 
 use tidegate_control_admin_core::{AdminError, Call, PreparedWrite, WriteCall};
+use tidegate_model::ErrorCode;
 use tidegate_proto::admin::v1::RaiseFeatureLevelResponse;
 use tidegate_state::{EnvironmentId, ResourceKind, op::SetFeatureLevel, query};
 
@@ -25,7 +26,10 @@ impl ClusterService {
                 "node {} is unreachable, so its release is unknown; restart it or remove it first",
                 unreachable.join(", node ")
             );
-            return Err(AdminError::precondition("MEMBER_UNREACHABLE", message));
+            return Err(AdminError::precondition(
+                ErrorCode::MemberUnreachable,
+                message,
+            ));
         }
         let levels = statuses.values().map(|member| member.node.feature_level);
         let after = levels.min().unwrap_or(1);

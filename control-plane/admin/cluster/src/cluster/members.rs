@@ -6,6 +6,7 @@ use std::time::Duration;
 use tidegate_consensus::{Member as Peer, MemberChange};
 use tidegate_control_admin_core::{AdminError, Call, PreparedWrite, WriteCall};
 use tidegate_control_peers::{AddressScope, PeerStatus};
+use tidegate_model::ErrorCode;
 use tidegate_proto::{
     admin::v1::{Member, MembersResponse},
     raft::v1::NodeDescription,
@@ -35,7 +36,7 @@ impl ClusterService {
                 error.message()
             );
             AdminError::Unreachable {
-                key: "NODE_UNREACHABLE",
+                code: ErrorCode::NodeUnreachable,
                 message,
             }
         })?;
@@ -85,7 +86,7 @@ impl ClusterService {
             }
             if call.deadline.remaining() <= POLL_INTERVAL {
                 return Err(AdminError::precondition(
-                    "STILL_FILLING",
+                    ErrorCode::LearnerCatchingUp,
                     "the node was added as a learner and is still catching up; see tidegate cluster status",
                 ));
             }
@@ -236,12 +237,15 @@ fn check_reachable(members: &[Peer], address: &str) -> Result<(), AdminError> {
          address: tidegate-control recover --force-new-cluster \
          --advertise HOST"
     );
-    Err(AdminError::precondition("MEMBER_OUT_OF_REACH", message))
+    Err(AdminError::precondition(
+        ErrorCode::MemberOutOfReach,
+        message,
+    ))
 }
 
 /// Rejects an incompatible node, with a remedy.
 fn check_joinable(state: &dyn StateReader, node: &NodeDescription) -> Result<(), AdminError> {
-    let reject = |key, message: String| Err(AdminError::precondition(key, message));
+    let reject = |code, message: String| Err(AdminError::precondition(code, message));
     let cluster = query::cluster(state)?.map(|cluster| cluster.value);
     let cluster = cluster.unwrap_or_default();
     if node.cluster_id != cluster.cluster_id {
@@ -249,7 +253,7 @@ fn check_joinable(state: &dyn StateReader, node: &NodeDescription) -> Result<(),
             "the node belongs to cluster {:?}, this is {:?}: start it with an empty --data-dir and a join bundle of this one",
             node.cluster_id, cluster.cluster_id
         );
-        return reject("OTHER_CLUSTER", message);
+        return reject(ErrorCode::OtherCluster, message);
     }
     let records = query::nodes(state)?;
     let before = records.iter().find(|record| record.id == node.node_id);
@@ -259,23 +263,23 @@ fn check_joinable(state: &dyn StateReader, node: &NodeDescription) -> Result<(),
              --data-dir and a new join bundle",
             node.node_id
         );
-        return reject("NODE_ID_USED", message);
+        return reject(ErrorCode::NodeIdUsed, message);
     }
     if node.initialized && before.is_none() {
         let message = "the node already has data: start it with an empty --data-dir".to_owned();
-        return reject("NODE_NOT_EMPTY", message);
+        return reject(ErrorCode::NodeNotEmpty, message);
     }
     if node.feature_level < cluster.feature_level {
         let message = format!(
             "the node's release has feature level {}, the cluster uses {}: upgrade the node first",
             node.feature_level, cluster.feature_level
         );
-        return reject("NODE_TOO_OLD", message);
+        return reject(ErrorCode::NodeTooOld, message);
     }
     if cluster.feature_level < level::NODE_RECORDS {
         let message =
             "the cluster is at an older feature level: tidegate cluster raise-level first";
-        return reject("FEATURE_LEVEL", message.to_owned());
+        return reject(ErrorCode::FeatureLevel, message.to_owned());
     }
     Ok(())
 }

@@ -11,6 +11,7 @@ use tidegate_control_auth::{
     tls::Tls,
 };
 use tidegate_identity::Authority;
+use tidegate_model::ErrorCode;
 use tidegate_proto::admin::v1::RotateSigningKeyResponse;
 use tidegate_state::{
     AuthorityRecord, EnvironmentId, ManifestRecord, ResourceKind, SigningKeyRecord, StateReader,
@@ -71,8 +72,9 @@ impl Rotation {
             OffsetDateTime::now_utc(),
             AUTHORITY_LIFETIME,
         );
-        let successor = successor
-            .map_err(|error| AdminError::precondition("AUTHORITY_ENDED", error.to_string()))?;
+        let successor = successor.map_err(|error| {
+            AdminError::precondition(ErrorCode::AuthorityExpired, error.to_string())
+        })?;
         let last = self.tls.lifetime() * (GRACE_LIFETIMES + 1);
         let last_ms = u64::try_from(last.whole_milliseconds()).unwrap_or(u64::MAX);
         let mut write = PreparedWrite::default();

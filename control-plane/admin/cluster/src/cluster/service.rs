@@ -10,7 +10,7 @@ use tidegate_control_analytics::Analytics;
 use tidegate_control_auth::keys::SigningKeys;
 use tidegate_control_distribution::edges::EdgeDirectory;
 use tidegate_control_peers::Peers;
-use tidegate_model::{Kind, audit_event::AuditEvent, kind::Verb};
+use tidegate_model::{ErrorCode, Kind, audit_event::AuditEvent, kind::Verb};
 use tidegate_proto::admin::v1::{
     AddMemberRequest, BackupPart, BackupRequest, ClusterStatus, DiagnoseRequest, Diagnosis,
     GetStatusRequest, Member, MemberRequest, MembersResponse, PrepareSigningKeyRequest,
@@ -69,7 +69,7 @@ impl ClusterService {
         timeout_at(call.deadline.at(), moved)
             .await
             .map_err(|_elapsed| AdminError::Deadline)?
-            .map_err(|error| AdminError::precondition("TRANSFER_FAILED", error.to_string()))
+            .map_err(|error| AdminError::precondition(ErrorCode::TransferFailed, error.to_string()))
     }
 }
 

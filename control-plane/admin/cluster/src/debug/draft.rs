@@ -7,6 +7,7 @@ use tidegate_control_admin_apis::{
 };
 use tidegate_control_admin_core::{AdminError, lookup, resource::DeploymentAnnotation};
 use tidegate_model::{
+    ErrorCode,
     api::{Api, Listener},
     deployed_part::deployed_part,
 };
@@ -53,7 +54,7 @@ impl DebugDraft {
         let is_http = |listener: &Listener| matches!(listener, Listener::Http(_));
         if !api.kind.is_proxy() || !api.listeners.iter().any(is_http) {
             let message = "only HTTP proxy APIs can be debugged";
-            return Err(AdminError::precondition("NOT_DEBUGGABLE", message));
+            return Err(AdminError::precondition(ErrorCode::NotDebuggable, message));
         }
         let owner = isolation::owner_group(state, environment, &record.id)?;
         Ok(Self {

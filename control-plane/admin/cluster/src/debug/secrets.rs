@@ -10,7 +10,7 @@ use tidegate_control_admin_apis::{
 use tidegate_control_admin_core::{
     AdminError, definition::text, environment_settings::EnvironmentSettings, lookup,
 };
-use tidegate_model::deployed_part::deployed_part;
+use tidegate_model::{ErrorCode, deployed_part::deployed_part};
 use tidegate_state::{AssetKind, Collection as _, EnvironmentId, StateReader, query};
 
 use super::draft::DebugDraft;
@@ -64,7 +64,7 @@ pub(super) fn require_accepted(
     let message = "this draft uses secrets or encrypted properties, and no review has accepted it: \
                    debug it without them, in another environment, or after the review";
     match has_secrets {
-        true => Err(AdminError::precondition("REVIEW_REQUIRED", message)),
+        true => Err(AdminError::precondition(ErrorCode::ReviewRequired, message)),
         false => Ok(()),
     }
 }

@@ -8,7 +8,9 @@ use serde_json::json;
 use tidegate_control_admin_core::{AdminError, Call, Store, audit_actions, environment};
 use tidegate_control_auth::keys::SigningKeys;
 use tidegate_control_distribution::edges::{EdgeDirectory, QueryError};
-use tidegate_model::{Kind, Violation, audit_event::AuditEvent, kind::Verb, tags::TagSelector};
+use tidegate_model::{
+    ErrorCode, Kind, Violation, audit_event::AuditEvent, kind::Verb, tags::TagSelector,
+};
 use tidegate_proto::{
     admin::v1::{DebugApiRequest, DebugApiResponse, debug_service_server},
     raft::v1::PeerEdge,
@@ -68,8 +70,10 @@ impl DebugService {
         let edges = timeout_at(call.deadline.at(), self.edges.list()).await;
         let edges = edges.map_err(|_elapsed| AdminError::Deadline)?;
         let candidates = candidates(edges, draft, environment, edge_name)?;
-        let mut last =
-            AdminError::precondition("NO_EDGE", "no connected edge is entitled to this API");
+        let mut last = AdminError::precondition(
+            ErrorCode::NoEdge,
+            "no connected edge is entitled to this API",
+        );
         for (node, edge_id) in candidates.into_iter().take(EDGE_ATTEMPTS_MAX) {
             let deadline = call.deadline.at().min(Instant::now() + CHALLENGE_TIMEOUT);
             let query_kind = ask::Kind::Challenge(ChallengeAsk {});
@@ -190,7 +194,7 @@ impl debug_service_server::DebugService for DebugService {
         };
         if content.encoded_len() > OBJECT_BYTES_MAX {
             let message = "the definition and the request together exceed the size limit";
-            return Err(AdminError::precondition("TOO_LARGE", message).into());
+            return Err(AdminError::precondition(ErrorCode::TooLarge, message).into());
         }
         let (actor, api, edge) = (&call.identity.name, draft.api_id, &session.edge_id);
         tracing::info!(actor, api = api.as_str(), edge, "debugging a draft");
@@ -232,7 +236,7 @@ fn candidates(
     let (node, edge) = found.ok_or_else(|| AdminError::not_found("edge", edge_name))?;
     if !is_entitled(&edge) {
         return Err(AdminError::precondition(
-            "EDGE_NOT_ENTITLED",
+            ErrorCode::EdgeNotEntitled,
             format!(
                 "edge {edge_name:?} is not entitled to this API: its tags or its environment differ"
             ),
@@ -246,7 +250,7 @@ fn candidates(
 
 fn edge_unreachable(edge: &str, error: QueryError) -> AdminError {
     AdminError::Unreachable {
-        key: "EDGE_UNREACHABLE",
+        code: ErrorCode::EdgeUnreachable,
         message: format!("edge {edge:?} cannot debug now: {error}"),
     }
 }
@@ -261,7 +265,7 @@ fn rejection_error(edge: &str, rejection: DebugRefusal) -> AdminError {
     match code.as_str() {
         "NO_SUCH_PATH" => AdminError::Invalid(vec![Violation::new("request.target", "", message)]),
         "INVALID_DEFINITION" => AdminError::FailedPrecondition {
-            key: "EDGE_REFUSES",
+            code: ErrorCode::EdgeRejected,
             message: if path.is_empty() {
                 format!("edge {edge:?} rejected the draft: {message}")
             } else {
@@ -269,7 +273,7 @@ fn rejection_error(edge: &str, rejection: DebugRefusal) -> AdminError {
             },
             violations: Vec::new(),
         },
-        _ => AdminError::precondition("EDGE_REFUSES", format!("edge {edge:?}: {message}")),
+        _ => AdminError::precondition(ErrorCode::EdgeRejected, format!("edge {edge:?}: {message}")),
     }
 }
 
@@ -319,7 +323,7 @@ mod tests {
         assert!(matches!(
             rejection_error,
             Err(AdminError::FailedPrecondition {
-                key: "EDGE_NOT_ENTITLED",
+                code: ErrorCode::EdgeNotEntitled,
                 ..
             })
         ));

@@ -6,7 +6,7 @@ use tidegate_control_admin_core::{
     AdminError, Call, Store, audit_actions::record_action, environment, lookup,
 };
 use tidegate_control_quota::{GetError, Quotas};
-use tidegate_model::{Kind, audit_event::AuditEvent, kind::Verb};
+use tidegate_model::{ErrorCode, Kind, audit_event::AuditEvent, kind::Verb};
 use tidegate_proto::admin::v1::{
     GetQuotaRequest, ListQuotasRequest, ListQuotasResponse, Quota, ResetQuotaRequest,
     ResetQuotaResponse, quota_service_server,
@@ -62,7 +62,7 @@ impl QuotaService {
             GetError::State(error) => AdminError::Read(error),
             GetError::OwnerUnreachable { .. } | GetError::NotReset { .. } => {
                 AdminError::Unreachable {
-                    key: "OWNER_UNREACHABLE",
+                    code: ErrorCode::OwnerUnreachable,
                     message: error.to_string(),
                 }
             }
@@ -124,7 +124,7 @@ impl quota_service_server::QuotaService for QuotaService {
                 "a reset needs feature level {}: upgrade all nodes, then run tidegate cluster raise-level",
                 level::EXACT_QUOTA_MARKS
             );
-            return Err(AdminError::precondition("FEATURE_LEVEL", message).into());
+            return Err(AdminError::precondition(ErrorCode::FeatureLevel, message).into());
         }
         let before = self
             .response(&call, &key, self.quotas.reset(request))

@@ -1,7 +1,10 @@
 //! Exporting a resource as a file.
 
 use serde_json::Value;
-use tidegate_model::document::{DocumentFormat, ExportInfo};
+use tidegate_model::{
+    ErrorCode,
+    document::{DocumentFormat, ExportInfo},
+};
 use tidegate_proto::admin::v1::{self as proto, ExportApiResponse};
 use tidegate_state::NamedRecord as _;
 
@@ -39,7 +42,7 @@ pub fn export<K: ResourceType>(
     let content = canonical.and_then(|canonical| kind.export(&canonical, spelling, &metadata));
     let content = content.ok_or_else(|| {
         let message = format!("a {} cannot be exported in this format", kind.name());
-        AdminError::precondition("NO_SUCH_SPELLING", message)
+        AdminError::precondition(ErrorCode::FormatUnsupported, message)
     })?;
     let name = tidegate_model::slug(record.name());
     let file_name = format!("{}-{name}.{extension}", kind.name());

@@ -1,5 +1,6 @@
 //! Prepares the writes that create, replace and delete the resources of a kind.
 
+use tidegate_model::ErrorCode;
 use tidegate_state::{
     Collection as _, Documents, EnvironmentId, NamedRecord as _, Resource, StateReader, op, query,
 };
@@ -86,7 +87,7 @@ pub fn check_count(
         return Ok(());
     }
     let message = format!("an environment has at most {limit} {}s", collection.kind);
-    Err(AdminError::precondition("LIMIT", message))
+    Err(AdminError::precondition(ErrorCode::Limit, message))
 }
 
 /// Like [`check_count`], but without the resources that belong to an API, which have a limit of their own.
@@ -106,7 +107,7 @@ pub fn check_unowned_count(
     }
     let kind = collection.kind;
     let message = format!("an environment has at most {limit} {kind}s besides those of APIs");
-    Err(AdminError::precondition("LIMIT", message))
+    Err(AdminError::precondition(ErrorCode::Limit, message))
 }
 
 /// Adds the deletion of a resource to a write.
@@ -145,7 +146,7 @@ pub fn check_level(state: &dyn StateReader, what: &str, needed: u32) -> Result<(
     let level = query::feature_level(state)?;
     if needed > level {
         let message = format!("{what} needs feature level {needed}, the cluster has {level}");
-        return Err(AdminError::precondition("FEATURE_LEVEL", message));
+        return Err(AdminError::precondition(ErrorCode::FeatureLevel, message));
     }
     Ok(())
 }

@@ -2,6 +2,7 @@
 
 use serde_json::Value;
 use tidegate_control_access::Principal;
+use tidegate_model::ErrorCode;
 use tidegate_proto::admin::v1::{
     self as proto, DeleteResourceRequest, DeleteResourceResponse, GetResourceRequest,
     ListResourcesRequest, ListResourcesResponse, resource_service_server,
@@ -120,7 +121,7 @@ impl resource_service_server::ResourceService for ResourceService {
                     return Ok(write);
                 }
                 let message = format!("the {} {} cannot be deleted", named.kind.name(), found.name);
-                return Err(AdminError::precondition("NOT_DELETABLE", message));
+                return Err(AdminError::precondition(ErrorCode::NotDeletable, message));
             }
             resource::delete(
                 state,

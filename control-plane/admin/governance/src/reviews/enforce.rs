@@ -13,7 +13,10 @@ use tidegate_control_admin_core::{
     authorization::{Check, DocumentChange, KindRules},
     environment_settings::EnvironmentSettings,
 };
-use tidegate_model::access::{Action, Permission};
+use tidegate_model::{
+    ErrorCode,
+    access::{Action, Permission},
+};
 use tidegate_state::{
     ApiId, AssetKind, Collection as _, DEPLOYMENTS_PER_API_MAX, Op, RolloutSubject, StateReader,
     Txn, op::Deploy, query,
@@ -113,7 +116,7 @@ fn admit(review: &mut Review, deploy: &Deploy, name: &str) -> Result<(), AdminEr
         )),
     };
     if let Some(message) = message {
-        return Err(AdminError::precondition("REVIEW_REQUIRED", message));
+        return Err(AdminError::precondition(ErrorCode::ReviewRequired, message));
     }
     let digest = review
         .accepted
@@ -172,7 +175,7 @@ fn admit_groups(
             let message = format!(
                 "the API would run a version of the shared policy group {id:?} that no review has covered: ask for another"
             );
-            return Err(AdminError::precondition("REVIEW_REQUIRED", message));
+            return Err(AdminError::precondition(ErrorCode::ReviewRequired, message));
         }
         // A deployment of the group must conflict with this write, whichever is committed first.
         let kind = AssetKind::SharedPolicyGroup;

@@ -9,6 +9,7 @@ use tidegate_control_admin_core::{
     AdminError, Call, PreparedWrite, Store, WriteCall, bounded, environment,
     environment_settings::EnvironmentSettings, etag, lookup,
 };
+use tidegate_model::ErrorCode;
 use tidegate_proto::admin::v1::{
     self as proto, GetReviewRequest, ReviewRequest, review_service_server,
 };
@@ -93,7 +94,7 @@ fn prepare(
     let (id, subject) = (&api.value.id, format!("API {:?}", api.value.name));
     if !EnvironmentSettings::read(state, environment)?.requires_review() {
         return Err(AdminError::precondition(
-            "REVIEW_OFF",
+            ErrorCode::ReviewOff,
             format!("environment {environment:?} requires no reviews"),
         ));
     }
@@ -122,7 +123,7 @@ fn prepare(
                 current.name(),
                 next.name()
             );
-            return Err(AdminError::precondition("REVIEW_STATE", message));
+            return Err(AdminError::precondition(ErrorCode::ReviewState, message));
         }
     }
     review.set(next, actor, now_ms(), &request.message);

@@ -11,7 +11,7 @@ use tidegate_control_admin_core::{
 };
 use tidegate_control_auth::Deadline;
 use tidegate_control_score::{Job, Rules, ScoreKey, Scorer, ScorerError};
-use tidegate_model::access::minimum_score;
+use tidegate_model::{ErrorCode, access::minimum_score};
 use tidegate_proto::admin::v1::ScoreReport;
 use tidegate_state::{Op, StateReader};
 use tokio::time::timeout;
@@ -89,7 +89,7 @@ pub(crate) fn enforce(
                      store it without deploying, and list its findings with `tidegate score --api`",
                     api.name, summary.score
                 );
-                return Err(AdminError::precondition("SCORE_TOO_LOW", message));
+                return Err(AdminError::precondition(ErrorCode::ScoreTooLow, message));
             }
             None if bytes < UNSCORED_BYTES_MAX => {
                 let job = Job::read(&after, environment, api, Arc::clone(&rules))?;
@@ -116,7 +116,7 @@ pub(super) async fn score_in_time(
 ) -> Result<ScoreReport, AdminError> {
     match timeout(deadline.remaining().mul_f32(0.9), scorer.score(job)).await {
         Ok(Err(ScorerError::Unfinished)) | Err(_) => Err(AdminError::Unreachable {
-            key: "SCORE_PENDING",
+            code: ErrorCode::ScorePending,
             message: "the API is still being scored; try again".to_owned(),
         }),
         Ok(report) => report.map_err(|error| AdminError::Internal(error.to_string())),

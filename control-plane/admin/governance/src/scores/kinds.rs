@@ -9,7 +9,7 @@ use tidegate_control_admin_core::{
 };
 use tidegate_control_score::{FUNCTIONS, FUNCTIONS_MAX, RULESETS, RULESETS_MAX, Rules};
 use tidegate_model::{
-    Kind, Violation,
+    ErrorCode, Kind, Violation,
     access::Action,
     document::PlainKind,
     ruleset::{RULESET, RULESET_FUNCTION, RulesetFormat, function_file},
@@ -51,7 +51,7 @@ impl PlainHooks for Rulesets {
         let checked = Rules::read(request.state, request.environment)?.check(ruleset);
         // A violation would let the request go on to further rulesets that loop.
         checked.map_err(|found| match found.expected.contains("interrupted") {
-            true => AdminError::precondition("FUNCTION_TIMEOUT", found.to_string()),
+            true => AdminError::precondition(ErrorCode::FunctionTimeout, found.to_string()),
             false => found.into(),
         })
     }
@@ -91,7 +91,7 @@ impl PlainHooks for Functions {
                 // A violation would let the request go on to further functions that loop.
                 match cause.contains("interrupted") {
                     true => AdminError::precondition(
-                        "FUNCTION_TIMEOUT",
+                        ErrorCode::FunctionTimeout,
                         format!("{name}: expected {expected}"),
                     ),
                     false => AdminError::field("payload", &expected),
@@ -117,7 +117,7 @@ impl PlainHooks for Functions {
             None => Ok(()),
             Some(name) => {
                 let message = format!("the ruleset {name:?} uses the function {:?}", record.id);
-                Err(AdminError::precondition("FUNCTION_IN_USE", message))
+                Err(AdminError::precondition(ErrorCode::FunctionInUse, message))
             }
         }
     }

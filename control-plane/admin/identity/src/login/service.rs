@@ -10,6 +10,7 @@ use tidegate_control_admin_core::{
 };
 use tidegate_control_auth::{AuthError, Deadline, RateLimit, Token, random_hex};
 use tidegate_control_oidc::OidcError;
+use tidegate_model::ErrorCode;
 use tidegate_proto::admin::v1::{
     BeginOidcLoginRequest, BeginOidcLoginResponse, CompleteOidcLoginRequest,
     GetLoginMethodsRequest, LoginMethods, LoginRequest, LogoutRequest, LogoutResponse, Session,
@@ -70,7 +71,10 @@ impl LoginService {
 
     fn oidc(&self) -> Result<&OidcLogin, AdminError> {
         self.settings.oidc.as_ref().ok_or_else(|| {
-            AdminError::precondition("OIDC_NOT_CONFIGURED", "this cluster has no OpenID provider")
+            AdminError::precondition(
+                ErrorCode::OidcNotConfigured,
+                "this cluster has no OpenID provider",
+            )
         })
     }
 
@@ -145,7 +149,7 @@ impl login_service_server::LoginService for LoginService {
         let (address, deadline) = self.admit(&request)?;
         if !self.settings.accepts_passwords {
             let message = "this cluster accepts no passwords; log in through its OpenID provider";
-            return Err(AdminError::precondition("PASSWORDS_DISABLED", message).into());
+            return Err(AdminError::precondition(ErrorCode::PasswordsDisabled, message).into());
         }
         let network = client_network(&request);
         let LoginRequest { user, password } = request.into_inner();
@@ -243,7 +247,7 @@ fn oidc_error(error: OidcError) -> AdminError {
             let message =
                 "the OpenID provider is unavailable; passwords and tokens still work".to_owned();
             AdminError::Unreachable {
-                key: "OIDC_UNAVAILABLE",
+                code: ErrorCode::OidcUnavailable,
                 message,
             }
         }

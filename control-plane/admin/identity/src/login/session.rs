@@ -7,6 +7,7 @@ use prost::Message as _;
 use tidegate_control_access::User;
 use tidegate_control_admin_core::{AdminError, PreparedWrite};
 use tidegate_control_auth::{AuthError, Role, Token};
+use tidegate_model::ErrorCode;
 use tidegate_proto::admin::v1::Session;
 use tidegate_state::{
     EnvironmentId, ResourceKind, StateReader, TokenRecord,
@@ -83,7 +84,7 @@ pub(super) fn end(state: &dyn StateReader, token_id: &str) -> Result<PreparedWri
     let Some(stored) = query::token(state, token_id)?.filter(|stored| stored.value.is_session)
     else {
         return Err(AdminError::precondition(
-            "NOT_A_SESSION",
+            ErrorCode::NotASession,
             "this token is not that of a session; revoke it instead",
         ));
     };

@@ -7,7 +7,10 @@ use std::collections::BTreeSet;
 use prost::Message as _;
 use tidegate_control_access::{AccessError, MEMBERSHIPS, Member, Membership, Principal, Target};
 use tidegate_control_admin_core::{AdminError, PreparedWrite, resource::check_level};
-use tidegate_model::access::{LEAD, OWNER, PRIMARY_OWNER, ROLES_MAX, USER};
+use tidegate_model::{
+    ErrorCode,
+    access::{LEAD, OWNER, PRIMARY_OWNER, ROLES_MAX, USER},
+};
 use tidegate_proto::admin::v1::{PutMemberRequest, RemoveMemberRequest, TransferOwnershipRequest};
 use tidegate_state::{Collection as _, EnvironmentId, StateReader, level, query};
 
@@ -251,7 +254,7 @@ fn keep_primary_owner(
 ) -> Result<(), AdminError> {
     match membership.is_primary_owner() {
         true => Err(AdminError::precondition(
-            "PRIMARY_OWNER",
+            ErrorCode::PrimaryOwner,
             format!(
                 "{} is the primary owner of {target}; transfer it first",
                 member.name()

@@ -4,6 +4,7 @@ use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
 use serde::{Deserialize, Serialize};
 use tidegate_control_access::encode;
 use tidegate_control_admin_core::{AdminError, mint::SecretDeriver};
+use tidegate_model::ErrorCode;
 
 const HOUR_MS: u64 = 60 * 60 * 1000;
 
@@ -81,7 +82,7 @@ impl Link {
 /// The one error for every link that cannot be used.
 pub(super) fn invalid() -> AdminError {
     AdminError::precondition(
-        "LINK_INVALID",
+        ErrorCode::LinkInvalid,
         "this link has expired, has been used or is incomplete; ask for a new one",
     )
 }

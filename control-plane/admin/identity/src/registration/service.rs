@@ -10,7 +10,7 @@ use tidegate_control_admin_core::{
 use tidegate_control_auth::{AuthError, RateLimit};
 use tidegate_control_fairness::{Caller, FairLimit, SharedResource};
 use tidegate_control_notify::{Smtp, is_address};
-use tidegate_model::portal::Portal;
+use tidegate_model::{ErrorCode, portal::Portal};
 use tidegate_proto::portal::v1::{
     SendLinkRequest, SendLinkResponse, UseLinkRequest, UseLinkResponse, account_service_server,
 };
@@ -103,7 +103,7 @@ impl AccountService {
         self.require_passwords()?;
         let smtp = self.settings.smtp.as_ref().ok_or_else(|| {
             AdminError::precondition(
-                "NO_SMTP",
+                ErrorCode::NoSmtp,
                 "this portal cannot send e-mail: its nodes lack the setting smtp-url",
             )
         })?;
@@ -120,7 +120,7 @@ impl AccountService {
             let portal = portal_settings::read(state, &environment)?;
             let mailer = Mailer::new(&portal, &environment).ok_or_else(|| {
                 AdminError::precondition(
-                    "REGISTRATION_CLOSED",
+                    ErrorCode::RegistrationClosed,
                     "this portal manages no accounts by e-mail",
                 )
             })?;
@@ -141,7 +141,7 @@ impl AccountService {
                 // The cause names hosts, and the caller has not logged in.
                 tracing::warn!(%error, "cannot send an e-mail to a visitor of the portal");
                 AdminError::Unreachable {
-                    key: "EMAIL_UNAVAILABLE",
+                    code: ErrorCode::EmailUnavailable,
                     message: "the e-mail cannot be sent at present; try again later".to_owned(),
                 }
             })?;
@@ -199,7 +199,7 @@ impl AccountService {
         match self.settings.accepts_passwords {
             true => Ok(()),
             false => Err(AdminError::precondition(
-                "PASSWORDS_DISABLED",
+                ErrorCode::PasswordsDisabled,
                 "this portal accepts no passwords; use single sign-on",
             )),
         }

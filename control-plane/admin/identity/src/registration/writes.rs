@@ -4,7 +4,7 @@ use tidegate_control_access::{Member, Membership, Principal, Registration, Targe
 use tidegate_control_admin_core::{
     AdminError, PreparedWrite, mint::SecretDeriver, paging, portal_settings,
 };
-use tidegate_model::{access::USER, portal};
+use tidegate_model::{ErrorCode, access::USER, portal};
 use tidegate_state::{EnvironmentId, StateReader, UserId, query};
 use tidegate_telemetry::clock::now_ms;
 
@@ -99,7 +99,7 @@ impl Presented {
 pub(super) fn needs_approval(portal: &portal::Portal) -> Result<bool, AdminError> {
     match portal.registration {
         portal::Registration::Closed => Err(AdminError::precondition(
-            "REGISTRATION_CLOSED",
+            ErrorCode::RegistrationClosed,
             "this portal takes no registrations",
         )),
         mode => Ok(mode == portal::Registration::Approval),

@@ -8,6 +8,7 @@ use tidegate_control_admin_core::{
     AdminError, Call, PreparedWrite, Store, WriteCall, environment, lookup, mint::SecretDeriver,
 };
 use tidegate_control_auth::{Role, Token, tls::Tls};
+use tidegate_model::ErrorCode;
 use tidegate_proto::admin::v1::{
     CreateTokenRequest, CreateTokenResponse, Identity, ListTokensRequest, ListTokensResponse,
     RevokeTokenRequest, RevokeTokenResponse, Role as WireRole, WhoAmIRequest, token_service_server,
@@ -89,7 +90,7 @@ fn prepare_token(
     if record.relays && query::feature_level(state)? < level::RELAYS {
         let message =
             "the cluster is at an older feature level: tidegate cluster raise-level first";
-        return Err(AdminError::precondition("FEATURE_LEVEL", message));
+        return Err(AdminError::precondition(ErrorCode::FeatureLevel, message));
     }
     if !record.environment.is_empty() {
         lookup::environment(state, &record.environment)?;

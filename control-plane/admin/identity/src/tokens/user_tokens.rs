@@ -2,7 +2,10 @@
 
 use tidegate_control_access::{Principal, Target};
 use tidegate_control_admin_core::{AdminError, PreparedWrite, paging};
-use tidegate_model::access::{Action, Permission};
+use tidegate_model::{
+    ErrorCode,
+    access::{Action, Permission},
+};
 use tidegate_state::{
     EnvironmentId, Resource, ResourceKind, StateReader, TokenRecord, UserId, op::DeleteToken, query,
 };
@@ -42,7 +45,7 @@ pub(super) fn prepare(
     }
     if tokens.len() >= TOKENS_MAX {
         let message = format!("a user has at most {TOKENS_MAX} tokens; revoke one first");
-        return Err(AdminError::precondition("TOO_MANY_TOKENS", message));
+        return Err(AdminError::precondition(ErrorCode::TooManyTokens, message));
     }
     Ok(write)
 }

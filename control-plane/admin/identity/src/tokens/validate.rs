@@ -2,7 +2,7 @@
 
 use tidegate_control_admin_core::{AdminError, PreparedWrite, bounded_name};
 use tidegate_control_auth::Role;
-use tidegate_model::tags::is_tag;
+use tidegate_model::{ErrorCode, tags::is_tag};
 use tidegate_proto::admin::v1::{CreateTokenRequest, Role as WireRole};
 use tidegate_state::{EnvironmentId, Resource, ResourceKind, StateReader, TokenRecord, query};
 use tidegate_telemetry::clock::now_ms;
@@ -109,7 +109,7 @@ pub(super) fn require_other_admin(
             None if rely_on_admin_user(state, write, &[])? => return Ok(()),
             None => {
                 return Err(AdminError::precondition(
-                    "LAST_ADMIN",
+                    ErrorCode::LastAdmin,
                     "this is the last admin token without an expiry; create another one first",
                 ));
             }

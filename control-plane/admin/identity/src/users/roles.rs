@@ -4,7 +4,7 @@ use serde_json::Value;
 use tidegate_control_access::{Membership, ROLES, decode};
 use tidegate_control_admin_core::{AdminError, PreparedWrite, resource::plain::PlainHooks};
 use tidegate_model::{
-    Violation,
+    ErrorCode, Violation,
     access::{ROLE, ROLE_NAME_BYTES_MAX, Role, built_in_roles, check_access_name},
     document::PlainKind,
 };
@@ -87,7 +87,7 @@ impl PlainHooks for Roles {
                     record.id,
                     all.len()
                 );
-                Err(AdminError::precondition("ROLE_IN_USE", message))
+                Err(AdminError::precondition(ErrorCode::RoleInUse, message))
             }
         }
     }

@@ -16,7 +16,7 @@ use tidegate_control_admin_core::{
 };
 use tidegate_control_notify::outbox::{NOTIFIERS, read_notifier};
 use tidegate_model::{
-    Kind, Violation,
+    ErrorCode, Kind, Violation,
     access::Action,
     alert::{ALERT, Alert},
     document::PlainKind,
@@ -157,7 +157,7 @@ impl PlainHooks for Alerts {
             let others = ALERTS.owned_by(state, environment, api, None, API_ALERTS_MAX)?;
             if others.items.len() >= API_ALERTS_MAX {
                 let message = format!("an API has at most {API_ALERTS_MAX} alerts");
-                return Err(AdminError::precondition("LIMIT", message));
+                return Err(AdminError::precondition(ErrorCode::Limit, message));
             }
         }
         Ok(())

@@ -10,7 +10,7 @@ use tidegate_control_admin_core::{
 use tidegate_control_analytics::{Analytics, Partial, ReportQuery, to_csv};
 use tidegate_control_distribution::edges::EdgeDirectory;
 use tidegate_control_fairness::{Concurrency, FairQueue, QueuePermit, SharedResource};
-use tidegate_model::access::Permission;
+use tidegate_model::{ErrorCode, access::Permission};
 use tidegate_proto::{
     admin::v1::{
         ExportLogsResponse, QueryAnalyticsRequest, QueryAnalyticsResponse, SearchLogsRequest,
@@ -78,14 +78,14 @@ impl AnalyticsService {
             self.queries.acquire(call.caller.clone()),
         );
         turn.await.map_err(|_elapsed| AdminError::Unreachable {
-            key: "OVERLOADED",
+            code: ErrorCode::Overloaded,
             message: "the node is busy with queries of analytics; try again".to_owned(),
         })
     }
 
     fn analytics(&self) -> Result<&Analytics, AdminError> {
         let message = "this cluster stores no analytics: the setting analytics-store is off";
-        let is_off = || AdminError::precondition("ANALYTICS_OFF", message);
+        let is_off = || AdminError::precondition(ErrorCode::AnalyticsOff, message);
         self.analytics.as_deref().ok_or_else(is_off)
     }
 

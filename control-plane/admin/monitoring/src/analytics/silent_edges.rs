@@ -6,6 +6,7 @@ use tidegate_control_admin_core::{
 };
 use tidegate_control_analytics::{Analytics, StoreError};
 use tidegate_control_distribution::edges::EdgeDirectory;
+use tidegate_model::ErrorCode;
 use tidegate_proto::raft::v1::PeerEdge;
 use tidegate_state::{EnvironmentId, StateReader, query};
 use tidegate_telemetry::clock::now_ms;
@@ -97,11 +98,11 @@ fn serves_any(
 pub(super) fn store_error(error: StoreError) -> AdminError {
     match error {
         StoreError::TooExpensive => {
-            AdminError::precondition("QUERY_TOO_EXPENSIVE", error.to_string())
+            AdminError::precondition(ErrorCode::QueryTooExpensive, error.to_string())
         }
         error @ (StoreError::Unavailable(_) | StoreError::InvalidBatch(_)) => {
             AdminError::Unreachable {
-                key: "ANALYTICS_UNAVAILABLE",
+                code: ErrorCode::AnalyticsUnavailable,
                 message: error.to_string(),
             }
         }

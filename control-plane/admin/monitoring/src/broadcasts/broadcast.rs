@@ -9,6 +9,7 @@ use tidegate_control_admin_core::{
 };
 use tidegate_control_notify::{Settings, WebhookTarget, is_address, outbox};
 use tidegate_model::{
+    ErrorCode,
     audit_event::AuditEvent,
     notifier::{Event, EventType, Named},
 };
@@ -213,7 +214,7 @@ fn destination(
     if users.len() > RECIPIENTS_MAX {
         let message =
             format!("a broadcast has at most {RECIPIENTS_MAX} recipients; select fewer roles");
-        return Err(AdminError::precondition("LIMIT", message));
+        return Err(AdminError::precondition(ErrorCode::Limit, message));
     }
     if channel != BroadcastChannel::Email {
         return Ok(Destination::Inboxes(
@@ -222,7 +223,7 @@ fn destination(
     }
     if settings.smtp.is_none() {
         return Err(AdminError::precondition(
-            "NO_SMTP",
+            ErrorCode::NoSmtp,
             "e-mail needs the setting smtp-url on every node",
         ));
     }

@@ -6,6 +6,7 @@ use prost::Message as _;
 use tidegate_control_admin_core::{AdminError, Call, Store, WriteCall};
 use tidegate_control_auth::RateLimit;
 use tidegate_control_notify::Settings;
+use tidegate_model::ErrorCode;
 use tidegate_proto::admin::v1::{BroadcastRequest, BroadcastResponse, broadcast_service_server};
 use tidegate_state::StateReader;
 use tonic::{Request, Response, Status};
@@ -67,8 +68,9 @@ impl BroadcastService {
                 &blake3::hash(call.seed().as_bytes()).to_hex()[..32]
             );
             let posted = target.post(&self.settings.networks, &id, event).await;
-            posted
-                .map_err(|error| AdminError::precondition("WEBHOOK_FAILED", error.to_string()))?;
+            posted.map_err(|error| {
+                AdminError::precondition(ErrorCode::WebhookFailed, error.to_string())
+            })?;
         }
         // A repeated call reports the recipients of the first.
         Ok(committed

@@ -19,7 +19,7 @@ use tidegate_control_notify::{
     outbox::{NOTIFIERS, read_notifier},
 };
 use tidegate_model::{
-    Violation,
+    ErrorCode, Violation,
     access::Action,
     document::PlainKind,
     notifier::{Channel, Event, EventType, NOTIFIER, Notifier},
@@ -159,7 +159,7 @@ impl PlainHooks for Notifiers {
             let others = NOTIFIERS.owned_by(state, environment, api, None, API_NOTIFIERS_MAX)?;
             if others.items.len() >= API_NOTIFIERS_MAX {
                 let message = format!("an API has at most {API_NOTIFIERS_MAX} notifiers");
-                return Err(AdminError::precondition("LIMIT", message));
+                return Err(AdminError::precondition(ErrorCode::Limit, message));
             }
         }
         let notifier = read_notifier(record)?;

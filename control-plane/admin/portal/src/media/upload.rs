@@ -5,7 +5,7 @@ use serde_json::Value;
 use tidegate_control_access::{ENVIRONMENTS, decode};
 use tidegate_control_admin_core::{AdminError, PreparedWrite, resource};
 use tidegate_model::{
-    Violation,
+    ErrorCode, Violation,
     access::media_bytes_max,
     media::{MEDIA_BYTES_MAX, content_type, file_name},
 };
@@ -120,7 +120,7 @@ fn check_room(
         ),
         _ => return Ok(()),
     };
-    Err(AdminError::precondition("LIMIT", message))
+    Err(AdminError::precondition(ErrorCode::Limit, message))
 }
 
 /// Whether the API of `new` leaves room for other APIs, in bytes and in files. The environment's own files may fill its limits.

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 
 use tidegate_control_admin_core::{AdminError, PreparedWrite, lookup, paging};
 use tidegate_model::{
-    Kind, Violation,
+    ErrorCode, Kind, Violation,
     media::{is_raster_image, parse_hash},
 };
 use tidegate_state::{
@@ -143,5 +143,5 @@ pub(crate) fn require_unused(
     };
     let (file, kind) = (&media.name, kind.name());
     let message = format!("the file {file:?} is used by the {kind} {name:?}{more}");
-    Err(AdminError::precondition("MEDIA_IN_USE", message))
+    Err(AdminError::precondition(ErrorCode::MediaInUse, message))
 }

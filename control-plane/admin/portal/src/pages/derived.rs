@@ -6,7 +6,10 @@ use tidegate_control_admin_core::{
     resource::{ResourceType as _, plain::Plain},
 };
 use tidegate_control_score::PAGES;
-use tidegate_model::page::{Page, PageType};
+use tidegate_model::{
+    ErrorCode,
+    page::{Page, PageType},
+};
 use tidegate_state::{
     ApiId, Collection as _, DocumentRecord, EnvironmentId, ResourceKind, StateReader, key,
 };
@@ -110,7 +113,7 @@ fn require_empty(
         return Ok(());
     }
     let message = format!("the folder {:?} is not empty", page.name);
-    Err(AdminError::precondition("FOLDER_NOT_EMPTY", message))
+    Err(AdminError::precondition(ErrorCode::FolderNotEmpty, message))
 }
 
 /// Returns the ID of the event that accompanies every write of the pages of an API.

@@ -7,7 +7,7 @@ use tidegate_control_access::Principal;
 use tidegate_control_admin_core::{AdminError, lookup, lookup::existing};
 use tidegate_control_score::{PAGES_MAX, pages_of};
 use tidegate_model::{
-    Violation,
+    ErrorCode, Violation,
     access::{Action, Permission},
     page::{DEPTH_MAX, Page, PageType},
 };
@@ -153,13 +153,13 @@ fn check_limits(
         && stored::ids(state, environment, &stored::tree_prefix(&page.api))?.len() >= TREE_SIZE_MAX
     {
         let message = format!("{owner} has at most {TREE_SIZE_MAX} pages and folders");
-        return Err(AdminError::precondition("LIMIT", message));
+        return Err(AdminError::precondition(ErrorCode::Limit, message));
     }
     let becomes_description =
         page.kind.is_description() && before.is_none_or(|before| !before.kind.is_description());
     if becomes_description && pages_of(state, environment, &page.api)?.len() >= PAGES_MAX {
         let message = format!("{owner} has at most {PAGES_MAX} pages in OpenAPI and AsyncAPI");
-        return Err(AdminError::precondition("LIMIT", message));
+        return Err(AdminError::precondition(ErrorCode::Limit, message));
     }
     Ok(())
 }

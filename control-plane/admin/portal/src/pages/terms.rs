@@ -9,7 +9,7 @@ use tidegate_control_admin_core::{
 use tidegate_control_admin_subscriptions::subscriptions::Terms;
 use tidegate_control_score::PAGES;
 use tidegate_model::{
-    Notice,
+    ErrorCode, Notice, NoticeCode,
     page::{Page, PageType, Translation},
 };
 use tidegate_pages::evaluated;
@@ -84,7 +84,7 @@ pub fn missing_terms(
                 "{named:?} is not a published Markdown page of the API, so the plan has no terms"
             );
             notices.push(Notice::new(
-                "no-terms",
+                NoticeCode::NoTerms,
                 format!("plans[{index}].generalConditions"),
                 message,
             ));
@@ -143,7 +143,7 @@ pub(super) fn keep(
             "the page {:?} has the terms and conditions of the plan {plan:?}",
             before.name
         );
-        Err(AdminError::precondition("PAGE_IN_USE", message))
+        Err(AdminError::precondition(ErrorCode::PageInUse, message))
     })
 }
 
@@ -166,7 +166,7 @@ pub(crate) fn accept_terms(
             "the terms and conditions of the plan are now revision {revision} of the page {:?}",
             page.name
         );
-        return Err(AdminError::precondition("TERMS_CHANGED", message));
+        return Err(AdminError::precondition(ErrorCode::TermsChanged, message));
     }
     // A page and its outline are written together.
     write

@@ -7,6 +7,7 @@ use tidegate_control_admin_core::{
     AdminError, Committed, DraftSummary, PlanSummary, PreparedWrite, api_key,
     definition::PlanStage, lookup, mint,
 };
+use tidegate_model::ErrorCode;
 use tidegate_proto::admin::v1::{CreateSubscriptionRequest, PageRevision};
 use tidegate_state::{
     ApiId, ApplicationId, ApplicationRecord, EnvironmentId, KeyRecord, PlanId, Resource,
@@ -352,7 +353,10 @@ fn reject_taken_key(
         .any(|holder| record.forbids_shared_key(holder))
     {
         // The other subscription is not named, so that guessing keys reveals nothing.
-        return Err(exists("KEY_TAKEN", "another subscription has the key"));
+        return Err(exists(
+            ErrorCode::KeyTaken,
+            "another subscription has the key",
+        ));
     }
     holders.push(record.clone());
     Ok(())
@@ -411,22 +415,22 @@ pub(super) fn check_subscribable(
         (PlanStage::Published, _) | (PlanStage::Deprecated, Origin::Imported) => {}
         (stage, _) => {
             let message = format!("plan {name:?} is {}", stage.as_str());
-            return Err(AdminError::precondition("PLAN_STATE", message));
+            return Err(AdminError::precondition(ErrorCode::PlanState, message));
         }
     }
     let security = plan.security.clone();
     match security.as_str() {
         _ if plan.is_push => Ok(String::new()),
         "" | "key-less" | "keyless" => Err(AdminError::precondition(
-            "PLAN_NOT_SUBSCRIBABLE",
+            ErrorCode::PlanNotSubscribable,
             format!("plan {name:?} needs no subscription"),
         )),
         "jwt" | "oauth2" if application.client_id.is_empty() => Err(AdminError::precondition(
-            "CLIENT_ID_MISSING",
+            ErrorCode::ClientIdMissing,
             format!("plan {name:?} needs an application with a client id"),
         )),
         "mtls" if application.client_certificate.is_empty() => Err(AdminError::precondition(
-            "CLIENT_CERTIFICATE_MISSING",
+            ErrorCode::ClientCertificateMissing,
             format!("plan {name:?} needs an application with a client certificate"),
         )),
         _ => Ok(security),
@@ -473,12 +477,12 @@ fn already_subscribed(open: &Changed) -> AdminError {
             format!("the application already has the open subscription {id:?} to this plan")
         }
     };
-    exists("SUBSCRIPTION_EXISTS", &message)
+    exists(ErrorCode::SubscriptionExists, &message)
 }
 
-fn exists(key: &'static str, message: &str) -> AdminError {
+fn exists(code: ErrorCode, message: &str) -> AdminError {
     AdminError::Exists {
-        key,
+        code,
         message: message.to_owned(),
     }
 }

@@ -4,7 +4,7 @@ use aws_lc_rs::digest;
 use bytes::Bytes;
 use tidegate_control_admin_core::{AdminError, DraftSummary, PlanSummary, PreparedWrite, lookup};
 use tidegate_model::{
-    ApiId, ApplicationId, IdError, KeyObject, PlanId, SubscriptionId, SubscriptionObject,
+    ApiId, ApplicationId, ErrorCode, IdError, KeyObject, PlanId, SubscriptionId, SubscriptionObject,
 };
 use tidegate_state::{
     ApplicationRecord, EnvironmentId, Resource, ResourceKind, StateReader, SubscriptionRecord,
@@ -151,7 +151,10 @@ fn check_transition(
     }
     if !transition.is_allowed_from(status) {
         let message = format!("the subscription is {}", status_name(status));
-        return Err(AdminError::precondition("SUBSCRIPTION_STATE", message));
+        return Err(AdminError::precondition(
+            ErrorCode::SubscriptionState,
+            message,
+        ));
     }
     Ok(Some(stored))
 }
@@ -190,7 +193,10 @@ pub(super) fn transfer(
     let record = &stored.value;
     if !record.status().is_open() {
         let message = format!("the subscription is {}", status_name(record.status()));
-        return Err(AdminError::precondition("SUBSCRIPTION_STATE", message));
+        return Err(AdminError::precondition(
+            ErrorCode::SubscriptionState,
+            message,
+        ));
     }
     let api = lookup::api(state, environment, &record.api_id)?;
     let application = lookup::application(state, environment, &record.application_id)?.value;
@@ -209,7 +215,7 @@ pub(super) fn transfer(
     if before.as_ref() != Some(&security) {
         let before = before.unwrap_or_default();
         let message = format!("the plan has the security {security}, not {before}");
-        return Err(AdminError::precondition("PLAN_SECURITY", message));
+        return Err(AdminError::precondition(ErrorCode::PlanSecurity, message));
     }
     if terms
         .current(state, environment, &api.value.id, target_plan)?
@@ -217,7 +223,10 @@ pub(super) fn transfer(
         && !is_exempt(&api.value.id)?
     {
         let message = "the plan has terms and conditions, which only a new subscription can accept";
-        return Err(AdminError::precondition("TERMS_NOT_ACCEPTED", message));
+        return Err(AdminError::precondition(
+            ErrorCode::TermsNotAccepted,
+            message,
+        ));
     }
     if record.webhook.is_none() {
         reject_duplicate(state, environment, &api.value.id, &plan_id, &application.id)?;

@@ -2,7 +2,10 @@
 
 use tidegate_control_access::{Member, Principal, Target};
 use tidegate_control_admin_core::{AdminError, PlanSummary, PreparedWrite, definition::PlanStage};
-use tidegate_model::access::{Action, Permission};
+use tidegate_model::{
+    ErrorCode,
+    access::{Action, Permission},
+};
 use tidegate_proto::admin::v1::PageRevision;
 use tidegate_state::{ApiId, EnvironmentId, StateReader, TermsRecord};
 
@@ -81,5 +84,5 @@ pub fn is_offered(
 pub fn terms_not_accepted(PageRevision { page_id, revision }: &PageRevision) -> AdminError {
     let message =
         format!("the terms and conditions of the plan must be accepted: {page_id}@{revision}");
-    AdminError::precondition("TERMS_NOT_ACCEPTED", message)
+    AdminError::precondition(ErrorCode::TermsNotAccepted, message)
 }

@@ -3,6 +3,7 @@
 use tidegate_control_admin_core::{
     AdminError, DraftSummary, PlanSummary, PreparedWrite, lookup, lookup::find_key,
 };
+use tidegate_model::ErrorCode;
 use tidegate_state::{
     EnvironmentId, KeyRecord, Resource, StateReader, SubscriptionRecord, SubscriptionStatus, query,
 };
@@ -33,14 +34,17 @@ pub(super) fn renew_key(
     }
     if stored.value.status() != SubscriptionStatus::Accepted {
         let message = format!("the subscription is {}", status_name(stored.value.status()));
-        return Err(AdminError::precondition("SUBSCRIPTION_STATE", message));
+        return Err(AdminError::precondition(
+            ErrorCode::SubscriptionState,
+            message,
+        ));
     }
     if !summary
         .plan(&stored.value.plan_id)
         .is_some_and(PlanSummary::has_keys)
     {
         return Err(AdminError::precondition(
-            "PLAN_WITHOUT_KEYS",
+            ErrorCode::PlanWithoutKeys,
             "the plan has no API keys",
         ));
     }
@@ -90,7 +94,7 @@ impl KeyInvalidation {
             Self::Revoked => key.revoked_ms = key.revoked_ms.or(Some(now_ms())),
             Self::ExpiresAt(_) if key.revoked_ms.is_some() => {
                 return Err(AdminError::precondition(
-                    "KEY_REVOKED",
+                    ErrorCode::KeyRevoked,
                     "the key is revoked",
                 ));
             }

@@ -4,7 +4,7 @@ use tidegate_control_admin_core::{
     AdminError, Call, WriteCall, environment, lookup, resource::check_level,
 };
 use tidegate_control_distribution::edges::QueryError;
-use tidegate_model::api::KAFKA;
+use tidegate_model::{ErrorCode, api::KAFKA};
 use tidegate_proto::{
     admin::v1::{
         GetSubscriptionRequest, ListDeliveriesResponse, ReplayWebhookRequest,
@@ -115,7 +115,7 @@ impl webhook_service_server::WebhookService for WebhookService {
                 require_failure(webhook)?;
                 if webhook.failure_position.is_empty() {
                     return Err(AdminError::precondition(
-                        "NO_FAILED_MESSAGE",
+                        ErrorCode::NoFailedMessage,
                         "no message blocks the subscription: remove the cause, and restart it",
                     ));
                 }
@@ -178,7 +178,7 @@ impl webhook_service_server::WebhookService for WebhookService {
                 let api = lookup::live_object(state, &target, &record.api_id)?;
                 if api.is_none_or(|api| api.definition["endpointGroups"][0]["type"] != KAFKA) {
                     return Err(AdminError::precondition(
-                        "REPLAY_UNSUPPORTED",
+                        ErrorCode::ReplayUnsupported,
                         "only an API that is deployed on Kafka can replay messages",
                     ));
                 }
@@ -257,7 +257,7 @@ impl webhook_service_server::WebhookService for WebhookService {
             Err(error) => error,
         };
         let message = format!("cannot query edge {edge_id}, which holds the lease: {error}");
-        Err(AdminError::precondition("EDGE_UNREACHABLE", message).into())
+        Err(AdminError::precondition(ErrorCode::EdgeUnreachable, message).into())
     }
 }
 
@@ -279,7 +279,7 @@ fn rotate(
         let message = format!(
             "{SECRETS_MAX} secrets still sign: wait until one expires, or rotate without an overlap"
         );
-        return Err(AdminError::precondition("LIMIT", message));
+        return Err(AdminError::precondition(ErrorCode::Limit, message));
     }
     secrets.insert(
         0,
@@ -300,11 +300,17 @@ fn require_failure(webhook: &WebhookRecord) -> Result<(), AdminError> {
 }
 
 fn wrong_state(state: &str) -> AdminError {
-    AdminError::precondition("SUBSCRIPTION_STATE", format!("the subscription is {state}"))
+    AdminError::precondition(
+        ErrorCode::SubscriptionState,
+        format!("the subscription is {state}"),
+    )
 }
 
 fn no_webhook() -> AdminError {
-    AdminError::precondition("NO_WEBHOOK", "the subscription is not to a push plan")
+    AdminError::precondition(
+        ErrorCode::NoWebhook,
+        "the subscription is not to a push plan",
+    )
 }
 
 #[cfg(test)]

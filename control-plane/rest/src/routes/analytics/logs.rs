@@ -3,7 +3,7 @@
 use http::Method;
 use schemars::JsonSchema;
 use serde::Deserialize;
-use tidegate_model::ErrorKind;
+use tidegate_model::{ErrorCode, ErrorKind};
 use tidegate_proto::{
     admin::v1::{SearchLogsRequest, SearchLogsResponse},
     analytics::v1::{Filter, LogFilter, LogType, StatusRange},
@@ -276,10 +276,10 @@ fn not_found(request_id: &str, found: &SearchLogsResponse) -> Problem {
         message += &format!(" (the records of the removed nodes {removed:?} are gone)");
     }
     if missing_nodes.is_empty() {
-        return Problem::new(ErrorKind::NotFound, "NOT_FOUND", message);
+        return Problem::new(ErrorKind::NotFound, ErrorCode::NotFound, message);
     }
     let message = format!("{message}, but these nodes did not respond: {missing_nodes:?}");
-    Problem::new(ErrorKind::Unavailable, "NODES_MISSING", message)
+    Problem::new(ErrorKind::Unavailable, ErrorCode::NodesMissing, message)
 }
 
 async fn messages(

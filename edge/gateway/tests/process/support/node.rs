@@ -16,6 +16,7 @@ use tidegate_identity::{
     Authority, Grant, JoinBundle, Peer, PeerKind, Request as CertificateRequest, certificate_pem,
     first_authority,
 };
+use tidegate_model::ErrorCode;
 use tidegate_proto::{
     analytics::v1::ingest_service_server::IngestServiceServer,
     join::v1::{
@@ -67,7 +68,7 @@ pub(crate) struct Shared {
     reports: Arc<Mutex<Vec<Report>>>,
     query: Arc<Mutex<Query>>,
     /// The error key with which every call is rejected.
-    rejection: Arc<Mutex<Option<&'static str>>>,
+    rejection: Arc<Mutex<Option<ErrorCode>>>,
 }
 
 /// The one query in progress.
@@ -259,7 +260,7 @@ fn peer(kind: PeerKind, name: &str) -> Peer {
 }
 
 impl Shared {
-    pub(crate) fn reject_with(&self, key: Option<&'static str>) {
+    pub(crate) fn reject_with(&self, key: Option<ErrorCode>) {
         *self
             .rejection
             .lock()
@@ -273,7 +274,7 @@ impl Shared {
             .unwrap_or_else(PoisonError::into_inner);
         let kind = tidegate_model::ErrorKind::Unauthenticated;
         key.map_or(Ok(()), |key| {
-            Err(tidegate_wire::status::error(kind, key, key))
+            Err(tidegate_wire::status::error(kind, key, key.as_str()))
         })
     }
 

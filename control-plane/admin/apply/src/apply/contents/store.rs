@@ -8,6 +8,7 @@ use tidegate_control_admin_core::{
 use tidegate_control_admin_portal::{media, pages::Pages};
 use tidegate_control_score::PAGES;
 use tidegate_model::{
+    ErrorCode,
     access::Action,
     document::PlainDocument,
     page::{Page, free_name},
@@ -198,7 +199,7 @@ impl Batch<'_> {
     ) -> Result<(), AdminError> {
         if self.content_ops_left == 0 {
             let message = "the request has too many changes: apply it again, or in smaller parts";
-            return Err(AdminError::precondition("LIMIT", message));
+            return Err(AdminError::precondition(ErrorCode::Limit, message));
         }
         let ops = write.ops.len().max(write.preconditions.len());
         self.content_ops_left = self.content_ops_left.saturating_sub(ops);

@@ -1,0 +1,109 @@
+//! The table of the codes of `tidegate cluster doctor`. `make fix` makes `docs/reference/findings.md` from it.
+
+use super::declare::codes;
+
+codes! {
+    /// What a diagnosis of the cluster has found. The text of a released code never changes.
+    pub enum FindingCode;
+
+    "Findings about nodes" {
+        NoLeader = "NO_LEADER": "The cluster has no leader, so writes are unavailable."
+            => "Restart enough voters, or recover the cluster.",
+        NoQuorum = "NO_QUORUM": "Too few voters are reachable."
+            => "Restart enough voters, or recover the cluster.",
+        QuorumAtRisk = "QUORUM_AT_RISK": "A voter is unreachable, and one more failure stops all writes."
+            => "Restart or replace the voter.",
+        VoterUnreachable = "VOTER_SILENT": "A voter is unreachable."
+            => "Restart or replace the voter.",
+        LearnerUnreachable = "LEARNER_SILENT": "A learner is unreachable."
+            => "Start or remove the learner.",
+        OneVoter = "ONE_VOTER": "The cluster has only one voter."
+            => "Add two nodes, and promote them.",
+        EvenVoters = "EVEN_VOTERS": "The number of voters is even, which tolerates no additional failure."
+            => "Promote or demote one node.",
+        ChangeUnfinished = "CHANGE_UNFINISHED": "A membership change is in progress or was interrupted."
+            => "If this persists, run `tidegate cluster repair`.",
+        MemberBehind = "MEMBER_BEHIND": "A node lags behind the log."
+            => "If this persists, check its disk and its network.",
+        DiskLow = "DISK_LOW": "A node's disk is close to its reserve."
+            => "Free some space.",
+        DiskFull = "DISK_FULL": "A node's disk is so full that the node rejects writes as leader."
+            => "Free some space, and transfer the leadership until then.",
+        SnapshotNoRoom = "SNAPSHOT_NO_ROOM": "A node's disk has no space for the next Raft snapshot."
+            => "Free some space.",
+        ClockSkew = "CLOCKS_APART": "The clocks of two nodes differ."
+            => "Synchronise the clocks.",
+        NodeCertificateExpiry = "CERTIFICATE_ENDS": "A node's certificate expires soon or has expired."
+            => "Look for the `CERTIFICATE` alarm in the node's log.",
+        MixedReleases = "MIXED_RELEASES": "The nodes run different releases."
+            => "Finish the upgrade.",
+        LevelAvailable = "LEVEL_AVAILABLE": "All nodes support a higher feature level."
+            => "Run `tidegate cluster raise-level` once you need no downgrade.",
+        AnalyticsNotStored = "ANALYTICS_NOT_STORED": "A node cannot store analytics."
+            => "Free some space, or remove the cause that the message names.",
+        AnalyticsRetentionFailed = "ANALYTICS_RETENTION_FAILED": "Expired analytics are not deleted."
+            => "Check the search engine and the rights of its user.",
+        AnalyticsEvicted = "ANALYTICS_EVICTED": "A node has deleted analytics early for lack of space."
+            => "Free some space, raise `analytics-max-mib`, or log fewer payloads.",
+    }
+
+    "Findings about edges" {
+        JoinTokenExpiry = "JOIN_TOKEN_ENDS": "A join token expires soon or has expired."
+            => "Replace the join bundle, and revoke the token.",
+        EdgesBehind = "EDGES_BEHIND": "Edges have not activated the latest configuration."
+            => "If this persists, run `tidegate edges describe`.",
+        EdgesGone = "EDGES_GONE": "Edges that were seen in the last day are disconnected."
+            => "Check their logs and their connection to the nodes.",
+        EdgesRejected = "EDGES_REJECTED": "The control plane rejects the settings or the identity of edges."
+            => "Find the reason with `tidegate edges describe`.",
+        EdgesRevokedRunning = "EDGES_REVOKED_RUNNING": "Revoked edges still run."
+            => "Stop them, or restart them with a new join bundle.",
+        EdgesDuplicate = "EDGES_DUPLICATE": "Several processes use the identity of one edge."
+            => "Give each edge its own data directory and name.",
+        EdgesOutdated = "EDGES_OUTDATED": "Edges run an older release than the nodes."
+            => "Upgrade them, relays first.",
+        EdgeCacheStale = "EDGE_CACHE_STALE": "Edges cannot write their cache."
+            => "Free some space, or remove the cause of their `CACHE` alarm.",
+        ObjectsRejected = "OBJECTS_REFUSED": "Edges have rejected objects."
+            => "Find the reason with `tidegate edges describe`.",
+        ClientAddressUntrusted = "CLIENT_ADDRESS_UNTRUSTED": "APIs rely on the client address, but edges accept `X-Forwarded-For` from any client."
+            => "Configure the trusted proxies of the edges.",
+        ListenerCertificateExpiry = "LISTENER_CERTIFICATE_ENDS": "A certificate file of an edge expires soon or has expired."
+            => "Replace the file.",
+        SecretFailed = "SECRET_FAILED": "Edges have no value for a secret."
+            => "Correct the secret, its provider or the reference.",
+        SecretStale = "SECRET_STALE": "Edges use an earlier value of a secret."
+            => "Restore their access to the provider.",
+        SecretsUnlocked = "SECRETS_UNLOCKED": "Edges cannot lock the memory of secrets."
+            => "Raise their `RLIMIT_MEMLOCK`, and restart them.",
+        SecretsUnchecked = "SECRETS_UNCHECKED": "Edges did not report on their secrets in time."
+            => "If this persists, run `tidegate edges describe`.",
+    }
+
+    "Findings about resources" {
+        ApiOverloaded = "API_OVERLOADED": "An API has used up its share of an edge's resource."
+            => "Limit the API's traffic, or give the edges more of that resource.",
+        StepMisplaced = "STEP_MISPLACED": "A step of a shared policy group or of the organisation cannot work in an API."
+            => "Find the step with `tidegate diff` on the API's file.",
+        RoutesOverlap = "ROUTES_OVERLAP": "An API takes requests from another API."
+            => "Unless that is intended, change a host or a path.",
+        NamesCollide = "NAMES_COLLIDE": "One name or ID identifies several resources."
+            => "Change the name or the cross ID of one resource.",
+        AssetUnowned = "ASSET_UNOWNED": "A dictionary or shared policy group has no owner."
+            => "Give it an owner with `tidegate member transfer`.",
+        NotifierOrphaned = "NOTIFIER_ORPHANED": "A notifier's author is gone, or may not read what it sends."
+            => "Check its destination, then change or delete the notifier.",
+        ConsumerGroupShared = "CONSUMER_GROUP_SHARED": "Several APIs read a topic in the same consumer groups."
+            => "Set `consumer.groupScope`.",
+        SolaceVpnPort = "SOLACE_VPN_PORT": "An API names a Solace VPN, but may connect to the port of the default VPN."
+            => "Put the VPN's AMQP port in the endpoint's `url`.",
+        CertificateWithoutEdge = "CERTIFICATE_WITHOUT_EDGE": "A certificate reaches no edge."
+            => "Give it the sharding tags of its edges.",
+        CertificateExpired = "CERTIFICATE_EXPIRED": "A certificate has expired."
+            => "Upload a new certificate, or check why its order fails.",
+        CertificateCloseToExpiry = "CERTIFICATE_CLOSE_TO_EXPIRY": "A certificate expires soon."
+            => "Upload a new certificate, or check why its order fails.",
+        CertificateOrderFailed = "CERTIFICATE_ORDER_FAILED": "A certificate cannot be ordered."
+            => "Find the cause with `tidegate certificate list`.",
+    }
+}
