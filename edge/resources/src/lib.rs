@@ -14,6 +14,7 @@ mod ldap;
 mod memory;
 mod oauth2;
 mod redis_cache;
+mod redis_counters;
 mod redis_limiter;
 mod redis_servers;
 

@@ -5,9 +5,7 @@
 
 use std::{fmt, sync::Arc, time::Duration};
 
-use redis::{
-    AsyncConnectionConfig, ErrorKind, RedisError, ServerErrorKind, aio::MultiplexedConnection,
-};
+use redis::{AsyncConnectionConfig, ErrorKind, RedisError, ServerErrorKind};
 use tidegate_policy::{
     DEBT_WINDOWS_MAX, Decision, LimitCheck, LimitRequest, Limiter, Mode, OwnerBackoff,
     RateLimitStatus, Receipt, UNCOUNTED_PAUSE, Unreachable,
@@ -18,7 +16,7 @@ use tokio::{
     time::{sleep, timeout},
 };
 
-use crate::{EdgeLimiter, MonotonicClock, redis_servers::Servers};
+use crate::{EdgeLimiter, MonotonicClock, redis_counters::CounterServer, redis_servers::Servers};
 
 /// Timeout for connecting and for any response; no request waits for it.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
@@ -93,8 +91,6 @@ return results";
 /// `last_lease` locally.
 pub struct RedisLimiter {
     queue: mpsc::Sender<CountRequest>,
-    /// Key prefix: environments may share a Redis, and have the same plans.
-    prefix: Box<str>,
     rest: Arc<OwnerBackoff>,
     clock: MonotonicClock,
     local: EdgeLimiter,
@@ -104,8 +100,7 @@ pub struct RedisLimiter {
 /// Background task that talks to Redis for a [`RedisLimiter`].
 pub struct RedisDriver {
     servers: Servers,
-    /// Key prefix.
-    prefix: Box<str>,
+    environment: Box<str>,
     response_timeout: Duration,
     queue: mpsc::Receiver<CountRequest>,
     /// SHA-1 of the script, once it is loaded.
@@ -175,11 +170,9 @@ impl RedisLimiter {
         local: EdgeLimiter,
     ) -> Result<(Self, RedisDriver), InvalidRedisUrl> {
         let servers = Servers::from_url(url).ok_or(InvalidRedisUrl)?;
-        let prefix: Box<str> = format!("tidegate:limit:{environment}:").into();
         let (sender, queue) = mpsc::channel(QUEUED_MAX);
         let limiter = Self {
             queue: sender,
-            prefix: prefix.clone(),
             rest: Arc::default(),
             clock: MonotonicClock::start(),
             local,
@@ -187,7 +180,7 @@ impl RedisLimiter {
         };
         let counters = RedisDriver {
             servers,
-            prefix,
+            environment: environment.into(),
             response_timeout,
             queue,
             script: None,
@@ -217,7 +210,7 @@ impl RedisLimiter {
         let (reply, counted) = oneshot::channel();
         let length_ms = request.window.length_ms(request.now_ms);
         let queued = CountRequest {
-            key: format!("{}{}", self.prefix, request.key),
+            key: request.key.to_owned(),
             limit: request.limit.min(NUMBER_MAX),
             weight: request.weight.min(NUMBER_MAX).into(),
             length_ms: length_ms.clamp(1, LENGTH_MS_MAX),
@@ -299,7 +292,7 @@ impl Limiter for RedisLimiter {
             return self.local.settle(key, receipt, reserved, used);
         };
         let correction = CountRequest {
-            key: format!("{}{key}", self.prefix),
+            key: key.to_owned(),
             limit: ends_ms,
             weight: i128::from(used.min(NUMBER_MAX)) - i128::from(reserved.min(NUMBER_MAX)),
             length_ms: latest_ms.saturating_sub(self.clock.now_ms()),
@@ -348,8 +341,8 @@ impl fmt::Debug for RedisDriver {
 impl RedisDriver {
     /// Counts until the limiter is dropped.
     pub async fn run(mut self) {
-        while let Some(mut connection) = self.connect().await {
-            match self.serve(&mut connection).await {
+        while let Some(mut server) = self.connect().await {
+            match self.serve(&mut server).await {
                 // The server may have become a replica, or be too full to write: another one may have its address by now.
                 Some(error) => warn_once(&mut self.last_error, &error),
                 None => return,
@@ -359,13 +352,13 @@ impl RedisDriver {
 
     /// Counts over one connection. Returns the error that made it unusable, or `None` when the
     /// limiter is dropped.
-    async fn serve(&mut self, connection: &mut MultiplexedConnection) -> Option<RedisError> {
+    async fn serve(&mut self, server: &mut CounterServer) -> Option<RedisError> {
         let mut batch = Vec::with_capacity(BATCH_MAX);
         loop {
             if self.queue.recv_many(&mut batch, BATCH_MAX).await == 0 {
                 return None;
             }
-            let counted = timeout(self.response_timeout, self.count(connection, &batch)).await;
+            let counted = timeout(self.response_timeout, self.count(server, &batch)).await;
             match counted {
                 Ok(Ok(values)) => {
                     complete_batch(&mut batch, &values);
@@ -379,7 +372,8 @@ impl RedisDriver {
                     // Late responses are drained from the connection automatically, but a dead host
                     // sends nothing at all, so probe it.
                     let ping = redis::cmd("PING");
-                    let pinged = shed_until(&mut self.queue, ping.exec_async(connection));
+                    let pinged =
+                        shed_until(&mut self.queue, ping.exec_async(&mut server.connection));
                     if let Err(error) = pinged.await? {
                         return Some(error);
                     }
@@ -390,16 +384,16 @@ impl RedisDriver {
     }
 
     /// Connects, with retries. `None` when the limiter is dropped.
-    async fn connect(&mut self) -> Option<MultiplexedConnection> {
+    async fn connect(&mut self) -> Option<CounterServer> {
         let config = AsyncConnectionConfig::new()
             .set_connection_timeout(Some(CONNECT_TIMEOUT))
             .set_response_timeout(Some(CONNECT_TIMEOUT));
         let (servers, last_error) = (&mut self.servers, &mut self.last_error);
-        let prefix = &*self.prefix;
+        let environment = &*self.environment;
         let attempts = async {
             loop {
-                match connect(servers, prefix, &config).await {
-                    Ok(connection) => return connection,
+                match CounterServer::connect(servers, environment, &config).await {
+                    Ok(server) => return server,
                     Err(error) => warn_once(last_error, &error),
                 }
                 sleep(RECONNECT_BACKOFF).await;
@@ -410,11 +404,11 @@ impl RedisDriver {
 
     async fn count(
         &mut self,
-        connection: &mut MultiplexedConnection,
+        CounterServer { connection, prefix }: &mut CounterServer,
         batch: &[CountRequest],
     ) -> Result<Vec<u64>, RedisError> {
         if let Some(script) = &self.script {
-            let counted = call(script, batch).query_async(connection).await;
+            let counted = call(script, prefix, batch).query_async(connection).await;
             match counted {
                 // Redis has restarted and lost the script.
                 Err(error) if error.kind() == ErrorKind::Server(ServerErrorKind::NoScript) => {}
@@ -423,37 +417,10 @@ impl RedisDriver {
         }
         let mut load = redis::cmd("SCRIPT");
         let script: String = load.arg("LOAD").arg(SCRIPT).query_async(connection).await?;
-        let counted = call(&script, batch).query_async(connection).await;
+        let counted = call(&script, prefix, batch).query_async(connection).await;
         self.script = Some(script);
         counted
     }
-}
-
-/// Connects to a server that can run the script. A Redis Cluster node cannot: a script's keys must
-/// share a slot.
-async fn connect(
-    servers: &mut Servers,
-    prefix: &str,
-    config: &AsyncConnectionConfig,
-) -> Result<MultiplexedConnection, RedisError> {
-    let mut connection = servers.connect(config).await?;
-    // No script has this hash, but a cluster checks the keys first.
-    let mut probe = redis::cmd("EVALSHA");
-    probe.arg("0".repeat(40)).arg(2);
-    probe.arg(format!("{prefix}1")).arg(format!("{prefix}2"));
-    let probed = probe.exec_async(&mut connection).await;
-    match probed {
-        Err(error) if is_cluster_error(&error) => Err(RedisError::from((
-            ErrorKind::InvalidClientConfig,
-            "Redis Cluster is not supported for rate limits: use a single server or sentinels",
-        ))),
-        Ok(()) | Err(_) => Ok(connection),
-    }
-}
-
-fn is_cluster_error(error: &RedisError) -> bool {
-    let is_cross_slot = error.kind() == ErrorKind::Server(ServerErrorKind::CrossSlot);
-    is_cross_slot || error.is_cluster_error()
 }
 
 /// Awaits `waited`, dropping queued requests meanwhile, since they cannot be counted. `None` when
@@ -478,11 +445,11 @@ fn warn_once(last_error: &mut Option<ErrorKind>, error: &RedisError) {
     }
 }
 
-fn call(script: &str, batch: &[CountRequest]) -> redis::Cmd {
+fn call(script: &str, prefix: &str, batch: &[CountRequest]) -> redis::Cmd {
     let mut command = redis::cmd("EVALSHA");
     command.arg(script).arg(batch.len());
     for queued in batch {
-        command.arg(&queued.key);
+        command.arg(format!("{prefix}{}", queued.key));
     }
     for queued in batch {
         command
@@ -504,57 +471,6 @@ fn complete_batch(batch: &mut Vec<CountRequest>, values: &[u64]) {
                 left_ms,
                 ends_ms,
             });
-        }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use std::io;
-
-    use tokio::{
-        io::{AsyncBufReadExt as _, AsyncWriteExt as _, BufReader},
-        net::TcpListener,
-    };
-
-    use super::*;
-
-    /// Sends one client the same reply to every script call.
-    async fn serve(listener: &TcpListener, reply: &str) -> io::Result<()> {
-        let (mut client, _address) = listener.accept().await?;
-        let (reader, mut writer) = client.split();
-        let mut lines = BufReader::new(reader).lines();
-        while let Some(line) = lines.next_line().await? {
-            let reply = match line.as_str() {
-                "CLIENT" => "+OK",
-                "EVALSHA" => reply,
-                _ => continue,
-            };
-            let reply = format!("{reply}\r\n");
-            writer.write_all(reply.as_bytes()).await?;
-        }
-        Ok(())
-    }
-
-    #[tokio::test]
-    async fn rejects_redis_cluster() {
-        for (complete_batch, can_count) in [
-            ("-NOSCRIPT No matching script", true),
-            ("-NOPERM No permissions to access a key", true),
-            ("-CROSSSLOT Keys don't hash to the same slot", false),
-            ("-CLUSTERDOWN Hash slot not served", false),
-        ] {
-            let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-            let url = format!("redis://{}", listener.local_addr().unwrap());
-            let mut servers = Servers::from_url(&url).unwrap();
-            let config = AsyncConnectionConfig::new();
-            let connected = tokio::select! {
-                connected = connect(&mut servers, "live:", &config) => connected,
-                served = serve(&listener, complete_batch) => panic!("{served:?}"),
-            };
-            let rejection = connected.err().map(|error| error.to_string());
-            let is_rejected = rejection.is_some_and(|text| text.contains("Redis Cluster"));
-            assert_eq!(is_rejected, !can_count, "{complete_batch}");
         }
     }
 }

@@ -88,6 +88,19 @@ impl Servers {
         Ok(Self::Sentinel(builder.build()?))
     }
 
+    /// Returns the cluster node that `error` redirects to, with the same credentials and encryption.
+    pub(crate) fn redirected(&self, error: &RedisError) -> Option<Self> {
+        let Self::Standalone(client) = self else {
+            return None;
+        };
+        let (node, _slot) = error.redirect_node()?;
+        let (host, port) = node.rsplit_once(':')?;
+        let info = client.get_connection_info().clone();
+        let is_encrypted = matches!(info.addr(), ConnectionAddr::TcpTls { .. });
+        let node = address(host.to_owned(), port.parse().ok()?, is_encrypted);
+        Client::open(info.set_addr(node)).ok().map(Self::Standalone)
+    }
+
     /// Connects to the current master.
     pub(crate) async fn connect(
         &mut self,

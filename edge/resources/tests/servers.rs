@@ -389,6 +389,61 @@ fn limits_are_counted_again_when_another_redis_has_taken_over() {
     });
 }
 
+/// Starts a node of a Redis Cluster, and returns it with the port of its cluster bus.
+fn cluster_node() -> (Server, u16) {
+    let free = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).unwrap();
+    let bus = free.local_addr().unwrap().port();
+    let server = Server::start(|port, directory| {
+        drop(free);
+        let mut command = Command::new("redis-server");
+        command.args(["--port", &port.to_string(), "--bind", "127.0.0.1"]);
+        command.args([
+            "--cluster-enabled",
+            "yes",
+            "--cluster-port",
+            &bus.to_string(),
+        ]);
+        command
+            .args(["--save", "", "--requirepass", "hush", "--dir"])
+            .arg(directory);
+        Ok(command)
+    });
+    (server.unwrap(), bus)
+}
+
+#[test]
+fn edges_keep_a_limit_together_through_any_node_of_a_redis_cluster() {
+    let ((owner, bus), (other, _)) = (cluster_node(), cluster_node());
+    let url = |node: &Server| format!("redis://:hush@127.0.0.1:{}", node.port());
+    let meet = format!("MEET 127.0.0.1 {} {bus}", owner.port());
+    for (node, line) in [(&owner, "ADDSLOTSRANGE 0 16383"), (&other, meet.as_str())] {
+        let mut client = redis::Client::open(url(node)).unwrap();
+        redis::cmd("CLUSTER")
+            .arg(Vec::from_iter(line.split(' ')))
+            .exec(&mut client)
+            .unwrap();
+    }
+    run(tokio::task::LocalSet::new().run_until(async {
+        for (node, is_allowed) in [(&owner, true), (&other, false)] {
+            let (limiter, counters) =
+                RedisLimiter::new(&url(node), "live", TIMEOUT, local_limiter()).unwrap();
+            tokio::task::spawn_local(counters.run());
+            // Two keys in one batch.
+            let first = limit(6, 600_000, Unreachable::Open);
+            let second = LimitRequest {
+                key: "second",
+                ..limit(6, 600_000, Unreachable::Open)
+            };
+            let both =
+                async { tokio::join!(counted(&limiter, &first), counted(&limiter, &second)) };
+            let (first, second) = tokio::time::timeout(tidegate_testkit::TEST_TIMEOUT, both)
+                .await
+                .unwrap();
+            assert_eq!([first.is_allowed, second.is_allowed], [is_allowed; 2]);
+        }
+    }));
+}
+
 #[test]
 fn finds_redis_through_sentinels() {
     let server = redis();
