@@ -20,12 +20,10 @@ const WITHDRAWALS: &[&str] = &[
     "DeleteSpecification",
     // A rollout blocks the deployment that removes a plan.
     "AbortRollout",
-    // The access of operators. A new password ends sessions, a member's new roles replace the old ones, and groups
-    // and roles are resources.
+    // The access of operators. A new password ends sessions, and groups and roles are resources.
     "RevokeToken",
     "Logout",
     "SetPassword",
-    "PutMember",
     "RemoveMember",
     "DeleteUser",
     "OffboardUser",

@@ -1,9 +1,9 @@
 //! Access can be withdrawn while the disk is nearly full.
 
 use tidegate_proto::admin::v1::{
-    CreateUserRequest, KeyActionRequest, ListKeysRequest, LoginRequest, PlanRequest,
-    RevokeTokenRequest, StopApiRequest, SubscriptionActionRequest, UpdateUserRequest,
-    login_service_client::LoginServiceClient,
+    CreateUserRequest, KeyActionRequest, ListKeysRequest, LoginRequest, MemberKind, MemberRef,
+    PlanRequest, PutMemberRequest, RevokeTokenRequest, StopApiRequest, SubscriptionActionRequest,
+    Target, TargetKind, UpdateUserRequest, login_service_client::LoginServiceClient,
 };
 use tonic::Status;
 
@@ -112,4 +112,40 @@ async fn operators_log_in_and_lose_access_on_a_full_disk() {
     };
     admin.tokens.revoke_token(revoke).await.unwrap();
     assert_disk_full(admin.tokens.create_token(edge_token_request(1)).await);
+}
+
+#[tokio::test]
+async fn a_member_is_demoted_on_a_full_disk_and_none_is_added() {
+    let directory = tempfile::tempdir().unwrap();
+    let node = Node::start(directory.path()).unwrap();
+    let mut admin = node.admin().await.unwrap();
+    prepare(&mut admin).await.unwrap();
+    for name in ["ada", "bob"] {
+        let create = CreateUserRequest {
+            name: name.into(),
+            ..Default::default()
+        };
+        admin.users.create_user(create).await.unwrap();
+    }
+    let put = |name: &str, role: &str| PutMemberRequest {
+        target: Some(Target {
+            kind: TargetKind::Api.into(),
+            id: "Echo".into(),
+            ..Default::default()
+        }),
+        member: Some(MemberRef {
+            kind: MemberKind::User.into(),
+            name: name.into(),
+            ..Default::default()
+        }),
+        roles: vec![role.into()],
+        ..Default::default()
+    };
+    admin.members.put_member(put("ada", "OWNER")).await.unwrap();
+    node.kill().unwrap();
+    let node = Node::start_with(directory.path(), FULL_DISK).unwrap();
+    let mut members = node.admin().await.unwrap().members;
+
+    members.put_member(put("ada", "USER")).await.unwrap();
+    assert_disk_full(members.put_member(put("bob", "USER")).await);
 }

@@ -68,6 +68,15 @@ impl member_service_server::MemberService for MemberService {
         request: Request<PutMemberRequest>,
     ) -> Result<Response<proto::Membership>, Status> {
         let (call, body) = WriteCall::accept(request, "PutMember")?;
+        // New roles replace the old ones, so they can withdraw access. A new member only gains access.
+        let (withdrawal, named) = (call.to_withdrawal(), body.clone());
+        let exists = self
+            .0
+            .read_as(&withdrawal, move |state, principal, _revision| {
+                // The write reports what is wrong with the request.
+                Ok(is_member(state, principal, &named).unwrap_or(false))
+            });
+        let call = if exists.await? { withdrawal } else { call };
         let written = self.0.write_as(&call, move |state, principal| {
             changes::put(state, principal, &body)
         });
@@ -97,6 +106,16 @@ impl member_service_server::MemberService for MemberService {
         });
         Ok(membership_response(written.await?)?)
     }
+}
+
+fn is_member(
+    state: &dyn StateReader,
+    principal: &Principal<'_>,
+    request: &PutMemberRequest,
+) -> Result<bool, AdminError> {
+    let target = names::target(state, principal, request.target.as_ref())?;
+    let member = names::member(request.member.as_ref())?;
+    Ok(Membership::get(state, &target, &member)?.is_some())
 }
 
 fn membership_response(committed: Committed) -> Result<Response<proto::Membership>, AdminError> {
