@@ -6,6 +6,7 @@ pub(crate) mod fixture;
 mod gates;
 
 mod limits;
+mod notices;
 mod released;
 mod rest;
 mod strategy;

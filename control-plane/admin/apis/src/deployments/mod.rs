@@ -20,6 +20,6 @@ pub(crate) use self::{
     history::{History, deployments},
     object::object_bytes,
     render::rejection,
-    strategy::{follows_waves, stage_asset},
+    strategy::{follows_waves, stage_asset, withdrawn_keyless_plans},
     withdrawn::ACTOR,
 };

@@ -1,12 +1,14 @@
 //! Turns a deployment into the start of a rollout.
 
-use std::collections::BTreeSet;
-
 use serde_json::{Map, Value, json};
 use tidegate_control_access::{ENVIRONMENTS, decode};
 use tidegate_control_admin_core::{AdminError, lookup, resource::check_level};
 use tidegate_control_distribution::rollouts::Rollout;
-use tidegate_model::{Api, ApiObject, PlanId, api::SecurityKind, rollout::Strategy};
+use tidegate_model::{
+    Api, ApiObject, ErrorCode,
+    api::{Plan, SecurityKind},
+    rollout::Strategy,
+};
 use tidegate_proto::{admin::v1::RolloutStrategy, raft::v1::PeerEdge};
 use tidegate_state::{
     Collection as _, EnvironmentId, Op, RolloutSubject, StateReader, level,
@@ -60,8 +62,7 @@ pub fn stage(
     };
     // Later waves would keep the plan open, and a failed gate would reopen it. Other plans close with their subscriptions.
     // A caller who asks for waves chooses to withdraw it gradually.
-    if matches!(choice, StrategyChoice::Default)
-        && !keyless_plans(&old).is_subset(&keyless_plans(&new))
+    if matches!(choice, StrategyChoice::Default) && !withdrawn_keyless_plans(&old, &new).is_empty()
     {
         return Ok(vec![deploy.into()]);
     }
@@ -69,7 +70,7 @@ pub fn stage(
     let (needed, level) = (level::ROLLOUTS, query::feature_level(state)?);
     if level < needed {
         let message = format!("rollouts need feature level {needed}, the cluster has {level}");
-        return Err(AdminError::precondition("FEATURE_LEVEL", message));
+        return Err(AdminError::precondition(ErrorCode::FeatureLevel, message));
     }
     if strategy.allow_failures || strategy.allow_client_errors {
         check_level(
@@ -82,7 +83,10 @@ pub fn stage(
     if old.definition.pointer(source) != new.definition.pointer(source) {
         let message = "services.dynamicProperty has changed, and both versions of a rollout would share the fetched \
                        properties: deploy this change with `tidegate deploy --no-waves`";
-        return Err(AdminError::precondition("ROLLOUT_NOT_POSSIBLE", message));
+        return Err(AdminError::precondition(
+            ErrorCode::RolloutNotPossible,
+            message,
+        ));
     }
     let rollout = Rollout::new(deploy.number, strategy).put_op(environment, &subject);
     let deploy = Deploy {
@@ -92,8 +96,14 @@ pub fn stage(
     Ok(vec![deploy.into(), rollout])
 }
 
-/// Returns the IDs of the plans that admit anonymous clients.
-fn keyless_plans(api: &ApiObject<Value>) -> BTreeSet<PlanId> {
+/// Returns the plans that admit anonymous clients in `old`, but not in `new`.
+pub(crate) fn withdrawn_keyless_plans(old: &ApiObject<Value>, new: &ApiObject<Value>) -> Vec<Plan> {
+    let (mut plans, kept) = (keyless_plans(old), keyless_plans(new));
+    plans.retain(|plan| kept.iter().all(|other| other.id != plan.id));
+    plans
+}
+
+fn keyless_plans(api: &ApiObject<Value>) -> Vec<Plan> {
     let plans = Api::from_canonical(&api.definition)
         .into_iter()
         .flat_map(|api| api.plans);
@@ -103,7 +113,6 @@ fn keyless_plans(api: &ApiObject<Value>) -> BTreeSet<PlanId> {
                 .as_ref()
                 .is_some_and(|it| it.kind == SecurityKind::KeyLess)
         })
-        .map(|plan| plan.id)
         .collect()
 }
 
@@ -130,7 +139,10 @@ pub(crate) fn stage_asset(
     check_level(state, "a rollout of an asset", level::ASSET_ROLLOUTS)?;
     if old.value.has_dynamic_values || deploy.has_dynamic_values {
         let message = "the dictionary is dynamic, and fetched values reach all edges at once: deploy it without --waves";
-        return Err(AdminError::precondition("ROLLOUT_NOT_POSSIBLE", message));
+        return Err(AdminError::precondition(
+            ErrorCode::RolloutNotPossible,
+            message,
+        ));
     }
     let rollout = Rollout::new(deploy.number, strategy).put_op(environment, &subject);
     Ok(vec![
@@ -156,7 +168,10 @@ fn require_no_rollout(
         "deployment {} of {named} is being rolled out: wait for it, or end it with `tidegate rollout abort`",
         named.deployed_number
     );
-    Err(AdminError::precondition("ROLLOUT_IN_PROGRESS", message))
+    Err(AdminError::precondition(
+        ErrorCode::RolloutInProgress,
+        message,
+    ))
 }
 
 fn strategy(

@@ -4,6 +4,7 @@
 mod enforce;
 mod events;
 mod leader;
+mod notices;
 mod observe;
 mod render;
 mod rolled_back;
@@ -13,5 +14,6 @@ pub use self::{
     enforce::{RolloutEnds, RolloutRules},
     events::RolloutEvent,
     leader::Leader,
+    notices::RolloutNotices,
     service::RolloutService,
 };

@@ -1,0 +1,88 @@
+//! Tells the caller who starts the rollout of an API what that rollout does not protect.
+
+use serde_json::Value;
+use tidegate_control_admin_core::{AdminError, PendingWrite, WriteRule, lookup};
+use tidegate_control_distribution::rollouts::Rollout;
+use tidegate_model::{Api, ApiObject, Kind, Notice, NoticeCode, rollout::Strategy};
+use tidegate_state::{Op, RolloutSubject, op::Deploy};
+
+use crate::deployments::withdrawn_keyless_plans;
+
+/// The write rule that warns of gates without analytics, and of plans that stay open.
+pub struct RolloutNotices;
+
+impl WriteRule for RolloutNotices {
+    fn runs_in_dry_run(&self) -> bool {
+        true
+    }
+
+    fn apply(&self, write: &mut PendingWrite<'_>) -> Result<(), AdminError> {
+        for op in &write.prepared.ops {
+            if let Op::Deploy(deploy) = op
+                && deploy.is_candidate
+                && let Some(strategy) = strategy_of(deploy, &write.prepared.ops)?
+                && let Some(old) =
+                    lookup::live_object(write.state, &deploy.environment, &deploy.api_id)?
+            {
+                let new = serde_json::from_slice(&deploy.object)
+                    .map_err(|error| AdminError::Internal(format!("a new object: {error}")))?;
+                let notices = missing_analytics(&strategy, &old, &new).into_iter();
+                for notice in notices.chain(open_plans(&old, &new)) {
+                    write.notices.add(Kind::Api, &deploy.api_id, notice);
+                }
+            }
+        }
+        Ok(())
+    }
+}
+
+fn strategy_of(deploy: &Deploy, ops: &[Op]) -> Result<Option<Strategy>, AdminError> {
+    let subject = Some(RolloutSubject::api(&deploy.api_id));
+    for op in ops {
+        if let Op::PutDocument(op) = op
+            && Rollout::subject(&op.kind, &op.record.id) == subject
+        {
+            return Ok(Some(Rollout::decode(&op.record)?.strategy));
+        }
+    }
+    Ok(None)
+}
+
+fn missing_analytics(
+    strategy: &Strategy,
+    old: &ApiObject<Value>,
+    new: &ApiObject<Value>,
+) -> Option<Notice> {
+    if strategy.allow_failures
+        && strategy.max_error_rate.is_none()
+        && strategy.max_p99_ratio.is_none()
+    {
+        return None;
+    }
+    let is_off = |api: &ApiObject<Value>| {
+        Api::from_canonical(&api.definition).is_ok_and(|api| !api.analytics.enabled)
+    };
+    let message = if is_off(new) {
+        "the API has no analytics, so the rollout's gates count no requests and cannot detect failures"
+    } else if is_off(old) {
+        "the old version has no analytics, so the rollout's gates have no baseline"
+    } else {
+        return None;
+    };
+    Some(Notice::new(
+        NoticeCode::RolloutWithoutAnalytics,
+        "analytics.enabled",
+        message,
+    ))
+}
+
+/// Other plans close on all edges at once, with their subscriptions.
+fn open_plans(old: &ApiObject<Value>, new: &ApiObject<Value>) -> impl Iterator<Item = Notice> {
+    withdrawn_keyless_plans(old, new).into_iter().map(|plan| {
+        let message = format!(
+            "the keyless plan {:?} stays open on each edge until a wave reaches it, and opens again if the rollout fails",
+            plan.name
+        );
+        Notice::new(NoticeCode::RolloutKeepsPlan, "plans", message)
+    })
+}
