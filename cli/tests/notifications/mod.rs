@@ -6,3 +6,4 @@ mod fixture;
 mod inbox;
 pub(crate) mod mail;
 mod notifiers;
+mod renames;

@@ -102,6 +102,9 @@ pub const AUTOMATION: u32 = 6;
 /// Level from which the notifiers of APIs do not count against their environment. Older nodes read only the first 512.
 pub const NOTIFIERS_PER_API: u32 = 7;
 
+/// Level from which a document can change and keep its actor, as it does when it follows a rename.
+pub const KEPT_ACTORS: u32 = 7;
+
 /// Stops the replica when the transaction is of a newer release.
 pub(crate) fn check_release(min_level: u32) -> Result<(), ApplyError> {
     if min_level > SUPPORTED {

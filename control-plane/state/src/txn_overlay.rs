@@ -97,6 +97,18 @@ impl<'a> TxnOverlay<'a> {
         Ok(())
     }
 
+    /// Replaces the actor of the resource at `key`, if it exists.
+    pub(crate) fn set_actor(&mut self, key: Bytes, actor: String) -> Result<(), ReadError> {
+        if let Some(bytes) = self.state.get(Table::Resource, &key)? {
+            let stored = Stored {
+                actor,
+                ..decode_stored(Table::Resource, &bytes)?
+            };
+            self.write(Table::Resource, key, Some(stored.encode_to_vec().into()));
+        }
+        Ok(())
+    }
+
     /// Removes a resource, if it exists.
     pub(crate) fn delete_record(
         &mut self,

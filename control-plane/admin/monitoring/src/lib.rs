@@ -21,5 +21,6 @@ pub mod broadcasts;
 pub mod dashboards;
 pub mod inbox;
 pub mod notifiers;
+pub mod renames;
 pub mod states;
 pub mod stored_alerts;

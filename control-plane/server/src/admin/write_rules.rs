@@ -2,8 +2,9 @@
 
 use tidegate_control_admin_apis::{
     apis::{messaging::ConsumerGroupScope, routing_level::RoutingLevel},
+    assets::ExpandedApis,
     isolation::{Owners, TeamIsolation, UsedIds},
-    rollouts::RolloutEnds,
+    rollouts::{RolloutEnds, RolloutNotices},
 };
 use tidegate_control_admin_certificates::{HostClaims, PublishCertificates};
 use tidegate_control_admin_core::{
@@ -17,7 +18,10 @@ use tidegate_control_admin_governance::{
 use tidegate_control_admin_identity::{
     administrators::LastAdministrator, registration::ApprovalMail,
 };
-use tidegate_control_admin_monitoring::notifiers::{Notifications, NotifierSuspension};
+use tidegate_control_admin_monitoring::{
+    notifiers::{Notifications, NotifierSuspension},
+    renames::FollowRenames,
+};
 use tidegate_control_score::Scorer;
 
 use super::kinds::KINDS;
@@ -34,12 +38,15 @@ pub(super) fn write_rules(scorer: &Scorer, audit: AuditSettings) -> WriteRules {
         Box::new(Owners),
         Box::new(ConsumerGroupScope),
         Box::new(NotifierSuspension),
+        Box::new(FollowRenames),
         Box::new(RolloutEnds),
         Box::new(PublishCertificates),
         // The gates of deployments.
         Box::new(RoutingLevel),
+        Box::new(ExpandedApis),
         Box::new(RequiredReviews),
         Box::new(MinimumScore(scorer.clone())),
+        Box::new(RolloutNotices),
         // The records of all of it.
         Box::new(UsedIds),
         Box::new(AuditRecords(audit)),

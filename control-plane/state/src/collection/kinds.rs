@@ -56,6 +56,7 @@ impl Collection for Documents<'_> {
             kind: self.kind.to_owned(),
             level: self.level,
             record,
+            keeps_actor: false,
         })
     }
 

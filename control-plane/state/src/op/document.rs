@@ -30,6 +30,9 @@ pub struct PutDocument {
     /// The document.
     #[prost(message, required, tag = "4")]
     pub record: DocumentRecord,
+    /// Whether an existing document keeps its actor, because the change only follows from another one.
+    #[prost(bool, tag = "5")]
+    pub keeps_actor: bool,
 }
 
 /// Deletes a document.
@@ -78,10 +81,21 @@ pub(super) fn put(overlay: &mut TxnOverlay<'_>, op: &PutDocument) -> Result<(), 
     }
     ownership::require_owners(overlay, &op.record.owners)?;
     let before = documents.get(overlay.state(), &op.environment, &op.record.id)?;
-    let before = before.map(|before| before.value.owners).unwrap_or_default();
+    let (owners, actor) = before
+        .map(|before| (before.value.owners, before.actor))
+        .unzip();
     let key = documents.resource_key(&op.environment, &op.record.id);
-    ownership::reindex(overlay, &key, &before, &op.record.owners);
-    write::put(overlay, documents, &op.environment, &op.record)
+    ownership::reindex(
+        overlay,
+        &key,
+        &owners.unwrap_or_default(),
+        &op.record.owners,
+    );
+    write::put(overlay, documents, &op.environment, &op.record)?;
+    if let Some(actor) = actor.filter(|_| op.keeps_actor) {
+        overlay.set_actor(key, actor)?;
+    }
+    Ok(())
 }
 
 pub(super) fn delete(draft: &mut TxnOverlay<'_>, op: &DeleteDocument) -> Result<(), OpError> {

@@ -4,8 +4,8 @@ use super::dispatch::Op;
 use crate::{
     level::{
         ASSET_ROLLOUTS, AUDIT, CERTIFICATES, CLOSED_PLANS, DOCUMENTS, ENVIRONMENT_DELETION,
-        EXACT_QUOTA_MARKS, FALLBACKS, NODE_RECORDS, OWNERSHIP, QUOTAS, ROLLOUTS, SCRAM_KEYS,
-        SEEN_IDENTITIES, TERMS, USERS, WEBHOOK_POSITIONS, WEBHOOKS,
+        EXACT_QUOTA_MARKS, FALLBACKS, KEPT_ACTORS, NODE_RECORDS, OWNERSHIP, QUOTAS, ROLLOUTS,
+        SCRAM_KEYS, SEEN_IDENTITIES, TERMS, USERS, WEBHOOK_POSITIONS, WEBHOOKS,
     },
     query,
     reader::StateReader,
@@ -42,6 +42,7 @@ pub fn required(op: &Op) -> u32 {
         Op::AppendAudit(op) if op.is_charged_to_actor => OWNERSHIP,
         Op::AppendAudit(_) => AUDIT,
         Op::PublishCertificate(_) => CERTIFICATES,
+        Op::PutDocument(op) if op.keeps_actor => op.level.max(KEPT_ACTORS),
         Op::PutFallback(_) => FALLBACKS,
         Op::Deploy(op) if op.is_candidate => ROLLOUTS,
         Op::DeployAsset(op) if op.is_candidate => ASSET_ROLLOUTS,

@@ -3,9 +3,9 @@
 use std::collections::BTreeSet;
 
 use tidegate_control_access::{USERS, encode};
-use tidegate_control_admin_core::{AdminError, PendingWrite, WriteRule};
+use tidegate_control_admin_core::{AdminError, PendingWrite, WriteRule, lookup};
 use tidegate_control_notify::outbox::{Batch, NOTIFIERS};
-use tidegate_model::notifier::{Event, EventType};
+use tidegate_model::notifier::{Event, EventType, Notifier};
 use tidegate_state::{
     Collection as _, EnvironmentId, Op, StateReader, SubscriptionId, SubscriptionStatus, Txn,
 };
@@ -73,6 +73,25 @@ pub fn announce(
     let mut dispatcher = Dispatcher::new(state);
     dispatcher.add_for_users(events.iter(), None, ops)?;
     dispatcher.add_for_notifiers(environment, events, ops)
+}
+
+/// Replaces the names in a notifier's filters with IDs.
+fn resolve_names(
+    state: &dyn StateReader,
+    environment: &EnvironmentId,
+    notifier: &mut Notifier,
+) -> Result<(), AdminError> {
+    for name in &mut notifier.apis {
+        if let Some(api) = lookup::existing(lookup::api(state, environment, name))? {
+            *name = api.value.id.into();
+        }
+    }
+    for name in &mut notifier.applications {
+        if let Some(found) = lookup::existing(lookup::application(state, environment, name))? {
+            *name = found.value.id.into();
+        }
+    }
+    Ok(())
 }
 
 fn pending_subscriptions(ops: &[Op]) -> BTreeSet<SubscriptionId> {
@@ -144,7 +163,11 @@ impl<'a> Dispatcher<'a> {
         if events.is_empty() {
             return Ok(());
         }
-        for (id, notifier) in read_covering(self.state, environment, events)? {
+        for (id, mut notifier) in read_covering(self.state, environment, events)? {
+            // The events of a rename have the new name, and the stored filter still has the old one.
+            if ops.iter().any(|op| matches!(op, Op::PutDocument(op) if op.kind == NOTIFIERS.kind && op.record.id == id)) {
+resolve_names(self.state, environment, &mut notifier)?;
+}
             let selected = Vec::from_iter(events.iter().filter(|event| notifier.selects(event)));
             let selected = self.within_budget(&selected, ops);
             if !selected.is_empty() {
