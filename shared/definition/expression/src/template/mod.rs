@@ -8,6 +8,8 @@ mod condition;
 mod split;
 #[cfg(test)]
 mod tests;
+mod unguarded;
 
 pub use compiled::{Piece, Template};
 pub use condition::Condition;
+pub use unguarded::UnguardedValues;
