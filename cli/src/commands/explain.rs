@@ -2,7 +2,9 @@
 
 use serde_json::{Value, json};
 use tidegate_model::manifests;
-use tidegate_policies::{POLICIES, SECURITY_KINDS, find, find_security, resolved};
+use tidegate_policies::{
+    ApiTypes, POLICIES, SECURITY_KINDS, describe_applies, find, find_security, resolved,
+};
 
 use super::schema::{self, Subject};
 use crate::{
@@ -129,7 +131,7 @@ fn kinds() -> Vec<Value> {
         json!({ "name": name, "kind": kind, "description": description })
     };
     let policies = POLICIES.iter().map(|policy| {
-        let kind = match policy.is_for_kafka() {
+        let kind = match policy.declaration().api_types == ApiTypes::Kafka {
             true => "policy for Kafka",
             false => "policy",
         };
@@ -194,11 +196,12 @@ fn alternatives(schema: &Value) -> impl Iterator<Item = &Value> {
     lists.flat_map(move |list| schema[list].as_array().into_iter().flatten())
 }
 
-/// The first paragraph, in one line; `-o json` has all of it.
+/// The first paragraph in one line, and when the field applies; `-o json` has all of it.
 fn description(schema: &Value) -> String {
     let text = schema["description"].as_str().unwrap_or_default();
     let paragraph = text.split("\n\n").next().unwrap_or_default();
-    paragraph.replace('\n', " ")
+    let applies = describe_applies(schema).map(|sentence| format!(" {sentence}"));
+    paragraph.replace('\n', " ") + &applies.unwrap_or_default()
 }
 
 #[cfg(test)]

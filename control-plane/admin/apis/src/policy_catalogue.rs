@@ -15,24 +15,16 @@ const SPELLINGS: &str = "ACL AM API Avro AWS GraphQL HTML HTTP IP JavaScript JSO
 
 static PLUGINS: LazyLock<Vec<Plugin>> = LazyLock::new(|| {
     let policies = POLICIES.iter().map(|policy| {
-        let api_types: &[&str] = match (
-            policy.is_for_kafka(),
-            policy.phases().iter().all(|phase| phase.is_per_message()),
-        ) {
-            (true, _) => &["native"],
-            (false, true) => &["message"],
-            _ if policy.name() == "token-ratelimit" => &["llm-proxy"],
-            _ if policy.name() == "mcp-acl" => &["proxy", "mcp-proxy"],
-            (false, false) => &["proxy", "message", "llm-proxy", "mcp-proxy"],
-        };
+        let declaration = policy.declaration();
+        let api_types = declaration.api_types.kinds().iter();
         Plugin {
             category: policy.category().to_owned(),
-            phases: policy
-                .phases()
+            phases: declaration
+                .phases
                 .iter()
                 .map(|phase| phase.flow_field().to_owned())
                 .collect(),
-            api_types: api_types.iter().copied().map(str::to_owned).collect(),
+            api_types: api_types.map(|kind| kind.as_str().to_owned()).collect(),
             ..plugin("policy", policy.name(), &policy.schema())
         }
     });

@@ -3,19 +3,11 @@
 use std::{collections::BTreeSet, sync::Arc};
 
 use serde_json::{Value, json};
-use tidegate_model::{ApiObject, TagSelector};
+use tidegate_model::{ApiObject, TagSelector, api::PHASE_FIELDS};
+use tidegate_policy::Protection;
 
 /// Fields of an API, besides its flows and plans, that can decide on access.
 const ACCESS_FIELDS: [&str; 3] = ["flowExecution", "resources", "properties"];
-/// Fields of a flow that hold steps.
-const PHASES: [&str; 6] = [
-    "request",
-    "response",
-    "publish",
-    "subscribe",
-    "connect",
-    "interact",
-];
 
 /// Why the newest version does not run.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -96,13 +88,15 @@ fn access_steps(owner: &Value) -> Vec<Value> {
         if owner["flowExecution"]["matchRequired"] == true {
             found.push(json!([flow["enabled"], flow["selectors"]]));
         }
-        for phase in PHASES {
+        for phase in PHASE_FIELDS {
             for step in items(&flow[phase]) {
                 let policy = step["policy"].as_str().and_then(tidegate_policies::find);
-                let rule = match policy.map(|policy| policy.category()) {
-                    Some("transformation" | "observability") => continue,
+                let rule = match policy.map(|policy| policy.declaration().protection) {
+                    Some(Protection::None) => continue,
                     // A mock or a redirect can block a path, whatever its content.
-                    Some("routing") => json!([step["policy"], step["enabled"], step["condition"]]),
+                    Some(Protection::Routing) => {
+                        json!([step["policy"], step["enabled"], step["condition"]])
+                    }
                     _ => step.clone(),
                 };
                 found.push(json!([flow["enabled"], flow["selectors"], phase, rule]));

@@ -1,6 +1,7 @@
 //! The policies and plan security kinds of this release.
 
 use serde_json::Value;
+use tidegate_model::schema::Registry;
 use tidegate_policy::{ConfigError, RegisteredPolicy, schema_of};
 
 use crate::access::api_key::ApiKeyConfig;
@@ -47,6 +48,7 @@ use crate::messages::message_filtering::MessageFiltering;
 use crate::observability::assign_metrics::AssignMetrics;
 use crate::observability::data_logging_masking::DataLoggingMasking;
 use crate::observability::metrics_reporter::MetricsReporter;
+use crate::resources::RESOURCE_KINDS;
 use crate::routing::cache::Cache;
 use crate::routing::circuit_breaker::CircuitBreaker;
 use crate::routing::dynamic_routing::DynamicRouting;
@@ -211,15 +213,31 @@ pub struct SecurityKind {
     pub check: fn(&Value) -> Result<(), ConfigError>,
 }
 
+/// Returns the name of each plugin of a registry, with the JSON Schema of its configuration.
+#[must_use]
+pub fn plugin_schemas(registry: Registry) -> Vec<(&'static str, Value)> {
+    match registry {
+        Registry::Policies => POLICIES
+            .iter()
+            .map(|policy| (policy.name(), policy.schema()))
+            .collect(),
+        Registry::Security => SECURITY_KINDS
+            .iter()
+            .map(|kind| (kind.name, (kind.schema)()))
+            .collect(),
+        Registry::Resources => RESOURCE_KINDS
+            .iter()
+            .map(|kind| (kind.name, (kind.schema)()))
+            .collect(),
+    }
+}
+
 /// Finds a policy by the `policy` field of a step.
 #[must_use]
 pub fn find(id: &str) -> Option<&'static dyn RegisteredPolicy> {
-    // Gravitee's exports and its documentation name this policy differently.
-    let id = if id == "policy-geoip-filtering" {
-        "geoip-filtering"
-    } else {
-        id
-    };
+    if id == GeoipFiltering::ALIAS {
+        return Some(&GeoipFiltering);
+    }
     POLICIES.iter().copied().find(|policy| policy.name() == id)
 }
 

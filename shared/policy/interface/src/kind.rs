@@ -8,7 +8,9 @@ use serde_json::Value;
 use tidegate_expression::Requirements;
 
 use crate::{
+    check::{Check, Placement, StepReport},
     configuration::{ConfigError, read_configuration},
+    declaration::Declaration,
     exchange::Exchange,
     future::BoxFuture,
     kafka::KafkaPolicy,
@@ -59,30 +61,22 @@ impl fmt::Debug for Progress<'_> {
     }
 }
 
-/// A kind of policy: its name, its phases, its configuration and how that compiles.
+/// A kind of policy: its name, its declaration, its configuration and how that compiles.
 pub trait PolicyKind: Send + Sync + 'static {
     /// The `policy` field of a step.
     const NAME: &'static str;
-    /// Phases in which the policy does something; elsewhere a step is skipped.
-    const PHASES: &'static [Phase];
-    /// Whether it is for native Kafka APIs, and for no others.
-    const IS_FOR_KAFKA: bool = false;
+    /// Its properties.
+    const DECLARATION: Declaration;
+    /// Its own checks.
+    const CHECKS: &'static [Check<Self::Config>];
     /// Configuration; its doc comments become the descriptions of the schema.
-    type Config: DeserializeOwned + JsonSchema;
+    type Config: DeserializeOwned + JsonSchema + 'static;
 
     /// Compiles a configuration once, so that running it parses nothing.
     ///
     /// # Errors
     /// Fails on the first invalid field.
     fn compile(config: Self::Config, ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError>;
-
-    /// Returns why an enabled step with this valid configuration cannot be deployed: the field that
-    /// requests an unsupported feature, and what is expected instead. Returns `None` if it can be
-    /// deployed.
-    #[must_use]
-    fn undeployable(_config: &Self::Config) -> Option<ConfigError> {
-        None
-    }
 }
 
 /// The context in which a configuration is compiled.
@@ -220,11 +214,8 @@ pub trait RegisteredPolicy: Send + Sync {
     /// The `policy` field of a step.
     fn name(&self) -> &'static str;
 
-    /// Phases in which the policy does something.
-    fn phases(&self) -> &'static [Phase];
-
-    /// Whether it is for native Kafka APIs, and for no others.
-    fn is_for_kafka(&self) -> bool;
+    /// Its properties.
+    fn declaration(&self) -> Declaration;
 
     /// The folder of its crate that it is in, such as `transformation`.
     fn category(&self) -> &'static str;
@@ -241,6 +232,9 @@ pub trait RegisteredPolicy: Send + Sync {
     /// Returns why an enabled step with this configuration cannot be deployed. Invalid
     /// configurations are left to [`RegisteredPolicy::compile`].
     fn undeployable(&self, config: &Value) -> Option<ConfigError>;
+
+    /// Runs its checks of a placement. They find nothing in an invalid configuration.
+    fn check(&self, config: &Value, placement: &Placement<'_>) -> StepReport;
 }
 
 impl<P: PolicyKind> RegisteredPolicy for P {
@@ -248,12 +242,8 @@ impl<P: PolicyKind> RegisteredPolicy for P {
         P::NAME
     }
 
-    fn phases(&self) -> &'static [Phase] {
-        P::PHASES
-    }
-
-    fn is_for_kafka(&self) -> bool {
-        P::IS_FOR_KAFKA
+    fn declaration(&self) -> Declaration {
+        P::DECLARATION
     }
 
     fn category(&self) -> &'static str {
@@ -272,7 +262,26 @@ impl<P: PolicyKind> RegisteredPolicy for P {
     }
 
     fn undeployable(&self, config: &Value) -> Option<ConfigError> {
-        P::undeployable(&parse(config).ok()?)
+        P::CHECKS.iter().find_map(|check| match check {
+            Check::Support(check) => check(&parse(config).ok()?),
+            Check::Placement(_) => None,
+        })
+    }
+
+    fn check(&self, config: &Value, placement: &Placement<'_>) -> StepReport {
+        let mut report = StepReport {
+            unmet: None,
+            notices: Vec::new(),
+            caller: P::DECLARATION.caller,
+        };
+        for check in P::CHECKS {
+            if let Check::Placement(check) = check
+                && let Ok(config) = parse(config)
+            {
+                check(&config, placement, &mut report);
+            }
+        }
+        report
     }
 }
 

@@ -7,9 +7,11 @@
 
 pub mod budget;
 mod chain;
+mod check;
 mod compression;
 mod compute;
 mod configuration;
+mod declaration;
 mod exchange;
 mod future;
 mod geolocation;
@@ -31,21 +33,25 @@ mod session_key;
 mod testing;
 
 pub use chain::{Chain, CompiledStep, StepTracer};
+pub use check::{Check, Placement, StepReport};
 pub use compression::{Coding, Compression};
 pub use compute::{
     Compute, CostEstimate, Job, JobOwner, LaneTask, OffloadError, Overloaded, ScriptId, SlowLane,
 };
 pub use configuration::{ConfigError, coerce_scalars, read_configuration};
+pub use declaration::{ApiTypes, BodyUse, CallerUse, Declaration, Protection};
 pub use exchange::{
     AiCall, Attributes, BodyLimit, Content, ErrorInfo, Exchange, ExchangeRequest, ExchangeResponse,
     FailedConditions, FieldKind, FieldLine, Headers, Invoker, McpCall, MockResponse, PathParameter,
-    Query, QueryParameter, RequestPath, Responder, TlsInfo, TokenBudget,
+    Principal, Query, QueryParameter, RequestPath, Responder, TlsInfo, TokenBudget,
     alternative_interpretations, are_lookalike_names, cookies, escape_query, is_unusual_name,
 };
 pub use future::BoxFuture;
 pub use geolocation::{Geolocator, Location};
 pub use info::{ApiInfo, NodeInfo, PlanInfo, SubscriptionInfo};
-pub use interceptor::{Interceptor, Invocation, LogMask, Reporter, Reporting};
+pub use interceptor::{
+    BodyReceiver, Interceptor, Invocation, LogMask, Reporter, Reporting, RequestStream,
+};
 pub use kafka::{
     BindError, KafkaBatch, KafkaClient, KafkaConnection, KafkaHeader, KafkaMeasure, KafkaNames,
     KafkaOperation, KafkaPolicy, KafkaProducing, KafkaRate, KafkaRecord, KafkaRecords,

@@ -2,6 +2,7 @@
 
 use serde_json::Value;
 use tidegate_control_admin_core::definition::text;
+use tidegate_policies::{CallerUse, Placement};
 
 /// False for TCP and Kafka APIs, which never read `X-Forwarded-For`.
 pub(super) fn is_http(definition: &Value) -> bool {
@@ -10,7 +11,7 @@ pub(super) fn is_http(definition: &Value) -> bool {
 }
 
 /// Names the first use of the client address in an API, a shared policy group or the organisation.
-pub(super) fn first_use(definition: &Value) -> Option<&'static str> {
+pub(super) fn first_use(definition: &Value) -> Option<String> {
     let plans = definition.get("plans").and_then(Value::as_array);
     let plans = || plans.into_iter().flatten();
     let is_keyless = |plan: &Value| {
@@ -28,12 +29,12 @@ pub(super) fn first_use(definition: &Value) -> Option<&'static str> {
 }
 
 /// `is_keyless` is set where anonymous clients are admitted, which limits count by address.
-fn find(value: &Value, is_keyless: bool) -> Option<&'static str> {
+fn find(value: &Value, is_keyless: bool) -> Option<String> {
     match value {
         Value::String(text) => {
             // Scripts may also call `getRemoteAddress()`.
             let reads = text.contains("remoteAddress") || text.contains("RemoteAddress");
-            reads.then_some("request.remoteAddress")
+            reads.then(|| "request.remoteAddress".to_owned())
         }
         Value::Array(items) => items.iter().find_map(|item| find(item, is_keyless)),
         Value::Object(_) if value.get("enabled") == Some(&Value::Bool(false)) => None,
@@ -43,16 +44,18 @@ fn find(value: &Value, is_keyless: bool) -> Option<&'static str> {
     }
 }
 
-fn of_step(step: &Value, is_keyless: bool) -> Option<&'static str> {
-    let is_set = |option: &str| step.pointer(option) == Some(&Value::Bool(true));
-    match text(step, "policy")? {
-        "ip-filtering" => Some("ip-filtering"),
-        "geoip-filtering" | "policy-geoip-filtering" => Some("geoip-filtering"),
-        "rate-limit" if is_keyless && !is_set("/configuration/rate/useKeyOnly") => {
-            Some("rate-limit on a keyless plan")
-        }
-        "quota" if is_keyless && !is_set("/configuration/quota/useKeyOnly") => {
-            Some("quota on a keyless plan")
+fn of_step(step: &Value, is_keyless: bool) -> Option<String> {
+    let policy = tidegate_policies::find(text(step, "policy")?)?;
+    let is_protective = policy.declaration().protection.is_protective();
+    match policy
+        .check(&step["configuration"], &Placement::default())
+        .caller
+    {
+        CallerUse::UsesAddress => Some(policy.name().to_owned()),
+        CallerUse::NeedsSubscription | CallerUse::UsesSubscription
+            if is_keyless && is_protective =>
+        {
+            Some(format!("{} on a keyless plan", policy.name()))
         }
         _ => None,
     }
@@ -101,7 +104,7 @@ mod tests {
             ),
             (json!({"flows": flows(by_key), "plans": [keyless()]}), None),
         ] {
-            assert_eq!(first_use(&definition), expected, "{definition}");
+            assert_eq!(first_use(&definition).as_deref(), expected, "{definition}");
         }
     }
 

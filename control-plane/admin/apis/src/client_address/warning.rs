@@ -1,9 +1,9 @@
 //! The deployment warning about a client address that can be spoofed.
 
 use serde_json::Value;
-use tidegate_control_admin_core::{AdminError, entitlement::Entitlement};
+use tidegate_control_admin_core::{AdminError, entitlement::Entitlement, render};
 use tidegate_control_distribution::edges::EdgeDirectory;
-use tidegate_model::AssetKind;
+use tidegate_model::{AssetKind, NoticeCode};
 use tidegate_proto::{
     admin::v1::{ApplyResult, Notice},
     raft::v1::PeerEdge,
@@ -20,7 +20,7 @@ pub const REMEDY: &str =
 #[derive(Debug)]
 pub struct ClientAddressUse {
     /// The first feature that relies on it, such as `ip-filtering`.
-    feature: &'static str,
+    feature: String,
     entitlement: Entitlement,
 }
 
@@ -61,7 +61,7 @@ impl ClientAddressUse {
 /// What a deployed object itself says about its use of the client address.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Profile {
-    feature: Option<&'static str>,
+    feature: Option<String>,
     /// The IDs of the shared policy groups that it runs.
     groups: Vec<String>,
     entitlement: Entitlement,
@@ -108,7 +108,7 @@ impl Profile {
         state: &dyn StateReader,
         environment: &EnvironmentId,
     ) -> Result<Option<ClientAddressUse>, AdminError> {
-        let mut feature = self.feature;
+        let mut feature = self.feature.clone();
         for group in &self.groups {
             if feature.is_none() {
                 let kind = AssetKind::SharedPolicyGroup.as_str();
@@ -133,12 +133,10 @@ pub async fn warning(edges: &EdgeDirectory, usage: Option<ClientAddressUse>) -> 
         0 => format!("edge {first}"),
         more => format!("edge {first} and {more} more"),
     };
-    Some(Notice {
-        code: "client-address-untrusted".to_owned(),
-        path: String::new(),
-        message: format!(
-            "{} relies on the client address, which any client can forge with X-Forwarded-For on {edges}; {REMEDY}",
-            usage.feature
-        ),
-    })
+    let message = format!(
+        "{} relies on the client address, which any client can forge with X-Forwarded-For on {edges}; {REMEDY}",
+        usage.feature
+    );
+    let notice = tidegate_model::Notice::new(NoticeCode::ClientAddressUntrusted, "", message);
+    Some(render::notice(&notice))
 }

@@ -90,6 +90,12 @@ impl Label for ApiKind {
 }
 
 impl ApiKind {
+    /// Reads a name in any letter case, with `-` or `_`.
+    #[must_use]
+    pub fn parse(name: &str) -> Option<Self> {
+        Self::from_label(name)
+    }
+
     /// Returns whether its endpoints are language models or MCP servers, whose calls can take minutes.
     #[must_use]
     pub fn is_ai(self) -> bool {
@@ -124,6 +130,16 @@ impl Api {
             (Some(api), collector) => collector.finish(api),
             (None, collector) => Err(collector.finish(()).err().unwrap_or_default()),
         }
+    }
+
+    /// Returns false for Kafka and TCP APIs.
+    #[must_use]
+    pub fn runs_organization_flows(&self) -> bool {
+        self.kind != ApiKind::Native
+            && !self
+                .listeners
+                .iter()
+                .any(|one| matches!(one, Listener::Tcp(_)))
     }
 
     /// Returns the first endpoint group, which receives requests unless a policy reroutes them.

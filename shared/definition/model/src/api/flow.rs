@@ -154,6 +154,21 @@ impl Flow {
         })
     }
 
+    /// Returns its selector of the type `http`.
+    pub fn http_selector(&self) -> Option<&Selector> {
+        self.selectors
+            .iter()
+            .find(|selector| matches!(selector, Selector::Http { .. }))
+    }
+
+    /// Returns the methods of its selector of the type `mcp`.
+    pub fn mcp_methods(&self) -> Option<&[String]> {
+        self.selectors.iter().find_map(|selector| match selector {
+            Selector::Mcp { methods } => Some(methods.as_slice()),
+            _ => None,
+        })
+    }
+
     /// Returns the steps of every phase with its field name, in execution order.
     pub fn phases(&self) -> [(&'static str, &[Step]); 6] {
         [
@@ -204,6 +219,35 @@ impl Selector {
             },
             _ => Self::Other(at.value().clone()),
         })
+    }
+
+    /// Returns whether it is an `http` selector for every path and method.
+    pub fn takes_all_requests(&self) -> bool {
+        matches!(self, Self::Http { path, path_operator: PathOperator::StartsWith, methods }
+            if matches!(path.as_str(), "" | "/") && methods.is_empty())
+    }
+
+    /// Returns false only if it cannot match a request. Its path is compared up to the first parameter or wildcard.
+    pub fn may_take(&self, method: &str, request_path: &str) -> bool {
+        let Self::Http {
+            path,
+            path_operator,
+            methods,
+        } = self
+        else {
+            return true;
+        };
+        let (path, request_path) = (path.trim_matches('/'), request_path.trim_matches('/'));
+        let fits = match path.find(|c: char| !c.is_alphanumeric() && !"/-_~".contains(c)) {
+            Some(_) if path.contains('|') => true,
+            // A quantifier can make the last literal character optional.
+            Some(end) => request_path
+                .as_bytes()
+                .starts_with(&path.as_bytes()[..end.saturating_sub(1)]),
+            None if *path_operator == PathOperator::Equals => request_path == path,
+            None => request_path.starts_with(path),
+        };
+        fits && (methods.is_empty() || methods.iter().any(|one| one == method))
     }
 
     /// The name of the selector's type.

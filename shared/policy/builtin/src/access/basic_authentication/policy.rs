@@ -7,8 +7,9 @@ use http::{
 };
 use tidegate_expression::Requirements;
 use tidegate_policy::{
-    AsyncPolicy, CompileContext, Compiled, ConfigError, Exchange, ExchangeRequest, Failure,
-    Outcome, Phase, PolicyKind, Progress, Services,
+    ApiTypes, AsyncPolicy, BodyUse, CallerUse, Check, CompileContext, Compiled, ConfigError,
+    Declaration, Exchange, ExchangeRequest, Failure, Outcome, Phase, PolicyKind, Progress,
+    Protection, Services,
 };
 
 use super::config::BasicAuthenticationConfig;
@@ -25,7 +26,14 @@ pub struct BasicAuthentication;
 
 impl PolicyKind for BasicAuthentication {
     const NAME: &'static str = "policy-basic-authentication";
-    const PHASES: &'static [Phase] = &[Phase::Request];
+    const DECLARATION: Declaration = Declaration {
+        api_types: ApiTypes::Http,
+        phases: &[Phase::Request],
+        body: BodyUse::Streams,
+        protection: Protection::Access,
+        caller: CallerUse::Establishes,
+    };
+    const CHECKS: &'static [Check<Self::Config>] = &[];
     type Config = BasicAuthenticationConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {

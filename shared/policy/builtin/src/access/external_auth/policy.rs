@@ -9,15 +9,16 @@ use http::{
 };
 use percent_encoding::percent_decode_str;
 use tidegate_policy::{
-    AsyncPolicy, CallError, CallOptions, CompileContext, Compiled, ConfigError, Exchange,
-    ExchangeRequest, Failure, OutboundCall, Outcome, Phase, PolicyKind, Progress, Requirements,
-    Services,
+    ApiTypes, AsyncPolicy, BodyUse, CallError, CallOptions, CallerUse, Check, CompileContext,
+    Compiled, ConfigError, Declaration, Exchange, ExchangeRequest, Failure, OutboundCall, Outcome,
+    Phase, PolicyKind, Progress, Protection, Requirements, Services,
 };
 
 use super::{
     config::{AuthProtocol, ExternalAuthConfig},
     decision::{Decision, remove_header},
     grpc_check, http_check,
+    principal::principal,
 };
 use crate::support::outbound::{absolute, trusted_certificates};
 
@@ -35,7 +36,14 @@ pub struct ExternalAuth;
 
 impl PolicyKind for ExternalAuth {
     const NAME: &'static str = "external-auth";
-    const PHASES: &'static [Phase] = &[Phase::Request];
+    const DECLARATION: Declaration = Declaration {
+        api_types: ApiTypes::Http,
+        phases: &[Phase::Request],
+        body: BodyUse::Configurable,
+        protection: Protection::Access,
+        caller: CallerUse::Establishes,
+    };
+    const CHECKS: &'static [Check<Self::Config>] = &[];
     type Config = ExternalAuthConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
@@ -48,19 +56,32 @@ impl PolicyKind for ExternalAuth {
             ));
         }
         let service = Service::compile(&config)?;
-        let (section, sent, owned) = match service {
+        let (section, sent, owned, also_owned) = match service {
             Service::Http { .. } => (
                 "http",
                 config.http.allowed_headers,
                 config.http.allowed_response_headers,
+                config.grpc.allowed_response_headers,
             ),
             Service::Grpc { .. } => (
                 "grpc",
                 config.grpc.allowed_headers,
                 config.grpc.allowed_response_headers,
+                config.http.allowed_response_headers,
             ),
         };
-        let step = Check {
+        let mut owned = header_names(owned, &format!("{section}.allowedResponseHeaders"))?;
+        let may_set_any = owned.is_empty();
+        // The endpoint trusts these too. An invalid name, which no client can send, must not stop a deployed API.
+        for name in also_owned.unwrap_or_default().iter().take(HEADER_NAMES_MAX) {
+            let name = name
+                .trim()
+                .parse::<HeaderName>()
+                .ok()
+                .filter(|name| !owned.contains(name));
+            owned.extend(name);
+        }
+        let step = AuthStep {
             options: Arc::new(CallOptions {
                 connect_timeout: Duration::from_millis(timeout_ms),
                 timeout: Duration::from_millis(timeout_ms),
@@ -71,7 +92,8 @@ impl PolicyKind for ExternalAuth {
             }),
             service,
             sent: header_names(sent, &format!("{section}.allowedHeaders"))?,
-            owned: header_names(owned, &format!("{section}.allowedResponseHeaders"))?,
+            owned,
+            may_set_any,
             body_bytes_max: config.forward_body.max_size.unwrap_or(0) as usize,
         };
         let needs = Requirements {
@@ -159,18 +181,28 @@ impl Service {
     }
 }
 
-struct Check {
+struct AuthStep {
     service: Service,
     options: Arc<CallOptions>,
     /// The headers that are sent to the service.
     sent: Vec<HeaderName>,
     /// The headers that only the service may set.
     owned: Vec<HeaderName>,
+    /// Whether a gRPC service may set other headers too.
+    may_set_any: bool,
     /// 0 if no body is sent.
     body_bytes_max: usize,
 }
 
-impl Check {
+impl AuthStep {
+    fn is_sent(&self, name: &HeaderName) -> bool {
+        self.sent.contains(name)
+            || match self.service {
+                Service::Http { .. } => name == AUTHORIZATION,
+                Service::Grpc { .. } => self.sent.is_empty(),
+            }
+    }
+
     /// Returns the body to send, or why the request cannot be checked.
     fn body<'r>(&self, request: &'r ExchangeRequest) -> Result<Option<&'r Bytes>, Box<Failure>> {
         let body = request.content.bytes().filter(|_| self.body_bytes_max > 0);
@@ -226,13 +258,14 @@ impl Check {
         })?;
         let decision = match self.service {
             Service::Http { .. } => http_check::decision(response, &self.owned),
+            Service::Grpc { .. } if self.may_set_any => grpc_check::decision(&response, &[]),
             Service::Grpc { .. } => grpc_check::decision(&response, &self.owned),
         };
         Ok(decision.map_err(unavailable)?)
     }
 }
 
-impl AsyncPolicy for Check {
+impl AsyncPolicy for AuthStep {
     fn on_request<'a>(
         &'a self,
         exchange: &'a mut Exchange,
@@ -250,6 +283,14 @@ impl AsyncPolicy for Check {
                 Ok(body) => self.decide(&exchange.request, body, services).await,
                 Err(failure) => return Outcome::Fail(failure),
             };
+            if let Ok(Decision::Allow(changes)) = &decided {
+                let caller = principal(
+                    &exchange.request.headers,
+                    |name| self.is_sent(name),
+                    changes,
+                );
+                exchange.identify(caller);
+            }
             match decided {
                 Ok(decision) => decision.apply(&self.owned, exchange),
                 Err(failure) => Outcome::Fail(failure),

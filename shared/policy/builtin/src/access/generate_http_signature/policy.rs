@@ -8,8 +8,8 @@ use http::header::{AUTHORIZATION, DATE};
 use http::{HeaderName, HeaderValue, StatusCode};
 use tidegate_expression::Template;
 use tidegate_policy::{
-    CompileContext, Compiled, ConfigError, Exchange, ExchangeRequest, Failure, InlinePolicy,
-    Outcome, Phase, PolicyKind,
+    ApiTypes, BodyUse, CallerUse, Check, CompileContext, Compiled, ConfigError, Declaration,
+    Exchange, ExchangeRequest, Failure, InlinePolicy, Outcome, Phase, PolicyKind, Protection,
 };
 
 use super::config::GenerateHttpSignatureConfig;
@@ -29,7 +29,14 @@ pub struct GenerateHttpSignature;
 
 impl PolicyKind for GenerateHttpSignature {
     const NAME: &'static str = "generate-http-signature";
-    const PHASES: &'static [Phase] = &[Phase::Request, Phase::MessageResponse];
+    const DECLARATION: Declaration = Declaration {
+        api_types: ApiTypes::Http,
+        phases: &[Phase::Request, Phase::MessageResponse],
+        body: BodyUse::Streams,
+        protection: Protection::None,
+        caller: CallerUse::None,
+    };
+    const CHECKS: &'static [Check<Self::Config>] = &[];
     type Config = GenerateHttpSignatureConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {

@@ -8,8 +8,8 @@ use http::StatusCode;
 use serde_json::{Map, Value as Json, json};
 use tidegate_expression::{Requirements, Text, TimeAndRandom, Value};
 use tidegate_policy::{
-    AsyncPolicy, CompileContext, Compiled, ConfigError, Exchange, Failure, Outcome, Phase,
-    PolicyKind, Progress, Services,
+    ApiTypes, AsyncPolicy, BodyUse, CallerUse, Check, CompileContext, Compiled, ConfigError,
+    Declaration, Exchange, Failure, Outcome, Phase, PolicyKind, Progress, Protection, Services,
 };
 
 use super::{
@@ -31,7 +31,14 @@ pub struct GenerateJwt;
 
 impl PolicyKind for GenerateJwt {
     const NAME: &'static str = "policy-generate-jwt";
-    const PHASES: &'static [Phase] = &[Phase::Request];
+    const DECLARATION: Declaration = Declaration {
+        api_types: ApiTypes::Http,
+        phases: &[Phase::Request],
+        body: BodyUse::Streams,
+        protection: Protection::None,
+        caller: CallerUse::None,
+    };
+    const CHECKS: &'static [Check<Self::Config>] = &[];
     type Config = GenerateJwtConfig;
 
     fn compile(config: Self::Config, ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {

@@ -3,8 +3,9 @@
 use http::StatusCode;
 use tidegate_expression::{Text, Value};
 use tidegate_policy::{
-    AsyncPolicy, CompileContext, Compiled, ConfigError, Exchange, Failure, Location, Phase,
-    PolicyKind, Progress, Requirements, Services,
+    ApiTypes, AsyncPolicy, BodyUse, CallerUse, Check, CompileContext, Compiled, ConfigError,
+    Declaration, Exchange, Failure, Location, Phase, PolicyKind, Progress, Protection,
+    Requirements, Services,
 };
 
 use super::config::{GeoRule, GeoRuleKind, GeoipFilteringConfig};
@@ -19,9 +20,21 @@ const EARTH_RADIUS_M: f64 = 6_371_000.0;
 #[derive(Debug)]
 pub struct GeoipFiltering;
 
+impl GeoipFiltering {
+    /// Gravitee's exports and its documentation name this policy differently.
+    pub(crate) const ALIAS: &str = "policy-geoip-filtering";
+}
+
 impl PolicyKind for GeoipFiltering {
     const NAME: &'static str = "geoip-filtering";
-    const PHASES: &'static [Phase] = &[Phase::Request];
+    const DECLARATION: Declaration = Declaration {
+        api_types: ApiTypes::Http,
+        phases: &[Phase::Request],
+        body: BodyUse::Streams,
+        protection: Protection::Access,
+        caller: CallerUse::UsesAddress,
+    };
+    const CHECKS: &'static [Check<Self::Config>] = &[];
     type Config = GeoipFilteringConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {

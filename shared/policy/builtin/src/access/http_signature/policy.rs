@@ -2,7 +2,10 @@
 
 use http::HeaderName;
 use tidegate_expression::Template;
-use tidegate_policy::{CompileContext, Compiled, ConfigError, Phase, PolicyKind};
+use tidegate_policy::{
+    ApiTypes, BodyUse, CallerUse, Check, CompileContext, Compiled, ConfigError, Declaration, Phase,
+    PolicyKind, Protection,
+};
 
 use super::config::HttpSignatureConfig;
 use super::signing;
@@ -21,7 +24,14 @@ pub struct HttpSignature;
 
 impl PolicyKind for HttpSignature {
     const NAME: &'static str = "http-signature";
-    const PHASES: &'static [Phase] = &[Phase::Request];
+    const DECLARATION: Declaration = Declaration {
+        api_types: ApiTypes::Http,
+        phases: &[Phase::Request],
+        body: BodyUse::Streams,
+        protection: Protection::Access,
+        caller: CallerUse::Establishes,
+    };
+    const CHECKS: &'static [Check<Self::Config>] = &[];
     type Config = HttpSignatureConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {

@@ -6,8 +6,8 @@ use std::net::IpAddr;
 use http::{HeaderName, StatusCode};
 use tidegate_expression::Template;
 use tidegate_policy::{
-    AsyncPolicy, CompileContext, Compiled, ConfigError, Exchange, Failure, Outcome, Phase,
-    PolicyKind, Progress, Services,
+    ApiTypes, AsyncPolicy, BodyUse, CallerUse, Check, CompileContext, Compiled, ConfigError,
+    Declaration, Exchange, Failure, Outcome, Phase, PolicyKind, Progress, Protection, Services,
 };
 
 use super::config::{IpFilteringConfig, IpVersion};
@@ -25,7 +25,14 @@ pub struct IpFiltering;
 
 impl PolicyKind for IpFiltering {
     const NAME: &'static str = "ip-filtering";
-    const PHASES: &'static [Phase] = &[Phase::Request];
+    const DECLARATION: Declaration = Declaration {
+        api_types: ApiTypes::Http,
+        phases: &[Phase::Request],
+        body: BodyUse::Streams,
+        protection: Protection::Access,
+        caller: CallerUse::UsesAddress,
+    };
+    const CHECKS: &'static [Check<Self::Config>] = &[];
     type Config = IpFilteringConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {

@@ -6,8 +6,9 @@ use bytes::Bytes;
 use http::{HeaderValue, StatusCode, header::CONTENT_TYPE};
 use tidegate_expression::Requirements;
 use tidegate_policy::{
-    AsyncPolicy, CompileContext, Compiled, ConfigError, CostEstimate, Exchange, Failure, Outcome,
-    Phase, PolicyKind, Progress, Services,
+    ApiTypes, AsyncPolicy, BodyUse, CallerUse, Check, CompileContext, Compiled, ConfigError,
+    CostEstimate, Declaration, Exchange, Failure, Outcome, Phase, PolicyKind, Principal, Progress,
+    Protection, Services,
 };
 
 use super::{config::JwsConfig, revocation::Revocations, verify::JwsVerifier};
@@ -19,7 +20,14 @@ pub struct Jws;
 
 impl PolicyKind for Jws {
     const NAME: &'static str = "jws";
-    const PHASES: &'static [Phase] = &[Phase::Request];
+    const DECLARATION: Declaration = Declaration {
+        api_types: ApiTypes::Http,
+        phases: &[Phase::Request],
+        body: BodyUse::Reads,
+        protection: Protection::Access,
+        caller: CallerUse::Establishes,
+    };
+    const CHECKS: &'static [Check<Self::Config>] = &[];
     type Config = JwsConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
@@ -74,6 +82,7 @@ impl AsyncPolicy for JwsStep {
             {
                 return unauthorized(cause);
             }
+            exchange.identify(Principal::Certificate(signed.certificate.into()));
             accept(exchange, signed.payload)
         })
     }

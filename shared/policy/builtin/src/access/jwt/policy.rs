@@ -1,8 +1,8 @@
 //! The `jwt` policy as a step, and its error keys.
 
 use tidegate_policy::{
-    AsyncPolicy, CompileContext, Compiled, ConfigError, Exchange, Failure, Outcome, Phase,
-    PolicyKind, Progress, Services,
+    ApiTypes, AsyncPolicy, BodyUse, CallerUse, Check, CompileContext, Compiled, ConfigError,
+    Declaration, Exchange, Failure, Outcome, Phase, PolicyKind, Progress, Protection, Services,
 };
 
 use super::{
@@ -32,7 +32,14 @@ pub struct Jwt;
 
 impl PolicyKind for Jwt {
     const NAME: &'static str = NAME;
-    const PHASES: &'static [Phase] = &[Phase::Request];
+    const DECLARATION: Declaration = Declaration {
+        api_types: ApiTypes::Http,
+        phases: &[Phase::Request],
+        body: BodyUse::Streams,
+        protection: Protection::Access,
+        caller: CallerUse::Establishes,
+    };
+    const CHECKS: &'static [Check<Self::Config>] = &[];
     type Config = JwtConfig;
 
     fn compile(config: JwtConfig, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {

@@ -6,9 +6,11 @@ use http::StatusCode;
 use regex::Regex;
 use tidegate_expression::Condition;
 use tidegate_mcp::{AccessList, Action};
+use tidegate_model::api::{FlowMode, Selector};
 use tidegate_policy::{
-    AiCall, CompileContext, Compiled, ConfigError, Exchange, Failure, InlinePolicy, Outcome, Phase,
-    PolicyKind, Requirements,
+    AiCall, ApiTypes, BodyUse, CallerUse, Check, CompileContext, Compiled, ConfigError,
+    Declaration, Exchange, Failure, InlinePolicy, Outcome, Phase, Placement, PolicyKind,
+    Protection, Requirements, StepReport,
 };
 
 use super::config::{Feature, McpAclConfig, PatternType};
@@ -24,7 +26,14 @@ pub struct McpAcl;
 
 impl PolicyKind for McpAcl {
     const NAME: &'static str = "mcp-acl";
-    const PHASES: &'static [Phase] = &[Phase::Request];
+    const DECLARATION: Declaration = Declaration {
+        api_types: ApiTypes::Mcp,
+        phases: &[Phase::Request],
+        body: BodyUse::Streams,
+        protection: Protection::Access,
+        caller: CallerUse::None,
+    };
+    const CHECKS: &'static [Check<Self::Config>] = &[Check::Placement(check_placement)];
     type Config = McpAclConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
@@ -56,6 +65,23 @@ impl PolicyKind for McpAcl {
             entries.push((condition, grants.collect::<Result<_, _>>()?));
         }
         Ok(Compiled::inline(Entries(entries), needs))
+    }
+}
+
+fn check_placement(_: &McpAclConfig, placement: &Placement<'_>, report: &mut StepReport) {
+    let Some(flow) = placement.flow else {
+        return;
+    };
+    let sees_all_calls = match placement.mode {
+        FlowMode::Default => flow
+            .http_selector()
+            .is_none_or(Selector::takes_all_requests),
+        FlowMode::BestMatch => flow.http_selector().is_none() && flow.mcp_methods().is_some(),
+    };
+    if !sees_all_calls {
+        report.unmet = Some(
+            "a flow with an mcp selector and no http selector: some tool calls would skip this one",
+        );
     }
 }
 

@@ -1,8 +1,8 @@
 //! Compiles and runs the `oauth2` policy.
 
 use tidegate_policy::{
-    AsyncPolicy, CompileContext, Compiled, ConfigError, Exchange, Outcome, Phase, PolicyKind,
-    Progress, Services,
+    ApiTypes, AsyncPolicy, BodyUse, CallerUse, Check, CompileContext, Compiled, ConfigError,
+    Declaration, Exchange, Outcome, Phase, PolicyKind, Progress, Protection, Services,
 };
 
 use super::{
@@ -41,7 +41,14 @@ pub struct OAuth2;
 
 impl PolicyKind for OAuth2 {
     const NAME: &'static str = NAME;
-    const PHASES: &'static [Phase] = &[Phase::Request];
+    const DECLARATION: Declaration = Declaration {
+        api_types: ApiTypes::Http,
+        phases: &[Phase::Request],
+        body: BodyUse::Streams,
+        protection: Protection::Access,
+        caller: CallerUse::Establishes,
+    };
+    const CHECKS: &'static [Check<Self::Config>] = &[];
     type Config = OAuth2Config;
 
     fn compile(config: OAuth2Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {

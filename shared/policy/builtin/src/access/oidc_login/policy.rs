@@ -4,10 +4,12 @@ use http::{
     HeaderValue,
     header::{AUTHORIZATION, SET_COOKIE, UPGRADE},
 };
-use tidegate_expression::{Template, parse_json};
+use tidegate_expression::{Template, Text, parse_json};
+use tidegate_model::{Notice, NoticeCode};
 use tidegate_policy::{
-    AsyncPolicy, CallOptions, CompileContext, Compiled, ConfigError, Exchange, Outcome, Phase,
-    PolicyKind, Progress, Requirements, Services,
+    ApiTypes, AsyncPolicy, BodyUse, CallOptions, CallerUse, Check, CompileContext, Compiled,
+    ConfigError, Declaration, Exchange, Outcome, Phase, Placement, PolicyKind, Principal, Progress,
+    Protection, Requirements, Services, StepReport,
 };
 
 use super::{
@@ -23,6 +25,8 @@ use crate::{
     support::{failures::continue_with_error, outbound::trusted_certificates},
 };
 
+const CALLBACK_PATH: &str = "/oauth2/callback";
+const LOGOUT_PATH: &str = "/oauth2/logout";
 const RESPONSE_BYTES_MAX: u64 = 256 * 1024;
 
 /// The `oidc-login` policy.
@@ -31,7 +35,14 @@ pub struct OidcLogin;
 
 impl PolicyKind for OidcLogin {
     const NAME: &'static str = "oidc-login";
-    const PHASES: &'static [Phase] = &[Phase::Request];
+    const DECLARATION: Declaration = Declaration {
+        api_types: ApiTypes::Http,
+        phases: &[Phase::Request],
+        body: BodyUse::Streams,
+        protection: Protection::Access,
+        caller: CallerUse::Establishes,
+    };
+    const CHECKS: &'static [Check<Self::Config>] = &[Check::Placement(check_placement)];
     type Config = OidcLoginConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
@@ -69,8 +80,8 @@ impl PolicyKind for OidcLogin {
                 .map(|secret| ConfigError::template("clientSecret", &secret))
                 .transpose()?,
             scope: Vec::from_iter(["openid"].into_iter().chain(scopes)).join(" "),
-            callback_path: path("callbackPath", config.callback_path, "/oauth2/callback")?,
-            logout_path: path("logoutPath", config.logout_path, "/oauth2/logout")?,
+            callback_path: path("callbackPath", config.callback_path, CALLBACK_PATH)?,
+            logout_path: path("logoutPath", config.logout_path, LOGOUT_PATH)?,
             post_logout_uri: post_logout_uri
                 .map(|uri| {
                     checked("postLogoutRedirectUri", uri, "an absolute URL", |uri| {
@@ -102,6 +113,32 @@ impl PolicyKind for OidcLogin {
             .as_ref()
             .map_or(Requirements::NONE, Template::needs);
         Ok(Compiled::asynchronous(step, needs))
+    }
+}
+
+fn check_placement(config: &OidcLoginConfig, placement: &Placement<'_>, report: &mut StepReport) {
+    for (field, configured, default) in [
+        ("callbackPath", &config.callback_path, CALLBACK_PATH),
+        ("logoutPath", &config.logout_path, LOGOUT_PATH),
+    ] {
+        let Ok(path) = path(field, configured.clone(), default) else {
+            continue;
+        };
+        let mut selectors = placement
+            .flows_of_policy
+            .iter()
+            .map(|flow| flow.http_selector());
+        let is_served = selectors.any(|http| http.is_none_or(|http| http.may_take("GET", &path)));
+        if placement.flow.is_some() && !is_served {
+            let message = format!(
+                "no flow with this policy selects {path}, so that request reaches the endpoint"
+            );
+            report.notices.push(Notice::new(
+                NoticeCode::UnservedLoginPath,
+                format!("configuration.{field}"),
+                message,
+            ));
+        }
     }
 }
 
@@ -192,7 +229,9 @@ impl LoginStep {
         let claims =
             id_token::payload(&session.id_token).and_then(|text| parse_json(text.as_bytes()).ok());
         exchange.attributes.set_platform("oidc.claims", claims);
-        exchange.attributes.set_platform("user", session.subject);
+        let user = Text::from(session.subject);
+        exchange.identify(Principal::User(user.clone()));
+        exchange.attributes.set_platform("user", user);
         if let Some(token) = session.access_token.filter(|_| self.forwards_access_token) {
             let mut bearer =
                 HeaderValue::try_from(format!("Bearer {token}")).map_err(unavailable)?;

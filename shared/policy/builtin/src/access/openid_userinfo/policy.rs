@@ -4,8 +4,9 @@ use http::header::{AUTHORIZATION, WWW_AUTHENTICATE};
 use http::{HeaderValue, StatusCode};
 use tidegate_expression::{Template, Text};
 use tidegate_policy::{
-    AsyncPolicy, CompileContext, Compiled, ConfigError, Exchange, Failure, Outcome, Phase,
-    PolicyKind, Progress, ResourceError, Services,
+    ApiTypes, AsyncPolicy, BodyUse, CallerUse, Check, CompileContext, Compiled, ConfigError,
+    Declaration, Exchange, Failure, Outcome, Phase, PolicyKind, Principal, Progress, Protection,
+    ResourceError, Services,
 };
 
 use super::config::OpenidUserinfoConfig;
@@ -19,7 +20,14 @@ pub struct OpenidUserinfo;
 
 impl PolicyKind for OpenidUserinfo {
     const NAME: &'static str = "policy-openid-userinfo";
-    const PHASES: &'static [Phase] = &[Phase::Request];
+    const DECLARATION: Declaration = Declaration {
+        api_types: ApiTypes::Http,
+        phases: &[Phase::Request],
+        body: BodyUse::Streams,
+        protection: Protection::Access,
+        caller: CallerUse::Establishes,
+    };
+    const CHECKS: &'static [Check<Self::Config>] = &[];
     type Config = OpenidUserinfoConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
@@ -56,6 +64,7 @@ impl UserinfoLookup {
             Ok(payload) => payload,
             Err(error) => return lookup_failure(&error),
         };
+        exchange.identify(Principal::Token(token.clone()));
         let attributes = &mut exchange.attributes;
         attributes.set_platform("oauth.access_token", token);
         if self.extracts_payload {

@@ -3,8 +3,8 @@
 use http::StatusCode;
 use tidegate_expression::{Requirements, Value};
 use tidegate_policy::{
-    CompileContext, Compiled, ConfigError, Exchange, Failure, InlinePolicy, Outcome, Phase,
-    PolicyKind,
+    ApiTypes, BodyUse, CallerUse, Check, CompileContext, Compiled, ConfigError, Declaration,
+    Exchange, Failure, InlinePolicy, Outcome, Phase, PolicyKind, Protection,
 };
 
 use super::config::RbacConfig;
@@ -18,7 +18,14 @@ pub struct Rbac;
 
 impl PolicyKind for Rbac {
     const NAME: &'static str = "rbac";
-    const PHASES: &'static [Phase] = &[Phase::Request];
+    const DECLARATION: Declaration = Declaration {
+        api_types: ApiTypes::Http,
+        phases: &[Phase::Request],
+        body: BodyUse::Streams,
+        protection: Protection::Access,
+        caller: CallerUse::NeedsUser,
+    };
+    const CHECKS: &'static [Check<Self::Config>] = &[];
     type Config = RbacConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {

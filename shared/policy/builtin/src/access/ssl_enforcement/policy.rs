@@ -4,8 +4,9 @@ use bytes::Bytes;
 use http::{HeaderName, StatusCode, header::FORWARDED};
 use tidegate_expression::Requirements;
 use tidegate_policy::{
-    CompileContext, Compiled, ConfigError, Exchange, ExchangeRequest, Failure, InlinePolicy,
-    Outcome, Phase, PolicyKind,
+    ApiTypes, BodyUse, CallerUse, Check, CompileContext, Compiled, ConfigError, Declaration,
+    Exchange, ExchangeRequest, Failure, InlinePolicy, Outcome, Phase, PolicyKind, Principal,
+    Protection,
 };
 
 use super::{
@@ -33,7 +34,14 @@ pub struct SslEnforcement;
 
 impl PolicyKind for SslEnforcement {
     const NAME: &'static str = "ssl-enforcement";
-    const PHASES: &'static [Phase] = &[Phase::Request];
+    const DECLARATION: Declaration = Declaration {
+        api_types: ApiTypes::Http,
+        phases: &[Phase::Request],
+        body: BodyUse::Streams,
+        protection: Protection::Access,
+        caller: CallerUse::Establishes,
+    };
+    const CHECKS: &'static [Check<Self::Config>] = &[];
     type Config = SslEnforcementConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
@@ -110,11 +118,8 @@ impl InlinePolicy for Enforcement {
         if !self.requires_certificate || is_subscriber && self.names.is_empty() {
             return Outcome::Continue;
         }
-        let certificate = self.certificate(request);
-        let parsed = certificate
-            .as_deref()
-            .and_then(|der| x509_parser::parse_x509_certificate(der).ok());
-        let Some((_, certificate)) = parsed else {
+        let der = self.certificate(request).unwrap_or_default();
+        let Ok((_, certificate)) = x509_parser::parse_x509_certificate(&der) else {
             return reject(
                 StatusCode::UNAUTHORIZED,
                 AUTHENTICATION_REQUIRED,
@@ -126,6 +131,7 @@ impl InlinePolicy for Enforcement {
             || Name::new(subject)
                 .is_some_and(|name| self.names.iter().any(|pattern| pattern.matches(&name)));
         if is_listed {
+            exchange.identify(Principal::Certificate(der.clone()));
             return Outcome::Continue;
         }
         let mut failure = Failure::new(StatusCode::FORBIDDEN)

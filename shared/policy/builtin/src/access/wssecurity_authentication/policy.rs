@@ -2,8 +2,9 @@
 
 use http::StatusCode;
 use tidegate_policy::{
-    AsyncPolicy, CompileContext, Compiled, ConfigError, CostEstimate, Exchange, Failure, Outcome,
-    Phase, PolicyKind, Progress, Services,
+    ApiTypes, AsyncPolicy, BodyUse, CallerUse, Check, CompileContext, Compiled, ConfigError,
+    CostEstimate, Declaration, Exchange, Failure, Outcome, Phase, PolicyKind, Progress, Protection,
+    Services,
 };
 
 use super::config::WssecurityAuthenticationConfig;
@@ -22,7 +23,14 @@ pub struct WssecurityAuthentication;
 
 impl PolicyKind for WssecurityAuthentication {
     const NAME: &'static str = "policy-wssecurity-authentication";
-    const PHASES: &'static [Phase] = &[Phase::Request];
+    const DECLARATION: Declaration = Declaration {
+        api_types: ApiTypes::Http,
+        phases: &[Phase::Request],
+        body: BodyUse::Reads,
+        protection: Protection::Access,
+        caller: CallerUse::Establishes,
+    };
+    const CHECKS: &'static [Check<Self::Config>] = &[];
     type Config = WssecurityAuthenticationConfig;
 
     fn compile(config: Self::Config, ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {

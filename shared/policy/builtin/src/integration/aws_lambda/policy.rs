@@ -3,7 +3,10 @@
 use std::{sync::Arc, time::Duration};
 
 use tidegate_expression::Requirements;
-use tidegate_policy::{CallOptions, CompileContext, Compiled, ConfigError, Phase, PolicyKind};
+use tidegate_policy::{
+    ApiTypes, BodyUse, CallOptions, CallerUse, Check, CompileContext, Compiled, ConfigError,
+    Declaration, Phase, PolicyKind, Protection,
+};
 
 use super::{
     config::{AwsLambdaConfig, InvocationType, LogType},
@@ -32,7 +35,14 @@ pub struct AwsLambda;
 
 impl PolicyKind for AwsLambda {
     const NAME: &'static str = "aws-lambda";
-    const PHASES: &'static [Phase] = &[Phase::Request, Phase::Response];
+    const DECLARATION: Declaration = Declaration {
+        api_types: ApiTypes::Http,
+        phases: &[Phase::Request, Phase::Response],
+        body: BodyUse::Streams,
+        protection: Protection::Custom,
+        caller: CallerUse::None,
+    };
+    const CHECKS: &'static [Check<Self::Config>] = &[Check::Support(unsupported)];
     type Config = AwsLambdaConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
@@ -87,22 +97,22 @@ impl PolicyKind for AwsLambda {
         };
         Ok(on_either_half(policy, needs))
     }
+}
 
-    fn undeployable(config: &Self::Config) -> Option<ConfigError> {
-        let is_blank =
-            |text: &Option<String>| text.as_deref().is_none_or(|text| text.trim().is_empty());
-        if !is_blank(&config.role_arn) {
-            let expected = "nothing: use the keys of a user that may call the function";
-            return Some(ConfigError::new("roleArn", "a role to assume", expected));
-        }
-        let fields = [
-            ("accessKey", &config.access_key),
-            ("secretKey", &config.secret_key),
-        ];
-        let (path, _) = fields.into_iter().find(|(_, key)| is_blank(key))?;
-        let expected = "a key: the edge has no AWS credentials of its own";
-        Some(ConfigError::new(path, "nothing", expected))
+fn unsupported(config: &AwsLambdaConfig) -> Option<ConfigError> {
+    let is_blank =
+        |text: &Option<String>| text.as_deref().is_none_or(|text| text.trim().is_empty());
+    if !is_blank(&config.role_arn) {
+        let expected = "nothing: use the keys of a user that may call the function";
+        return Some(ConfigError::new("roleArn", "a role to assume", expected));
     }
+    let fields = [
+        ("accessKey", &config.access_key),
+        ("secretKey", &config.secret_key),
+    ];
+    let (path, _) = fields.into_iter().find(|(_, key)| is_blank(key))?;
+    let expected = "a key: the edge has no AWS credentials of its own";
+    Some(ConfigError::new(path, "nothing", expected))
 }
 
 fn region(region: Option<&str>) -> Result<String, ConfigError> {

@@ -1,7 +1,10 @@
 //! Compiles the `data-cache` policy.
 
 use tidegate_expression::Text;
-use tidegate_policy::{CompileContext, Compiled, ConfigError, Phase, PolicyKind};
+use tidegate_policy::{
+    ApiTypes, BodyUse, CallerUse, Check, CompileContext, Compiled, ConfigError, Declaration, Phase,
+    PolicyKind, Protection,
+};
 
 use super::{
     config::DataCacheConfig,
@@ -23,7 +26,14 @@ pub struct DataCache;
 
 impl PolicyKind for DataCache {
     const NAME: &'static str = "data-cache";
-    const PHASES: &'static [Phase] = &[Phase::Request, Phase::Response];
+    const DECLARATION: Declaration = Declaration {
+        api_types: ApiTypes::Http,
+        phases: &[Phase::Request, Phase::Response],
+        body: BodyUse::Streams,
+        protection: Protection::Custom,
+        caller: CallerUse::None,
+    };
+    const CHECKS: &'static [Check<Self::Config>] = &[];
     type Config = DataCacheConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {

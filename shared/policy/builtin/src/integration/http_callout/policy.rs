@@ -6,8 +6,9 @@ use bytes::Bytes;
 use http::StatusCode;
 use tidegate_expression::{Condition, Requirements, Template, Text};
 use tidegate_policy::{
-    CallError, CallOptions, CompileContext, Compiled, ConfigError, CostEstimate, Exchange, Failure,
-    OutboundCall, Outcome, Phase, PolicyKind, Progress, Services,
+    ApiTypes, BodyUse, CallError, CallOptions, CallerUse, Check, CompileContext, Compiled,
+    ConfigError, CostEstimate, Declaration, Exchange, Failure, OutboundCall, Outcome, Phase,
+    PolicyKind, Progress, Protection, Services,
 };
 
 use super::config::HttpCalloutConfig;
@@ -32,7 +33,14 @@ pub struct HttpCallout;
 
 impl PolicyKind for HttpCallout {
     const NAME: &'static str = "policy-http-callout";
-    const PHASES: &'static [Phase] = &[Phase::Request, Phase::Response];
+    const DECLARATION: Declaration = Declaration {
+        api_types: ApiTypes::Http,
+        phases: &[Phase::Request, Phase::Response],
+        body: BodyUse::Streams,
+        protection: Protection::Custom,
+        caller: CallerUse::None,
+    };
+    const CHECKS: &'static [Check<Self::Config>] = &[];
     type Config = HttpCalloutConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {

@@ -4,8 +4,9 @@ use std::sync::Arc;
 
 use tidegate_expression::Condition;
 use tidegate_policy::{
-    BindError, CompileContext, Compiled, ConfigError, KafkaConnection, KafkaNames, KafkaOperation,
-    KafkaPolicy, KafkaResource, KafkaStep, Phase, PolicyKind,
+    ApiTypes, BindError, BodyUse, CallerUse, Check, CompileContext, Compiled, ConfigError,
+    Declaration, KafkaConnection, KafkaNames, KafkaOperation, KafkaPolicy, KafkaResource,
+    KafkaStep, Phase, PolicyKind, Protection,
 };
 
 use super::{
@@ -19,8 +20,14 @@ pub struct KafkaAcl;
 
 impl PolicyKind for KafkaAcl {
     const NAME: &'static str = "kafka-acl";
-    const PHASES: &'static [Phase] = &[Phase::Interact];
-    const IS_FOR_KAFKA: bool = true;
+    const DECLARATION: Declaration = Declaration {
+        api_types: ApiTypes::Kafka,
+        phases: &[Phase::Interact],
+        body: BodyUse::Streams,
+        protection: Protection::Access,
+        caller: CallerUse::None,
+    };
+    const CHECKS: &'static [Check<Self::Config>] = &[];
     type Config = KafkaAclConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {

@@ -4,8 +4,9 @@ use std::sync::Arc;
 
 use tidegate_expression::Condition;
 use tidegate_policy::{
-    BindError, CompileContext, Compiled, ConfigError, KafkaClient, KafkaConnection, KafkaPolicy,
-    KafkaStep, Phase, PolicyKind,
+    ApiTypes, BindError, BodyUse, CallerUse, Check, CompileContext, Compiled, ConfigError,
+    Declaration, KafkaClient, KafkaConnection, KafkaPolicy, KafkaStep, Phase, PolicyKind,
+    Protection,
 };
 
 use super::config::KafkaClientRulesConfig;
@@ -16,8 +17,14 @@ pub struct KafkaClientRules;
 
 impl PolicyKind for KafkaClientRules {
     const NAME: &'static str = "kafka-client-rules";
-    const PHASES: &'static [Phase] = &[Phase::Connect];
-    const IS_FOR_KAFKA: bool = true;
+    const DECLARATION: Declaration = Declaration {
+        api_types: ApiTypes::Kafka,
+        phases: &[Phase::Connect],
+        body: BodyUse::Streams,
+        protection: Protection::Access,
+        caller: CallerUse::None,
+    };
+    const CHECKS: &'static [Check<Self::Config>] = &[];
     type Config = KafkaClientRulesConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {

@@ -2,8 +2,8 @@
 
 use tidegate_expression::Condition;
 use tidegate_policy::{
-    CompileContext, Compiled, ConfigError, KafkaConnection, KafkaRecord, KafkaVerdict, Phase,
-    PolicyKind,
+    ApiTypes, BodyUse, CallerUse, Check, CompileContext, Compiled, ConfigError, Declaration,
+    KafkaConnection, KafkaRecord, KafkaVerdict, Phase, PolicyKind, Protection,
 };
 
 use super::config::KafkaMessageFilteringConfig;
@@ -15,8 +15,14 @@ pub struct KafkaMessageFiltering;
 
 impl PolicyKind for KafkaMessageFiltering {
     const NAME: &'static str = "kafka-message-filtering";
-    const PHASES: &'static [Phase] = &[Phase::MessageResponse];
-    const IS_FOR_KAFKA: bool = true;
+    const DECLARATION: Declaration = Declaration {
+        api_types: ApiTypes::Kafka,
+        phases: &[Phase::MessageResponse],
+        body: BodyUse::Streams,
+        protection: Protection::Access,
+        caller: CallerUse::None,
+    };
+    const CHECKS: &'static [Check<Self::Config>] = &[];
     type Config = KafkaMessageFilteringConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {

@@ -2,9 +2,11 @@
 
 use std::sync::Arc;
 
+use tidegate_model::{Notice, NoticeCode};
 use tidegate_policy::{
-    BindError, CompileContext, Compiled, ConfigError, KafkaBatch, KafkaConnection, KafkaPolicy,
-    KafkaProducing, KafkaStep, Phase, PolicyKind,
+    ApiTypes, BindError, BodyUse, CallerUse, Check, CompileContext, Compiled, ConfigError,
+    Declaration, KafkaBatch, KafkaConnection, KafkaPolicy, KafkaProducing, KafkaStep, Phase,
+    Placement, PolicyKind, Protection, StepReport,
 };
 
 use super::config::KafkaProduceRulesConfig;
@@ -16,8 +18,14 @@ pub struct KafkaProduceRules;
 
 impl PolicyKind for KafkaProduceRules {
     const NAME: &'static str = "kafka-produce-rules";
-    const PHASES: &'static [Phase] = &[Phase::MessageRequest];
-    const IS_FOR_KAFKA: bool = true;
+    const DECLARATION: Declaration = Declaration {
+        api_types: ApiTypes::Kafka,
+        phases: &[Phase::MessageRequest],
+        body: BodyUse::Streams,
+        protection: Protection::Validation,
+        caller: CallerUse::None,
+    };
+    const CHECKS: &'static [Check<Self::Config>] = &[Check::Placement(check_placement)];
     type Config = KafkaProduceRulesConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
@@ -32,6 +40,26 @@ impl PolicyKind for KafkaProduceRules {
             }
         }
         Ok(Compiled::kafka(Shared(Arc::new(Rules { topics, config }))))
+    }
+}
+
+fn check_placement(
+    _: &KafkaProduceRulesConfig,
+    placement: &Placement<'_>,
+    report: &mut StepReport,
+) {
+    if placement
+        .message_condition
+        .split("#message")
+        .skip(1)
+        .any(|rest| !rest.starts_with(".topic"))
+    {
+        let message = "the rules apply to whole batches, so of #message their condition can read only the topic";
+        report.notices.push(Notice::new(
+            NoticeCode::NoEffect,
+            "messageCondition",
+            message,
+        ));
     }
 }
 

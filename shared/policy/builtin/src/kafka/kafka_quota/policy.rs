@@ -3,9 +3,11 @@
 use std::sync::Arc;
 
 use tidegate_expression::{Scope, Template};
+use tidegate_model::{Notice, NoticeCode};
 use tidegate_policy::{
-    BindError, CompileContext, Compiled, ConfigError, KafkaConnection, KafkaMeasure, KafkaPolicy,
-    KafkaRate, KafkaStep, Phase, PolicyKind, Window,
+    ApiTypes, BindError, BodyUse, CallerUse, Check, CompileContext, Compiled, ConfigError,
+    Declaration, KafkaConnection, KafkaMeasure, KafkaPolicy, KafkaRate, KafkaStep, Phase,
+    Placement, PolicyKind, Protection, StepReport, Window,
 };
 
 use super::config::{ByteUnit, KafkaQuotaConfig};
@@ -20,13 +22,19 @@ pub struct KafkaQuota;
 
 impl PolicyKind for KafkaQuota {
     const NAME: &'static str = "kafka-quota";
-    const PHASES: &'static [Phase] = &[
-        Phase::Connect,
-        Phase::Interact,
-        Phase::MessageRequest,
-        Phase::MessageResponse,
-    ];
-    const IS_FOR_KAFKA: bool = true;
+    const DECLARATION: Declaration = Declaration {
+        api_types: ApiTypes::Kafka,
+        phases: &[
+            Phase::Connect,
+            Phase::Interact,
+            Phase::MessageRequest,
+            Phase::MessageResponse,
+        ],
+        body: BodyUse::Streams,
+        protection: Protection::Limit,
+        caller: CallerUse::UsesSubscription,
+    };
+    const CHECKS: &'static [Check<Self::Config>] = &[Check::Placement(check_placement)];
     type Config = KafkaQuotaConfig;
 
     fn compile(config: Self::Config, ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
@@ -59,6 +67,17 @@ impl PolicyKind for KafkaQuota {
             unit: unit(measure, config.limit.unit)?,
             sharing,
         }))
+    }
+}
+
+fn check_placement(_: &KafkaQuotaConfig, placement: &Placement<'_>, report: &mut StepReport) {
+    if placement.message_condition.contains("#message") {
+        let message = "a quota counts whole requests, so its condition cannot read #message";
+        report.notices.push(Notice::new(
+            NoticeCode::NoEffect,
+            "messageCondition",
+            message,
+        ));
     }
 }
 

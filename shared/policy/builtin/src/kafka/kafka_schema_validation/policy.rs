@@ -2,8 +2,9 @@
 
 use tidegate_expression::Scope as _;
 use tidegate_policy::{
-    BoxFuture, CompileContext, Compiled, ConfigError, Content, KafkaConnection, KafkaRecord,
-    KafkaVerdict, Phase, PolicyKind, Services,
+    ApiTypes, BodyUse, BoxFuture, CallerUse, Check, CompileContext, Compiled, ConfigError, Content,
+    Declaration, KafkaConnection, KafkaRecord, KafkaVerdict, Phase, PolicyKind, Protection,
+    Services,
 };
 
 use super::{
@@ -23,8 +24,14 @@ pub struct KafkaSchemaValidation;
 
 impl PolicyKind for KafkaSchemaValidation {
     const NAME: &'static str = "kafka-schema-validation";
-    const PHASES: &'static [Phase] = &[Phase::MessageRequest, Phase::MessageResponse];
-    const IS_FOR_KAFKA: bool = true;
+    const DECLARATION: Declaration = Declaration {
+        api_types: ApiTypes::Kafka,
+        phases: &[Phase::MessageRequest, Phase::MessageResponse],
+        body: BodyUse::Streams,
+        protection: Protection::Validation,
+        caller: CallerUse::None,
+    };
+    const CHECKS: &'static [Check<Self::Config>] = &[];
     type Config = KafkaSchemaValidationConfig;
 
     fn compile(config: Self::Config, ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {

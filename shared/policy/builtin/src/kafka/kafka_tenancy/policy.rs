@@ -4,8 +4,9 @@ use std::borrow::Cow;
 use std::sync::{Arc, Once};
 
 use tidegate_policy::{
-    BindError, CompileContext, Compiled, ConfigError, KafkaConnection, KafkaNames, KafkaPolicy,
-    KafkaResource, KafkaStep, Phase, PolicyKind,
+    ApiTypes, BindError, BodyUse, CallerUse, Check, CompileContext, Compiled, ConfigError,
+    Declaration, KafkaConnection, KafkaNames, KafkaPolicy, KafkaResource, KafkaStep, Phase,
+    PolicyKind, Protection,
 };
 
 use super::config::{KafkaTenancyConfig, TenantResource};
@@ -21,8 +22,14 @@ pub struct KafkaTenancy;
 
 impl PolicyKind for KafkaTenancy {
     const NAME: &'static str = "kafka-tenancy";
-    const PHASES: &'static [Phase] = &[Phase::Interact];
-    const IS_FOR_KAFKA: bool = true;
+    const DECLARATION: Declaration = Declaration {
+        api_types: ApiTypes::Kafka,
+        phases: &[Phase::Interact],
+        body: BodyUse::Streams,
+        protection: Protection::Access,
+        caller: CallerUse::None,
+    };
+    const CHECKS: &'static [Check<Self::Config>] = &[];
     type Config = KafkaTenancyConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {

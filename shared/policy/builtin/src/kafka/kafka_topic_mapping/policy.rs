@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use tidegate_policy::{
-    BindError, CompileContext, Compiled, ConfigError, KafkaConnection, KafkaPolicy, KafkaStep,
-    Phase, PolicyKind,
+    ApiTypes, BindError, BodyUse, CallerUse, Check, CompileContext, Compiled, ConfigError,
+    Declaration, KafkaConnection, KafkaPolicy, KafkaStep, Phase, PolicyKind, Protection,
 };
 
 use super::{
@@ -19,8 +19,14 @@ pub struct KafkaTopicMapping;
 
 impl PolicyKind for KafkaTopicMapping {
     const NAME: &'static str = "kafka-topic-mapping";
-    const PHASES: &'static [Phase] = &[Phase::Interact];
-    const IS_FOR_KAFKA: bool = true;
+    const DECLARATION: Declaration = Declaration {
+        api_types: ApiTypes::Kafka,
+        phases: &[Phase::Interact],
+        body: BodyUse::Streams,
+        protection: Protection::Custom,
+        caller: CallerUse::None,
+    };
+    const CHECKS: &'static [Check<Self::Config>] = &[];
     type Config = KafkaTopicMappingConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {

@@ -3,8 +3,8 @@
 use bytes::Bytes;
 use tidegate_expression::{Template, Value};
 use tidegate_policy::{
-    CompileContext, Compiled, ConfigError, KafkaConnection, KafkaRecord, KafkaVerdict, Phase,
-    PolicyKind,
+    ApiTypes, BodyUse, CallerUse, Check, CompileContext, Compiled, ConfigError, Declaration,
+    KafkaConnection, KafkaRecord, KafkaVerdict, Phase, PolicyKind, Protection,
 };
 
 use super::config::KafkaTransformKeyConfig;
@@ -16,8 +16,14 @@ pub struct KafkaTransformKey;
 
 impl PolicyKind for KafkaTransformKey {
     const NAME: &'static str = "kafka-transform-key";
-    const PHASES: &'static [Phase] = &[Phase::MessageRequest, Phase::MessageResponse];
-    const IS_FOR_KAFKA: bool = true;
+    const DECLARATION: Declaration = Declaration {
+        api_types: ApiTypes::Kafka,
+        phases: &[Phase::MessageRequest, Phase::MessageResponse],
+        body: BodyUse::Streams,
+        protection: Protection::None,
+        caller: CallerUse::None,
+    };
+    const CHECKS: &'static [Check<Self::Config>] = &[];
     type Config = KafkaTransformKeyConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {

@@ -18,7 +18,6 @@ pub(crate) use counter::{Allowance, CompiledLimit, PolicyLabels, WeightedRequest
 pub(crate) use headers::LimitHeaders;
 pub(crate) use key::CustomKey;
 pub(crate) use limit::WindowLimit;
-pub(crate) use notices::exact_but_open;
 pub(crate) use number::Number;
 pub(crate) use period::PeriodUnit;
 pub(crate) use sharing::{Sharing, SharingConfig};

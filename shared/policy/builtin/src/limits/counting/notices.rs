@@ -1,77 +1,65 @@
 //! Warnings about limits that do not hold as their author may expect.
 
-use serde::Deserialize;
-use serde_json::Value;
-use tidegate_model::Notice;
+use tidegate_model::{Notice, NoticeCode};
+use tidegate_policy::{CallerUse, StepReport};
 
-use super::{ErrorStrategy, OnUnreachable, SharingMode};
-use crate::configuration::normalized;
+use super::{OnUnreachable, SharingConfig, SharingMode, WindowConfig};
 
-/// Policies that reject requests beyond a limit.
-const POLICIES: [&str; 4] = [
-    "rate-limit",
-    "quota",
-    "spike-arrest",
-    "policy-graphql-ratelimit",
-];
-
-/// The fields that all of them share.
-#[derive(Deserialize)]
-#[serde(rename_all = "camelCase")]
-struct Fields {
-    mode: Option<SharingMode>,
-    on_unreachable: Option<OnUnreachable>,
-    error_strategy: Option<ErrorStrategy>,
+impl SharingConfig {
+    /// Warns about mode `exact` in a step that fails open when the counter's owner is slow or unreachable.
+    pub(crate) fn check(&self, report: &mut StepReport) {
+        let chosen = OnUnreachable::resolve(self.on_unreachable, self.error_strategy);
+        if self.mode == Some(SharingMode::Exact) && chosen == OnUnreachable::Open {
+            let message = "mode exact with onUnreachable: open (the default) admits requests beyond the limit whenever the \
+                           control plane does not respond within 250 ms; set onUnreachable: closed for a limit that always holds";
+            report.notices.push(Notice::new(
+                NoticeCode::ExactButOpen,
+                "configuration.onUnreachable",
+                message,
+            ));
+        }
+    }
 }
 
-/// Warns about mode `exact` in a step that fails open when the counter's owner is slow or
-/// unreachable.
-pub(crate) fn exact_but_open(policy: &str, configuration: &Value, path: &str) -> Option<Notice> {
-    if !POLICIES.contains(&policy) {
-        return None;
+impl<U: Default> WindowConfig<U> {
+    /// Reports how the counter's key depends on the subscription.
+    pub(crate) fn check(&self, report: &mut StepReport) {
+        if self.use_key_only {
+            report.caller = CallerUse::None;
+        } else if self.key.as_deref().is_some_and(|key| !key.is_empty()) {
+            report.caller = CallerUse::UsesSubscription;
+        }
     }
-    let fields = Fields::deserialize(&*normalized(configuration).ok()?).ok()?;
-    let chosen = OnUnreachable::resolve(
-        fields.on_unreachable,
-        fields.error_strategy.unwrap_or_default(),
-    );
-    let message = "mode exact with onUnreachable: open (the default) admits requests beyond the limit whenever the \
-                   control plane does not respond within 250 ms; set onUnreachable: closed for a limit that always holds";
-    (fields.mode == Some(SharingMode::Exact) && chosen == OnUnreachable::Open)
-        .then(|| Notice::new("exact-but-open", format!("{path}.onUnreachable"), message))
 }
 
 #[cfg(test)]
 mod tests {
     use serde_json::json;
-
-    use super::*;
+    use tidegate_policy::Placement;
 
     #[test]
     fn exact_is_reported_whenever_it_fails_open() {
-        for (policy, configuration, is_reported) in [
-            ("quota", json!({"mode": "exact"}), true),
-            (
-                "rate-limit",
-                json!({"mode": "exact", "onUnreachable": "open"}),
-                true,
-            ),
-            ("spike-arrest", json!(r#"{"mode": "exact"}"#), true),
-            (
-                "quota",
-                json!({"mode": "exact", "onUnreachable": "closed"}),
-                false,
-            ),
-            (
-                "quota",
-                json!({"mode": "exact", "errorStrategy": "BLOCK_ON_INTERNAL_ERROR"}),
-                false,
-            ),
-            ("quota", json!({"mode": "lease"}), false),
-            ("mock", json!({"mode": "exact"}), false),
+        for (policy, window) in [
+            ("quota", "quota"),
+            ("rate-limit", "rate"),
+            ("spike-arrest", "spike"),
         ] {
-            let notice = exact_but_open(policy, &configuration, "here");
-            assert_eq!(notice.is_some(), is_reported, "{policy} {configuration}");
+            for (mut configuration, notices) in [
+                (json!({"mode": "exact"}), 1),
+                (json!({"mode": "exact", "onUnreachable": "open"}), 1),
+                (json!({"mode": "exact", "onUnreachable": "closed"}), 0),
+                (
+                    json!({"mode": "exact", "errorStrategy": "BLOCK_ON_INTERNAL_ERROR"}),
+                    0,
+                ),
+                (json!({"mode": "lease"}), 0),
+            ] {
+                configuration[window] = json!({"limit": 1});
+                let report = crate::find(policy)
+                    .unwrap()
+                    .check(&configuration, &Placement::default());
+                assert_eq!(report.notices.len(), notices, "{policy} {configuration}");
+            }
         }
     }
 }

@@ -3,8 +3,9 @@
 use http::StatusCode;
 use tidegate_expression::Text;
 use tidegate_policy::{
-    AsyncPolicy, CompileContext, Compiled, ConfigError, CostEstimate, Decision, Exchange, Failure,
-    Outcome, Phase, PolicyKind, Progress, Services,
+    ApiTypes, AsyncPolicy, BodyUse, CallerUse, Check, CompileContext, Compiled, ConfigError,
+    CostEstimate, Decision, Declaration, Exchange, Failure, Outcome, Phase, Placement, PolicyKind,
+    Progress, Protection, Services, StepReport,
 };
 
 use super::{
@@ -41,7 +42,14 @@ pub struct GraphqlRatelimit;
 
 impl PolicyKind for GraphqlRatelimit {
     const NAME: &'static str = "policy-graphql-ratelimit";
-    const PHASES: &'static [Phase] = &[Phase::Request];
+    const DECLARATION: Declaration = Declaration {
+        api_types: ApiTypes::Http,
+        phases: &[Phase::Request],
+        body: BodyUse::Reads,
+        protection: Protection::Limit,
+        caller: CallerUse::NeedsSubscription,
+    };
+    const CHECKS: &'static [Check<Self::Config>] = &[Check::Placement(check_placement)];
     type Config = GraphqlRatelimitConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
@@ -61,6 +69,10 @@ impl PolicyKind for GraphqlRatelimit {
         };
         Ok(Compiled::asynchronous(policy, needs))
     }
+}
+
+fn check_placement(config: &GraphqlRatelimitConfig, _: &Placement<'_>, report: &mut StepReport) {
+    config.sharing().check(report);
 }
 
 #[derive(Debug)]

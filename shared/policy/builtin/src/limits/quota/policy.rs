@@ -2,7 +2,8 @@
 
 use http::HeaderName;
 use tidegate_policy::{
-    CompileContext, Compiled, ConfigError, Decision, Exchange, Phase, PolicyKind,
+    ApiTypes, BodyUse, CallerUse, Check, CompileContext, Compiled, ConfigError, Decision,
+    Declaration, Exchange, Phase, Placement, PolicyKind, Protection, StepReport,
 };
 
 use super::config::{LongUnit, QuotaConfig};
@@ -33,7 +34,14 @@ pub struct Quota;
 
 impl PolicyKind for Quota {
     const NAME: &'static str = "quota";
-    const PHASES: &'static [Phase] = &[Phase::Request];
+    const DECLARATION: Declaration = Declaration {
+        api_types: ApiTypes::Http,
+        phases: &[Phase::Request],
+        body: BodyUse::Streams,
+        protection: Protection::Limit,
+        caller: CallerUse::NeedsSubscription,
+    };
+    const CHECKS: &'static [Check<Self::Config>] = &[Check::Placement(check_placement)];
     type Config = QuotaConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
@@ -45,6 +53,11 @@ impl PolicyKind for Quota {
         };
         Ok(Compiled::asynchronous(policy, needs))
     }
+}
+
+fn check_placement(config: &QuotaConfig, _: &Placement<'_>, report: &mut StepReport) {
+    config.sharing().check(report);
+    config.quota.check(report);
 }
 
 /// Exposes the quota status to later steps as attributes.

@@ -1,7 +1,10 @@
 //! Compiles and runs the `rate-limit` policy.
 
 use http::HeaderName;
-use tidegate_policy::{CompileContext, Compiled, ConfigError, Phase, PolicyKind};
+use tidegate_policy::{
+    ApiTypes, BodyUse, CallerUse, Check, CompileContext, Compiled, ConfigError, Declaration, Phase,
+    Placement, PolicyKind, Protection, StepReport,
+};
 
 use super::config::RateLimitConfig;
 use crate::limits::counting::{CompiledLimit, LimitHeaders, PolicyLabels, WindowLimit};
@@ -30,7 +33,14 @@ pub struct RateLimit;
 
 impl PolicyKind for RateLimit {
     const NAME: &'static str = "rate-limit";
-    const PHASES: &'static [Phase] = &[Phase::Request];
+    const DECLARATION: Declaration = Declaration {
+        api_types: ApiTypes::Http,
+        phases: &[Phase::Request],
+        body: BodyUse::Streams,
+        protection: Protection::Limit,
+        caller: CallerUse::NeedsSubscription,
+    };
+    const CHECKS: &'static [Check<Self::Config>] = &[Check::Placement(check_placement)];
     type Config = RateLimitConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
@@ -42,4 +52,9 @@ impl PolicyKind for RateLimit {
         };
         Ok(Compiled::asynchronous(policy, needs))
     }
+}
+
+fn check_placement(config: &RateLimitConfig, _: &Placement<'_>, report: &mut StepReport) {
+    config.sharing().check(report);
+    config.rate.check(report);
 }

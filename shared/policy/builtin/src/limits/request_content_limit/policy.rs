@@ -3,8 +3,8 @@
 use http::{StatusCode, header::CONTENT_LENGTH};
 use tidegate_expression::{Requirements, Text, Value};
 use tidegate_policy::{
-    BodyLimit, CompileContext, Compiled, ConfigError, Exchange, Failure, InlinePolicy, Outcome,
-    Phase, PolicyKind,
+    ApiTypes, BodyLimit, BodyUse, CallerUse, Check, CompileContext, Compiled, ConfigError,
+    Declaration, Exchange, Failure, InlinePolicy, Outcome, Phase, PolicyKind, Protection,
 };
 
 use super::config::RequestContentLimitConfig;
@@ -15,7 +15,14 @@ pub struct RequestContentLimit;
 
 impl PolicyKind for RequestContentLimit {
     const NAME: &'static str = "request-content-limit";
-    const PHASES: &'static [Phase] = &[Phase::Request];
+    const DECLARATION: Declaration = Declaration {
+        api_types: ApiTypes::Http,
+        phases: &[Phase::Request],
+        body: BodyUse::Streams,
+        protection: Protection::Validation,
+        caller: CallerUse::None,
+    };
+    const CHECKS: &'static [Check<Self::Config>] = &[];
     type Config = RequestContentLimitConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {

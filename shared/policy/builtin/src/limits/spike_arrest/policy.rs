@@ -3,8 +3,9 @@
 use http::{HeaderName, HeaderValue};
 use tidegate_expression::Text;
 use tidegate_policy::{
-    AsyncPolicy, CompileContext, Compiled, ConfigError, Decision, Exchange, Failure, Outcome,
-    Phase, PolicyKind, Progress, Services, Window,
+    ApiTypes, AsyncPolicy, BodyUse, CallerUse, Check, CompileContext, Compiled, ConfigError,
+    Decision, Declaration, Exchange, Failure, Outcome, Phase, Placement, PolicyKind, Progress,
+    Protection, Services, StepReport, Window,
 };
 
 use super::config::SpikeArrestConfig;
@@ -38,7 +39,14 @@ pub struct SpikeArrest;
 
 impl PolicyKind for SpikeArrest {
     const NAME: &'static str = "spike-arrest";
-    const PHASES: &'static [Phase] = &[Phase::Request];
+    const DECLARATION: Declaration = Declaration {
+        api_types: ApiTypes::Http,
+        phases: &[Phase::Request],
+        body: BodyUse::Streams,
+        protection: Protection::Limit,
+        caller: CallerUse::UsesSubscription,
+    };
+    const CHECKS: &'static [Check<Self::Config>] = &[Check::Placement(check_placement)];
     type Config = SpikeArrestConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
@@ -52,6 +60,11 @@ impl PolicyKind for SpikeArrest {
         };
         Ok(Compiled::asynchronous(policy, needs))
     }
+}
+
+fn check_placement(config: &SpikeArrestConfig, _: &Placement<'_>, report: &mut StepReport) {
+    config.sharing().check(report);
+    config.spike.check(report);
 }
 
 /// One slice of the period and its limit.

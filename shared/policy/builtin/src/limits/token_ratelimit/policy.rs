@@ -4,9 +4,11 @@ use std::sync::Arc;
 
 use http::HeaderName;
 use tidegate_llm::Assumptions;
+use tidegate_model::api::FlowMode;
 use tidegate_policy::{
-    AiCall, BoxFuture, CompileContext, Compiled, ConfigError, Exchange, Failure, InlinePolicy,
-    Outcome, Phase, PolicyKind, Reservation, Services, TokenBudget,
+    AiCall, ApiTypes, BodyUse, BoxFuture, CallerUse, Check, CompileContext, Compiled, ConfigError,
+    Declaration, Exchange, Failure, InlinePolicy, Outcome, Phase, Placement, PolicyKind,
+    Protection, Reservation, Services, StepReport, TokenBudget,
 };
 
 use super::config::{OVERHEAD_TOKENS, TokenRatelimitConfig, UNBOUNDED_TOKENS, Unit};
@@ -38,7 +40,14 @@ pub struct TokenRatelimit;
 
 impl PolicyKind for TokenRatelimit {
     const NAME: &'static str = LABELS.policy;
-    const PHASES: &'static [Phase] = &[Phase::Request];
+    const DECLARATION: Declaration = Declaration {
+        api_types: ApiTypes::Llm,
+        phases: &[Phase::Request],
+        body: BodyUse::Streams,
+        protection: Protection::Limit,
+        caller: CallerUse::NeedsSubscription,
+    };
+    const CHECKS: &'static [Check<Self::Config>] = &[Check::Placement(check_placement)];
     type Config = TokenRatelimitConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
@@ -47,6 +56,22 @@ impl PolicyKind for TokenRatelimit {
             Step(Arc::new(Limit { counting, config })),
             needs,
         ))
+    }
+}
+
+fn check_placement(
+    config: &TokenRatelimitConfig,
+    placement: &Placement<'_>,
+    report: &mut StepReport,
+) {
+    config.rate.check(report);
+    if placement.mode == FlowMode::BestMatch
+        && placement
+            .flow
+            .is_some_and(|flow| flow.http_selector().is_none())
+    {
+        report.unmet =
+            Some("a flow with an http selector: in the mode best-match, this one never runs");
     }
 }
 

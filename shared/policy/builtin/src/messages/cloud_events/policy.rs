@@ -4,8 +4,8 @@ use http::StatusCode;
 use serde_json::Map;
 use tidegate_expression::{EvalCost, Requirements, Template};
 use tidegate_policy::{
-    CompileContext, Compiled, ConfigError, Exchange, Failure, InlinePolicy, Outcome, Phase,
-    PolicyKind,
+    ApiTypes, BodyUse, CallerUse, Check, CompileContext, Compiled, ConfigError, Declaration,
+    Exchange, Failure, InlinePolicy, Outcome, Phase, PolicyKind, Protection,
 };
 
 use super::{config::CloudEventsConfig, event};
@@ -35,7 +35,14 @@ pub struct CloudEvents;
 
 impl PolicyKind for CloudEvents {
     const NAME: &'static str = "cloud-events";
-    const PHASES: &'static [Phase] = &[Phase::MessageRequest, Phase::MessageResponse];
+    const DECLARATION: Declaration = Declaration {
+        api_types: ApiTypes::Message,
+        phases: &[Phase::MessageRequest, Phase::MessageResponse],
+        body: BodyUse::Streams,
+        protection: Protection::None,
+        caller: CallerUse::None,
+    };
+    const CHECKS: &'static [Check<Self::Config>] = &[];
     type Config = CloudEventsConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {

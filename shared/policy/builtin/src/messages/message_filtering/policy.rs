@@ -5,7 +5,8 @@ use tidegate_expression::{
     TimeAndRandom,
 };
 use tidegate_policy::{
-    CompileContext, Compiled, ConfigError, Exchange, InlinePolicy, Outcome, Phase, PolicyKind,
+    ApiTypes, BodyUse, CallerUse, Check, CompileContext, Compiled, ConfigError, Declaration,
+    Exchange, InlinePolicy, Outcome, Phase, PolicyKind, Protection,
 };
 
 use super::config::MessageFilteringConfig;
@@ -16,7 +17,14 @@ pub struct MessageFiltering;
 
 impl PolicyKind for MessageFiltering {
     const NAME: &'static str = "message-filtering";
-    const PHASES: &'static [Phase] = &[Phase::MessageRequest, Phase::MessageResponse];
+    const DECLARATION: Declaration = Declaration {
+        api_types: ApiTypes::Message,
+        phases: &[Phase::MessageRequest, Phase::MessageResponse],
+        body: BodyUse::Streams,
+        protection: Protection::Access,
+        caller: CallerUse::None,
+    };
+    const CHECKS: &'static [Check<Self::Config>] = &[];
     type Config = MessageFilteringConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {

@@ -2,7 +2,8 @@
 
 use tidegate_expression::{Requirements, Template, Text};
 use tidegate_policy::{
-    CompileContext, Compiled, ConfigError, Exchange, InlinePolicy, Outcome, Phase, PolicyKind,
+    ApiTypes, BodyUse, CallerUse, Check, CompileContext, Compiled, ConfigError, Declaration,
+    Exchange, InlinePolicy, Outcome, PolicyKind, Protection,
 };
 
 use super::config::AssignMetricsConfig;
@@ -17,7 +18,14 @@ pub struct AssignMetrics;
 
 impl PolicyKind for AssignMetrics {
     const NAME: &'static str = "policy-assign-metrics";
-    const PHASES: &'static [Phase] = WITH_MESSAGES;
+    const DECLARATION: Declaration = Declaration {
+        api_types: ApiTypes::Http,
+        phases: WITH_MESSAGES,
+        body: BodyUse::Streams,
+        protection: Protection::None,
+        caller: CallerUse::None,
+    };
+    const CHECKS: &'static [Check<Self::Config>] = &[];
     type Config = AssignMetricsConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {

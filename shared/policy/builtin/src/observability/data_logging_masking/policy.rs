@@ -5,7 +5,8 @@ use std::sync::Arc;
 use http::HeaderName;
 use tidegate_expression::Requirements;
 use tidegate_policy::{
-    CompileContext, Compiled, ConfigError, Exchange, InlinePolicy, Outcome, Phase, PolicyKind,
+    ApiTypes, BodyUse, CallerUse, Check, CompileContext, Compiled, ConfigError, Declaration,
+    Exchange, InlinePolicy, Outcome, Phase, PolicyKind, Protection,
 };
 
 use super::{
@@ -32,7 +33,14 @@ pub struct DataLoggingMasking;
 
 impl PolicyKind for DataLoggingMasking {
     const NAME: &'static str = "policy-data-logging-masking";
-    const PHASES: &'static [Phase] = &[Phase::Request, Phase::Response];
+    const DECLARATION: Declaration = Declaration {
+        api_types: ApiTypes::Http,
+        phases: &[Phase::Request, Phase::Response],
+        body: BodyUse::Streams,
+        protection: Protection::None,
+        caller: CallerUse::None,
+    };
+    const CHECKS: &'static [Check<Self::Config>] = &[];
     type Config = DataLoggingMaskingConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {

@@ -25,6 +25,7 @@ pub struct MetricsReporterConfig {
     /// Body: a FreeMarker template over `request`, `response` and `context`.
     #[serde(deserialize_with = "null_as_default")]
     #[schemars(with = "String")]
+    #[schemars(extend("contentMediaType" = "text/x-freemarker"))]
     pub body: String,
     /// Whether the edge's outbound proxy is used. Default false.
     pub use_system_proxy: Option<bool>,

@@ -5,8 +5,9 @@ use std::{rc::Rc, sync::Arc};
 use bytes::Bytes;
 use tidegate_freemarker::Template;
 use tidegate_policy::{
-    CallOptions, CompileContext, Compiled, ConfigError, Exchange, InlinePolicy, OutboundCall,
-    Outcome, Phase, PolicyKind, Reporter, Services,
+    ApiTypes, BodyUse, CallOptions, CallerUse, Check, CompileContext, Compiled, ConfigError,
+    Declaration, Exchange, InlinePolicy, OutboundCall, Outcome, Phase, PolicyKind, Protection,
+    Reporter, Services,
 };
 
 use super::{config::MetricsReporterConfig, scope::Snapshot};
@@ -21,7 +22,14 @@ pub struct MetricsReporter;
 
 impl PolicyKind for MetricsReporter {
     const NAME: &'static str = "metrics-reporter";
-    const PHASES: &'static [Phase] = &[Phase::Response];
+    const DECLARATION: Declaration = Declaration {
+        api_types: ApiTypes::Http,
+        phases: &[Phase::Response],
+        body: BodyUse::Streams,
+        protection: Protection::None,
+        caller: CallerUse::None,
+    };
+    const CHECKS: &'static [Check<Self::Config>] = &[Check::Support(unsupported)];
     type Config = MetricsReporterConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
@@ -46,10 +54,10 @@ impl PolicyKind for MetricsReporter {
         };
         Ok(Compiled::inline(step, needs))
     }
+}
 
-    fn undeployable(config: &Self::Config) -> Option<ConfigError> {
-        Template::undeployable(&config.body).map(body_error)
-    }
+fn unsupported(config: &MetricsReporterConfig) -> Option<ConfigError> {
+    Template::undeployable(&config.body).map(body_error)
 }
 
 #[derive(Debug)]

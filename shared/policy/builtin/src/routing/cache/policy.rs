@@ -1,25 +1,25 @@
 //! Compiles and runs the `cache` policy.
 
-use std::{fmt::Write as _, sync::Arc, time::Duration};
+use std::{sync::Arc, time::Duration};
 
-use http::{HeaderName, Method, StatusCode};
+use http::{Method, StatusCode};
 use tidegate_expression::{Template, Text};
+use tidegate_model::api::ApiKind;
 use tidegate_policy::{
-    AsyncPolicy, CompileContext, Compiled, ConfigError, Exchange, ExchangeRequest, Failure,
-    Outcome, Phase, PolicyKind, Progress, Services,
+    ApiTypes, AsyncPolicy, BodyUse, CallerUse, Check, CompileContext, Compiled, ConfigError,
+    Declaration, Exchange, Failure, Outcome, Phase, Placement, PolicyKind, Progress, Protection,
+    Services, StepReport,
 };
 
 use super::{
     action::{Action, take_action},
     config::{CacheConfig, CacheScope},
+    key::Key,
     lookup::{CacheRules, Lookup},
+    protocols::is_cacheable,
 };
 
-const FORWARDED_HOST: HeaderName = HeaderName::from_static("x-forwarded-host");
 const TIME_TO_LIVE_SECONDS: u64 = 600;
-
-/// Maximum key size in bytes; a longer one is not looked up.
-const KEY_BYTES_MAX: usize = 16 * 1024;
 
 /// The `cache` policy.
 #[derive(Debug)]
@@ -27,7 +27,17 @@ pub struct Cache;
 
 impl PolicyKind for Cache {
     const NAME: &'static str = "cache";
-    const PHASES: &'static [Phase] = &[Phase::Request];
+    const DECLARATION: Declaration = Declaration {
+        api_types: ApiTypes::Http,
+        phases: &[Phase::Request],
+        body: BodyUse::Streams,
+        protection: Protection::None,
+        caller: CallerUse::None,
+    };
+    const CHECKS: &'static [Check<Self::Config>] = &[
+        Check::Support(unsupported),
+        Check::Placement(check_placement),
+    ];
     type Config = CacheConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
@@ -60,7 +70,7 @@ impl PolicyKind for Cache {
             resource,
             key,
             methods: methods(config.methods.as_deref())?,
-            is_per_application: config.scope == CacheScope::Application,
+            scope: config.scope,
             rules: Arc::new(CacheRules {
                 condition,
                 time_to_live: Duration::from_secs(seconds),
@@ -69,12 +79,25 @@ impl PolicyKind for Cache {
         };
         Ok(Compiled::asynchronous(step, needs))
     }
+}
 
-    fn undeployable(config: &Self::Config) -> Option<ConfigError> {
-        let name = config.cache_name.as_deref().unwrap_or_default();
-        let is_blank = name.trim().is_empty();
-        is_blank.then(|| ConfigError::new("cacheName", "nothing", "the name of a cache resource"))
-    }
+fn unsupported(config: &CacheConfig) -> Option<ConfigError> {
+    let name = config.cache_name.as_deref().unwrap_or_default();
+    let is_blank = name.trim().is_empty();
+    is_blank.then(|| ConfigError::new("cacheName", "nothing", "the name of a cache resource"))
+}
+
+fn check_placement(config: &CacheConfig, placement: &Placement<'_>, report: &mut StepReport) {
+    let caches_posts =
+        methods(config.methods.as_deref()).is_ok_and(|all| all.contains(&Method::POST));
+    let has_key = config.key.as_deref().is_some_and(|key| !key.is_empty());
+    report.unmet = match placement.api {
+        Some(ApiKind::McpProxy) => Some("another policy: a response belongs to one MCP message"),
+        Some(ApiKind::LlmProxy) if caches_posts && !has_key => {
+            Some("a `key` that tells prompts apart, such as {#request.content}")
+        }
+        _ => None,
+    };
 }
 
 fn methods(names: Option<&[String]>) -> Result<Box<[Method]>, ConfigError> {
@@ -94,7 +117,7 @@ struct CacheStep {
     resource: Template,
     key: Option<Template>,
     methods: Box<[Method]>,
-    is_per_application: bool,
+    scope: CacheScope,
     rules: Arc<CacheRules>,
 }
 
@@ -132,61 +155,18 @@ impl CacheStep {
             .unwrap_or_default();
         let cache = exchange.api.resources.cache(name.trim());
         let cache = Arc::clone(cache.map_err(|error| error.to_string())?);
-        let key = self.key(exchange)?;
-        Ok((key.len() <= KEY_BYTES_MAX).then(|| Lookup {
-            cache,
-            key,
-            is_refresh,
-            is_per_user: self.is_per_application,
-            rules: Arc::clone(&self.rules),
-        }))
-    }
-
-    fn key(&self, exchange: &Exchange) -> Result<String, String> {
-        let request = &exchange.request;
         let custom = match &self.key {
             None => None,
             Some(key) => key
                 .evaluate_text(exchange)
                 .map_err(|error| format!("key: {error}"))?,
         };
-        let application = exchange
-            .subscription
-            .as_ref()
-            .filter(|_| self.is_per_application)
-            .map_or("", |subscription| subscription.application.as_str());
         let custom = custom.as_deref().unwrap_or_default();
-        let hosts = hosts(request);
-        // Environments may share a Redis server and API IDs. `DEFAULT` keeps the released keys.
-        let (environment, separator) = match exchange.api.environment.as_str() {
-            "DEFAULT" => ("", ""),
-            other => (other, "/"),
-        };
-        // The client controls the hosts, path and query, and possibly the custom key. Length
-        // prefixes keep them unambiguous.
-        let mut key = format!(
-            "{environment}{separator}{}_{application}_{}_{custom}_{}_{hosts}_{}_{}",
-            exchange.api.id,
-            custom.len(),
-            hosts.len(),
-            request.method,
-            request.path.raw()
-        );
-        if let Some(query) = request.query.to_text() {
-            // Writing to text cannot fail.
-            let _ = write!(key, "?{query}");
-        }
-        Ok(key)
+        Ok(is_cacheable(exchange, custom).then(|| Lookup {
+            cache,
+            key: Key::new(&exchange.request, custom, self.scope),
+            is_refresh,
+            rules: Arc::clone(&self.rules),
+        }))
     }
-}
-
-/// Returns the request's hosts. Many endpoints put them into links, which must not reach other
-/// clients.
-fn hosts(request: &ExchangeRequest) -> String {
-    let mut hosts = request.host().to_owned();
-    for host in request.headers.find_all(&FORWARDED_HOST) {
-        hosts.push(',');
-        hosts.push_str(&String::from_utf8_lossy(host));
-    }
-    hosts
 }

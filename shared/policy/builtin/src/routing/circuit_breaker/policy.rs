@@ -1,17 +1,18 @@
 //! Compiles and runs the `policy-circuit-breaker` policy.
 
-use std::{borrow::Cow, time::Duration};
+use std::{borrow::Cow, sync::Arc, time::Duration};
 
 use http::StatusCode;
 use parking_lot::Mutex;
-use tidegate_expression::{Requirements, Template, Text};
+use tidegate_expression::{Requirements, Template, Text, TimeAndRandom};
 use tidegate_policy::{
-    BoxFuture, CompileContext, Compiled, ConfigError, Exchange, Failure, Interceptor, Invocation,
-    Phase, PolicyKind, Services,
+    ApiTypes, BodyUse, BoxFuture, CallerUse, Check, CompileContext, Compiled, ConfigError,
+    Declaration, Exchange, Failure, Interceptor, Invocation, Phase, PolicyKind, Protection,
+    Services,
 };
 
 use super::{
-    circuit::{CallOutcome, Circuit, Permit, Thresholds},
+    circuit::{CallOutcome, Circuit, Permit, Recorded, Thresholds},
     config::CircuitBreakerConfig,
 };
 use crate::{routing::intercept::around_call, support::number::WholeNumber};
@@ -31,7 +32,14 @@ pub struct CircuitBreaker;
 
 impl PolicyKind for CircuitBreaker {
     const NAME: &'static str = "policy-circuit-breaker";
-    const PHASES: &'static [Phase] = &[Phase::Request];
+    const DECLARATION: Declaration = Declaration {
+        api_types: ApiTypes::Http,
+        phases: &[Phase::Request],
+        body: BodyUse::Streams,
+        protection: Protection::None,
+        caller: CallerUse::None,
+    };
+    const CHECKS: &'static [Check<Self::Config>] = &[];
     type Config = CircuitBreakerConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
@@ -71,7 +79,7 @@ impl PolicyKind for CircuitBreaker {
             .as_ref()
             .map_or(Requirements::NONE, Template::needs);
         let breaker = Breaker {
-            circuit: Mutex::new(Circuit::new(thresholds)),
+            circuit: Arc::new(Mutex::new(Circuit::new(thresholds))),
             slow_threshold: Duration::from_millis(slow_ms),
             redirect,
         };
@@ -97,7 +105,7 @@ fn bounded(
 /// One circuit, shared by the workers of a node.
 #[derive(Debug)]
 struct Breaker {
-    circuit: Mutex<Circuit>,
+    circuit: Arc<Mutex<Circuit>>,
     slow_threshold: Duration,
     redirect: Option<Template>,
 }
@@ -116,27 +124,23 @@ impl Interceptor for Breaker {
                 self.redirect(exchange, services).await?;
                 return inner.call(exchange).await;
             };
-            let permit = PermitGuard {
+            let mut permit = PermitGuard {
                 breaker: self,
                 permit: Some(permit),
+                clock: &*services.time_and_random,
+                started,
             };
             let result = inner.call(exchange).await;
-            if let Err(failure) = &result
-                && failure.status.is_client_error()
-            {
-                // A client error is not the endpoint's failure, so release the permit without
-                // recording a result.
-                return result;
+            let failure = result.as_ref().err().map(Box::as_ref);
+            if let Some(call) = permit.finish(inner.has_failed(exchange, failure)) {
+                let (circuit, clock) = (
+                    Arc::clone(&self.circuit),
+                    Arc::clone(&services.time_and_random),
+                );
+                inner.on_body_failure(Box::new(move || {
+                    circuit.lock().record_late_failure(call, clock.nanos())
+                }));
             }
-            let now = services.time_and_random.nanos();
-            permit.record(
-                CallOutcome {
-                    is_failed: result.is_err() || exchange.response.status.is_server_error(),
-                    is_slow: Duration::from_nanos(now.saturating_sub(started))
-                        > self.slow_threshold,
-                },
-                now,
-            );
             result
         })
     }
@@ -178,24 +182,43 @@ impl Breaker {
     }
 }
 
-/// Releases the permit even if the call is dropped.
+/// Returns the permit even if the call is dropped.
 struct PermitGuard<'b> {
     breaker: &'b Breaker,
     permit: Option<Permit>,
+    clock: &'b dyn TimeAndRandom,
+    started: u64,
 }
 
 impl PermitGuard<'_> {
-    fn record(mut self, call: CallOutcome, now_nanos: u64) {
-        if let Some(permit) = self.permit.take() {
-            self.breaker.circuit.lock().record(permit, call, now_nanos);
-        }
+    fn is_slow(&self, now_nanos: u64) -> bool {
+        Duration::from_nanos(now_nanos.saturating_sub(self.started)) > self.breaker.slow_threshold
+    }
+
+    /// Records the call, or only releases its permit if `has_failed` is unknown.
+    fn finish(&mut self, has_failed: Option<bool>) -> Option<Recorded> {
+        let (permit, now) = (self.permit.take()?, self.clock.nanos());
+        let mut circuit = self.breaker.circuit.lock();
+        let Some(is_failed) = has_failed else {
+            circuit.release(permit);
+            return None;
+        };
+        circuit.record(
+            permit,
+            CallOutcome {
+                is_failed,
+                is_slow: self.is_slow(now),
+            },
+            now,
+        )
     }
 }
 
 impl Drop for PermitGuard<'_> {
     fn drop(&mut self) {
-        if let Some(permit) = self.permit.take() {
-            self.breaker.circuit.lock().release(permit);
+        if self.permit.is_some() {
+            // The clients of an endpoint that hangs may all leave before it times out.
+            self.finish(self.is_slow(self.clock.nanos()).then_some(false));
         }
     }
 }

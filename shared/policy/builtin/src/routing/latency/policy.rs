@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use tidegate_expression::Requirements;
 use tidegate_policy::{
-    AsyncPolicy, CompileContext, Compiled, ConfigError, Exchange, Outcome, Phase, PolicyKind,
-    Progress, Services,
+    ApiTypes, AsyncPolicy, BodyUse, CallerUse, Check, CompileContext, Compiled, ConfigError,
+    Declaration, Exchange, Outcome, Phase, PolicyKind, Progress, Protection, Services,
 };
 
 use super::config::{LatencyConfig, LatencyUnit};
@@ -19,11 +19,18 @@ pub struct Latency;
 
 impl PolicyKind for Latency {
     const NAME: &'static str = "latency";
-    const PHASES: &'static [Phase] = &[
-        Phase::Request,
-        Phase::MessageRequest,
-        Phase::MessageResponse,
-    ];
+    const DECLARATION: Declaration = Declaration {
+        api_types: ApiTypes::Http,
+        phases: &[
+            Phase::Request,
+            Phase::MessageRequest,
+            Phase::MessageResponse,
+        ],
+        body: BodyUse::Streams,
+        protection: Protection::None,
+        caller: CallerUse::None,
+    };
+    const CHECKS: &'static [Check<Self::Config>] = &[];
     type Config = LatencyConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {

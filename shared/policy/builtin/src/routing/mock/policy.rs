@@ -6,8 +6,9 @@ use bytes::Bytes;
 use http::{HeaderMap, HeaderValue, StatusCode, header::CONTENT_TYPE};
 use tidegate_expression::{Requirements, Template};
 use tidegate_policy::{
-    CompileContext, Compiled, ConfigError, Exchange, Failure, InlinePolicy, Invoker, MockResponse,
-    Outcome, Phase, PolicyKind, Responder,
+    ApiTypes, BodyUse, CallerUse, Check, CompileContext, Compiled, ConfigError, Declaration,
+    Exchange, Failure, InlinePolicy, Invoker, MockResponse, Outcome, Phase, PolicyKind, Protection,
+    Responder,
 };
 
 use super::config::MockConfig;
@@ -19,7 +20,14 @@ pub struct Mock;
 
 impl PolicyKind for Mock {
     const NAME: &'static str = "mock";
-    const PHASES: &'static [Phase] = &[Phase::Request];
+    const DECLARATION: Declaration = Declaration {
+        api_types: ApiTypes::Http,
+        phases: &[Phase::Request],
+        body: BodyUse::Streams,
+        protection: Protection::Routing,
+        caller: CallerUse::None,
+    };
+    const CHECKS: &'static [Check<Self::Config>] = &[];
     type Config = MockConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {

@@ -1,13 +1,15 @@
 //! Compiles and runs the `retry` policy.
 
-use std::time::Duration;
+use std::{pin::pin, time::Duration};
 
 use futures::future::{Either, select};
 use http::StatusCode;
 use tidegate_expression::{Condition, Requirements};
+use tidegate_model::api::ApiKind;
 use tidegate_policy::{
-    BoxFuture, CompileContext, Compiled, ConfigError, Exchange, Failure, Interceptor, Invocation,
-    Phase, PolicyKind, Services,
+    ApiTypes, BodyUse, BoxFuture, CallerUse, Check, CompileContext, Compiled, ConfigError,
+    Declaration, Exchange, Failure, Interceptor, Invocation, Phase, Placement, PolicyKind,
+    Protection, Services, StepReport,
 };
 
 use super::config::RetryConfig;
@@ -25,7 +27,14 @@ pub struct Retry;
 
 impl PolicyKind for Retry {
     const NAME: &'static str = "retry";
-    const PHASES: &'static [Phase] = &[Phase::Request];
+    const DECLARATION: Declaration = Declaration {
+        api_types: ApiTypes::Http,
+        phases: &[Phase::Request],
+        body: BodyUse::Streams,
+        protection: Protection::None,
+        caller: CallerUse::None,
+    };
+    const CHECKS: &'static [Check<Self::Config>] = &[Check::Placement(check_placement)];
     type Config = RetryConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
@@ -34,8 +43,7 @@ impl PolicyKind for Retry {
         }
         let condition = ConfigError::condition("condition", &config.condition)?;
         let needs = Requirements {
-            // The body is sent with each call.
-            request_content: true,
+            request_content: condition.needs().request_content,
             ..Requirements::NONE
         };
         let interceptor = RetryInterceptor {
@@ -46,6 +54,14 @@ impl PolicyKind for Retry {
             returns_last_response: config.last_response,
         };
         Ok(around_call(interceptor, needs))
+    }
+}
+
+fn check_placement(config: &RetryConfig, placement: &Placement<'_>, report: &mut StepReport) {
+    if placement.api == Some(ApiKind::LlmProxy) && config.timeout.is_none() {
+        report.unmet = Some(
+            "a `timeout`: the default abandons each call after a second, and its tokens stay reserved",
+        );
     }
 }
 
@@ -95,6 +111,7 @@ impl Interceptor for RetryInterceptor {
         inner: &'a mut dyn Invocation,
     ) -> BoxFuture<'a, Result<(), Box<Failure>>> {
         Box::pin(async move {
+            inner.keep_request(exchange).await?;
             // Each retry starts with the response headers that request steps set.
             let step_headers = exchange.response.headers.clone();
             let mut retries_left = self.retries;
@@ -103,7 +120,8 @@ impl Interceptor for RetryInterceptor {
                 if matches!(attempt, Attempt::Accepted) {
                     return Ok(());
                 }
-                if retries_left == 0 {
+                let stream = inner.request_stream();
+                if retries_left == 0 || stream.is_some_and(|stream| !stream.is_repeatable()) {
                     return self.exhausted(attempt, exchange, inner);
                 }
                 retries_left -= 1;
@@ -125,22 +143,32 @@ impl RetryInterceptor {
         services: &Services,
         inner: &mut dyn Invocation,
     ) -> Attempt {
+        let stream = inner.request_stream();
+        let first = services.tasks.sleep(self.timeout);
+        let timer = pin!(async {
+            first.await;
+            // The time in which a stream waits for its client does not count.
+            while let Some(stream) = &stream
+                && let Some(left) = self.timeout.checked_sub(stream.endpoint_wait())
+            {
+                services.tasks.sleep(left).await;
+            }
+        });
         let call = Box::pin(async {
             inner.call(exchange).await?;
-            if self.condition.needs().response_content {
+            if self.condition.needs().response_content && !exchange.response.is_stream() {
                 inner.read_response(exchange).await?;
             }
             let should_retry = exchange.evaluate_condition(&self.condition, services).await;
             // An overloaded edge should not retry.
             Ok(should_retry.unwrap_or(false))
         });
-        let result: Result<bool, Box<Failure>> =
-            match select(call, services.tasks.sleep(self.timeout)).await {
-                Either::Left((result, _)) => result,
-                Either::Right(((), _)) => Err(Box::new(
-                    Failure::new(StatusCode::BAD_GATEWAY).with_cause("no response in time"),
-                )),
-            };
+        let result: Result<bool, Box<Failure>> = match select(call, timer).await {
+            Either::Left((result, _)) => result,
+            Either::Right(((), _)) => Err(Box::new(
+                Failure::new(StatusCode::BAD_GATEWAY).with_cause("no response in time"),
+            )),
+        };
         match result {
             Err(failure) => Attempt::Failed(failure),
             Ok(true) => Attempt::Retryable,
@@ -158,6 +186,12 @@ impl RetryInterceptor {
             Attempt::Accepted => return Ok(()),
             Attempt::Retryable if self.returns_last_response => return Ok(()),
             Attempt::Retryable => None,
+            // The body of a streaming request has failed, which is no fault of the endpoint.
+            Attempt::Failed(failure)
+                if failure.status.is_client_error() && exchange.request.is_stream() =>
+            {
+                return Err(failure);
+            }
             Attempt::Failed(failure) => failure.cause,
         };
         inner.discard_response(exchange);

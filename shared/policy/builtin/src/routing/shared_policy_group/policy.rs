@@ -1,15 +1,15 @@
 //! Compiles and runs the `shared-policy-group-policy` policy.
 
-use std::sync::Arc;
+use std::{collections::BTreeMap, sync::Arc};
 
 use futures::FutureExt as _;
 use http::StatusCode;
 use tidegate_expression::Requirements;
 use tidegate_model::asset::{GroupPhase, SharedPolicyGroup};
 use tidegate_policy::{
-    AsyncPolicy, BindError, Chain, CompileContext, Compiled, CompiledPolicy, ConfigError, Exchange,
-    Failure, KafkaConnection, KafkaPolicy, KafkaStep, Outcome, Phase, PolicyKind, Progress,
-    Services,
+    ApiTypes, AsyncPolicy, BindError, BodyUse, CallerUse, Chain, Check, CompileContext, Compiled,
+    CompiledPolicy, ConfigError, Declaration, Exchange, Failure, KafkaConnection, KafkaPolicy,
+    KafkaStep, Outcome, Phase, PolicyKind, Progress, Protection, Services,
 };
 
 use super::config::SharedPolicyGroupConfig;
@@ -18,6 +18,12 @@ use super::config::SharedPolicyGroupConfig;
 pub trait PolicyGroups {
     /// Returns the deployed group identified by `reference`.
     fn find(&self, reference: &str) -> Option<&SharedPolicyGroup>;
+}
+
+impl PolicyGroups for BTreeMap<String, SharedPolicyGroup> {
+    fn find(&self, reference: &str) -> Option<&SharedPolicyGroup> {
+        self.get(reference)
+    }
 }
 
 /// An empty lookup, used for example inside a group.
@@ -39,14 +45,21 @@ pub struct SharedPolicyGroupPolicy;
 
 impl PolicyKind for SharedPolicyGroupPolicy {
     const NAME: &'static str = tidegate_model::api::SHARED_POLICY_GROUP;
-    const PHASES: &'static [Phase] = &[
-        Phase::Request,
-        Phase::Response,
-        Phase::MessageRequest,
-        Phase::MessageResponse,
-        Phase::Connect,
-        Phase::Interact,
-    ];
+    const DECLARATION: Declaration = Declaration {
+        api_types: ApiTypes::All,
+        phases: &[
+            Phase::Request,
+            Phase::Response,
+            Phase::MessageRequest,
+            Phase::MessageResponse,
+            Phase::Connect,
+            Phase::Interact,
+        ],
+        body: BodyUse::Configurable,
+        protection: Protection::Custom,
+        caller: CallerUse::None,
+    };
+    const CHECKS: &'static [Check<Self::Config>] = &[];
     type Config = SharedPolicyGroupConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {

@@ -8,9 +8,11 @@ use http::{
     header::{CONNECTION, CONTENT_LENGTH, HOST, TRANSFER_ENCODING, UPGRADE},
 };
 use tidegate_expression::{Requirements, Template, Text, Value};
+use tidegate_model::api::ApiKind;
 use tidegate_policy::{
-    BoxFuture, CallOptions, CompileContext, Compiled, ConfigError, Exchange, Failure, Interceptor,
-    Invocation, OutboundCall, Phase, PolicyKind, Services,
+    ApiTypes, BodyUse, BoxFuture, CallOptions, CallerUse, Check, CompileContext, Compiled,
+    ConfigError, Declaration, Exchange, Failure, Interceptor, Invocation, OutboundCall, Phase,
+    Placement, PolicyKind, Protection, Services, StepReport,
 };
 
 use super::config::TrafficShadowingConfig;
@@ -28,7 +30,14 @@ pub struct TrafficShadowing;
 
 impl PolicyKind for TrafficShadowing {
     const NAME: &'static str = "traffic-shadowing";
-    const PHASES: &'static [Phase] = &[Phase::Request];
+    const DECLARATION: Declaration = Declaration {
+        api_types: ApiTypes::Http,
+        phases: &[Phase::Request],
+        body: BodyUse::Reads,
+        protection: Protection::None,
+        caller: CallerUse::None,
+    };
+    const CHECKS: &'static [Check<Self::Config>] = &[Check::Placement(check_placement)];
     type Config = TrafficShadowingConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
@@ -48,6 +57,12 @@ impl PolicyKind for TrafficShadowing {
         // The body is sent twice.
         needs.request_content = true;
         Ok(around_call(shadow, needs))
+    }
+}
+
+fn check_placement(_: &TrafficShadowingConfig, placement: &Placement<'_>, report: &mut StepReport) {
+    if placement.api == Some(ApiKind::LlmProxy) {
+        report.unmet = Some("another policy: no budget would count the copies of calls");
     }
 }
 

@@ -6,8 +6,9 @@ use bytes::Bytes;
 use http::StatusCode;
 use tidegate_expression::{Requirements, Text};
 use tidegate_policy::{
-    CallError, CompileContext, Compiled, ConfigError, Exchange, Failure, OffloadError, Outcome,
-    Phase, PolicyKind, Progress, ScriptProcessError, Services,
+    ApiTypes, BodyUse, CallError, CallerUse, Check, CompileContext, Compiled, ConfigError,
+    Declaration, Exchange, Failure, OffloadError, Outcome, Phase, PolicyKind, Progress, Protection,
+    ScriptProcessError, Services,
 };
 
 use super::{
@@ -31,7 +32,14 @@ pub struct Javascript;
 
 impl PolicyKind for Javascript {
     const NAME: &'static str = "javascript";
-    const PHASES: &'static [Phase] = WITH_MESSAGES;
+    const DECLARATION: Declaration = Declaration {
+        api_types: ApiTypes::Http,
+        phases: WITH_MESSAGES,
+        body: BodyUse::Configurable,
+        protection: Protection::Custom,
+        caller: CallerUse::None,
+    };
+    const CHECKS: &'static [Check<Self::Config>] = &[];
     type Config = JavascriptConfig;
 
     fn compile(config: Self::Config, ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {

@@ -2,7 +2,8 @@
 
 use tidegate_expression::{Requirements, Template, Text, Value};
 use tidegate_policy::{
-    CompileContext, Compiled, ConfigError, Exchange, InlinePolicy, Outcome, Phase, PolicyKind,
+    ApiTypes, BodyUse, CallerUse, Check, CompileContext, Compiled, ConfigError, Declaration,
+    Exchange, InlinePolicy, Outcome, PolicyKind, Protection,
 };
 
 use super::config::AssignAttributesConfig;
@@ -14,7 +15,14 @@ pub struct AssignAttributes;
 
 impl PolicyKind for AssignAttributes {
     const NAME: &'static str = "policy-assign-attributes";
-    const PHASES: &'static [Phase] = WITH_MESSAGES;
+    const DECLARATION: Declaration = Declaration {
+        api_types: ApiTypes::Http,
+        phases: WITH_MESSAGES,
+        body: BodyUse::Streams,
+        protection: Protection::Custom,
+        caller: CallerUse::None,
+    };
+    const CHECKS: &'static [Check<Self::Config>] = &[];
     type Config = AssignAttributesConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {

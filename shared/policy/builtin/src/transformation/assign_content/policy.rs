@@ -4,8 +4,8 @@ use bytes::Bytes;
 use http::StatusCode;
 use tidegate_freemarker::Template;
 use tidegate_policy::{
-    CompileContext, Compiled, ConfigError, Exchange, Failure, InlinePolicy, Outcome, Phase,
-    PolicyKind,
+    ApiTypes, BodyUse, CallerUse, Check, CompileContext, Compiled, ConfigError, Declaration,
+    Exchange, Failure, InlinePolicy, Outcome, PolicyKind, Protection,
 };
 
 use super::config::AssignContentConfig;
@@ -20,7 +20,14 @@ pub struct AssignContent;
 
 impl PolicyKind for AssignContent {
     const NAME: &'static str = "policy-assign-content";
-    const PHASES: &'static [Phase] = WITH_MESSAGES;
+    const DECLARATION: Declaration = Declaration {
+        api_types: ApiTypes::Http,
+        phases: WITH_MESSAGES,
+        body: BodyUse::Configurable,
+        protection: Protection::None,
+        caller: CallerUse::None,
+    };
+    const CHECKS: &'static [Check<Self::Config>] = &[Check::Support(unsupported)];
     type Config = AssignContentConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
@@ -28,10 +35,10 @@ impl PolicyKind for AssignContent {
         let needs = template.needs();
         Ok(Compiled::inline(AssignContentStep(template), needs))
     }
+}
 
-    fn undeployable(config: &Self::Config) -> Option<ConfigError> {
-        Template::undeployable(&config.body).map(body_error)
-    }
+fn unsupported(config: &AssignContentConfig) -> Option<ConfigError> {
+    Template::undeployable(&config.body).map(body_error)
 }
 
 #[derive(Debug)]

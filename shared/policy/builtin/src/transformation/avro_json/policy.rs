@@ -2,7 +2,8 @@
 
 use bytes::Bytes;
 use tidegate_policy::{
-    CompileContext, Compiled, ConfigError, Exchange, Phase, PolicyKind, Services,
+    ApiTypes, BodyUse, CallerUse, Check, CompileContext, Compiled, ConfigError, Declaration,
+    Exchange, PolicyKind, Protection, Services,
 };
 
 use super::config::{AvroConversion, AvroJsonConfig, SchemaLocation, SerializationFormat};
@@ -27,7 +28,14 @@ pub struct AvroJson;
 
 impl PolicyKind for AvroJson {
     const NAME: &'static str = "avro-json";
-    const PHASES: &'static [Phase] = WITH_MESSAGES;
+    const DECLARATION: Declaration = Declaration {
+        api_types: ApiTypes::Http,
+        phases: WITH_MESSAGES,
+        body: BodyUse::Reads,
+        protection: Protection::None,
+        caller: CallerUse::None,
+    };
+    const CHECKS: &'static [Check<Self::Config>] = &[Check::Support(unsupported)];
     type Config = AvroJsonConfig;
 
     fn compile(config: Self::Config, ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
@@ -48,31 +56,31 @@ impl PolicyKind for AvroJson {
         };
         Ok(conversion_step(step, ctx.phase))
     }
+}
 
-    fn undeployable(config: &Self::Config) -> Option<ConfigError> {
-        if config.schema_location.unwrap_or_default() == SchemaLocation::Inline {
-            return None;
-        }
-        if config.conversion == AvroConversion::JsonToAvro
-            && config.schema_id.is_some() == config.subject.is_some()
-        {
-            let found = if config.subject.is_some() {
-                "both"
-            } else {
-                "nothing"
-            };
-            return Some(ConfigError::new(
-                "subject",
-                found,
-                "either subject or schemaId, to choose the schema in the registry",
-            ));
-        }
-        let is_simple = config.serialization_format == Some(SerializationFormat::Simple);
-        is_simple.then(|| {
-            let expected = "confluent: the schema ID is in its header";
-            ConfigError::new("serializationFormat", "simple", expected)
-        })
+fn unsupported(config: &AvroJsonConfig) -> Option<ConfigError> {
+    if config.schema_location.unwrap_or_default() == SchemaLocation::Inline {
+        return None;
     }
+    if config.conversion == AvroConversion::JsonToAvro
+        && config.schema_id.is_some() == config.subject.is_some()
+    {
+        let found = if config.subject.is_some() {
+            "both"
+        } else {
+            "nothing"
+        };
+        return Some(ConfigError::new(
+            "subject",
+            found,
+            "either subject or schemaId, to choose the schema in the registry",
+        ));
+    }
+    let is_simple = config.serialization_format == Some(SerializationFormat::Simple);
+    is_simple.then(|| {
+        let expected = "confluent: the schema ID is in its header";
+        ConfigError::new("serializationFormat", "simple", expected)
+    })
 }
 
 #[derive(Debug)]

@@ -2,7 +2,8 @@
 
 use bytes::Bytes;
 use tidegate_policy::{
-    CompileContext, Compiled, ConfigError, Exchange, Phase, PolicyKind, Services,
+    ApiTypes, BodyUse, CallerUse, Check, CompileContext, Compiled, ConfigError, Declaration,
+    Exchange, PolicyKind, Protection, Services,
 };
 
 use super::config::{
@@ -37,7 +38,14 @@ pub struct AvroProtobuf;
 
 impl PolicyKind for AvroProtobuf {
     const NAME: &'static str = "avro-protobuf";
-    const PHASES: &'static [Phase] = WITH_MESSAGES;
+    const DECLARATION: Declaration = Declaration {
+        api_types: ApiTypes::Http,
+        phases: WITH_MESSAGES,
+        body: BodyUse::Reads,
+        protection: Protection::None,
+        caller: CallerUse::None,
+    };
+    const CHECKS: &'static [Check<Self::Config>] = &[Check::Support(unsupported)];
     type Config = AvroProtobufConfig;
 
     fn compile(config: Self::Config, ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
@@ -49,29 +57,28 @@ impl PolicyKind for AvroProtobuf {
         };
         Ok(conversion_step(step, ctx.phase))
     }
+}
 
-    fn undeployable(config: &Self::Config) -> Option<ConfigError> {
-        let sides = [("avro", &config.avro), ("protobuf", &config.protobuf)];
-        sides.into_iter().find_map(|(field, side)| {
-            let registry = side.schema_registry_config.as_ref();
-            let registry =
-                registry.filter(|_| side.location() == SchemaLocation::SchemaRegistry)?;
-            if registry.serialization_format == Some(SerializationFormat::Simple) {
-                let path = format!("{field}.schemaRegistryConfig.serializationFormat");
-                let expected = "confluent: the schema ID is in its header";
-                return Some(ConfigError::new(path, "simple", expected));
-            }
-            let origin = registry
-                .schema_id_config
-                .as_ref()?
-                .schema_id_location
-                .as_deref()?;
-            (!origin.is_empty() && origin != "inline").then(|| {
-                let path = format!("{field}.schemaRegistryConfig.schemaIdConfig.schemaIdLocation");
-                ConfigError::new(path, origin, "inline")
-            })
+fn unsupported(config: &AvroProtobufConfig) -> Option<ConfigError> {
+    let sides = [("avro", &config.avro), ("protobuf", &config.protobuf)];
+    sides.into_iter().find_map(|(field, side)| {
+        let registry = side.schema_registry_config.as_ref();
+        let registry = registry.filter(|_| side.location() == SchemaLocation::SchemaRegistry)?;
+        if registry.serialization_format == Some(SerializationFormat::Simple) {
+            let path = format!("{field}.schemaRegistryConfig.serializationFormat");
+            let expected = "confluent: the schema ID is in its header";
+            return Some(ConfigError::new(path, "simple", expected));
+        }
+        let origin = registry
+            .schema_id_config
+            .as_ref()?
+            .schema_id_location
+            .as_deref()?;
+        (!origin.is_empty() && origin != "inline").then(|| {
+            let path = format!("{field}.schemaRegistryConfig.schemaIdConfig.schemaIdLocation");
+            ConfigError::new(path, origin, "inline")
         })
-    }
+    })
 }
 
 /// Compiles the schema configured in `field`. `is_output` is set for the conversion's target

@@ -3,8 +3,9 @@
 use std::sync::Arc;
 
 use tidegate_policy::{
-    Coding, CompileContext, Compiled, Compression, ConfigError, Exchange, InlinePolicy, Outcome,
-    Phase, PolicyKind, Requirements,
+    ApiTypes, BodyUse, CallerUse, Check, Coding, CompileContext, Compiled, Compression,
+    ConfigError, Declaration, Exchange, InlinePolicy, Outcome, Phase, PolicyKind, Protection,
+    Requirements,
 };
 
 use super::config::{CompressionConfig, Encoding};
@@ -27,7 +28,14 @@ pub struct CompressionPolicy;
 
 impl PolicyKind for CompressionPolicy {
     const NAME: &'static str = "compression";
-    const PHASES: &'static [Phase] = &[Phase::Response];
+    const DECLARATION: Declaration = Declaration {
+        api_types: ApiTypes::Http,
+        phases: &[Phase::Response],
+        body: BodyUse::Streams,
+        protection: Protection::None,
+        caller: CallerUse::None,
+    };
+    const CHECKS: &'static [Check<Self::Config>] = &[];
     type Config = CompressionConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {

@@ -2,7 +2,8 @@
 
 use tidegate_expression::Requirements;
 use tidegate_policy::{
-    CompileContext, Compiled, ConfigError, Exchange, InlinePolicy, Outcome, Phase, PolicyKind,
+    ApiTypes, BodyUse, CallerUse, Check, CompileContext, Compiled, ConfigError, Declaration,
+    Exchange, InlinePolicy, Outcome, Phase, PolicyKind, Protection,
 };
 
 use super::config::CustomQueryParametersParserConfig;
@@ -13,7 +14,14 @@ pub struct CustomQueryParametersParser;
 
 impl PolicyKind for CustomQueryParametersParser {
     const NAME: &'static str = "custom-query-parameters-parser";
-    const PHASES: &'static [Phase] = &[Phase::Request];
+    const DECLARATION: Declaration = Declaration {
+        api_types: ApiTypes::Http,
+        phases: &[Phase::Request],
+        body: BodyUse::Streams,
+        protection: Protection::None,
+        caller: CallerUse::None,
+    };
+    const CHECKS: &'static [Check<Self::Config>] = &[];
     type Config = CustomQueryParametersParserConfig;
 
     fn compile(_config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {

@@ -7,8 +7,9 @@ use http::HeaderValue;
 use http::header::CONTENT_TYPE;
 use serde_json::{Map, Value};
 use tidegate_policy::{
-    AsyncPolicy, CompileContext, Compiled, ConfigError, CostEstimate, Exchange, Outcome, Phase,
-    PolicyKind, Progress, Services,
+    ApiTypes, AsyncPolicy, BodyUse, CallerUse, Check, CompileContext, Compiled, ConfigError,
+    CostEstimate, Declaration, Exchange, Outcome, Phase, PolicyKind, Progress, Protection,
+    Services,
 };
 
 use super::config::HtmlJsonConfig;
@@ -25,7 +26,14 @@ pub struct HtmlJson;
 
 impl PolicyKind for HtmlJson {
     const NAME: &'static str = "html-json";
-    const PHASES: &'static [Phase] = &[Phase::Response];
+    const DECLARATION: Declaration = Declaration {
+        api_types: ApiTypes::Http,
+        phases: &[Phase::Response],
+        body: BodyUse::Reads,
+        protection: Protection::None,
+        caller: CallerUse::None,
+    };
+    const CHECKS: &'static [Check<Self::Config>] = &[];
     type Config = HtmlJsonConfig;
 
     fn compile(config: Self::Config, ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {

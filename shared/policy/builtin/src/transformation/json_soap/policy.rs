@@ -10,8 +10,9 @@ use percent_encoding::percent_decode_str;
 use serde_json::{Value, json};
 use tidegate_expression::Text;
 use tidegate_policy::{
-    AsyncPolicy, BoxFuture, CompileContext, Compiled, ConfigError, CostEstimate, Exchange, Failure,
-    Interceptor, Invocation, Outcome, Phase, PolicyKind, Progress, Query, Services,
+    ApiTypes, AsyncPolicy, BodyUse, BoxFuture, CallerUse, Check, CompileContext, Compiled,
+    ConfigError, CostEstimate, Declaration, Exchange, Failure, Interceptor, Invocation, Outcome,
+    Phase, PolicyKind, Progress, Protection, Query, Services,
 };
 use tidegate_wsdl::{Operation, Reply, SoapVersion, Wsdl};
 
@@ -27,7 +28,14 @@ pub struct JsonSoap;
 
 impl PolicyKind for JsonSoap {
     const NAME: &'static str = "json-soap";
-    const PHASES: &'static [Phase] = &[Phase::Request];
+    const DECLARATION: Declaration = Declaration {
+        api_types: ApiTypes::Http,
+        phases: &[Phase::Request],
+        body: BodyUse::Reads,
+        protection: Protection::None,
+        caller: CallerUse::None,
+    };
+    const CHECKS: &'static [Check<Self::Config>] = &[];
     type Config = JsonSoapConfig;
 
     fn compile(config: Self::Config, ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {

@@ -7,8 +7,8 @@ use tidegate_expression::Template;
 use tidegate_jolt::{TransformError, Transformation, limits::WORK_MAX};
 use tidegate_json::LazyDocument;
 use tidegate_policy::{
-    CompileContext, Compiled, ConfigError, CostEstimate, Exchange, Failure, Outcome, Phase,
-    PolicyKind, Progress, Services,
+    ApiTypes, BodyUse, CallerUse, Check, CompileContext, Compiled, ConfigError, CostEstimate,
+    Declaration, Exchange, Failure, Outcome, PolicyKind, Progress, Protection, Services,
 };
 
 use super::config::JsonToJsonConfig;
@@ -29,7 +29,14 @@ pub struct JsonToJson;
 
 impl PolicyKind for JsonToJson {
     const NAME: &'static str = "json-to-json";
-    const PHASES: &'static [Phase] = WITH_MESSAGES;
+    const DECLARATION: Declaration = Declaration {
+        api_types: ApiTypes::Http,
+        phases: WITH_MESSAGES,
+        body: BodyUse::Reads,
+        protection: Protection::None,
+        caller: CallerUse::None,
+    };
+    const CHECKS: &'static [Check<Self::Config>] = &[];
     type Config = JsonToJsonConfig;
 
     fn compile(config: Self::Config, ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {

@@ -5,8 +5,8 @@ use std::sync::Arc;
 use http::{HeaderValue, StatusCode};
 use tidegate_json::{LazyDocument, View};
 use tidegate_policy::{
-    CompileContext, Compiled, ConfigError, CostEstimate, Exchange, Failure, Outcome, Phase,
-    PolicyKind, Progress, Services,
+    ApiTypes, BodyUse, CallerUse, Check, CompileContext, Compiled, ConfigError, CostEstimate,
+    Declaration, Exchange, Failure, Outcome, PolicyKind, Progress, Protection, Services,
 };
 
 use super::{config::JsonXmlConfig, write};
@@ -24,7 +24,14 @@ pub struct JsonXml;
 
 impl PolicyKind for JsonXml {
     const NAME: &'static str = "json-xml";
-    const PHASES: &'static [Phase] = WITH_MESSAGES;
+    const DECLARATION: Declaration = Declaration {
+        api_types: ApiTypes::Http,
+        phases: WITH_MESSAGES,
+        body: BodyUse::Reads,
+        protection: Protection::None,
+        caller: CallerUse::None,
+    };
+    const CHECKS: &'static [Check<Self::Config>] = &[];
     type Config = JsonXmlConfig;
 
     fn compile(config: Self::Config, ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {

@@ -3,7 +3,8 @@
 use http::Method;
 use tidegate_expression::{Requirements, Text};
 use tidegate_policy::{
-    CompileContext, Compiled, ConfigError, Exchange, InlinePolicy, Outcome, Phase, PolicyKind,
+    ApiTypes, BodyUse, CallerUse, Check, CompileContext, Compiled, ConfigError, Declaration,
+    Exchange, InlinePolicy, Outcome, Phase, PolicyKind, Protection,
 };
 
 use super::config::OverrideRequestMethodConfig;
@@ -15,7 +16,14 @@ pub struct OverrideRequestMethod;
 
 impl PolicyKind for OverrideRequestMethod {
     const NAME: &'static str = "policy-override-request-method";
-    const PHASES: &'static [Phase] = &[Phase::Request];
+    const DECLARATION: Declaration = Declaration {
+        api_types: ApiTypes::Http,
+        phases: &[Phase::Request],
+        body: BodyUse::Streams,
+        protection: Protection::None,
+        caller: CallerUse::None,
+    };
+    const CHECKS: &'static [Check<Self::Config>] = &[];
     type Config = OverrideRequestMethodConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {

@@ -2,7 +2,8 @@
 
 use bytes::Bytes;
 use tidegate_policy::{
-    CompileContext, Compiled, ConfigError, Exchange, Phase, PolicyKind, Services,
+    ApiTypes, BodyUse, CallerUse, Check, CompileContext, Compiled, ConfigError, Declaration,
+    Exchange, PolicyKind, Protection, Services,
 };
 
 use super::{
@@ -72,7 +73,14 @@ impl SchemaSettings {
 
 impl PolicyKind for ProtobufJson {
     const NAME: &'static str = "protobuf-json";
-    const PHASES: &'static [Phase] = WITH_MESSAGES;
+    const DECLARATION: Declaration = Declaration {
+        api_types: ApiTypes::Http,
+        phases: WITH_MESSAGES,
+        body: BodyUse::Reads,
+        protection: Protection::None,
+        caller: CallerUse::None,
+    };
+    const CHECKS: &'static [Check<Self::Config>] = &[Check::Support(unsupported)];
     type Config = ProtobufJsonConfig;
 
     fn compile(config: Self::Config, ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
@@ -110,24 +118,24 @@ impl PolicyKind for ProtobufJson {
         };
         Ok(conversion_step(step, ctx.phase))
     }
+}
 
-    fn undeployable(config: &Self::Config) -> Option<ConfigError> {
-        let settings = SchemaSettings::from_config(config);
-        if settings.location == SchemaLocation::Inline {
-            return None;
-        }
-        let (part, registry) = &settings.registry;
-        if registry.serialization_format == Some(SerializationFormat::Simple) {
-            let expected = "confluent: the schema ID is in its header";
-            let path = settings.field_path(part, "serializationFormat");
-            return Some(ConfigError::new(path, "simple", expected));
-        }
-        let origin = registry.id.as_ref()?.origin.as_deref()?;
-        (!origin.is_empty() && origin != "inline").then(|| {
-            let path = settings.field_path(part, "id.origin");
-            ConfigError::new(path, origin, "inline")
-        })
+fn unsupported(config: &ProtobufJsonConfig) -> Option<ConfigError> {
+    let settings = SchemaSettings::from_config(config);
+    if settings.location == SchemaLocation::Inline {
+        return None;
     }
+    let (part, registry) = &settings.registry;
+    if registry.serialization_format == Some(SerializationFormat::Simple) {
+        let expected = "confluent: the schema ID is in its header";
+        let path = settings.field_path(part, "serializationFormat");
+        return Some(ConfigError::new(path, "simple", expected));
+    }
+    let origin = registry.id.as_ref()?.origin.as_deref()?;
+    (!origin.is_empty() && origin != "inline").then(|| {
+        let path = settings.field_path(part, "id.origin");
+        ConfigError::new(path, origin, "inline")
+    })
 }
 
 #[derive(Debug)]

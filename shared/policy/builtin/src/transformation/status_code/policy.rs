@@ -3,7 +3,8 @@
 use http::StatusCode;
 use tidegate_expression::Requirements;
 use tidegate_policy::{
-    CompileContext, Compiled, ConfigError, Exchange, InlinePolicy, Outcome, Phase, PolicyKind,
+    ApiTypes, BodyUse, CallerUse, Check, CompileContext, Compiled, ConfigError, Declaration,
+    Exchange, InlinePolicy, Outcome, Phase, PolicyKind, Protection,
 };
 
 use super::config::StatusCodeConfig;
@@ -14,7 +15,14 @@ pub struct StatusCodePolicy;
 
 impl PolicyKind for StatusCodePolicy {
     const NAME: &'static str = "status-code";
-    const PHASES: &'static [Phase] = &[Phase::Response];
+    const DECLARATION: Declaration = Declaration {
+        api_types: ApiTypes::Http,
+        phases: &[Phase::Response],
+        body: BodyUse::Streams,
+        protection: Protection::None,
+        caller: CallerUse::None,
+    };
+    const CHECKS: &'static [Check<Self::Config>] = &[];
     type Config = StatusCodeConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {

@@ -2,8 +2,8 @@
 
 use http::{HeaderMap, HeaderName, StatusCode};
 use tidegate_policy::{
-    CompileContext, Compiled, ConfigError, Exchange, Failure, Headers, InlinePolicy, Outcome,
-    Phase, PolicyKind, are_lookalike_names,
+    ApiTypes, BodyUse, CallerUse, Check, CompileContext, Compiled, ConfigError, Declaration,
+    Exchange, Failure, Headers, InlinePolicy, Outcome, PolicyKind, Protection, are_lookalike_names,
 };
 
 use super::config::TransformHeadersConfig;
@@ -19,7 +19,14 @@ pub struct TransformHeaders;
 
 impl PolicyKind for TransformHeaders {
     const NAME: &'static str = "transform-headers";
-    const PHASES: &'static [Phase] = WITH_MESSAGES;
+    const DECLARATION: Declaration = Declaration {
+        api_types: ApiTypes::Http,
+        phases: WITH_MESSAGES,
+        body: BodyUse::Streams,
+        protection: Protection::None,
+        caller: CallerUse::None,
+    };
+    const CHECKS: &'static [Check<Self::Config>] = &[];
     type Config = TransformHeadersConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {

@@ -7,7 +7,8 @@ use tidegate_expression::Template;
 use tidegate_expression::limits::TEXT_BYTES_MAX;
 use tidegate_pattern::Pattern;
 use tidegate_policy::{
-    CompileContext, Compiled, ConfigError, Exchange, InlinePolicy, Outcome, Phase, PolicyKind,
+    ApiTypes, BodyUse, CallerUse, Check, CompileContext, Compiled, ConfigError, Declaration,
+    Exchange, InlinePolicy, Outcome, Phase, PolicyKind, Protection,
 };
 
 use super::config::UrlRewritingConfig;
@@ -24,7 +25,14 @@ pub struct UrlRewriting;
 
 impl PolicyKind for UrlRewriting {
     const NAME: &'static str = "url-rewriting";
-    const PHASES: &'static [Phase] = &[Phase::Response];
+    const DECLARATION: Declaration = Declaration {
+        api_types: ApiTypes::Http,
+        phases: &[Phase::Response],
+        body: BodyUse::Configurable,
+        protection: Protection::None,
+        caller: CallerUse::None,
+    };
+    const CHECKS: &'static [Check<Self::Config>] = &[];
     type Config = UrlRewritingConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {

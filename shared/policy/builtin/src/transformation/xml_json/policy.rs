@@ -2,8 +2,8 @@
 
 use http::{HeaderValue, StatusCode};
 use tidegate_policy::{
-    CompileContext, Compiled, ConfigError, CostEstimate, Exchange, Failure, Outcome, Phase,
-    PolicyKind, Progress, Services,
+    ApiTypes, BodyUse, CallerUse, Check, CompileContext, Compiled, ConfigError, CostEstimate,
+    Declaration, Exchange, Failure, Outcome, PolicyKind, Progress, Protection, Services,
 };
 
 use super::{config::XmlJsonConfig, parse};
@@ -22,7 +22,14 @@ pub struct XmlJson;
 
 impl PolicyKind for XmlJson {
     const NAME: &'static str = "xml-json";
-    const PHASES: &'static [Phase] = WITH_MESSAGES;
+    const DECLARATION: Declaration = Declaration {
+        api_types: ApiTypes::Http,
+        phases: WITH_MESSAGES,
+        body: BodyUse::Reads,
+        protection: Protection::None,
+        caller: CallerUse::None,
+    };
+    const CHECKS: &'static [Check<Self::Config>] = &[];
     type Config = XmlJsonConfig;
 
     fn compile(_config: Self::Config, ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {

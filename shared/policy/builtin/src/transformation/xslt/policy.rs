@@ -5,8 +5,8 @@ use std::{sync::Arc, time::Duration};
 use http::{HeaderValue, StatusCode};
 use tidegate_expression::Template;
 use tidegate_policy::{
-    CompileContext, Compiled, ConfigError, Exchange, Failure, Outcome, Phase, PolicyKind, Progress,
-    Services,
+    ApiTypes, BodyUse, CallerUse, Check, CompileContext, Compiled, ConfigError, Declaration,
+    Exchange, Failure, Outcome, Phase, PolicyKind, Progress, Protection, Services,
 };
 use tidegate_xslt::{Limits, Output, Stylesheet};
 
@@ -28,7 +28,14 @@ pub struct Xslt;
 
 impl PolicyKind for Xslt {
     const NAME: &'static str = "xslt";
-    const PHASES: &'static [Phase] = &[Phase::Request, Phase::Response];
+    const DECLARATION: Declaration = Declaration {
+        api_types: ApiTypes::Http,
+        phases: &[Phase::Request, Phase::Response],
+        body: BodyUse::Reads,
+        protection: Protection::None,
+        caller: CallerUse::None,
+    };
+    const CHECKS: &'static [Check<Self::Config>] = &[];
     type Config = XsltConfig;
 
     fn compile(config: Self::Config, ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {

@@ -2,8 +2,9 @@
 
 use tidegate_expression::Requirements;
 use tidegate_policy::{
-    AsyncPolicy, CompileContext, Compiled, ConfigError, CostEstimate, Exchange, Outcome, Phase,
-    PolicyKind, Progress, Services,
+    ApiTypes, AsyncPolicy, BodyUse, CallerUse, Check, CompileContext, Compiled, ConfigError,
+    CostEstimate, Declaration, Exchange, Outcome, Phase, PolicyKind, Progress, Protection,
+    Services,
 };
 
 use super::{config::JsonThreatProtectionConfig, scan::Limits};
@@ -18,7 +19,14 @@ pub struct JsonThreatProtection;
 
 impl PolicyKind for JsonThreatProtection {
     const NAME: &'static str = "json-threat-protection";
-    const PHASES: &'static [Phase] = &[Phase::Request];
+    const DECLARATION: Declaration = Declaration {
+        api_types: ApiTypes::Http,
+        phases: &[Phase::Request],
+        body: BodyUse::Reads,
+        protection: Protection::Validation,
+        caller: CallerUse::None,
+    };
+    const CHECKS: &'static [Check<Self::Config>] = &[];
     type Config = JsonThreatProtectionConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
@@ -34,16 +42,16 @@ impl PolicyKind for JsonThreatProtection {
             request_content: true,
             ..Requirements::NONE
         };
-        Ok(Compiled::asynchronous(Protection { limits }, needs))
+        Ok(Compiled::asynchronous(ThreatStep { limits }, needs))
     }
 }
 
 #[derive(Debug)]
-struct Protection {
+struct ThreatStep {
     limits: Limits,
 }
 
-impl AsyncPolicy for Protection {
+impl AsyncPolicy for ThreatStep {
     fn on_request<'a>(
         &'a self,
         exchange: &'a mut Exchange,

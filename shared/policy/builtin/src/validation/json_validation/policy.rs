@@ -10,8 +10,8 @@ use serde_json::Value;
 use tidegate_expression::{Template, Text};
 use tidegate_json::LazyDocument;
 use tidegate_policy::{
-    CompileContext, Compiled, ConfigError, Exchange, Failure, Outcome, Phase, PolicyKind, Progress,
-    Services,
+    ApiTypes, BodyUse, CallerUse, Check, CompileContext, Compiled, ConfigError, Declaration,
+    Exchange, Failure, Outcome, PolicyKind, Progress, Protection, Services,
 };
 
 use super::config::JsonValidationConfig;
@@ -32,7 +32,14 @@ pub struct JsonValidation;
 
 impl PolicyKind for JsonValidation {
     const NAME: &'static str = "json-validation";
-    const PHASES: &'static [Phase] = WITH_MESSAGES;
+    const DECLARATION: Declaration = Declaration {
+        api_types: ApiTypes::Http,
+        phases: WITH_MESSAGES,
+        body: BodyUse::Reads,
+        protection: Protection::Validation,
+        caller: CallerUse::None,
+    };
+    const CHECKS: &'static [Check<Self::Config>] = &[];
     type Config = JsonValidationConfig;
 
     fn compile(config: Self::Config, ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {

@@ -7,8 +7,8 @@ use serde_json::{Value, json};
 use tidegate_expression::{Requirements, Text};
 use tidegate_model::api::Step;
 use tidegate_policy::{
-    CompileContext, Compiled, ConfigError, Exchange, Failure, Outcome, Phase, PolicyKind, Progress,
-    Services,
+    ApiTypes, BodyUse, CallerUse, Check, CompileContext, Compiled, ConfigError, Declaration,
+    Exchange, Failure, Outcome, Phase, PolicyKind, Progress, Protection, Services,
 };
 
 use super::{
@@ -41,7 +41,14 @@ pub struct OasValidation;
 
 impl PolicyKind for OasValidation {
     const NAME: &'static str = "oas-validation";
-    const PHASES: &'static [Phase] = &[Phase::Request, Phase::Response];
+    const DECLARATION: Declaration = Declaration {
+        api_types: ApiTypes::Http,
+        phases: &[Phase::Request, Phase::Response],
+        body: BodyUse::Configurable,
+        protection: Protection::Validation,
+        caller: CallerUse::None,
+    };
+    const CHECKS: &'static [Check<Self::Config>] = &[Check::Support(unsupported)];
     type Config = OasValidationConfig;
 
     fn compile(config: Self::Config, ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
@@ -62,21 +69,20 @@ impl PolicyKind for OasValidation {
         };
         Ok(on_either_half(policy, needs))
     }
+}
 
-    fn undeployable(config: &Self::Config) -> Option<ConfigError> {
-        config
-            .validation_options
-            .validate_request_security
-            .then(|| {
-                let expected =
-                    "false: plans decide who may call (security schemes are not checked)";
-                ConfigError::new(
-                    "validationOptions.validateRequestSecurity",
-                    "true",
-                    expected,
-                )
-            })
-    }
+fn unsupported(config: &OasValidationConfig) -> Option<ConfigError> {
+    config
+        .validation_options
+        .validate_request_security
+        .then(|| {
+            let expected = "false: plans decide who may call (security schemes are not checked)";
+            ConfigError::new(
+                "validationOptions.validateRequestSecurity",
+                "true",
+                expected,
+            )
+        })
 }
 
 /// Returns the resource from which a step loads its description.

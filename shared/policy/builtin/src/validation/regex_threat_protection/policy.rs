@@ -12,8 +12,9 @@ use percent_encoding::percent_decode_str;
 use tidegate_expression::Requirements;
 use tidegate_pattern::Pattern;
 use tidegate_policy::{
-    AsyncPolicy, CompileContext, Compiled, ConfigError, CostEstimate, Exchange, Outcome, Phase,
-    PolicyKind, Progress, Query, Services,
+    ApiTypes, AsyncPolicy, BodyUse, CallerUse, Check, CompileContext, Compiled, ConfigError,
+    CostEstimate, Declaration, Exchange, Outcome, Phase, PolicyKind, Progress, Protection, Query,
+    Services,
 };
 
 use super::config::RegexThreatProtectionConfig;
@@ -35,7 +36,14 @@ pub struct RegexThreatProtection;
 
 impl PolicyKind for RegexThreatProtection {
     const NAME: &'static str = "regex-threat-protection";
-    const PHASES: &'static [Phase] = &[Phase::Request];
+    const DECLARATION: Declaration = Declaration {
+        api_types: ApiTypes::Http,
+        phases: &[Phase::Request],
+        body: BodyUse::Configurable,
+        protection: Protection::Validation,
+        caller: CallerUse::None,
+    };
+    const CHECKS: &'static [Check<Self::Config>] = &[];
     type Config = RegexThreatProtectionConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
@@ -65,14 +73,14 @@ impl PolicyKind for RegexThreatProtection {
             checks_headers: config.check_headers.unwrap_or(true),
             checks_path: config.check_path.unwrap_or(true),
         };
-        Ok(Compiled::asynchronous(Protection(Arc::new(search)), needs))
+        Ok(Compiled::asynchronous(ThreatStep(Arc::new(search)), needs))
     }
 }
 
 #[derive(Debug)]
-struct Protection(Arc<Search>);
+struct ThreatStep(Arc<Search>);
 
-impl AsyncPolicy for Protection {
+impl AsyncPolicy for ThreatStep {
     fn on_request<'a>(
         &'a self,
         exchange: &'a mut Exchange,

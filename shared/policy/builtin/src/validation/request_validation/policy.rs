@@ -4,8 +4,8 @@ use http::StatusCode;
 use serde::Serialize;
 use tidegate_expression::{Requirements, Template, Text, Value};
 use tidegate_policy::{
-    CompileContext, Compiled, ConfigError, Exchange, Failure, InlinePolicy, Outcome, Phase,
-    PolicyKind,
+    ApiTypes, BodyUse, CallerUse, Check, CompileContext, Compiled, ConfigError, Declaration,
+    Exchange, Failure, InlinePolicy, Outcome, Phase, PolicyKind, Protection,
 };
 
 use super::{
@@ -20,7 +20,14 @@ pub struct RequestValidation;
 
 impl PolicyKind for RequestValidation {
     const NAME: &'static str = "policy-request-validation";
-    const PHASES: &'static [Phase] = &[Phase::Request];
+    const DECLARATION: Declaration = Declaration {
+        api_types: ApiTypes::Http,
+        phases: &[Phase::Request],
+        body: BodyUse::Configurable,
+        protection: Protection::Validation,
+        caller: CallerUse::None,
+    };
+    const CHECKS: &'static [Check<Self::Config>] = &[];
     type Config = RequestValidationConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {

@@ -5,8 +5,9 @@ use std::sync::Arc;
 use http::StatusCode;
 use tidegate_expression::{Template, Text};
 use tidegate_policy::{
-    AsyncPolicy, CompileContext, Compiled, ConfigError, CostEstimate, Exchange, Failure, Outcome,
-    Phase, PolicyKind, Progress, Services,
+    ApiTypes, AsyncPolicy, BodyUse, CallerUse, Check, CompileContext, Compiled, ConfigError,
+    CostEstimate, Declaration, Exchange, Failure, Outcome, Phase, PolicyKind, Progress, Protection,
+    Services,
 };
 use tidegate_xsd::Schema;
 
@@ -27,7 +28,14 @@ pub struct XmlValidation;
 
 impl PolicyKind for XmlValidation {
     const NAME: &'static str = "xml-validation";
-    const PHASES: &'static [Phase] = &[Phase::Request];
+    const DECLARATION: Declaration = Declaration {
+        api_types: ApiTypes::Http,
+        phases: &[Phase::Request],
+        body: BodyUse::Reads,
+        protection: Protection::Validation,
+        caller: CallerUse::None,
+    };
+    const CHECKS: &'static [Check<Self::Config>] = &[];
     type Config = XmlValidationConfig;
 
     fn compile(config: Self::Config, ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {

@@ -1,0 +1,43 @@
+//! A policy's own checks of a step whose configuration is valid.
+
+use tidegate_model::{
+    Notice,
+    api::{ApiKind, Flow, FlowMode},
+};
+
+use crate::{configuration::ConfigError, declaration::CallerUse};
+
+/// A check of steps with the configuration `C`.
+#[derive(Debug)]
+pub enum Check<C> {
+    /// Returns the field that asks for an unsupported feature. Edges also reject such a step.
+    Support(fn(&C) -> Option<ConfigError>),
+    /// Judges the step where it runs. Edges do not call it, so a new rule stops no deployed API.
+    Placement(fn(&C, &Placement<'_>, &mut StepReport)),
+}
+
+/// Where a step runs. A step of a shared policy group runs in the flow that names the group.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Placement<'a> {
+    /// `None` if a group or the organisation's flows are checked without an API.
+    pub api: Option<ApiKind>,
+    /// `None` if a group is checked without an API.
+    pub flow: Option<&'a Flow>,
+    /// How that flow is chosen.
+    pub mode: FlowMode,
+    /// The step's `messageCondition`; empty if it has none.
+    pub message_condition: &'a str,
+    /// All flows in which the step's policy runs.
+    pub flows_of_policy: &'a [&'a Flow],
+}
+
+/// The result of a policy's checks of one placement.
+#[derive(Debug)]
+pub struct StepReport {
+    /// What is expected instead of the step, if it cannot work there.
+    pub unmet: Option<&'static str>,
+    /// Warnings, with paths inside the step.
+    pub notices: Vec<Notice>,
+    /// The declared use, unless the configuration changes it.
+    pub caller: CallerUse,
+}
