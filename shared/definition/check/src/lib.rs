@@ -7,12 +7,15 @@
 
 #![warn(missing_docs)]
 
+mod addresses;
 mod ai;
-mod ai_flows;
 mod api;
 mod asset;
+mod deploy_scope;
+mod dynamic_values;
 mod expressions;
-mod inheritance;
+#[cfg(test)]
+mod ineffective_tests;
 mod json_schema;
 #[cfg(test)]
 mod kafka_tests;
@@ -30,6 +33,10 @@ mod unsupported_tests;
 
 pub use api::{Checked, check};
 pub use asset::{check_asset, undeployable_asset};
-pub use json_schema::{json_schema, plugin_schemas};
+pub use dynamic_values::dictionary_violation;
+pub use json_schema::json_schema;
+pub use stores::client_certificate_violation;
 pub use supported::undeployable;
+pub use tidegate_policies::plugin_schemas;
+pub use tidegate_policies::{ExpandedCheck, SharedFlows, Verdict, check_expanded};
 pub use unresolved::unresolved;

@@ -21,7 +21,6 @@ pub fn undeployable(document: &Value, api: &Api) -> Vec<Violation> {
     if api.kind.is_proxy() {
         reasons.extend(api.mcp().and_then(Result::err).unwrap_or_default());
         check_connector_types(api, &mut reasons);
-        crate::ai_flows::check(api, &mut reasons);
     }
     reasons.extend(unsupported_mechanism(api));
     for (index, property) in api.properties.iter().enumerate() {
@@ -36,6 +35,7 @@ pub fn undeployable(document: &Value, api: &Api) -> Vec<Violation> {
     reasons.extend(unknown_security_settings(document));
     check_discovery_providers(api, &mut reasons);
     reasons.extend(unresolved(document));
+    reasons.extend(crate::dynamic_values::property_violations(api));
     reasons
 }
 

@@ -7,6 +7,7 @@
 #![warn(missing_docs)]
 
 pub mod access;
+mod applies;
 mod compile;
 mod configuration;
 pub mod integration;
@@ -29,11 +30,13 @@ mod validate;
 pub mod validation;
 
 pub use access::bearer::{bearer_in_header, bearer_token};
+pub use applies::describe_applies;
 pub use compile::{StepLocation, StepWrapper, compile_steps, compile_wrapped_steps};
-pub use registry::{POLICIES, SECURITY_KINDS, SecurityKind, find, find_security};
+pub use registry::{POLICIES, SECURITY_KINDS, SecurityKind, find, find_security, plugin_schemas};
 pub use support::url_component::encode_url_component;
 pub use tidegate_policy::resolved;
+pub use tidegate_policy::{ApiTypes, CallerUse, Placement};
 pub use validate::{
-    expression_notices, expression_variables, undeployable, undeployable_asset, validate_api,
-    validate_asset,
+    ExpandedCheck, SharedFlows, Verdict, check_expanded, expression_notices, expression_variables,
+    undeployable, undeployable_asset, validate_api, validate_asset,
 };

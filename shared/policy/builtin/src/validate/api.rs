@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use tidegate_model::api::Api;
 use tidegate_model::{Notice, Violation};
 
+use super::expanded::{SharedFlows, check_expanded};
 use super::findings::Findings;
 use super::flows::{flows, phases};
 use crate::validation::oas_validation;
@@ -35,6 +36,9 @@ pub fn validate_api(api: &Api) -> (Vec<Violation>, Vec<Notice>) {
             findings.description(resource, &path);
         }
     }
+    findings
+        .notices
+        .extend(check_expanded(api, SharedFlows::NONE).own.notices);
     (findings.violations, findings.notices)
 }
 

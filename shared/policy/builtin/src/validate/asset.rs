@@ -4,6 +4,7 @@ use tidegate_model::{Asset, Notice, Violation};
 
 use super::{
     deployability::{undeployable_flow, undeployable_steps},
+    expanded::check_alone,
     findings::Findings,
 };
 use crate::routing::shared_policy_group::phase_of;
@@ -28,6 +29,7 @@ pub fn validate_asset(asset: &Asset) -> (Vec<Violation>, Vec<Notice>) {
         }
         Asset::Dictionary(_) => {}
     }
+    findings.notices.extend(check_alone(asset));
     (findings.violations, findings.notices)
 }
 

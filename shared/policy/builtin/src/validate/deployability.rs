@@ -1,16 +1,14 @@
 //! Finds the parts of an API that this release cannot deploy.
 
 use tidegate_model::Violation;
-use tidegate_model::api::{Api, ApiKind, Flow, Plan, PlanStatus, Resource, Selector, Step};
-use tidegate_policy::PolicyKind as _;
+use tidegate_model::api::{Api, Flow, Plan, PlanStatus, Resource, Selector, Step};
 
-use super::flows::{flows, phases};
+use super::expanded::{SharedFlows, check_expanded};
+use super::flows::{NEEDS_MCP, flows, phases};
 use crate::compile::undeployable_step;
 use crate::configuration::unknown_security_settings;
 use crate::registry::{find, find_security};
-use crate::{
-    access::mcp_acl::McpAcl, limits::token_ratelimit::TokenRatelimit, resources::find_resource,
-};
+use crate::resources::find_resource;
 
 /// Lists the violations that block deployment: unknown selectors in enabled flows, enabled steps in
 /// them whose policy is unknown or does not support their configuration, and served plans whose
@@ -20,9 +18,9 @@ pub fn undeployable(api: &Api) -> Vec<Violation> {
     let (mut violations, has_mcp) = (Vec::new(), api.mcp().is_some());
     for (flow, path) in flows(api).into_iter().filter(|(flow, _)| flow.enabled) {
         undeployable_flow(flow, &path, &mut violations);
-        wrong_protocol_steps(flow, &path, api.kind == ApiKind::Native, &mut violations);
-        unused_ai_parts(flow, &path, (api.kind, has_mcp), &mut violations);
+        unusable_mcp_selector(flow, &path, has_mcp, &mut violations);
     }
+    violations.extend(check_expanded(api, SharedFlows::NONE).own.undeployable);
     let resources = api.resources.iter().enumerate();
     for (index, resource) in resources.filter(|(_, resource)| resource.enabled) {
         let path = format!("resources[{index}].configuration");
@@ -92,14 +90,8 @@ pub(super) fn undeployable_flow(flow: &Flow, path: &str, violations: &mut Vec<Vi
     }
 }
 
-/// Reports the selectors and steps for LLM and MCP calls in an API that has none, where they would protect nothing.
-fn unused_ai_parts(
-    flow: &Flow,
-    path: &str,
-    (kind, has_mcp): (ApiKind, bool),
-    violations: &mut Vec<Violation>,
-) {
-    const NEEDS_MCP: &str = "an API with the entrypoint mcp-proxy or mcp";
+/// Reports an MCP selector that cannot match, so that its flow would protect nothing.
+fn unusable_mcp_selector(flow: &Flow, path: &str, has_mcp: bool, violations: &mut Vec<Violation>) {
     for (index, selector) in flow.selectors.iter().enumerate() {
         if matches!(selector, Selector::Mcp { .. }) && !has_mcp {
             violations.push(Violation::new(
@@ -109,40 +101,16 @@ fn unused_ai_parts(
             ));
         }
     }
-    for (index, step) in flow
-        .request
-        .iter()
-        .enumerate()
-        .filter(|(_, step)| step.enabled)
-    {
-        let expected = match find(&step.policy).map(|policy| policy.name()) {
-            Some(TokenRatelimit::NAME) if kind != ApiKind::LlmProxy => "an API of type llm-proxy",
-            Some(McpAcl::NAME) if !has_mcp => NEEDS_MCP,
-            _ => continue,
-        };
-        violations.push(Violation::new(
-            format!("{path}.request[{index}].policy"),
-            &step.policy,
-            expected,
-        ));
-    }
-}
-
-/// Reports steps whose policy is for another protocol, which no edge could run.
-fn wrong_protocol_steps(flow: &Flow, path: &str, is_kafka: bool, violations: &mut Vec<Violation>) {
-    for (phase, steps) in phases(flow) {
-        for (index, step) in steps.iter().enumerate().filter(|(_, step)| step.enabled) {
-            let is_group = step.shared_policy_group().is_some();
-            let is_wrong_protocol =
-                find(&step.policy).is_some_and(|policy| policy.is_for_kafka() != is_kafka);
-            if is_wrong_protocol && !is_group {
-                let expected = match is_kafka {
-                    true => "a policy for native Kafka APIs",
-                    false => "a policy for HTTP: this one is for native Kafka APIs",
-                };
-                let path = format!("{path}.{}[{index}].policy", phase.flow_field());
-                violations.push(Violation::new(path, &step.policy, expected));
-            }
+    for method in flow.mcp_methods().unwrap_or_default() {
+        if !method.contains('/')
+            && !matches!(method.to_ascii_lowercase().as_str(), "initialize" | "ping")
+        {
+            let expected = "an MCP method, such as tools/call";
+            violations.push(Violation::new(
+                format!("{path}.selectors"),
+                method,
+                expected,
+            ));
         }
     }
 }

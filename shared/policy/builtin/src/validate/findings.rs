@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 use tidegate_model::{
-    Notice, Violation,
+    Notice, NoticeCode, Violation,
     api::{Flow, Plan, Resource, Selector, Step},
 };
 use tidegate_policy::{CompileContext, Phase, RegisteredPolicy};
@@ -14,7 +14,6 @@ use crate::{
         undeployable_step,
     },
     configuration::{check, normalized},
-    limits::counting::exact_but_open,
     registry::{find, find_security, nearest},
     resources::find_resource,
     validation::oas_validation,
@@ -66,7 +65,7 @@ impl Findings<'_> {
             let suggestion = suggestion.unwrap_or_default();
             let message = format!("'{}'{suggestion}: {message}", step.policy);
             self.notices.push(Notice::new(
-                "unknown-policy",
+                NoticeCode::UnknownPolicy,
                 format!("{path}.policy"),
                 message,
             ));
@@ -76,23 +75,21 @@ impl Findings<'_> {
     }
 
     fn known_step(&mut self, step: &Step, policy: &dyn RegisteredPolicy, phase: Phase, path: &str) {
-        if !policy.phases().contains(&phase) {
+        if !policy.declaration().phases.contains(&phase) {
             let message = format!("'{}' does nothing in this phase", step.policy);
-            self.notices.push(Notice::new("unused-step", path, message));
+            self.notices
+                .push(Notice::new(NoticeCode::UnusedStep, path, message));
         }
         let config_path = format!("{path}.configuration");
         if step.enabled {
             self.named_resources(&step.configuration, &config_path);
-            self.notices.extend(exact_but_open(
-                &step.policy,
-                &step.configuration,
-                &config_path,
-            ));
         }
         let found = check(&step.configuration, &policy.schema(), &config_path);
         // Nearly every definition has a leftover `scope` from version 2, which the phase replaces.
         let scope = format!("{config_path}.scope");
         let notices = found.notices.into_iter();
+        let notices =
+            notices.filter(|notice| step.enabled || notice.code == NoticeCode::UnknownField);
         self.notices
             .extend(notices.filter(|notice| notice.path != scope));
         if !found.violations.is_empty() {
@@ -114,8 +111,11 @@ impl Findings<'_> {
                     step.policy, reason.expected
                 )
             };
-            self.notices
-                .push(Notice::new("undeployable-step", reason.path, message));
+            self.notices.push(Notice::new(
+                NoticeCode::UndeployableStep,
+                reason.path,
+                message,
+            ));
         }
         let ctx = CompileContext {
             phase,
@@ -147,7 +147,7 @@ impl Findings<'_> {
             );
             let path = format!("{path}.security.type");
             self.notices
-                .push(Notice::new("unsupported-security", path, message));
+                .push(Notice::new(NoticeCode::UnsupportedSecurity, path, message));
             return;
         };
         let config_path = format!("{path}.security.configuration");
@@ -185,7 +185,7 @@ impl Findings<'_> {
             };
             let path = format!("{path}.{field}");
             self.notices
-                .push(Notice::new("unknown-resource", path, message));
+                .push(Notice::new(NoticeCode::UnknownResource, path, message));
             return;
         };
         let config_path = format!("{path}.configuration");

@@ -3,6 +3,9 @@
 use tidegate_model::api::{Api, Flow, Step};
 use tidegate_policy::Phase;
 
+/// What is expected of an API that has a step or a selector for MCP calls.
+pub(super) const NEEDS_MCP: &str = "an API with the entrypoint mcp-proxy or mcp";
+
 /// Returns the flows of the API and of its plans with their paths.
 pub(super) fn flows(api: &Api) -> Vec<(&Flow, String)> {
     let of_api = api.flows.iter().enumerate();

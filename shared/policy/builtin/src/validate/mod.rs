@@ -4,6 +4,7 @@
 mod api;
 mod asset;
 mod deployability;
+mod expanded;
 mod expressions;
 mod findings;
 mod flows;
@@ -13,4 +14,5 @@ mod variables;
 pub use api::validate_api;
 pub use asset::{undeployable_asset, validate_asset};
 pub use deployability::undeployable;
+pub use expanded::{ExpandedCheck, SharedFlows, Verdict, check_expanded};
 pub use variables::{expression_notices, expression_variables};

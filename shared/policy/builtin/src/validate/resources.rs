@@ -3,7 +3,7 @@
 use std::slice;
 
 use serde_json::Value;
-use tidegate_model::{Notice, api::Resource};
+use tidegate_model::{Notice, NoticeCode, api::Resource};
 
 /// Fields that hold one or more resource names.
 const RESOURCE_FIELDS: &[&str] = &[
@@ -32,7 +32,7 @@ pub(super) fn find_missing(
         let names = match value {
             Value::Array(names) if names.is_empty() => {
                 let message = "no resource is named, so every request is rejected";
-                notices.push(Notice::new("missing-resource", &path, message));
+                notices.push(Notice::new(NoticeCode::MissingResource, &path, message));
                 continue;
             }
             Value::Array(names) => names.as_slice(),
@@ -44,7 +44,7 @@ pub(super) fn find_missing(
             let is_skipped = name.is_empty() || name.contains('{');
             if !is_skipped && !enabled.any(|resource| resource.name == name) {
                 let message = format!("the API has no enabled resource '{name}'");
-                notices.push(Notice::new("missing-resource", &path, message));
+                notices.push(Notice::new(NoticeCode::MissingResource, &path, message));
             }
         }
     }

@@ -3,7 +3,7 @@
 
 use serde_json::Value;
 use tidegate_expression::Template;
-use tidegate_model::Notice;
+use tidegate_model::{Notice, NoticeCode};
 
 const NOTICES_MAX: usize = 100;
 
@@ -76,8 +76,22 @@ const CONDITIONS: &[&str] = &[
     "selectionRule",
     "assertion",
 ];
-/// Their settings are in other languages.
-const OTHER_LANGUAGES: &[&str] = &["groovy", "javascript", "metrics-reporter"];
+/// The `contentMediaType` of fields in which `{#` has another meaning.
+const OTHER_LANGUAGES: &[&str] = &["text/x-groovy", "text/javascript", "text/x-freemarker"];
+
+/// Returns whether a step's policy has a field in another language.
+fn has_other_language(step: &Value) -> bool {
+    let Some(policy) = step["policy"].as_str().and_then(crate::registry::find) else {
+        return false;
+    };
+    let schema = policy.schema();
+    let mut fields = schema["properties"].as_object().into_iter().flatten();
+    fields.any(|(_, field)| {
+        OTHER_LANGUAGES
+            .iter()
+            .any(|language| field["contentMediaType"] == *language)
+    })
+}
 
 /// Returns the warnings about the expressions of an API, a shared policy group or the organisation, in canonical form.
 #[must_use]
@@ -117,9 +131,7 @@ impl Checker {
                 }
             }
             Value::Object(fields) if value["enabled"] != false => {
-                let is_foreign = OTHER_LANGUAGES
-                    .iter()
-                    .any(|policy| value["policy"] == *policy);
+                let is_foreign = has_other_language(value);
                 for (name, field) in fields
                     .iter()
                     .filter(|(name, _)| !is_foreign || *name != "configuration")
@@ -137,7 +149,7 @@ impl Checker {
             .any(|word| text.eq_ignore_ascii_case(word));
         if text.starts_with('#') {
             self.add(
-                "condition-without-braces",
+                NoticeCode::ConditionWithoutBraces,
                 path,
                 "the condition has no braces; write it as {#…}, like every other expression"
                     .to_owned(),
@@ -147,7 +159,7 @@ impl Checker {
             && Template::compile(text).is_ok_and(|template| template.is_literal())
         {
             let message = "the condition is plain text, so it is always false; an expression is in braces, and begins with #, ( or T(";
-            self.add("condition-without-braces", path, message.to_owned());
+            self.add(NoticeCode::ConditionWithoutBraces, path, message.to_owned());
         } else {
             self.template(text, path);
         }
@@ -172,7 +184,7 @@ impl Checker {
                         self.variables.iter().map(|(known, _)| *known),
                     );
                     self.add(
-                        "unknown-variable",
+                        NoticeCode::UnknownVariable,
                         path,
                         format!("unknown variable #{variable}, which is always null; {hint}"),
                     );
@@ -183,7 +195,7 @@ impl Checker {
                     }) {
                         let hint = hint("", property, known.split(' '));
                         self.add(
-                            "unknown-property",
+                            NoticeCode::UnknownProperty,
                             path,
                             format!("#{variable} has no property {property:?}; {hint}"),
                         );
@@ -193,7 +205,7 @@ impl Checker {
         }
     }
 
-    fn add(&mut self, code: &'static str, path: &str, message: String) {
+    fn add(&mut self, code: NoticeCode, path: &str, message: String) {
         let notice = Notice::new(code, path, message);
         if self.notices.len() < NOTICES_MAX && !self.notices.contains(&notice) {
             self.notices.push(notice);

@@ -1,0 +1,180 @@
+use std::collections::BTreeMap;
+
+use serde_json::{Value, json};
+use tidegate_model::{Api, Asset, AssetKind, Notice};
+
+use super::*;
+
+const CAN_FAIL: &str = "{#request.headers['X-Role'][0] != 'admin'}";
+
+fn step(policy: &str, configuration: &Value) -> Value {
+    json!({"policy": policy, "configuration": configuration})
+}
+
+fn api(kind: &str, mode: &str, flows: &Value) -> Api {
+    let listener =
+        json!({"type": "http", "paths": [{"path": "/a"}], "entrypoints": [{"type": kind}]});
+    Api::from_canonical(&json!({
+        "id": "a", "name": "a", "apiVersion": "1", "type": kind, "listeners": [listener],
+        "resources": [{"name": "c", "type": "cache"}], "flowExecution": {"mode": mode}, "flows": flows,
+    })).unwrap()
+}
+
+fn organization(steps: &Value) -> Asset {
+    Asset::from_canonical(
+        AssetKind::Organization,
+        &json!({"name": "o", "flows": [{"request": steps}]}),
+    )
+    .unwrap()
+}
+
+fn codes(notices: &[Notice]) -> String {
+    Vec::from_iter(notices.iter().map(|notice| notice.code.as_str())).join(" ")
+}
+
+fn through_group(api: &Api, step: &Value) -> Vec<Notice> {
+    let group = json!({"name": "g", "apiType": "proxy", "phase": "request", "steps": [step]});
+    let Ok(Asset::SharedPolicyGroup(group)) =
+        Asset::from_canonical(AssetKind::SharedPolicyGroup, &group)
+    else {
+        panic!("{group}")
+    };
+    let groups = BTreeMap::from([("g".to_owned(), group)]);
+    check_expanded(
+        api,
+        SharedFlows {
+            groups: &groups,
+            organization: None,
+        },
+    )
+    .shared
+    .into_warnings()
+}
+
+#[test]
+fn a_step_has_the_same_findings_inline_and_in_a_group() {
+    let path = |path| json!([{"type": "http", "path": path}]);
+    let (none, mcp, acl) = (
+        json!([]),
+        json!([{"type": "mcp"}]),
+        step("mcp-acl", &json!({})),
+    );
+    let condition = json!([{"type": "condition", "condition": CAN_FAIL}]);
+    let budget = step("token-ratelimit", &json!({"rate": {"limit": 1}}));
+    let cache = |key| {
+        step(
+            "cache",
+            &json!({"cacheName": "c", "methods": ["post"], "key": key}),
+        )
+    };
+    let login = step("oidc-login", &json!({"logoutPath": "/admin/logout"}));
+    let shadow = step("traffic-shadowing", &json!({"target": "http://b"}));
+    let (filter, latency) = (
+        step("ip-filtering", &json!({})),
+        step("latency", &json!({})),
+    );
+    let conditional = json!({"policy": "rbac", "condition": CAN_FAIL});
+    let (blocked, best, all) = ("misplaced-step", "best-match", "default");
+    for (kind, mode, selectors, step, expected) in [
+        ("mcp-proxy", all, &path("/"), &acl, ""),
+        ("mcp-proxy", all, &path("/mcp"), &acl, blocked),
+        ("mcp-proxy", best, &path("/"), &acl, blocked),
+        ("mcp-proxy", best, &mcp, &acl, ""),
+        ("proxy", all, &none, &acl, blocked),
+        ("llm-proxy", best, &none, &budget, blocked),
+        ("llm-proxy", best, &path("/"), &budget, ""),
+        ("llm-proxy", all, &none, &shadow, blocked),
+        ("llm-proxy", all, &none, &cache(""), blocked),
+        ("llm-proxy", all, &none, &cache("{#request.content}"), ""),
+        ("proxy", all, &path("/admin"), &login, "unserved-login-path"),
+        ("proxy", all, &path("/:any"), &login, ""),
+        ("proxy", all, &none, &conditional, "condition-can-fail"),
+        ("proxy", all, &condition, &filter, "condition-can-fail"),
+        ("proxy", all, &condition, &latency, ""),
+    ] {
+        let with = |step: &Value| {
+            api(
+                kind,
+                mode,
+                &json!([{"selectors": selectors, "request": [step]}]),
+            )
+        };
+        let inline = check_expanded(&with(step), SharedFlows::NONE)
+            .own
+            .into_warnings();
+        let grouped = through_group(&with(&json!({"sharedPolicyGroupRef": {"name": "g"}})), step);
+        assert_eq!(
+            [codes(&inline), codes(&grouped)],
+            [expected; 2],
+            "{kind} {mode} {selectors} {step}"
+        );
+    }
+}
+
+#[test]
+fn a_finding_in_a_group_points_at_the_step_that_names_it() {
+    let flows =
+        json!([{"request": [{"sharedPolicyGroupRef": {"name": "g"}, "condition": CAN_FAIL}]}]);
+    let found = through_group(
+        &api("proxy", "default", &flows),
+        &step("oauth2", &json!({"oauthResource": "gone"})),
+    );
+    assert_eq!(codes(&found), "missing-resource condition-can-fail");
+    assert_eq!(
+        [&found[0].path, &found[1].path],
+        ["flows[0].request[0]", "flows[0].request[0].condition"]
+    );
+    assert!(
+        found[0]
+            .message
+            .starts_with("steps[0].configuration.oauthResource of the shared")
+    );
+}
+
+#[test]
+fn no_caller_is_known_in_the_flows_of_the_organization() {
+    let limit = |policy, key| step(policy, &json!({"rate": {"limit": 1, "key": key}}));
+    for (steps, expected) in [
+        (json!([limit("token-ratelimit", "")]), "unknown-caller"),
+        (
+            json!([limit("rate-limit", "{#subscription.id}")]),
+            "unknown-caller",
+        ),
+        (json!([limit("rate-limit", "{#request.remoteAddress}")]), ""),
+        (json!([{"policy": "rbac"}]), "unknown-caller"),
+        (json!([{"policy": "oauth2"}, {"policy": "rbac"}]), ""),
+    ] {
+        assert_eq!(
+            codes(&check_alone(&organization(&steps))),
+            expected,
+            "{steps}"
+        );
+    }
+}
+
+#[test]
+fn the_organization_warns_only_the_apis_that_it_harms_and_blocks_none() {
+    let steps = json!([{"policy": "retry"}, {"policy": "mcp-acl"}, {"policy": "rbac"}]);
+    let Asset::Organization(organization) = organization(&steps) else {
+        panic!()
+    };
+    let shared = SharedFlows {
+        organization: Some(&organization),
+        ..SharedFlows::NONE
+    };
+    for (kind, expected) in [("proxy", ""), ("llm-proxy", "misplaced-step")] {
+        let found = check_expanded(&api(kind, "default", &json!([])), shared).shared;
+        assert_eq!(found.undeployable, []);
+        assert_eq!(codes(&found.notices), expected);
+    }
+}
+
+#[test]
+fn a_misspelt_mcp_method_blocks_the_deployment() {
+    let flows = json!([{"selectors": [{"type": "mcp", "methods": ["ping", "TOOLS_CALL"]}]}]);
+    let found = crate::undeployable(&api("mcp-proxy", "default", &flows));
+    assert_eq!(
+        Vec::from_iter(found.iter().map(|one| &one.value)),
+        ["TOOLS_CALL"]
+    );
+}

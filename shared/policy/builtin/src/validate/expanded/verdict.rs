@@ -1,0 +1,195 @@
+//! Applies the rules to every step, and gives each finding a path in the checked document.
+
+use tidegate_model::{
+    Asset, Notice, NoticeCode, Violation,
+    api::Api,
+    asset::{Organization, SharedPolicyGroup},
+};
+
+use super::{
+    rules::{Rules, failing_flow_condition, failing_step_conditions, wrong_group},
+    steps::{self, Owner, PlacedStep, SharedFlows},
+};
+use crate::{
+    configuration::normalized, routing::shared_policy_group::NoGroups,
+    validate::resources::find_missing,
+};
+
+/// The most blockers, and the most notices, in one verdict.
+const FINDINGS_MAX: usize = 200;
+
+/// What is wrong with a set of steps.
+#[derive(Debug, Default, PartialEq)]
+pub struct Verdict {
+    /// The steps that cannot work where they run.
+    pub undeployable: Vec<Violation>,
+    /// Warnings.
+    pub notices: Vec<Notice>,
+}
+
+/// The result of [`check_expanded`].
+#[derive(Debug, Default)]
+pub struct ExpandedCheck {
+    /// About the steps of the API and its plans. `validate_api` and `undeployable` include it.
+    pub own: Verdict,
+    /// What the shared flows add. A finding in a group has the path of the step that names the group. One in the
+    /// organisation's flows has no path, and is only a warning, because the API's author cannot change them.
+    pub shared: Verdict,
+}
+
+/// Checks every step that runs for an API, in the place where it runs.
+pub fn check_expanded(api: &Api, shared: SharedFlows<'_>) -> ExpandedCheck {
+    let (steps, mut checked) = (steps::of_api(api), ExpandedCheck::default());
+    let mut rules = Rules::new(Some(api), &steps, shared.groups);
+    for placed in &steps {
+        let reference = placed.step.shared_policy_group();
+        match reference.and_then(|name| shared.groups.find(name)) {
+            Some(group) => checked.shared.add_group(api, &mut rules, placed, group),
+            None => checked.own.add_step(&mut rules, placed),
+        }
+    }
+    checked
+        .shared
+        .notices
+        .retain(|notice| !checked.own.notices.contains(notice));
+    if let Some(organization) = shared.organization
+        && api.runs_organization_flows()
+    {
+        checked.shared.add_organization(api, organization);
+    }
+    checked
+}
+
+/// Returns the warnings about a group or the organisation's flows that hold for every API.
+pub(in crate::validate) fn check_alone(asset: &Asset) -> Vec<Notice> {
+    match asset {
+        Asset::SharedPolicyGroup(group) => warnings(None, &steps::of_group(group, None)),
+        Asset::Organization(organization) => warnings(None, &steps::of_organization(organization)),
+        Asset::Dictionary(_) => Vec::new(),
+    }
+}
+
+fn warnings(api: Option<&Api>, steps: &[PlacedStep<'_>]) -> Vec<Notice> {
+    let (mut rules, mut verdict) = (Rules::new(api, steps, &NoGroups), Verdict::default());
+    for placed in steps {
+        verdict.add_step(&mut rules, placed);
+        verdict.warn(
+            api.into_iter()
+                .flat_map(|api| missing_resources(api, placed)),
+        );
+    }
+    verdict.into_warnings()
+}
+
+impl Verdict {
+    /// Returns all findings as warnings.
+    pub fn into_warnings(self) -> Vec<Notice> {
+        let blockers = self.undeployable.into_iter().map(|found| {
+            let message = format!(
+                "{} cannot work here; expected {}",
+                found.value, found.expected
+            );
+            Notice::new(NoticeCode::MisplacedStep, found.path, message)
+        });
+        blockers.chain(self.notices).collect()
+    }
+
+    fn add_step(&mut self, rules: &mut Rules<'_>, placed: &PlacedStep<'_>) {
+        let found = rules.check(placed);
+        if let Some(expected) = found.unmet {
+            self.block(placed, "policy", &placed.step.policy, expected);
+        }
+        self.warn(found.notices);
+        if found.is_protective {
+            self.warn(failing_flow_condition(placed));
+        }
+    }
+
+    fn add_group(
+        &mut self,
+        api: &Api,
+        rules: &mut Rules<'_>,
+        reference: &PlacedStep<'_>,
+        group: &SharedPolicyGroup,
+    ) {
+        if let Some(expected) = wrong_group(group, api.kind, reference.phase) {
+            let name = format!(
+                "{:?}",
+                reference.step.shared_policy_group().unwrap_or_default()
+            );
+            return self.block(
+                reference,
+                "configuration.sharedPolicyGroupId",
+                &name,
+                &expected,
+            );
+        }
+        let (document, mut is_protective) =
+            (format!("the shared policy group {:?}", group.name), false);
+        for placed in steps::of_group(group, Some(reference)) {
+            let found = rules.check(&placed);
+            if let Some(expected) = found.unmet {
+                self.block(
+                    reference,
+                    "policy",
+                    &format!("{} in {document}", placed.step.policy),
+                    expected,
+                );
+            }
+            let notices = found
+                .notices
+                .into_iter()
+                .chain(missing_resources(api, &placed));
+            self.warn(notices.map(|notice| moved(notice, &document, &reference.path)));
+            is_protective |= found.is_protective;
+        }
+        if is_protective {
+            self.warn(failing_step_conditions(reference).chain(failing_flow_condition(reference)));
+        }
+    }
+
+    /// Adds what holds for this API only. The organisation's author is told the rest.
+    fn add_organization(&mut self, api: &Api, organization: &Organization) {
+        let steps = steps::of_organization(organization);
+        let (general, mut found) = (warnings(None, &steps), warnings(Some(api), &steps));
+        found.retain(|notice| !general.contains(notice));
+        self.warn(
+            found
+                .into_iter()
+                .map(|notice| moved(notice, "the organisation", "")),
+        );
+    }
+
+    fn block(&mut self, placed: &PlacedStep<'_>, field: &str, found: &str, expected: &str) {
+        if placed.owner != Owner::StagingPlan && self.undeployable.len() < FINDINGS_MAX {
+            self.undeployable.push(Violation::with_reason(
+                format!("{}.{field}", placed.path),
+                found,
+                expected,
+            ));
+        }
+    }
+
+    fn warn(&mut self, notices: impl IntoIterator<Item = Notice>) {
+        for notice in notices {
+            if self.notices.len() < FINDINGS_MAX && !self.notices.contains(&notice) {
+                self.notices.push(notice);
+            }
+        }
+    }
+}
+
+/// A shared step uses the resources of the API that it runs for.
+fn missing_resources(api: &Api, placed: &PlacedStep<'_>) -> Vec<Notice> {
+    let (path, mut notices) = (format!("{}.configuration", placed.path), Vec::new());
+    let configuration = normalized(&placed.step.configuration).unwrap_or_default();
+    find_missing(&configuration, &path, &api.resources, &mut notices);
+    notices
+}
+
+/// Gives a notice about another document a path in the API.
+fn moved(mut notice: Notice, document: &str, path: &str) -> Notice {
+    notice.message = format!("{} of {document}: {}", notice.path, notice.message);
+    path.clone_into(&mut notice.path);
+    notice
+}
