@@ -113,6 +113,7 @@ fn check_content(
     }
     let (group_ids, missing) = groups.of_draft(&api)?;
     notices.extend(missing);
+    notices.extend(groups.check(&api)?.into_warnings());
     let record = ApiRecord {
         id: api.id.clone(),
         name: api.name.clone(),

@@ -68,9 +68,15 @@ pub(super) fn prepare(
         Permission::GatewayDefinition,
         Action::Read,
     )? {
-        notices.extend(tidegate_policies::expression_notices(&lookup::document(
-            &api,
-        )?));
+        let checked = tidegate_check::check(&lookup::document(&api)?, &[]);
+        notices.extend(checked.notices);
+        if let Some(api) = checked.api {
+            notices.extend(
+                deploy::groups(&after, environment)
+                    .check(&api)?
+                    .into_warnings(),
+            );
+        }
     }
     let client_address = ClientAddressUse::find(&after, environment, "api", &api.id)?;
     Ok((

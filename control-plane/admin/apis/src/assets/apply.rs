@@ -147,10 +147,7 @@ fn validate(
 ) -> Result<Asset, AdminError> {
     let asset = Asset::from_canonical(kind, canonical).map_err(AdminError::Invalid)?;
     let (mut violations, _) = tidegate_check::check_asset(canonical, &asset);
-    if let Some(feed) = deploy::dynamic_source_of(&asset) {
-        let path = "provider.configuration.specification";
-        violations.extend(deploy::check_transformation(feed, path));
-    }
+    violations.extend(tidegate_check::dictionary_violation(&asset));
     if let (Asset::SharedPolicyGroup(group), Some(stored)) = (&asset, stored) {
         let before = parse_definition(kind, &document_of(stored)?)?;
         if let Asset::SharedPolicyGroup(before) = before {

@@ -3,15 +3,19 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use tidegate_check::{SharedFlows, Verdict, check_expanded};
 use tidegate_control_admin_core::{AdminError, lookup};
 use tidegate_model::{
-    Asset, AssetKind, Notice, Violation,
+    Asset, AssetKind, Notice, NoticeCode, Violation,
     api::{Api, Flow, Step},
-    asset::SharedPolicyGroup,
+    asset::{ORGANIZATION_ID, SharedPolicyGroup},
 };
 use tidegate_state::{AssetKind as StoredKind, Collection as _, EnvironmentId, StateReader};
 
-use super::stored::{deployed_definition, parse_definition};
+use super::{
+    expansion::{DeployedApi, without_known},
+    stored::{deployed_asset, deployed_group},
+};
 
 /// Maximum length of a group reference in bytes.
 const REFERENCE_BYTES_MAX: usize = 512;
@@ -62,7 +66,7 @@ impl Groups<'_> {
                     let message = format!(
                         "there is no shared policy group {reference:?}: the API cannot be deployed"
                     );
-                    notices.push(Notice::new("missing-group", path, message));
+                    notices.push(Notice::new(NoticeCode::MissingGroup, path, message));
                 }
             }
         }
@@ -74,34 +78,73 @@ impl Groups<'_> {
         &self,
         api: &Api,
     ) -> Result<Result<References, Vec<Violation>>, AdminError> {
-        let mut references = References::new();
+        let (mut references, mut groups) = (References::new(), BTreeMap::new());
         let mut violations = Vec::new();
         for (path, step) in enabled_steps(api) {
             let Some(reference) = step.shared_policy_group() else {
                 continue;
             };
-            let phase = path.rsplit('.').next().unwrap_or_default();
-            let phase = phase.split('[').next().unwrap_or_default();
-            let found = self.find(api, reference)?;
-            match found.map(|found| check_compatible(api, phase, found)) {
-                Some(Ok(id)) => {
+            let expected = match self.find(api, reference)? {
+                Some(ResolvedGroup {
+                    id,
+                    deployed: Some(group),
+                }) => {
                     references.insert(reference.to_owned(), id);
+                    groups.insert(reference.to_owned(), group);
+                    continue;
                 }
-                failure => {
-                    let expected = match failure {
-                        Some(Err(expected)) => expected,
-                        _ => "a shared policy group that exists".to_owned(),
-                    };
-                    let path = format!("{path}.configuration.sharedPolicyGroupId");
-                    violations.push(Violation::new(path, format!("{reference:?}"), expected));
-                }
-            }
+                Some(_) => "a deployed shared policy group: deploy this one first",
+                None => "a shared policy group that exists",
+            };
+            let path = format!("{path}.configuration.sharedPolicyGroupId");
+            violations.push(Violation::new(path, format!("{reference:?}"), expected));
         }
+        let shared = SharedFlows {
+            groups: &groups,
+            organization: None,
+        };
+        let mut blockers = check_expanded(api, shared).shared.undeployable;
+        if !blockers.is_empty()
+            && let Some(deployed) =
+                DeployedApi::read(self.state, self.environment, api.id.as_str())?
+        {
+            blockers = without_known(blockers, deployed.check(None).undeployable);
+        }
+        violations.extend(blockers);
         Ok(if violations.is_empty() {
             Ok(references)
         } else {
             Err(violations)
         })
+    }
+
+    /// Returns what the deployed groups and the organisation's flows add to the findings about a draft.
+    pub(crate) fn check(&self, api: &Api) -> Result<Verdict, AdminError> {
+        let mut groups = BTreeMap::new();
+        for reference in BTreeSet::from_iter(
+            enabled_steps(api).filter_map(|(_, step)| step.shared_policy_group()),
+        ) {
+            let group = self.find(api, reference)?.and_then(|found| found.deployed);
+            groups.extend(group.map(|group| (reference.to_owned(), group)));
+        }
+        let asset = deployed_asset(
+            self.state,
+            self.environment,
+            AssetKind::Organization,
+            ORGANIZATION_ID,
+        )?;
+        let organization = match &asset {
+            Some(Asset::Organization(organization)) => Some(organization),
+            _ => None,
+        };
+        Ok(check_expanded(
+            api,
+            SharedFlows {
+                groups: &groups,
+                organization,
+            },
+        )
+        .shared)
     }
 
     /// Finds a group by ID, then by cross ID.
@@ -145,46 +188,13 @@ impl Groups<'_> {
         let new = self.new.iter().find(|group| group.id == id);
         let deployed = match new.filter(|new| new.is_deployed) {
             Some(new) => Some(new.group.clone()),
-            None => {
-                let kind = AssetKind::SharedPolicyGroup;
-                deployed_definition(self.state, self.environment, kind, id)?
-                    .map(|definition| parse_definition(kind, &definition))
-                    .transpose()?
-                    .and_then(|asset| match asset {
-                        Asset::SharedPolicyGroup(group) => Some(group),
-                        Asset::Dictionary(_) | Asset::Organization(_) => None,
-                    })
-            }
+            None => deployed_group(self.state, self.environment, id)?,
         };
         Ok(ResolvedGroup {
             id: id.to_owned(),
             deployed,
         })
     }
-}
-
-/// Returns the group's ID if it can run in `phase` of `api`, or else a description of what is
-/// expected.
-fn check_compatible(api: &Api, phase: &str, found: ResolvedGroup) -> Result<String, String> {
-    let Some(group) = found.deployed else {
-        return Err("a deployed shared policy group: deploy this one first".to_owned());
-    };
-    if group.api_kind != api.kind && !(group.api_kind.is_proxy() && api.kind.is_proxy()) {
-        return Err(format!(
-            "a shared policy group for APIs of type {}: {:?} is for type {}",
-            api.kind.as_str(),
-            group.name,
-            group.api_kind.as_str()
-        ));
-    }
-    if group.phase.as_str() != phase {
-        return Err(format!(
-            "a shared policy group of the phase {phase}: {:?} is of the phase {}",
-            group.name,
-            group.phase.as_str()
-        ));
-    }
-    Ok(found.id)
 }
 
 /// Returns every step of an API with its path.

@@ -2,6 +2,8 @@
 
 mod apply;
 mod deploy;
+mod expansion;
+mod expansion_rule;
 mod groups;
 mod kind;
 mod render;
@@ -11,11 +13,11 @@ mod stored;
 
 pub use self::{
     apply::group_of,
+    expansion::apis_with_misplaced_steps,
+    expansion_rule::ExpandedApis,
     groups::{Groups, NewGroup},
     kind::Assets,
     rights::AssetRules,
     service::AssetService,
 };
-pub(crate) use self::{
-    deploy::check_transformation, groups::References, render::fetched, rights::deploy_asset,
-};
+pub(crate) use self::{groups::References, render::fetched, rights::deploy_asset};

@@ -7,6 +7,7 @@ use tidegate_control_admin_core::{
     asset_kinds::{kind_of, stored_kind},
     authorization, await_propagation, environment,
     paging::Page,
+    render::notice,
     resource,
     resource::{ResourceRef, ResourceType as _},
     resource_calls::calls,
@@ -49,7 +50,7 @@ impl AssetService {
             &body.asset,
         )?;
 
-        let target = asset_ref.clone();
+        let (target, kind) = (asset_ref.clone(), asset_ref.kind.0.manifest_kind());
         let prepare = move |state: &dyn StateReader| {
             let stored = asset_ref.find(state)?;
             deploy::deploy_draft(
@@ -74,9 +75,12 @@ impl AssetService {
                 kind.name(),
                 &record.id,
             )?;
-            Ok((deployment, used))
+            Ok((deployment, record.id.clone(), used))
         };
-        let (mut deployment, used) = self.store.read_after(call, &committed, work).await?;
+        let (mut deployment, id, used) = self.store.read_after(call, &committed, work).await?;
+        deployment
+            .notices
+            .extend(committed.notices.about(kind, &id).map(notice));
         deployment
             .notices
             .extend(client_address::warning(&self.edges, used).await);

@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 use tidegate_control_admin_core::AdminError;
-use tidegate_model::{Asset as AssetDefinition, AssetKind};
+use tidegate_model::{Asset as AssetDefinition, AssetKind, asset::SharedPolicyGroup};
 use tidegate_state::{AssetRecord, EnvironmentId, StateReader, query};
 
 /// Parses the draft document of an asset.
@@ -12,14 +12,28 @@ pub(super) fn document_of(record: &AssetRecord) -> Result<Value, AdminError> {
 }
 
 /// Returns the deployed definition of a group or of the organisation.
-pub(super) fn deployed_definition(
+pub(super) fn deployed_asset(
     state: &dyn StateReader,
     environment: &EnvironmentId,
     kind: AssetKind,
     id: &str,
-) -> Result<Option<Value>, AdminError> {
-    Ok(live_object(state, environment, kind, id)?
-        .and_then(|mut object| object.get_mut("definition").map(Value::take)))
+) -> Result<Option<AssetDefinition>, AdminError> {
+    live_object(state, environment, kind, id)?
+        .map(|object| parse_definition(kind, &object["definition"]))
+        .transpose()
+}
+
+pub(super) fn deployed_group(
+    state: &dyn StateReader,
+    environment: &EnvironmentId,
+    id: &str,
+) -> Result<Option<SharedPolicyGroup>, AdminError> {
+    Ok(
+        match deployed_asset(state, environment, AssetKind::SharedPolicyGroup, id)? {
+            Some(AssetDefinition::SharedPolicyGroup(group)) => Some(group),
+            _ => None,
+        },
+    )
 }
 
 /// Returns the deployed object of an asset.

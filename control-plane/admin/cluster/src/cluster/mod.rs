@@ -11,6 +11,7 @@ mod doctor_messages;
 mod doctor_releases;
 mod doctor_secrets;
 mod doctor_shedding;
+mod doctor_steps;
 mod level;
 mod members;
 mod rotation;

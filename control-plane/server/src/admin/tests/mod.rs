@@ -6,4 +6,5 @@ mod indexes;
 mod notifier_limits;
 mod property;
 mod rules;
+mod shared_steps;
 mod state;

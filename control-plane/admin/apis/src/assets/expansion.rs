@@ -1,0 +1,189 @@
+//! Deployed APIs, together with the shared steps that they run.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde_json::Value;
+use tidegate_check::{SharedFlows, Verdict, check_expanded};
+use tidegate_control_admin_core::{AdminError, api_index::ApiIndex, lookup};
+use tidegate_model::{
+    Api, ApiObject, Asset, AssetKind, NoticeCode, Violation,
+    asset::{ORGANIZATION_ID, SharedPolicyGroup},
+};
+use tidegate_state::{
+    EnvironmentId, StateReader,
+    derived::{DerivedIndex, InvertedIndex, Source},
+};
+
+use super::stored::{deployed_asset, deployed_group};
+
+/// The newest deployment of an API, and the deployed groups that it runs.
+pub(super) struct DeployedApi {
+    pub(super) api: Api,
+    groups: BTreeMap<String, SharedPolicyGroup>,
+}
+
+impl DeployedApi {
+    pub(super) fn read(
+        state: &dyn StateReader,
+        environment: &EnvironmentId,
+        id: &str,
+    ) -> Result<Option<Self>, AdminError> {
+        let Some((api, object)) = newest(state, environment, id)? else {
+            return Ok(None);
+        };
+        let mut groups = BTreeMap::new();
+        for (reference, id) in object.groups {
+            groups.extend(deployed_group(state, environment, &id)?.map(|group| (reference, group)));
+        }
+        Ok(Some(Self { api, groups }))
+    }
+
+    /// Checks the API with its groups. `asset` is the organisation, or replaces the group that has its ID.
+    pub(super) fn check(&self, asset: Option<&Asset>) -> Verdict {
+        let (mut groups, mut organization) = (self.groups.clone(), None);
+        match asset {
+            Some(Asset::Organization(new)) => organization = Some(new),
+            Some(Asset::SharedPolicyGroup(new)) => groups
+                .values_mut()
+                .filter(|old| old.id == new.id)
+                .for_each(|old| old.clone_from(new)),
+            Some(Asset::Dictionary(_)) | None => {}
+        }
+        check_expanded(
+            &self.api,
+            SharedFlows {
+                groups: &groups,
+                organization,
+            },
+        )
+        .shared
+    }
+}
+
+fn newest(
+    state: &dyn StateReader,
+    environment: &EnvironmentId,
+    id: &str,
+) -> Result<Option<(Api, ApiObject<Value>)>, AdminError> {
+    let object = lookup::newest_object(state, environment, &id.into())?;
+    Ok(object.and_then(|object| Some((Api::from_canonical(&object.definition).ok()?, object))))
+}
+
+/// Removes the blockers that the running version has too. They must not hold up a change, such as closing a plan.
+pub(super) fn without_known(mut blockers: Vec<Violation>, known: Vec<Violation>) -> Vec<Violation> {
+    for known in known {
+        // The step may have moved.
+        let is_same = |one: &Violation| one.value == known.value && one.expected == known.expected;
+        if let Some(index) = blockers.iter().position(is_same) {
+            blockers.remove(index);
+        }
+    }
+    blockers
+}
+
+/// What the findings about an API's shared steps depend on. One API stands for all that have its profile.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Profile {
+    /// The IDs of its groups.
+    pub(super) groups: BTreeSet<String>,
+    /// A hash of its protocol, its resources' names, and the places of its groups.
+    placement: [u8; 32],
+}
+
+impl Profile {
+    fn of(api: &Api, object: ApiObject<Value>) -> Self {
+        let listeners = Vec::from_iter(api.listeners.iter().map(|listener| listener.kind()));
+        let resources = Vec::from_iter(api.resources.iter().map(|one| (&one.name, one.enabled)));
+        let mut hasher = blake3::Hasher::new();
+        let mut add = |part: &dyn std::fmt::Debug| {
+            hasher.update(format!("{part:?}").as_bytes());
+        };
+        add(&(
+            api.kind,
+            api.mcp().is_some(),
+            listeners,
+            resources,
+            api.flow_execution.mode,
+            &object.groups,
+        ));
+        for flow in api
+            .flows
+            .iter()
+            .chain(api.plans.iter().flat_map(|plan| &plan.flows))
+        {
+            let steps = flow.phases().into_iter().flat_map(|(_, steps)| steps);
+            for step in steps.filter(|step| flow.enabled && step.shared_policy_group().is_some()) {
+                add(&(&flow.selectors, step));
+            }
+        }
+        Self {
+            groups: object.groups.into_values().collect(),
+            placement: hasher.finalize().into(),
+        }
+    }
+}
+
+/// The IDs of the deployed APIs, by their profile.
+#[derive(Clone, Default)]
+pub(super) struct Profiles(pub(super) InvertedIndex<Profile>);
+
+impl DerivedIndex for Profiles {
+    type Scope = EnvironmentId;
+    type Error = AdminError;
+
+    fn sources(environment: &EnvironmentId) -> Vec<Source> {
+        Source::deployed_apis(environment).into()
+    }
+
+    fn refresh(
+        &mut self,
+        state: &dyn StateReader,
+        environment: &EnvironmentId,
+        id: &str,
+    ) -> Result<(), AdminError> {
+        self.0.set(
+            id,
+            newest(state, environment, id)?.map(|(api, object)| Profile::of(&api, object)),
+        );
+        Ok(())
+    }
+}
+
+/// Returns the names of the deployed APIs in which a step of a group or of the organisation cannot work.
+pub fn apis_with_misplaced_steps(
+    state: &dyn StateReader,
+    environment: &EnvironmentId,
+) -> Result<Vec<String>, AdminError> {
+    let organization =
+        deployed_asset(state, environment, AssetKind::Organization, ORGANIZATION_ID)?;
+    let (apis, mut names) = (ApiIndex::of(state, environment)?, Vec::new());
+    for (profile, ids) in Profiles::of(state, environment)?.0.by_key() {
+        if (organization.is_some() || !profile.groups.is_empty())
+            && let Some(id) = ids.first()
+            && let Some(api) = DeployedApi::read(state, environment, id)?
+            && api
+                .check(organization.as_ref())
+                .into_warnings()
+                .iter()
+                .any(|one| one.code == NoticeCode::MisplacedStep)
+        {
+            names.extend(ids.iter().filter_map(|id| Some(apis.get(id)?.name.clone())));
+        }
+    }
+    Ok(names)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_running_blocker_excuses_one_step_wherever_it_has_moved() {
+        let at = |path| Violation::new(path, "cache", "a key");
+        assert_eq!(without_known(vec![at("b")], vec![at("a")]), []);
+        assert_eq!(
+            without_known(vec![at("b"), at("c")], vec![at("a")]),
+            [at("c")]
+        );
+    }
+}

@@ -1,0 +1,211 @@
+//! Checks a new version of a group, or of the organisation's flows, in the deployed APIs that will run it.
+
+use std::collections::BTreeSet;
+
+use serde_json::Value;
+use tidegate_check::{SharedFlows, Verdict, check_expanded};
+use tidegate_control_access::Target;
+use tidegate_control_admin_core::{AdminError, WriteRule, write_rules::PendingWrite};
+use tidegate_model::{
+    Api, Asset, AssetKind, Kind, Notice, NoticeCode, Violation,
+    access::{Action, Permission},
+};
+use tidegate_state::{
+    AssetKind as StoredKind, EnvironmentId, Op, derived::DerivedIndex as _, op::DeployAsset,
+};
+
+use super::{
+    deploy::undeployable,
+    expansion::{DeployedApi, Profiles, without_known},
+    stored::parse_definition,
+};
+
+/// Rejects a group whose steps cannot work in an API that the caller may edit. Another team's API only causes a warning, so
+/// that it cannot hold up the group.
+pub struct ExpandedApis;
+
+impl WriteRule for ExpandedApis {
+    fn runs_in_dry_run(&self) -> bool {
+        true
+    }
+
+    fn apply(&self, write: &mut PendingWrite<'_>) -> Result<(), AdminError> {
+        for op in &write.prepared.ops {
+            let Op::DeployAsset(op) = op else { continue };
+            let (kind, asset_kind) = match op.kind() {
+                StoredKind::SharedPolicyGroup => {
+                    (Kind::SharedPolicyGroup, AssetKind::SharedPolicyGroup)
+                }
+                StoredKind::Organization => (Kind::Organization, AssetKind::Organization),
+                StoredKind::Dictionary | StoredKind::Unspecified => continue,
+            };
+            let asset = parse_definition(asset_kind, &definition_of(&op.object)?)?;
+            let mut impact = Impact {
+                write,
+                environment: &op.environment,
+                general: tidegate_policies::validate_asset(&asset).1,
+                found: Verdict::default(),
+            };
+            impact.deployed_apis(op, &asset)?;
+            impact.apis_of_the_write(&asset)?;
+            let found = impact.found;
+            if !found.undeployable.is_empty() {
+                return Err(undeployable(asset_kind, found.undeployable));
+            }
+            for notice in found.notices {
+                write.notices.add(kind, &op.id, notice);
+            }
+        }
+        Ok(())
+    }
+}
+
+/// The most findings that one asset collects.
+const FINDINGS_MAX: usize = 200;
+
+struct Impact<'a, 'w> {
+    write: &'a PendingWrite<'w>,
+    environment: &'a EnvironmentId,
+    /// The warnings that hold for every API, which the asset's author has already seen.
+    general: Vec<Notice>,
+    found: Verdict,
+}
+
+impl Impact<'_, '_> {
+    fn deployed_apis(&mut self, op: &DeployAsset, asset: &Asset) -> Result<(), AdminError> {
+        let replaced =
+            BTreeSet::from_iter(self.write.prepared.ops.iter().filter_map(|op| match op {
+                Op::Deploy(op) => Some(op.api_id.as_str()),
+                Op::DeleteApi(op) => Some(op.id.as_str()),
+                _ => None,
+            }));
+        let state = self.write.state;
+        for (profile, ids) in Profiles::of(state, self.environment)?.0.by_key() {
+            if op.kind() != StoredKind::Organization && !profile.groups.contains(&op.id) {
+                continue;
+            }
+            let ids = Vec::from_iter(ids.iter().filter(|id| !replaced.contains(id.as_str())));
+            let Some(first) = ids.first() else { continue };
+            let own = ids
+                .iter()
+                .find(|id| self.may(id, Action::Update).unwrap_or(false));
+            if let Some(deployed) =
+                DeployedApi::read(state, self.environment, own.unwrap_or(first))?
+            {
+                let (before, mut after) = (deployed.check(None), deployed.check(Some(asset)));
+                after.undeployable = without_known(after.undeployable, before.undeployable);
+                after
+                    .notices
+                    .retain(|notice| !before.notices.contains(notice));
+                self.add(asset, &deployed.api, ids.len() - 1, after)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// These APIs were checked with the groups of the write, but with the previous flows of the organisation.
+    fn apis_of_the_write(&mut self, asset: &Asset) -> Result<(), AdminError> {
+        let Asset::Organization(organization) = asset else {
+            return Ok(());
+        };
+        let shared = SharedFlows {
+            organization: Some(organization),
+            ..SharedFlows::NONE
+        };
+        for op in &self.write.prepared.ops {
+            if let Op::Deploy(op) = op
+                && let Ok(api) = Api::from_canonical(&definition_of(&op.object)?)
+            {
+                self.add(asset, &api, 0, check_expanded(&api, shared).shared)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Adds the findings about an API, which `others` more APIs have too.
+    fn add(
+        &mut self,
+        asset: &Asset,
+        api: &Api,
+        others: usize,
+        mut verdict: Verdict,
+    ) -> Result<(), AdminError> {
+        let is_readable = self.may(api.id.as_str(), Action::Read)?;
+        let mut subject = match is_readable {
+            true => format!("the API {:?}", api.name),
+            false => "another team's API".to_owned(),
+        };
+        if others > 0 {
+            subject = format!("{subject} and {others} more");
+        }
+        if self.may(api.id.as_str(), Action::Update)? {
+            self.found
+                .undeployable
+                .extend(verdict.undeployable.drain(..).map(|found| {
+                    Violation::with_reason(
+                        "steps",
+                        &format!("{}, run by {subject}", found.value),
+                        found.expected,
+                    )
+                }));
+        }
+        // The warnings can quote the API's conditions.
+        verdict.notices.retain(|notice| {
+            is_readable
+                && !self
+                    .general
+                    .iter()
+                    .any(|known| notice.message.ends_with(&known.message))
+        });
+        verdict.notices.extend(unprotected(asset, api));
+        for mut notice in verdict.into_warnings() {
+            notice.message = format!("in {subject}: {}", notice.message);
+            notice.path.clear();
+            self.found.notices.push(notice);
+        }
+        self.found.undeployable.truncate(FINDINGS_MAX);
+        self.found.notices.truncate(FINDINGS_MAX);
+        Ok(())
+    }
+
+    fn may(&self, api: &str, action: Action) -> Result<bool, AdminError> {
+        let target = Target::api(self.environment, &api.into());
+        let permission = match action {
+            Action::Read => Permission::GatewayDefinition,
+            _ => Permission::Definition,
+        };
+        Ok(self.write.principal.may(&target, permission, action)?)
+    }
+}
+
+/// Warns that the organisation's protective steps do not reach an API.
+fn unprotected(asset: &Asset, api: &Api) -> Option<Notice> {
+    let Asset::Organization(organization) = asset else {
+        return None;
+    };
+    let flows = organization
+        .flows
+        .iter()
+        .filter(|flow| flow.enabled && !api.runs_organization_flows());
+    let steps = flows
+        .flat_map(|flow| &flow.request)
+        .filter(|step| step.enabled);
+    let policy = steps
+        .filter_map(|step| tidegate_policies::find(&step.policy))
+        .find(|policy| policy.declaration().protection.is_protective())?;
+    let message = format!(
+        "{} does not run, because the organisation's flows are only for HTTP",
+        policy.name()
+    );
+    Some(
+        Notice::new(NoticeCode::NoEffect, "", message)
+            .with_remedy("Protect Kafka and TCP APIs by their own settings, or by a firewall."),
+    )
+}
+
+fn definition_of(object: &[u8]) -> Result<Value, AdminError> {
+    let mut object: Value = serde_json::from_slice(object).map_err(|error| {
+        AdminError::Internal(format!("a prepared object does not parse: {error}"))
+    })?;
+    Ok(object["definition"].take())
+}

@@ -1,0 +1,101 @@
+//! The steps of groups and of the organisation, checked in the APIs that run them.
+
+use serde_json::{Value, json};
+use tidegate_control_admin_apis::assets::apis_with_misplaced_steps;
+
+use super::{
+    cluster::{ADMIN, Cluster, ENV, api, group, manifest, members, running, with},
+    rules::{assert_rejected, codes},
+};
+
+/// A group that cannot work in an API without MCP.
+fn access_list() -> Value {
+    with(
+        group("g", "guard", ""),
+        "spec.steps",
+        json!([{"policy": "mcp-acl", "configuration": {}}]),
+    )
+}
+
+fn shop() -> Value {
+    running(api("shop", "/shop"), "guard")
+}
+
+#[test]
+fn a_misplaced_step_blocks_the_api_or_the_group_whichever_comes_last() {
+    let mut cluster = Cluster::new();
+    assert_rejected(
+        cluster.deploy("ada", &[access_list(), shop()]),
+        "entrypoint mcp-proxy",
+    );
+    cluster.deploy("ada", &[access_list()]).unwrap();
+    assert_eq!(codes(cluster.draft("ada", &[shop()])), ["misplaced-step"]);
+    assert_rejected(cluster.deploy("ada", &[shop()]), "entrypoint mcp-proxy");
+
+    cluster
+        .deploy("ada", &[group("g", "guard", "a"), shop()])
+        .unwrap();
+    assert_rejected(cluster.deploy("ada", &[access_list()]), "run by the API");
+    cluster
+        .deploy("ada", &[access_list(), api("shop", "/shop")])
+        .unwrap();
+}
+
+#[test]
+fn neither_team_holds_up_the_other_and_both_are_told() {
+    let mut cluster = Cluster::new();
+    cluster.deploy("ada", &[group("g", "guard", "a")]).unwrap();
+    cluster
+        .draft(
+            "ada",
+            &[members("shared-policy-group/g", json!([{"user": "bob"}]))],
+        )
+        .unwrap();
+    cluster.deploy("bob", &[shop()]).unwrap();
+    assert!(
+        apis_with_misplaced_steps(&cluster.state, ENV)
+            .unwrap()
+            .is_empty()
+    );
+
+    let results = cluster.deploy("ada", &[access_list()]).unwrap();
+    assert!(
+        results[0].notices[0]
+            .message
+            .starts_with("in another team's API: mcp-acl"),
+        "{results:?}"
+    );
+    assert_eq!(
+        codes(cluster.deploy("bob", &[with(shop(), "spec.apiVersion", "2")])),
+        ["misplaced-step"]
+    );
+    assert_eq!(
+        apis_with_misplaced_steps(&cluster.state, ENV).unwrap(),
+        ["shop"]
+    );
+}
+
+#[test]
+fn the_organization_is_told_of_apis_that_lack_its_resource() {
+    let mut cluster = Cluster::new();
+    cluster
+        .deploy("ada", &[api("a", "/a"), api("b", "/b")])
+        .unwrap();
+    let step = json!({"policy": "cache", "configuration": {"cacheName": "pages"}});
+    let organization = manifest(
+        "Organization",
+        "acme",
+        json!({"flows": [{"request": [step]}]}),
+    );
+    let results = cluster.deploy(ADMIN, &[organization]).unwrap();
+    assert!(
+        results[0].notices[0]
+            .message
+            .starts_with("in the API \"a\" and 1 more"),
+        "{results:?}"
+    );
+    assert_eq!(
+        codes(cluster.deploy("ada", &[api("c", "/c")])),
+        ["missing-resource"]
+    );
+}
