@@ -275,3 +275,6 @@ export type AuditEvent =
   | "BACKUP_STARTED"
   | "LEADER_TRANSFER_REQUESTED"
   | "NODES_REPAIRED";
+
+export const SECRET_NAME =
+  /^(.*auth.*|.*jwt.*|.*key.*|.*passw.*|.*session.*|.*accesskey.*|.*apikey.*|.*authorization.*|.*cookie.*|.*credential.*|.*jaas.*|.*keycontent.*|.*keystore.*|.*privatekey.*|.*signature.*|.*token.*|acl|jwk|jwks|key|keycloakconfiguration|pem|.*accesskey|.*apikey|.*authorization|.*bearer|.*cookie|.*credentials|.*jaasconfig|.*keycontent|.*keypass|.*passphrase.*|.*passwd.*|.*password.*|.*privatekey|.*resolverparameter.*|.*secret.*|.*storepass|.*token)$/i;

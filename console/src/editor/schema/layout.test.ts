@@ -49,3 +49,8 @@ test("a summary without a template leaves out credentials and code", () => {
   const root = object({ clientSecret: text, script: { ...text, contentMediaType: "text/javascript" }, realm: text });
   expect(summaryOf(root, { clientSecret: "s", script: "1", realm: "shop" })).toBe("Realm: shop");
 });
+
+test.each(["x-secret", "x-sensitive"])("a summary leaves out a field with %s", (mark) => {
+  const root = object({ content: { ...text, [mark]: true }, realm: text });
+  expect(summaryOf(root, { content: "s", realm: "shop" })).toBe("Realm: shop");
+});

@@ -1,12 +1,15 @@
 /** Says in one line what a configuration does, by the templates of `x-form` in its schema. */
 
+import { SECRET_NAME } from "@/client/names";
 import { getIn, isObject, type Json, listAt, textAt } from "../json";
 import { fieldAt, layoutOf } from "./layout";
 import { shapeOf } from "./shape";
 
 const ITEMS_MAX = 3;
-/** The names of fields that may have a credential. */
-const SECRET = /secret|password|token|key|credential|parameter/i;
+
+function isSecret(name: string, schema: Json | undefined): boolean {
+  return SECRET_NAME.test(name) || ["x-secret", "x-sensitive"].some((mark) => getIn(schema, [mark]));
+}
 
 /** Returns the texts at a path, through any lists on its way. */
 function textsAt(value: Json | undefined, [name, ...rest]: string[]): string[] {
@@ -46,7 +49,7 @@ export function summaryOf(root: Json, value: Json | undefined): string {
   const named = () =>
     layoutOf(root, isObject(value) ? value : {})
       .rows.flat()
-      .filter(({ name, schema }) => !SECRET.test(name) && !shapeOf(schema, root, undefined).mediaType)
+      .filter(({ name, schema }) => !isSecret(name, schema) && !shapeOf(schema, root, undefined).mediaType)
       .map(({ at, label }) => [label, list(textsAt(value, at))])
       .filter(([, text]) => text && !text.includes("\n"))
       .slice(0, 2)

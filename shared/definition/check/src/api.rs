@@ -2,12 +2,13 @@
 
 use serde_json::Value;
 use tidegate_model::{
-    Notice, Violation,
+    Kind, Notice, Violation,
     api::Api,
+    manifests::ineffective_settings,
     validate::{self, ListenerClaim},
 };
 
-use crate::{ai, expressions, inheritance, messages, patterns, stores, unresolved};
+use crate::{addresses, ai, expressions, messages, patterns, stores, unresolved};
 
 /// Maximum number of violations reported per definition.
 const VIOLATIONS_MAX: usize = 200;
@@ -39,13 +40,17 @@ pub fn check(document: &Value, others: &[ListenerClaim]) -> Checked {
         notices.extend(tidegate_policies::expression_notices(document));
         expressions::check(api, &mut violations);
         ai::check(api, &mut notices);
-        inheritance::check(api, &mut notices);
         messages::check(api, &mut notices);
         patterns::check(api, &mut violations);
         stores::check(api, &mut violations);
     }
     unresolved::suppress_unresolved(document, &mut violations);
+    if let Some(api) = api.as_ref().filter(|_| violations.is_empty()) {
+        notices.extend(ineffective_settings(Kind::Api.manifest_kind(), document));
+        addresses::check(api, &mut notices);
+    }
     violations.truncate(VIOLATIONS_MAX);
+    tidegate_policies::secrets::redact_violations(Kind::Api, document, &mut violations);
     Checked {
         api,
         violations,

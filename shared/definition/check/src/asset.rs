@@ -1,8 +1,8 @@
 //! Validation of shared policy groups and organisation flows.
 
 use serde_json::Value;
-use tidegate_model::{Asset, Notice, Violation};
-use tidegate_policies::secrets::find_secrets;
+use tidegate_model::{Asset, Kind, Notice, Violation, manifests::ineffective_settings};
+use tidegate_policies::secrets::{find_secrets, redact_violations};
 
 use crate::unresolved::{suppress_unresolved, unresolved};
 
@@ -11,7 +11,14 @@ use crate::unresolved::{suppress_unresolved, unresolved};
 pub fn check_asset(document: &Value, asset: &Asset) -> (Vec<Violation>, Vec<Notice>) {
     let (mut violations, mut notices) = tidegate_policies::validate_asset(asset);
     notices.extend(tidegate_policies::expression_notices(document));
+    notices.extend(ineffective_settings(asset.kind().manifest_kind(), document));
     suppress_unresolved(document, &mut violations);
+    let kind = match asset {
+        Asset::SharedPolicyGroup(_) => Kind::SharedPolicyGroup,
+        Asset::Dictionary(_) => Kind::Dictionary,
+        Asset::Organization(_) => Kind::Organization,
+    };
+    redact_violations(kind, document, &mut violations);
     (violations, notices)
 }
 

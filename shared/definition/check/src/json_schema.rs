@@ -6,9 +6,9 @@ use serde_json::{Map, Value, json};
 use tidegate_model::{
     Kind,
     manifests::{API_VERSION, METADATA},
-    schema::{Field, Object, Registry, Shape},
+    schema::{Field, Object, Shape},
 };
-use tidegate_policies::{POLICIES, SECURITY_KINDS, resources::RESOURCE_KINDS};
+use tidegate_policies::plugin_schemas;
 
 /// Returns the JSON Schema of manifests of these kinds, each with its field `spec`.
 #[must_use]
@@ -48,25 +48,6 @@ pub fn json_schema(kinds: &[(Kind, Field)]) -> Value {
     schema
 }
 
-/// Returns the name of each plugin of a registry, with the JSON Schema of its configuration.
-#[must_use]
-pub fn plugin_schemas(registry: Registry) -> Vec<(&'static str, Value)> {
-    match registry {
-        Registry::Policies => POLICIES
-            .iter()
-            .map(|policy| (policy.name(), policy.schema()))
-            .collect(),
-        Registry::Security => SECURITY_KINDS
-            .iter()
-            .map(|kind| (kind.name, (kind.schema)()))
-            .collect(),
-        Registry::Resources => RESOURCE_KINDS
-            .iter()
-            .map(|kind| (kind.name, (kind.schema)()))
-            .collect(),
-    }
-}
-
 #[derive(Default)]
 struct Definitions(Map<String, Value>);
 
@@ -77,7 +58,13 @@ impl Definitions {
         if schema.get("$ref").is_some() {
             schema = json!({"type": "object", "allOf": [schema]});
         }
-        schema["description"] = field.description.into();
+        schema["description"] = field.documentation().into();
+        if field.never_applies() {
+            schema["doNotSuggest"] = true.into();
+        }
+        if let Some(keyword) = field.secrecy.keyword() {
+            schema[keyword] = true.into();
+        }
         let default = field.default.to_json();
         if !default.is_null() {
             schema["default"] = default;

@@ -8,23 +8,10 @@ use std::{cell::RefCell, ops::RangeInclusive};
 
 use serde_json::{Map, Value};
 
-use crate::{id::check_name, violation::Violation};
+use crate::{id::check_name, secret_name::SecretName, violation::Violation};
 
 /// Maximum number of violations reported per document, to bound memory.
 pub(crate) const VIOLATIONS_MAX: usize = 200;
-/// Substrings of field names whose values are redacted.
-const SECRET_NAMES: &[&str] = &[
-    "password",
-    "secret",
-    "token",
-    "jaas",
-    "credential",
-    "keycontent",
-    "passphrase",
-    "apikey",
-    "authorization",
-    "privatekey",
-];
 
 /// A closed set of names, read ignoring case and taking `-` and `_` as equal.
 pub(crate) trait Label: Copy + PartialEq + 'static {
@@ -450,7 +437,7 @@ pub(crate) fn display_value(path: &str, value: &Value) -> String {
 
 fn may_be_secret(path: &str) -> bool {
     let lower = path.to_ascii_lowercase();
-    SECRET_NAMES.iter().any(|name| lower.contains(name))
+    SecretName::Likely.matches(path)
         || (lower.starts_with("properties[") && lower.ends_with(".value"))
 }
 

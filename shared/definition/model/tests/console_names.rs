@@ -6,7 +6,7 @@ use std::{collections::BTreeMap, env, fs, path::Path};
 use serde_json::{Value, json};
 use strum::VariantArray as _;
 use tidegate_model::{
-    Kind,
+    Kind, SecretName,
     access::Permission,
     audit_event::AuditEvent,
     manifests,
@@ -34,6 +34,12 @@ fn the_console_has_the_current_names() {
                 .filter(|kind| !kind.is_empty()),
         ),
         union("AuditEvent", AuditEvent::all()),
+        format!(
+            "\nexport const SECRET_NAME =\n  /^({})$/i;\n",
+            Vec::from_iter(SecretName::Possible.patterns())
+                .join("|")
+                .replace('*', ".*")
+        ),
     ]
     .concat();
     assert_current("names.ts", &expected).unwrap();

@@ -16,7 +16,7 @@ object! {
         /// The chain in PEM, starting with the server's certificate; or `secret://provider/path:key`, which each edge reads.
         certificate: Text,
         /// The private key in PEM, which is stored encrypted; or `secret://provider/path:key`.
-        key: Text,
+        key: Text.secret(),
         /// Orders and renews the certificate by ACME, in place of `certificate` and `key`.
         acme: acme::SHAPE,
     }
@@ -42,7 +42,7 @@ object! {
         /// The ID of the key.
         keyId: Text.required(),
         /// The HMAC key in Base64. It is stored encrypted.
-        secret: Text.required(),
+        secret: Text.required().secret(),
     }
 
     acme_dns {
@@ -64,13 +64,13 @@ object! {
         /// The algorithm of the TSIG key.
         algorithm: choice::<TsigAlgorithm>(),
         /// The TSIG key in Base64. It is stored encrypted.
-        secret: Text.required(),
+        secret: Text.required().secret(),
     }
 
     dns_webhook {
         /// The URL that gets a POST for each record to add or remove.
         url: Text.required(),
         /// The bearer token of those requests. It is stored encrypted.
-        secret: Text.required(),
+        secret: Text.required().secret(),
     }
 }

@@ -102,9 +102,9 @@ object! {
         /// The URL that gets the events.
         url: Text.required(),
         /// The secret that signs the requests. It is required unless there are `secrets`, `headers` or a `body`.
-        secret: Text,
+        secret: Text.secret(),
         /// Values that the templates read as `secrets`. They are stored encrypted.
-        secrets: Map(&Text),
+        secrets: Map(&Text).secret(),
         /// Further headers, each with a template for its value.
         headers: Map(&Text),
         /// A JSON document whose strings are templates. By default the body is the event.

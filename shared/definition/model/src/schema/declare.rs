@@ -2,7 +2,7 @@
 
 use std::ops::RangeInclusive;
 
-use super::{DefaultValue, Field, Shape};
+use super::{Applies, DefaultValue, Field, Secrecy, Shape};
 use crate::read::Label;
 
 pub(crate) const TEXTS: Shape = Shape::List(&Shape::Text);
@@ -67,6 +67,9 @@ impl Shape {
             shape: self,
             default: DefaultValue::None,
             is_required: false,
+            applies: &[],
+            secrecy: Secrecy::Public,
+            accepts_references: false,
         }
     }
 
@@ -84,6 +87,10 @@ impl Shape {
         }
     }
 
+    pub(crate) const fn applies(self, conditions: &'static [Applies<'static>]) -> Field {
+        self.field().applies(conditions)
+    }
+
     /// Allows any further field in an object.
     pub(crate) const fn open(self) -> Self {
         match self {
@@ -96,6 +103,11 @@ impl Shape {
 impl Field {
     pub(crate) const fn field(self) -> Self {
         self
+    }
+
+    /// States when the field has an effect. The first condition that fails is reported.
+    pub(crate) const fn applies(self, applies: &'static [Applies<'static>]) -> Self {
+        Self { applies, ..self }
     }
 
     /// `name` can be a raw identifier.

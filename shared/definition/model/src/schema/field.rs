@@ -4,6 +4,8 @@ use std::ops::Deref;
 
 use serde_json::Value;
 
+use super::applies::Applies;
+
 /// A field of an object. It dereferences to its name.
 #[derive(Clone, Copy, Debug)]
 pub struct Field {
@@ -17,6 +19,24 @@ pub struct Field {
     pub default: DefaultValue,
     /// Whether it must be present.
     pub is_required: bool,
+    /// The conditions that must all hold for it to have an effect.
+    pub applies: &'static [Applies<'static>],
+    /// Whether its value is masked.
+    pub secrecy: Secrecy,
+    /// Whether it accepts `#secrets`. The fields above it in its configuration must do so too.
+    pub accepts_references: bool,
+}
+
+/// Whether a value is masked in audit records, traces, logs, scores and errors.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Secrecy {
+    /// It is shown.
+    #[default]
+    Public,
+    /// It is masked because it can be a credential, such as a key that is either public or shared.
+    Sensitive,
+    /// It is a credential: it is masked, and lowers the score if it is written in clear text.
+    Secret,
 }
 
 /// The fields of one kind of object.
@@ -85,6 +105,23 @@ pub enum DefaultValue {
     Text(&'static str),
     /// The name of an enum's default.
     Label(fn() -> &'static str),
+}
+
+impl Field {
+    /// Returns its description, followed by the conditions under which it applies.
+    #[must_use]
+    pub fn documentation(&self) -> String {
+        let conditions = self.applies.iter().map(|rule| rule.describe());
+        conditions.fold(self.description.to_owned(), |text, next| {
+            format!("{text} {next}")
+        })
+    }
+
+    /// Returns whether it has no effect under any condition.
+    #[must_use]
+    pub const fn never_applies(&self) -> bool {
+        matches!(self.applies, [Applies::Never | Applies::NotEnforced(_)])
+    }
 }
 
 impl Deref for Field {

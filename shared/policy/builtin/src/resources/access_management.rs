@@ -23,6 +23,7 @@ pub struct AccessManagementConfig {
     /// Secret of the gateway in the domain.
     #[serde(deserialize_with = "secret")]
     #[schemars(with = "String")]
+    #[schemars(extend("x-secret" = true))]
     pub client_secret: Secret<String>,
     /// Response field that identifies the user. Default `sub`.
     #[serde(default)]
@@ -51,6 +52,7 @@ pub struct KeycloakConfig {
     /// The adapter configuration that Keycloak exports, as JSON text.
     #[serde(deserialize_with = "secret")]
     #[schemars(with = "String")]
+    #[schemars(extend("x-sensitive" = true))]
     pub keycloak_configuration: Secret<String>,
     /// Accepted for old definitions and ignored: tokens are always checked with the realm.
     #[serde(default)]

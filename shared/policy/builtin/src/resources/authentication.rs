@@ -28,6 +28,7 @@ pub struct InlineUser {
     /// Password of the user.
     #[serde(deserialize_with = "secret")]
     #[schemars(with = "String")]
+    #[schemars(extend("x-secret" = true))]
     pub password: Secret<String>,
     /// Roles of the user.
     #[serde(default, deserialize_with = "null_as_default")]
@@ -78,6 +79,7 @@ pub struct LdapUsersConfig {
     /// Password of the bind user.
     #[serde(default, deserialize_with = "secret")]
     #[schemars(with = "Option<String>")]
+    #[schemars(extend("x-secret" = true))]
     pub context_source_password: Secret<String>,
     /// User search filter; `{0}` is replaced by the username. Default `uid={0}`.
     #[serde(default)]

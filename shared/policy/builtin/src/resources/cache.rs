@@ -31,6 +31,7 @@ pub struct RedisCacheConfig {
     /// Password of the servers.
     #[serde(deserialize_with = "secret")]
     #[schemars(with = "Option<String>")]
+    #[schemars(extend("x-secret" = true))]
     pub password: Secret<String>,
     /// Timeout for connecting and for each command, in milliseconds. Default 2000.
     pub timeout: Option<u64>,
@@ -39,8 +40,10 @@ pub struct RedisCacheConfig {
     /// Whether connections are encrypted. Default true.
     pub use_ssl: Option<bool>,
     /// Accepted for old definitions and ignored: one connection carries all commands.
+    #[schemars(extend("x-applies" = {"never": true, "default": 8}))]
     pub max_total: Option<i64>,
     /// Accepted for old definitions and ignored: entries expire by their time to live.
+    #[schemars(extend("x-applies" = {"never": true}))]
     pub release_cache: Option<bool>,
 }
 
@@ -78,6 +81,7 @@ pub struct RedisSentinel {
     /// Password of the sentinels.
     #[serde(deserialize_with = "secret")]
     #[schemars(with = "Option<String>")]
+    #[schemars(extend("x-secret" = true))]
     pub password: Secret<String>,
 }
 

@@ -39,6 +39,7 @@ pub struct RegistryAuthentication {
     /// The user's password.
     #[serde(default, deserialize_with = "secret")]
     #[schemars(with = "Option<String>")]
+    #[schemars(extend("x-secret" = true))]
     pub password: Secret<String>,
 }
 

@@ -30,6 +30,7 @@ pub struct OAuth2ServerConfig {
     /// Client secret of the gateway.
     #[serde(deserialize_with = "secret")]
     #[schemars(with = "String")]
+    #[schemars(extend("x-secret" = true))]
     pub client_secret: Secret<String>,
     /// Whether ID and secret are sent in a header. Default true.
     #[serde(default)]

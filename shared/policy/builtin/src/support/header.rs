@@ -18,6 +18,7 @@ pub struct HeaderConfig {
     /// Value of the header, with expressions. A value that evaluates to null leaves the header as it
     /// is.
     #[serde(default)]
+    #[schemars(extend("x-secret-references" = true))]
     pub value: Option<String>,
 }
 

@@ -1,8 +1,10 @@
 //! The endpoints of LLM APIs, and the entrypoints of MCP. Source: Gravitee APIM 4.10.
 
+use super::conditions::HAS_TOKEN_PLAN;
 use crate::{
     api::LlmProvider,
     schema::{
+        Applies::With,
         Shape::{Any, List, Scalar, Text, Words},
         TEXTS, choice, object,
     },
@@ -13,11 +15,11 @@ object! {
         /// Who serves the models. `OPEN_AI_COMPATIBLE` is any other server with the routes of OpenAI or Anthropic.
         provider: choice::<LlmProvider>(),
         /// The provider's base URL. The request's path below the listener is appended.
-        target: Text.required(),
+        target: Text.required().with_references(),
         /// The models that clients may call at this endpoint.
         models: List(&llm_model::SHAPE).required(),
         /// The key that the provider gets.
-        authentication: llm_authentication::SHAPE,
+        authentication: llm_authentication::SHAPE.with_references(),
     }
 
     llm_model {
@@ -36,21 +38,21 @@ object! {
     llm_authentication {
         /// How the key is sent.
         r#type: Words(&["NONE", "BEARER", "API_KEY"]).required(),
-        /// For `BEARER`: the token, as an expression that reads a secret or an encrypted property.
-        bearer: Text,
-        /// For `API_KEY`: the key, as such an expression.
-        apiKey: Text,
-        /// For `API_KEY`: the header. By default Anthropic gets `x-api-key`, and other providers get a bearer token.
-        headerName: Text,
+        /// The token, as an expression that reads a secret or an encrypted property.
+        bearer: Text.secret().with_references().applies(&[With("type", &["BEARER"])]),
+        /// The key, as such an expression.
+        apiKey: Text.secret().with_references().applies(&[With("type", &["API_KEY"])]),
+        /// The header. By default Anthropic gets `x-api-key`, and other providers get a bearer token.
+        headerName: Text.applies(&[With("type", &["API_KEY"])]),
     }
 
     mcp_proxy {
         /// The URL that clients call, which tokens must have as their audience. By default it is that of the request.
-        resource: Text,
+        resource: Text.applies(&[HAS_TOKEN_PLAN]),
         /// The issuers of tokens. By default they are the `authorizationServerUrl` of the API's resources.
-        authorizationServers: TEXTS,
+        authorizationServers: TEXTS.applies(&[HAS_TOKEN_PLAN]),
         /// The scopes that clients should ask for.
-        scopes: TEXTS,
+        scopes: TEXTS.applies(&[HAS_TOKEN_PLAN]),
     }
 
     mcp_tools {
@@ -59,11 +61,11 @@ object! {
         /// The operations of the API that clients can call as tools.
         tools: List(&mcp_tool::SHAPE),
         /// The URL that MCP clients call. If it is set, their tokens must have it as their audience.
-        resource: Text,
+        resource: Text.applies(&[HAS_TOKEN_PLAN]),
         /// The issuers of tokens. By default they are the `authorizationServerUrl` of the API's resources.
-        authorizationServers: TEXTS,
+        authorizationServers: TEXTS.applies(&[HAS_TOKEN_PLAN]),
         /// The scopes that clients should ask for.
-        scopes: TEXTS,
+        scopes: TEXTS.applies(&[HAS_TOKEN_PLAN]),
     }
 
     mcp_tool {

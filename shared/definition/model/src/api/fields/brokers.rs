@@ -7,6 +7,7 @@ use crate::{
         kafka_configuration::{Mechanism, SecurityProtocol},
     },
     schema::{
+        Applies::{Enabled, Unless, With},
         Field, Object,
         Shape::{self, Any, List, Scalar, Text, Words},
         TEXTS, choice, flag, integer, object, one_of,
@@ -39,91 +40,91 @@ const SSL: Shape = Shape::Object(&Object {
 object! {
     kafka_address {
         /// The brokers, as `host:port` with commas between them.
-        bootstrapServers: Text.required(),
+        bootstrapServers: Text.required().with_references(),
     }
 
     native_kafka_connection {
         /// How the edge connects and logs in to the cluster.
-        security: native_kafka_security::SHAPE,
+        security: native_kafka_security::SHAPE.with_references(),
     }
 
     native_kafka_security {
         /// Whether TLS and SASL are used.
         protocol: choice::<SecurityProtocol>(),
-        /// The login, for a protocol with SASL.
-        sasl: native_kafka_sasl::SHAPE,
-        /// The TLS settings, for a protocol with SSL.
-        ssl: ssl::SHAPE,
+        /// The login.
+        sasl: native_kafka_sasl::SHAPE.with_references().applies(&[With("protocol", &["SASL_PLAINTEXT", "SASL_SSL"])]),
+        /// The TLS settings.
+        ssl: ssl::SHAPE.with_references().applies(&[With("protocol", &["SSL", "SASL_SSL"])]),
     }
 
     native_kafka_sasl {
         /// The mechanism with its credentials.
-        mechanism: mechanism::SHAPE,
+        mechanism: mechanism::SHAPE.with_references(),
     }
 
     mechanism {
         /// The SASL mechanism. `GSSAPI` can be stored, but not deployed. `DELEGATE_TO_BROKER` is only for Kafka APIs.
         r#type: one_of::<Mechanism>().or("NONE"),
-        /// For `PLAIN` and SCRAM: the user name.
-        username: Text,
-        /// For `PLAIN` and SCRAM: the password.
-        password: Text,
-        /// For `OAUTHBEARER`: the token endpoint, which the edge calls with client credentials.
-        tokenUrl: Text,
-        /// For `OAUTHBEARER`: the client ID.
-        clientId: Text,
-        /// For `OAUTHBEARER`: the client secret.
-        clientSecret: Text,
-        /// For `OAUTHBEARER`: the scopes to request, with spaces between them.
-        scope: Text,
-        /// For `OAUTHBEARER` without `scope`: the scopes as a list, or with commas between them.
-        scopes: Any,
-        /// For `OAUTHBEARER_TOKEN`: the token.
-        token: Text,
-        /// For both of those: the extensions that are sent with the token.
-        saslExtensions: List(&sasl_extension::SHAPE),
-        /// For `AWS_MSK_IAM`: the access key ID.
-        accessKey: Text,
-        /// For `AWS_MSK_IAM`: the secret access key.
-        secretKey: Text,
-        /// For `AWS_MSK_IAM`: the session token of temporary credentials.
-        sessionToken: Text,
-        /// For `AWS_MSK_IAM`: the region. By default it is taken from the names of the brokers.
-        region: Text,
+        /// The user name.
+        username: Text.with_references().applies(&[With("type", &["PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"])]),
+        /// The password.
+        password: Text.secret().with_references().applies(&[With("type", &["PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"])]),
+        /// The token endpoint, which the edge calls with client credentials.
+        tokenUrl: Text.with_references().applies(&[With("type", &["OAUTHBEARER"])]),
+        /// The client ID.
+        clientId: Text.with_references().applies(&[With("type", &["OAUTHBEARER"])]),
+        /// The client secret.
+        clientSecret: Text.secret().with_references().applies(&[With("type", &["OAUTHBEARER"])]),
+        /// The scopes to request, with spaces between them.
+        scope: Text.applies(&[With("type", &["OAUTHBEARER"])]),
+        /// The scopes as a list, or with commas between them.
+        scopes: Any.applies(&[With("type", &["OAUTHBEARER"]), Unless("scope", &[])]),
+        /// The token.
+        token: Text.secret().with_references().applies(&[With("type", &["OAUTHBEARER_TOKEN"])]),
+        /// The extensions that are sent with the token.
+        saslExtensions: List(&sasl_extension::SHAPE).with_references().applies(&[With("type", &["OAUTHBEARER", "OAUTHBEARER_TOKEN"])]),
+        /// The access key ID.
+        accessKey: Text.sensitive().with_references().applies(&[With("type", &["AWS_MSK_IAM"])]),
+        /// The secret access key.
+        secretKey: Text.secret().with_references().applies(&[With("type", &["AWS_MSK_IAM"])]),
+        /// The session token of temporary credentials.
+        sessionToken: Text.secret().with_references().applies(&[With("type", &["AWS_MSK_IAM"])]),
+        /// The region. By default it is taken from the names of the brokers.
+        region: Text.applies(&[With("type", &["AWS_MSK_IAM"])]),
     }
 
     sasl_extension {
         /// The name, such as `logicalCluster`. It has only letters.
         extensionKey: Text.required(),
         /// The value.
-        extensionValue: Text.required(),
+        extensionValue: Text.required().sensitive().with_references(),
     }
 
     kafka_connection {
         /// How the edge connects and logs in to the cluster.
-        security: kafka_security::SHAPE,
+        security: kafka_security::SHAPE.with_references(),
         /// The reading of messages for subscribers.
-        consumer: kafka_consumer::SHAPE,
+        consumer: kafka_consumer::SHAPE.applies(&[Enabled]),
         /// The writing of published messages.
-        producer: kafka_producer::SHAPE,
+        producer: kafka_producer::SHAPE.applies(&[Enabled]),
     }
 
     kafka_security {
         /// Whether TLS and SASL are used.
         protocol: choice::<SecurityProtocol>(),
-        /// The login, for a protocol with SASL.
-        sasl: kafka_sasl::SHAPE,
-        /// The TLS settings, for a protocol with SSL.
-        ssl: SSL,
+        /// The login.
+        sasl: kafka_sasl::SHAPE.with_references().applies(&[With("protocol", &["SASL_PLAINTEXT", "SASL_SSL"])]),
+        /// The TLS settings.
+        ssl: SSL.with_references().applies(&[With("protocol", &["SSL", "SASL_SSL"])]),
     }
 
     kafka_sasl {
         /// The mechanism with its credentials.
-        mechanism: mechanism::SHAPE,
-        /// Without `mechanism`: the mechanism for `saslJaasConfig`.
-        saslMechanism: one_of::<PasswordMechanism>(),
+        mechanism: mechanism::SHAPE.with_references(),
+        /// The mechanism for `saslJaasConfig`.
+        saslMechanism: one_of::<PasswordMechanism>().applies(&[Unless("mechanism", &[])]),
         /// A JAAS entry with a `username` and a `password`.
-        saslJaasConfig: Text,
+        saslJaasConfig: Text.secret().with_references().applies(&[Unless("mechanism", &[])]),
     }
 
     kafka_consumer tolerating ["topics.pattern"] {
@@ -131,8 +132,8 @@ object! {
         enabled: flag(false),
         /// The topics to read.
         topics: TEXTS,
-        /// A regular expression for the topics, if none is listed.
-        topicPattern: Text,
+        /// A regular expression for the topics.
+        topicPattern: Text.applies(&[Unless("topics", &[])]),
         /// Where a group without committed offsets starts.
         autoOffsetReset: choice::<OffsetReset>(),
         /// Which records of transactions are read.
@@ -159,32 +160,32 @@ object! {
 
     broker_security {
         /// The login.
-        auth: broker_login::SHAPE,
+        auth: broker_login::SHAPE.with_references(),
         /// The TLS settings. MQTT and RabbitMQ endpoints use TLS if this field is present.
-        ssl: SSL,
+        ssl: SSL.with_references(),
     }
 
     broker_login {
         /// The user name.
-        username: Text,
+        username: Text.with_references(),
         /// The password.
-        password: Text,
+        password: Text.secret().with_references(),
     }
 
     mqtt_address {
         /// The name or address of the broker.
-        serverHost: Text.required(),
+        serverHost: Text.required().with_references(),
         /// The port. By default it is that of the protocol.
-        serverPort: Scalar,
+        serverPort: Scalar.with_references(),
     }
 
     mqtt_connection {
         /// How the edge connects and logs in to the broker.
-        security: broker_security::SHAPE,
+        security: broker_security::SHAPE.with_references(),
         /// The reading of messages for subscribers.
-        consumer: mqtt_consumer::SHAPE,
+        consumer: mqtt_consumer::SHAPE.applies(&[Enabled]),
         /// The writing of published messages.
-        producer: mqtt_producer::SHAPE,
+        producer: mqtt_producer::SHAPE.applies(&[Enabled]),
         /// Seconds for which the broker keeps the session of a subscriber that has left. With -1 it never expires.
         sessionExpiryInterval: integer(-1..=4_294_967_295, 86_400),
         /// How often a subscription that has lost its broker is opened again.
@@ -213,20 +214,20 @@ object! {
 
     rabbitmq_address {
         /// The name or address of the broker.
-        serverHost: Text.required(),
+        serverHost: Text.required().with_references(),
         /// The port. By default it is that of the protocol.
-        serverPort: Scalar,
+        serverPort: Scalar.with_references(),
         /// The virtual host.
-        virtualHost: Text,
+        virtualHost: Text.with_references(),
     }
 
     rabbitmq_connection {
         /// How the edge connects and logs in to the broker.
-        security: broker_security::SHAPE,
+        security: broker_security::SHAPE.with_references(),
         /// The reading of messages for subscribers.
-        consumer: rabbitmq_consumer::SHAPE,
+        consumer: rabbitmq_consumer::SHAPE.applies(&[Enabled]),
         /// The writing of published messages.
-        producer: rabbitmq_producer::SHAPE,
+        producer: rabbitmq_producer::SHAPE.applies(&[Enabled]),
     }
 
     rabbitmq_consumer {
@@ -264,18 +265,18 @@ object! {
 
     solace_address {
         /// The URL of the broker, with the scheme `amqp`, `amqps`, `tcp` or `tcps`.
-        url: Text.required(),
+        url: Text.required().with_references(),
         /// The message VPN. Another one than `default` needs an AMQP URL with a port.
-        vpnName: Text,
+        vpnName: Text.with_references(),
     }
 
     solace_connection {
         /// How the edge connects and logs in to the broker.
-        security: broker_security::SHAPE,
+        security: broker_security::SHAPE.with_references(),
         /// The reading of messages for subscribers.
-        consumer: solace_consumer::SHAPE,
+        consumer: solace_consumer::SHAPE.applies(&[Enabled]),
         /// The writing of published messages.
-        producer: solace_producer::SHAPE,
+        producer: solace_producer::SHAPE.applies(&[Enabled]),
     }
 
     solace_consumer {

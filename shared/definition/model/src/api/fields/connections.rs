@@ -1,9 +1,13 @@
 //! The connections to HTTP and TCP endpoints: timeouts, proxies and TLS.
 
-use super::root::DAY_MS;
+use super::{
+    endpoint_conditions::{USES_HTTP2, USES_TLS},
+    root::DAY_MS,
+};
 use crate::{
     api::{HttpVersion, ProxyKind},
     schema::{
+        Applies::{Enabled, Never, Unless, With},
         Shape::{self, Integer, List, Scalar, Text, Words},
         choice, flag, integer, object,
     },
@@ -16,11 +20,11 @@ object! {
         /// The protocol, the timeouts and the connection pool. A timeout of 0 means no limit.
         http: http::SHAPE,
         /// Headers that are set on every request, after all policies.
-        headers: List(&header::SHAPE),
+        headers: List(&header::SHAPE).with_references(),
         /// The proxy between the edge and the endpoint.
-        proxy: proxy::SHAPE,
+        proxy: proxy::SHAPE.with_references().applies(&[Enabled]),
         /// The TLS settings.
-        ssl: ssl::SHAPE,
+        ssl: ssl::SHAPE.with_references().applies(&[USES_TLS]),
     }
 
     http {
@@ -36,28 +40,28 @@ object! {
         keepAlive: flag(true),
         /// Milliseconds for which an idle connection stays open. An endpoint's `Keep-Alive: timeout=N` shortens that to N − 1 s
         /// (0.5 s for 1).
-        keepAliveTimeout: integer(0..=DAY_MS, 30_000),
+        keepAliveTimeout: integer(0..=DAY_MS, 30_000).applies(&[Unless("keepAlive", &["false"])]),
         /// The connections of one edge to this endpoint, with at least one for each worker. WebSockets and health checks do not count.
         maxConcurrentConnections: integer(1..=65_536, 100),
         /// While this is true, the edge requests uncompressed content and ignores `propagateClientAcceptEncoding`.
         useCompression: flag(true),
         /// Whether the client's `Accept-Encoding` is forwarded.
-        propagateClientAcceptEncoding: flag(false),
+        propagateClientAcceptEncoding: flag(false).applies(&[With("useCompression", &["false"])]),
         /// Whether the endpoint gets the client's `Host`, instead of that of `target`. A `Host` set by a policy is always sent.
         propagateClientHost: flag(false),
         /// Whether the edge follows up to 16 redirects of `GET` and `HEAD`, and 303 of any method. Another origin gets no
         /// credentials, and none of the configured `headers`. A redirect to a host that the client has named is returned to it.
         followRedirects: flag(false),
         /// The number of HTTP/2 streams on one connection. With -1 the edge chooses.
-        http2MultiplexingLimit: integer(-1..=2_147_483_647, -1),
+        http2MultiplexingLimit: integer(-1..=2_147_483_647, -1).applies(&[USES_HTTP2]),
         /// The flow-control window of an HTTP/2 connection, in bytes. With -1 the edge chooses.
-        http2ConnectionWindowSize: integer(-1..=2_147_483_647, -1),
+        http2ConnectionWindowSize: integer(-1..=2_147_483_647, -1).applies(&[USES_HTTP2]),
         /// The flow-control window of an HTTP/2 stream, in bytes. With -1 the edge chooses.
-        http2StreamWindowSize: integer(-1..=2_147_483_647, -1),
+        http2StreamWindowSize: integer(-1..=2_147_483_647, -1).applies(&[USES_HTTP2]),
         /// The largest HTTP/2 frame, in bytes.
-        http2MaxFrameSize: integer(16_384..=16_777_215, 16_384),
-        /// A setting of Gravitee, which has no effect.
-        pipelining: flag(false),
+        http2MaxFrameSize: integer(16_384..=16_777_215, 16_384).applies(&[USES_HTTP2]),
+        /// Whether Gravitee sends requests without waiting for earlier responses.
+        pipelining: flag(false).applies(&[Never]),
         /// A setting of Gravitee, which has no effect.
         clearTextUpgrade: flag(true),
     }
@@ -66,16 +70,16 @@ object! {
         /// The name.
         name: Text.required(),
         /// The value.
-        value: Scalar,
+        value: Scalar.with_references(),
     }
 
     tcp_connection {
         /// The timeouts and retries.
         tcp: tcp::SHAPE,
         /// A SOCKS proxy between the edge and the endpoint.
-        proxy: proxy::SHAPE,
-        /// The TLS settings, for a target that is `secured`.
-        ssl: ssl::SHAPE,
+        proxy: proxy::SHAPE.applies(&[Enabled]),
+        /// The TLS settings.
+        ssl: ssl::SHAPE.applies(&[USES_TLS]),
     }
 
     tcp {
@@ -101,13 +105,13 @@ object! {
         /// The protocol of the proxy.
         r#type: choice::<ProxyKind>(),
         /// The name or address of the proxy.
-        host: Text,
+        host: Text.with_references().applies(&[Unless("useSystemProxy", &["true"])]),
         /// The port of the proxy.
-        port: Integer(1, 65_535),
+        port: Integer(1, 65_535).with_references().applies(&[Unless("useSystemProxy", &["true"])]),
         /// The user name, if the proxy requires one.
-        username: Text,
+        username: Text.with_references().applies(&[Unless("useSystemProxy", &["true"])]),
         /// The password of that user.
-        password: Text,
+        password: Text.secret().with_references().applies(&[Unless("useSystemProxy", &["true"]), With("username", &[])]),
     }
 
     ssl tolerating ["truststore", "keystore"] {
@@ -116,31 +120,31 @@ object! {
         /// Whether any certificate is accepted.
         trustAll: flag(false),
         /// The trusted certificates. By default they are those of the system.
-        trustStore: store::SHAPE,
+        trustStore: store::SHAPE.with_references().applies(&[Unless("trustAll", &["true"])]),
         /// The certificate that the edge presents, with its key.
-        keyStore: store::SHAPE,
+        keyStore: store::SHAPE.with_references(),
     }
 
     store {
         /// The format of the store.
         r#type: STORE_FORMAT.or("NONE"),
         /// The file of the store on the edge. It is reloaded when it changes.
-        path: Text,
+        path: Text.with_references().applies(&[With("type", &["PEM", "PKCS12", "JKS"]), Unless("content", &[])]),
         /// The store itself, instead of `path`: PEM text, or another format in base64.
-        content: Text,
+        content: Text.sensitive().with_references().applies(&[With("type", &["PEM", "PKCS12", "JKS"])]),
         /// The password of the store.
-        password: Text,
+        password: Text.secret().with_references().applies(&[With("type", &["PKCS12", "JKS"])]),
         /// The entry to use.
-        alias: Text,
+        alias: Text.with_references().applies(&[With("type", &["PKCS12", "JKS"])]),
         /// The password of the key in a key store.
-        keyPassword: Text,
+        keyPassword: Text.secret().with_references().applies(&[With("type", &["PKCS12", "JKS"])]),
         /// The file with the certificate chain of a PEM key store.
-        certPath: Text,
+        certPath: Text.with_references().applies(&[With("type", &["PEM"]), Unless("certContent", &[])]),
         /// The chain itself, instead of `certPath`.
-        certContent: Text,
+        certContent: Text.with_references().applies(&[With("type", &["PEM"])]),
         /// The file with the key of a PEM key store.
-        keyPath: Text,
+        keyPath: Text.with_references().applies(&[With("type", &["PEM"]), Unless("keyContent", &[])]),
         /// The key itself, instead of `keyPath`.
-        keyContent: Text,
+        keyContent: Text.secret().with_references().applies(&[With("type", &["PEM"])]),
     }
 }

@@ -1,8 +1,13 @@
 //! Endpoint groups and endpoints.
 
 use super::{
-    http_connection, kafka_address, kafka_connection, llm_address, mock, mqtt_address,
-    mqtt_connection, native_kafka_connection, rabbitmq_address, rabbitmq_connection, service,
+    conditions::{IN_PROXIES, NOT_IN_KAFKA},
+    discovery,
+    endpoint_conditions::{
+        IN_GROUP, INHERITED, NOT_INHERITING, POSITIVE_WEIGHT, REACHABLE_GROUP, WEIGHTED,
+    },
+    health_check, http_connection, kafka_address, kafka_connection, llm_address, mock,
+    mqtt_address, mqtt_connection, native_kafka_connection, rabbitmq_address, rabbitmq_connection,
     solace_address, solace_connection, tcp_connection,
 };
 use crate::{
@@ -11,6 +16,7 @@ use crate::{
         SOLACE, TCP_PROXY,
     },
     schema::{
+        Applies::{Unless, With},
         Shape::{self, ByType, Integer, List, Text, Words},
         TEXTS, choice, flag, integer, object,
     },
@@ -47,11 +53,11 @@ object! {
         /// The protocol of all its endpoints.
         r#type: CONNECTOR.required(),
         /// The backends.
-        endpoints: List(&endpoint::SHAPE),
+        endpoints: List(&endpoint::SHAPE).applies(&[REACHABLE_GROUP]),
         /// How an endpoint is chosen.
-        loadBalancer: load_balancer::SHAPE,
-        /// The connection settings of the endpoints that have `inheritConfiguration: true`, and of discovered ones.
-        sharedConfiguration: CONNECTION,
+        loadBalancer: load_balancer::SHAPE.applies(&[NOT_IN_KAFKA]),
+        /// The connection settings that its endpoints can share.
+        sharedConfiguration: CONNECTION.applies(&[Unless("type", &[MOCK]), INHERITED]),
         /// The health check and the discovery of the group.
         services: endpoint_services::SHAPE,
     }
@@ -59,8 +65,8 @@ object! {
     load_balancer {
         /// The algorithm. All but `round-robin` and `random` use the `weight` of each endpoint.
         r#type: choice::<LoadBalancer>(),
-        /// For `consistent-hash`: the expression whose value selects the endpoint. A request without a value gets any.
-        key: Text,
+        /// The expression whose value selects the endpoint. A request without a value gets any.
+        key: Text.applies(&[With("type", &["consistent-hash"])]),
         /// Keeps a client on its endpoint with a cookie.
         stickySession: sticky_session::SHAPE,
         /// Stops using an endpoint for a while after its calls have failed.
@@ -79,7 +85,7 @@ object! {
     ejection {
         /// Whether endpoints are ejected.
         enabled: flag(true),
-        /// The number of consecutive calls with a 5xx status or without a response that ejects an endpoint.
+        /// The number of consecutive failed calls that ejects an endpoint.
         consecutiveFailures: integer(1..=10_000, 5),
         /// Milliseconds of the first ejection. Each further one without a success between lasts that much longer, up to ten times
         /// as long.
@@ -125,28 +131,28 @@ object! {
         /// Whether the group's `sharedConfiguration` applies, instead of `sharedConfigurationOverride`.
         inheritConfiguration: flag(false),
         /// The endpoint's own connection settings. They are never merged with those of the group.
-        sharedConfigurationOverride: CONNECTION,
+        sharedConfigurationOverride: CONNECTION.applies(&[Unless("type", &[MOCK]), NOT_INHERITING]),
         /// Its share of the requests. A value below 1 counts as 1.
-        weight: integer(-2_147_483_648..=2_147_483_647, 1),
+        weight: integer(-2_147_483_648..=2_147_483_647, 1).applies(&[POSITIVE_WEIGHT, WEIGHTED]),
         /// Whether the endpoint is used only while no other one is healthy.
-        secondary: flag(false),
+        secondary: flag(false).applies(&[NOT_IN_KAFKA]),
         /// The tenants whose edges use the endpoint. By default all do.
-        tenants: TEXTS,
+        tenants: TEXTS.applies(&[NOT_IN_KAFKA]),
         /// The endpoint's own health check.
         services: endpoint_services::SHAPE,
     }
 
     endpoint_services {
         /// Takes endpoints out of use while they fail. Its type is `http-health-check` or `tcp-health-check`.
-        healthCheck: service::SHAPE,
+        healthCheck: health_check::SHAPE.applies(&[IN_PROXIES]),
         /// Finds further endpoints of a group in Consul, Kubernetes or DNS.
-        discovery: service::SHAPE,
+        discovery: discovery::SHAPE.applies(&[IN_GROUP]),
     }
 
     http_address {
         /// The URL of the backend, with the scheme `http`, `https`, `ws`, `wss`, `grpc` or `grpcs`. Its expressions are
         /// evaluated once, at deployment.
-        target: Text.required(),
+        target: Text.required().with_references(),
     }
 
     tcp_address {

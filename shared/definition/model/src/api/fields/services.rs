@@ -1,12 +1,13 @@
 //! Health checks, service discovery and dynamic properties.
 
-use super::{header, ssl};
+use super::{endpoint_conditions::OWN_CHECK, header, ssl};
 use crate::{
     api::{
         CONSUL_DISCOVERY, DNS_DISCOVERY, DnsRecords, HTTP_HEALTH_CHECK, KUBERNETES_DISCOVERY,
         TCP_HEALTH_CHECK,
     },
     schema::{
+        Applies::Unless,
         Shape::{Any, ByType, Integer, List, Scalar, Text, Words},
         TEXTS, choice, flag, integer, object,
     },
@@ -16,24 +17,37 @@ use crate::{
 pub const HTTP_DYNAMIC_PROPERTIES: &str = "http-dynamic-properties";
 
 object! {
-    service {
-        /// The kind of service.
-        r#type: Words(&[
-            HTTP_HEALTH_CHECK, TCP_HEALTH_CHECK, CONSUL_DISCOVERY, KUBERNETES_DISCOVERY, DNS_DISCOVERY, HTTP_DYNAMIC_PROPERTIES,
-        ]).required(),
+    health_check {
+        /// The protocol of the check, which must be that of the endpoints.
+        r#type: Words(&[HTTP_HEALTH_CHECK, TCP_HEALTH_CHECK]).required(),
         /// Whether the service runs.
         enabled: flag(true),
         /// Whether the health check of an endpoint replaces that of its group.
         overrideConfiguration: flag(false),
         /// The settings of that type.
+        configuration: ByType(&[(HTTP_HEALTH_CHECK, http_check::SHAPE), (TCP_HEALTH_CHECK, check::SHAPE)]).applies(&[OWN_CHECK]),
+    }
+
+    discovery tolerating ["overrideConfiguration"] {
+        /// Where the endpoints are found.
+        r#type: Words(&[CONSUL_DISCOVERY, KUBERNETES_DISCOVERY, DNS_DISCOVERY]).required(),
+        /// Whether the service runs.
+        enabled: health_check::enabled,
+        /// The settings of that type.
         configuration: ByType(&[
-            (HTTP_HEALTH_CHECK, http_check::SHAPE),
-            (TCP_HEALTH_CHECK, check::SHAPE),
             (CONSUL_DISCOVERY, consul::SHAPE),
             (KUBERNETES_DISCOVERY, kubernetes::SHAPE),
             (DNS_DISCOVERY, dns::SHAPE),
-            (HTTP_DYNAMIC_PROPERTIES, dynamic_properties::SHAPE),
         ]),
+    }
+
+    property_service tolerating ["overrideConfiguration"] {
+        /// How the properties are fetched.
+        r#type: Words(&[HTTP_DYNAMIC_PROPERTIES]).required(),
+        /// Whether the service runs.
+        enabled: health_check::enabled,
+        /// The settings of that type.
+        configuration: ByType(&[(HTTP_DYNAMIC_PROPERTIES, dynamic_properties::SHAPE)]),
     }
 
     check {
@@ -49,13 +63,13 @@ object! {
         /// When each endpoint is checked: a cron expression with seconds, in UTC.
         schedule: check::schedule,
         /// A path on the endpoint, or a whole URL.
-        target: Text.required(),
+        target: Text.required().with_references(),
         /// Whether `target` replaces the endpoint's own path, instead of following it.
         overrideEndpointPath: flag(true),
         /// The method of the request.
         method: Text.or("GET"),
         /// The headers of the request.
-        headers: List(&header::SHAPE),
+        headers: List(&header::SHAPE).with_references(),
         /// The body of the request.
         body: Text,
         /// A condition on `#response` that a healthy endpoint meets.
@@ -74,9 +88,9 @@ object! {
         /// The datacentre. By default it is the agent's own.
         dc: Text,
         /// The ACL token.
-        acl: Text,
+        acl: Text.secret().with_references(),
         /// Another name of `acl`.
-        token: Text,
+        token: Text.secret().applies(&[Unless("acl", &[])]),
         /// The tags that an instance must all have.
         tags: TEXTS,
         /// The TLS settings for the agent.
@@ -118,7 +132,7 @@ object! {
         /// The records to look up. `ADDRESSES` is both `A` and `AAAA`.
         r#type: choice::<DnsRecords>(),
         /// The port of the endpoints. It is required except for `SRV`.
-        port: Integer(1, 65_535),
+        port: Integer(1, 65_535).applies(&[Unless("type", &["SRV"])]),
         /// The name servers, as `address` or `address:port`. By default they are those of the system.
         servers: TEXTS,
         /// Whether the endpoints use TLS.

@@ -18,10 +18,12 @@ pub struct GenerateHttpSignatureConfig {
     /// The signature's `keyId`, with expressions.
     #[serde(deserialize_with = "null_as_default")]
     #[schemars(with = "String")]
+    #[schemars(extend("x-secret-references" = true))]
     pub key_id: String,
     /// Signing secret, with expressions.
     #[serde(deserialize_with = "null_as_default")]
     #[schemars(with = "String")]
+    #[schemars(extend("x-secret" = true, "x-secret-references" = true))]
     pub secret: String,
     /// Signature algorithm. Default `HMAC_SHA256`.
     #[serde(deserialize_with = "null_as_default")]
@@ -40,5 +42,6 @@ pub struct GenerateHttpSignatureConfig {
     pub expires: Option<bool>,
     /// Validity of the signature in seconds. Default 3.
     #[schemars(extend("default" = 3))]
+    #[schemars(extend("x-applies" = {"unless": "expires", "values": ["false"], "default": 3}))]
     pub validity_duration: Option<u32>,
 }

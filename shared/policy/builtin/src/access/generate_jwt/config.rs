@@ -23,12 +23,18 @@ pub struct GenerateJwtConfig {
     /// The private key as PEM, the secret, or the path of a file on the edge.
     #[serde(deserialize_with = "null_as_default")]
     #[schemars(with = "String")]
+    #[schemars(extend("x-sensitive" = true))]
     pub content: String,
     /// Name of the key in its store; the first key if absent.
+    #[schemars(extend("x-applies" = {"with": "keyResolver", "values": ["JKS", "PKCS12"]}))]
     pub alias: Option<String>,
     /// Password of the key store.
+    #[schemars(extend("x-secret" = true))]
+    #[schemars(extend("x-applies" = {"with": "keyResolver", "values": ["JKS", "PKCS12"]}))]
     pub storepass: Option<String>,
     /// Password of the key in a Java key store; the store's if absent.
+    #[schemars(extend("x-secret" = true))]
+    #[schemars(extend("x-applies" = {"with": "keyResolver", "values": ["JKS", "PKCS12"]}))]
     pub keypass: Option<String>,
     /// Key ID for the token's header.
     pub kid: Option<String>,

@@ -18,6 +18,7 @@ pub struct HttpSignatureConfig {
     /// Shared secret. May contain expressions, which can read `#keyId`.
     #[serde(deserialize_with = "null_as_default")]
     #[schemars(with = "String")]
+    #[schemars(extend("x-secret" = true, "x-secret-references" = true))]
     pub secret: String,
     /// Accepted algorithms; all if empty.
     #[serde(deserialize_with = "null_as_default")]

@@ -32,16 +32,22 @@ pub struct JwtConfig {
     #[schemars(extend("default" = "GIVEN_KEY"))]
     pub public_key_resolver: KeyResolver,
     /// The key (PEM, JWK, `ssh-rsa` or secret) or the URL of the key set; may have expressions.
+    #[schemars(extend("x-sensitive" = true, "x-secret-references" = true))]
+    #[schemars(extend("x-applies" = {"unless": "publicKeyResolver", "values": ["GATEWAY_KEYS"]}))]
     pub resolver_parameter: Option<String>,
     /// Connect timeout for the key set URL, in milliseconds. Default 2000.
     #[schemars(extend("default" = 2000))]
+    #[schemars(extend("x-applies" = {"with": "publicKeyResolver", "values": ["JWKS_URL"], "default": 2000}))]
     pub connect_timeout: Option<u64>,
     /// Request timeout for the key set URL, in milliseconds. Default 2000.
     #[schemars(extend("default" = 2000))]
+    #[schemars(extend("x-applies" = {"with": "publicKeyResolver", "values": ["JWKS_URL"], "default": 2000}))]
     pub request_timeout: Option<u64>,
     /// Whether redirects of the URL of the key set are followed.
+    #[schemars(extend("x-applies" = {"with": "publicKeyResolver", "values": ["JWKS_URL"]}))]
     pub follow_redirects: Option<bool>,
     /// Whether the key set is fetched through the proxy of the edge.
+    #[schemars(extend("x-applies" = {"with": "publicKeyResolver", "values": ["JWKS_URL"]}))]
     pub use_system_proxy: Option<bool>,
     /// Whether all claims are put into the attribute `jwt.claims`.
     pub extract_claims: Option<bool>,
@@ -93,9 +99,11 @@ pub struct ThumbprintConfig {
     /// Whether the thumbprint is checked.
     pub enabled: Option<bool>,
     /// Whether the certificate is read from a header instead of the TLS connection.
+    #[schemars(extend("x-applies" = {"with": "enabled", "values": ["true"]}))]
     pub extract_certificate_from_header: Option<bool>,
     /// Header with the certificate as URL-encoded PEM. Default `ssl-client-cert`.
     #[schemars(extend("default" = "ssl-client-cert"))]
+    #[schemars(extend("x-applies" = {"with": "extractCertificateFromHeader", "values": ["true"], "default": "ssl-client-cert"}))]
     pub header_name: Option<String>,
 }
 
@@ -109,6 +117,7 @@ pub struct TypConfig {
     pub ignore_missing: Option<bool>,
     /// Accepted types. Default `JWT` alone.
     #[schemars(extend("default" = ["JWT"]))]
+    #[schemars(extend("x-applies" = {"with": "enabled", "values": ["true"]}))]
     pub expected_values: Option<Vec<String>>,
     /// Whether types are compared case-insensitively.
     pub ignore_case: Option<bool>,
@@ -124,6 +133,7 @@ pub struct RevocationConfig {
     #[schemars(extend("default" = "jti"))]
     pub revocation_claim: Option<String>,
     /// URL of the list: plain text with a value in each line.
+    #[schemars(extend("x-applies" = {"with": "enabled", "values": ["true"]}))]
     pub revocation_list_url: Option<String>,
     /// Seconds after which the list is fetched again. Default 300.
     #[schemars(extend("default" = 300))]
@@ -152,8 +162,10 @@ pub struct ListSecurity {
     #[schemars(extend("default" = "none"))]
     pub kind: ListSecurityKind,
     /// Username and password, for `basic`.
+    #[schemars(extend("x-applies" = {"with": "type", "values": ["basic"]}))]
     pub basic: Option<ListUser>,
     /// A bearer token, for `token`.
+    #[schemars(extend("x-applies" = {"with": "type", "values": ["token"]}))]
     pub token: Option<ListToken>,
 }
 
@@ -177,6 +189,7 @@ pub struct ListUser {
     /// The username.
     pub username: Option<String>,
     /// The password.
+    #[schemars(extend("x-secret" = true))]
     pub password: Option<String>,
 }
 
@@ -185,6 +198,7 @@ pub struct ListUser {
 #[serde(rename_all = "camelCase", default)]
 pub struct ListToken {
     /// The token.
+    #[schemars(extend("x-secret" = true))]
     pub value: Option<String>,
 }
 

@@ -16,6 +16,7 @@ pub struct OidcLoginConfig {
     /// The ID of the client at the provider.
     pub client_id: String,
     /// The client's secret, with expressions. A public client has none.
+    #[schemars(extend("x-secret" = true, "x-secret-references" = true))]
     pub client_secret: Option<String>,
     /// The scopes to request besides `openid`. By default `profile` and `email`.
     pub scopes: Option<Vec<String>>,

@@ -14,8 +14,10 @@ pub struct AwsLambdaConfig {
     #[schemars(extend("default" = "us-east-1"))]
     pub region: Option<String>,
     /// Access key, with expressions.
+    #[schemars(extend("x-sensitive" = true, "x-secret-references" = true))]
     pub access_key: Option<String>,
     /// Secret key, with expressions.
+    #[schemars(extend("x-secret" = true, "x-secret-references" = true))]
     pub secret_key: Option<String>,
     /// Role to assume. Not supported: a step that sets it cannot be deployed.
     pub role_arn: Option<String>,

@@ -21,6 +21,7 @@ use crate::{
 }))]
 pub struct HttpCalloutConfig {
     /// URL to call, with expressions.
+    #[schemars(extend("x-secret-references" = true))]
     pub url: String,
     /// Method of the call. Default `GET`.
     #[schemars(extend("default" = "GET"))]
@@ -28,8 +29,10 @@ pub struct HttpCalloutConfig {
     /// Headers of the call.
     #[serde(deserialize_with = "null_as_default")]
     #[schemars(with = "Option<Vec<HeaderConfig>>")]
+    #[schemars(extend("x-secret-references" = true))]
     pub headers: Vec<HeaderConfig>,
     /// Body of the call, with expressions.
+    #[schemars(extend("x-secret-references" = true))]
     pub body: Option<String>,
     /// Whether the exchange continues without waiting for the response.
     #[serde(deserialize_with = "null_as_default")]
@@ -38,18 +41,23 @@ pub struct HttpCalloutConfig {
     /// Attributes to set; their expressions see `#calloutResponse`.
     #[serde(deserialize_with = "null_as_default")]
     #[schemars(with = "Option<Vec<VariableConfig>>")]
+    #[schemars(extend("x-applies" = {"unless": "fireAndForget", "values": ["true"]}))]
     pub variables: Vec<VariableConfig>,
     /// Whether a response that meets `errorCondition` fails the exchange.
     #[serde(deserialize_with = "null_as_default")]
     #[schemars(with = "Option<bool>")]
+    #[schemars(extend("x-applies" = {"unless": "fireAndForget", "values": ["true"]}))]
     pub exit_on_error: bool,
     /// Condition under which a response is an error. By default, a status from 400 to 599.
+    #[schemars(extend("x-applies" = {"with": "exitOnError", "values": ["true"], "default": "{#calloutResponse.status >= 400 and #calloutResponse.status <= 599}"}))]
     pub error_condition: Option<String>,
     /// Status of the error response. Default 500.
     #[schemars(extend("default" = 500))]
+    #[schemars(extend("x-applies" = {"with": "exitOnError", "values": ["true"], "default": 500}))]
     pub error_status_code: Option<WholeNumber>,
     /// Body of the error response, with expressions.
     #[schemars(extend("default" = "Request is terminated."))]
+    #[schemars(extend("x-applies" = {"with": "exitOnError", "values": ["true"]}))]
     pub error_content: Option<String>,
     /// Whether the edge's outbound proxy is used.
     #[serde(deserialize_with = "null_as_default")]

@@ -12,6 +12,7 @@ pub struct AssignAttributesConfig {
     /// Attributes to set, in order.
     #[serde(deserialize_with = "null_as_default")]
     #[schemars(with = "Option<Vec<AttributeConfig>>")]
+    #[schemars(extend("x-secret-references" = true))]
     pub attributes: Vec<AttributeConfig>,
 }
 
@@ -25,5 +26,6 @@ pub struct AttributeConfig {
     /// Value with expressions; a value that is one whole expression keeps its type. One that is null or cannot be evaluated
     /// leaves the attribute as it is.
     #[serde(default)]
+    #[schemars(extend("x-secret-references" = true))]
     pub value: Option<String>,
 }

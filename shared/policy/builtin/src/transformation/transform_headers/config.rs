@@ -19,10 +19,12 @@ pub struct TransformHeadersConfig {
     /// Headers to set, in order; a header that exists is replaced.
     #[serde(deserialize_with = "null_as_default")]
     #[schemars(with = "Option<Vec<HeaderConfig>>")]
+    #[schemars(extend("x-secret-references" = true))]
     pub add_headers: Vec<HeaderConfig>,
     /// Headers to add, in order; values that a header has already stay.
     #[serde(deserialize_with = "null_as_default")]
     #[schemars(with = "Option<Vec<HeaderConfig>>")]
+    #[schemars(extend("x-secret-references" = true))]
     pub append_headers: Vec<HeaderConfig>,
     /// If not empty, only headers of these names are kept, after setting and adding.
     #[serde(deserialize_with = "null_as_default")]

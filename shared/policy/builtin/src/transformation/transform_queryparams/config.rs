@@ -16,6 +16,7 @@ pub struct TransformQueryparamsConfig {
     /// Parameters to set, in order.
     #[serde(deserialize_with = "null_as_default")]
     #[schemars(with = "Option<Vec<QueryParameterConfig>>")]
+    #[schemars(extend("x-secret-references" = true))]
     pub add_query_parameters: Vec<QueryParameterConfig>,
     /// Names of parameters to remove, last.
     #[serde(deserialize_with = "null_as_default")]
@@ -31,6 +32,7 @@ pub struct QueryParameterConfig {
     pub name: String,
     /// Value with expressions, raw. A value that is null or cannot be evaluated changes nothing.
     #[serde(default)]
+    #[schemars(extend("x-secret-references" = true))]
     pub value: Option<String>,
     /// Keeps the values that the parameter already has.
     #[serde(default, deserialize_with = "null_as_default")]
