@@ -37,6 +37,9 @@ pub(crate) struct ScoreArgs {
         default_value = "error"
     )]
     pub fail_severity: SeverityArgument,
+    /// Let advisory findings fail too: those of manifests, of LLM and MCP APIs, and of most kinds of secrets
+    #[arg(long)]
+    pub strict: bool,
     /// Print only the findings that fail
     #[arg(long, short = 'D')]
     pub display_only_failures: bool,

@@ -3,6 +3,7 @@
 mod command_line;
 mod gate;
 mod inputs;
+mod manifests;
 mod pages;
 mod rest;
 mod rulesets;

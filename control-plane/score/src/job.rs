@@ -11,7 +11,7 @@ use tidegate_state::{
     ApiRecord, Collection as _, DocumentRecord, EnvironmentId, ReadError, StateReader,
 };
 
-use crate::{PAGES, PAGES_MAX, Rules, definition, pages_of, rules::normalized};
+use crate::{PAGES, PAGES_MAX, Rules, pages_of, rules::normalized};
 
 /// A digest of an API's draft, its pages and the rules.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -118,7 +118,7 @@ impl Job {
             head: head(&self.api.name, Type::Definition),
             format,
             file: "definition.json".to_owned(),
-            text: definition::scored_form(draft, &pages),
+            text: tidegate_score::scored_form(draft, &pages),
         };
         documents.insert(0, definition);
         documents

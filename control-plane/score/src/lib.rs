@@ -5,7 +5,6 @@
 
 #![warn(missing_docs)]
 
-mod definition;
 mod job;
 mod report;
 mod rules;

@@ -17,11 +17,8 @@ rules:
   no-clear-text-secret:
     description: Everyone who may read the definition can read this secret. Use an encrypted property or a secret provider.
     severity: error
-    given:
-      - '$..[password,keyPassword,clientSecret,secretKey,secretAccessKey]'
-      - '$..[?(@.name.match(/^(proxy-)?authorization$/i))].value'
-      - '$.api.properties[?(!@.encrypted && !@.encryptable && @.key.match(/password|secret|token$/i))].value'
-    then: { function: pattern, functionOptions: { match: '^$|\{#|^secret://' } }
+    given: $
+    then: { function: noLiteralSecrets }
   endpoint-tls:
     description: Requests to this endpoint are not encrypted. Use https.
     severity: info

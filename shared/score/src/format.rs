@@ -1,5 +1,7 @@
 //! The kinds of document to which a rule can be confined.
 
+use tidegate_model::api::ApiKind;
+
 use crate::value::Value;
 
 type Detector = fn(&Value) -> bool;
@@ -44,11 +46,15 @@ const FORMATS: &[(&[&str], Detector)] = &[
     (&["jsonschemadraft202012", "jsonschema202012"], |root| {
         is_json_schema(root, "draft/2020-12")
     }),
-    (&["graviteev4proxy"], |root| is_definition(root, "proxy")),
-    (&["graviteev4message"], |root| {
-        is_definition(root, "message")
+    (&["graviteev4proxy"], |root| {
+        api_kind(root).is_some_and(ApiKind::is_proxy)
     }),
-    (&["graviteev4native"], |root| is_definition(root, "native")),
+    (&["graviteev4message"], |root| {
+        api_kind(root) == Some(ApiKind::Message)
+    }),
+    (&["graviteev4native"], |root| {
+        api_kind(root) == Some(ApiKind::Native)
+    }),
     // Accepted for Gravitee's rulesets. Tidegate has no such APIs.
     (&["graviteefederated"], |_| false),
 ];
@@ -144,8 +150,7 @@ fn looks_like_json_schema(root: &Value) -> bool {
             .any(is_container)
 }
 
-fn is_definition(root: &Value, api_type: &str) -> bool {
+fn api_kind(root: &Value) -> Option<ApiKind> {
     let api = root.get("api").filter(|api| api.has("definitionVersion"));
-    api.and_then(|api| api.text("type"))
-        .is_some_and(|found| found.eq_ignore_ascii_case(api_type))
+    ApiKind::parse(api?.text("type")?)
 }

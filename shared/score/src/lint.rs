@@ -29,6 +29,8 @@ pub struct LintOptions {
     pub total_time: Duration,
     /// Omits the finding `unrecognized-format`.
     pub ignores_unknown_format: bool,
+    /// Skips the rules that name no format.
+    pub needs_format: bool,
 }
 
 impl Default for LintOptions {
@@ -37,6 +39,7 @@ impl Default for LintOptions {
             rule_time: Duration::from_secs(2),
             total_time: Duration::from_secs(600),
             ignores_unknown_format: false,
+            needs_format: false,
         }
     }
 }
@@ -131,9 +134,9 @@ impl Run<'_> {
             .mul_f64(1.0 + inventory.bytes() as f64 / f64::from(1 << 20));
         let end = budget::thread_time() + options.total_time;
         for (code, rule) in &self.ruleset.rules {
-            let has_format = rule
-                .formats
-                .is_none_or(|formats| !formats.intersection(inventory.formats).is_empty());
+            let has_format = rule.formats.map_or(!options.needs_format, |formats| {
+                !formats.intersection(inventory.formats).is_empty()
+            });
             if !has_format
                 || (rule.severity_at.is_empty() && (!rule.is_enabled || rule.severity.is_none()))
             {

@@ -8,25 +8,37 @@ use std::{
 };
 
 use serde_json::json;
-use tidegate_score::{Finding, LintOptions, Severity, Summary};
+use tidegate_model::document::{SourceOptions, parse_values};
+use tidegate_score::{Finding, LintOptions, Ruleset, Severity, Summary, scored_form};
 
 use super::{
-    cluster,
+    advisory, cluster,
     files::{self, Disk, STDIN},
     formats, patterns, reports,
 };
 use crate::{
     args::{FindingsFormat, Format, Global, OutputFile, ScoreArgs},
+    commands::apis,
     failure::Failure,
     output,
 };
 
 pub(crate) async fn run(global: &Global, args: &ScoreArgs) -> Result<(), Failure> {
     let destinations = destinations(args)?;
+    let mut advisory = HashSet::new();
     let (mut findings, score) = match &args.api {
-        Some(api) => cluster::findings(cluster::report(global, api).await?),
+        Some(api) => {
+            let (findings, score) = cluster::findings(cluster::report(global, api).await?);
+            if !args.strict && findings.iter().any(|finding| fails(args, finding)) {
+                let draft = serde_json::from_slice(&apis::find(global, api).await?.document)
+                    .unwrap_or_default();
+                let export = serde_json::from_str(&scored_form(draft, &[])).unwrap_or_default();
+                advisory.extend(advisory::of_export(&export, &findings));
+            }
+            (findings, score)
+        }
         None if args.all => return cluster::list(global).await,
-        None => lint(args)?,
+        None => lint(args, &mut advisory)?,
     };
     findings.retain(|finding| !args.display_only_failures || fails(args, finding));
     for (format, file) in destinations {
@@ -48,11 +60,24 @@ pub(crate) async fn run(global: &Global, args: &ScoreArgs) -> Result<(), Failure
             (None, ..) => output::raw(text().as_bytes())?,
         }
     }
-    match findings
-        .iter()
-        .filter(|finding| fails(args, finding))
-        .count()
-    {
+    exit(args, &findings, &advisory)
+}
+
+fn exit(
+    args: &ScoreArgs,
+    findings: &[Finding],
+    advisory: &HashSet<Finding>,
+) -> Result<(), Failure> {
+    let serious = findings.iter().filter(|finding| fails(args, finding));
+    let (failing, passing): (Vec<_>, Vec<_>) =
+        serious.partition(|finding| args.strict || !advisory.contains(*finding));
+    if !passing.is_empty() && !args.quiet {
+        output::note(&format!(
+            "note: add --strict to fail on {}",
+            formats::counted(passing.len(), "advisory finding")
+        ));
+    }
+    match failing.len() {
         0 => Ok(()),
         _ if args.quiet => Err(Failure::failed("")),
         failing => Err(Failure::failed(format!(
@@ -63,7 +88,7 @@ pub(crate) async fn run(global: &Global, args: &ScoreArgs) -> Result<(), Failure
 }
 
 /// Returns the findings and the mean score of files.
-fn lint(args: &ScoreArgs) -> Result<(Vec<Finding>, u32), Failure> {
+fn lint(args: &ScoreArgs, advisory: &mut HashSet<Finding>) -> Result<(Vec<Finding>, u32), Failure> {
     if args.resolver.is_some() {
         return Err(Failure::usage(
             "--resolver is not supported: only references to local files are followed",
@@ -85,10 +110,6 @@ fn lint(args: &ScoreArgs) -> Result<(Vec<Finding>, u32), Failure> {
         true => [STDIN.to_owned()].into(),
         false => patterns::documents(&args.files)?,
     };
-    let options = LintOptions {
-        ignores_unknown_format: args.ignore_unknown_format,
-        ..LintOptions::default()
-    };
     let (mut findings, mut scores) = (Vec::new(), Vec::new());
     for file in documents {
         progress(format!("checking {file}"));
@@ -102,9 +123,10 @@ fn lint(args: &ScoreArgs) -> Result<(Vec<Finding>, u32), Failure> {
         } else {
             file
         };
-        let found = ruleset.lint(&name, &text, &Disk, options);
-        scores.push(Summary::of(&found).score());
-        findings.extend(found);
+        for found in lint_file(args, &ruleset, &name, &text, advisory) {
+            scores.push(Summary::of(&found).score());
+            findings.extend(found);
+        }
     }
     if scores.len() > 1 {
         // Several documents may refer to one file.
@@ -115,6 +137,44 @@ fn lint(args: &ScoreArgs) -> Result<(Vec<Finding>, u32), Failure> {
         });
     }
     Ok((findings, tidegate_score::mean(scores).unwrap_or_default()))
+}
+
+/// Returns the findings of a file; for manifests, those of each API.
+fn lint_file(
+    args: &ScoreArgs,
+    ruleset: &Ruleset,
+    name: &str,
+    text: &str,
+    advisory: &mut HashSet<Finding>,
+) -> Vec<Vec<Finding>> {
+    let options = LintOptions {
+        ignores_unknown_format: args.ignore_unknown_format,
+        ..LintOptions::default()
+    };
+    let mut written = ruleset.lint(name, text, &Disk, options);
+    let mut apis = ruleset.lint_manifests(name, text);
+    if apis.is_empty() {
+        let values = text
+            .contains("definitionVersion")
+            .then(|| parse_values(name, text.as_bytes(), SourceOptions::DEFINITION));
+        let export = values.and_then(|values| values.ok()?.pop());
+        let fails_unknown = !args.ignore_unknown_format
+            && Severity::Warn <= Severity::from(args.fail_severity as u8);
+        if let Some(export) = export.filter(|export| !(fails_unknown && advisory::is_ai(export))) {
+            advisory.extend(advisory::of_export(&export, &written));
+        }
+        return vec![written];
+    }
+    // Nothing is advisory where the file as it is written fails already.
+    if !written.iter().any(|finding| fails(args, finding)) {
+        advisory.extend(apis.iter().flatten().cloned());
+    }
+    written.retain(|finding| {
+        !["parser", "invalid-ref", "unrecognized-format"].contains(&finding.code.as_str())
+    });
+    apis[0].append(&mut written);
+    apis[0].sort_by_key(|finding| finding.range.start);
+    apis
 }
 
 /// A format and its file. `None` is the default format, or standard output.

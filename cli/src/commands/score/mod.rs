@@ -1,5 +1,6 @@
 //! `score` and `ruleset`: run Spectral rulesets on files, or on the APIs of a cluster.
 
+mod advisory;
 mod cluster;
 mod command;
 mod files;

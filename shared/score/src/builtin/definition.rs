@@ -1,15 +1,18 @@
 //! The checks of `tidegate:definition` that core functions cannot express.
 
+use tidegate_model::{Kind, schema::Secrecy};
+use tidegate_policies::{
+    routing::shared_policy_group::SharedPolicyGroupPolicy, secrets::secret_values,
+};
+use tidegate_policy::{Protection, RegisteredPolicy};
+
 use crate::{call::Call, value::Value};
 
 /// A shared policy group may hold a limit. Its steps are not in the export.
-const LIMITS: [&str; 5] = [
-    "rate-limit",
-    "quota",
-    "spike-arrest",
-    "kafka-quota",
-    "shared-policy-group-policy",
-];
+fn may_limit(policy: &dyn RegisteredPolicy) -> bool {
+    policy.declaration().protection == Protection::Limit
+        || policy.name() == SharedPolicyGroupPolicy.name()
+}
 
 fn is_enabled(flow_or_step: &&Value) -> bool {
     flow_or_step.get("enabled").is_none_or(Value::is_truthy)
@@ -27,7 +30,8 @@ fn has_limit(owner: &Value) -> bool {
         .filter(is_enabled);
     steps.any(|step| {
         step.text("policy")
-            .is_some_and(|policy| LIMITS.contains(&policy))
+            .and_then(tidegate_policies::find)
+            .is_some_and(may_limit)
     })
 }
 
@@ -42,6 +46,23 @@ pub(super) fn limited_keyless_plans(export: &Value, call: &mut Call<'_>) {
                 &[&"plans", &index, &"security", &"type"],
                 "the plan has no limit",
             );
+        }
+    }
+}
+
+pub(super) fn no_literal_secrets(export: &Value, call: &mut Call<'_>) {
+    // Some fields of an API, such as its plans, stand beside `api`.
+    let mut beside = export.to_json(&|| call.budget.spend(1));
+    let api = beside
+        .get_mut("api")
+        .map(serde_json::Value::take)
+        .unwrap_or_default();
+    for (parent, part) in [(Some("api"), &api), (None, &beside)] {
+        for secret in secret_values(Kind::Api, part) {
+            if secret.secrecy == Secrecy::Secret && secret.is_literal() {
+                let path = parent.map(str::to_owned).into_iter().chain(secret.path);
+                call.report_from_root(path.collect(), "the secret is in clear text");
+            }
         }
     }
 }

@@ -58,6 +58,7 @@ pub(crate) fn function(name: &str) -> Option<Native> {
         "criterion" => |criterion, call| arazzo::criterion(criterion, &[], call),
         "successActions" => |step, call| arazzo::actions(step, "onSuccess", "successActions", call),
         "failureActions" => |step, call| arazzo::actions(step, "onFailure", "failureActions", call),
+        "noLiteralSecrets" => definition::no_literal_secrets,
         "limitedKeylessPlans" => definition::limited_keyless_plans,
         _ => return None,
     };

@@ -117,7 +117,12 @@ pub(super) const RULES: &[Rule] = &[
     leaf("tidegate-pattern", PURE),
     Rule {
         name: "tidegate-score",
-        workspace: &["tidegate-model", "tidegate-pattern"],
+        workspace: &[
+            "tidegate-model",
+            "tidegate-pattern",
+            "tidegate-policies",
+            "tidegate-policy",
+        ],
         never: PURE,
     },
     leaf("tidegate-kafka-codec", PURE),

@@ -1,31 +1,15 @@
 //! The form in which rules see a definition: a Gravitee export, without secrets.
 
 use serde_json::{Value, json};
-use tidegate_model::{DocumentFormat, ExportInfo, export, page::PageType};
+use tidegate_model::{DocumentFormat, ExportInfo, Kind, export, page::PageType};
+use tidegate_policies::secrets::secret_values;
 
 /// Not empty, so that rules can tell that a secret is there.
 const MASK: &str = "********";
-/// How the names of secret fields, headers and properties end, in lower case and without separators. Rules need
-/// what only begins so, such as `tokenEndpoint`.
-const SECRET_ENDINGS: &[&str] = &[
-    "accesskey",
-    "apikey",
-    "authorization",
-    "cookie",
-    "credentials",
-    "jaasconfig",
-    "keycontent",
-    "passphrase",
-    "password",
-    "privatekey",
-    "resolverparameter",
-    "secret",
-    "secretkey",
-    "token",
-];
 
 /// Returns the export of a draft. It lists the draft's own pages and `pages`, without their content.
-pub(crate) fn scored_form(mut draft: Value, pages: &[Value]) -> String {
+#[must_use]
+pub fn scored_form(mut draft: Value, pages: &[Value]) -> String {
     let own = draft.get_mut("pages").and_then(Value::as_array_mut);
     let mut listed = own.map(std::mem::take).unwrap_or_default();
     listed.retain(|page| page[tidegate_model::page::STORED_MARK] != true);
@@ -40,46 +24,40 @@ pub(crate) fn scored_form(mut draft: Value, pages: &[Value]) -> String {
     if let Some(fields) = draft.as_object_mut() {
         fields.insert("pages".to_owned(), listed.into());
     }
-    mask("", &mut draft);
+    mask_secrets(&mut draft);
+    mask_urls(&mut draft);
     export(&draft, DocumentFormat::Envelope, &ExportInfo::default())
 }
 
-/// Masks the secrets in the value of the field `name`.
-fn mask(name: &str, value: &mut Value) {
-    match value {
-        Value::Array(items) => items.iter_mut().for_each(|item| mask(name, item)),
-        Value::Object(fields) => {
-            let is_encrypted = fields.get("encrypted").is_some_and(|flag| flag == true);
-            let label = ["name", "key"]
-                .iter()
-                .find_map(|field| fields.get(*field)?.as_str());
-            let label = label.unwrap_or_default().to_owned();
-            for (field, value) in fields {
-                match field.as_str() {
-                    "value" if is_encrypted => *value = MASK.into(),
-                    "value" => mask(&label, value),
-                    "content" if name == "keyStore" => mask("keyContent", value),
-                    field => mask(field, value),
-                }
-            }
-        }
-        Value::Number(_) if is_secret(name) => *value = MASK.into(),
+fn mask_secrets(draft: &mut Value) {
+    let secrets = secret_values(Kind::Api, draft)
+        .into_iter()
+        .filter(|secret| !secret.text.starts_with("secret://"));
+    for (is_literal, path) in
+        Vec::from_iter(secrets.map(|secret| (secret.is_literal(), secret.path)))
+    {
+        let value = path
+            .iter()
+            .fold(&mut *draft, |value, name| match name.parse::<usize>() {
+                Ok(index) if value.is_array() => &mut value[index],
+                _ => &mut value[name],
+            });
         // Rules must be able to tell a reference to a secret from the secret.
-        Value::String(text) if is_secret(name) && text.contains("{#") => {
-            *text = format!("{{#{MASK}}}");
-        }
-        Value::String(text) if text.is_empty() || text.starts_with("secret://") => {}
-        Value::String(text) if is_secret(name) || text.contains("PRIVATE KEY") => {
-            *value = MASK.into()
-        }
-        Value::String(text) => mask_user_info(text),
-        _ => {}
+        *value = if is_literal {
+            MASK.into()
+        } else {
+            format!("{{#{MASK}}}").into()
+        };
     }
 }
 
-fn is_secret(name: &str) -> bool {
-    let name = name.replace(['.', '-', '_'], "").to_ascii_lowercase();
-    SECRET_ENDINGS.iter().any(|ending| name.ends_with(ending))
+fn mask_urls(value: &mut Value) {
+    match value {
+        Value::Array(items) => items.iter_mut().for_each(mask_urls),
+        Value::Object(fields) => fields.values_mut().for_each(mask_urls),
+        Value::String(text) => mask_user_info(text),
+        _ => {}
+    }
 }
 
 fn mask_user_info(text: &mut String) {
