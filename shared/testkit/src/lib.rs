@@ -13,6 +13,7 @@ pub mod otlp;
 mod process;
 pub mod reference;
 pub mod released;
+pub mod schema_fields;
 mod server;
 mod soap;
 pub mod sse;

@@ -11,5 +11,7 @@
 )]
 
 pub mod audit;
+#[cfg(test)]
+mod marked_secrets_tests;
 pub mod reviews;
 pub mod scores;

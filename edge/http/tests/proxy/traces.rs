@@ -22,7 +22,7 @@ use crate::{
 const LIMIT: Duration = Duration::from_secs(20);
 
 /// Sends a request through a draft on an edge that serves something else.
-fn trace(edge: &Edge, draft: Value, request: Request<Bytes>) -> Result<Trace, TraceError> {
+pub fn trace(edge: &Edge, draft: Value, request: Request<Bytes>) -> Result<Trace, TraceError> {
     trace_with(edge, draft, Vec::new(), request, LIMIT)
 }
 
@@ -45,7 +45,7 @@ fn trace_with(
     run(draft, request, &edge.live.load().unwrap(), settings, limit)
 }
 
-fn request(method: &str, target: &str) -> Request<Bytes> {
+pub fn request(method: &str, target: &str) -> Request<Bytes> {
     let request = Request::builder().method(method).uri(target);
     request.header("host", "a").body(Bytes::new()).unwrap()
 }
