@@ -4,26 +4,16 @@
 use std::{borrow::Cow, cell::RefCell, fmt, sync::Arc};
 
 use http::{HeaderName, header::COOKIE};
-use tidegate_model::api::Api;
+use serde_json::Value;
+use tidegate_model::{Kind, SecretName, api::Api, schema::Secrecy};
+use tidegate_policies::secrets::secret_values;
 use tidegate_policy::ExchangeRequest;
+use tidegate_secret::{Fingerprint, Masker};
 
 use crate::plan::{ApiKeyLocation, CompiledPlan, Security};
 
 const REDACTED_IN_LOGS: &str = "*****";
 
-/// Parts of the names of headers, parameters and attributes whose values are credentials.
-const SENSITIVE: [&str; 10] = [
-    "auth",
-    "cookie",
-    "credential",
-    "jwt",
-    "key",
-    "passw",
-    "secret",
-    "session",
-    "signature",
-    "token",
-];
 /// Shorter values would match everywhere. Under a sensitive name they are still redacted.
 pub(crate) const VALUE_BYTES_MIN: usize = 6;
 /// Logs have payloads, in which the value of a cookie such as `theme=default` is no credential.
@@ -37,18 +27,25 @@ pub struct ApiCredentials {
     key_locations: Vec<ApiKeyLocation>,
     /// The values of its encrypted properties.
     properties: Vec<String>,
+    /// The secrets that are written in its definition.
+    literals: Option<Box<Masker>>,
 }
 
 impl ApiCredentials {
     /// The properties of `api` must be decrypted.
     #[must_use]
-    pub fn of(api: &Api, plans: &[CompiledPlan]) -> Arc<Self> {
+    pub(crate) fn of(
+        api: &Api,
+        plans: &[CompiledPlan],
+        literals: Option<Box<Masker>>,
+    ) -> Arc<Self> {
         let key_locations = plans.iter().filter_map(|plan| match &plan.security {
             Security::ApiKey(location) => Some(location.clone()),
             _ => None,
         });
         let encrypted = api.properties.iter().filter(|property| property.encrypted);
         Arc::new(Self {
+            literals,
             key_locations: key_locations.collect(),
             properties: encrypted.map(|property| property.value.clone()).collect(),
         })
@@ -66,6 +63,29 @@ impl fmt::Debug for ApiCredentials {
             .debug_struct("ApiCredentials")
             .finish_non_exhaustive()
     }
+}
+
+/// Returns a masker of the secrets that are written in these documents; `None` without any.
+pub fn literal_secrets<'d>(
+    documents: impl IntoIterator<Item = (Kind, &'d Value)>,
+) -> Option<Box<Masker>> {
+    let mut fingerprints = Vec::new();
+    for secret in documents
+        .into_iter()
+        .flat_map(|(kind, document)| secret_values(kind, document))
+    {
+        // The URL of a key set would mask other URLs of its host.
+        let is_url = secret.secrecy == Secrecy::Sensitive && secret.text.starts_with("http");
+        let text: &str = &secret.text;
+        let value = ["Bearer ", "Basic "]
+            .iter()
+            .find_map(|scheme| text.strip_prefix(scheme))
+            .unwrap_or(text);
+        if secret.is_literal() && !is_url && value.len() >= VALUE_BYTES_MIN {
+            fingerprints.extend(Fingerprint::all_of(value));
+        }
+    }
+    (!fingerprints.is_empty()).then(|| Box::new(fingerprints.into_iter().collect()))
 }
 
 /// Redacts values by their name, and wherever a policy has copied a value that had such a name.
@@ -173,9 +193,18 @@ impl Redactor {
             .collect();
         // A value that contains another must not stay half readable.
         found.sort_by_key(|value| std::cmp::Reverse(value.len()));
-        found.into_iter().fold(text.into(), |text, value| {
+        let text = found.into_iter().fold(Cow::Borrowed(text), |text, value| {
             text.replace(value, self.replacement).into()
-        })
+        });
+        if let Some(Cow::Owned(masked)) = self
+            .api
+            .literals
+            .as_ref()
+            .map(|literals| literals.mask(&text))
+        {
+            return masked.into();
+        }
+        text
     }
 
     /// Keeps the names of a query and none of its values: any of them may be a credential.
@@ -191,9 +220,8 @@ impl Redactor {
     }
 
     fn is_sensitive(&self, name: &str) -> bool {
-        let lower = name.to_ascii_lowercase();
         let mut locations = self.api.key_locations.iter();
-        SENSITIVE.iter().any(|word| lower.contains(word))
+        SecretName::Possible.matches(name)
             || locations.any(|key| {
                 key.header().is_some_and(|header| header == name) || key.parameter() == Some(name)
             })

@@ -18,6 +18,7 @@ use crate::{
     flow::{FlowMode, Flows},
     node::NodeInfo,
     plan::{CompiledPlan, PushPlan},
+    redactor::ApiCredentials,
     trace::Recorder,
 };
 
@@ -91,6 +92,20 @@ impl<'a> ApiContext<'a> {
     /// The security, the selection rule or a flow of a plan is invalid.
     pub fn plans(&self, mode: FlowMode) -> Result<Vec<CompiledPlan>, ApiRejection> {
         compile_plans(&self.api.plans, mode, self.node, &self.flow_context())
+    }
+
+    /// Returns what the API's logs, spans and traces must not show.
+    #[must_use]
+    pub fn credentials(&self, plans: &[CompiledPlan]) -> Arc<ApiCredentials> {
+        let settings = [&self.api.analytics.logging, &self.api.analytics.tracing];
+        // Most APIs record no content, and need not be searched.
+        let is_recorded = self.trace.is_some()
+            || settings
+                .iter()
+                .filter_map(|one| one.as_object())
+                .any(|fields| !fields.is_empty());
+        let literals = is_recorded.then(|| self.groups.shared.literal_secrets(self.object));
+        ApiCredentials::of(self.api, plans, literals.flatten())
     }
 
     /// Compiles the push plans that this edge serves.

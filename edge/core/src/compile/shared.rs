@@ -15,7 +15,7 @@ use ahash::RandomState;
 use serde_json::Value as Json;
 use tidegate_expression::{Text, ValueMap};
 use tidegate_model::{
-    Api, ApiObject, Asset, AssetKind, ConfigSnapshot, ObjectKind, OrganizationObject,
+    Api, ApiObject, Asset, AssetKind, ConfigSnapshot, Kind, ObjectKind, OrganizationObject,
     PropertiesObject, SharedPolicyGroupObject,
     asset::{GroupPhase, SharedPolicyGroup},
 };
@@ -25,7 +25,7 @@ use tidegate_policies::{
 };
 use tidegate_policy::{ApiInfo, CompileContext, Phase, SessionKey};
 use tidegate_sealing::SealingKey;
-use tidegate_secret::ApiSecrets;
+use tidegate_secret::{ApiSecrets, Masker};
 
 use super::{
     dictionaries::Dictionaries,
@@ -36,7 +36,7 @@ use super::{
     rejection::{ApiRejection, ObjectRejection},
     secrets::evaluate_stores_and_proxies,
 };
-use crate::{flow::Flows, node::NodeInfo, trace::Recorder};
+use crate::{flow::Flows, node::NodeInfo, redactor::literal_secrets, trace::Recorder};
 
 /// The shared objects, ready for compiling APIs.
 #[derive(Debug, Clone, Default)]
@@ -164,7 +164,7 @@ impl SharedResources {
     }
 
     /// Calls `compile` with the encrypted properties of `api` decrypted, and with the secrets in its proxies and stores
-    /// evaluated. Masks both in the error.
+    /// evaluated. Masks both, and its literal secrets, in the error.
     ///
     /// # Errors
     /// A property cannot be decrypted, a secret cannot be evaluated, or `compile` fails.
@@ -187,6 +187,25 @@ impl SharedResources {
                 rejected
             })
         })
+        .map_err(|mut rejected| {
+            if let Some(literals) = self.literal_secrets(object) {
+                literals.mask_in_place(&mut rejected.message);
+            }
+            rejected
+        })
+    }
+
+    /// Returns a masker of the secrets that are written in an API, its groups and the organisation's flows.
+    pub(super) fn literal_secrets(&self, object: &ApiObject) -> Option<Box<Masker>> {
+        let definition = object.definition.parse();
+        let groups = object.groups.values().filter_map(|id| self.groups.get(id));
+        let groups = groups.map(|group| (Kind::SharedPolicyGroup, &group.object.definition));
+        let organization = self
+            .platform
+            .object
+            .iter()
+            .map(|object| (Kind::Organization, &object.definition));
+        literal_secrets(groups.chain(organization).chain([(Kind::Api, &definition)]))
     }
 
     /// The key that opens the credentials of webhooks, once the edge has it.

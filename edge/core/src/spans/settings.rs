@@ -6,10 +6,7 @@ use serde_json::Value;
 use tidegate_model::api::Api;
 use tidegate_policy::ExchangeRequest;
 
-use crate::{
-    plan::CompiledPlan,
-    redactor::{ApiCredentials, Redactor, VALUE_BYTES_MIN},
-};
+use crate::redactor::{ApiCredentials, Redactor, VALUE_BYTES_MIN};
 
 /// How the requests of an API are traced.
 #[derive(Clone)]
@@ -20,9 +17,9 @@ pub struct ApiTracing {
 }
 
 impl ApiTracing {
-    /// Returns `None` for an API that has not opted in. Its properties must be decrypted.
+    /// Returns `None` for an API that has not opted in.
     #[must_use]
-    pub fn of(api: &Api, plans: &[CompiledPlan]) -> Option<Self> {
+    pub fn of(api: &Api, credentials: Arc<ApiCredentials>) -> Option<Self> {
         let is_set = |flag| match api.analytics.tracing.get(flag) {
             Some(Value::String(text)) => text.trim().eq_ignore_ascii_case("true"),
             other => other == Some(&Value::Bool(true)),
@@ -32,7 +29,7 @@ impl ApiTracing {
         }
         Some(Self {
             is_verbose: is_set("verbose"),
-            credentials: ApiCredentials::of(api, plans),
+            credentials,
         })
     }
 }

@@ -1,12 +1,10 @@
 //! Output of `--check-config`: the effective settings, as a reusable configuration file.
 
 use serde_json::Value;
+use tidegate_model::SecretName;
 use tidegate_secret::SecretRef;
 
 use super::{RawConfig, load::is_pem_path};
-
-/// The keys of credentials in tables. A reference to a secret is shown.
-const CREDENTIALS: [&str; 3] = ["token", "secret-id", "password"];
 
 /// Renders settings as TOML. Secrets appear only by name, in comments.
 pub(crate) fn describe(settings: &RawConfig) -> Result<String, serde_json::Error> {
@@ -43,24 +41,21 @@ fn table(path: &str, settings: &Value, secrets: &[&str]) -> String {
         match value {
             Value::Null => {}
             Value::Object(_) => {
-                let content =
-                    Some(table(&inner, value, &CREDENTIALS)).filter(|content| !content.is_empty());
+                let content = Some(table(&inner, value, &[])).filter(|content| !content.is_empty());
                 tables.extend(content.map(|content| format!("\n[{inner}]\n{content}")));
             }
             Value::Array(items) if value[0].is_object() => {
                 tables.extend(
-                    items.iter().map(|item| {
-                        format!("\n[[{inner}]]\n{}", table(&inner, item, &CREDENTIALS))
-                    }),
+                    items
+                        .iter()
+                        .map(|item| format!("\n[[{inner}]]\n{}", table(&inner, item, &[]))),
                 );
             }
             _ if path.ends_with(".headers") => values += &line(&key, value, !is_reference(value)),
+            _ if path.is_empty() => values += &line(&key, value, secrets.contains(&name.as_str())),
             _ => {
-                values += &line(
-                    &key,
-                    value,
-                    secrets.contains(&name.as_str()) && (path.is_empty() || !is_reference(value)),
-                )
+                let is_secret = SecretName::Certain.matches(name) && !name.ends_with("-file");
+                values += &line(&key, value, is_secret && !is_reference(value));
             }
         }
     }

@@ -5,10 +5,11 @@ use std::{borrow::Cow, fmt, sync::Arc};
 use http::header::AUTHORIZATION;
 use tidegate_edge_core::{
     plan::ApiKeyLocation,
+    redactor::Redactor,
     trace::{FailureTrace, StepOutcome},
 };
 use tidegate_edge_transport::message::RequestParts;
-use tidegate_model::ApiObject;
+use tidegate_model::{ApiObject, SecretName};
 use tidegate_policy::LogMask;
 use tidegate_secret::ApiSecrets;
 
@@ -16,20 +17,6 @@ use super::{Trace, TracedMessage};
 
 /// Replacement for a secret.
 const REDACTED: &str = "*****";
-
-/// Words in the names of headers, parameters and attributes whose values are secrets.
-const SENSITIVE_WORDS: [&str; 10] = [
-    "authorization",
-    "cookie",
-    "token",
-    "secret",
-    "password",
-    "passwd",
-    "api-key",
-    "api_key",
-    "apikey",
-    "credential",
-];
 
 /// Shorter strings are not treated as secrets, since they would match everywhere.
 const SECRET_BYTES_MIN: usize = 4;
@@ -44,6 +31,8 @@ pub(super) struct Secrets {
     values: Vec<String>,
     /// What the API reads from secret providers.
     pub(super) of_api: Option<Arc<ApiSecrets>>,
+    /// Knows the secrets of the definition, and its decrypted properties.
+    pub(super) redactor: Option<Redactor>,
 }
 
 impl fmt::Debug for Secrets {
@@ -70,7 +59,7 @@ impl Secrets {
         }
         let query = request.uri.query().unwrap_or_default();
         for (name, value) in query.split('&').filter_map(|pair| pair.split_once('=')) {
-            if is_sensitive(name) {
+            if SecretName::Possible.matches(name) {
                 secrets.add(value);
             }
         }
@@ -128,7 +117,7 @@ impl Secrets {
                             self.text(text, BODY_BYTES_MAX);
                             continue;
                         }
-                        _ if is_sensitive(name) => REDACTED.clone_into(text),
+                        _ if SecretName::Possible.matches(name) => REDACTED.clone_into(text),
                         _ => {}
                     }
                     self.text(text, TEXT_BYTES_MAX);
@@ -158,7 +147,7 @@ impl Secrets {
 
     fn message(&self, message: &mut TracedMessage) {
         for (name, value) in &mut message.headers {
-            if is_sensitive(name) {
+            if SecretName::Possible.matches(name) {
                 REDACTED.clone_into(value);
             } else {
                 self.text(value, TEXT_BYTES_MAX);
@@ -187,16 +176,13 @@ impl Secrets {
                 *text = text.replace(secret.as_str(), REDACTED);
             }
         }
+        if let Some(redactor) = &self.redactor {
+            *text = redactor.text(text).into_owned();
+        }
         if let Cow::Owned(short) = shortened(text, bytes_max) {
             *text = short;
         }
     }
-}
-
-/// Whether a name indicates a secret value.
-fn is_sensitive(name: &str) -> bool {
-    let name = name.to_ascii_lowercase();
-    SENSITIVE_WORDS.iter().any(|word| name.contains(word))
 }
 
 /// Redacts the values of query parameters with sensitive names.
@@ -204,7 +190,9 @@ fn query(text: &str) -> String {
     let parameters = text
         .split('&')
         .map(|parameter| match parameter.split_once('=') {
-            Some((name, _)) if is_sensitive(name) => Cow::Owned(format!("{name}={REDACTED}")),
+            Some((name, _)) if SecretName::Possible.matches(name) => {
+                Cow::Owned(format!("{name}={REDACTED}"))
+            }
             _ => Cow::Borrowed(parameter),
         });
     parameters.collect::<Vec<_>>().join("&")

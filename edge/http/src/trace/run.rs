@@ -16,6 +16,7 @@ use tidegate_edge_core::{
     node::{NodeInfo, SERVER_IDS},
     outbound::ServiceSettings,
     plan::{ApiKeyLocation, Security},
+    redactor::Redactor,
     trace::{Change, Recorder},
     watch::WatchSource as _,
 };
@@ -140,6 +141,9 @@ pub fn run(
     runtime.shutdown_background();
     let (outcome, mut secrets) = traced?;
     secrets.of_api = api_secrets;
+    secrets.redactor = apis(&snapshot)
+        .next()
+        .map(|api| Redactor::for_logs(&api.analytics.credentials));
     Ok(finish(outcome, &secrets, &recorder, &snapshot))
 }
 
@@ -298,7 +302,7 @@ fn truncate_steps(trace: &mut Trace) {
 
 /// Reads the call counts from the traffic statistics of the draft's endpoints.
 fn attempts(snapshot: &CompiledSnapshot) -> Vec<EndpointAttempts> {
-    let groups = apis(snapshot).flat_map(|api| api.endpoints.groups());
+    let groups = apis(snapshot).flat_map(|api| api.backend.endpoints.groups());
     let mut attempts = Vec::new();
     for group in groups {
         for endpoint in group.endpoints() {

@@ -328,7 +328,7 @@ fn compile_api(
             port,
             fingerprint,
             is_logged: api.analytics.enabled,
-            is_traced: ApiTracing::of(api, &[]).is_some(),
+            is_traced: ApiTracing::of(api, Arc::default()).is_some(),
             access: Arc::new(access),
             access_config,
             subscriptions: Arc::default(),

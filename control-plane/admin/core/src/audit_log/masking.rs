@@ -1,32 +1,17 @@
-//! Finds the secrets in a document by the names of their fields.
+//! Finds the secrets in a document by the schema's marks, and by the names of their fields.
 //!
 //! Two steps, so that a patch shows that a secret has changed: [`fingerprint`] before the documents
 //! are compared, and [`mask`] on the difference.
 
 use serde_json::{Map, Value};
+use tidegate_model::SecretName;
+use tidegate_policies::secrets::is_marked;
 
 const MASK: &str = "********";
 /// Begins a fingerprint. No stored text has a NUL.
 const MARKER: &str = "\0secret ";
-/// Parts of the names of fields and headers, in lower case and without separators, whose values are secret.
-const SECRET_PARTS: &[&str] = &[
-    "apikey",
-    "accesskey",
-    "authorization",
-    "cookie",
-    "credential",
-    "jaas",
-    "keycontent",
-    "keystore",
-    "passphrase",
-    "passwd",
-    "password",
-    "privatekey",
-    "resolverparameter",
-    "secret",
-    "signature",
-    "token",
-];
+/// Stands for a value that does not fit.
+pub(super) const OMITTED: &str = "(omitted)";
 /// Fields that are not named like secrets, but where users put them: properties and dictionary
 /// entries, the values of headers and attributes, key material, scripts and bodies, metadata, and
 /// webhooks, whose URL may be the credential.
@@ -41,21 +26,42 @@ const FREE_FIELDS: &[&str] = &[
     "webhook",
 ];
 
-/// Whole names of fields that hold a credential: Consul's token, the key of a signature or a key store, and the
-/// adapter configuration of Keycloak.
-const SECRET_FIELDS: &[&str] = &["acl", "jwk", "jwks", "key", "keycloakconfiguration", "pem"];
-
 /// Replaces each secret with a hash of it.
 pub(super) fn fingerprint(value: &mut Value) {
     walk(value, false);
 }
 
-/// Replaces each fingerprint with the mask.
-pub(super) fn mask(value: &mut Value) {
+/// Masks the fingerprints and the marked fields in a JSON Patch.
+pub(super) fn mask(patch: &mut Value) {
+    for operation in patch.as_array_mut().into_iter().flatten() {
+        let pointer = operation["path"].as_str().unwrap_or_default().to_owned();
+        if let Some(value) = operation
+            .get_mut("value")
+            .filter(|value| **value != OMITTED)
+        {
+            mask_at(&pointer, value);
+        }
+    }
+}
+
+/// Returns a stored patch for its readers. An older release may have masked less, and the hash chain forbids rewriting it.
+#[must_use]
+pub fn shown_patch(stored: &str) -> String {
+    let Ok(mut patch) = serde_json::from_str(stored) else {
+        return stored.to_owned();
+    };
+    mask(&mut patch);
+    patch.to_string()
+}
+
+fn mask_at(pointer: &str, value: &mut Value) {
     match value {
         Value::String(text) if text.starts_with(MARKER) => *value = MASK.into(),
-        Value::Array(items) => items.iter_mut().for_each(mask),
-        Value::Object(fields) => fields.values_mut().for_each(mask),
+        Value::String(_) | Value::Number(_) if is_marked(pointer) => *value = MASK.into(),
+        Value::Array(items) => items.iter_mut().for_each(|item| mask_at(pointer, item)),
+        Value::Object(fields) => fields
+            .iter_mut()
+            .for_each(|(name, field)| mask_at(&format!("{pointer}/{name}"), field)),
         _ => {}
     }
 }
@@ -106,9 +112,7 @@ fn is_secret_name(name: &str) -> bool {
         .filter(char::is_ascii_alphanumeric)
         .map(|c| c.to_ascii_lowercase())
         .collect();
-    SECRET_FIELDS.contains(&name.as_str())
-        || FREE_FIELDS.iter().any(|field| name.ends_with(field))
-        || SECRET_PARTS.iter().any(|part| name.contains(part))
+    SecretName::Likely.matches(&name) || FREE_FIELDS.iter().any(|field| name.ends_with(field))
 }
 
 /// Returns whether a text has a private key, a JAAS configuration, an encrypted value, or a URL with a user or a query.
@@ -141,7 +145,7 @@ mod tests {
             "pem": "-----BEGIN PRIVATE KEY-----s3cret",
         });
         fingerprint(&mut document);
-        mask(&mut document);
+        mask_at("", &mut document);
         let text = document.to_string();
         assert!(
             !text.contains("s3cret") && !text.contains("530537") && !text.contains("\\u0000"),
@@ -159,12 +163,12 @@ mod tests {
     }
 
     #[test]
-    fn masks_every_field_that_the_model_holds_as_a_secret() {
+    fn masks_unknown_fields_by_their_names() {
         let names = "acl token password keyPassword secretKey sessionToken clientSecret extensionValue contextSourcePassword keycloakConfiguration key";
         for name in names.split(' ') {
             let mut document = serde_json::json!({"services": {"discovery": {"configuration": {name: "hunter2"}}}});
             fingerprint(&mut document);
-            mask(&mut document);
+            mask_at("", &mut document);
             assert!(!document.to_string().contains("hunter2"), "{name}");
         }
     }

@@ -6,5 +6,6 @@ mod patch;
 
 pub use self::{
     append::{action_op, append, has_filled_share, is_on},
+    masking::shown_patch,
     patch::{Patches, present},
 };

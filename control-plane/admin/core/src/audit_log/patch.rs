@@ -4,7 +4,7 @@ use std::cmp::Reverse;
 
 use serde_json::{Value, json};
 
-use super::masking;
+use super::masking::{self, OMITTED};
 
 /// Maximum size of one patch.
 const PATCH_BYTES_MAX: usize = 64 * 1024;
@@ -12,8 +12,6 @@ const PATCH_BYTES_MAX: usize = 64 * 1024;
 const WRITE_BYTES_MAX: usize = 384 * 1024;
 /// Maximum size of a patch whose actor has filled their share of the log.
 const SHORT_BYTES_MAX: usize = 1024;
-/// Stands for a value that does not fit.
-const OMITTED: &str = "(omitted)";
 
 /// Makes the patches of one write.
 #[derive(Debug, Default)]

@@ -8,7 +8,8 @@ use futures::future::BoxFuture;
 use serde_json::{Value, json};
 use tidegate_control_access::{decode, encode};
 use tidegate_control_admin_core::{
-    AdminError, Call, PreparedWrite, Store, WriteCall, resource::check_level,
+    AdminError, Call, PreparedWrite, Store, WriteCall, audit_log::shown_patch,
+    resource::check_level,
 };
 use tidegate_model::Kind;
 use tidegate_state::{
@@ -122,7 +123,7 @@ fn line(
         "kind": entry.kind,
         "id": entry.id,
         "name": entry.name,
-        "patch": serde_json::from_str::<Value>(&entry.patch).unwrap_or_default(),
+        "patch": serde_json::from_str::<Value>(&shown_patch(&entry.patch)).unwrap_or_default(),
         "hash": format!("{hash:x}"),
     });
     AuditLine {

@@ -2,8 +2,8 @@
 
 use tidegate_control_access::{Principal, Target};
 use tidegate_control_admin_core::{
-    AdminError, Call, Store, authorization::require_api, call::USER_PREFIX, environment, lookup,
-    paging::Page,
+    AdminError, Call, Store, audit_log::shown_patch, authorization::require_api, call::USER_PREFIX,
+    environment, lookup, paging::Page,
 };
 use tidegate_model::access::{Action, Permission};
 use tidegate_proto::admin::v1::{
@@ -275,7 +275,7 @@ fn render(
         kind: entry.kind,
         id: entry.id,
         name: entry.name,
-        patch: entry.patch,
+        patch: shown_patch(&entry.patch),
         hash: format!("{hash:x}"),
     }
 }
