@@ -307,7 +307,11 @@ pub(crate) fn deployment(deployment: &pb::Deployment) -> Value {
         "withdrawnReason": text(&deployment.withdrawn_reason),
     });
     if !deployment.notices.is_empty() {
-        value["notices"] = deployment.notices.iter().map(notice).collect();
+        value["notices"] = deployment
+            .notices
+            .iter()
+            .map(super::notices::value)
+            .collect();
     }
     field_aliases::add(value)
 }
@@ -379,6 +383,8 @@ pub(crate) fn described_edge(edge: &pb::Edge) -> Value {
     let groups = watched.map(|watched| &watched.groups);
     value["endpoints"] =
         json!(endpoints.map(|items| items.iter().map(endpoint_health).collect::<Vec<_>>()));
+    value["ejections"] =
+        json!(watched.map(|watched| Vec::from_iter(watched.ejections.iter().map(ejection))));
     value["discovery"] =
         json!(groups.map(|items| items.iter().map(discovered_group).collect::<Vec<_>>()));
     if let Some(left_out) = watched.map(|watched| watched.left_out)
@@ -423,6 +429,17 @@ fn endpoint_health(endpoint: &report::EndpointHealth) -> Value {
         "status": endpoint.status,
         "since": timestamp::to_text(endpoint.since_ms),
         "lastError": text(&endpoint.last_error),
+    })
+}
+
+fn ejection(ejected: &report::EjectedEndpoint) -> Value {
+    json!({
+        "api": ejected.api_name,
+        "apiId": ejected.api_id,
+        "group": ejected.group,
+        "endpoint": ejected.endpoint,
+        "until": timestamp::to_text(ejected.until_ms),
+        "lastError": text(&ejected.last_error),
     })
 }
 
@@ -496,14 +513,10 @@ pub(crate) fn apply_result(result: &pb::ApplyResult) -> Value {
         "name": result.name,
         "outcome": strip_enum_prefix(result.outcome().as_str_name(), "OUTCOME_").to_lowercase(),
         "etag": result.etag,
-        "notices": result.notices.iter().map(notice).collect::<Vec<_>>(),
+        "notices": result.notices.iter().map(super::notices::value).collect::<Vec<_>>(),
         "deployment": result.deployment.as_ref().map(deployment),
         "diff": text(&result.diff),
     })
-}
-
-fn notice(notice: &pb::Notice) -> Value {
-    json!({ "code": notice.code, "path": notice.path, "message": notice.message })
 }
 
 pub(crate) fn difference(difference: &pb::Difference) -> Value {

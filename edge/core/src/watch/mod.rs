@@ -14,5 +14,5 @@ pub use self::{
     discovery_report::DiscoveryMetrics,
     health_report::{CheckedEndpoint, EndpointReport, HealthMetrics},
     thread::EndpointWatcher,
-    watched::{WatchChanges, WatchSource, Watched},
+    watched::{EjectionReport, WatchChanges, WatchSource, Watched},
 };

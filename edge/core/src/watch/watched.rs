@@ -23,6 +23,21 @@ pub struct WatchChanges {
     pub added: Watched,
 }
 
+/// An endpoint that is ejected.
+#[derive(Debug)]
+pub struct EjectionReport {
+    /// ID of its API.
+    pub api: String,
+    /// Its group.
+    pub group: String,
+    /// Its name.
+    pub endpoint: String,
+    /// When the ejection ends, Unix milliseconds.
+    pub until_ms: u64,
+    /// How its last call has failed.
+    pub cause: &'static str,
+}
+
 /// A live configuration with endpoints that are discovered or health-checked.
 pub trait WatchSource: Debug + Send + Sync {
     /// Returns the active configuration, if there is one. The watch compares it by address, and walks the endpoints only
@@ -34,6 +49,11 @@ pub trait WatchSource: Debug + Send + Sync {
 
     /// Returns the active configuration's health-checked endpoints.
     fn checked(&self) -> Vec<CheckedEndpoint>;
+
+    /// Returns the active configuration's ejected endpoints.
+    fn ejected(&self) -> Vec<EjectionReport> {
+        Vec::new()
+    }
 
     /// Compares two results of [`WatchSource::active_config`]. After `None`, the watch walks all endpoints.
     fn changes(&self, _before: &dyn Any, _after: &dyn Any) -> Option<WatchChanges> {

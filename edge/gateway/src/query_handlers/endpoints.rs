@@ -1,17 +1,19 @@
-//! Health and discovery report of the watched endpoints, truncated to fit one message.
+//! Health, ejection and discovery report of the watched endpoints, truncated to fit one message.
 
 use tidegate_edge_core::{
     discovery::{DiscoveryReport, DiscoveryStatus},
     health::HealthStatus,
-    watch::{EndpointReport as HealthReport, discovery_report},
+    watch::{EjectionReport, EndpointReport as HealthReport, discovery_report},
 };
-use tidegate_proto::report::v1::{DiscoveredGroup, EndpointHealth, EndpointReport};
+use tidegate_proto::report::v1::{
+    DiscoveredGroup, EjectedEndpoint, EndpointHealth, EndpointReport,
+};
 use tidegate_sync::limits::shorten;
 use tidegate_telemetry::masking::masked;
 
 use crate::{data_planes::DataPlanes, node_state::NodeState};
 
-/// Maximum number of endpoints, and of groups, per report; keeps it within a few hundred kilobytes.
+/// Maximum number of entries in each list of a report; keeps it within a few hundred kilobytes.
 const ENTRIES_MAX: usize = 500;
 /// Maximum number of addresses reported per group.
 const ADDRESSES_MAX: usize = 20;
@@ -29,7 +31,9 @@ pub(super) fn report(data_plane: &DataPlanes, state: &NodeState) -> EndpointRepo
         .flat_map(|config| discovery_report::report(&**config));
     let mut groups: Vec<DiscoveryReport> = groups.collect();
     groups.sort_by_key(|group| group.status == DiscoveryStatus::Current);
-    let omitted = [endpoints.len(), groups.len()].map(|count| count.saturating_sub(ENTRIES_MAX));
+    let ejections = Vec::from_iter(configs.iter().flat_map(|config| config.ejected()));
+    let omitted = [endpoints.len(), groups.len(), ejections.len()]
+        .map(|count| count.saturating_sub(ENTRIES_MAX));
     let apis = state.apis();
     let name = |api: &str| shorten(apis.get(api).map_or("", |api| &api.name));
     let endpoints = endpoints.into_iter().take(ENTRIES_MAX);
@@ -40,6 +44,11 @@ pub(super) fn report(data_plane: &DataPlanes, state: &NodeState) -> EndpointRepo
             .collect(),
         groups: groups
             .map(|report| group(name(&report.api), report))
+            .collect(),
+        ejections: ejections
+            .into_iter()
+            .take(ENTRIES_MAX)
+            .map(|report| ejection(name(&report.api), report))
             .collect(),
         left_out: count(omitted.iter().sum()),
     }
@@ -54,6 +63,17 @@ fn endpoint(api_name: String, report: HealthReport) -> EndpointHealth {
         status: report.status.as_str().to_owned(),
         since_ms: report.since_ms,
         last_error: shorten(&masked(report.last_error)),
+    }
+}
+
+fn ejection(api_name: String, report: EjectionReport) -> EjectedEndpoint {
+    EjectedEndpoint {
+        api_id: report.api,
+        api_name,
+        group: shorten(&report.group),
+        endpoint: shorten(&report.endpoint),
+        until_ms: report.until_ms,
+        last_error: report.cause.to_owned(),
     }
 }
 

@@ -2,7 +2,12 @@
 
 import { Text } from "@mantine/core";
 import type { ReactNode } from "react";
-import type { DiscoveredGroup, EndpointHealth, EndpointReport } from "@/gen/tidegate/report/v1/endpoints_pb";
+import type {
+  DiscoveredGroup,
+  EjectedEndpoint,
+  EndpointHealth,
+  EndpointReport,
+} from "@/gen/tidegate/report/v1/endpoints_pb";
 import type { SecretReport, SecretStatus } from "@/gen/tidegate/report/v1/secrets_pb";
 import { DataTable } from "@/ui/DataTable";
 import { Empty } from "@/ui/Empty";
@@ -66,6 +71,23 @@ export function Endpoints({ report }: { report: EndpointReport }): ReactNode {
           }
         />
       </Section>
+      {report.ejections.length > 0 && (
+        <Section title="Ejected endpoints">
+          <DataTable<EjectedEndpoint>
+            label="Ejected endpoints"
+            rows={report.ejections}
+            rowKey={({ apiId, group, endpoint }) => [apiId, group, endpoint].join("/")}
+            columns={[
+              api,
+              { title: "Group", cell: ({ group }) => group },
+              { title: "Endpoint", cell: ({ endpoint }) => endpoint },
+              { title: "Until", cell: ({ untilMs }) => <Time ms={untilMs} /> },
+              LAST_ERROR,
+            ]}
+            empty={null}
+          />
+        </Section>
+      )}
       {report.groups.length > 0 && (
         <Section title="Service discovery">
           <DataTable<DiscoveredGroup>

@@ -98,8 +98,8 @@ mod tests {
                     since_ms,
                     ..EndpointHealth::default()
                 }],
-                groups: Vec::new(),
                 left_out,
+                ..EndpointReport::default()
             };
             let mut reports = BTreeMap::from([("a".to_owned(), report.into())]);
             reports.extend(has_other.then(|| ("b".to_owned(), Unhealthy::default())));
