@@ -7,7 +7,7 @@ use std::{
 
 use anyhow::ensure;
 use serde_json::Value;
-use tidegate_testkit::{System, TEST_TIMEOUT, Upstream, eventually};
+use tidegate_testkit::{System, TEST_TIMEOUT, Upstream, eventually, http::get};
 
 use crate::definitions::{TIDEGATE, keyless};
 
@@ -98,6 +98,7 @@ fn every_node_knows_the_health_of_the_endpoints_of_an_edge() -> anyhow::Result<(
         assert_eq!(group["status"], "WAITING", "{edge}");
         assert!(group["lastError"].is_string(), "{edge}");
     }
+    ejections_are_described(&system, dead)?;
     // Listing queries no edge.
     assert_eq!(system.json(&["edges"])?[0].get("endpoints"), None);
     system.kill("edge-1")?;
@@ -105,4 +106,17 @@ fn every_node_knows_the_health_of_the_endpoints_of_an_edge() -> anyhow::Result<(
     assert_eq!(gone["endpoints"], Value::Null, "{gone}");
     assert_eq!(gone["unanswered"], "it is not connected", "{gone}");
     Ok(())
+}
+
+fn ejections_are_described(system: &System, dead: std::net::SocketAddr) -> anyhow::Result<()> {
+    let rule = "      loadBalancer: {ejection: {maxPercent: 100}}\n      endpoints:\n";
+    let definition = keyless("Ejecting", "/ejecting", dead).replace("      endpoints:\n", rule);
+    system.deploy("ejecting.yaml", &definition)?;
+    eventually("the dead endpoint to be ejected", TEST_TIMEOUT, || {
+        get(system.edge(0)?, "/ejecting")?;
+        let ejected = &system.json(&["edges", "describe", "edge-1"])?["ejections"][0];
+        Ok(ejected["api"] == "Ejecting"
+            && ejected["lastError"] == "no response"
+            && ejected["until"].is_string())
+    })
 }

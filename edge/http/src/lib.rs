@@ -3,7 +3,6 @@
 //!
 //! Sockets and framing on both sides are in `tidegate-edge-transport`.
 
-mod ai;
 pub mod analytics;
 mod coding;
 pub mod compile;

@@ -4,9 +4,10 @@ use std::{any::Any, fmt::Debug, sync::Arc};
 
 use arc_swap::ArcSwapOption;
 use tidegate_edge_core::{
+    clock::now_ms,
     discovery::DiscoveredGroup,
     endpoint::CompiledGroup,
-    watch::{CheckedEndpoint, WatchChanges, WatchSource, Watched},
+    watch::{CheckedEndpoint, EjectionReport, WatchChanges, WatchSource, Watched},
 };
 use tokio::sync::watch;
 
@@ -70,13 +71,28 @@ impl WatchSource for LiveConfig {
         collect_groups(self, CheckedEndpoint::of)
     }
 
+    fn ejected(&self) -> Vec<EjectionReport> {
+        collect_groups(self, |api, group| {
+            Vec::from_iter(group.endpoints().into_iter().filter_map(|endpoint| {
+                let (until_ms, cause) = endpoint.outlier.ejection(now_ms())?;
+                Some(EjectionReport {
+                    api: api.to_owned(),
+                    group: group.name().to_owned(),
+                    endpoint: endpoint.name.to_string(),
+                    until_ms,
+                    cause,
+                })
+            }))
+        })
+    }
+
     fn changes(&self, before: &dyn Any, after: &dyn Any) -> Option<WatchChanges> {
         let after: &CompiledSnapshot = after.downcast_ref()?;
         let [removed, added] = after.watched_changes(before.downcast_ref()?).map(|apis| {
             let mut watched = Watched::default();
             for served in apis {
                 let id = served.api.id.as_str();
-                for group in served.api.endpoints.groups() {
+                for group in served.api.backend.endpoints.groups() {
                     watched.discovered.extend(DiscoveredGroup::of(id, group));
                     watched.checked.extend(CheckedEndpoint::of(id, group));
                 }
@@ -102,7 +118,7 @@ fn collect_groups<T, F: IntoIterator<Item = T>>(
     let apis = snapshot.iter().flat_map(|snapshot| snapshot.watched_apis());
     let mut found = Vec::new();
     for served in apis {
-        for group in served.api.endpoints.groups() {
+        for group in served.api.backend.endpoints.groups() {
             found.extend(find(served.api.id.as_str(), group));
         }
     }

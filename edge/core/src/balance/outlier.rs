@@ -1,11 +1,18 @@
 //! Passive ejection: an endpoint whose calls fail in a row is left out for a while.
 
-use std::sync::atomic::{AtomicU32, AtomicU64, Ordering::Relaxed};
+use std::{
+    sync::atomic::{AtomicU32, AtomicU64, Ordering::Relaxed},
+    time::Duration,
+};
 
+use parking_lot::Mutex;
 use tidegate_model::api::Ejection;
 
 /// The longest ejection, as a multiple of the first.
 const DURATIONS_MAX: u32 = 10;
+
+/// A client that leaves sooner than this says nothing about the endpoint.
+const HANG_MS_MIN: u64 = 200;
 
 /// The failures and ejections of one endpoint, shared by all workers.
 #[derive(Debug, Default)]
@@ -15,12 +22,39 @@ pub struct Outlier {
     /// Ejections since the last success.
     ejections: AtomicU32,
     ejected_until_ms: AtomicU64,
+    /// The failure that caused the last ejection.
+    cause: Mutex<&'static str>,
+    /// Twice the time of the slowest recent response head. It decays with each faster one.
+    hang_ms: AtomicU64,
 }
 
 impl Outlier {
     /// Whether it is ejected at `now_ms`.
     pub fn is_ejected(&self, now_ms: u64) -> bool {
         now_ms < self.ejected_until_ms.load(Relaxed)
+    }
+
+    /// Returns the end and the cause of its ejection at `now_ms`.
+    pub fn ejection(&self, now_ms: u64) -> Option<(u64, &'static str)> {
+        self.is_ejected(now_ms)
+            .then(|| (self.ejected_until_ms.load(Relaxed), *self.cause.lock()))
+    }
+
+    /// Records the time to a good response head.
+    pub fn record_latency(&self, latency: Duration) {
+        let before = self.hang_ms.load(Relaxed);
+        let doubled = u64::try_from(latency.as_millis() * 2).unwrap_or(u64::MAX);
+        // A fast endpoint writes nothing, which keeps the cache line shared.
+        if before.max(doubled) > HANG_MS_MIN {
+            self.hang_ms
+                .store(doubled.max(before - before / 64), Relaxed);
+        }
+    }
+
+    /// Whether a call that was abandoned after `waited` has failed. Impatient clients must not eject an endpoint that is
+    /// always slow.
+    pub fn is_hang(&self, waited: Duration) -> bool {
+        waited >= Duration::from_millis(self.hang_ms.load(Relaxed).max(HANG_MS_MIN))
     }
 
     /// Records a call, and returns whether the endpoint should now be ejected. Calls that end during an ejection do not count.
@@ -47,6 +81,7 @@ impl Outlier {
         &self,
         group: impl Iterator<Item = &'g Self>,
         rule: &Ejection,
+        cause: &'static str,
         now_ms: u64,
     ) -> Option<u64> {
         let count = |(all, ejected): (u32, u32), one: &Self| {
@@ -58,6 +93,7 @@ impl Outlier {
         }
         let ejections = (self.ejections.load(Relaxed) + 1).min(DURATIONS_MAX);
         let duration_ms = u64::from(rule.duration_ms) * u64::from(ejections);
+        *self.cause.lock() = cause;
         self.ejections.store(ejections, Relaxed);
         self.failures.store(0, Relaxed);
         self.ejected_until_ms.store(now_ms + duration_ms, Relaxed);
@@ -83,12 +119,23 @@ mod tests {
     }
 
     #[test]
+    fn a_hang_is_longer_than_recent_responses() {
+        let (one, ms) = (Outlier::default(), Duration::from_millis);
+        assert!(!one.is_hang(ms(199)) && one.is_hang(ms(200)));
+        one.record_latency(ms(5000));
+        one.record_latency(ms(1));
+        assert!(!one.is_hang(ms(9000)) && one.is_hang(ms(10_000)));
+        (0..500).for_each(|_| one.record_latency(ms(1)));
+        assert!(one.is_hang(ms(200)));
+    }
+
+    #[test]
     fn at_most_the_share_of_the_group_is_ejected() {
         for (size, expected) in [(1, 0), (2, 1), (3, 1), (4, 2)] {
             let group = Vec::from_iter((0..size).map(|_| Outlier::default()));
             let ejected = group
                 .iter()
-                .filter_map(|one| one.eject(group.iter(), &RULE, 0));
+                .filter_map(|one| one.eject(group.iter(), &RULE, "", 0));
             assert_eq!(ejected.count(), expected, "{size}");
         }
     }
@@ -96,7 +143,7 @@ mod tests {
     #[test]
     fn ejections_grow_until_a_call_succeeds_after_one() {
         let group = [Outlier::default(), Outlier::default()];
-        let eject = |now_ms| group[0].eject(group.iter(), &RULE, now_ms);
+        let eject = |now_ms| group[0].eject(group.iter(), &RULE, "", now_ms);
         assert_eq!(eject(0), Some(100));
         group[0].record(false, &RULE, 99);
         assert!(group[0].is_ejected(99) && !group[0].is_ejected(100));

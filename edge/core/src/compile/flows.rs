@@ -5,9 +5,10 @@ use std::sync::Arc;
 use tidegate_expression::Condition;
 use tidegate_model::api::{Flow, FlowMode as ModelFlowMode, PathOperator, Selector, Step};
 use tidegate_policies::{
-    StepWrapper, compile_wrapped_steps, routing::shared_policy_group::PolicyGroups,
+    StepWrapper, compile_wrapped_steps, find,
+    routing::shared_policy_group::{NoGroups, PolicyGroups},
 };
-use tidegate_policy::{Chain, CompileContext, Phase};
+use tidegate_policy::{ApiTypes, Chain, CompileContext, Phase};
 
 use super::{
     files::NodeFiles,
@@ -68,6 +69,7 @@ fn compile_flow(
         mcp_methods: None,
         condition: None,
         is_foreign: false,
+        guards_mcp: guards_mcp(&flow.request, ctx.groups),
         request: steps(&flow.request, Phase::Request, path, ctx)?,
         response: steps(&flow.response, Phase::Response, path, ctx)?,
         publish: steps(&flow.publish, Phase::MessageRequest, path, ctx)?,
@@ -110,6 +112,19 @@ fn compile_flow(
         }
     }
     Ok(compiled)
+}
+
+fn guards_mcp(steps: &[Step], groups: &dyn PolicyGroups) -> bool {
+    let mut enabled = steps.iter().filter(|step| step.enabled);
+    enabled.any(|step| match step.shared_policy_group() {
+        Some(reference) => groups
+            .find(reference)
+            .is_some_and(|group| guards_mcp(&group.steps, &NoGroups)),
+        None => find(&step.policy).is_some_and(|policy| {
+            let declared = policy.declaration();
+            declared.api_types == ApiTypes::Mcp && declared.protection.is_protective()
+        }),
+    })
 }
 
 /// Compiles the selector at `path`, whose `field` has the pattern.

@@ -7,7 +7,6 @@ use tidegate_edge_core::{
     flow::Flows,
     node::NodeInfo,
     plan::{CompiledPlan, PushPlan, SecurityChain},
-    redactor::ApiCredentials,
     spans::ApiTracing,
     trace::Recorder,
 };
@@ -19,11 +18,11 @@ use tidegate_model::{
 };
 use tidegate_policy::ApiInfo;
 
+use super::{backend::Backend, protocol::ApiProtocol};
 use crate::{
-    ai::AiApi,
     analytics::Analytics,
     cors::Cors,
-    endpoint::{self, Endpoints, Failover},
+    endpoint::{self, Endpoints},
     error_response::ErrorTemplates,
     path_mapping::PathMappings,
     routing::normalise,
@@ -61,16 +60,10 @@ pub struct CompiledApi {
     pub flows: Flows,
     /// Whether a request that matches no flow is rejected.
     pub is_match_required: bool,
-    /// Its endpoints.
-    pub endpoints: Endpoints,
-    /// The entrypoints and endpoints of a message API, which has no `endpoints`.
-    pub messages: Option<Arc<MessageApi>>,
-    /// Present if it serves language models or MCP clients.
-    pub(crate) ai: Option<Box<AiApi>>,
-    /// Retry settings for endpoint calls, if enabled.
-    pub failover: Option<Failover>,
-    /// Its CORS rules, if any.
-    pub cors: Option<Cors>,
+    /// What it speaks over HTTP.
+    pub(crate) protocol: ApiProtocol,
+    /// The backend of its routes.
+    pub backend: Backend,
     /// Names for groups of its paths.
     pub path_mappings: PathMappings,
     /// Its analytics and logging settings.
@@ -95,28 +88,45 @@ impl CompiledApi {
 
     /// Whether this edge can deliver its webhooks.
     pub(super) fn can_push(&self) -> bool {
-        !self.push_plans.is_empty()
-            && self
-                .messages
-                .as_deref()
-                .is_some_and(MessageApi::can_subscribe)
+        let messages = self.protocol.messages();
+        !self.push_plans.is_empty() && messages.is_some_and(|messages| messages.can_subscribe())
     }
 
+    /// Names every field, so that a new one fails to compile until it is decided whether the fast path may ignore it.
     fn inspects_nothing(&self) -> bool {
-        let [plan] = self.security.plans() else {
+        let Self {
+            id: _,
+            info: _,
+            stale_properties: _,
+            acceptors: _,
+            push_plans: _,
+            is_passthrough: _,
+            // The fast path checks this itself, because only some edges export spans.
+            tracing: _,
+            security,
+            flows,
+            is_match_required,
+            protocol,
+            backend,
+            path_mappings,
+            analytics,
+            templates,
+            is_unavailable,
+        } = self;
+        let [plan] = security.plans() else {
             return false;
         };
-        let has_flows = !(plan.flows.is_empty() && self.flows.is_empty());
-        let has_rules = plan.selection_rule.is_some()
-            || self.is_match_required
-            || self.cors.is_some()
-            || self.failover.is_some()
-            || self.messages.is_some()
-            || self.ai.is_some()
-            || self.endpoints.needs_exchange()
-            || !self.path_mappings.is_empty()
-            || !self.templates.is_empty();
-        plan.security.is_anonymous() && !has_flows && !has_rules && self.analytics.logging.is_none()
+        plan.security.is_anonymous()
+            && plan.selection_rule.is_none()
+            && plan.flows.is_empty()
+            && flows.is_empty()
+            && !is_match_required
+            && matches!(protocol, ApiProtocol::Proxy)
+            && backend.is_passthrough()
+            && path_mappings.is_empty()
+            && analytics.logging.is_none()
+            && templates.is_empty()
+            && !is_unavailable
     }
 }
 
@@ -164,34 +174,32 @@ fn compile_decrypted(
         return Ok(None);
     }
     let plans = ctx.plans(mode)?;
-    let credentials = ApiCredentials::of(api, &plans);
+    let credentials = ctx.credentials(&plans);
     let analytics = Analytics::compile(&api.analytics, Arc::clone(&credentials))
         .map_err(|error| rejection("analytics.logging.condition", &error))?;
-    let (endpoints, messages) = if api.kind == ApiKind::Message {
+    let (protocol, endpoints) = if api.kind == ApiKind::Message {
         let messages = MessageApi::compile(object, api, credentials, node, ctx.scope())?;
-        (Endpoints::default(), Some(Arc::new(messages)))
-    } else {
-        let existing = previous.map(|previous| &previous.endpoints);
-        let built = endpoint::build(&object.id, api, node, ctx.scope(), rand::random(), existing);
         (
-            built.map_err(|error| rejection(error.path(), &error))?,
-            None,
+            ApiProtocol::Messages(Arc::new(messages)),
+            Endpoints::default(),
         )
+    } else {
+        let existing = previous.map(|previous| &previous.backend.endpoints);
+        let built = endpoint::build(&object.id, api, node, ctx.scope(), rand::random(), existing);
+        let endpoints = built.map_err(|error| rejection(error.path(), &error))?;
+        (ApiProtocol::compile(api, &endpoints, &plans)?, endpoints)
     };
     let mut api = CompiledApi {
         id: object.id.clone(),
         stale_properties: ctx.dynamic_property_keys(),
-        ai: AiApi::compile(api, &endpoints, &plans)?,
+        protocol,
         acceptors,
-        tracing: ApiTracing::of(api, &plans),
+        tracing: ApiTracing::of(api, Arc::clone(&analytics.credentials)),
         security: SecurityChain::new(plans).with_recorder(trace.cloned()),
         push_plans,
         flows: ctx.flows(mode)?,
         is_match_required: api.flow_execution.match_required,
-        endpoints,
-        messages,
-        failover: Failover::compile(api.failover.as_ref()),
-        cors: cors(api)?,
+        backend: Backend::new(api, endpoints, cors(api)?),
         path_mappings: path_mappings(api)?,
         analytics,
         templates: ErrorTemplates::compile(&api.response_templates)
@@ -227,16 +235,13 @@ pub(super) fn compile_unavailable(
         info: ctx.metadata().ok()?,
         stale_properties: Box::default(),
         acceptors,
-        tracing: ApiTracing::of(&api, &[]),
+        tracing: ApiTracing::of(&api, Arc::default()),
         security: SecurityChain::new(Vec::new()),
         push_plans: Box::default(),
         flows: Flows::default(),
         is_match_required: false,
-        endpoints: Endpoints::default(),
-        messages: None,
-        ai: AiApi::compile(&api, &Endpoints::default(), &[]).unwrap_or_default(),
-        failover: None,
-        cors: cors(&api).unwrap_or_default(),
+        protocol: ApiProtocol::compile(&api, &Endpoints::default(), &[]).unwrap_or_default(),
+        backend: Backend::new(&api, Endpoints::default(), cors(&api).unwrap_or_default()),
         path_mappings: PathMappings::default(),
         analytics: Analytics {
             is_enabled: api.analytics.enabled,

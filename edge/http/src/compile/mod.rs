@@ -5,9 +5,13 @@
 //! its own, and its last good version keeps serving.
 
 mod api;
+mod backend;
 mod changes;
 mod draft;
 mod incremental;
+mod mcp;
+mod protected_resource;
+mod protocol;
 mod routes;
 #[cfg(test)]
 mod shared_tests;
@@ -17,7 +21,14 @@ mod tests;
 
 pub use self::{
     api::CompiledApi,
+    backend::Backend,
     incremental::{Compilation, compile},
     snapshot::{CompiledSnapshot, ServedApi},
 };
-pub(crate) use self::{changes::compile_changes, draft::compile_draft};
+pub(crate) use self::{
+    changes::compile_changes,
+    draft::compile_draft,
+    mcp::{McpApi, Tools},
+    protected_resource::METADATA_PATH,
+    protocol::ApiProtocol,
+};

@@ -4,7 +4,6 @@ use std::sync::{Arc, Weak};
 
 use tidegate_edge_core::{
     compile::{Inputs, Overlay, SharedResources},
-    endpoint::CompiledGroup,
     flow::Flows,
     plan::{ApiKeyHasher, ApiSubscriptions},
 };
@@ -95,7 +94,7 @@ impl ServedApi {
             },
             is_unavailable: api.is_unavailable,
             can_push: api.can_push(),
-            is_watched: api.endpoints.groups().iter().any(CompiledGroup::is_watched),
+            is_watched: api.backend.endpoints.is_watched(),
             api,
             subscriptions,
             source,

@@ -227,7 +227,11 @@ fn a_target_may_depend_on_the_edge() {
     let mut node = node(&[]);
     node.region = Some("eu".to_owned());
     let compiled = compile(&snapshot(vec![object(api)], vec![]), None, &node);
-    let groups = api_of(&compiled.snapshot, "a").api.endpoints.groups();
+    let groups = api_of(&compiled.snapshot, "a")
+        .api
+        .backend
+        .endpoints
+        .groups();
     let endpoints = groups[0].endpoints();
     assert_eq!(endpoints[0].target.options().host, "orders.eu.internal");
 }

@@ -27,7 +27,7 @@ use tidegate_model::api::{
 
 use super::{
     CompiledEndpoint, Endpoints, Failover, PropagatedHeaders, blueprint::HttpEndpointFactory,
-    endpoints::Named, provider::Provider, rules::GroupRules, split::Split,
+    ejector::Ejector, endpoints::Named, provider::Provider, rules::GroupRules, split::Split,
 };
 
 /// Builds all groups, omitting endpoints of other tenants.
@@ -106,11 +106,15 @@ pub fn build(
         });
     }
     endpoints.groups = compiled.into();
-    add_rules(&mut endpoints, api, seed)?;
+    add_rules(&mut endpoints, owner, seed)?;
     Ok(endpoints)
 }
 
-fn add_rules(endpoints: &mut Endpoints, api: &Api, seed: u64) -> Result<(), BuildError> {
+fn add_rules(
+    endpoints: &mut Endpoints,
+    Owner { id, api }: Owner<'_>,
+    seed: u64,
+) -> Result<(), BuildError> {
     let groups = &api.endpoint_groups;
     if api.traffic_split.is_none()
         && groups
@@ -119,13 +123,26 @@ fn add_rules(endpoints: &mut Endpoints, api: &Api, seed: u64) -> Result<(), Buil
     {
         return Ok(());
     }
-    let rules = (0..)
-        .zip(groups)
-        .map(|(index, group)| GroupRules::compile(group, &format!("endpointGroups[{index}]")));
-    endpoints.rules = rules.collect::<Result<_, _>>()?;
     if let Some(split) = &api.traffic_split {
         endpoints.split = Some(Box::new(Split::compile(split, groups, seed)?));
     }
+    let lock = Arc::default();
+    let rules = (0..).zip(groups).map(|(position, group)| {
+        let ejector = group.balancer_options.ejection.map(|rule| Ejector {
+            api: id.clone(),
+            rule,
+            groups: Arc::clone(&endpoints.groups),
+            position,
+            split: endpoints
+                .split
+                .iter()
+                .flat_map(|split| split.groups())
+                .collect(),
+            lock: Arc::clone(&lock),
+        });
+        GroupRules::compile(group, ejector, &format!("endpointGroups[{position}]"))
+    });
+    endpoints.rules = rules.collect::<Result<_, _>>()?;
     endpoints.needs_exchange = true;
     Ok(())
 }

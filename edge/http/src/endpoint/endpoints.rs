@@ -31,7 +31,7 @@ pub(super) enum Named {
 /// All endpoints of an API. The first group is the default.
 #[derive(Debug, Default)]
 pub struct Endpoints {
-    pub(super) groups: Box<[CompiledGroup<HttpEndpointFactory>]>,
+    pub(super) groups: Arc<[CompiledGroup<HttpEndpointFactory>]>,
     pub(super) names: HashMap<Box<str>, Named, RandomState>,
     /// One for each group; none if no group has rules and there is no split.
     pub(super) rules: Box<[GroupRules]>,
@@ -91,6 +91,12 @@ impl Endpoints {
         self.groups.first()?.next(random)
     }
 
+    /// Whether any group has health checks, discovery or ejection.
+    pub(crate) fn is_watched(&self) -> bool {
+        self.groups.iter().any(CompiledGroup::is_watched)
+            || self.rules.iter().any(|rules| rules.ejector.is_some())
+    }
+
     /// Whether requests are split between groups.
     pub(crate) fn has_split(&self) -> bool {
         self.split.is_some()
@@ -140,7 +146,7 @@ impl Endpoints {
             let is_wanted = |endpoint: &CompiledEndpoint| {
                 fit(endpoint) && (takes_ejected || !endpoint.outlier.is_ejected(now_ms))
             };
-            (0..).zip(&self.groups).find_map(|(position, group)| {
+            (0..).zip(self.groups()).find_map(|(position, group)| {
                 let ruled = self.ruled(position);
                 let affinity = ruled.map_or_else(Affinity::default, |ruled| ruled.affinity(caller));
                 Some(Destination::of(

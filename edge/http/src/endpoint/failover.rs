@@ -45,6 +45,8 @@ impl Failover {
             breaker: Breaker {
                 failures_max: definition.max_failures,
                 open_for: millis(definition.open_state_duration_ms),
+                trial_max: millis(definition.slow_call_duration_ms)
+                    .saturating_mul(definition.max_retries.saturating_add(1)),
                 circuits: Mutex::default(),
                 failing: AtomicUsize::new(0),
             },
@@ -52,7 +54,7 @@ impl Failover {
     }
 
     /// Admits a call; `None` while the caller's circuit is open.
-    pub(crate) fn admit<'a>(&'a self, caller: &'a str) -> Option<Permit<'a>> {
+    pub(crate) fn admit(&self, caller: String) -> Option<Permit<'_>> {
         self.breaker.admit(caller, Instant::now())
     }
 }
@@ -67,6 +69,8 @@ struct Breaker {
     /// The count window, of which all must be failures.
     failures_max: u32,
     open_for: Duration,
+    /// How long a trial keeps other calls out. A request that streams can take longer than all its attempts may.
+    trial_max: Duration,
     circuits: Mutex<Circuits>,
     /// Number of circuits: while nothing fails, no lock is taken.
     failing: AtomicUsize,
@@ -105,8 +109,8 @@ enum Circuit {
     Closed(u32),
     /// Calls are rejected until this time.
     Open(Instant),
-    /// Half-open: one trial call is in flight.
-    HalfOpen,
+    /// Half-open: one trial call is in flight, and no other starts before this time.
+    HalfOpen(Instant),
 }
 
 impl Circuit {
@@ -114,41 +118,41 @@ impl Circuit {
     fn is_blocking(&self, now: Instant) -> bool {
         match self {
             Circuit::Closed(_) => false,
-            Circuit::Open(until) => *until > now,
-            Circuit::HalfOpen => true,
+            Circuit::Open(until) | Circuit::HalfOpen(until) => *until > now,
         }
     }
 }
 
-/// An admitted call. Dropping it without a result leaves the circuit unchanged.
+/// An admitted call. Dropping it records its result.
 #[derive(Debug)]
 pub(crate) struct Permit<'a> {
     breaker: &'a Breaker,
-    caller: &'a str,
+    caller: String,
     is_trial: bool,
-    has_result: bool,
+    /// `None` leaves the circuit unchanged.
+    pub(crate) has_failed: Option<bool>,
 }
 
 impl Breaker {
-    fn admit<'a>(&'a self, caller: &'a str, now: Instant) -> Option<Permit<'a>> {
-        let mut is_trial = false;
+    fn admit(&self, caller: impl Into<String>, now: Instant) -> Option<Permit<'_>> {
+        let (caller, mut is_trial): (String, _) = (caller.into(), false);
         if self.failing.load(Ordering::Acquire) > 0
-            && let Some(circuit) = self.circuits.lock().by_caller.get_mut(caller)
+            && let Some(circuit) = self.circuits.lock().by_caller.get_mut(caller.as_str())
         {
             match circuit {
                 Circuit::Closed(_) => {}
-                Circuit::Open(until) if *until <= now => {
-                    *circuit = Circuit::HalfOpen;
+                Circuit::Open(until) | Circuit::HalfOpen(until) if *until <= now => {
+                    *circuit = Circuit::HalfOpen(now + self.trial_max);
                     is_trial = true;
                 }
-                Circuit::Open(_) | Circuit::HalfOpen => return None,
+                Circuit::Open(_) | Circuit::HalfOpen(_) => return None,
             }
         }
         Some(Permit {
             breaker: self,
             caller,
             is_trial,
-            has_result: false,
+            has_failed: None,
         })
     }
 
@@ -175,41 +179,29 @@ impl Breaker {
                     *circuit = Circuit::Open(now + self.open_for);
                 }
             }
-            Circuit::HalfOpen if is_trial => *circuit = Circuit::Open(now + self.open_for),
-            Circuit::Open(_) | Circuit::HalfOpen => {}
+            Circuit::HalfOpen(_) if is_trial => *circuit = Circuit::Open(now + self.open_for),
+            Circuit::Open(_) | Circuit::HalfOpen(_) => {}
         }
         self.failing
             .store(circuits.by_caller.len(), Ordering::Release);
     }
 }
 
-impl Permit<'_> {
-    /// Records that the call got a response, whatever its status.
-    pub(crate) fn succeeded(mut self) {
-        self.has_result = true;
-        if self.is_trial {
-            // The trial's own circuit is neither open nor another call's.
-            self.breaker.circuits.lock().by_caller.remove(self.caller);
-        }
-        self.breaker.succeeded(self.caller);
-    }
-
-    /// Records that no attempt got a response.
-    pub(crate) fn failed(mut self) {
-        self.has_result = true;
-        self.breaker
-            .failed(self.caller, self.is_trial, Instant::now());
-    }
-}
-
 impl Drop for Permit<'_> {
     fn drop(&mut self) {
-        if self.is_trial && !self.has_result {
+        let (breaker, caller) = (self.breaker, self.caller.as_str());
+        match self.has_failed {
+            Some(true) => breaker.failed(caller, self.is_trial, Instant::now()),
+            Some(false) => breaker.succeeded(caller),
             // The client disconnected before the trial finished: the next call becomes the trial.
-            let mut circuits = self.breaker.circuits.lock();
-            if let Some(circuit) = circuits.by_caller.get_mut(self.caller) {
-                *circuit = Circuit::Open(Instant::now());
+            None if self.is_trial => {
+                if let Some(Circuit::HalfOpen(until)) =
+                    breaker.circuits.lock().by_caller.get_mut(caller)
+                {
+                    *until = Instant::now();
+                }
             }
+            None => {}
         }
     }
 }
@@ -218,10 +210,21 @@ impl Drop for Permit<'_> {
 mod tests {
     use super::*;
 
+    impl Permit<'_> {
+        fn succeeded(mut self) {
+            self.has_failed = Some(false);
+        }
+
+        fn failed(mut self) {
+            self.has_failed = Some(true);
+        }
+    }
+
     fn breaker(failures_max: u32) -> Breaker {
         Breaker {
             failures_max,
             open_for: Duration::from_secs(10),
+            trial_max: Duration::from_secs(5),
             circuits: Mutex::default(),
             failing: AtomicUsize::new(0),
         }
@@ -259,11 +262,20 @@ mod tests {
     }
 
     #[test]
+    fn a_trial_that_lasts_too_long_makes_room_for_another() {
+        let (breaker, now) = (breaker(1), Instant::now());
+        breaker.admit("a", now).unwrap().failed();
+        let _slow = breaker.admit("a", now + Duration::from_secs(100)).unwrap();
+        assert!(breaker.admit("a", now + Duration::from_secs(104)).is_none());
+        assert!(breaker.admit("a", now + Duration::from_secs(105)).is_some());
+    }
+
+    #[test]
     fn callers_beyond_the_limit_take_no_memory() {
         let breaker = breaker(1);
         let now = Instant::now();
         for caller in 0..CIRCUITS_MAX + 10 {
-            breaker.admit(&caller.to_string(), now).unwrap().failed();
+            breaker.admit(caller.to_string(), now).unwrap().failed();
         }
         assert_eq!(breaker.circuits.lock().by_caller.len(), CIRCUITS_MAX);
     }
@@ -273,7 +285,7 @@ mod tests {
         let breaker = breaker(2);
         let now = Instant::now();
         for caller in 0..CIRCUITS_MAX {
-            breaker.admit(&caller.to_string(), now).unwrap().failed();
+            breaker.admit(caller.to_string(), now).unwrap().failed();
         }
         breaker.admit("late", now).unwrap().failed();
         breaker.admit("late", now).unwrap().failed();

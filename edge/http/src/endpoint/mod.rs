@@ -5,6 +5,7 @@ mod build;
 mod compiled;
 #[cfg(test)]
 mod discovery_tests;
+mod ejector;
 mod endpoints;
 mod failover;
 mod provider;
@@ -22,4 +23,4 @@ pub use self::{
     failover::Failover,
     rules::{Caller, RuledGroup},
 };
-pub(crate) use self::{compiled::InFlight, provider::Provider};
+pub(crate) use self::{ejector::Ejector, failover::Permit, provider::Provider};

@@ -3,7 +3,6 @@
 use std::sync::Arc;
 
 use http::HeaderValue;
-use parking_lot::Mutex;
 use rand::RngCore;
 use tidegate_edge_core::{
     balance::stable_hash,
@@ -11,12 +10,13 @@ use tidegate_edge_core::{
     endpoint::{Affinity, BuildError, CompiledGroup, invalid},
 };
 use tidegate_expression::Template;
-use tidegate_model::api::{Ejection, EndpointGroup, LoadBalancer};
+use tidegate_model::api::{EndpointGroup, LoadBalancer};
 use tidegate_policy::Exchange;
 
 use super::{
     blueprint::HttpEndpointFactory,
     compiled::{CompiledEndpoint, InFlight, SelectedEndpoint},
+    ejector::Ejector,
     sticky::StickyCookie,
 };
 
@@ -57,12 +57,15 @@ pub(super) struct GroupRules {
     key: Option<RoutingKey>,
     cookie: Option<StickyCookie>,
     counts_requests: bool,
-    /// The lock serialises ejections, so that their limit holds.
-    ejection: Option<(Ejection, Mutex<()>)>,
+    pub(super) ejector: Option<Arc<Ejector>>,
 }
 
 impl GroupRules {
-    pub(super) fn compile(group: &EndpointGroup, path: &str) -> Result<Self, BuildError> {
+    pub(super) fn compile(
+        group: &EndpointGroup,
+        ejector: Option<Ejector>,
+        path: &str,
+    ) -> Result<Self, BuildError> {
         let options = &group.balancer_options;
         let key = options
             .key
@@ -75,7 +78,7 @@ impl GroupRules {
                 .as_ref()
                 .map(|sticky| StickyCookie::new(sticky, &group.name)),
             counts_requests: group.load_balancer == LoadBalancer::LeastRequest,
-            ejection: options.ejection.map(|rule| (rule, Mutex::default())),
+            ejector: ejector.map(Arc::new),
         })
     }
 }
@@ -141,7 +144,7 @@ impl<'e> RuledGroup<'e> {
     }
 
     fn is_wanted(self, caller: Caller<'_>) -> impl Fn(&CompiledEndpoint) -> bool {
-        let now_ms = self.rules.ejection.as_ref().map(|_| now_ms());
+        let now_ms = self.rules.ejector.as_ref().map(|_| now_ms());
         move |endpoint| {
             !now_ms.is_some_and(|now_ms| endpoint.outlier.is_ejected(now_ms))
                 && !caller
@@ -156,21 +159,9 @@ impl<'e> RuledGroup<'e> {
         self.rules.counts_requests.then(|| InFlight::new(endpoint))
     }
 
-    /// Records the result of a call, which may eject the endpoint.
-    pub(crate) fn record(self, endpoint: &CompiledEndpoint, has_failed: bool, api: &str) {
-        let Some((rule, lock)) = &self.rules.ejection else {
-            return;
-        };
-        let now_ms = now_ms();
-        if !endpoint.outlier.record(has_failed, rule, now_ms) {
-            return;
-        }
-        let (members, _serialised) = (self.group.endpoints(), lock.lock());
-        let outliers = members.iter().map(|member| &member.outlier);
-        if let Some(duration_ms) = endpoint.outlier.eject(outliers, rule, now_ms) {
-            let (group, endpoint) = (self.name(), &*endpoint.name);
-            tracing::warn!(api, group, endpoint, duration_ms, "endpoint ejected");
-        }
+    /// Returns its ejector, if it ejects endpoints.
+    pub(crate) fn ejector(self) -> Option<&'e Arc<Ejector>> {
+        self.rules.ejector.as_ref()
     }
 
     /// Returns the `Set-Cookie` value that keeps the client on `endpoint`, if it needs one.

@@ -14,24 +14,20 @@ use tidegate_edge_core::{clock::now_ms, outcome::Outcome};
 use tidegate_edge_core::access_log::{AccessLog, AccessRecord};
 use tidegate_edge_transport::{message::RequestParts, server::ConnectionInfo};
 use tidegate_policy::{Exchange, NodeInfo, Reporting, Services};
-use tidegate_tracer::SpanContext;
 
-use super::{
-    call::EndpointCall, gateway::Arrival, pipeline::RequestPipeline, spans::RequestSpans,
-    transaction_ids::TransactionIds,
-};
+use super::{gateway::Arrival, transaction_ids::TransactionIds};
 use crate::{analytics::Capture, metrics::WorkerMetrics};
 
 /// Placeholder ID of an unknown API or application.
-const UNKNOWN: &str = "1";
+pub(super) const UNKNOWN: &str = "1";
 
 /// The fields of the original request that a record needs.
 pub(super) struct RequestSummary {
-    method: String,
-    host: String,
-    uri: String,
-    version: &'static str,
-    length: Option<u64>,
+    pub(super) method: String,
+    pub(super) host: String,
+    pub(super) uri: String,
+    pub(super) version: &'static str,
+    pub(super) length: Option<u64>,
 }
 
 impl RequestSummary {
@@ -92,79 +88,6 @@ impl RequestSummary {
             ..AccessRecord::default()
         })
     }
-
-    /// Builds the record of a completed request.
-    pub(super) fn record(
-        self,
-        pipeline: &RequestPipeline<'_>,
-        status: StatusCode,
-        arrival: Arrival,
-    ) -> Box<AccessRecord> {
-        let exchange = &pipeline.exchange;
-        let shared = |text: &str| Some(Arc::from(text));
-        let elapsed = arrival.instant.elapsed();
-        let called = pipeline.transfer.called.as_ref();
-        let endpoint_time = called.map(|called| called.duration);
-        let error = pipeline.error.as_deref();
-        let span = pipeline
-            .transfer
-            .spans
-            .as_deref()
-            .map(RequestSpans::context);
-        Box::new(AccessRecord {
-            timestamp: arrival.timestamp_ms,
-            request_id: lossy(pipeline.ids.request.as_bytes()),
-            transaction_id: lossy(pipeline.ids.transaction.as_bytes()),
-            trace_id: span.map(SpanContext::trace_id),
-            span_id: span.map(SpanContext::span_id),
-            api_id: shared(&exchange.api.id),
-            api_name: shared(&exchange.api.name),
-            api_type: Some(api_type(pipeline)),
-            plan_id: exchange.plan.as_ref().and_then(|plan| shared(&plan.id)),
-            application_id: exchange.subscription.as_ref().map_or_else(
-                || shared(UNKNOWN),
-                |subscription| shared(&subscription.application),
-            ),
-            subscription_id: exchange
-                .subscription
-                .as_ref()
-                .and_then(|subscription| shared(&subscription.id)),
-            client_identifier: pipeline
-                .client_identifier
-                .as_ref()
-                .map(|identifier| lossy(identifier.as_bytes())),
-            security_type: pipeline.plan.map(|plan| plan.security.kind()),
-            security_token: attribute(exchange, "oauth.client_id"),
-            user: attribute(exchange, "user"),
-            http_method: self.method,
-            host: self.host,
-            uri: self.uri,
-            mapped_path: attribute(exchange, "mapped-path"),
-            http_version: self.version,
-            scheme: exchange.request.scheme,
-            status: status.as_u16(),
-            remote_address: Some(exchange.request.remote_address.to_string()),
-            local_address: Some(exchange.request.local_address.ip()),
-            endpoint: called.map(endpoint_url),
-            endpoint_response_time_ms: endpoint_time.map(millis),
-            gateway_response_time_ms: millis(elapsed),
-            gateway_latency_ms: millis(elapsed.saturating_sub(endpoint_time.unwrap_or_default())),
-            request_content_length: self.length,
-            error_key: error
-                .and_then(|error| error.key.as_deref())
-                .map(str::to_owned),
-            error_message: match error {
-                Some(error) => {
-                    let message = error.message.as_deref().map(str::to_owned);
-                    error.cause.clone().or(message)
-                }
-                None if pipeline.tolerated_errors().is_empty() => None,
-                None => Some(pipeline.tolerated_errors().join("; ")),
-            },
-            gateway: Arc::from(exchange.node.id.as_str()),
-            ..AccessRecord::default()
-        })
-    }
 }
 
 /// An access-log record awaiting the end of its exchange, with its destinations.
@@ -181,7 +104,7 @@ pub(super) struct PendingRecord {
 }
 
 impl PendingRecord {
-    /// Creates a pending record of a request that no policy has seen.
+    /// Creates a pending record with nothing that policies have added.
     pub(super) fn new(
         record: Box<AccessRecord>,
         log: Option<&AccessLog>,
@@ -198,27 +121,24 @@ impl PendingRecord {
         }
     }
 
-    /// Creates the pending record of an exchange, with what policies added to it.
-    pub(super) fn from_exchange(
-        record: Box<AccessRecord>,
-        pipeline: &mut RequestPipeline<'_>,
-        log: Option<&AccessLog>,
-        is_selected: bool,
-        metrics: &Arc<WorkerMetrics>,
+    /// Adds what policies and logging have collected. Unless it `is_selected`, the access log gets it only after a failure.
+    pub(super) fn with_exchange(
+        self,
+        exchange: &mut Exchange,
+        capture: Option<Box<Capture>>,
         services: &Services,
+        is_selected: bool,
     ) -> Self {
-        let reporting = pipeline.exchange.reporting.take();
+        let reporting = exchange.reporting.take();
         let is_reported = reporting
             .as_deref()
             .is_some_and(|reporting| !reporting.reporters.is_empty());
         Self {
-            record,
-            capture: pipeline.transfer.capture.take(),
+            capture,
             services: is_reported.then(|| services.clone()),
             reporting,
-            log: log.cloned(),
             is_selected,
-            metrics: Arc::clone(metrics),
+            ..self
         }
     }
 
@@ -285,15 +205,6 @@ impl ShortRecord {
     }
 }
 
-fn endpoint_url(called: &EndpointCall<'_>) -> String {
-    called.destination.target().origin() + called.path.as_deref().unwrap_or("")
-}
-
-fn attribute(exchange: &Exchange, name: &str) -> Option<Arc<str>> {
-    let text = exchange.attributes.get_platform(name)?.to_text()?;
-    Some(Arc::from(text.as_str()))
-}
-
 /// Whether a response is sent without content, regardless of its body.
 pub(super) fn is_bodyless(is_head: bool, status: StatusCode) -> bool {
     is_head || matches!(status, StatusCode::NO_CONTENT | StatusCode::NOT_MODIFIED)
@@ -313,17 +224,5 @@ pub(super) fn version(version: Version) -> &'static str {
         Version::HTTP_2 => "HTTP/2",
         Version::HTTP_3 => "HTTP/3",
         _ => "HTTP/1.1",
-    }
-}
-
-fn api_type(pipeline: &RequestPipeline<'_>) -> &'static str {
-    if pipeline.is_message_api() {
-        "MESSAGE"
-    } else {
-        pipeline
-            .transfer
-            .ai
-            .as_ref()
-            .map_or("HTTP_PROXY", |ai| ai.api_type())
     }
 }

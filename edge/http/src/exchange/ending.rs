@@ -29,7 +29,7 @@ pub(super) struct Observers<'a> {
     pub(super) counted: Option<CountedRequest>,
     pub(super) span: Option<Span>,
     pub(super) pending: Option<PendingRecord>,
-    /// Present for a message API.
+    /// Present if the protocol reports failures inside a stream.
     pub(super) failure: Option<StreamFailure>,
 }
 

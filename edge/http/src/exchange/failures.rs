@@ -1,11 +1,52 @@
-//! The failures of a call to an endpoint, as clients see them. Source: Gravitee APIM 4.6.
+//! How a request ends early, and the failures of a call to an endpoint as clients see them. Source: Gravitee APIM 4.6.
 
-use http::StatusCode;
+use bytes::Bytes;
+use http::{HeaderValue, StatusCode, header::CONTENT_TYPE};
 use tidegate_edge_core::error_keys;
 use tidegate_edge_transport::{body::BodyError, upstream::UpstreamError};
+use tidegate_expression::Text;
 use tidegate_policy::{BodyLimit, Failure};
 
-use super::gateway::client_closed_request;
+use crate::error_response::NO_CONTEXT_PATH;
+
+/// How a chain of steps ended a request early.
+pub(super) enum Interruption {
+    /// A step produced the response; nothing failed.
+    Responded(Box<tidegate_policy::Response>),
+    /// The client gets an error.
+    Failed(Box<Failure>),
+}
+
+impl From<Box<Failure>> for Interruption {
+    fn from(failure: Box<Failure>) -> Self {
+        Self::Failed(failure)
+    }
+}
+
+/// The response to a request that no entrypoint of its API serves, which is that for an unknown path.
+pub(super) fn no_entrypoint() -> Interruption {
+    Interruption::Responded(Box::new(tidegate_policy::Response {
+        status: StatusCode::NOT_FOUND,
+        headers: [(CONTENT_TYPE, HeaderValue::from_static("text/plain"))]
+            .into_iter()
+            .collect(),
+        body: Bytes::from_static(NO_CONTEXT_PATH.as_bytes()),
+    }))
+}
+
+/// The status recorded for a request whose client disconnected before the response. It is never
+/// sent.
+pub(super) fn client_closed_request() -> StatusCode {
+    StatusCode::from_u16(499).unwrap_or(StatusCode::BAD_REQUEST)
+}
+
+pub(super) fn failure(
+    status: StatusCode,
+    key: &'static str,
+    message: impl Into<Text>,
+) -> Box<Failure> {
+    Box::new(Failure::new(status).with_key(key).with_message(message))
+}
 
 /// The failure of a request whose target is not a valid URL.
 pub(super) fn invalid_uri() -> Box<Failure> {
@@ -71,7 +112,7 @@ pub(super) fn response_failure(error: BodyError) -> Box<Failure> {
 
 /// Maps a failed call to the failure that the client sees; `limit` is the body size limit that a
 /// policy set.
-pub(super) fn failure(error: UpstreamError, limit: Option<&BodyLimit>) -> Box<Failure> {
+pub(super) fn upstream_failure(error: UpstreamError, limit: Option<&BodyLimit>) -> Box<Failure> {
     let failure = match &error {
         UpstreamError::RequestBody(error) => body_failure(error, limit),
         UpstreamError::Shed(shed) => (*shed).into(),

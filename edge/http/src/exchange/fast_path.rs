@@ -51,11 +51,14 @@ use super::{
     client::{CLIENT_IDENTIFIER, combined},
     collection::{Completion, Upload},
     ending::Observers,
-    failures::{self, invalid_uri, no_endpoint, request_timeout},
-    gateway::{Arrival, client_closed_request, status},
+    failures::{
+        client_closed_request, invalid_uri, no_endpoint, request_timeout, upstream_failure,
+    },
+    gateway::Arrival,
     open_streams::Access,
-    outcome::Class,
+    outcome::{Class, status},
     pipeline::RequestPipeline,
+    protocol::Proxy,
     timeout::with_timeout,
     transaction_ids::TransactionIds,
     worker_snapshot::{Route, WorkerSnapshot},
@@ -215,7 +218,7 @@ impl<'a> FastPath<'a> {
         body: Body,
     ) -> Result<(Box<Response>, Duration), Box<Failure>> {
         let (gateway, correlation) = (self.gateway, &self.correlation);
-        let endpoints = &self.route.served.api.endpoints;
+        let endpoints = &self.route.backend.endpoints;
         let endpoint = gateway.random(|random| endpoints.next(random));
         let endpoint = endpoint.ok_or_else(no_endpoint)?;
         let path = path_info(self.route.context_path, parts.uri.path());
@@ -245,7 +248,7 @@ impl<'a> FastPath<'a> {
             Ok(Ok(reply)) => Ok(reply),
             Ok(Err(error)) => {
                 gateway.metrics.upstream_failed(&error);
-                Err(failures::failure(error, None))
+                Err(upstream_failure(error, None))
             }
             Err(_elapsed) => Err(request_timeout()),
         };
@@ -280,17 +283,19 @@ impl<'a> FastPath<'a> {
             instant: self.started,
             timestamp_ms: now_ms(),
         };
-        let mut pipeline =
-            RequestPipeline::begin(self.gateway, self.route, request, self.connection, arrival);
-        pipeline.ids = self.correlation.ids.clone();
-        pipeline.client_identifier = Some(self.correlation.client_identifier.clone());
-        match failure {
-            Some(failure) => pipeline.fail(failure).await,
-            None => pipeline.handle_panic(),
-        }
-        let mut reply = pipeline.finish();
+        let mut pipeline = RequestPipeline::begin(
+            self.gateway,
+            self.route,
+            Box::new(Proxy),
+            request,
+            self.connection,
+            arrival,
+        );
+        let ids = self.correlation.ids.clone();
+        let identifier = self.correlation.client_identifier.clone();
+        let mut reply = pipeline.fail_fast_path(ids, identifier, failure).await;
         let (status, elapsed) = (status(&reply), self.started.elapsed());
-        let error = pipeline.error.as_deref();
+        let error = pipeline.error();
         let observers = self.count(status, Class::of_head(&reply, error, true), error, elapsed);
         // A gRPC client gets 200 for a failure, whose record keeps the failure's status.
         pipeline.report_grpc_failure(&mut reply);

@@ -1,37 +1,39 @@
-//! Request handling on one worker.
+//! Request handling on one worker. Each layer uses only those below it:
+//!
+//! 1. `handler` routes a request and picks its protocol; `fast_path` and `webhooks` are the other ways in.
+//! 2. `pipeline` runs the phases. `llm`, `mcp` and `messages` stand beside it, and neither side names the other.
+//! 3. `protocol` is the interface between the two.
+//! 4. `call` calls endpoints.
+//! 5. The other modules hold the worker's state, and classify and record exchanges.
 
 mod access_record;
 mod acme_challenge;
 mod admission;
-mod ai;
-mod balancing;
-mod body_limit;
 mod call;
 mod client;
 mod collection;
 mod content_coding;
 mod ending;
-mod failover;
 mod failures;
 mod fast_path;
 mod gateway;
-mod grpc_failure;
-mod in_flight;
+mod handler;
+mod json_response;
+mod llm;
+mod mcp;
 mod messages;
 mod open_streams;
 mod outcome;
 mod pipeline;
-mod platform;
-mod redirect;
+mod protocol;
 mod settings;
 mod spans;
 mod timeout;
-mod traced;
 mod transaction_ids;
 mod webhooks;
 mod worker_snapshot;
 
-pub(crate) use self::traced::TraceOutcome;
+pub(crate) use self::pipeline::TraceOutcome;
 pub use self::{
     gateway::Gateway,
     settings::{GatewayParts, GatewaySettings},

@@ -1,13 +1,13 @@
 //! Classifies a request: at its response head, and if that is a success, at the end of its body or tunnel.
 
-use http::HeaderName;
+use http::{HeaderName, StatusCode};
 use http_body::Body as _;
 use tidegate_edge_core::{error_keys, outcome::Outcome};
 use tidegate_edge_transport::{
     body::{BodyEnd, BodyError},
     server::Reply,
 };
-use tidegate_policy::Failure;
+use tidegate_policy::{Failure, Headers};
 
 static GRPC_STATUS: HeaderName = HeaderName::from_static("grpc-status");
 
@@ -72,6 +72,29 @@ impl Class {
         }
     }
 
+    /// Classifies the response head of an endpoint.
+    pub(super) fn of_response(status: StatusCode, headers: &Headers) -> Self {
+        match (
+            Outcome::of_status(status.as_u16(), false),
+            headers.find(&GRPC_STATUS),
+        ) {
+            (Outcome::Success, Some(code)) => Self::of_grpc_status(code),
+            (outcome, _) => Self {
+                outcome,
+                error_key: None,
+            },
+        }
+    }
+
+    /// Whether the endpoint has failed; `None` if the outcome says nothing about it.
+    pub(super) fn has_failed(self) -> Option<bool> {
+        match self.outcome {
+            Outcome::Success | Outcome::ClientError => Some(false),
+            Outcome::Failed => Some(true),
+            Outcome::Rejected | Outcome::Abandoned => None,
+        }
+    }
+
     pub(super) fn of_end(end: BodyEnd<'_>) -> Self {
         match end {
             BodyEnd::Complete => Self::default(),
@@ -87,5 +110,12 @@ impl Class {
     fn of_grpc_status(code: &[u8]) -> Self {
         let (outcome, error_key) = Outcome::of_grpc_status(code);
         Self { outcome, error_key }
+    }
+}
+
+pub(super) fn status(reply: &Reply) -> StatusCode {
+    match reply {
+        Reply::Response(response) => response.status,
+        Reply::Upgrade { response, .. } => response.status,
     }
 }

@@ -7,7 +7,7 @@ use tidegate_edge_transport::message::RequestParts;
 use tidegate_policy::{ApiInfo, Services, alternative_interpretations};
 
 use crate::{
-    compile::{CompiledSnapshot, ServedApi},
+    compile::{Backend, CompiledSnapshot, ServedApi},
     metrics::{ApiCounters, WorkerMetrics},
 };
 
@@ -31,6 +31,7 @@ struct WorkerApi {
 #[derive(Debug)]
 pub(super) struct Route<'s> {
     pub(super) served: &'s ServedApi,
+    pub(super) backend: &'s Backend,
     pub(super) snapshot: &'s CompiledSnapshot,
     pub(super) info: &'s Arc<ApiInfo>,
     pub(super) context_path: &'s str,
@@ -105,6 +106,7 @@ impl WorkerSnapshot {
             .get_or_init(|| Box::new(WorkerApi::new(served)));
         Some(Route {
             served,
+            backend: &served.api.backend,
             snapshot,
             info: &local.info,
             context_path,

@@ -71,7 +71,7 @@ impl Collector for TrafficMetrics {
                 let labels = [api, plan.info.id.as_str()];
                 add(&mut plans, &mut plan_shares, labels, plan.traffic.counts());
             }
-            for group in served.api.endpoints.groups() {
+            for group in served.api.backend.endpoints.groups() {
                 for endpoint in group.endpoints() {
                     let labels = [api, group.name(), &*endpoint.name];
                     add(

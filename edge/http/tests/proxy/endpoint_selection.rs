@@ -1,8 +1,13 @@
 //! Keys, sessions, load, ejection and the split between groups.
 
-use std::{collections::BTreeMap, io::Write as _, time::Duration};
+use std::{
+    collections::BTreeMap,
+    io::{Read as _, Write as _},
+    time::Duration,
+};
 
 use serde_json::{Value, json};
+use tidegate_edge_core::{error_keys::UPSTREAM_ABORTED, watch::WatchSource as _};
 use tidegate_edge_http::GatewaySettings;
 use tidegate_edge_testkit::definition::{api, object, snapshot};
 
@@ -275,4 +280,80 @@ fn an_endpoint_that_outlasts_the_request_timeout_is_ejected() {
     );
     assert_eq!(get(edge.address, "/shop", &[]).status, 504);
     assert!(edge.scrape().contains("tidegate_edge_endpoint_ejected{"));
+}
+
+#[test]
+fn a_dead_canary_of_one_endpoint_is_ejected_but_not_the_whole_split() {
+    let ejection = json!({"ejection": {"duration": 3_600_000}});
+    for (stable, expected) in [
+        (Upstream::echo("stable"), json!({"stable": 35, "none": 5})),
+        (closing(), json!({"none": 40})),
+    ] {
+        let edge = split(&[stable, closing()], ejection.clone(), [1, 1], None);
+        assert_eq!(counts(by_user(&edge)), expected);
+        assert_eq!(edge.live.ejected().len(), 1);
+    }
+}
+
+/// Serves one endpoint, which two failures eject.
+fn ejecting(target: String) -> Edge {
+    let rule = json!({"consecutiveFailures": 2, "maxPercent": 100, "duration": 3_600_000});
+    Edge::serving(vec![balanced(json!({"ejection": rule}), &[target])])
+}
+
+#[test]
+fn ejection_reads_the_outcome_at_the_end_of_a_response() {
+    let message = "transfer-encoding: chunked\r\n\r\n1\r\nm\r\n";
+    let trailers = |code| format!("{message}0\r\ngrpc-status: {code}\r\n\r\n");
+    for (rest, expected) in [
+        (
+            "grpc-status: 14\r\ncontent-length: 0\r\n\r\n".to_owned(),
+            Some("GRPC_UNAVAILABLE"),
+        ),
+        (trailers(14), Some("GRPC_UNAVAILABLE")),
+        (trailers(5), None),
+        (trailers(0), None),
+        (message.to_owned(), Some(UPSTREAM_ABORTED)),
+    ] {
+        let response = format!("HTTP/1.1 200 OK\r\nconnection: close\r\n{rest}");
+        let upstream =
+            Upstream::scripted(move |_, stream| stream.write_all(response.as_bytes()).is_err());
+        let edge = ejecting(upstream.url());
+        for _ in 0..2 {
+            let mut client = connect(edge.address);
+            write!(
+                client,
+                "GET /shop HTTP/1.1\r\nhost: a\r\nconnection: close\r\n\r\n"
+            )
+            .unwrap();
+            let _ = client.read_to_end(&mut Vec::new());
+        }
+        let cause = edge.live.ejected().pop().map(|ejected| ejected.cause);
+        assert_eq!(cause, expected, "{rest}");
+    }
+}
+
+#[test]
+fn a_hang_ejects_although_its_clients_leave_but_an_unfinished_upload_does_not() {
+    let chunked = "transfer-encoding: chunked\r\n\r\n1\r\nm\r\n";
+    for (rest, is_ejected) in [
+        ("\r\n", true),
+        (&format!("{chunked}0\r\n\r\n"), true),
+        (chunked, false),
+    ] {
+        let hanging = ManualUpstream::bind();
+        let edge = ejecting(hanging.url());
+        let calls = [(); 2].map(|()| {
+            let mut client = connect(edge.address);
+            write!(client, "POST /shop HTTP/1.1\r\nhost: a\r\n{rest}").unwrap();
+            (client, hanging.accept())
+        });
+        // The timeout of the clients.
+        std::thread::sleep(Duration::from_millis(500));
+        let _open = calls.map(|(_client, server)| server);
+        edge.wait_for(r#"tidegate_edge_http_requests_total{api="shop",status="4xx"} 2"#);
+        let live = std::sync::Arc::clone(&edge.live);
+        drop(edge);
+        assert_eq!(live.ejected().len(), usize::from(is_ejected), "{rest}");
+    }
 }

@@ -17,7 +17,7 @@ use tidegate_edge_testkit::definition::api;
 use crate::{
     client::{connect, get, send},
     edge::Edge,
-    upstream::Upstream,
+    upstream::{ManualUpstream, Upstream},
 };
 
 /// Returns the URL of a closed port.
@@ -144,4 +144,18 @@ fn idempotent_only_does_not_repeat_a_post_whose_redirect_fails() {
     let edge = Edge::serving(vec![definition]);
     assert_eq!(send(edge.address, "POST", "/a", &[], "order").status, 502);
     assert_eq!(redirecting.served(), 1);
+}
+
+#[test]
+fn a_hang_opens_the_circuit_although_its_client_leaves_before_the_last_attempt() {
+    let hanging = ManualUpstream::bind();
+    let settings = json!({"slowCallDuration": 500, "maxRetries": 100, "maxFailures": 1, "openStateDuration": 60_000});
+    let edge = Edge::serving(vec![with_failover(&[&hanging.url()], settings)]);
+    let mut client = connect(edge.address);
+    write!(client, "GET /a HTTP/1.1\r\nhost: a\r\n\r\n").unwrap();
+    let _attempts = [hanging.accept(), hanging.accept()];
+    drop(client);
+    edge.wait_for(r#"tidegate_edge_http_requests_total{api="a",status="4xx"} 1"#);
+    // Its attempts would outlast the request timeout, and give 504.
+    assert_eq!(get(edge.address, "/a", &[]).status, 502);
 }

@@ -1,6 +1,6 @@
-//! Phase 8 of a message API: passes the request to its entrypoint, in place of calling an endpoint.
+//! The protocol of message APIs: passes a request to its entrypoint, in place of calling an endpoint.
 
-mod call;
+mod hooks;
 mod watch;
 
-pub(super) use call::{MessageTransfer, call};
+pub(super) use hooks::{Messages, message_flows};

@@ -2,25 +2,26 @@
 
 use std::time::Duration;
 
-use super::phases::RequestPipeline;
-use crate::exchange::{gateway::Context, open_streams::Access};
+use super::state::RequestPipeline;
+use crate::exchange::open_streams::Access;
 
 /// A call that must end within this time is not cancelled by a withdrawal, which would cost every request a registration. Its
 /// response is withheld instead.
 const SHORT_CALL_MAX: Duration = Duration::from_secs(30);
 
 impl RequestPipeline<'_> {
-    /// Returns what has admitted the request; `None` without a plan, and for a message API, which ends its streams itself.
-    pub(in crate::exchange) fn access(&self) -> Option<Access> {
-        let plan = self.plan.filter(|_| !self.is_message_api())?;
-        Some(Access::of(self.served, plan, &self.exchange))
+    /// Returns what has admitted the request; `None` without a plan, or if the protocol ends its streams itself.
+    pub(super) fn access(&self) -> Option<Access> {
+        let plan = self.plan.filter(|_| !self.protocol.watches_access())?;
+        Some(Access::of(self.transfer.route.served, plan, &self.exchange))
     }
 
     /// Returns its access, if the request may wait long for its endpoint.
     #[inline]
-    pub(super) fn access_of_long_call(&self, context: &Context) -> Option<Access> {
+    pub(super) fn access_of_long_call(&self) -> Option<Access> {
         let is_long = self
-            .timeout(context)
+            .transfer
+            .timeout()
             .is_none_or(|limit| limit > SHORT_CALL_MAX);
         is_long.then(|| self.access())?
     }

@@ -3,34 +3,29 @@
 use tidegate_edge_core::flow::{FlowMode, Flows, Selection};
 use tidegate_policy::{Exchange, Failure, Outcome, Phase};
 
-use super::phases::{Interruption, RequestPipeline};
-use crate::exchange::{content_coding, gateway::Context};
+use super::state::RequestPipeline;
+use crate::exchange::failures::Interruption;
 
-impl<'s> RequestPipeline<'s> {
+impl RequestPipeline<'_> {
     /// Runs the request steps of the matching flows and returns those flows, which are reused for
     /// the response. A flow's condition sees the effects of earlier flows, except in best-match
     /// mode, which compares all flows first.
-    pub(super) async fn enter_flows(
-        &mut self,
-        context: &Context,
-        flows: &Flows,
-    ) -> Result<Selection, Interruption> {
+    pub(super) async fn enter_flows(&mut self, flows: &Flows) -> Result<Selection, Interruption> {
         if flows.mode() == FlowMode::BestMatch {
-            let chosen = self.choose_flows(context, flows).await?;
-            self.enter_chosen(context, flows, &chosen).await?;
+            let chosen = self.choose_flows(flows).await?;
+            self.enter_chosen(flows, &chosen).await?;
             return Ok(chosen);
         }
         let mut entered = Selection::default();
         let mut next = 0;
         while next < flows.len() {
-            let finding = self.query_flows(context, flows, move |flows, exchange| {
-                flows.find(next, exchange)
-            });
+            let finding =
+                self.query_flows(flows, move |flows, exchange| flows.find(next, exchange));
             let Some(position) = finding.await? else {
                 break;
             };
             entered.push(position);
-            self.enter_flow(context, flows, position).await?;
+            self.enter_flow(flows, position).await?;
             next = position + 1;
         }
         self.trace_skipped(flows, &entered);
@@ -38,12 +33,8 @@ impl<'s> RequestPipeline<'s> {
     }
 
     /// Chooses among all flows before any of them runs.
-    pub(in crate::exchange) async fn choose_flows(
-        &mut self,
-        context: &Context,
-        flows: &Flows,
-    ) -> Result<Selection, Interruption> {
-        let choosing = self.query_flows(context, flows, |flows, exchange| flows.choose(exchange));
+    pub(super) async fn choose_flows(&mut self, flows: &Flows) -> Result<Selection, Interruption> {
+        let choosing = self.query_flows(flows, |flows, exchange| flows.choose(exchange));
         let chosen = choosing.await?;
         self.trace_skipped(flows, &chosen);
         Ok(chosen)
@@ -58,13 +49,12 @@ impl<'s> RequestPipeline<'s> {
     /// Evaluates flow selectors, on another thread if their conditions may be slow.
     async fn query_flows<T: Send + 'static>(
         &mut self,
-        context: &Context,
         flows: &Flows,
         query: impl FnOnce(&Flows, &mut Exchange) -> T + Send + 'static,
     ) -> Result<T, Interruption> {
         let needs = flows.selector_needs();
         if needs.request_content {
-            self.buffer_request(context).await?;
+            self.transfer.buffer_request(&mut self.exchange).await?;
         }
         let effort = self.exchange.effort(needs);
         let services = self.transfer.services;
@@ -73,35 +63,28 @@ impl<'s> RequestPipeline<'s> {
     }
 
     /// Runs the request steps of flows that were chosen together.
-    pub(in crate::exchange) async fn enter_chosen(
+    pub(super) async fn enter_chosen(
         &mut self,
-        context: &Context,
         flows: &Flows,
         chosen: &Selection,
     ) -> Result<(), Interruption> {
         for position in chosen.iter() {
-            self.enter_flow(context, flows, position).await?;
+            self.enter_flow(flows, position).await?;
         }
         Ok(())
     }
 
     /// Runs the request steps of a flow.
-    async fn enter_flow(
-        &mut self,
-        context: &Context,
-        flows: &Flows,
-        position: usize,
-    ) -> Result<(), Interruption> {
+    async fn enter_flow(&mut self, flows: &Flows, position: usize) -> Result<(), Interruption> {
         if flows.needs(position).request_content {
-            self.buffer_request(context).await?;
+            self.transfer.buffer_request(&mut self.exchange).await?;
         }
         self.run_flow(flows, position, Phase::Request).await
     }
 
     /// Runs the response steps of the flows that were entered.
-    pub(in crate::exchange) async fn leave_flows(
+    pub(super) async fn leave_flows(
         &mut self,
-        context: &Context,
         flows: &Flows,
         entered: &Selection,
     ) -> Result<(), Interruption> {
@@ -110,7 +93,10 @@ impl<'s> RequestPipeline<'s> {
                 self.transfer.set_endpoint_attribute(&mut self.exchange);
             }
             if flows.needs(position).response_content {
-                self.buffer_response(context).await?;
+                let bytes_max = self.transfer.bytes_max();
+                self.transfer
+                    .buffer_response(&mut self.exchange, bytes_max)
+                    .await?;
             }
             self.run_flow(flows, position, Phase::Response).await?;
         }
@@ -142,28 +128,5 @@ impl<'s> RequestPipeline<'s> {
                 Err(Interruption::Failed(failure))
             }
         }
-    }
-
-    /// Reads the request body into memory for steps, once.
-    pub(in crate::exchange) async fn buffer_request(
-        &mut self,
-        context: &Context,
-    ) -> Result<(), Interruption> {
-        let bytes_max = context.settings.content_bytes_max;
-        let read = self.transfer.read_request(&mut self.exchange, bytes_max);
-        read.await?;
-        let request = &mut self.exchange.request;
-        Ok(content_coding::decode_request(request, bytes_max, self.transfer.services).await?)
-    }
-
-    pub(in crate::exchange) async fn buffer_response(
-        &mut self,
-        context: &Context,
-    ) -> Result<(), Interruption> {
-        let bytes_max = context.settings.content_bytes_max;
-        let read = self.transfer.read_response(&mut self.exchange, bytes_max);
-        read.await?;
-        let response = &mut self.exchange.response;
-        Ok(content_coding::decode_response(response, bytes_max, self.transfer.services).await?)
     }
 }

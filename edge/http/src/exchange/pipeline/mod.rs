@@ -1,9 +1,16 @@
-//! The phases of one request, in the order of Gravitee APIM 4.6.
+//! The phases of one request, in the order of Gravitee APIM 4.6. They know its protocol only as a `Protocol`.
 
 mod access;
 mod flows;
+mod in_flight;
+mod invocation;
 mod phases;
+mod platform;
 mod push;
+mod record;
 mod response;
+mod state;
+mod traced;
 
-pub(super) use phases::{Interruption, RequestPipeline, no_entrypoint};
+pub(crate) use self::traced::TraceOutcome;
+pub(super) use self::{in_flight::InFlight, state::RequestPipeline};

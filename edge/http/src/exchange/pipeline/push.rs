@@ -1,31 +1,35 @@
-//! The request phases of a webhook, which run each time that it subscribes to its broker.
+//! The request phases of a push subscription, which has no client and calls no endpoint.
 
 use tidegate_edge_core::plan::PushPlan;
-use tidegate_edge_messages::MessageFlows;
+use tidegate_policy::Exchange;
 
-use super::phases::{Interruption, RequestPipeline, no_flow_matches};
-use crate::exchange::Gateway;
+use super::state::RequestPipeline;
+use crate::exchange::{failures::Interruption, protocol::EnteredFlows};
 
 impl RequestPipeline<'_> {
-    /// Runs the request steps of the organisation, the plan and the API, and returns the flows that have matched.
-    pub(in crate::exchange) async fn enter_push(
-        &mut self,
-        gateway: &Gateway,
+    /// Lets `admit` take the place of the plans, and runs the request steps. Returns what `collect` makes of their flows.
+    pub(in crate::exchange) async fn enter_push<T>(
+        mut self: Box<Self>,
         plan: &PushPlan,
-    ) -> Result<MessageFlows, Interruption> {
-        let (api, context) = (&self.served.api, &gateway.context);
-        self.enter_platform(gateway).await?;
+        admit: impl FnOnce(&mut Exchange),
+        collect: impl FnOnce(&EnteredFlows<'_>) -> T,
+    ) -> Result<(Box<Exchange>, T), Interruption> {
+        let route = self.transfer.route;
+        let api = &route.served.api;
+        admit(&mut self.exchange);
+        self.enter_platform().await?;
         plan.flows.collect_parameters(&mut self.exchange);
         api.flows.collect_parameters(&mut self.exchange);
-        let plan_flows = self.enter_flows(context, &plan.flows).await?;
-        let api_flows = self.enter_flows(context, &api.flows).await?;
-        if api.is_match_required && plan_flows.is_empty() && api_flows.is_empty() {
-            return Err(no_flow_matches());
-        }
-        Ok(MessageFlows::new(
-            (self.snapshot.platform(), &self.platform),
-            (&plan.flows, &plan_flows),
-            (&api.flows, &api_flows),
-        ))
+        let of_plan = self.enter_flows(&plan.flows).await?;
+        let of_api = self.enter_flows(&api.flows).await?;
+        let entered = EnteredFlows {
+            platform: (route.snapshot.platform(), &self.platform),
+            plan: (&plan.flows, &of_plan),
+            api: (&api.flows, &of_api),
+            is_match_required: api.is_match_required,
+        };
+        entered.require_match()?;
+        let collected = collect(&entered);
+        Ok((Box::new(self.exchange), collected))
     }
 }

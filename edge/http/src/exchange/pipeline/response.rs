@@ -4,15 +4,15 @@ use http::{HeaderMap, HeaderValue, StatusCode, header::CONTENT_LENGTH};
 use tidegate_edge_transport::{body::Body, message::Response, server::Reply};
 use tidegate_policy::Failure;
 
-use super::phases::RequestPipeline;
+use super::state::RequestPipeline;
 use crate::{
     compression::compress,
     cors::CorsRequest,
     error_response,
-    exchange::client::{CLIENT_IDENTIFIER, combined, from_query},
+    exchange::{client::CLIENT_IDENTIFIER, transaction_ids::TransactionIds},
 };
 
-impl<'s> RequestPipeline<'s> {
+impl RequestPipeline<'_> {
     pub(super) fn identify(&self) -> HeaderValue {
         let request = &self.exchange.request;
         let authenticated = match (&self.exchange.subscription, self.plan) {
@@ -22,19 +22,32 @@ impl<'s> RequestPipeline<'s> {
             _ => None,
         };
         let computed = authenticated.unwrap_or_else(|| self.anonymous.clone());
-        // The client chooses its transaction ID, and with it could name the consumer group of another.
-        let transaction = (!self.is_message_api()).then_some(&self.ids.transaction);
-        let supplied = request
-            .headers
-            .find_value(&CLIENT_IDENTIFIER)
-            .filter(|value| !value.is_empty());
-        let supplied =
-            supplied.or_else(|| self.is_message_api().then(|| from_query(&request.query))?);
-        combined(supplied, computed, transaction)
+        self.protocol
+            .identify(request, computed, &self.ids.transaction)
+    }
+
+    /// Responds to a request that has failed on the fast path, with the IDs that it got there. `None` means a panic.
+    pub(in crate::exchange) async fn fail_fast_path(
+        &mut self,
+        ids: TransactionIds,
+        client_identifier: HeaderValue,
+        failure: Option<Box<Failure>>,
+    ) -> Reply {
+        (self.ids, self.transfer.client_identifier) = (ids, Some(client_identifier));
+        match failure {
+            Some(failure) => self.fail(failure).await,
+            None => self.handle_panic(),
+        }
+        self.finish()
+    }
+
+    /// Returns why the response is an error of the edge.
+    pub(in crate::exchange) fn error(&self) -> Option<&Failure> {
+        self.transfer.error.as_deref()
     }
 
     /// Builds the error response for a failure.
-    pub(in crate::exchange) async fn fail(&mut self, mut failure: Box<Failure>) {
+    pub(super) async fn fail(&mut self, mut failure: Box<Failure>) {
         if let Some(secrets) = &self.exchange.api.secrets {
             failure.mask(secrets.masker());
         }
@@ -43,7 +56,7 @@ impl<'s> RequestPipeline<'s> {
             tracing::debug!(cause, tidegate.api.id = api, "request failed");
         }
         self.transfer.set_endpoint_attribute(&mut self.exchange);
-        let templates = &self.served.api.templates;
+        let templates = &self.transfer.route.served.api.templates;
         let rendered = (*failure).clone();
         let response = error_response::render(
             &mut self.exchange,
@@ -56,21 +69,16 @@ impl<'s> RequestPipeline<'s> {
     }
 
     fn set_error_response(&mut self, failure: Box<Failure>, response: http::Response<Body>) {
-        self.error = Some(failure);
+        self.transfer.error = Some(failure);
         let (mut parts, body) = response.into_parts();
         self.keep_step_headers(&mut parts.headers);
-        self.exchange.response.status = parts.status;
-        self.exchange.response.headers = parts.headers.into();
-        self.replace_body(body);
+        self.set_response(parts.status, parts.headers, body);
     }
 
-    /// Replaces the response body, discarding the previous one whether or not it was buffered.
-    pub(in crate::exchange) fn replace_body(&mut self, mut body: Body) {
-        if let Body::Full(content) = &mut body {
-            self.transfer.services.shares.charge_bytes(content);
-        }
-        self.exchange.response.content.take();
-        self.transfer.replace_body(body);
+    pub(super) fn set_response(&mut self, status: StatusCode, headers: HeaderMap, body: Body) {
+        self.exchange.response.status = status;
+        self.exchange.response.headers = headers.into();
+        self.transfer.replace_body(&mut self.exchange, body);
     }
 
     /// Copies the headers that request steps set on the response, such as rate-limit headers, to a
@@ -105,25 +113,26 @@ impl<'s> RequestPipeline<'s> {
         self.set_error_response(Box::new(failure), response);
     }
 
-    /// 11, after the API: the common response headers, and CORS.
-    pub(in crate::exchange) fn add_common_headers(&mut self) {
+    /// Adds the common response headers, and CORS.
+    pub(super) fn add_common_headers(&mut self) {
         if std::mem::replace(&mut self.has_common_headers, true) {
             return;
         }
         let headers = &mut self.exchange.response.headers;
-        self.ids.write_response(headers, self.endpoint_ids);
-        if let Some(identifier) = &self.client_identifier {
+        let forwarding = &self.transfer.gateway.context.settings.forwarding;
+        self.ids.write_response(headers, forwarding.endpoint_ids);
+        if let Some(identifier) = &self.transfer.client_identifier {
             headers.put(&CLIENT_IDENTIFIER, identifier);
         }
         if let (Some(cors), Some(CorsRequest::Simple(origin))) =
-            (&self.served.api.cors, self.cors.take())
+            (&self.transfer.route.backend.cors, self.cors.take())
         {
             cors.apply(origin, headers);
         }
     }
 
     /// Builds the final response.
-    pub(in crate::exchange) fn finish(&mut self) -> Reply {
+    pub(super) fn finish(&mut self) -> Reply {
         self.add_common_headers();
         let info = &mut self.exchange.response;
         let mut headers = std::mem::take(&mut info.headers);
@@ -147,9 +156,9 @@ impl<'s> RequestPipeline<'s> {
             }
             None => std::mem::take(&mut self.transfer.response_body),
         };
-        let body = match self.transfer.messages.take() {
-            Some(messages) => messages.acknowledging(body),
+        let body = match self.transfer.on_written.take() {
             None => body,
+            mut once => body.confirmed(move || once.take().into_iter().for_each(|run| run())),
         };
         let body = match &mut self.transfer.capture {
             Some(capture) => capture.entrypoint_response(info.status, &headers, body),
@@ -170,5 +179,23 @@ impl<'s> RequestPipeline<'s> {
                 .push(cause.to_owned());
         }
         Reply::Response(response)
+    }
+
+    /// Reports the gateway's failure to a gRPC client as a `grpc-status`. Call it after the request
+    /// is counted: metrics and logs keep the HTTP status.
+    #[inline]
+    pub(in crate::exchange) fn report_grpc_failure(&self, reply: &mut Reply) {
+        let (Some(grpc), Reply::Response(response)) = (self.grpc, reply) else {
+            return;
+        };
+        let status = response.status;
+        let is_rejected_by_policy = self.transfer.called.is_none() && status != StatusCode::OK;
+        if self.transfer.error.is_none() && !is_rejected_by_policy {
+            return;
+        }
+        let failure = self.transfer.error.as_deref();
+        let message = failure.and_then(|failure| failure.message.as_deref());
+        let message = message.or(status.canonical_reason()).unwrap_or_default();
+        grpc.rewrite(response, status.into(), message);
     }
 }

@@ -1,14 +1,15 @@
 //! Passes a webhook through the request steps of its flows, as a request without a client.
 
 use std::{
+    cell::Cell,
     net::{Ipv4Addr, SocketAddr},
     pin::pin,
+    rc::Rc,
     sync::Arc,
-    time::Instant,
 };
 
 use http::StatusCode;
-use tidegate_edge_core::{clock::now_ms, plan::subscription_info, redactor::Redactor};
+use tidegate_edge_core::{plan::subscription_info, redactor::Redactor};
 use tidegate_edge_messages::{
     MessageRequest, PushRequest, PushTask, StreamFailure, WEBHOOK_ENTRYPOINT,
 };
@@ -17,17 +18,21 @@ use tidegate_edge_transport::{
     message::{Request, RequestParts},
     server::ConnectionInfo,
 };
-use tidegate_policy::{ApiInfo, Failure};
+use tidegate_policy::{ApiInfo, Exchange, Failure};
 
-use super::task::NewerInfo;
 use crate::exchange::{
     Gateway,
-    failures::request_timeout,
+    failures::{Interruption, request_timeout},
     gateway::Arrival,
-    pipeline::{Interruption, RequestPipeline},
+    messages::message_flows,
+    pipeline::RequestPipeline,
+    protocol::Proxy,
     timeout::with_timeout,
     worker_snapshot::Route,
 };
+
+/// Newer properties, dictionaries and secrets for the steps of later messages.
+pub(super) type NewerInfo = Rc<Cell<Option<Arc<ApiInfo>>>>;
 
 pub(super) async fn admit(
     gateway: &Gateway,
@@ -55,24 +60,18 @@ pub(super) async fn admit(
             route.snapshot.serves(id)
         });
 
-    let mut pipeline = begin(gateway, &route, channel);
-    let exchange = &mut pipeline.exchange;
-    exchange.entrypoint = Some(&WEBHOOK_ENTRYPOINT);
-    exchange.plan = Some(Arc::clone(&plan.info));
-    exchange.subscription = Some(Arc::new(subscription_info(subscription)));
-
-    let entered = with_timeout(
-        gateway.context.settings.request_timeout,
-        pin!(pipeline.enter_push(gateway, plan)),
-    )
-    .await;
-    let flows = entered.unwrap_or_else(|_elapsed| Err(request_timeout().into()));
-    let flows = flows.map_err(|interruption| failure_of(interruption, &route.served.info))?;
-    let (api, services, mut exchange) = (
-        &route.served.api,
-        pipeline.transfer.services,
-        Box::new(pipeline.exchange),
-    );
+    let subscribe = |exchange: &mut Exchange| {
+        exchange.entrypoint = Some(&WEBHOOK_ENTRYPOINT);
+        exchange.plan = Some(Arc::clone(&plan.info));
+        exchange.subscription = Some(Arc::new(subscription_info(subscription)));
+    };
+    let pipeline = Box::new(begin(gateway, &route, channel));
+    let entering = pin!(pipeline.enter_push(plan, subscribe, message_flows));
+    let entered = with_timeout(gateway.context.settings.request_timeout, entering).await;
+    let entered = entered.unwrap_or_else(|_elapsed| Err(request_timeout().into()));
+    let (mut exchange, flows) =
+        entered.map_err(|interruption| failure_of(interruption, &route.served.info))?;
+    let (api, services) = (&route.served.api, route.services(&gateway.services));
     let is_logged = match api
         .analytics
         .logging
@@ -106,7 +105,7 @@ pub(super) async fn admit(
     })
 }
 
-fn begin<'s>(gateway: &Gateway, route: &Route<'s>, channel: &str) -> RequestPipeline<'s> {
+fn begin<'s>(gateway: &'s Gateway, route: &'s Route<'s>, channel: &str) -> RequestPipeline<'s> {
     let parts = RequestParts {
         uri: channel.parse().unwrap_or_default(),
         ..RequestParts::default()
@@ -119,20 +118,12 @@ fn begin<'s>(gateway: &Gateway, route: &Route<'s>, channel: &str) -> RequestPipe
         server_id: "",
         slot: Default::default(),
     };
-    let arrival = Arrival {
-        instant: Instant::now(),
-        timestamp_ms: now_ms(),
+    let request = Request {
+        parts: Box::new(parts),
+        body: Body::Empty,
     };
-    RequestPipeline::begin(
-        gateway,
-        route,
-        Request {
-            parts: Box::new(parts),
-            body: Body::Empty,
-        },
-        &connection,
-        arrival,
-    )
+    let (protocol, arrival) = (Box::new(Proxy), Arrival::now());
+    RequestPipeline::begin(gateway, route, protocol, request, &connection, arrival)
 }
 
 fn failure_of(interruption: Interruption, api: &ApiInfo) -> Box<Failure> {

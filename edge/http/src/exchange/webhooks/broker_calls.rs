@@ -28,7 +28,7 @@ async fn run(
         .as_ref()
         .and_then(|snapshot| snapshot.find(api.as_str()));
     let (served, messages) = served
-        .and_then(|served| Some((served, served.api.messages.as_ref()?)))
+        .and_then(|served| Some((served, served.api.protocol.messages()?)))
         .ok_or("the edge does not run this message API")?;
     // A query is not signed, unlike the view.
     if let BrokerTask::Remove(subscription) = task

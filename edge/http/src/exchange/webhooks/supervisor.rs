@@ -11,7 +11,7 @@ use tidegate_edge_messages::{DeliveryState, PushTask};
 use tidegate_model::{SubscriptionId, SubscriptionObject, webhook::WebhookObject};
 use tokio_util::sync::DropGuard;
 
-use super::task::{self, NewerInfo};
+use super::{admit::NewerInfo, task};
 use crate::{
     compile::{CompiledApi, CompiledSnapshot, ServedApi},
     exchange::Gateway,
@@ -127,7 +127,7 @@ fn start(
 ) -> Option<Held> {
     let (stop, newer_info) = (gateway.draining.child_token(), NewerInfo::default());
     let task = PushTask {
-        api: served.api.messages.clone()?,
+        api: Arc::clone(served.api.protocol.messages()?),
         subscription: Arc::clone(subscription),
         key: Arc::clone(snapshot.shared.sealing_key()?),
         state: Arc::clone(&state),

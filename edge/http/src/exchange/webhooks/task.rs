@@ -1,17 +1,14 @@
 //! The task of one version of a webhook subscription, from its start of validity to its handover.
 
-use std::{
-    cell::Cell, future::pending, panic::AssertUnwindSafe, rc::Rc, sync::Arc, time::Duration,
-};
+use std::{future::pending, panic::AssertUnwindSafe, rc::Rc, time::Duration};
 
 use futures::FutureExt as _;
 use tidegate_edge_core::clock::now_ms;
 use tidegate_edge_messages::{PushTask, WebhookFailure};
 use tidegate_model::webhook::Lease;
-use tidegate_policy::ApiInfo;
 use tokio::time::{sleep, timeout};
 
-use super::admit::admit;
+use super::admit::{NewerInfo, admit};
 use crate::exchange::Gateway;
 
 /// How long a lease of an earlier process waits for the control plane, which may have given it to another edge.
@@ -20,9 +17,6 @@ const CACHED_LEASE_DELAY: Duration = Duration::from_secs(30);
 const HANDOVER_TIMEOUT: Duration = Duration::from_secs(3);
 /// The longest sleep before a wall-clock time.
 const SLEEP_MAX: Duration = Duration::from_secs(60);
-
-/// Newer properties, dictionaries and secrets for the steps of later messages.
-pub(super) type NewerInfo = Rc<Cell<Option<Arc<ApiInfo>>>>;
 
 pub(super) async fn run(gateway: Rc<Gateway>, task: PushTask, lease: Lease, newer_info: NewerInfo) {
     let (webhooks, subscription) = (&gateway.context.settings.webhooks, &task.subscription);

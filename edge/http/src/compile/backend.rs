@@ -1,0 +1,75 @@
+//! Where the requests of a route go, and under which rules.
+
+use std::time::Duration;
+
+use tidegate_edge_core::endpoint::time_limit;
+use tidegate_model::api::Api;
+
+use crate::{
+    cors::Cors,
+    endpoint::{Endpoints, Failover},
+};
+
+/// Applies if an endpoint has no read timeout.
+const CALL_TIMEOUT_MAX: Duration = Duration::from_secs(24 * 3600);
+
+/// The endpoints, retries and CORS rules of a route. The request path reads them from its route, never from the API.
+#[derive(Debug, Default)]
+pub struct Backend {
+    /// Its endpoints; none for a message API.
+    pub endpoints: Endpoints,
+    /// Retry settings for endpoint calls, if enabled.
+    pub failover: Option<Failover>,
+    /// Its CORS rules, if any.
+    pub cors: Option<Cors>,
+    /// How long its endpoints may take over all attempts, in addition to the edge's request timeout.
+    pub extra_timeout: Option<Duration>,
+}
+
+impl Backend {
+    pub(super) fn new(api: &Api, endpoints: Endpoints, cors: Option<Cors>) -> Self {
+        Self {
+            endpoints,
+            failover: Failover::compile(api.failover.as_ref()),
+            cors,
+            extra_timeout: api.kind.is_ai().then(|| call_timeout(api)),
+        }
+    }
+
+    /// Whether the fast path can call it.
+    pub(super) fn is_passthrough(&self) -> bool {
+        let Self {
+            endpoints,
+            failover,
+            cors,
+            extra_timeout,
+        } = self;
+        !endpoints.needs_exchange()
+            && failover.is_none()
+            && cors.is_none()
+            && extra_timeout.is_none()
+    }
+}
+
+fn call_timeout(api: &Api) -> Duration {
+    let configurations = api.endpoint_groups.iter().flat_map(|group| {
+        let discovered = group
+            .discovery()
+            .map(|_| group.discovered_http_configuration());
+        group
+            .endpoints
+            .iter()
+            .map(|endpoint| endpoint.http_configuration(group))
+            .chain(discovered)
+    });
+    let longest = configurations
+        .flatten()
+        .map(|configuration| time_limit(configuration.http.read_timeout_ms))
+        .max();
+    let failover = api.failover.as_ref().filter(|failover| failover.enabled);
+    let attempts = failover.map_or(1, |failover| failover.max_retries.saturating_add(1));
+    longest
+        .unwrap_or_default()
+        .saturating_mul(attempts)
+        .min(CALL_TIMEOUT_MAX)
+}

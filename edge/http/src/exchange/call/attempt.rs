@@ -1,0 +1,255 @@
+//! One call to one endpoint.
+
+use std::{
+    sync::Arc,
+    time::{Duration, Instant},
+};
+
+use http::header::{ACCEPT_ENCODING, SET_COOKIE};
+use tidegate_edge_core::spans::finish_client_span;
+use tidegate_edge_transport::{
+    body::Body,
+    message::{RequestParts, Response},
+    upstream::{UpstreamError, UpstreamReply},
+};
+use tidegate_policy::{Exchange, ExchangeResponse, Failure, RequestStream as _};
+
+use super::{
+    body_limit::limited,
+    ejection::AwaitedCall,
+    redirect::SentRequest,
+    request_head::build_head,
+    transfer::{EndpointCall, Transfer},
+};
+use crate::{
+    endpoint::{Destination, RuledGroup},
+    exchange::{
+        failures::{connection_error, no_endpoint, upstream_failure},
+        outcome::Class,
+    },
+    forwarded_headers::{filter_trailers, remove_shadowing},
+    metrics::upstream_error_kind,
+};
+
+/// Why an attempt got no response.
+pub(in crate::exchange) enum AttemptError {
+    /// No endpoint is available, or none has the requested name.
+    NoEndpoint,
+    /// The request itself cannot be sent anywhere.
+    Request(Box<Failure>),
+    /// The endpoint did not respond.
+    Upstream(UpstreamError),
+    /// The endpoint responded with a redirect, whose target did not respond.
+    Redirect(UpstreamError),
+    /// No response head came within the time of one attempt.
+    Slow,
+}
+
+impl AttemptError {
+    pub(in crate::exchange) fn into_failure(self, exchange: &Exchange) -> Box<Failure> {
+        match self {
+            AttemptError::NoEndpoint => no_endpoint(),
+            AttemptError::Request(failure) => failure,
+            AttemptError::Upstream(error) | AttemptError::Redirect(error) => {
+                upstream_failure(error, exchange.request.body_limit.as_deref())
+            }
+            AttemptError::Slow => Box::new(connection_error()),
+        }
+    }
+
+    /// Whether an endpoint may have acted on the request.
+    pub(in crate::exchange) fn may_be_processed(&self) -> bool {
+        match self {
+            Self::NoEndpoint | Self::Request(_) => false,
+            Self::Upstream(error) => !error.is_connect_failure(),
+            Self::Redirect(_) | Self::Slow => true,
+        }
+    }
+
+    /// False for a fault of the client or a limit of the edge, which must neither eject an endpoint nor open a circuit.
+    pub(super) fn is_endpoint_fault(&self) -> bool {
+        use UpstreamError::{Request, RequestBody, Shed};
+        !matches!(
+            self,
+            Self::Request(_) | Self::Upstream(Request(_) | RequestBody(_) | Shed(_))
+        )
+    }
+}
+
+impl From<Box<Failure>> for AttemptError {
+    fn from(failure: Box<Failure>) -> Self {
+        Self::Request(failure)
+    }
+}
+
+/// Calls the next endpoint, and leaves its response in the exchange. `follow` may wrap the body, to report failures inside it.
+pub(in crate::exchange) async fn attempt(
+    exchange: &mut Exchange,
+    transfer: &mut Transfer<'_>,
+    follow: impl FnOnce(&mut ExchangeResponse, &mut Body),
+) -> Result<(), AttemptError> {
+    let (gateway, backend) = (transfer.gateway, transfer.route.backend);
+    let destination = transfer
+        .balancing
+        .next(exchange, gateway, &backend.endpoints);
+    let destination = destination.ok_or(AttemptError::NoEndpoint)?;
+    let (target, group) = (destination.target(), destination.group);
+    let endpoint = destination.endpoint.clone();
+    let mut parts = build_head(exchange, &destination)?;
+    complete_head(&mut parts, exchange, transfer);
+    let spans = transfer.spans.as_deref_mut();
+    let span = spans.and_then(|spans| spans.attempt(&endpoint.name, target, &mut parts));
+    let body = start_body(&parts, exchange, transfer, &destination)?;
+    let in_flight = group.and_then(|group| {
+        transfer.balancing.tried.push(Arc::clone(&endpoint));
+        group.begin(&endpoint)
+    });
+    let path = gateway.has_records.then(|| parts.uri.path().to_owned());
+    let started = Instant::now();
+    let sent_head = SentRequest::save(&endpoint, target, &exchange.request, &parts);
+    let sending = gateway.pools.send_parts(target, &mut parts, body);
+    let sent = match &backend.failover {
+        None => Some(sending.await),
+        Some(failover) => within(failover.slow_call, transfer, Box::pin(sending)).await,
+    };
+    let duration = started.elapsed();
+    let status = sent
+        .as_ref()
+        .and_then(|sent| Some(sent.as_ref().ok()?.response.status));
+    endpoint
+        .traffic
+        .count(gateway.metrics.number(), status, duration);
+    if let Some(span) = span {
+        let result = sent.as_ref().map_or(Err("timeout"), |sent| {
+            sent.as_ref().map_err(upstream_error_kind)
+        });
+        finish_client_span(span, result.map(|reply| reply.response.status));
+    }
+    transfer.called = Some(EndpointCall {
+        destination,
+        path,
+        duration,
+    });
+    let mut reply = match sent {
+        Some(Ok(reply)) => reply,
+        failed => return Err(fail(failed.and_then(Result::err), transfer)),
+    };
+    let head = || Class::of_response(reply.response.status, &reply.response.headers);
+    let open = transfer
+        .awaited
+        .take()
+        .and_then(|call| call.respond(head()));
+    if let Some(sent) = sent_head {
+        let followed = Box::pin(sent.follow(reply, gateway, &endpoint));
+        reply = followed.await.map_err(AttemptError::Redirect)?;
+    }
+    if let Some(cookie) = group.and_then(|group| group.cookie(&endpoint, exchange)) {
+        reply.response.headers.append(SET_COOKIE, cookie);
+    }
+    if let Some(in_flight) = in_flight {
+        in_flight.until_end_of(&mut reply);
+    }
+    store_reply(reply, exchange, transfer);
+    follow(&mut exchange.response, &mut transfer.response_body);
+    if let Some(call) = open {
+        transfer.on_body_end(move |class| call.end(class));
+    }
+    Ok(())
+}
+
+#[inline]
+fn complete_head(parts: &mut RequestParts, exchange: &Exchange, transfer: &Transfer<'_>) {
+    let forwarding = &transfer.gateway.context.settings.forwarding;
+    forwarding.add_headers(&exchange.request, transfer.peer, &mut parts.headers);
+    if transfer.reads_response {
+        parts.headers.discard(&ACCEPT_ENCODING);
+    }
+    remove_shadowing(&mut parts.headers, &exchange.request.unusual_names);
+    parts.interim = transfer.interim.clone();
+}
+
+/// Returns the body of an attempt. From here on, the attempt counts towards an ejection.
+#[inline]
+fn start_body(
+    parts: &RequestParts,
+    exchange: &mut Exchange,
+    transfer: &mut Transfer<'_>,
+    destination: &Destination<'_>,
+) -> Result<Body, Box<Failure>> {
+    let ejector = destination.group.and_then(RuledGroup::ejector);
+    if ejector.is_some() {
+        // Its progress tells a slow client from an endpoint that hangs.
+        transfer.record_request(exchange, 0);
+    }
+    let request = &mut exchange.request;
+    request.content.compact(&transfer.services.shares);
+    let lost = || connection_error().with_cause("the request's stream cannot be repeated");
+    let body = match (request.content.bytes(), &transfer.recorded) {
+        (Some(content), _) => Body::full(content.clone()),
+        (None, Some(recorded)) => recorded.restart().ok_or_else(lost)?,
+        (None, None) => limited(
+            std::mem::take(&mut transfer.request_body),
+            request.body_limit.as_deref(),
+        ),
+    };
+    if let Some(ejector) = ejector {
+        let upload = transfer.request_stream();
+        transfer.awaited = Some(AwaitedCall::begin(ejector, &destination.endpoint, upload));
+    }
+    let body = filter_trailers(body, &parts.headers, destination.target().options().version);
+    let Some(capture) = &mut transfer.capture else {
+        return Ok(body);
+    };
+    let path = capture.logged_uri(&parts.uri);
+    Ok(capture.endpoint_request(&parts.method, path, &parts.headers, body))
+}
+
+/// Gives up `sending` when the endpoint has taken `limit`. The time in which an upload waits for its client does not count.
+async fn within<F: Future + Unpin>(
+    limit: Duration,
+    transfer: &Transfer<'_>,
+    mut sending: F,
+) -> Option<F::Output> {
+    let mut left = limit;
+    loop {
+        match tokio::time::timeout(left, &mut sending).await {
+            Ok(sent) => return Some(sent),
+            Err(_elapsed) => {
+                left = limit.checked_sub(transfer.recorded.as_ref()?.endpoint_wait())?
+            }
+        }
+    }
+}
+
+/// Records an attempt without a response. One without an `error` was too slow.
+fn fail(error: Option<UpstreamError>, transfer: &mut Transfer<'_>) -> AttemptError {
+    let error = error.inspect(|error| transfer.gateway.metrics.upstream_failed(error));
+    let error = error.map_or(AttemptError::Slow, AttemptError::Upstream);
+    if let Some(call) = transfer.awaited.take() {
+        call.fail(error.is_endpoint_fault());
+    }
+    error
+}
+
+/// Makes the endpoint's reply the response of the exchange.
+fn store_reply(mut reply: UpstreamReply, exchange: &mut Exchange, transfer: &mut Transfer<'_>) {
+    if let Some(capture) = &mut transfer.capture {
+        let Response {
+            status,
+            headers,
+            body,
+        } = &mut *reply.response;
+        *body = capture.endpoint_response(*status, headers, std::mem::take(body));
+    }
+    let Response {
+        status,
+        headers,
+        body,
+    } = *reply.response;
+    exchange.response.status = status;
+    // Merge the endpoint's headers with those that request steps set on the response.
+    exchange.response.headers.merge(headers);
+    transfer.has_responded = true;
+    transfer.response_body = body;
+    transfer.upgrade = reply.upgrade;
+}

@@ -1,0 +1,73 @@
+//! Chooses the endpoint of each attempt.
+
+use std::sync::Arc;
+
+use tidegate_expression::{Text, Value};
+use tidegate_policy::Exchange;
+
+use crate::{
+    endpoint::{Caller, CompiledEndpoint, Destination, Endpoints},
+    exchange::Gateway,
+};
+
+/// What decides the endpoint of a request, besides the rules of its backend.
+#[derive(Default)]
+pub(in crate::exchange) struct Balancing<'s> {
+    /// The endpoints of all attempts, if the backend has balancing rules.
+    pub(super) tried: Vec<Arc<CompiledEndpoint>>,
+    pinned: Option<Box<Destination<'s>>>,
+    /// A choice for the next attempt, with the value of `request.endpoint` that it was made for.
+    peeked: Option<Box<(Destination<'s>, Option<Text>)>>,
+}
+
+impl<'s> Balancing<'s> {
+    /// Sends all further attempts to `destination`, unless a policy routes them.
+    pub(in crate::exchange) fn pin(&mut self, destination: Destination<'s>) {
+        self.pinned = Some(Box::new(destination));
+    }
+
+    /// Chooses for the next attempt ahead of it, and returns the name of the group.
+    pub(in crate::exchange) fn peek_group(
+        &mut self,
+        exchange: &Exchange,
+        gateway: &Gateway,
+        endpoints: &'s Endpoints,
+    ) -> Option<&'s str> {
+        let next = self.next(exchange, gateway, endpoints)?;
+        let group = next.group;
+        self.peeked = Some(Box::new((next, routed(exchange).and_then(Value::to_text))));
+        Some(group?.name())
+    }
+
+    /// Returns where the next attempt goes.
+    pub(super) fn next(
+        &mut self,
+        exchange: &Exchange,
+        gateway: &Gateway,
+        endpoints: &'s Endpoints,
+    ) -> Option<Destination<'s>> {
+        let (routed, tried) = (routed(exchange), &self.tried);
+        if let Some(peeked) = self.peeked.take()
+            && peeked.1 == routed.and_then(Value::to_text)
+        {
+            return Some(peeked.0);
+        }
+        let caller = Some(Caller { exchange, tried });
+        match routed {
+            None | Some(Value::Null) if self.pinned.is_some() => self.pinned.as_deref().cloned(),
+            None | Some(Value::Null) => {
+                gateway.random(|random| endpoints.choose(None, caller, random))
+            }
+            Some(routed) => {
+                let text = routed.to_text()?;
+                // A policy chose the target, possibly from client input.
+                let allowed = gateway.context.settings.services.outbound.addresses.clone();
+                gateway.random(|random| endpoints.route(&text, caller, random, allowed))
+            }
+        }
+    }
+}
+
+fn routed(exchange: &Exchange) -> Option<&Value> {
+    exchange.attributes.get_platform("request.endpoint")
+}

@@ -1,0 +1,101 @@
+//! Counts the outcome of a call towards the ejection of its endpoint.
+
+use std::{
+    rc::Rc,
+    sync::{Arc, Weak},
+    time::{Duration, Instant},
+};
+
+use tidegate_edge_core::outcome::Outcome;
+use tidegate_policy::RequestStream;
+
+use crate::{
+    endpoint::{CompiledEndpoint, Ejector},
+    exchange::outcome::Class,
+};
+
+const NO_RESPONSE: &str = "no response";
+
+/// A call whose outcome is still open. A long stream must not keep its configuration alive.
+pub(super) struct OpenCall {
+    ejector: Weak<Ejector>,
+    endpoint: Arc<CompiledEndpoint>,
+}
+
+impl OpenCall {
+    pub(super) fn end(&self, class: Class) {
+        if let Some(has_failed) = class.has_failed() {
+            self.record(has_failed.then(|| class.error_key.unwrap_or("server error")));
+        }
+    }
+
+    fn record(&self, failure: Option<&'static str>) {
+        if let Some(ejector) = self.ejector.upgrade() {
+            ejector.record(&self.endpoint, failure);
+        }
+    }
+}
+
+/// A call that waits for its response head. Dropping it means that its client has left.
+pub(super) struct AwaitedCall {
+    call: Option<OpenCall>,
+    started: Instant,
+    upload: Option<Rc<dyn RequestStream>>,
+}
+
+impl AwaitedCall {
+    pub(super) fn begin(
+        ejector: &Arc<Ejector>,
+        endpoint: &Arc<CompiledEndpoint>,
+        upload: Option<Rc<dyn RequestStream>>,
+    ) -> Box<Self> {
+        Box::new(Self {
+            call: Some(OpenCall {
+                ejector: Arc::downgrade(ejector),
+                endpoint: Arc::clone(endpoint),
+            }),
+            started: Instant::now(),
+            upload,
+        })
+    }
+
+    /// Takes the class of the response head. Returns the call if its body has yet to decide.
+    pub(super) fn respond(mut self, head: Class) -> Option<OpenCall> {
+        let call = self.call.take()?;
+        if head.outcome != Outcome::Success {
+            call.end(head);
+            return None;
+        }
+        call.endpoint.outlier.record_latency(self.waited());
+        Some(call)
+    }
+
+    /// Ends a call that got no response.
+    pub(super) fn fail(mut self, is_endpoint_fault: bool) {
+        if let Some(call) = self.call.take().filter(|_| is_endpoint_fault) {
+            call.record(Some(NO_RESPONSE));
+        }
+    }
+
+    /// A client can cause a timeout with a slow upload, so such a call counts as if its client had left.
+    pub(super) fn time_out(self) {
+        if self.upload.is_none() {
+            self.fail(true);
+        }
+    }
+
+    fn waited(&self) -> Duration {
+        let upload = self.upload.as_ref();
+        upload.map_or_else(|| self.started.elapsed(), |upload| upload.endpoint_wait())
+    }
+}
+
+impl Drop for AwaitedCall {
+    fn drop(&mut self) {
+        if let Some(call) = &self.call
+            && call.endpoint.outlier.is_hang(self.waited())
+        {
+            call.record(Some(NO_RESPONSE));
+        }
+    }
+}

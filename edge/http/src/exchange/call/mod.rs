@@ -1,0 +1,18 @@
+//! Calls the endpoints of a backend. Source: Gravitee APIM 4.6.
+
+mod attempt;
+mod balancing;
+mod body_limit;
+mod classify;
+mod ejection;
+pub(super) mod failover;
+mod recorded_body;
+mod redirect;
+mod request_head;
+mod transfer;
+
+pub(super) use self::{
+    attempt::attempt,
+    request_head::apply_endpoint_headers,
+    transfer::{EndpointCall, Transfer},
+};

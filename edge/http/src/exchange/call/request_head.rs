@@ -1,0 +1,111 @@
+//! Builds the head of a request to an endpoint.
+
+use http::{
+    HeaderValue, Method, StatusCode, Version,
+    header::{
+        ACCEPT_ENCODING, CONTENT_LENGTH, HOST, PROXY_AUTHENTICATE, PROXY_AUTHORIZATION, TRAILER,
+        UPGRADE,
+    },
+};
+use tidegate_edge_core::error_keys;
+use tidegate_edge_transport::{
+    message::RequestParts,
+    upstream::{TargetPath, upstream_target},
+};
+use tidegate_expression::{Text, Value};
+use tidegate_policy::{Exchange, Failure, Headers};
+
+use crate::{
+    endpoint::{CompiledEndpoint, Destination},
+    exchange::failures::invalid_uri,
+};
+
+pub(super) fn build_head(
+    exchange: &Exchange,
+    destination: &Destination<'_>,
+) -> Result<RequestParts, Box<Failure>> {
+    let method = method(exchange)?;
+    let overrides = exchange
+        .attributes
+        .get_platform("request.endpoint.override");
+    let is_overridden = overrides
+        .and_then(Value::to_text)
+        .is_some_and(|text| text.as_str() == "true");
+    let replaced = TargetPath::default();
+    let base = match (
+        &destination.target_override,
+        is_overridden && destination.path.is_some(),
+    ) {
+        (Some((_, path)), _) => path,
+        (None, true) => &replaced,
+        (None, false) => &destination.endpoint.path,
+    };
+    let own_query = exchange.request.query.to_text();
+    let (path, query) = match &destination.path {
+        None => (exchange.request.path.info(), own_query),
+        Some((path, routed)) => (path.as_str(), joined(own_query, routed.as_deref())),
+    };
+    let (uri, raw_target) =
+        upstream_target(base, path, query.as_deref()).ok_or_else(invalid_uri)?;
+    // The exchange keeps its copy: a call may be retried, and response steps and errors read the
+    // request.
+    let mut headers = exchange.request.headers.clone();
+    if destination.endpoint.propagated.host
+        && let Ok(host) = HeaderValue::from_str(exchange.request.host())
+        && !host.is_empty()
+    {
+        headers.set(HOST, host);
+    }
+    apply_endpoint_headers(&mut headers, &destination.endpoint);
+    Ok(RequestParts {
+        method,
+        uri,
+        raw_target,
+        version: Version::HTTP_11,
+        headers,
+        ..RequestParts::default()
+    })
+}
+
+/// Removes the request headers that must not reach the endpoint, and sets its configured ones.
+pub(in crate::exchange) fn apply_endpoint_headers(
+    headers: &mut Headers,
+    endpoint: &CompiledEndpoint,
+) {
+    headers.discard(&CONTENT_LENGTH);
+    headers.discard(&PROXY_AUTHENTICATE);
+    headers.discard(&PROXY_AUTHORIZATION);
+    if headers.find(&UPGRADE).is_none() {
+        headers.discard(&TRAILER);
+    }
+    if !endpoint.propagated.accept_encoding {
+        headers.discard(&ACCEPT_ENCODING);
+    }
+    for (name, value) in &endpoint.headers {
+        headers.put(name, value);
+    }
+}
+
+fn joined(own: Option<Text>, routed: Option<&str>) -> Option<Text> {
+    match (own, routed) {
+        (own, None | Some("")) => own,
+        (None, Some(routed)) => Some(Text::from(routed)),
+        (Some(own), Some(routed)) => Some(Text::from(format!("{own}&{routed}"))),
+    }
+}
+
+/// The client's method, unless a policy chose another.
+pub(super) fn method(exchange: &Exchange) -> Result<Method, Box<Failure>> {
+    let Some(chosen) = exchange
+        .attributes
+        .get_platform("request.method")
+        .and_then(Value::to_text)
+    else {
+        return Ok(exchange.request.method.clone());
+    };
+    Method::from_bytes(chosen.as_bytes()).map_err(|_invalid| {
+        let failure =
+            Failure::new(StatusCode::BAD_REQUEST).with_key(error_keys::INVALID_HTTP_METHOD);
+        Box::new(failure.with_message("Invalid HTTP method"))
+    })
+}

@@ -1,0 +1,257 @@
+//! The state of an exchange that policies do not see: its route, its streaming bodies and its calls.
+
+use std::{net::IpAddr, rc::Rc, time::Duration};
+
+use http::{HeaderMap, HeaderValue};
+use http_body::Body as _;
+use tidegate_edge_messages::StreamFailure;
+use tidegate_edge_transport::{body::Body, message::InterimResponses, upstream::UpgradedIo};
+use tidegate_policy::{Exchange, ExchangeResponse, Failure, Headers, RequestStream, Services};
+
+use super::{
+    balancing::Balancing, body_limit::limited, ejection::AwaitedCall, recorded_body::RecordedBody,
+};
+use crate::{
+    analytics::Capture,
+    endpoint::Destination,
+    exchange::{
+        Gateway,
+        content_coding::{decode_request, decode_response},
+        failures::{body_failure, response_failure},
+        spans::RequestSpans,
+        worker_snapshot::Route,
+    },
+};
+
+/// A call that was made, for the access log.
+#[derive(Debug)]
+pub(in crate::exchange) struct EndpointCall<'s> {
+    pub(in crate::exchange) destination: Destination<'s>,
+    /// Path of the call, without its query.
+    pub(in crate::exchange) path: Option<String>,
+    /// Time to the response head.
+    pub(in crate::exchange) duration: Duration,
+}
+
+/// What the pipeline, the protocol and the calls share besides the [`Exchange`].
+pub(in crate::exchange) struct Transfer<'s> {
+    pub(in crate::exchange) gateway: &'s Gateway,
+    pub(in crate::exchange) route: &'s Route<'s>,
+    /// The services of the API, whose use counts against its shares.
+    pub(in crate::exchange) services: &'s Services,
+    /// Address of the connection's peer.
+    pub(super) peer: IpAddr,
+    pub(in crate::exchange) client_identifier: Option<HeaderValue>,
+    pub(in crate::exchange) request_body: Body,
+    /// Takes the place of `request_body` when attempts need to repeat it, or to know its progress.
+    pub(super) recorded: Option<Rc<RecordedBody>>,
+    /// Where the endpoint's interim responses go.
+    pub(super) interim: InterimResponses,
+    pub(in crate::exchange) balancing: Balancing<'s>,
+    /// The call that waits for its response head, if its group ejects endpoints.
+    pub(super) awaited: Option<Box<AwaitedCall>>,
+    pub(in crate::exchange) called: Option<EndpointCall<'s>>,
+    /// Whether the protocol reads responses as they pass, so that they must not be compressed.
+    pub(in crate::exchange) reads_response: bool,
+    /// Whether the response holds the responder's headers, in addition to those that request steps
+    /// set.
+    pub(in crate::exchange) has_responded: bool,
+    pub(in crate::exchange) response_body: Body,
+    /// Whether that body is known to have no end, so that not even a step gets to read it.
+    pub(in crate::exchange) is_endless: bool,
+    /// Trailers of a response whose body was buffered. gRPC carries its status there.
+    pub(in crate::exchange) response_trailers: Option<HeaderMap>,
+    pub(in crate::exchange) upgrade: Option<Box<UpgradedIo>>,
+    /// Runs once the body, which steps may change but not replace, is written to the client.
+    pub(in crate::exchange) on_written: Option<Box<dyn FnOnce()>>,
+    /// Why the response is an error of the edge.
+    pub(in crate::exchange) error: Option<Box<Failure>>,
+    /// Where the protocol notes a failure inside the response's stream.
+    pub(in crate::exchange) stream_failure: Option<StreamFailure>,
+    /// Present while the messages of the exchange are logged.
+    pub(in crate::exchange) capture: Option<Box<Capture>>,
+    /// Present if the API is traced.
+    pub(in crate::exchange) spans: Option<Box<RequestSpans>>,
+}
+
+/// The result of reading a body.
+type Read = Result<(), Box<Failure>>;
+
+impl<'s> Transfer<'s> {
+    #[inline]
+    pub(in crate::exchange) fn new(
+        gateway: &'s Gateway,
+        route: &'s Route<'s>,
+        peer: IpAddr,
+        request_body: Body,
+        interim: InterimResponses,
+    ) -> Self {
+        Self {
+            gateway,
+            route,
+            services: route.services(&gateway.services),
+            peer,
+            client_identifier: None,
+            request_body,
+            recorded: None,
+            interim,
+            balancing: Balancing::default(),
+            awaited: None,
+            called: None,
+            reads_response: false,
+            has_responded: false,
+            response_body: Body::Empty,
+            is_endless: false,
+            response_trailers: None,
+            upgrade: None,
+            on_written: None,
+            error: None,
+            stream_failure: None,
+            capture: None,
+            spans: None,
+        }
+    }
+
+    /// Returns the request timeout.
+    #[inline]
+    pub(in crate::exchange) fn timeout(&self) -> Option<Duration> {
+        let limit = self.gateway.context.settings.request_timeout?;
+        let extra = self.route.backend.extra_timeout;
+        Some(extra.map_or(limit, |extra| limit.saturating_add(extra)))
+    }
+
+    /// Returns the size of the largest body that is kept in memory.
+    pub(in crate::exchange) fn bytes_max(&self) -> u64 {
+        self.gateway.context.settings.content_bytes_max
+    }
+
+    /// True for a client whose certificate is valid only for other APIs. Nothing runs for it before the plans reject it.
+    pub(in crate::exchange) fn is_client_excluded(&self, exchange: &Exchange) -> bool {
+        let tls = exchange.request.tls.as_ref();
+        tls.is_some_and(|tls| self.route.served.subscriptions.excludes(tls))
+    }
+
+    /// Sets the attribute `request.endpoint` to the name of the endpoint that was called last,
+    /// unless a policy has set it.
+    ///
+    /// Call it only when no further attempt follows, because the attribute would route that
+    /// attempt.
+    pub(in crate::exchange) fn set_endpoint_attribute(&self, exchange: &mut Exchange) {
+        let attributes = &mut exchange.attributes;
+        if let Some(called) = &self.called
+            && attributes.get_platform("request.endpoint").is_none()
+        {
+            attributes.set_platform("request.endpoint", &*called.destination.endpoint.name);
+        }
+    }
+
+    /// Replaces the response body, buffered or not, and drops what belonged to it.
+    pub(in crate::exchange) fn replace_body(&mut self, exchange: &mut Exchange, mut body: Body) {
+        if let Body::Full(content) = &mut body {
+            self.services.shares.charge_bytes(content);
+        }
+        exchange.response.content.take();
+        (self.response_body, self.is_endless) = (body, false);
+        (self.response_trailers, self.upgrade, self.on_written) = (None, None, None);
+    }
+
+    /// Notes that a timeout has cancelled the call that was waiting, if there is one.
+    pub(in crate::exchange) fn time_out_call(&mut self) {
+        if let Some(call) = self.awaited.take() {
+            call.time_out();
+        }
+    }
+
+    /// Prepares for another attempt. `before` has the response headers that request steps have set.
+    pub(in crate::exchange) fn discard_response(
+        &mut self,
+        exchange: &mut Exchange,
+        before: &Headers,
+    ) {
+        self.time_out_call();
+        self.replace_body(exchange, Body::Empty);
+        self.has_responded = false;
+        exchange.response = ExchangeResponse {
+            headers: before.clone(),
+            compression: exchange.response.compression.take(),
+            ..ExchangeResponse::default()
+        };
+    }
+
+    /// Makes the request repeatable: buffers its body, or records a stream as it passes.
+    pub(in crate::exchange) async fn keep_request(&mut self, exchange: &mut Exchange) -> Read {
+        if exchange.request.is_stream() {
+            self.record_request(exchange, self.bytes_max());
+            return Ok(());
+        }
+        self.read_request(exchange).await
+    }
+
+    /// Follows a request body that is still arriving, and keeps it while it is within `bytes_max`.
+    pub(super) fn record_request(&mut self, exchange: &Exchange, bytes_max: u64) {
+        let request = &exchange.request;
+        if request.content.bytes().is_none() && !self.request_body.is_end_stream() {
+            let body = limited(
+                std::mem::take(&mut self.request_body),
+                request.body_limit.as_deref(),
+            );
+            self.recorded = Some(RecordedBody::new(body, bytes_max, &self.services.shares));
+        }
+    }
+
+    pub(in crate::exchange) fn request_stream(&self) -> Option<Rc<dyn RequestStream>> {
+        Some(self.recorded.clone()?)
+    }
+
+    /// Reads and decodes the request body for steps, once.
+    pub(in crate::exchange) async fn buffer_request(&mut self, exchange: &mut Exchange) -> Read {
+        self.read_request(exchange).await?;
+        decode_request(&mut exchange.request, self.bytes_max(), self.services).await
+    }
+
+    /// Reads and decodes the response body, once.
+    pub(in crate::exchange) async fn buffer_response(
+        &mut self,
+        exchange: &mut Exchange,
+        bytes_max: u64,
+    ) -> Read {
+        self.read_response(exchange, bytes_max).await?;
+        decode_response(&mut exchange.response, bytes_max, self.services).await
+    }
+
+    /// Reads the request's body into the exchange, if it is not there yet.
+    async fn read_request(&mut self, exchange: &mut Exchange) -> Read {
+        if exchange.request.content.bytes().is_some() {
+            return Ok(());
+        }
+        let body = std::mem::take(&mut self.request_body);
+        let limit = exchange.request.body_limit.as_deref();
+        let bytes_max = self
+            .bytes_max()
+            .min(limit.map_or(u64::MAX, |limit| limit.bytes_max));
+        let (content, _trailers) = body
+            .collect_with_trailers(bytes_max, Some(&self.services.shares))
+            .await
+            .map_err(|error| Box::new(body_failure(&error, limit).with_cause(error)))?;
+        exchange.request.content.set(content);
+        Ok(())
+    }
+
+    /// Reads the response's body into the exchange, if it is not there yet.
+    pub(in crate::exchange) async fn read_response(
+        &mut self,
+        exchange: &mut Exchange,
+        bytes_max: u64,
+    ) -> Result<(), Box<Failure>> {
+        if self.is_endless || self.upgrade.is_some() || exchange.response.content.bytes().is_some()
+        {
+            return Ok(());
+        }
+        let body = std::mem::take(&mut self.response_body);
+        let read = body.collect_with_trailers(bytes_max, Some(&self.services.shares));
+        let (content, trailers) = read.await.map_err(response_failure)?;
+        exchange.response.content.set(content);
+        self.response_trailers = trailers;
+        Ok(())
+    }
+}

@@ -1,0 +1,196 @@
+//! The request handler of one worker: routes each request to the fast path, or to the pipeline with its protocol.
+
+use std::{panic::AssertUnwindSafe, pin::pin, rc::Rc};
+
+use futures::FutureExt as _;
+use http::{Method, StatusCode};
+use tidegate_edge_core::analytics::Dimensions;
+use tidegate_edge_transport::{
+    message::{Request, RequestParts},
+    server::{ConnectionInfo, Handler, Rejection, Reply},
+};
+use tidegate_policy::budget::{Budgets, Shed};
+
+use super::{
+    access_record::{PendingRecord, RequestSummary},
+    acme_challenge, admission,
+    collection::Completion,
+    ending::Observers,
+    fast_path::FastPath,
+    gateway::{Arrival, Gateway},
+    llm::Llm,
+    mcp::{self, Mcp},
+    messages::Messages,
+    outcome::Class,
+    pipeline::{InFlight, RequestPipeline, TraceOutcome},
+    protocol::{AnyProtocol, Proxy},
+    transaction_ids, webhooks,
+    worker_snapshot::{Route, WorkerSnapshot},
+};
+use crate::{compile::ApiProtocol, error_response};
+
+/// Returns the protocol of a request. `Proxy` has no state, so its box allocates nothing.
+#[inline]
+fn protocol_of<'s>(route: &'s Route<'s>, connection: &ConnectionInfo) -> Box<AnyProtocol<'s>> {
+    match &route.served.api.protocol {
+        ApiProtocol::Proxy => Box::new(Proxy),
+        ApiProtocol::Messages(api) => Box::new(Messages::new(api)),
+        ApiProtocol::Llm(models) => Box::new(Llm::new(models)),
+        ApiProtocol::Mcp(api) => Box::new(Mcp::new(api, connection.server_id)),
+    }
+}
+
+impl Handler for Gateway {
+    async fn handle(&self, mut request: Request, connection: &Rc<ConnectionInfo>) -> Reply {
+        let certificates = &self.context.settings.certificates;
+        if certificates.is_in_use()
+            && let Some(response) = acme_challenge::respond(certificates, &request.parts)
+        {
+            return Reply::Response(response);
+        }
+        let snapshot = self.current();
+        let route = snapshot.route(&request.parts, connection.server_id);
+        let Some(route) = route
+            .or_else(|| mcp::route_metadata(&snapshot, &mut request.parts, connection.server_id))
+        else {
+            return self.not_found(&request.parts, connection);
+        };
+        let shares = &route.services(&self.services).shares;
+        let permits = match admission::admit(shares, &mut request, connection) {
+            Ok(permits) => permits,
+            // Boxed to keep every exchange's future small.
+            Err(shed) => {
+                return Box::pin(self.shed(shed, &snapshot, &route, request, connection)).await;
+            }
+        };
+        if let Some(fast_path) = FastPath::begin(self, &snapshot, &route, &mut request, connection)
+        {
+            return permits.hold_for(fast_path.run(request).await);
+        }
+        let is_head = request.parts.method == Method::HEAD;
+        let protocol = protocol_of(&route, connection);
+        let mut in_flight = InFlight::begin(self, &snapshot, &route, protocol, request, connection);
+        in_flight.pipeline().start_spans(connection);
+        let result = {
+            // Pinned in place because the future is large.
+            let running = pin!(in_flight.pipeline().run());
+            AssertUnwindSafe(running).catch_unwind().await
+        };
+        if result.is_err() {
+            in_flight.pipeline().handle_panic();
+        }
+        permits.hold_for(in_flight.finish(is_head))
+    }
+
+    fn budgets(&self) -> Budgets {
+        self.services.budgets.clone()
+    }
+
+    fn start(self: Rc<Self>) {
+        let gateway = Rc::clone(&self);
+        tokio::task::spawn_local(async move { gateway.streams.supervise().await });
+        tokio::task::spawn_local(webhooks::serve_broker_calls(Rc::clone(&self)));
+        tokio::task::spawn_local(webhooks::supervise(self));
+    }
+
+    fn rejected(&self, reason: Rejection) {
+        self.metrics.rejected(reason);
+    }
+
+    fn connection_changed(&self, opened: bool) {
+        self.metrics.connection_changed(opened);
+    }
+
+    fn drain(&self) {
+        self.context.settings.webhooks.drain();
+        self.draining.cancel();
+    }
+
+    fn is_busy(&self) -> bool {
+        self.messages.is_busy()
+    }
+}
+
+impl Gateway {
+    /// Handles one request and reads its response, until `deadline`. Returns `None` if no API
+    /// matches its host and path.
+    pub(crate) async fn trace(
+        &self,
+        request: Request,
+        connection: &ConnectionInfo,
+        deadline: tokio::time::Instant,
+    ) -> Option<TraceOutcome> {
+        let snapshot = self.current();
+        let route = snapshot.route(&request.parts, connection.server_id)?;
+        let (protocol, arrival) = (protocol_of(&route, connection), Arrival::now());
+        let mut pipeline =
+            RequestPipeline::begin(self, &route, protocol, request, connection, arrival);
+        Some(pipeline.trace(arrival, deadline).await)
+    }
+
+    /// Responds to a request that was not admitted, and records it.
+    async fn shed(
+        &self,
+        shed: Shed,
+        snapshot: &WorkerSnapshot,
+        route: &Route<'_>,
+        request: Request,
+        connection: &ConnectionInfo,
+    ) -> Reply {
+        let is_head = request.parts.method == Method::HEAD;
+        let protocol = protocol_of(route, connection);
+        let mut in_flight = InFlight::begin(self, snapshot, route, protocol, request, connection);
+        in_flight.pipeline().shed(shed).await;
+        in_flight.finish(is_head)
+    }
+
+    fn not_found(&self, request: &RequestParts, connection: &ConnectionInfo) -> Reply {
+        let arrival = Arrival::now();
+        let mut response = error_response::no_context_path(&request.headers);
+        let headers = &mut response.headers;
+        let ids = transaction_ids::TransactionIds::of(&request.headers, &self.ids);
+        ids.write(headers);
+        let (status, latency) = (StatusCode::NOT_FOUND, arrival.instant.elapsed());
+        self.metrics.record_response(&self.no_api, status, latency);
+        let mut reply = Reply::Response(Box::new(response));
+        let is_head = request.method == Method::HEAD;
+        let outcome = Class::UNMATCHED.outcome;
+        let counted = self.analytics.as_ref().map(|recorder| {
+            let completion = Completion {
+                dimensions: Dimensions {
+                    status: status.as_u16(),
+                    ..Dimensions::default()
+                },
+                outcome,
+                started: arrival.instant,
+                latency,
+                now_ms: arrival.timestamp_ms,
+                upload: None,
+                has_content: false,
+            };
+            completion.count(recorder)
+        });
+        let log = self.access_log.as_ref();
+        let pending = (log.is_some() || counted.as_ref().is_some_and(|counted| counted.is_sampled))
+            .then(|| {
+                let record = RequestSummary::of(request).unrouted(
+                    &ids,
+                    connection,
+                    &self.context.node,
+                    arrival,
+                );
+                PendingRecord::new(record, log, &self.metrics)
+            });
+        let observers = Observers {
+            outcome,
+            counters: &self.no_api,
+            recorder: self.analytics.as_ref(),
+            counted,
+            span: None,
+            pending,
+            failure: None,
+        };
+        observers.follow(&mut reply, is_head, || None);
+        reply
+    }
+}

@@ -1,0 +1,63 @@
+//! Keeps the client's credentials from the provider, and the provider's from the client.
+
+use http::{
+    HeaderName, HeaderValue,
+    header::{AUTHORIZATION, CONTENT_TYPE, UPGRADE},
+};
+use tidegate_expression::Value;
+use tidegate_policy::{Exchange, ExchangeResponse, Headers};
+
+use crate::{endpoint::Provider, exchange::json_response::JSON};
+
+/// The headers that select or name an account of a provider.
+const ACCOUNT_HEADERS: [HeaderName; 6] = [
+    AUTHORIZATION,
+    HeaderName::from_static("x-api-key"),
+    HeaderName::from_static("api-key"),
+    HeaderName::from_static("openai-organization"),
+    HeaderName::from_static("openai-project"),
+    HeaderName::from_static("anthropic-organization-id"),
+];
+
+/// Returns the account headers of a request.
+pub(super) fn credentials(headers: &Headers) -> Vec<(HeaderName, HeaderValue)> {
+    ACCOUNT_HEADERS
+        .into_iter()
+        .filter_map(|name| headers.find_value(&name).map(|value| (name, value)))
+        .collect()
+}
+
+/// Removes the client's credentials, unless a step has replaced them, and all that could hide a call from its budget.
+pub(super) fn prepare_request(exchange: &mut Exchange, credentials: &[(HeaderName, HeaderValue)]) {
+    let headers = &mut exchange.request.headers;
+    for (name, sent) in credentials {
+        if headers.find(name) == Some(sent.as_bytes()) {
+            headers.discard(name);
+        }
+    }
+    headers.discard(&UPGRADE);
+    headers.set(CONTENT_TYPE, JSON);
+    exchange.request.query.remove("access_token");
+    // The model alone decides where a provider's key goes.
+    exchange
+        .attributes
+        .set_platform("request.endpoint", Value::Null);
+}
+
+/// Removes the provider's account from the headers, and its key from them and from a body that has been read.
+pub(super) fn hide_account(response: &mut ExchangeResponse, provider: &Provider) {
+    for name in ACCOUNT_HEADERS {
+        response.headers.discard(&name);
+    }
+
+    let quoting = response
+        .headers
+        .iter()
+        .filter(|(_, value)| provider.quotes_key(value.as_bytes()));
+    for name in Vec::from_iter(quoting.map(|(name, _)| name.clone())) {
+        response.headers.discard(&name);
+    }
+    if let Some(body) = response.content.take() {
+        response.content.set(provider.mask_key(body));
+    }
+}

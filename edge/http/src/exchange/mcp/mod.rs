@@ -1,0 +1,11 @@
+//! The protocol of MCP clients. The format is in `tidegate-mcp`.
+
+mod access;
+mod guards;
+mod hooks;
+mod request;
+mod response;
+mod session;
+mod state;
+
+pub(super) use self::{access::route_metadata, state::Mcp};

@@ -1,0 +1,121 @@
+//! Keeps a session of revision 2025-11-25 with its endpoint and its caller. The server cannot check the caller, because
+//! it never sees their credential. The client's session ID is `ENDPOINT.MAC.ID`, so edges store nothing.
+
+use aws_lc_rs::{
+    constant_time::verify_slices_are_equal,
+    digest::{SHA256, digest},
+};
+use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
+use http::{HeaderName, HeaderValue, StatusCode};
+use tidegate_edge_core::{
+    balance::stable_hash, error_keys::MCP_SESSION_NOT_FOUND, plan::CompiledPlan,
+};
+use tidegate_expression::Value;
+use tidegate_policy::{Exchange, Failure};
+
+use super::state::Mcp;
+use crate::{
+    endpoint::{CompiledEndpoint, Destination},
+    exchange::{call::Transfer, failures::failure, worker_snapshot::Route},
+};
+
+const SESSION_ID: HeaderName = HeaderName::from_static("mcp-session-id");
+const MAC_BYTES: usize = 16;
+
+impl<'s> Mcp<'s> {
+    /// Returns whom the plan has identified. The address of an anonymous client may change during a session.
+    fn session_owner(exchange: &Exchange, plan: &CompiledPlan) -> String {
+        let is_identified = !plan.security.is_anonymous();
+        let subscription = exchange.subscription.as_ref().filter(|_| is_identified);
+        let user = exchange
+            .attributes
+            .get_platform("user")
+            .and_then(Value::to_text);
+        [
+            subscription.map_or("", |subscription| &subscription.id),
+            user.as_deref().unwrap_or_default(),
+        ]
+        .join("\n")
+    }
+
+    /// Restores the server's session ID in a request, and sends that to its endpoint.
+    pub(super) fn pin_session(
+        &mut self,
+        exchange: &mut Exchange,
+        transfer: &mut Transfer<'s>,
+        plan: &CompiledPlan,
+    ) -> Result<(), Box<Failure>> {
+        self.caller = Self::session_owner(exchange, plan);
+        let headers = &mut exchange.request.headers;
+        let marked = headers.find_value(&SESSION_ID);
+        headers.discard(&SESSION_ID);
+        let has_sessions = self.api.tools.is_none() && !self.message.is_stateless();
+        if let Some(marked) = marked.filter(|_| has_sessions) {
+            // The status makes the client start a new session.
+            let not_found = || {
+                failure(
+                    StatusCode::NOT_FOUND,
+                    MCP_SESSION_NOT_FOUND,
+                    "Session not found",
+                )
+            };
+            let (destination, id) = self
+                .find_session(&marked, exchange, transfer)
+                .ok_or_else(not_found)?;
+            exchange.request.headers.set(SESSION_ID, id);
+            transfer.balancing.pin(destination);
+        }
+        Ok(())
+    }
+
+    /// Replaces the server's session ID in a response by the client's.
+    pub(super) fn mark_session(&self, exchange: &mut Exchange, transfer: &Transfer<'_>) {
+        if let (Some(id), Some(called)) = (
+            exchange.response.headers.find_text(&SESSION_ID),
+            &transfer.called,
+        ) && let Some(marked) = self.marked(
+            transfer.route,
+            stable_hash(&called.destination.endpoint.name),
+            id,
+        ) {
+            exchange.response.headers.set(SESSION_ID, marked);
+        }
+    }
+
+    fn marked(&self, route: &Route<'_>, endpoint: u64, id: &str) -> Option<HeaderValue> {
+        let signed = format!(
+            "MCP session\n{}\n{endpoint}\n{id}\n{}",
+            route.info.id, self.caller
+        );
+        // All edges of an environment share this key. It takes only short inputs.
+        let mac = route
+            .snapshot
+            .hasher()
+            .hash(digest(&SHA256, signed.as_bytes()).as_ref())?;
+        format!(
+            "{endpoint:x}.{}.{id}",
+            URL_SAFE_NO_PAD.encode(&mac[..MAC_BYTES])
+        )
+        .try_into()
+        .ok()
+    }
+
+    fn find_session(
+        &self,
+        marked: &HeaderValue,
+        exchange: &Exchange,
+        transfer: &Transfer<'s>,
+    ) -> Option<(Destination<'s>, HeaderValue)> {
+        let mut parts = marked.to_str().ok()?.splitn(3, '.');
+        let (hash, id) = (u64::from_str_radix(parts.next()?, 16).ok()?, parts.nth(1)?);
+        verify_slices_are_equal(
+            self.marked(transfer.route, hash, id)?.as_bytes(),
+            marked.as_bytes(),
+        )
+        .ok()?;
+        let has_session = |endpoint: &CompiledEndpoint| stable_hash(&endpoint.name) == hash;
+        let (gateway, endpoints) = (transfer.gateway, &transfer.route.backend.endpoints);
+        let found = gateway.random(|random| endpoints.choose_where(exchange, has_session, random));
+        found.zip(id.parse().ok())
+    }
+}

@@ -1,0 +1,63 @@
+//! The state of one request to an API with an MCP entrypoint.
+
+use std::sync::Arc;
+
+use bytes::Bytes;
+use serde_json::Value;
+use tidegate_mcp::{Message, RpcError};
+use tidegate_policy::Failure;
+
+use crate::compile::McpApi;
+
+pub(in crate::exchange) struct Mcp<'s> {
+    pub(super) api: &'s McpApi,
+    /// The server that has accepted the connection.
+    pub(super) server_id: &'static str,
+    pub(super) message: Arc<Message>,
+    pub(super) handling: Handling,
+    /// Whether the client has passed its plan and the checks of the protocol.
+    pub(super) is_admitted: bool,
+    /// The subscription and the user that its plan has identified.
+    pub(super) caller: String,
+    /// Whether the response, even an error, has become the result of a tool.
+    pub(super) has_result: bool,
+}
+
+/// What becomes of an MCP request.
+#[derive(Debug)]
+pub(super) enum Handling {
+    /// It is a plain request to an API that also has tools, or it has not been read.
+    Plain,
+    /// It goes to the MCP server.
+    Forward,
+    /// It has been replaced by the HTTP request of its tool. This was its body.
+    CallTool(Bytes),
+    /// The edge sends the metadata of OAuth.
+    Metadata,
+    /// The edge lists the tools.
+    ListTools,
+    /// The edge sends this response, or only accepts the message.
+    Respond(Option<Value>),
+    /// It is invalid, which only an authenticated client learns.
+    Reject(RpcError),
+    /// Its body cannot be read.
+    Fail(Box<Failure>),
+}
+
+impl<'s> Mcp<'s> {
+    pub(in crate::exchange) fn new(api: &'s McpApi, server_id: &'static str) -> Self {
+        Self {
+            api,
+            server_id,
+            message: Arc::default(),
+            handling: Handling::Plain,
+            is_admitted: false,
+            caller: String::new(),
+            has_result: false,
+        }
+    }
+
+    pub(super) fn is_plain(&self) -> bool {
+        matches!(self.handling, Handling::Plain)
+    }
+}

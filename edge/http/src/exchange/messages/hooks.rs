@@ -1,0 +1,178 @@
+//! Passes a request to a message API, and takes its response.
+
+use std::{rc::Rc, sync::Arc};
+
+use http::{HeaderValue, StatusCode};
+use tidegate_edge_core::{analytics::Dimensions, error_keys::INVALID_CLIENT_IDENTIFIER};
+use tidegate_edge_messages::{
+    MessageApi, MessageFlows, MessageRequest, MessageResponse, is_endpoint_failure, reconnect_later,
+};
+use tidegate_model::api::{HTTP_POST, SSE, WEBSOCKET};
+use tidegate_policy::{Exchange, ExchangeRequest, Failure};
+
+use super::watch::StreamWatch;
+use crate::exchange::{
+    call::{Transfer, failover},
+    client::{CLIENT_IDENTIFIER, combined, from_query},
+    failures::{Interruption, failure, no_entrypoint},
+    protocol::{Admitted, EnteredFlows, Pending, Protocol},
+    spans::RequestSpans,
+};
+
+/// With the edge's own part it must fit into the name of a RabbitMQ queue.
+const CLIENT_IDENTIFIER_BYTES_MAX: usize = 200;
+
+/// A request to a message API.
+pub(in crate::exchange) struct Messages<'s> {
+    api: &'s Arc<MessageApi>,
+    flows: MessageFlows,
+    client_identifier: String,
+}
+
+impl<'s> Protocol<'s> for Messages<'s> {
+    fn enter<'a>(
+        &'a mut self,
+        exchange: &'a mut Exchange,
+        _: &'a mut Transfer<'s>,
+    ) -> Pending<'a, Interruption> {
+        exchange.entrypoint = self.api.entrypoint(&exchange.request);
+        None
+    }
+
+    fn admit(
+        &mut self,
+        exchange: &mut Exchange,
+        _: &mut Transfer<'s>,
+        _: Admitted<'s>,
+    ) -> Result<(), Interruption> {
+        exchange.entrypoint.map(|_| ()).ok_or_else(no_entrypoint)
+    }
+
+    fn identify(
+        &self,
+        request: &ExchangeRequest,
+        computed: HeaderValue,
+        _: &HeaderValue,
+    ) -> HeaderValue {
+        let supplied = request.headers.find_value(&CLIENT_IDENTIFIER);
+        let supplied = supplied.filter(|value| !value.is_empty());
+        let supplied = supplied.or_else(|| from_query(&request.query));
+        // The client chooses its transaction ID, and with it could name the consumer group of another.
+        combined(supplied, computed, None)
+    }
+
+    fn prepare_call<'a>(
+        &'a mut self,
+        exchange: &'a mut Exchange,
+        transfer: &'a mut Transfer<'s>,
+        entered: &'a EnteredFlows<'_>,
+    ) -> Pending<'a, Interruption> {
+        const INVALID: &str = "X-Gravitee-Client-Identifier is too long or not ASCII";
+        Some(Box::pin(async move {
+            entered.require_match()?;
+            let identifier = transfer.client_identifier.as_ref();
+            self.client_identifier = identifier
+                .and_then(|identifier| identifier.to_str().ok())
+                .filter(|identifier| identifier.len() <= CLIENT_IDENTIFIER_BYTES_MAX)
+                .ok_or_else(|| {
+                    failure(StatusCode::BAD_REQUEST, INVALID_CLIENT_IDENTIFIER, INVALID)
+                })?
+                .to_owned();
+            self.flows = message_flows(entered);
+            if is_at(exchange, HTTP_POST) {
+                transfer.buffer_request(exchange).await?;
+            }
+            Ok(())
+        }))
+    }
+
+    fn call<'a>(
+        &'a mut self,
+        exchange: &'a mut Exchange,
+        transfer: &'a mut Transfer<'s>,
+    ) -> Pending<'a, Box<Failure>> {
+        Some(Box::pin(async move {
+            let response = match self.serve(exchange, transfer).await {
+                Err(failure) if is_at(exchange, SSE) && failure.status.is_server_error() => {
+                    let noted = transfer.stream_failure.get_or_insert_default();
+                    reconnect_later(exchange, &failure, noted)
+                }
+                other => other?,
+            };
+            match response {
+                MessageResponse::Complete(acknowledge) => transfer.on_written = acknowledge,
+                MessageResponse::Stream(body) => {
+                    (transfer.is_endless, transfer.response_body) = (true, body)
+                }
+                MessageResponse::Upgrade(socket) => transfer.upgrade = Some(Box::new(socket)),
+            }
+            Ok(())
+        }))
+    }
+
+    /// The exchange has the entrypoint.
+    fn describe<'a>(&'a self, _: &mut Dimensions<&'a str>) {}
+
+    fn api_type(&self) -> &'static str {
+        "MESSAGE"
+    }
+
+    fn watches_access(&self) -> bool {
+        true
+    }
+}
+
+impl<'s> Messages<'s> {
+    pub(in crate::exchange) fn new(api: &'s Arc<MessageApi>) -> Self {
+        Self {
+            api,
+            flows: MessageFlows::default(),
+            client_identifier: String::new(),
+        }
+    }
+
+    /// Calls the entrypoint behind failover's circuit breaker. The entrypoint tries the brokers itself, as it must for a webhook.
+    async fn serve(
+        &self,
+        exchange: &mut Exchange,
+        transfer: &mut Transfer<'s>,
+    ) -> Result<MessageResponse, Box<Failure>> {
+        let (gateway, route, newer_info) = (transfer.gateway, transfer.route, Rc::default());
+        let circuit = route.backend.failover.as_ref();
+        let permit = circuit
+            .map(|circuit| failover::admit(circuit, "", exchange))
+            .transpose()?;
+        let watch = || StreamWatch::new(gateway, route.served, exchange, &newer_info);
+        let request = MessageRequest {
+            api: Arc::clone(self.api),
+            flows: self.flows.clone(),
+            client_identifier: self.client_identifier.clone(),
+            closing: match is_at(exchange, HTTP_POST) {
+                true => Box::pin(std::future::pending()),
+                false => Box::pin(watch().closed()),
+            },
+            revoked: is_at(exchange, WEBSOCKET).then(|| Box::pin(watch().revoked()) as _),
+            newer_info,
+            failure: transfer.stream_failure.get_or_insert_default().clone(),
+            is_logged: transfer.capture.is_some(),
+            trace: transfer.spans.as_deref().map(RequestSpans::for_messages),
+        };
+        let is_served = |id: &str| route.snapshot.serves(id);
+        let result = gateway.messages.serve(request, exchange, is_served).await;
+        if let Some(mut permit) = permit {
+            permit.has_failed = match &result {
+                Ok(_) => Some(false),
+                Err(failure) => is_endpoint_failure(failure).then_some(true),
+            };
+        }
+        result
+    }
+}
+
+pub(in crate::exchange) fn message_flows(entered: &EnteredFlows<'_>) -> MessageFlows {
+    MessageFlows::new(entered.platform, entered.plan, entered.api)
+}
+
+fn is_at(exchange: &Exchange, entrypoint: &str) -> bool {
+    exchange.entrypoint.is_some_and(|own| own.id == entrypoint)
+}

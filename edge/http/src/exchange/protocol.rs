@@ -1,0 +1,148 @@
+//! The interface between the pipeline and the protocol of an API.
+
+use http::{HeaderValue, StatusCode};
+use tidegate_edge_core::{
+    analytics::{Dimensions, Meter},
+    error_keys,
+    flow::{Flows, Selection},
+    plan::CompiledPlan,
+};
+use tidegate_model::api::HTTP_PROXY;
+use tidegate_policy::{BoxFuture, Exchange, ExchangeRequest, Failure};
+
+use super::{
+    call::Transfer,
+    client::{CLIENT_IDENTIFIER, combined},
+    failures::Interruption,
+};
+
+/// What a hook has left to do. `None` costs a request neither an allocation nor a poll.
+pub(super) type Pending<'a, E> = Option<BoxFuture<'a, Result<(), E>>>;
+
+pub(super) type AnyProtocol<'s> = dyn Protocol<'s> + 's;
+
+/// The state of one request in its protocol. The hooks are listed in the order in which they run, and their defaults are a
+/// plain proxy. An interruption skips to [`Protocol::leave`].
+pub(super) trait Protocol<'s> {
+    /// Before all flows: finds out what the request is, so that their selectors see that.
+    fn enter<'a>(
+        &'a mut self,
+        _: &'a mut Exchange,
+        _: &'a mut Transfer<'s>,
+    ) -> Pending<'a, Interruption> {
+        None
+    }
+
+    /// Before the plans: responds to a request that needs no credential.
+    fn serve_public(&self, _: &Exchange) -> Result<(), Interruption> {
+        Ok(())
+    }
+
+    /// After the plans: rejects a request that the protocol does not allow.
+    fn admit(
+        &mut self,
+        _: &mut Exchange,
+        _: &mut Transfer<'s>,
+        _: Admitted<'s>,
+    ) -> Result<(), Interruption> {
+        Ok(())
+    }
+
+    /// Returns the client identifier, given the one that the edge has `computed`.
+    fn identify(
+        &self,
+        request: &ExchangeRequest,
+        computed: HeaderValue,
+        transaction: &HeaderValue,
+    ) -> HeaderValue {
+        let supplied = request.headers.find_value(&CLIENT_IDENTIFIER);
+        combined(supplied, computed, Some(transaction))
+    }
+
+    /// After the request flows, and once however often [`Protocol::call`] runs.
+    fn prepare_call<'a>(
+        &'a mut self,
+        _: &'a mut Exchange,
+        _: &'a mut Transfer<'s>,
+        _: &'a EnteredFlows<'_>,
+    ) -> Pending<'a, Interruption> {
+        None
+    }
+
+    /// Inside the interceptors: obtains the response. `None` sends the request to the backend as it is.
+    fn call<'a>(
+        &'a mut self,
+        _: &'a mut Exchange,
+        _: &'a mut Transfer<'s>,
+    ) -> Pending<'a, Box<Failure>> {
+        None
+    }
+
+    /// After all flows: gives the response the form that the client expects. A failure replaces the response.
+    fn leave<'a>(
+        &'a mut self,
+        _: &'a mut Exchange,
+        _: &'a mut Transfer<'s>,
+    ) -> Pending<'a, Box<Failure>> {
+        None
+    }
+
+    /// After the work that [`Protocol::leave`] has returned, when the error and the common headers are final.
+    fn finish(&self, _: &mut Exchange, _: &mut Transfer<'s>) {}
+
+    /// Sets its dimensions of analytics.
+    fn describe<'a>(&'a self, dimensions: &mut Dimensions<&'a str>) {
+        dimensions.entrypoint = HTTP_PROXY;
+    }
+
+    /// Names the series in which the request is counted.
+    fn count_with(&self, _: &Meter) {}
+
+    /// Returns the type of the API in a log record.
+    fn api_type(&self) -> &'static str {
+        "HTTP_PROXY"
+    }
+
+    /// Whether it ends its streams itself when their access is withdrawn.
+    fn watches_access(&self) -> bool {
+        false
+    }
+
+    /// Whether [`Protocol::call`] chooses the endpoint, regardless of a traffic split.
+    fn chooses_endpoint(&self) -> bool {
+        false
+    }
+}
+
+/// Plain HTTP, WebSocket and gRPC.
+pub(super) struct Proxy;
+
+impl Protocol<'_> for Proxy {}
+
+/// What has let a request in.
+#[derive(Clone, Copy)]
+pub(super) struct Admitted<'s> {
+    pub(super) plan: &'s CompiledPlan,
+    /// Whether CORS rules allow its `Origin`.
+    pub(super) is_origin_allowed: bool,
+}
+
+/// The flows around a request, each set with those whose request steps have run.
+pub(super) struct EnteredFlows<'a> {
+    pub(super) platform: (&'a Flows, &'a Selection),
+    pub(super) plan: (&'a Flows, &'a Selection),
+    pub(super) api: (&'a Flows, &'a Selection),
+    pub(super) is_match_required: bool,
+}
+
+impl EnteredFlows<'_> {
+    /// Fails if the API requires a matching flow, and none has matched.
+    #[inline]
+    pub(super) fn require_match(&self) -> Result<(), Box<Failure>> {
+        if self.is_match_required && self.plan.1.is_empty() && self.api.1.is_empty() {
+            let failure = Failure::new(StatusCode::NOT_FOUND);
+            return Err(Box::new(failure.with_key(error_keys::NO_FLOW_MATCHES)));
+        }
+        Ok(())
+    }
+}

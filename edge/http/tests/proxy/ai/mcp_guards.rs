@@ -1,0 +1,83 @@
+//! A forbidden tool does not run, wherever its access list stands.
+
+use std::sync::Arc;
+
+use serde_json::{Value, json};
+use tidegate_edge_testkit::definition::{api, flow, object, snapshot};
+use tidegate_model::{OrganizationObject, SharedPolicyGroupObject};
+
+use super::fixture::{acl, parsed, post, responding, rpc, step, typed_api};
+use crate::edge::Edge;
+
+/// Serves `definition` with `flows` at its `owner`, and the group `g`, which allows the tool `read`.
+fn serve(mut definition: Value, owner: &str, flows: Value) -> Edge {
+    let mut organization = json!({"name": "o"});
+    match owner {
+        "organisation" => organization["flows"] = flows,
+        "plan" => definition["plans"][0]["flows"] = flows,
+        _ => definition["flows"] = flows,
+    }
+    if owner == "best-match" {
+        definition["flowExecution"] = json!({"mode": owner});
+    }
+    let group = json!({"name": "g", "apiType": definition["type"], "phase": "request", "steps": [acl("read")]});
+    let mut api = Arc::unwrap_or_clone(object(definition));
+    api.groups.insert("g".to_owned(), "g".to_owned());
+    let mut configuration = snapshot(1, vec![Arc::new(api)], vec![]);
+    configuration.shared.groups = vec![Arc::new(SharedPolicyGroupObject {
+        id: "g".to_owned(),
+        definition: group,
+        deployment_number: 1,
+    })];
+    configuration.shared.organization = Some(Arc::new(OrganizationObject {
+        id: "DEFAULT".to_owned(),
+        definition: organization,
+        deployment_number: 1,
+    }));
+    Edge::start(&configuration)
+}
+
+#[test]
+fn a_flow_that_selects_the_mcp_path_also_guards_tool_calls() {
+    let backend = responding(200, "{}");
+    let tool = |name| json!({"toolDefinition": {"name": name}, "gatewayMapping": {"http": {"method": "GET", "path": "/orders"}}});
+    let mut tools = api("api", "/ai", &[&backend.url()]);
+    tools["listeners"][0]["entrypoints"] =
+        json!([{"type": "mcp", "configuration": {"tools": [tool("read"), tool("drop")]}}]);
+    let server = typed_api("mcp-proxy", &[&backend.url()]);
+    let shared = step(
+        "shared-policy-group-policy",
+        &json!({"sharedPolicyGroupId": "g"}),
+    );
+    let other = flow("/orders", "EQUALS", &json!([]), &json!([]));
+    let mut failures = Vec::new();
+    for selector in [
+        json!({"type": "http", "path": "/mcp", "pathOperator": "EQUALS"}),
+        json!({"type": "http", "path": "/", "pathOperator": "STARTS_WITH", "methods": ["POST"]}),
+        json!({"type": "http", "path": "/", "pathOperator": "STARTS_WITH"}),
+        json!({"type": "condition", "condition": "{#request.pathInfo == '/mcp'}"}),
+    ] {
+        for (definition, path, owner, guard) in [
+            (&tools, "/ai/mcp", "api", &shared),
+            (&tools, "/ai/mcp/", "plan", &shared),
+            (&tools, "/ai/mcp", "best-match", &shared),
+            (&tools, "/ai/mcp", "organisation", &acl("read")),
+            (&server, "/ai", "api", &shared),
+        ] {
+            let flows = json!([{"selectors": [selector], "request": [guard]}, other]);
+            let edge = serve(definition.clone(), owner, flows);
+            for (tool, calls) in [("drop", 0), ("read", 1)] {
+                let before = backend.served();
+                let response = post(&edge, path, &[], &rpc("tools/call", &json!({"name": tool})));
+                let is_denied = parsed(&response)["error"]["code"] == -32602;
+                if backend.served() - before != calls || is_denied != (calls == 0) {
+                    failures.push(format!(
+                        "{path} {owner} {selector} {tool}: {}",
+                        response.body
+                    ));
+                }
+            }
+        }
+    }
+    assert_eq!(failures, [""; 0]);
+}
