@@ -1,4 +1,4 @@
-//! Finds which top-level modules of a crate use which, from the paths in their tokens. Tests are left out.
+//! Finds which sibling modules use which, from the paths in their tokens. Tests are left out.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -14,26 +14,34 @@ pub(super) struct Source {
     pub text: String,
 }
 
-/// Returns the graph of one crate. A name that the root re-exports counts for the module that it comes from.
-pub(super) fn of(sources: &[Source]) -> anyhow::Result<Graph> {
-    let modules: BTreeSet<_> = sources
+/// Returns the graph of the modules directly below `parent`, which is empty for a crate's root. A name that the parent
+/// re-exports counts for the module that it comes from, also if it is imported from the root.
+pub(super) fn of(sources: &[Source], parent: &[String]) -> anyhow::Result<Graph> {
+    let sources = sources
         .iter()
-        .filter_map(|source| source.module.first())
+        .filter(|source| source.module.starts_with(parent));
+    let modules: BTreeSet<_> = sources
+        .clone()
+        .filter_map(|source| source.module.get(parent.len()))
         .collect();
     let (mut exported, mut used) = (BTreeMap::new(), Vec::new());
     for Source { module, text } in sources {
         let tokens: TokenStream = text
             .parse()
             .map_err(|error| anyhow!("{}: {error}", module.join("::")))?;
-        let mut paths = Vec::new();
-        collect(tokens, module, &mut paths);
-        for mut path in paths {
-            match module.first() {
-                Some(user) => used.extend(path.drain(..).next().map(|name| (user, name))),
-                None if path.first().is_some_and(|first| modules.contains(first)) => {
-                    exported.extend(path.pop().zip(path.into_iter().next()))
+        let (mut paths, user) = (Vec::new(), module.get(parent.len()));
+        // The parent's own paths are relative to it.
+        collect(tokens, user.map_or(&[][..], |_| module), &mut paths);
+        for path in paths {
+            match (user, path.strip_prefix(parent), &path[..]) {
+                (Some(user), Some([name, ..]), _) => used.push((user, name.clone())),
+                (Some(user), None, [name]) if !modules.contains(name) => {
+                    used.push((user, name.clone()))
                 }
-                None => {}
+                (None, _, [first, .., name]) if modules.contains(first) => {
+                    exported.insert(name.clone(), first.clone());
+                }
+                _ => {}
             }
         }
     }
@@ -144,7 +152,7 @@ mod tests {
             source(&["b"], ""),
             source(&["c"], ""),
         ];
-        Vec::from_iter(of(&sources).unwrap().remove("a").unwrap_or_default())
+        Vec::from_iter(of(&sources, &[]).unwrap().remove("a").unwrap_or_default())
     }
 
     #[test]
@@ -153,6 +161,23 @@ mod tests {
         assert_eq!(used_by_a("use super::super::b::Y;"), ["b"]);
         assert_eq!(used_by_a("use crate::Exported;"), ["c"]);
         assert_eq!(used_by_a("fn f() { log!(crate::b::f::<u8>()) }"), ["b"]);
+    }
+
+    #[test]
+    fn the_modules_of_a_folder_have_their_own_graph() {
+        let sources = [
+            ("x", "pub use self::c::Exported;"),
+            ("x/a", "use super::b::Y; use crate::{Exported, d::Z};"),
+            ("x/b", ""),
+            ("x/c", ""),
+            ("x/d", ""),
+        ]
+        .map(|(module, text)| Source {
+            module: module.split('/').map(str::to_owned).collect(),
+            text: text.to_owned(),
+        });
+        let graph = of(&sources, &["x".to_owned()]).unwrap();
+        assert_eq!(Vec::from_iter(&graph["a"]), ["b", "c"]);
     }
 
     #[test]

@@ -15,6 +15,9 @@ use super::{
 /// Maximum lines of a crate in `control-plane/admin`, without tests.
 const ADMIN_LINES_MAX: usize = 13_000;
 
+/// Crates and their top-level modules whose submodules form no cycle either, at any depth.
+const NESTED: &[(&str, &str)] = &[("edge/http", "exchange")];
+
 pub(super) fn check(root: &Path, sources: &[PathBuf]) -> anyhow::Result<Vec<String>> {
     let mut crates = BTreeMap::<String, Vec<Source>>::new();
     for path in sources.iter().filter(|path| !files::is_test(path)) {
@@ -34,7 +37,19 @@ pub(super) fn check(root: &Path, sources: &[PathBuf]) -> anyhow::Result<Vec<Stri
     }
     let mut violations = Vec::new();
     for (folder, sources) in &crates {
-        violations.extend(check_cycles(folder, module_graph::of(sources)?));
+        violations.extend(check_cycles(folder, module_graph::of(sources, &[])?));
+        let parents = sources
+            .iter()
+            .filter_map(|source| Some(source.module.split_last()?.1));
+        for parent in BTreeSet::from_iter(parents) {
+            if parent
+                .first()
+                .is_some_and(|top| NESTED.contains(&(folder.as_str(), top.as_str())))
+            {
+                let name = format!("{folder}/src/{}", parent.join("/"));
+                violations.extend(check_cycles(&name, module_graph::of(sources, parent)?));
+            }
+        }
         violations.extend(check_size(folder, sources));
     }
     Ok(violations)
