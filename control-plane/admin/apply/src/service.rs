@@ -159,10 +159,18 @@ impl ApiFiles for FileService {
             }
         });
         let parsed = parsed.await?;
-        let response = match parsed.is_atomic() {
+        // A promotion applies a generated document.
+        let lines = parsed
+            .promoted_from
+            .is_none()
+            .then(|| Arc::clone(&parsed.lines));
+        let mut response = match parsed.is_atomic() {
             true => self.execute(&call, parsed).await?,
             false => self.execute_in_batches(&call, parsed).await?,
         };
+        if let Some(lines) = lines {
+            lines.locate(&mut response);
+        }
         Ok(Response::new(response))
     }
 

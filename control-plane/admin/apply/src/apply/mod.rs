@@ -8,6 +8,7 @@ mod batch;
 pub(super) mod contents;
 mod identity;
 mod import;
+mod lines;
 mod managed;
 mod media;
 mod members;
@@ -26,7 +27,7 @@ mod terms;
 #[cfg(test)]
 pub(crate) mod test_kinds;
 
-pub use self::{batch::prepare, managed::MANAGED_NOTICE, request::parse, resources::Pending};
+pub use self::{batch::prepare, request::parse, resources::Pending};
 pub(crate) use self::{
     members::entry_name,
     request::ParsedApply,

@@ -7,13 +7,13 @@ use tidegate_control_admin_apis::deployments::StrategyChoice;
 use tidegate_control_admin_core::{AdminError, registry::Registry, resource::DeploymentAnnotation};
 use tidegate_model::{
     Violation,
-    document::{SourceDocument, parse_source, resolve_references},
+    document::{SourceDocument, parse_with_lines, resolve_references},
 };
 use tidegate_proto::admin::v1::{ApplyMode, ApplyRequest};
 use tidegate_sealing::SealingKey;
 use tidegate_state::EnvironmentId;
 
-use super::{import, prune, resources::has_own_step};
+use super::{import, lines::DocumentLines, prune, resources::has_own_step};
 use crate::domains::RestrictedDomains;
 
 /// Maximum number of files per request.
@@ -43,6 +43,7 @@ pub struct ParsedApply {
     pub(super) registry: Registry,
     /// Source name and document.
     pub(super) documents: Vec<(String, SourceDocument)>,
+    pub(crate) lines: Arc<DocumentLines>,
     pub(super) extent: Extent,
     pub(super) deploy: bool,
     pub(super) strategy: StrategyChoice,
@@ -86,6 +87,7 @@ pub fn parse(
     let annotation = DeploymentAnnotation::parse(&request.label, &request.message)?;
     let prunable = prune::requested(request)?;
     let mut documents = Vec::new();
+    let mut lines = DocumentLines::default();
     let mut violations = Vec::new();
     for (index, file) in request.documents.iter().enumerate() {
         let name = if file.name.is_empty() {
@@ -95,7 +97,13 @@ pub fn parse(
         };
         let parsed = match &request.import_options {
             Some(options) => import::documents(&name, &file.content, options),
-            None => parse_source(&name, &file.content),
+            None => parse_with_lines(&name, &file.content).map(|found| {
+                let found = found.into_iter().map(|(document, own)| {
+                    lines.add(&name, &document, own);
+                    document
+                });
+                found.collect()
+            }),
         };
         match parsed {
             Ok(found) => documents.extend(found.into_iter().map(|one| (name.clone(), one))),
@@ -121,6 +129,7 @@ pub fn parse(
         registry,
         environment,
         documents,
+        lines: Arc::new(lines),
         extent: Extent::Atomic,
         deploy: request.deploy,
         strategy: StrategyChoice::default_unless(request.skip_rollout),

@@ -8,6 +8,7 @@ mod canonical;
 pub(crate) mod consumer_fields;
 mod fields;
 mod formats;
+mod lines;
 mod managed;
 
 mod parse;
@@ -23,9 +24,10 @@ mod yaml;
 
 pub use fields::unknown_security_settings;
 pub use formats::{entry_key, export, export_application, export_asset, native::API_VERSION};
+pub use lines::Lines;
 pub use managed::{clear_manager, managed_by, set_manager};
 pub(crate) use parse::parse_single;
-pub use parse::{parse_source, parse_value, parse_values, unsupported};
+pub use parse::{parse_source, parse_value, parse_values, parse_with_lines, unsupported};
 pub use plain::{Manifest, PlainDocument, PlainKind, export_manifest};
 pub use resource::{ResourceDocument, resolve_references};
 pub use source::{DEPTH_MAX, SOURCE_BYTES_MAX, SourceOptions, reindent};

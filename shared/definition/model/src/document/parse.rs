@@ -5,6 +5,7 @@ use strum::VariantArray as _;
 
 use super::{
     formats,
+    lines::Lines,
     source::{self, SourceOptions},
     types::SourceDocument,
 };
@@ -69,6 +70,18 @@ pub fn parse_values(
 /// # Errors
 /// Returns all violations, each with its document and, for syntax errors, line and column.
 pub fn parse_source(name: &str, content: &[u8]) -> Result<Vec<SourceDocument>, Vec<Violation>> {
+    let documents = parse_with_lines(name, content)?.into_iter();
+    Ok(documents.map(|(document, _)| document).collect())
+}
+
+/// As [`parse_source`], and returns the lines of each document too.
+///
+/// # Errors
+/// As [`parse_source`].
+pub fn parse_with_lines(
+    name: &str,
+    content: &[u8],
+) -> Result<Vec<(SourceDocument, Lines)>, Vec<Violation>> {
     let values = source::parse(content, SourceOptions::DEFINITION)
         .or_else(|error| large_pages(content).ok_or(error))
         .map_err(|error| vec![error.into_violation(name)])?;
@@ -81,8 +94,9 @@ pub fn parse_source(name: &str, content: &[u8]) -> Result<Vec<SourceDocument>, V
         } else {
             format!("{name}:{} (document {})", located.line, index + 1)
         };
-        match formats::recognise(located.value) {
-            Ok(document) => documents.push(document),
+        let (value, lines) = Lines::split(located);
+        match formats::recognise(value) {
+            Ok(document) => documents.push((document, lines)),
             Err(found) => {
                 violations.extend(found.into_iter().map(|v| v.in_source(location.as_str())))
             }

@@ -7,7 +7,7 @@ use super::{
     resource::ResourceDocument,
     subscription::{ObjectName, SubscriptionDocument},
 };
-use crate::{asset::AssetKind, violation::Notice};
+use crate::{Kind, asset::AssetKind, violation::Notice};
 
 /// One document of a file.
 #[derive(Clone, Debug, PartialEq)]
@@ -41,6 +41,26 @@ pub enum SourceDocument {
         /// Its name; may be empty.
         name: String,
     },
+}
+
+impl SourceDocument {
+    /// Returns its kind, as manifests name it, and its name.
+    #[must_use]
+    pub fn kind_and_name(&self) -> (&str, &str) {
+        match self {
+            Self::Api(api) => (Kind::Api.manifest_kind(), &api.name),
+            Self::Application(application) => {
+                (Kind::Application.manifest_kind(), &application.name)
+            }
+            Self::Asset(asset) => (asset.kind.manifest_kind(), &asset.name),
+            Self::Resource(resource) => ("ApiResource", &resource.object_name.name),
+            Self::Subscription(subscription) => {
+                (Kind::Subscription.manifest_kind(), &subscription.name)
+            }
+            Self::Manifest(manifest) => (&manifest.kind, &manifest.name),
+            Self::LeftOut { kind, name, .. } | Self::Unsupported { kind, name } => (kind, name),
+        }
+    }
 }
 
 /// An API definition in its canonical form.

@@ -7,6 +7,7 @@ use super::{
     DEPTH_MAX, SourceOptions,
     error::{Error, Location, SourceError},
     limits::Budget,
+    line_index::LineIndex,
     parse::{Located, field_path},
 };
 
@@ -15,11 +16,12 @@ pub(super) fn parse(text: &str, options: SourceOptions) -> Result<Vec<Located>, 
     let mut reader = Reader {
         text,
         position: 0,
+        line: 1,
+        index: LineIndex::default(),
         budget: Budget::new(text.len()),
         options,
     };
     let mut documents = Vec::new();
-    let (mut line, mut counted) = (1, 0);
     loop {
         reader.skip_whitespace();
         match reader.peek() {
@@ -27,12 +29,12 @@ pub(super) fn parse(text: &str, options: SourceOptions) -> Result<Vec<Located>, 
             Some(b'{' | b'[') => {}
             Some(_) => return Err(reader.syntax("the end of the file")),
         }
-        line += text[counted..reader.position].matches('\n').count();
-        counted = reader.position;
+        let line = reader.line;
         let within_limit = options.check_count(documents.len(), Location { line, column: 1 });
         within_limit.map_err(Error::Rejected)?;
         let value = reader.value("", 0)?;
-        documents.push(Located { value, line });
+        let index = std::mem::take(&mut reader.index);
+        documents.push(Located { value, line, index });
     }
 }
 
@@ -44,6 +46,9 @@ pub(super) fn is_comment(text: &str) -> bool {
 struct Reader<'a> {
     text: &'a str,
     position: usize,
+    /// The line of `position`, from 1.
+    line: usize,
+    index: LineIndex,
     budget: Budget,
     options: SourceOptions,
 }
@@ -85,6 +90,7 @@ impl<'a> Reader<'a> {
             }
             let key = self.string()?;
             let path = field_path(path, &key);
+            self.index.record(&path, self.line);
             if fields.contains_key(&key) {
                 let error =
                     SourceError::new(self.location(key_at), "a duplicate key", "each key once");
@@ -115,8 +121,10 @@ impl<'a> Reader<'a> {
             return Ok(Value::Array(items));
         }
         loop {
-            let item = self.value(&format!("{path}[{}]", items.len()), depth + 1)?;
-            items.push(item);
+            self.skip_whitespace();
+            let path = format!("{path}[{}]", items.len());
+            self.index.record(&path, self.line);
+            items.push(self.value(&path, depth + 1)?);
             self.skip_whitespace();
             if self.eat(b']') {
                 return Ok(Value::Array(items));
@@ -193,8 +201,10 @@ impl<'a> Reader<'a> {
     }
 
     fn skip_whitespace(&mut self) {
-        while matches!(self.peek(), Some(b' ' | b'\t' | b'\n' | b'\r')) {
+        while let Some(byte @ (b' ' | b'\t' | b'\n' | b'\r')) = self.peek() {
             self.position += 1;
+            let ends_line = byte == b'\n' || (byte == b'\r' && self.peek() != Some(b'\n'));
+            self.line += usize::from(ends_line);
         }
     }
 

@@ -3,11 +3,13 @@
 mod error;
 mod json;
 mod limits;
+mod line_index;
 mod parse;
 mod reindent;
 mod scalar;
 mod yaml;
 
 pub use limits::{DEPTH_MAX, SOURCE_BYTES_MAX, SourceOptions};
+pub(super) use line_index::LineIndex;
 pub(super) use parse::{Located, parse};
 pub use reindent::reindent;

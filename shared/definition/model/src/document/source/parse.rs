@@ -8,6 +8,7 @@ use super::{
     error::{Error, Location, SourceError},
     json,
     limits::SourceOptions,
+    line_index::LineIndex,
     reindent, yaml,
 };
 use crate::text;
@@ -17,6 +18,7 @@ use crate::text;
 pub(in crate::document) struct Located {
     pub(in crate::document) value: Value,
     pub(in crate::document) line: usize,
+    pub(in crate::document) index: LineIndex,
 }
 
 /// Reads every document of a file. A file that begins with `{` or `[` is JSON, if it can be read as JSON.

@@ -10,6 +10,7 @@ use super::{
     DEPTH_MAX, SourceOptions,
     error::{Error, Location, SourceError},
     limits::Budget,
+    line_index::LineIndex,
     parse::{Located, field_path},
 };
 
@@ -85,6 +86,7 @@ struct Loader {
     root: Option<Located>,
     /// The line of the first value of the document.
     first_line: Option<usize>,
+    index: LineIndex,
 }
 
 impl Loader {
@@ -97,15 +99,20 @@ impl Loader {
             options,
             root: None,
             first_line: None,
+            index: LineIndex::default(),
         }
     }
 
     fn on_event(&mut self, event: Event<'_>, location: Location) -> Result<(), SourceError> {
         if matches!(
             event,
-            Event::Scalar(..) | Event::SequenceStart(..) | Event::MappingStart(..)
+            Event::Scalar(..)
+                | Event::SequenceStart(..)
+                | Event::MappingStart(..)
+                | Event::Alias(_)
         ) {
             self.first_line.get_or_insert(location.line);
+            self.record_line(&event, location.line);
         }
         match event {
             Event::Scalar(text, style, anchor, tag) => {
@@ -148,6 +155,23 @@ impl Loader {
             Event::DocumentEnd => self.end_document(location),
             Event::StreamStart | Event::StreamEnd | Event::Nothing => Ok(()),
         }
+    }
+
+    /// Records where a list item or a key begins.
+    fn record_line(&mut self, event: &Event<'_>, line: usize) {
+        let path = match (self.open.last(), event) {
+            (Some(OpenCollection::List { items, path, .. }), _) => {
+                format!("{path}[{}]", items.len())
+            }
+            (
+                Some(OpenCollection::Object {
+                    key: None, path, ..
+                }),
+                Event::Scalar(key, ..),
+            ) => field_path(path, key),
+            _ => return,
+        };
+        self.index.record(&path, line);
     }
 
     fn end_collection(&mut self, location: Location) -> Result<(), SourceError> {
@@ -303,7 +327,8 @@ impl Loader {
         match self.open.last_mut() {
             None => {
                 let line = self.first_line.take().unwrap_or(location.line);
-                self.root = Some(Located { value, line });
+                let index = std::mem::take(&mut self.index);
+                self.root = Some(Located { value, line, index });
             }
             Some(OpenCollection::List {
                 items, height: own, ..

@@ -1,0 +1,35 @@
+//! Gives the notices of a response their lines in the applied files.
+
+use std::collections::BTreeMap;
+
+use tidegate_model::document::{Lines, SourceDocument};
+use tidegate_proto::admin::v1::ApplyResponse;
+
+/// The lines of documents, by file, kind and name. A position would not do, because batches reorder documents.
+#[derive(Debug, Default)]
+pub(crate) struct DocumentLines(BTreeMap<(String, String), BTreeMap<String, Lines>>);
+
+impl DocumentLines {
+    pub(super) fn add(&mut self, file: &str, document: &SourceDocument, lines: Lines) {
+        let (kind, name) = document.kind_and_name();
+        let by_name = self
+            .0
+            .entry((file.to_owned(), kind.to_owned()))
+            .or_default();
+        by_name.insert(name.to_owned(), lines);
+    }
+
+    pub(crate) fn locate(&self, response: &mut ApplyResponse) {
+        for result in &mut response.results {
+            let by_name = self.0.get(&(result.source.clone(), result.kind.clone()));
+            // The organisation gets a name if its document has none.
+            if let Some(lines) =
+                by_name.and_then(|all| all.get(&result.name).or_else(|| all.get("")))
+            {
+                for notice in &mut result.notices {
+                    notice.line = lines.of(&notice.path);
+                }
+            }
+        }
+    }
+}
