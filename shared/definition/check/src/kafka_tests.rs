@@ -33,14 +33,11 @@ fn security_that_no_endpoint_inherits_gets_a_notice() {
     let notices: Vec<_> = checked
         .notices
         .iter()
-        .map(|notice| (notice.code, &*notice.path))
+        .map(|notice| (notice.code.as_str(), &*notice.path))
         .collect();
     assert_eq!(
         notices,
-        [(
-            "not-inherited",
-            "endpointGroups[0].sharedConfiguration.security"
-        )]
+        [("not-inherited", "endpointGroups[0].sharedConfiguration")]
     );
 }
 

@@ -71,6 +71,14 @@ pub fn find(name: &str) -> Option<&'static (Kind, Field)> {
     })
 }
 
+/// Reports the settings of a valid canonical document that have no effect. `kind` is as for [`find`].
+#[must_use]
+pub fn ineffective_settings(kind: &str, document: &serde_json::Value) -> Vec<crate::Notice> {
+    find(kind).map_or_else(Vec::new, |(_, spec)| {
+        crate::schema::ineffective_settings(document, spec.shape)
+    })
+}
+
 #[cfg(test)]
 mod tests {
     use strum::VariantArray as _;

@@ -2,6 +2,7 @@
 //!
 //! A value of the wrong type is a violation unless it can be coerced without changing its meaning.
 //! Unknown fields are kept and reported as notices, so that newer definitions stay deployable.
+//! An object lists those of Gravitee's fields that would protect the API in `x-not-enforced`.
 
 use std::borrow::Cow;
 
@@ -9,11 +10,17 @@ use jsonschema::Validator;
 use schemars::JsonSchema;
 use serde::{Deserialize, Deserializer, de::DeserializeOwned};
 use serde_json::{Map, Value};
-use tidegate_model::{Notice, Violation, validate::unknown_security_setting};
+use tidegate_model::{
+    Notice, NoticeCode, Violation,
+    schema::{Applies, Setting, is_blank},
+    validate::unknown_security_setting,
+};
 use tidegate_policy::{ConfigError, coerce_scalars, read_configuration, resolved};
 use tidegate_schema_errors::{Cause, Problem, explain};
 
-/// Maximum nesting depth searched for unknown fields.
+use crate::applies;
+
+/// Maximum nesting depth searched for unknown and ineffective fields.
 const DEPTH_MAX: usize = 16;
 
 /// Validation results, with paths that start at the given root.
@@ -42,20 +49,36 @@ pub(crate) fn check(configuration: &Value, schema: &Value, path: &str) -> Findin
             .map(|cause| violation(&cause, &configuration, path));
         findings.violations.extend(violations);
     }
-    visit_unknown_fields(
-        &configuration,
+    let root = Setting::root(&configuration);
+    visit_fields(
+        &root,
         schema,
         schema,
         path,
         0,
-        &mut |path, _, _| {
-            let message = "unknown field; it is kept but has no effect";
-            findings
-                .notices
-                .push(Notice::new("unknown-field", path, message));
+        &mut |path, setting, object| {
+            findings.notices.extend(notice(path, setting, object));
         },
     );
     findings
+}
+
+/// Returns the notice for a field of an object with this schema, if it is unknown or has no effect.
+fn notice(path: &str, setting: &Setting<'_>, object: &Value) -> Option<Notice> {
+    let mut unenforced = object["x-not-enforced"].as_array().into_iter().flatten();
+    if let Some(field) = object["properties"].get(setting.name) {
+        let is_disabled = setting
+            .parent
+            .is_some_and(|parent| parent.value["enabled"] == false);
+        applies::check(field, setting, path).filter(|_| !is_disabled)
+    } else if is_blank(setting.value) {
+        None
+    } else if unenforced.any(|name| name == setting.name) {
+        Applies::NotEnforced(NoticeCode::NotEnforced.remedy()).check(setting, path)
+    } else {
+        let message = "unknown field; it is kept but has no effect";
+        Some(Notice::new(NoticeCode::UnknownField, path, message))
+    }
 }
 
 /// Lists the unknown fields of `configuration` at `path` that configure TLS or authentication.
@@ -66,14 +89,17 @@ pub(crate) fn unknown_security_settings(
 ) -> Vec<Violation> {
     let mut found = Vec::new();
     if let Ok(configuration) = normalized(configuration) {
-        visit_unknown_fields(
-            &configuration,
+        let root = Setting::root(&configuration);
+        visit_fields(
+            &root,
             schema,
             schema,
             path,
             0,
-            &mut |path, name, value| {
-                found.extend(unknown_security_setting(path, name, value));
+            &mut |path, setting, object| {
+                if object["properties"].get(setting.name).is_none() {
+                    found.extend(unknown_security_setting(path, setting.name, setting.value));
+                }
             },
         );
     }
@@ -148,19 +174,20 @@ fn dotted(pointer: &str) -> String {
     path
 }
 
-fn visit_unknown_fields(
-    value: &Value,
+/// Calls `visit` with the path of each field, its setting, and the schema of its object.
+fn visit_fields(
+    at: &Setting<'_>,
     schema: &Value,
     root: &Value,
     path: &str,
     depth: usize,
-    visit: &mut dyn FnMut(&str, &str, &Value),
+    visit: &mut dyn FnMut(&str, &Setting<'_>, &Value),
 ) {
     if depth > DEPTH_MAX {
         return;
     }
     let schema = resolved(root, schema);
-    match value {
+    match at.value {
         Value::Object(fields) => {
             let empty = Map::new();
             let is_closed = schema.get("type").is_some_and(|kind| kind == "object")
@@ -173,11 +200,10 @@ fn visit_unknown_fields(
             };
             for (name, field) in fields {
                 let path = format!("{path}.{name}");
-                match known.get(name) {
-                    Some(schema) => {
-                        visit_unknown_fields(field, schema, root, &path, depth + 1, visit);
-                    }
-                    None => visit(&path, name, field),
+                let setting = at.child(name, field);
+                visit(&path, &setting, schema);
+                if let Some(schema) = known.get(name) {
+                    visit_fields(&setting, schema, root, &path, depth + 1, visit);
                 }
             }
         }
@@ -187,7 +213,14 @@ fn visit_unknown_fields(
             };
             for (index, item) in items.iter().enumerate() {
                 let path = format!("{path}[{index}]");
-                visit_unknown_fields(item, schema, root, &path, depth + 1, visit);
+                visit_fields(
+                    &Setting { value: item, ..*at },
+                    schema,
+                    root,
+                    &path,
+                    depth + 1,
+                    visit,
+                );
             }
         }
         _ => {}

@@ -3,7 +3,7 @@
 use serde_json::Value;
 
 use super::balancing::{BalancerOptions, LoadBalancer};
-use super::fields::{endpoint, endpoint_services, group, service};
+use super::fields::{endpoint, endpoint_services, group, health_check as service};
 use super::http_configuration::HttpEndpointConfiguration;
 use crate::{
     limits,
@@ -229,6 +229,7 @@ impl EndpointServices {
 }
 
 impl Service {
+    /// All services have the fields of a health check.
     pub(crate) fn read(at: &JsonCursor<'_>) -> Option<Self> {
         at.fields()?;
         Some(Self {

@@ -7,6 +7,7 @@ use crate::{
         fields::{dynamic_properties, flow, flow_execution, step},
     },
     schema::{
+        Applies::{NotEnforced, Unless},
         Shape::{List, Map, Scalar, Text, Words},
         integer, object, one_of,
     },
@@ -40,9 +41,9 @@ object! {
         /// The entries of a manual dictionary.
         properties: Map(&Scalar),
         /// Where a dynamic dictionary fetches its entries.
-        provider: provider::SHAPE.open(),
+        provider: provider::SHAPE.open().applies(&[Unless("type", &["manual"])]),
         /// How often a dynamic dictionary fetches them.
-        trigger: trigger::SHAPE.open(),
+        trigger: trigger::SHAPE.open().applies(&[Unless("type", &["manual"])]),
         /// Whether `apply` starts or stops the fetching.
         state: Words(&["started", "stopped"]),
     }
@@ -76,12 +77,14 @@ object! {
         unit: Words(&["milliseconds", "seconds", "minutes", "hours", "days"]).or("seconds"),
     }
 
-    organization tolerating ["id", "name", "domainRestrictions"] {
+    organization tolerating ["id", "name"] {
         /// A note about the organisation.
         description: Text,
         /// The flows that run around those of every API. They have only `request` and `response` steps.
         flows: List(&flow::SHAPE),
         /// How those flows are chosen.
         flowExecution: flow_execution::SHAPE,
+        /// The domains to which Gravitee restricts the hosts of APIs.
+        domainRestrictions: List(&Text).applies(&[NotEnforced("Set `--restricted-domains` on the nodes.")]),
     }
 }

@@ -5,8 +5,9 @@ use serde_json::{Map, Value};
 
 use crate::{
     api::fields::api,
+    codes::NoticeCode,
     read::field_path,
-    schema::{Object, Shape},
+    schema::{Applies, Object, Shape},
     validate::unknown_security_setting,
     violation::{Notice, Violation},
 };
@@ -27,8 +28,10 @@ struct UnknownField {
 pub(super) fn unknown_field_notices(document: &Map<String, Value>, shape: Shape) -> Vec<Notice> {
     let mut found = Vec::new();
     if let Shape::Object(object) = shape {
-        walk_object(document, object, "", &mut |path, _, _| {
-            UnknownField::add(path, &mut found)
+        walk_object(document, object, "", &mut |path, _, _, is_declared| {
+            if !is_declared {
+                UnknownField::add(path, &mut found);
+            }
         });
     }
     found.iter().map(UnknownField::notice).collect()
@@ -39,7 +42,7 @@ pub(super) fn unknown_field_notices(document: &Map<String, Value>, shape: Shape)
 #[must_use]
 pub fn unknown_security_settings(document: &Value) -> Vec<Violation> {
     let mut found = Vec::new();
-    walk_value(document, api::SHAPE, "", &mut |path, name, parent| {
+    walk_value(document, api::SHAPE, "", &mut |path, name, parent, _| {
         if parent.get("enabled") != Some(&Value::Bool(false)) {
             found.extend(unknown_security_setting(&path, name, &parent[name]));
         }
@@ -47,8 +50,8 @@ pub fn unknown_security_settings(document: &Value) -> Vec<Violation> {
     found
 }
 
-/// Receives the path and the name of an unknown field, and the object that has it.
-type Visitor<'a> = dyn FnMut(String, &str, &Map<String, Value>) + 'a;
+/// Receives the path and the name of a field that nothing reads, the object that has it, and whether the schema declares it.
+type Visitor<'a> = dyn FnMut(String, &str, &Map<String, Value>, bool) + 'a;
 
 fn walk_value(value: &Value, shape: Shape, path: &str, found: &mut Visitor<'_>) {
     match (shape, value) {
@@ -76,6 +79,9 @@ fn walk_object(fields: &Map<String, Value>, object: &Object, path: &str, found: 
             .fields
             .iter()
             .find(|field| field.name == name || (is_tolerated && field.eq_ignore_ascii_case(name)));
+        if declared.is_some_and(|field| matches!(field.applies, [Applies::NotEnforced(_)])) {
+            found(field_path(path, name), name, fields, true);
+        }
         let shape = match declared.map(|field| field.shape) {
             Some(Shape::ByType(shapes)) => {
                 let kind = fields.get("type").and_then(Value::as_str);
@@ -85,7 +91,7 @@ fn walk_object(fields: &Map<String, Value>, object: &Object, path: &str, found: 
                     .map(|(_, shape)| *shape)
             }
             None if !is_tolerated && !name.starts_with("x-tidegate-") && !is_empty(value) => {
-                found(field_path(path, name), name, fields);
+                found(field_path(path, name), name, fields, false);
                 None
             }
             shape => shape,
@@ -125,6 +131,6 @@ impl UnknownField {
             1 => format!("{message}, here and in another place"),
             others => format!("{message}, here and in {others} other places"),
         };
-        Notice::new("unknown-field", self.path.as_str(), message)
+        Notice::new(NoticeCode::UnknownField, self.path.as_str(), message)
     }
 }

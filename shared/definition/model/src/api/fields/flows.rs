@@ -1,8 +1,12 @@
 //! Flows, their selectors and their steps.
 
+use super::conditions::{
+    BELOW_LISTENER, CAN_BE_CHOSEN, IN_ORGANIZATION, KNOWN_SELECTOR, ON_MESSAGES, OVER_HTTP,
+};
 use crate::{
     api::PathOperator,
     schema::{
+        Applies::{NotEnforced, Unless, With},
         Registry,
         Shape::{Any, List, Plugin, Text, Words},
         TEXTS, choice, flag, object,
@@ -18,42 +22,44 @@ object! {
         /// Whether the flow can run.
         enabled: flag(true),
         /// The flow runs if all of these match. It has at most one selector of each type.
-        selectors: List(&selector::SHAPE),
+        selectors: List(&selector::SHAPE).applies(&[OVER_HTTP]),
         /// The steps that run on the request.
-        request: List(&step::SHAPE),
+        request: List(&step::SHAPE).applies(&[CAN_BE_CHOSEN]),
         /// The steps that run on the response.
-        response: List(&step::SHAPE),
+        response: List(&step::SHAPE).applies(&[CAN_BE_CHOSEN]),
         /// The steps that run on each message from a client.
-        publish: List(&step::SHAPE),
+        publish: List(&step::SHAPE).applies(&[CAN_BE_CHOSEN]),
         /// The steps that run on each message to a client.
-        subscribe: List(&step::SHAPE),
+        subscribe: List(&step::SHAPE).applies(&[CAN_BE_CHOSEN]),
         /// The steps that run when a Kafka client connects.
         connect: List(&step::SHAPE),
+        /// The phase that replaces `connect` in newer versions of Gravitee.
+        entrypointConnect: Any.applies(&[NotEnforced("Move the steps to `connect`, where `kafka-client-rules` can check addresses.")]),
         /// The steps that run on each request of a Kafka client.
         interact: List(&step::SHAPE),
-        /// In a flow of the organisation, sharding tags that select its edges. Elsewhere they have no effect.
-        tags: TEXTS,
+        /// Sharding tags, which select the edges that run the flow.
+        tags: TEXTS.applies(&[IN_ORGANIZATION]),
     }
 
     selector {
         /// What the selector compares.
-        r#type: Words(&["http", "channel", "condition", "mcp"]).required(),
-        /// For `http`: the path after the listener's path. It can have parameters, as in `/orders/:id`.
-        path: Text.or("/"),
-        /// For `http`: how the path is compared. `STARTS_WITH` compares text, not segments.
-        pathOperator: choice::<PathOperator>(),
-        /// For `http` and `mcp`: the methods, such as `GET` or `tools/call`. By default all match.
-        methods: TEXTS,
-        /// For `channel`: the path after the listener's path, or the channel of a webhook.
-        channel: Text.or("/"),
-        /// For `channel`: how the channel is compared.
-        channelOperator: choice::<PathOperator>(),
-        /// For `channel`: the directions. By default both match.
-        operations: List(&Words(&["publish", "subscribe"])),
-        /// For `channel`: the types of entrypoints. By default all match.
-        entrypoints: TEXTS,
-        /// For `condition`: an expression, such as `{#request.method == 'GET'}`.
-        condition: Text,
+        r#type: Words(&["http", "channel", "condition", "mcp"]).required().applies(&[KNOWN_SELECTOR]),
+        /// The path. It can have parameters, as in `/orders/:id`.
+        path: Text.or("/").applies(&[With("type", &["http"]), BELOW_LISTENER]),
+        /// How the path is compared. `STARTS_WITH` compares text, not segments.
+        pathOperator: choice::<PathOperator>().applies(&[With("type", &["http"])]),
+        /// The methods, such as `GET` or `tools/call`. By default all match.
+        methods: TEXTS.applies(&[With("type", &["http", "mcp"])]),
+        /// The path, or the channel of a webhook.
+        channel: Text.or("/").applies(&[With("type", &["channel"]), BELOW_LISTENER]),
+        /// How the channel is compared.
+        channelOperator: choice::<PathOperator>().applies(&[With("type", &["channel"])]),
+        /// The directions. By default both match.
+        operations: List(&Words(&["publish", "subscribe"])).applies(&[With("type", &["channel"])]),
+        /// The types of entrypoints. By default all match.
+        entrypoints: TEXTS.applies(&[With("type", &["channel"])]),
+        /// An expression, such as `{#request.method == 'GET'}`.
+        condition: Text.applies(&[With("type", &["condition"])]),
     }
 
     step {
@@ -68,9 +74,9 @@ object! {
         /// The step is skipped if this expression is false, or fails to evaluate.
         condition: Text,
         /// The same for each message.
-        messageCondition: Text,
+        messageCondition: Text.applies(&[ON_MESSAGES]),
         /// The settings of the policy.
-        configuration: Plugin(Registry::Policies),
+        configuration: Plugin(Registry::Policies).applies(&[Unless("sharedPolicyGroupRef", &[])]),
         /// The `name` of a shared policy group that runs in place of the step.
         sharedPolicyGroupRef: Any,
     }

@@ -1,13 +1,14 @@
 //! Listeners and their entrypoints.
 
 use super::proxy;
-use super::{mcp_proxy, mcp_tools};
+use super::{conditions::IN_MESSAGE_APIS, mcp_proxy, mcp_tools};
 use crate::{
     api::{
         FailureClass, HTTP_GET, HTTP_POST, HTTP_PROXY, LLM_PROXY, ListenerKind, MCP, MCP_PROXY,
         NATIVE_KAFKA, Qos, SSE, TCP_PROXY, WEBHOOK, WEBSOCKET,
     },
     schema::{
+        Applies::{Enabled, Unless, With},
         Shape::{self, ByType, Integer, List, Text, Words},
         TEXTS, choice, flag, integer, object, one_of,
     },
@@ -20,21 +21,21 @@ object! {
     listener {
         /// The protocol of the clients. `subscription` is for webhooks.
         r#type: one_of::<ListenerKind>().required(),
-        /// For `http`: the paths, each with an optional virtual host, on which the API is served. The edge removes the matched path
+        /// The paths, each with an optional virtual host, on which the API is served. The edge removes the matched path
         /// before it forwards a request.
-        paths: List(&http_path::SHAPE),
-        /// For `http`: patterns such as `/products/:id`, which group paths in analytics.
-        pathMappings: TEXTS,
-        /// For `http`: which websites can call the API from a browser.
-        cors: cors::SHAPE,
-        /// For `tcp`: the server names (SNI) that select the API.
-        hosts: TEXTS,
-        /// For `kafka`: the prefix of the server names that select the API.
-        host: Text,
-        /// For `kafka`: the port that clients are told to use. By default it is that of the edge.
-        port: Integer(1, 65_535),
+        paths: List(&http_path::SHAPE).applies(&[With("type", &["http"])]),
+        /// Patterns such as `/products/:id`, which group paths in analytics.
+        pathMappings: TEXTS.applies(&[With("type", &["http"])]),
+        /// Which websites can call the API from a browser.
+        cors: cors::SHAPE.applies(&[With("type", &["http"]), Enabled]),
+        /// The server names (SNI) that select the API.
+        hosts: TEXTS.applies(&[With("type", &["tcp"])]),
+        /// The prefix of the server names that select the API.
+        host: Text.applies(&[With("type", &["kafka"])]),
+        /// The port that clients are told to use. By default it is that of the edge.
+        port: Integer(1, 65_535).applies(&[With("type", &["kafka"])]),
         /// The IDs of the edge's servers on which the API is served. By default it is served on all.
-        servers: TEXTS,
+        servers: TEXTS.applies(&[Unless("type", &["subscription"])]),
         /// How clients use the API.
         entrypoints: List(&entrypoint::SHAPE),
     }
@@ -71,9 +72,9 @@ object! {
         /// The protocol. Those from `http-get` to `webhook` belong to message APIs, and `mcp` offers a proxy API as tools.
         r#type: Words(&[HTTP_PROXY, TCP_PROXY, NATIVE_KAFKA, HTTP_GET, HTTP_POST, SSE, WEBSOCKET, WEBHOOK, LLM_PROXY, MCP_PROXY, MCP]).required(),
         /// The delivery guarantee of a message API.
-        qos: choice::<Qos>(),
-        /// For `webhook`: where messages go that cannot be delivered.
-        dlq: dead_letters::SHAPE,
+        qos: choice::<Qos>().applies(&[IN_MESSAGE_APIS]),
+        /// Where messages go that cannot be delivered.
+        dlq: dead_letters::SHAPE.applies(&[With("type", &[WEBHOOK])]),
         /// The settings of that type.
         configuration: ByType(&[
             (HTTP_GET, http_get::SHAPE),
@@ -83,14 +84,14 @@ object! {
             (WEBHOOK, webhook::SHAPE),
             (MCP_PROXY, mcp_proxy::SHAPE),
             (MCP, mcp_tools::SHAPE),
-        ]),
+        ]).applies(&[Unless("type", &[HTTP_PROXY, TCP_PROXY, NATIVE_KAFKA, LLM_PROXY])]),
     }
 
     dead_letters {
         /// The name of an endpoint or a group that has a producer.
         endpoint: Text,
         /// The failures after which a message goes there. By default all do.
-        on: List(&FAILURE_CLASS),
+        on: List(&FAILURE_CLASS).applies(&[With("endpoint", &[])]),
     }
 
     http_get {
@@ -140,7 +141,7 @@ object! {
         /// The connections to callbacks.
         http: webhook_http::SHAPE,
         /// The proxy between the edge and callbacks.
-        proxy: proxy::SHAPE,
+        proxy: proxy::SHAPE.applies(&[Enabled]),
         /// Whether the subscription fails after a 5xx status that has no dead letter. Otherwise the message is skipped.
         interruptConsumptionOnServerError: flag(true),
         /// The same for a call without a response.
@@ -154,7 +155,7 @@ object! {
         readTimeout: integer(1..=HOUR_MS, 10_000),
         /// Milliseconds for which an unused connection stays open.
         idleTimeout: integer(1..=HOUR_MS, 60_000),
-        /// How many messages of a subscription are delivered at once, at the levels `none` and `auto`.
-        maxConcurrentConnections: integer(1..=20, 5),
+        /// How many messages of a subscription are delivered at once.
+        maxConcurrentConnections: integer(1..=20, 5).applies(&[Unless("../../qos", &["at-most-once", "at-least-once"])]),
     }
 }

@@ -2,7 +2,9 @@
 
 mod ai;
 mod brokers;
+mod conditions;
 mod connections;
+mod endpoint_conditions;
 mod endpoints;
 mod flows;
 mod listeners;

@@ -1,9 +1,13 @@
 //! The top level of a definition, its plans, and the settings of the API as a whole.
 
-use super::{flow, group, listener, service, traffic_split};
+use super::{
+    conditions::{CHECKS_CREDENTIALS, IN_MESSAGE_APIS, LOGS_SOMETHING, NOT_IN_TCP, OVER_HTTP},
+    flow, group, listener, property_service, traffic_split,
+};
 use crate::{
     api::{ApiKind, FlowMode, PlanMode, PlanStatus, SecurityKind},
     schema::{
+        Applies::{Enabled, Never, Unless, With},
         Registry,
         Shape::{Any, Integer, List, Map, Plugin, Scalar, Text, Words},
         TEXTS, choice, flag, integer, object, one_of,
@@ -16,7 +20,7 @@ object! {
     api tolerating [
         "definitionVersion", "workflowState", "primaryOwner", "disableMembershipNotifications", "originContext",
         "definitionContext", "createdAt", "updatedAt", "deployedAt", "_links", "apiPicture", "apiBackground", "picture", "background",
-        "contextRef", "notifyMembers", "groupRefs", "notificationsRefs", "links", "responseTemplate"
+        "contextRef", "notifyMembers", "links"
     ] {
         /// The ID, which is unique in the environment. A manifest has it in `metadata.id`. By default it is generated.
         id: Text,
@@ -38,21 +42,21 @@ object! {
         /// The ways in which clients get access.
         plans: List(&plan::SHAPE),
         /// The policies for all plans. They run after the flows of the plan.
-        flows: List(&flow::SHAPE),
+        flows: List(&flow::SHAPE).applies(&[NOT_IN_TCP]),
         /// How the flows of the API and of its plans are chosen.
-        flowExecution: flow_execution::SHAPE,
+        flowExecution: flow_execution::SHAPE.applies(&[OVER_HTTP]),
         /// The caches, authorisation servers and user directories that policies use.
-        resources: List(&resource::SHAPE),
+        resources: List(&resource::SHAPE).applies(&[NOT_IN_TCP]),
         /// Values that expressions read as `#api.properties['KEY']`.
         properties: List(&property::SHAPE),
         /// Background tasks of the API.
         services: api_services::SHAPE,
         /// Responses that replace the default ones of errors: by error key or `DEFAULT`, and then by media type or `*/*`.
-        responseTemplates: Map(&Map(&response_template::SHAPE)),
+        responseTemplates: Map(&Map(&response_template::SHAPE)).applies(&[OVER_HTTP]),
         /// Divides the requests among several endpoint groups.
         trafficSplit: traffic_split::SHAPE,
         /// Retries on other endpoints, with a circuit breaker.
-        failover: failover::SHAPE,
+        failover: failover::SHAPE.applies(&[OVER_HTTP, Enabled]),
         /// What is counted, logged and traced.
         analytics: analytics::SHAPE,
         /// Sharding tags, which select the edges that serve the API.
@@ -77,6 +81,12 @@ object! {
         pages: Any,
         /// The files of those pages, as in a Gravitee export.
         apiMedia: List(&Any),
+        /// References to groups of Gravitee's Kubernetes operator. Use `groups`.
+        groupRefs: Any.applies(&[Never]),
+        /// References to notifications of that operator. Use a `Notifier`.
+        notificationsRefs: Any.applies(&[Never]),
+        /// Another spelling of `responseTemplates`, in some of Gravitee's files.
+        responseTemplate: Any.applies(&[Never]),
     }
 
     plan tolerating [
@@ -99,9 +109,9 @@ object! {
         /// Whether a subscription is accepted at once, or waits for approval.
         validation: Words(&["auto", "manual"]),
         /// A condition. The plan is skipped unless it is true.
-        selectionRule: Text,
+        selectionRule: Text.applies(&[NOT_IN_TCP, Unless("mode", &["push"])]),
         /// The policies for the clients of this plan.
-        flows: List(&flow::SHAPE),
+        flows: List(&flow::SHAPE).applies(&[NOT_IN_TCP]),
         /// Sharding tags, which select the edges that serve the plan.
         tags: TEXTS,
         /// The position of the plan in the portal.
@@ -120,7 +130,7 @@ object! {
 
     plan_security {
         /// The credential that clients present.
-        r#type: one_of::<SecurityKind>().required(),
+        r#type: one_of::<SecurityKind>().required().applies(&[CHECKS_CREDENTIALS]),
         /// The settings of that type.
         configuration: Plugin(Registry::Security),
     }
@@ -160,7 +170,7 @@ object! {
 
     api_services {
         /// Fetches properties over HTTP. Its type is `http-dynamic-properties`.
-        dynamicProperty: service::SHAPE,
+        dynamicProperty: property_service::SHAPE,
     }
 
     response_template {
@@ -195,18 +205,18 @@ object! {
         /// Whether edges send counts and records of the API. Its metrics do not depend on this.
         enabled: flag(true),
         /// Which headers and payloads the records hold.
-        logging: logging::SHAPE,
+        logging: logging::SHAPE.applies(&[OVER_HTTP, Unless("enabled", &["false"]), LOGS_SOMETHING]),
         /// Which messages of a message API get a record.
-        messageSampling: message_sampling::SHAPE,
+        messageSampling: message_sampling::SHAPE.applies(&[IN_MESSAGE_APIS]),
         /// OpenTelemetry spans of the API.
-        tracing: tracing::SHAPE,
+        tracing: tracing::SHAPE.applies(&[NOT_IN_TCP, Unless("enabled", &["false"]), Enabled]),
     }
 
     logging {
         /// A condition that selects the requests.
         condition: Text,
         /// A condition that selects the messages.
-        messageCondition: Text,
+        messageCondition: Text.applies(&[IN_MESSAGE_APIS]),
         /// Which sides of the gateway are logged.
         mode: logging_mode::SHAPE,
         /// Which directions are logged.
@@ -247,7 +257,7 @@ object! {
         r#type: Words(&["count", "probability", "temporal"]),
         /// For `count`, one in this many messages, from 10. For `probability`, a share up to 0.5. For `temporal`, a duration such
         /// as `PT1S`.
-        value: Scalar,
+        value: Scalar.applies(&[With("type", &[])]),
     }
 
     tracing {

@@ -21,6 +21,7 @@ pub struct ApiKeyConfig {
     #[schemars(with = "Option<bool>")]
     pub enable_custom_api_key_header: bool,
     /// Header of this plan, if `enableCustomApiKeyHeader` is set.
+    #[schemars(extend("x-applies" = {"with": "enableCustomApiKeyHeader", "values": ["true"], "default": "X-Gravitee-Api-Key"}))]
     pub api_key_header: Option<String>,
 }
 

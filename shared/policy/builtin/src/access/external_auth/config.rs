@@ -59,8 +59,10 @@ pub enum AuthProtocol {
 #[serde(rename_all = "camelCase", default)]
 pub struct HttpAuthConfig {
     /// A prefix for the path of the request.
+    #[schemars(extend("x-applies" = {"unless": "../protocol", "values": ["grpc"]}))]
     pub path: Option<String>,
     /// The headers that are sent besides `Host` and `Authorization`.
+    #[schemars(extend("x-applies" = {"unless": "../protocol", "values": ["grpc"]}))]
     pub allowed_headers: Option<Vec<String>>,
     /// The headers that are copied from the service's response to the request. The client's are removed.
     pub allowed_response_headers: Option<Vec<String>>,
@@ -71,6 +73,7 @@ pub struct HttpAuthConfig {
 #[serde(rename_all = "camelCase", default)]
 pub struct GrpcAuthConfig {
     /// The headers that are sent; by default all.
+    #[schemars(extend("x-applies" = {"with": "../protocol", "values": ["grpc"]}))]
     pub allowed_headers: Option<Vec<String>>,
     /// The headers that the service may set in the request; by default any. The client's are removed.
     pub allowed_response_headers: Option<Vec<String>>,

@@ -18,12 +18,14 @@ use crate::configuration::null_as_default;
 pub struct IpFilteringConfig {
     /// Whether to check every address in `X-Forwarded-For` instead of the client's.
     #[serde(rename = "matchAllFromXForwardedFor")]
+    #[schemars(extend("x-applies" = {"unless": "useCustomIPAddress", "values": ["true"]}))]
     pub match_all_from_x_forwarded_for: Option<bool>,
     /// Whether to check `customIPAddress` instead of the client's address.
     #[serde(rename = "useCustomIPAddress")]
     pub use_custom_ip_address: Option<bool>,
     /// Comma-separated addresses, with expressions.
     #[serde(rename = "customIPAddress")]
+    #[schemars(extend("x-applies" = {"with": "useCustomIPAddress", "values": ["true"]}))]
     pub custom_ip_address: Option<String>,
     /// If not empty, only these are allowed: addresses, ranges such as `10.0.0.0/8`, host names, or
     /// comma-separated lists of them, with expressions.

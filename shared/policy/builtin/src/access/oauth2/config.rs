@@ -33,6 +33,7 @@ pub struct OAuth2Config {
     /// Scopes that the token must have.
     #[serde(default, deserialize_with = "null_as_default")]
     #[schemars(with = "Option<Vec<String>>")]
+    #[schemars(extend("x-applies" = {"with": "checkRequiredScopes", "values": ["true"]}))]
     pub required_scopes: Vec<String>,
     /// Whether all required scopes must be there, not just one. Default true.
     #[serde(default)]

@@ -18,14 +18,17 @@ pub struct SslEnforcementConfig {
     #[serde(deserialize_with = "null_as_default")]
     #[schemars(with = "Option<CertificateLocation>")]
     #[schemars(extend("default" = "SESSION"))]
+    #[schemars(extend("x-applies" = {"with": "requiresClientAuthentication", "values": ["true"], "default": "SESSION"}))]
     pub certificate_location: CertificateLocation,
     /// Header with the certificate as URL-encoded PEM, for `HEADER`. Default `ssl-client-cert`.
     #[schemars(extend("default" = "ssl-client-cert"))]
+    #[schemars(extend("x-applies" = {"with": "certificateLocation", "values": ["HEADER"], "default": "ssl-client-cert"}))]
     pub certificate_header_name: Option<String>,
     /// Allowed clients, as X.500 names whose values may contain `?`, `*` and `**`. All are allowed
     /// if empty.
     #[serde(deserialize_with = "null_as_default")]
     #[schemars(with = "Option<Vec<String>>")]
+    #[schemars(extend("x-applies" = {"with": "requiresClientAuthentication", "values": ["true"]}))]
     pub whitelist_client_certificates: Vec<String>,
     /// Whether to trust a TLS-terminating proxy's `X-Forwarded-Proto: https`, or `proto=https` in
     /// `Forwarded`. Default false.

@@ -8,6 +8,7 @@ use crate::configuration::null_as_default;
 /// Enforces producer settings.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
+#[schemars(extend("x-not-enforced" = ["headers", "batchSize", "timestampType", "idempotence", "topicPatterns"]))]
 pub struct KafkaProduceRulesConfig {
     /// Topics that the rules apply to, by their client-side names. A trailing `*` matches a prefix.
     /// If empty, all topics.

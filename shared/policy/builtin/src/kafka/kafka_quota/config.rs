@@ -39,6 +39,7 @@ pub struct KafkaLimitConfig {
     /// The limit; 0 to use `dynamicValue`.
     pub value: Option<i64>,
     /// Expression on the connection that yields the limit.
+    #[schemars(extend("x-applies" = {"unless": "value"}))]
     pub dynamic_value: Option<String>,
     /// Unit of a byte limit. Defaults to bytes.
     // A derived schema would reject the aliases.

@@ -23,12 +23,14 @@ pub struct WindowConfig<U: Default> {
     /// Maximum number of requests in the period; 0 to use `dynamicLimit`.
     pub limit: Option<i64>,
     /// Expression for the maximum number of requests in the period.
+    #[schemars(extend("x-applies" = {"unless": "limit"}))]
     pub dynamic_limit: Option<String>,
     /// Length of the period in units; 0 to use `dynamicPeriodTime`.
     pub period_time: Option<i64>,
     /// Unit of the period.
     pub period_time_unit: Option<U>,
     /// An expression for the length of the period, in seconds (for a quota in hours).
+    #[schemars(extend("x-applies" = {"unless": "periodTime"}))]
     pub dynamic_period_time: Option<String>,
 }
 

@@ -46,6 +46,7 @@ pub struct BodyRuleConfig {
     pub kind: MaskedKind,
     /// Regular expression to mask, for `CUSTOM`. By default, everything at `path`.
     #[serde(default)]
+    #[schemars(extend("x-applies" = {"unless": "type", "values": ["CREDIT_CARD", "EMAIL", "IP", "URI"]}))]
     pub regex: Option<String>,
     /// Replacement for each character. Default `*`.
     #[serde(default)]

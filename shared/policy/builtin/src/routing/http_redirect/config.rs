@@ -23,8 +23,10 @@ pub struct HttpRedirectConfig {
 #[serde(rename_all = "camelCase", default)]
 pub struct PatternCacheConfig {
     /// Maximum number of patterns.
+    #[schemars(extend("x-applies" = {"never": true, "default": 0}))]
     pub max_items: Option<u64>,
     /// Milliseconds that a pattern is kept.
+    #[schemars(extend("x-applies" = {"never": true, "default": 0}))]
     pub time_to_live: Option<u64>,
 }
 

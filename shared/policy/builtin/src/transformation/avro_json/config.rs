@@ -16,6 +16,7 @@ pub struct AvroJsonConfig {
     /// The schema, if it is in the configuration.
     #[serde(default)]
     #[schemars(extend("contentMediaType" = "application/json"))]
+    #[schemars(extend("x-applies" = {"unless": "schemaLocation", "values": ["schema-registry"]}))]
     pub schema_definition: Option<String>,
     /// Framing of the data. By default, the Confluent header.
     #[serde(default)]
@@ -23,12 +24,15 @@ pub struct AvroJsonConfig {
     pub serialization_format: Option<SerializationFormat>,
     /// Name of the schema registry among the resources of the API.
     #[serde(default)]
+    #[schemars(extend("x-applies" = {"with": "schemaLocation", "values": ["schema-registry"]}))]
     pub resource_name: Option<String>,
     /// For `json-to-avro` with a registry: the subject whose latest version is written.
     #[serde(default)]
+    #[schemars(extend("x-applies" = {"with": "conversion", "values": ["json-to-avro"]}))]
     pub subject: Option<String>,
     /// In place of `subject`: the ID of the schema.
     #[serde(default)]
+    #[schemars(extend("x-applies" = {"with": "conversion", "values": ["json-to-avro"]}))]
     pub schema_id: Option<u32>,
 }
 

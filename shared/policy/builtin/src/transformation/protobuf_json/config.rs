@@ -14,9 +14,11 @@ pub struct ProtobufJsonConfig {
     pub conversion: ProtobufConversion,
     /// Schema of the input when converting to JSON.
     #[serde(default)]
+    #[schemars(extend("x-applies" = {"with": "conversion", "values": ["protobuf-to-json"]}))]
     pub protobuf_in: Option<ProtobufSource>,
     /// Schema of the output when converting from JSON.
     #[serde(default)]
+    #[schemars(extend("x-applies" = {"with": "conversion", "values": ["json-to-protobuf"]}))]
     pub protobuf_out: Option<ProtobufTarget>,
     /// How JSON is written.
     #[serde(default, deserialize_with = "null_as_default")]
@@ -42,6 +44,7 @@ pub struct ProtobufSource {
     #[schemars(extend("default" = "inline"))]
     pub schema_location: Option<SchemaLocation>,
     /// The schema, if it is in the configuration.
+    #[schemars(extend("x-applies" = {"unless": "schemaLocation", "values": ["schema-registry"]}))]
     pub inline_in: Option<InlineProtobuf>,
     /// The registry, if the schema is there.
     pub schema_registry_in: Option<RegistryProtobuf>,
@@ -55,6 +58,7 @@ pub struct ProtobufTarget {
     #[schemars(extend("default" = "inline"))]
     pub schema_location: Option<SchemaLocation>,
     /// The schema, if it is in the configuration.
+    #[schemars(extend("x-applies" = {"unless": "schemaLocation", "values": ["schema-registry"]}))]
     pub inline_out: Option<InlineProtobuf>,
     /// The registry, if the schema is there.
     pub schema_registry_out: Option<RegistryProtobuf>,

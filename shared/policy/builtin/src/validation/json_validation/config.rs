@@ -15,9 +15,11 @@ pub struct JsonValidationConfig {
     pub error_message: Option<String>,
     /// Ignored: an invalid schema is always rejected at deployment.
     #[serde(default)]
+    #[schemars(extend("x-applies" = {"never": true}))]
     pub validate_unchecked: Option<bool>,
     /// Ignored: the first violation decides the outcome.
     #[serde(default)]
+    #[schemars(extend("x-applies" = {"never": true}))]
     pub deep_check: Option<bool>,
     /// Whether invalid responses are forwarded, with the violation added to the access-log record.
     /// Default false.

@@ -1,0 +1,116 @@
+//! When the fields of an API, its plans and its flows apply, where one other field does not decide it.
+
+use serde_json::Value;
+
+use crate::{
+    codes::NoticeCode,
+    limits,
+    schema::{
+        ApiType::{Http, Kafka, Llm, Mcp, Message, Tcp},
+        Applies::{self, If, In},
+        Condition, is_one_of,
+    },
+};
+
+pub(super) const OVER_HTTP: Applies<'_> = In(&[Http, Message, Llm, Mcp]);
+pub(super) const IN_PROXIES: Applies<'_> = In(&[Http, Tcp, Llm, Mcp]);
+pub(super) const IN_MESSAGE_APIS: Applies<'_> = In(&[Message]);
+pub(super) const NOT_IN_TCP: Applies<'_> = In(&[Http, Message, Kafka, Llm, Mcp]);
+pub(super) const NOT_IN_KAFKA: Applies<'_> = In(&[Http, Tcp, Message, Llm, Mcp]);
+
+pub(super) const CHECKS_CREDENTIALS: Applies<'_> = If(&Condition {
+    code: NoticeCode::NotEnforced,
+    text: "outside TCP APIs, which admit every client",
+    remedy: "Use `key-less`, and authenticate clients at the backend.",
+    holds: |at| at.api_type() != Some(Tcp) || at.value == "key-less",
+});
+
+pub(super) const HAS_TOKEN_PLAN: Applies<'_> = If(&Condition {
+    code: NoticeCode::NoEffect,
+    text: "with a `jwt` or `oauth2` plan",
+    remedy: "Add such a plan, or remove the setting.",
+    holds: |at| {
+        items(&at.document()["plans"])
+            .any(|plan| is_one_of(&plan["security"]["type"], &["jwt", "oauth2"]))
+    },
+});
+
+pub(super) const LOGS_SOMETHING: Applies<'_> = If(&Condition {
+    code: NoticeCode::NoEffect,
+    text: "with at least one `mode` and one `phase`",
+    remedy: "Enable a side in `mode` and a direction in `phase`.",
+    holds: |at| {
+        ["mode", "phase"].iter().all(|name| {
+            let mut flags = at.value[*name].as_object().into_iter().flatten();
+            flags.any(|(_, flag)| flag == true)
+        })
+    },
+});
+
+pub(super) const IN_ORGANIZATION: Applies<'_> = If(&Condition {
+    code: NoticeCode::NoEffect,
+    text: "in a flow of the organisation",
+    remedy: "Put the tags on the API or on a plan.",
+    holds: |at| at.api_type().is_none(),
+});
+
+pub(super) const CAN_BE_CHOSEN: Applies<'_> = If(&Condition {
+    code: NoticeCode::NoEffect,
+    text: "if the flow can be chosen: the mode `best-match` needs an `http`, `channel` or `mcp` selector",
+    remedy: "Give the flow a selector with a path, or set `flowExecution.mode: default`.",
+    holds: |at| {
+        at.document()["flowExecution"]["mode"] != "best-match"
+            || at.api_type() == Some(Kafka)
+            || items(at.sibling("selectors")).any(|selector| selector["type"] != "condition")
+    },
+});
+
+pub(super) const KNOWN_SELECTOR: Applies<'_> = If(&Condition {
+    code: NoticeCode::NoEffect,
+    text: "with a known type, without which the flow never runs",
+    remedy: "Use `http`, `channel`, `condition` or `mcp`.",
+    holds: |at| is_one_of(at.value, &["http", "channel", "condition", "mcp"]),
+});
+
+pub(super) const BELOW_LISTENER: Applies<'_> = If(&Condition {
+    code: NoticeCode::SelectorPath,
+    text: "to what follows the listener's path",
+    remedy: NoticeCode::SelectorPath.remedy(),
+    holds: |at| {
+        let selector = at.value.as_str().unwrap_or_default();
+        let listener = items(&at.document()["listeners"]).find(|one| one["type"] == "http");
+        let paths = listener.into_iter().flat_map(|one| items(&one["paths"]));
+        !paths
+            .filter_map(|one| one["path"].as_str())
+            .any(|path| begins_with(selector, path))
+    },
+});
+
+pub(super) const ON_MESSAGES: Applies<'_> = If(&Condition {
+    code: NoticeCode::NoEffect,
+    text: "in the phases `publish` and `subscribe`",
+    remedy: "Use `condition`.",
+    holds: |at| {
+        let others = ["request", "response", "connect", "interact"];
+        // The steps of a shared policy group have the phase of the group.
+        !is_one_of(at.sibling("../phase"), &others)
+            && at.parent.is_none_or(|step| !others.contains(&step.name))
+    },
+});
+
+/// Returns the items of a list. They are bounded, because some conditions compare each item with all others.
+pub(super) fn items(list: &Value) -> impl Iterator<Item = &Value> {
+    list.as_array()
+        .into_iter()
+        .flatten()
+        .take(limits::ENDPOINTS)
+}
+
+/// Returns whether a selector starts with all segments of a path other than the root.
+fn begins_with(selector: &str, path: &str) -> bool {
+    let path = path.trim_matches('/');
+    let rest = selector
+        .strip_prefix('/')
+        .and_then(|rest| rest.strip_prefix(path));
+    !path.is_empty() && rest.is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
+}

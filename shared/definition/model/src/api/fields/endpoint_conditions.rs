@@ -1,0 +1,162 @@
+//! When the fields of endpoints and their groups apply, where one other field does not decide it.
+
+use serde_json::Value;
+
+use super::conditions::items;
+use crate::{
+    codes::NoticeCode,
+    schema::{
+        ApiType,
+        Applies::{self, If},
+        Condition, Setting, is_blank, is_one_of,
+    },
+};
+
+pub(super) const REACHABLE_GROUP: Applies<'_> = If(&Condition {
+    code: NoticeCode::NoEffect,
+    text: "in the first group, if the API is a TCP API",
+    remedy: "Move the endpoints to the first group.",
+    holds: |at| {
+        at.api_type() != Some(ApiType::Tcp)
+            || *at.sibling("name") == at.document()["endpointGroups"][0]["name"]
+    },
+});
+
+pub(super) const INHERITED: Applies<'_> = If(&Condition {
+    code: NoticeCode::NotInherited,
+    text: "to endpoints that have `inheritConfiguration: true`, and to discovered ones",
+    remedy: NoticeCode::NotInherited.remedy(),
+    holds: |at| {
+        let endpoints = || items(at.sibling("endpoints"));
+        has_discovery(at)
+            || endpoints().any(inherits)
+            || endpoints().all(|one| replaces(&one["sharedConfigurationOverride"], at.value))
+    },
+});
+
+pub(super) const NOT_INHERITING: Applies<'_> = If(&Condition {
+    code: NoticeCode::NoEffect,
+    text: "without `inheritConfiguration: true`",
+    remedy: "Set `inheritConfiguration: false`, or move the settings to the group.",
+    holds: |at| {
+        !at.ancestor("endpoints").is_some_and(inherits)
+            || at.value == at.sibling("../sharedConfiguration")
+    },
+});
+
+pub(super) const POSITIVE_WEIGHT: Applies<'_> = If(&Condition {
+    code: NoticeCode::NoEffect,
+    text: "from 1, and an endpoint with a lower weight still gets requests",
+    remedy: "Remove the endpoint, or make it `secondary`.",
+    holds: |at| weight(at.value) >= 1 || has_equal_weights(at),
+});
+
+pub(super) const WEIGHTED: Applies<'_> = If(&Condition {
+    code: NoticeCode::NoEffect,
+    text: "with a load balancer other than `round-robin` (the default) and `random`",
+    remedy: "Set `loadBalancer.type: weighted-round-robin` on the group.",
+    holds: |at| {
+        let balancer = at.sibling("../loadBalancer.type");
+        !(is_blank(balancer) || is_one_of(balancer, &["round-robin", "random"]))
+            || has_equal_weights(at)
+    },
+});
+
+pub(super) const IN_GROUP: Applies<'_> = If(&Condition {
+    code: NoticeCode::NoEffect,
+    text: "in a group",
+    remedy: "Move it to the `services` of the group.",
+    holds: |at| at.ancestor("endpoints").is_none(),
+});
+
+pub(super) const OWN_CHECK: Applies<'_> = If(&Condition {
+    code: NoticeCode::NoEffect,
+    text: "in a group, or with `overrideConfiguration: true` in an endpoint that is not `secondary`",
+    remedy: "Set `overrideConfiguration: true` on a primary endpoint, or change the group's health check.",
+    holds: |at| {
+        at.ancestor("endpoints").is_none_or(|endpoint| {
+            (is_true(at.sibling("overrideConfiguration")) && !is_true(&endpoint["secondary"]))
+                || at.value == at.sibling("../../../services.healthCheck.configuration")
+        })
+    },
+});
+
+pub(super) const USES_TLS: Applies<'_> = If(&Condition {
+    code: NoticeCode::NoEffect,
+    text: "to targets with TLS",
+    remedy: "Use an `https` or `secured` target, or remove the stores.",
+    holds: |at| {
+        // Exports often relax the verification of plain targets, which is harmless.
+        let has_store =
+            |name: &&str| is_one_of(&at.value[*name]["type"], &["PEM", "PKCS12", "JKS"]);
+        !["trustStore", "keyStore"].iter().any(has_store)
+            || any_target(at, |target| match target {
+                Value::Object(_) => is_true(&target["secured"]),
+                url => !has_scheme(url, &["http", "ws", "grpc"]),
+            })
+    },
+});
+
+pub(super) const USES_HTTP2: Applies<'_> = If(&Condition {
+    code: NoticeCode::NoEffect,
+    text: "with `version: HTTP_2` or a gRPC target",
+    remedy: "Set `version: HTTP_2`, or remove the setting.",
+    holds: |at| {
+        is_one_of(at.sibling("version"), &["HTTP_2"])
+            || any_target(at, |url| !has_scheme(url, &["http", "https", "ws", "wss"]))
+    },
+});
+
+fn is_true(flag: &Value) -> bool {
+    is_one_of(flag, &["true"])
+}
+
+fn inherits(endpoint: &Value) -> bool {
+    is_true(&endpoint["inheritConfiguration"])
+}
+
+fn group<'a>(at: &Setting<'a>) -> &'a Value {
+    at.ancestor("endpointGroups").unwrap_or(&Value::Null)
+}
+
+fn has_discovery(at: &Setting<'_>) -> bool {
+    let service = &group(at)["services"]["discovery"];
+    service.is_object() && !is_one_of(&service["enabled"], &["false"])
+}
+
+/// Returns whether `own` has a value of its own for everything in `shared`.
+fn replaces(own: &Value, shared: &Value) -> bool {
+    match shared {
+        Value::Object(fields) => fields
+            .iter()
+            .all(|(name, value)| replaces(&own[name], value)),
+        _ => !own.is_null() || is_blank(shared),
+    }
+}
+
+fn weight(value: &Value) -> i64 {
+    let quoted = || value.as_str()?.trim().parse().ok();
+    value.as_i64().or_else(quoted).unwrap_or(1)
+}
+
+/// Primary and secondary endpoints are balanced separately.
+fn has_equal_weights(at: &Setting<'_>) -> bool {
+    let is_secondary = is_true(at.sibling("secondary"));
+    items(at.sibling("../endpoints"))
+        .filter(|other| is_true(&other["secondary"]) == is_secondary)
+        .all(|other| weight(&other["weight"]) == weight(at.value))
+}
+
+/// Returns whether a connection setting may be used for a target that passes `test`.
+fn any_target(at: &Setting<'_>, test: fn(&Value) -> bool) -> bool {
+    let passes = |endpoint: &Value| test(&endpoint["configuration"]["target"]);
+    match at.ancestor("endpoints") {
+        Some(endpoint) => passes(endpoint),
+        None => has_discovery(at) || items(&group(at)["endpoints"]).any(passes),
+    }
+}
+
+fn has_scheme(url: &Value, schemes: &[&str]) -> bool {
+    let parts = url.as_str().and_then(|url| url.split_once("://"));
+    parts.is_some_and(|(scheme, _)| schemes.contains(&scheme))
+}

@@ -1,0 +1,98 @@
+//! Finds the settings of a document that have no effect.
+
+use serde_json::Value;
+
+use super::{
+    Applies, Field, Shape,
+    setting::{Setting, is_blank, is_default, is_one_of},
+};
+use crate::{read::field_path, violation::Notice};
+
+/// Maximum number of notices per document.
+const NOTICES_MAX: usize = 100;
+
+/// Reports each field of a valid canonical document that is set although it does not apply, and nothing inside such a field.
+///
+/// Defaults, empty values and disabled objects are not reported, because exports are full of them.
+pub(crate) fn ineffective_settings(document: &Value, shape: Shape) -> Vec<Notice> {
+    let mut notices = Vec::new();
+    walk(&Setting::root(document), shape, "", &mut notices);
+    notices
+}
+
+fn walk(at: &Setting<'_>, shape: Shape, path: &str, notices: &mut Vec<Notice>) {
+    match (shape, at.value) {
+        (Shape::List(item), Value::Array(items)) => {
+            for (index, value) in items.iter().enumerate() {
+                walk(
+                    &Setting { value, ..*at },
+                    *item,
+                    &format!("{path}[{index}]"),
+                    notices,
+                );
+            }
+        }
+        (Shape::Map(item), Value::Object(entries)) => {
+            for (key, value) in entries {
+                walk(
+                    &Setting { value, ..*at },
+                    *item,
+                    &field_path(path, key),
+                    notices,
+                );
+            }
+        }
+        (Shape::Object(object) | Shape::Open(object), _) => {
+            for field in object.fields {
+                check_field(at, field, path, notices);
+            }
+        }
+        _ => {}
+    }
+}
+
+fn check_field(object: &Setting<'_>, field: &Field, path: &str, notices: &mut Vec<Notice>) {
+    // A field that names `enabled` is one that its author may not expect to be disabled with the rest.
+    let names_enabled = |rule: &Applies<'_>| matches!(rule, Applies::Unless("enabled", _));
+    if notices.len() >= NOTICES_MAX
+        || !is_set(field, object.value)
+        || (is_disabled(object.value) && !field.applies.iter().any(names_enabled))
+    {
+        return;
+    }
+    let setting = object.child(field.name, &object.value[field.name]);
+    let path = field_path(path, field.name);
+    let mut rules = field.applies.iter().filter(|_| !is_disabled(setting.value));
+    match rules.find_map(|rule| rule.check(&setting, &path)) {
+        Some(notice) => notices.push(notice),
+        None => walk(&setting, shape_in(field, object.value), &path, notices),
+    }
+}
+
+/// Returns whether an object gives a field, or one inside it, another value than the default.
+fn is_set(field: &Field, object: &Value) -> bool {
+    let value = &object[field.name];
+    match (shape_in(field, object), value) {
+        (_, Value::Null) => false,
+        (Shape::Object(inner), _) => inner
+            .fields
+            .iter()
+            .any(|field| !is_disabled(&value[field.name]) && is_set(field, value)),
+        (_, Value::Array(items)) => items
+            .iter()
+            .any(|item| !is_disabled(item) && !is_blank(item)),
+        _ => !is_default(value, &field.default.to_json()),
+    }
+}
+
+fn is_disabled(object: &Value) -> bool {
+    is_one_of(&object["enabled"], &["false"]) || object["status"] == "closed"
+}
+
+fn shape_in(field: &Field, object: &Value) -> Shape {
+    let Shape::ByType(shapes) = field.shape else {
+        return field.shape;
+    };
+    let chosen = shapes.iter().find(|(name, _)| object["type"] == *name);
+    chosen.map_or(Shape::Any, |(_, shape)| *shape)
+}
