@@ -563,35 +563,3 @@ fn lint_needs_no_cluster() -> anyhow::Result<()> {
     assert_eq!(reason["path"], "flows[0].request[0].policy", "{report}");
     Ok(())
 }
-
-#[test]
-fn the_definitions_shown_in_the_documentation_are_valid() -> anyhow::Result<()> {
-    let folder = tempfile::tempdir()?;
-    let page = |name| {
-        let docs = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/");
-        std::fs::read_to_string(format!("{docs}{name}"))
-    };
-    let pages = [page("apis.md")?, page("kafka.md")?, page("shared.md")?].concat();
-    let examples: Vec<&str> = pages
-        .split("```yaml\n")
-        .skip(1)
-        .filter_map(|rest| rest.split("```").next())
-        // Document fragments have no `apiVersion`.
-        .filter(|example| example.contains("apiVersion"))
-        .collect();
-    assert!(!examples.is_empty(), "the page shows no definition");
-    for (index, example) in examples.iter().enumerate() {
-        let file = folder.path().join(format!("example-{index}.yaml"));
-        std::fs::write(&file, example)?;
-        let output = std::process::Command::new(TIDEGATE)
-            .args(["lint", "-f"])
-            .arg(&file)
-            .output()?;
-        assert!(
-            output.status.success(),
-            "{}",
-            String::from_utf8_lossy(&output.stdout)
-        );
-    }
-    Ok(())
-}

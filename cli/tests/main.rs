@@ -56,3 +56,4 @@ mod tour;
 mod tracing;
 mod traffic;
 mod users;
+mod warnings;

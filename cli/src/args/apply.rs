@@ -16,6 +16,15 @@ pub(crate) struct FilesArgs {
     pub more: Vec<PathBuf>,
 }
 
+#[derive(Debug, clap::Args)]
+pub(crate) struct LintArgs {
+    #[command(flatten)]
+    pub files: FilesArgs,
+    /// Exit with 1 for any warning, and for a document that cannot be deployed
+    #[arg(long)]
+    pub strict: bool,
+}
+
 /// Ownership and pruning options.
 #[derive(Debug, Default, clap::Args)]
 pub(crate) struct ManagedArgs {

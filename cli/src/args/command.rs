@@ -6,7 +6,7 @@ use clap::{
 
 use super::{
     analytics::{AlertCommand, LogsArgs, StatsArgs},
-    apply::{ApplyArgs, DeleteArgs, DiffArgs, FilesArgs},
+    apply::{ApplyArgs, DeleteArgs, DiffArgs, LintArgs},
     audit::AuditCommand,
     certificates::CertificateCommand,
     deploy::{DebugArgs, DeployArgs, RollbackArgs},
@@ -265,7 +265,7 @@ pub(crate) enum Command {
     #[command(subcommand, alias = "keys")]
     Key(KeyCommand),
     /// Validate files without a cluster
-    Lint(FilesArgs),
+    Lint(LintArgs),
     /// Check files or stored APIs with Spectral rulesets
     Score(ScoreArgs),
     /// Upload or try the rulesets that score APIs

@@ -29,7 +29,7 @@ mod webhooks;
 pub(crate) use analytics::{
     AlertCommand, GroupBy, LogsArgs, RecordFilter, RecordType, SortBy, StatsArgs, TrafficFilter,
 };
-pub(crate) use apply::{ApplyArgs, DeleteArgs, DiffArgs, FilesArgs, ManagedArgs};
+pub(crate) use apply::{ApplyArgs, DeleteArgs, DiffArgs, FilesArgs, LintArgs, ManagedArgs};
 pub(crate) use audit::{AuditCommand, AuditFilter};
 pub(crate) use certificates::{CertificateCommand, CertificateUpload};
 pub(crate) use command::{Cli, Command, FormatArgument};

@@ -2,8 +2,8 @@
 
 use serde_json::Value;
 use tidegate_proto::admin::v1::{
-    ApplyRequest, ApplyResponse, ApplyResult, Notice, TextDocument,
-    api_service_client::ApiServiceClient, apply_result::Outcome,
+    ApplyRequest, ApplyResponse, ApplyResult, TextDocument, api_service_client::ApiServiceClient,
+    apply_result::Outcome,
 };
 
 use super::{
@@ -16,7 +16,8 @@ use crate::{
     args::{ApplyArgs, DiffArgs, Format, Global},
     connection,
     failure::Failure,
-    output, render,
+    output,
+    render::{self, notices},
 };
 
 pub(super) async fn apply(global: &Global, args: ApplyArgs) -> Result<(), Failure> {
@@ -39,7 +40,7 @@ pub(super) async fn apply(global: &Global, args: ApplyArgs) -> Result<(), Failur
         true => with_deletions_approved(global, request).await?,
         false => request,
     };
-    let response = send(global, request).await?;
+    let response = send_files(global, request).await?;
     print(global, &response, args.dry_run)?;
     if !args.deploy
         && !args.dry_run
@@ -151,10 +152,15 @@ pub(super) async fn diff(global: &Global, args: DiffArgs) -> Result<(), Failure>
         prune: args.managed.prune,
         ..ApplyRequest::default()
     };
-    let response = send(global, request).await?;
+    let response = send_files(global, request).await?;
     let is_changed = |one: &&ApplyResult| one.outcome() != Outcome::Unchanged;
     let mut changed = response.results.iter().filter(is_changed).peekable();
     let differs = changed.peek().is_some();
+    if matches!(global.output, Format::Table | Format::Wide) {
+        for result in &response.results {
+            warn(result, "warning: ");
+        }
+    }
     match global.output {
         Format::Json | Format::Yaml => output::one(global.output, &values(&response))?,
         Format::Table | Format::Wide if !differs => output::line("no differences")?,
@@ -174,7 +180,16 @@ pub(super) async fn diff(global: &Global, args: DiffArgs) -> Result<(), Failure>
     Ok(())
 }
 
+/// Applies documents that a command has made, whose lines mean nothing to the user.
 pub(super) async fn send(global: &Global, request: ApplyRequest) -> Result<ApplyResponse, Failure> {
+    let mut response = send_files(global, request).await?;
+    for notice in response.results.iter_mut().flat_map(|one| &mut one.notices) {
+        notice.line = 0;
+    }
+    Ok(response)
+}
+
+async fn send_files(global: &Global, request: ApplyRequest) -> Result<ApplyResponse, Failure> {
     // Documents may be larger than the default message size, on the way there and back.
     let mut apis = ApiServiceClient::new(connection::connect(global).await?)
         .max_encoding_message_size(super::apis::MESSAGE_BYTES_MAX)
@@ -207,16 +222,20 @@ pub(super) fn print(
         Format::Table | Format::Wide => {
             for result in &response.results {
                 output::line(&sentence(result, dry_run))?;
-                for notice in &result.notices {
-                    let path = match notice.path.as_str() {
-                        "" => String::new(),
-                        path => format!("{path}: "),
-                    };
-                    output::note(&format!("  {path}{}", notice.message));
-                }
+                warn(result, "  ");
             }
             Ok(())
         }
+    }
+}
+
+fn warn(result: &ApplyResult, prefix: &str) {
+    for notice in &result.notices {
+        let prefix = match notice.line {
+            0 => prefix.to_owned(),
+            line => format!("{prefix}{}: ", notices::location(&result.source, line)),
+        };
+        output::note(&notices::text(&prefix, notice));
     }
 }
 
@@ -236,11 +255,11 @@ fn sentence(result: &ApplyResult, dry_run: bool) -> String {
 /// Adds what an import has noticed to the result of its API.
 pub(super) fn add_notices(response: &mut ApplyResponse, notices: Vec<tidegate_model::Notice>) {
     if let Some(api) = response.results.first_mut() {
-        api.notices.extend(notices.into_iter().map(|notice| Notice {
-            code: notice.code.to_owned(),
-            path: notice.path,
-            message: notice.message,
-        }));
+        api.notices.extend(
+            notices
+                .into_iter()
+                .map(|notice| notices::from_model(notice, 0)),
+        );
     }
 }
 

@@ -168,7 +168,7 @@ fn sentence(name: &str, deployment: &Deployment) -> String {
 
 fn warn(deployment: &Deployment) {
     for notice in &deployment.notices {
-        output::note(&format!("warning: {}", notice.message));
+        output::note(&render::notices::text("warning: ", notice));
     }
 }
 

@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 use tidegate_import::{Imported, Options};
-use tidegate_model::{Notice, Violation, page::PAGE};
+use tidegate_model::{Notice, NoticeCode, Violation, page::PAGE};
 use tidegate_proto::admin::v1::{
     Api, ApplyRequest, GetApiRequest, TextDocument, api_service_client::ApiServiceClient,
 };
@@ -143,7 +143,7 @@ fn page_manifest(
         }
         _ => {
             notices.push(Notice::new(
-                "no-documentation",
+                NoticeCode::NoDocumentation,
                 "",
                 "the API has several pages of this type: update one with `tidegate page upload`",
             ));

@@ -158,7 +158,7 @@ impl PlainClient {
             .pop()
             .unwrap_or_default();
         for notice in &result.notices {
-            output::note(&notice.message);
+            output::note(&render::notices::text("warning: ", notice));
         }
         let outcome = output::cell(&render::apply_result(&result)["outcome"]);
         output::done(global.output, self.kind.name(), &result.name, &outcome)

@@ -123,7 +123,7 @@ fn children(shape: Shape) -> Vec<Value> {
 
 fn row(name: &str, field: &Field) -> Value {
     let value = field.shape.describe() + if field.is_required { " (required)" } else { "" };
-    json!({"member": name, "value": value, "default": field.default.to_json(), "description": field.description})
+    json!({"member": name, "value": value, "default": field.default.to_json(), "description": field.documentation()})
 }
 
 #[cfg(test)]

@@ -3,6 +3,7 @@
 mod access;
 mod audit;
 mod logs;
+pub(crate) mod notices;
 mod resources;
 mod rollout;
 mod subscription;

@@ -64,7 +64,7 @@ fn check_flows(flows: &[Flow], path: &str, violations: &mut Vec<Violation>) {
 }
 
 /// Builds the regex of a selector path. Segments are inserted unescaped, except for parameters.
-fn selector_pattern(path: &str) -> String {
+pub(crate) fn selector_pattern(path: &str) -> String {
     let mut pattern = String::new();
     for segment in path.split('/').filter(|segment| !segment.is_empty()) {
         pattern.push('/');

@@ -3,8 +3,8 @@
 
 use tidegate_keystore::{StoreAccess, StoreError};
 use tidegate_model::{
-    Violation,
-    api::{Api, KeyStore, StoreFormat, StoreSource, TrustStore, is_http_connector},
+    ApplicationDocument, Violation,
+    api::{Api, KeyStore, SslOptions, StoreFormat, StoreSource, TrustStore, is_http_connector},
 };
 
 use crate::expressions::shared_config_path;
@@ -23,11 +23,7 @@ pub(crate) fn check(api: &Api, violations: &mut Vec<Violation>) {
                 "{}.ssl",
                 shared_config_path(endpoint, &group_path, &endpoint_path)
             );
-            let trust = configuration.ssl.trust_store.as_ref().map(open_trust);
-            let key = configuration.ssl.key_store.as_ref().map(open_key);
-            for (name, opened) in [("trustStore", trust), ("keyStore", key)] {
-                let Some(Err(error)) = opened else { continue };
-                let expected = format!("a store that opens ({error})");
+            for (name, expected) in unusable(&configuration.ssl) {
                 let violation =
                     Violation::new(format!("{ssl_path}.{name}"), "(not shown)", expected);
                 // Report an inherited setting once, not once per endpoint.
@@ -37,6 +33,28 @@ pub(crate) fn check(api: &Api, violations: &mut Vec<Violation>) {
             }
         }
     }
+}
+
+/// Returns the field of each inline store that does not open, with what is expected of it.
+pub(crate) fn unusable(ssl: &SslOptions) -> impl Iterator<Item = (&'static str, String)> {
+    let trust = ssl.trust_store.as_ref().map(open_trust);
+    let key = ssl.key_store.as_ref().map(open_key);
+    [("trustStore", trust), ("keyStore", key)]
+        .into_iter()
+        .filter_map(|(name, opened)| {
+            Some((name, format!("a store that opens ({})", opened?.err()?)))
+        })
+}
+
+/// Returns why the client certificate of an application is not in PEM form.
+#[must_use]
+pub fn client_certificate_violation(application: &ApplicationDocument) -> Option<Violation> {
+    let pem = application
+        .client_certificate
+        .as_ref()
+        .filter(|pem| !pem.is_empty())?;
+    let is_invalid = tidegate_keystore::pem_certificates(pem.as_bytes()).is_err();
+    is_invalid.then(|| Violation::new("clientCertificate", "", "an X.509 certificate in PEM form"))
 }
 
 /// Returns the bytes of an inline store, or `None` for a file.

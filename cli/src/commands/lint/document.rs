@@ -1,0 +1,156 @@
+//! Checks one document by itself.
+
+use serde_json::Value;
+use tidegate_check::Checked;
+use tidegate_model::{
+    Api, Asset, Notice, Violation,
+    declared_kinds::DECLARED_KINDS,
+    deployed_part::{deployed_part, map_to_draft},
+    document::{ApiDocument, AssetDocument, Manifest, SourceDocument, unsupported},
+};
+
+use crate::commands::kinds::KINDS;
+
+/// Results for one document.
+#[derive(Debug, Default)]
+pub(super) struct Findings {
+    pub(super) violations: Vec<Violation>,
+    /// What keeps a valid document from being deployed.
+    pub(super) undeployable: Vec<Violation>,
+    pub(super) notices: Vec<Notice>,
+}
+
+pub(super) fn check(document: &SourceDocument) -> Findings {
+    match document {
+        SourceDocument::Api(api) => check_api(api),
+        SourceDocument::Asset(asset) => check_asset(asset),
+        SourceDocument::Manifest(manifest) => Findings {
+            violations: check_manifest(manifest),
+            ..Findings::default()
+        },
+        SourceDocument::Application(application) => Findings {
+            notices: application.notices.clone(),
+            undeployable: Vec::from_iter(tidegate_check::client_certificate_violation(application)),
+            ..Findings::default()
+        },
+        SourceDocument::Subscription(subscription) => Findings {
+            notices: subscription.notices.clone(),
+            ..Findings::default()
+        },
+        SourceDocument::LeftOut { notice, .. } => Findings {
+            notices: vec![notice.clone()],
+            ..Findings::default()
+        },
+        SourceDocument::Resource(_) => Findings::default(),
+        SourceDocument::Unsupported { kind, name } => Findings {
+            violations: vec![unsupported(kind, name)],
+            ..Findings::default()
+        },
+    }
+}
+
+fn check_api(document: &ApiDocument) -> Findings {
+    let Checked {
+        violations,
+        notices,
+        ..
+    } = tidegate_check::check(&document.canonical, &[]);
+    let undeployable = match violations.is_empty() {
+        true => undeployable(&document.canonical),
+        false => Vec::new(),
+    };
+    Findings {
+        violations,
+        undeployable,
+        notices: [document.notices.clone(), notices].concat(),
+    }
+}
+
+/// Returns what would block a draft's deployment. Checks only what edges receive, so no pages,
+/// descriptions or unpublished plans.
+fn undeployable(draft: &Value) -> Vec<Violation> {
+    let definition = deployed_part(draft);
+    let reasons = match Api::from_canonical(&definition) {
+        Ok(api) => tidegate_check::undeployable(&definition, &api),
+        // The definition cannot be parsed until its templates and secrets are resolved.
+        Err(_violations) => tidegate_check::unresolved(&definition),
+    };
+    map_to_draft(draft, reasons)
+}
+
+fn check_manifest(manifest: &Manifest) -> Vec<Violation> {
+    let mut kinds = KINDS
+        .iter()
+        .filter_map(|kind| kind.plain)
+        .chain(DECLARED_KINDS);
+    match kinds.find(|kind| kind.manifest_kind() == manifest.kind) {
+        Some(kind) => kind.read(manifest).err().unwrap_or_default(),
+        None => vec![manifest.unsupported()],
+    }
+}
+
+fn check_asset(document: &AssetDocument) -> Findings {
+    let mut found = Findings {
+        notices: document.notices.clone(),
+        ..Findings::default()
+    };
+    match Asset::from_canonical(document.kind, &document.canonical) {
+        Ok(asset) => {
+            let (violations, of_policies) =
+                tidegate_check::check_asset(&document.canonical, &asset);
+            found.notices.extend(of_policies);
+            found.violations = violations;
+            found.undeployable = tidegate_check::undeployable_asset(&document.canonical, &asset);
+            found
+                .undeployable
+                .extend(tidegate_check::dictionary_violation(&asset));
+        }
+        Err(violations) => found.violations = violations,
+    }
+    found
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+    use tidegate_model::parse_source;
+
+    use super::*;
+
+    /// Returns the paths of the deployment blockers in a definition with these fields.
+    fn reasons(members: &Value) -> Vec<String> {
+        let mut document = json!({
+            "name": "a", "type": "proxy", "gravitee": "4.0.0", "apiVersion": "1",
+            "listeners": [{"type": "http", "paths": [{"path": "/a"}],
+                           "entrypoints": [{"type": "http-proxy"}]}],
+            "endpointGroups": [{"name": "g", "type": "http-proxy", "endpoints": [
+                {"name": "e", "type": "http-proxy", "configuration": {"target": "http://b"}}]}],
+            "plans": [{"name": "p", "status": "published", "security": {"type": "key-less"}}],
+        });
+        for (name, value) in members.as_object().unwrap() {
+            document[name] = value.clone();
+        }
+        let parsed = parse_source("a.json", document.to_string().as_bytes()).unwrap();
+        let [SourceDocument::Api(api)] = parsed.as_slice() else {
+            panic!("{parsed:?}");
+        };
+        let found = check_api(api);
+        assert_eq!(found.violations, []);
+        found.undeployable.into_iter().map(|one| one.path).collect()
+    }
+
+    #[test]
+    fn only_deployed_parts_block_deployment() {
+        let secret = "{#secrets.get('/k/test', 'a')}";
+        let plan = |status: &str| {
+            let flow = json!({"name": secret});
+            json!({"name": status, "status": status, "security": {"type": "key-less"},
+                   "flows": [flow]})
+        };
+        assert!(reasons(&json!({"description": secret})).is_empty());
+        assert!(reasons(&json!({"pages": [{"name": "p", "content": secret}]})).is_empty());
+        let plans = json!({"plans": [plan("closed"), plan("published")]});
+        let found = reasons(&plans);
+        assert!(found[0].starts_with("plans[1].flows[0]"), "{found:?}");
+    }
+}

@@ -1,0 +1,133 @@
+//! The findings of all files, as text and as JSON.
+
+use serde_json::{Value, json};
+use tidegate_model::{NoticeCode, Violation, document::Lines};
+use tidegate_proto::admin::v1::Notice;
+
+use super::document::Findings;
+use crate::{failure::Failure, output, render::notices};
+
+#[derive(Debug, Default)]
+pub(super) struct Report {
+    documents: usize,
+    /// Each with its line, or 0 if its source has the position.
+    violations: Vec<(Violation, u32)>,
+    undeployable: Vec<(Violation, u32)>,
+    undeployable_documents: usize,
+    /// Each with its file.
+    notices: Vec<(String, Notice)>,
+}
+
+impl Report {
+    pub(super) fn add_unreadable(&mut self, violations: Vec<Violation>) {
+        self.violations
+            .extend(violations.into_iter().map(|one| (one, 0)));
+    }
+
+    pub(super) fn add(&mut self, source: &str, lines: &Lines, found: Findings) {
+        self.documents += 1;
+        self.undeployable_documents += usize::from(!found.undeployable.is_empty());
+        for notice in found.notices {
+            // A notice at the same path would only repeat the reason.
+            if found
+                .undeployable
+                .iter()
+                .all(|reason| reason.path != notice.path)
+            {
+                let line = lines.of(&notice.path);
+                self.notices
+                    .push((source.to_owned(), notices::from_model(notice, line)));
+            }
+        }
+        let located = |violation: Violation| {
+            let line = lines.of(&violation.path);
+            (violation.in_source(source), line)
+        };
+        self.violations
+            .extend(found.violations.into_iter().map(located));
+        self.undeployable
+            .extend(found.undeployable.into_iter().map(located));
+    }
+
+    /// Fails for any violation, and if `is_strict` for any other finding.
+    pub(super) fn outcome(&self, is_strict: bool) -> Result<(), Failure> {
+        if !self.violations.is_empty() {
+            Err(Failure::failed(count(self.violations.len(), "violation")))
+        } else if is_strict && !(self.notices.is_empty() && self.undeployable.is_empty()) {
+            Err(Failure::failed("--strict allows no warnings"))
+        } else {
+            Ok(())
+        }
+    }
+
+    pub(super) fn print(&self) -> Result<(), Failure> {
+        for (source, notice) in &self.notices {
+            let prefix = format!("{}: warning: ", notices::location(source, notice.line));
+            output::note(&notices::text(&prefix, notice));
+        }
+        for (reason, line) in &self.undeployable {
+            let prefix = format!(
+                "{}: cannot be deployed",
+                notices::location(&reason.source, *line)
+            );
+            output::note(&format!(
+                "{} [{}]",
+                reason.clone().in_source(prefix),
+                NoticeCode::Undeployable
+            ));
+        }
+        for (violation, line) in &self.violations {
+            let location = notices::location(&violation.source, *line);
+            output::line(&violation.clone().in_source(location).to_string())?;
+        }
+        if self.violations.is_empty() {
+            output::line(&self.summary())?;
+        }
+        Ok(())
+    }
+
+    fn summary(&self) -> String {
+        let findings = match (self.undeployable_documents, self.notices.len()) {
+            (0, 0) => "no problems found".to_owned(),
+            (0, warnings) => count(warnings, "warning"),
+            (blocked, 0) => format!("{blocked} of which cannot be deployed"),
+            (blocked, warnings) => format!(
+                "{blocked} of which cannot be deployed, {}",
+                count(warnings, "warning")
+            ),
+        };
+        format!("{}, {findings}", count(self.documents, "document"))
+    }
+
+    pub(super) fn value(&self) -> Value {
+        let violation = |(one, line): &(Violation, u32)| {
+            json!({
+                "source": one.source,
+                "path": one.path,
+                "value": one.value,
+                "expected": one.expected,
+                "line": (*line > 0).then_some(*line),
+            })
+        };
+        let undeployable = self.undeployable.iter().map(violation).map(|mut value| {
+            value["code"] = NoticeCode::Undeployable.as_str().into();
+            value["remedy"] = NoticeCode::Undeployable.remedy().into();
+            value
+        });
+        let notices = self.notices.iter().map(|(source, one)| {
+            let mut value = notices::value(one);
+            value["source"] = source.as_str().into();
+            value
+        });
+        json!({
+            "documents": self.documents,
+            "violations": Value::from_iter(self.violations.iter().map(violation)),
+            "undeployable": Value::from_iter(undeployable),
+            "notices": Value::from_iter(notices),
+        })
+    }
+}
+
+fn count(number: usize, noun: &str) -> String {
+    format!("{number} {noun}{}", if number == 1 { "" } else { "s" })
+}
